@@ -21,9 +21,11 @@ export { logFormat } from './host/logging.js';
 export {
   AskFailed,
   AskTimedOut,
+  BacklogFull,
   CannotForce,
   DomainRefused,
   DuplicateMember,
+  EffectRefused,
   FlushFailed,
   GroupFull,
   GroupRefused,
@@ -60,6 +62,8 @@ export type {
   KeyOption,
   LimitOptions,
 } from './types/options.js';
+export { sendTo } from './types/composing.js';
+export type { Deadline, ReplicatedContext, ReplicatedFunc, SendTarget, TimerOptions } from './types/composing.js';
 export type { Client, Context, SupervisionContext } from './types/context.js';
 export type {
   Codec,
@@ -73,7 +77,7 @@ export type {
 } from './types/props.js';
 export type { DeliveryEvent, GroupEvent } from './types/group-events.js';
 export type { Departure, Member, View } from './types/views.js';
-export type { DomainGroup, DomainNode, DomainView, Explanation } from './types/domain.js';
+export type { DomainGroup, DomainNode, DomainView, Explanation, PendingSends, PendingTimers } from './types/domain.js';
 export type { GroupRef } from './types/group-ref.js';
 export type { MulticastOptions, Receipt } from './types/multicasts.js';
 export type { ReadContext, ReadOptions } from './types/reading.js';

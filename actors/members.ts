@@ -5,12 +5,13 @@
 import { explain as explainCore } from '../lib/inspection/explain.js';
 import { wedgedFor } from '../lib/inspection/inspect.js';
 import { endOf, hasState, isGone, isLeaving, isSending } from '../lib/member/phase.js';
-import { guard, isRepeating } from './host/calls.js';
+import { guard, isRepeating, warnIfRepeated } from './host/calls.js';
 import { type LocalMember, tell, type Waiter } from './host/host.js';
 import { readIndexFor, traceTime } from './host/lease.js';
 import { checkedFlag, checkKeys } from './host/options.js';
 import { memberOf } from './host/registry.js';
 import { summaryOf } from './host/summaries.js';
+import { pendingOf } from './member/composing/describing.js';
 import { lend } from './member/mutation-guard.js';
 import { beginFlush } from './member/flushes.js';
 import { beginLeave } from './member/lifecycle.js';
@@ -48,6 +49,7 @@ export function multicast<Msg>(ref: GroupRef<Msg>, message: NoInfer<Msg>, option
   if (outside) return multicastFromOutside(outside, message, options ?? {});
   const member = memberOf(ref);
   if (isRepeating(member)) return repeatedReceipt;
+  warnIfRepeated(member.group);
   const order = options?.order ?? member.order;
   const uniform = options?.uniform ?? false;
   const number = send(member, message, order, uniform);
@@ -231,6 +233,9 @@ export function explain(ref: GroupRef<never>): Explanation {
   if (unstable > received) waiting.push(`${unstable - received} multicasts wait for all members to receive them`);
   if (received > 0)
     waiting.push(`${received} multicasts, which all members have received, wait for this member's own function`);
+  const pending = pendingOf(member);
+  for (const { target, count, why } of pending.sends ?? [])
+    if (why) waiting.push(`${count} sends wait for '${target}': ${why}`);
   return {
     group: member.group,
     status: stream.status,
@@ -241,6 +246,7 @@ export function explain(ref: GroupRef<never>): Explanation {
     unstable,
     mailbox,
     waiting,
+    ...pending,
     ...(member.behavior.summary && { summary: summaryOf(member) }),
   };
 }

@@ -586,3 +586,21 @@ export const leaseShareTrusted = 0.9;
 export const leaseRequestsPerLease = 3;
 /** A node renews its lease for this long after somebody has wanted one. */
 export const leaseWantedFor = 60_000;
+
+/*
+ * The limits of `ctx.send` and `ctx.after`. They decide whether a replicated function throws, so they are no options:
+ * all replicas must have the same, and so must a later release that replays a log.
+ */
+
+/** The pending timers of a group, and the bytes of their messages and names. */
+export const timersMax = 2_000_000;
+export const timersBytesMax = 512 * 1024 * 1024;
+/** The unconfirmed sends of a group, and the bytes of their messages. */
+export const sendsMax = 2_000_000;
+export const sendsBytesMax = 128 * 1024 * 1024;
+/** The message of one send or timer. */
+export const effectBytesMax = 4 * 1024 * 1024;
+/** The name of a timer, in characters. */
+export const timerNameLengthMax = 1024;
+/** A target remembers this many foundings of a source. A source transmits only the oldest that it still has. */
+export const foundingsKept = 8;

@@ -20,6 +20,18 @@ const kindMessage = 2;
 export const kindTraced = 5;
 /** The states that a member brings back from its component: see member/merging/. */
 export const kindCarried = 6;
+/** A message that another replicated actor has sent with `ctx.send`: see send-batch.ts. The user's function sees it. */
+export const kindSent = 7;
+/** Fires the earliest timer of `ctx.after`, if that is due. The user's function sees the timer's message. */
+export const kindFire = 8;
+/** Names the source and the numbers of the sends that follow from the same member. */
+export const kindOpen = 9;
+/** Follows those sends. The members reply with the number up to which they have the source's sends. */
+export const kindClose = 10;
+/** Tells a source which of its sends are confirmed: see member/composing/relay.ts. */
+export const kindRelayed = 11;
+/** A request with a batch of sends. It is never multicast as it is. */
+export const kindBatch = 12;
 
 /** A payload for members. */
 export function internal(kind: number, body: Uint8Array): Uint8Array {

@@ -11,22 +11,22 @@ import { Marker } from './wire-format.js';
 
 /** Trace (16 bytes), span (8), flags (1). */
 export const contextBytes = 25;
-/** A marker and a kind come first. */
-const headBytes = 2 + contextBytes;
+/** The bytes that a context adds to a message. A marker and a kind come first. */
+export const tracedBytes = 2 + contextBytes;
 
 /** A message with its trace context. */
 function withContext(context: Uint8Array, message: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(headBytes + message.length);
+  const bytes = new Uint8Array(tracedBytes + message.length);
   bytes[0] = Marker.internal;
   bytes[1] = kindTraced;
   bytes.set(context, 2);
-  bytes.set(message, headBytes);
+  bytes.set(message, tracedBytes);
   return bytes;
 }
 
 /** The same, but without the context if the message would then exceed the limit. */
 export function contextIfFits(context: Uint8Array, message: Uint8Array, bytesMax: number): Uint8Array {
-  return message.length + headBytes > bytesMax ? message : withContext(context, message);
+  return message.length + tracedBytes > bytesMax ? message : withContext(context, message);
 }
 
 /** True if a message with a trace context, well-formed or not, begins at `start`. */
@@ -37,12 +37,12 @@ export function isTraced(bytes: Uint8Array, start: number): boolean {
 /** The place in `[start, end)` where the message itself begins. Throws {@link NotDecodable} if there is none. */
 export function messageAt(bytes: Uint8Array, start: number, end: number): number {
   if (!isTraced(bytes, start)) return start;
-  const at = start + headBytes;
+  const at = start + tracedBytes;
   if (at >= end || isTraced(bytes, at)) throw new NotDecodable('a trace without a message');
   return at;
 }
 
 /** A copy of the trace context of the message that begins at `start`. */
 export function contextAt(bytes: Uint8Array, start: number): Uint8Array {
-  return bytes.slice(start + 2, start + headBytes);
+  return bytes.slice(start + 2, start + tracedBytes);
 }

@@ -46,6 +46,13 @@ export function decodeValue(bytes: Uint8Array, refs: RefCodec = noRefs): unknown
   return bytes[0] === Marker.raw ? copyOf(bytes, 1) : decode(bytes, refs);
 }
 
+/** Like {@link decodeValue}, for a part of the bytes. */
+export function decodePart(bytes: Uint8Array, refs: RefCodec, start: number, end: number): unknown {
+  if (start < end && bytes[start] === Marker.raw) return copyOf(bytes, start + 1, end);
+  const flat = readFlat(bytes, start, end, refs.bytesOnly === true);
+  return flat === notFlat ? decode(bytes, refs, undefined, start, end) : flat;
+}
+
 /**
  * Like {@link encodeValue}, with the group's structures. Members that have delivered the same definitions read the
  * result with {@link decodeWith}.
@@ -67,11 +74,7 @@ export function decodeWith(
   end = bytes.length,
 ): unknown {
   const first = start < end ? bytes[start] : undefined;
-  if (first === Marker.raw) return copyOf(bytes, start + 1, end);
-  if (first !== Marker.record && first !== Marker.records) {
-    const flat = readFlat(bytes, start, end, refs.bytesOnly === true);
-    return flat === notFlat ? decode(bytes, refs, undefined, start, end) : flat;
-  }
+  if (first !== Marker.record && first !== Marker.records) return decodePart(bytes, refs, start, end);
   const cursor = { bytes, at: start + 1, end };
   const epoch = readVarint(cursor);
   if (epoch !== table.epoch) throw new NotDecodable(`structures of view ${epoch}, not of ${table.epoch}`);

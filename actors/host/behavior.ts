@@ -1,4 +1,5 @@
 /** What the user has passed to `spawnReplicated` or `spawnMember`: the function and the props, without their types. */
+import type { Deadline } from '../types/composing.js';
 import type { Client } from '../types/context.js';
 import type { Earlier, TransferProgress } from '../types/props.js';
 import type { View } from '../types/views.js';
@@ -14,6 +15,7 @@ export interface Behavior {
   readonly snapshot: ((state: unknown) => unknown) | undefined;
   readonly restore: ((snapshot: unknown, earlier: Earlier<unknown, unknown>) => unknown) | undefined;
   readonly summary: ((state: unknown) => unknown) | undefined;
+  readonly deadline: ((state: unknown) => Deadline<unknown> | undefined) | undefined;
   readonly isEmpty: ((state: unknown) => boolean) | undefined;
   readonly setAside: ((state: unknown) => unknown) | undefined;
   readonly accept: Accept | undefined;

@@ -9,6 +9,7 @@ import type { Host, LocalMember } from './host.js';
 
 /** A call of a user's function. It is open until the function has returned, or until the promise that it returned is settled. */
 interface UserCall {
+  readonly member: LocalMember;
   readonly host: Host;
   readonly group: string;
   open: boolean;
@@ -53,7 +54,7 @@ export function isTrusted({ asynchronous, returned }: LocalMember): boolean {
 
 /** A function of its own, because its closures would take memory at each trusted call. */
 function callWatched<A, B, C>(member: LocalMember, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
-  const open: UserCall = { host: member.host, group: member.group, open: true };
+  const open: UserCall = { member, host: member.host, group: member.group, open: true };
   callsOpen += 1;
   const close = () => {
     open.open = false;
@@ -155,4 +156,23 @@ export function isRepeating(member: LocalMember): boolean {
   if (!member.membership.isRecovering) return false;
   const inside = calls.getStore();
   return trusted === member || (inside?.host === member.host && inside.group === member.group);
+}
+
+/** The members that have been warned of {@link warnIfRepeated}. */
+const warned = new WeakSet<LocalMember>();
+
+/**
+ * Called with each message to a group. Warns once if a replicated function sends it to another group at a replica where
+ * `ctx.mine` is false: then all replicas do.
+ */
+export function warnIfRepeated(target: string): void {
+  const open = callsOpen > 0 ? calls.getStore() : undefined;
+  const member = trusted ?? (open?.open ? open.member : undefined);
+  if (!member || member.membership.call?.mine !== false || member.group === target) return;
+  if (member.settings.kind !== 'replicated' || warned.has(member)) return;
+  warned.add(member);
+  member.log.warn(
+    `the function of '${member.group}' dispatches to '${target}' at every replica, so that group gets the message ` +
+      'several times. Use ctx.send, which delivers it once',
+  );
 }

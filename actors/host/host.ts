@@ -17,7 +17,7 @@ import type { MemberPhase } from '../../lib/member/phase.js';
 import type { Queue } from '../../lib/queue.js';
 import type { Transport } from '../../transport/transport.js';
 import type { Contents } from '../codec/contents.js';
-import type { SnapshotChunk, SnapshotEncoder } from '../codec/snapshot.js';
+import type { SnapshotEncoder } from '../codec/snapshot.js';
 import type { RefCodec } from '../codec/wire-format.js';
 import type { Deferred } from '../queues/deferred.js';
 import type { Mailbox } from '../queues/mailbox.js';
@@ -25,6 +25,7 @@ import type { Outbox } from '../queues/receipts.js';
 import type { Codec, Earlier } from '../types/props.js';
 import type { Behavior } from './behavior.js';
 import type { LaterNodes } from './claims.js';
+import type { HiddenState } from './hidden-state.js';
 import type { HeldKeys } from './keys.js';
 import type { IncarnationState } from './incarnation-state.js';
 import type { LimitedLog } from './log-limit.js';
@@ -173,6 +174,7 @@ export interface Host {
 /** The state of a member before its node began a new incarnation. */
 export interface FormerState extends Earlier<unknown, unknown> {
   readonly hadState: boolean;
+  readonly hidden: HiddenState | undefined;
   readonly forced: boolean;
   /** True if the state belongs to a history that has lost against another. */
   readonly isDisplaced: boolean;
@@ -240,11 +242,6 @@ export interface Digests {
 /** A transfer of the state from this member to a new one. */
 export interface OutgoingTransfer {
   readonly encoder: SnapshotEncoder;
-  /** Chunks that were encoded in advance, and how many of them have been sent. */
-  readonly ahead: readonly SnapshotChunk[];
-  taken: number;
-  /** The bytes before the first chunk. */
-  readonly head: Uint8Array;
   /** The number of bytes sent so far. */
   bytes: number;
 }

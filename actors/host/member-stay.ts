@@ -10,6 +10,7 @@ import type { Feed } from '../codec/feed.js';
 import type { SnapshotDecoder } from '../codec/snapshot.js';
 import { createTable, type StructureTable } from '../codec/structures.js';
 import type { Member as ViewMember, View } from '../types/views.js';
+import type { Alarm, HiddenState, OpenCall, Relay, Staged } from './hidden-state.js';
 import type { Ancestry } from './merging.js';
 import { LazyMap, noEntries, type SparseMap } from '../../lib/lazy-map.js';
 
@@ -17,6 +18,16 @@ import { LazyMap, noEntries, type SparseMap } from '../../lib/lazy-map.js';
 export interface MemberStay {
   /** The actor's state. In a replicated group it is the group's state only if its phase says so. */
   state: unknown;
+  /** The replicated timers, outbox and counters; undefined until the group needs them. */
+  hidden: HiddenState | undefined;
+  /** The context of the call of the user's function that has not ended yet. */
+  call: (OpenCall & { readonly mine: boolean }) | undefined;
+  /** What that call has asked for with `ctx.send`, `ctx.after` and `ctx.cancel`. */
+  staged: Staged | undefined;
+  relay: Relay | undefined;
+  alarm: Alarm | undefined;
+  /** Set from the first chunk of a transfer or snapshot until the chunk with which the user's state begins. */
+  pages: { readonly hidden: HiddenState | undefined; push(chunk: Uint8Array): void } | undefined;
   /** True if the group's state began as the initial state of this member. */
   bootstrapper: boolean;
   /** True while the actor applies its log again. */
@@ -108,6 +119,12 @@ export interface Omissions {
 export function newStay(hasCodec: boolean, state?: unknown): MemberStay {
   return {
     state,
+    hidden: undefined,
+    call: undefined,
+    staged: undefined,
+    relay: undefined,
+    alarm: undefined,
+    pages: undefined,
     bootstrapper: false,
     isRecovering: false,
     hasMessages: false,

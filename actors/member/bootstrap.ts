@@ -8,6 +8,7 @@ import { isPromise } from '../host/calls.js';
 import type { LocalMember } from '../host/host.js';
 import type { MemberStay } from '../host/member-stay.js';
 import type { Undelivered } from '../queues/mailbox.js';
+import { abortCall } from './composing/effects.js';
 import { noteBegunAnew } from './flushes.js';
 import { applyMessage } from './replaying.js';
 import { initialState } from './initial-state.js';
@@ -37,8 +38,12 @@ export function bootstrapState(member: LocalMember, resumes: boolean): Promise<v
     member.log[isSoleSurvivor ? 'warn' : 'error'](
       `'${group}' goes on with the state of ${member.host.incarnation.id}: ${why}`,
     );
-    const resume = (state: unknown): undefined => installState(member, state);
-    return resumes && former.stay ? withRest(member, former.stay).then(resume) : resume(former.previous);
+    const resume = ({ state, hidden }: Pick<MemberStay, 'state' | 'hidden'>): undefined => {
+      member.membership.hidden = hidden;
+      installState(member, state);
+    };
+    if (resumes && former.stay) return withRest(member, former.stay).then(resume);
+    return resume({ state: former.previous, hidden: former.hidden });
   }
   if (former?.hadState) {
     noteBegunAnew(member);
@@ -58,18 +63,19 @@ export function bootstrapState(member: LocalMember, resumes: boolean): Promise<v
 }
 
 /** The state of an earlier stay, with the multicasts that the stay has left undelivered. They have no other effect. */
-async function withRest(member: LocalMember, stay: MemberStay): Promise<unknown> {
+async function withRest(member: LocalMember, stay: MemberStay): Promise<MemberStay> {
   const earlier = { ...member, membership: { ...stay, isRecovering: true } };
   for (const item of (stay.rest ?? []).flatMap(eachOf)) {
     try {
       await applyMessage(earlier, item);
     } catch (error) {
+      abortCall(earlier);
       member.log.error(
         `'${member.group}' leaves out a message of its last life, as its function threw: ${String(error)}`,
       );
     }
   }
-  return earlier.membership.state;
+  return earlier.membership;
 }
 
 /** Keeps what the member had in the incarnation that is over, for `restore`. */
@@ -81,6 +87,7 @@ export function rememberFormer(member: LocalMember, undelivered: Undelivered): v
   member.former = {
     // if the last incarnation never got a state, the state from the incarnation before it still counts
     previous: isUsable ? state : former?.previous,
+    hidden: isUsable ? membership.hidden : former?.hidden,
     hadState: isUsable || former?.hadState === true,
     unsent: [...(former?.unsent ?? []), ...unsent],
     uncertain: [...(former?.uncertain ?? []), ...uncertain],

@@ -11,6 +11,10 @@ import { type NactRef, outside } from '../host/nact-internals.js';
 import { sendReply } from '../messages/replies.js';
 import type { Client, Context } from '../types/context.js';
 import type { Member as ViewMember, View } from '../types/views.js';
+import type { Staged } from '../host/hidden-state.js';
+import type { ReplicatedContext } from '../types/composing.js';
+import type { EffectRefused } from '../types/errors.js';
+import { stageCancel, stagedFor, stageSend, stageTimer } from './composing/effects.js';
 import { createRandom } from './random.js';
 
 const nobody = new Nobody();
@@ -50,7 +54,7 @@ function requestOf(reason: CallReason): DeliveredRequest | null {
  * {@link CallReason} on demand. An asynchronous function may read late, so a value that the member changes later must
  * be a field here.
  */
-class CallContext implements Context {
+class CallContext implements ReplicatedContext<unknown> {
   readonly #member: LocalMember;
   readonly #reason: CallReason;
   #random: (() => number) | undefined;
@@ -132,6 +136,26 @@ class CallContext implements Context {
     else dispatch(this.sender, copyOfValue(value));
   }
 
+  // getters, so that a function may take them apart: `(state, message, { send }) => ...`
+  get send(): ReplicatedContext['send'] {
+    return (target, message) => stageSend(this.#member, this.#stagedFor('send'), target, message);
+  }
+
+  get after(): ReplicatedContext<unknown>['after'] {
+    return (millis, message, options) => {
+      const time = 'view' in this.#reason ? this.time : undefined;
+      stageTimer(this.#member, this.#stagedFor('after'), time, [millis, message, options]);
+    };
+  }
+
+  get cancel(): ReplicatedContext['cancel'] {
+    return (name) => stageCancel(this.#stagedFor('cancel'), name);
+  }
+
+  #stagedFor(call: EffectRefused['call']): Staged {
+    return stagedFor(this.#member, this, call, 'direct' in this.#reason);
+  }
+
   random(): number {
     this.#random ??= createRandom(seedOf(this.#reason, this.me));
     return this.#random();
@@ -144,7 +168,7 @@ export function directOf({ group, mailbox, membership }: LocalMember): Direct {
   return { direct: mailbox.applied, group, position, time };
 }
 
-/** Makes the context for one call of a function. */
+/** Makes the context for one call of a function. The call is open until `endCall` or `abortCall`. */
 export function contextOf(
   member: LocalMember,
   reason: CallReason,
@@ -152,12 +176,12 @@ export function contextOf(
   mine: boolean,
   sender: unknown,
 ): Context {
-  return new CallContext(
+  return (member.membership.call = new CallContext(
     member,
     reason,
     member.membership.view as View,
     from,
     mine,
     (sender as Ref<unknown>) ?? nobody,
-  );
+  ));
 }

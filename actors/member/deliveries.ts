@@ -13,6 +13,9 @@ import type { Context } from '../types/context.js';
 import type { Member as ViewMember } from '../types/views.js';
 import { noteApplied } from './comparing/digests.js';
 import { noteFifoApplied } from './comparing/omissions.js';
+import { prefixBytes } from '../codec/send-batch.js';
+import { endCall } from './composing/effects.js';
+import { isIndirect } from './composing/receiving.js';
 import { contextOf, directOf } from './context.js';
 import { lendToDirect } from './mutation-guard.js';
 import { stateWithout } from './returned.js';
@@ -28,7 +31,7 @@ export function account(member: LocalMember, item: Delivery): void {
   if (item.position > 0) {
     member.membership.position = item.position;
     if (member.merging && !isInternal(item)) noteMulticast(member, item);
-    if (member.digests && !isInternal(item)) noteApplied(member, member.digests, item);
+    if (member.digests && (!isInternal(item) || isIndirect(item))) noteApplied(member, member.digests, item);
   }
   if (member.merging && isInternal(item))
     member.host.incarnation.trace?.record({ e: 'internal', g: member.group, id: `${item.from.id}:${item.message}` });
@@ -52,9 +55,10 @@ export function deliver(member: LocalMember, item: Delivery, message: unknown): 
       : undefined;
   const ctx = contextOf(member, item, from, item.mine, sender);
   const { tracing } = member.host;
+  const start = isIndirect(item) ? item.start + prefixBytes : item.start;
   const result =
-    tracing && isTraced(item.among.bytes, item.start)
-      ? callInSpan(member, tracing, item, message, ctx)
+    tracing && start < item.end && isTraced(item.among.bytes, start)
+      ? callInSpan(member, tracing, item, start, message, ctx)
       : call(member, member.behavior.f, member.membership.state, message, ctx);
   if (isPromise(result)) return whenDelivered(member, item, message, from, result);
   delivered(member, item, message, from, result);
@@ -62,8 +66,15 @@ export function deliver(member: LocalMember, item: Delivery, message: unknown): 
 }
 
 /** A function of its own, because a closure in {@link deliver} would take memory at each call. */
-function callInSpan(member: LocalMember, tracing: Tracing, item: Delivery, message: unknown, ctx: Context): unknown {
-  const context = contextAt(item.among.bytes, item.start);
+function callInSpan(
+  member: LocalMember,
+  tracing: Tracing,
+  item: Delivery,
+  start: number,
+  message: unknown,
+  ctx: Context,
+): unknown {
+  const context = contextAt(item.among.bytes, start);
   return tracing.process(member, item, context, () =>
     call(member, member.behavior.f, member.membership.state, message, ctx),
   );
@@ -89,6 +100,7 @@ export function delivered(
   state: unknown,
 ): void {
   member.membership.state = state === undefined ? stateWithout(member, item, message) : state;
+  endCall(member);
   account(member, item);
   if (item.request !== null && !member.behavior.mayReply) noteUnreplied(member, item);
   if (item.order === 'fifo') noteFifoApplied(member, item);
@@ -124,5 +136,6 @@ export function direct(
 function adopt(member: LocalMember, result: unknown, counts: boolean): Promise<void> | undefined {
   if (isPromise(result)) return result.then((state) => void adopt(member, state, counts));
   if (counts && result !== undefined) member.membership.state = result;
+  endCall(member);
   return undefined;
 }

@@ -14,6 +14,8 @@ import type { Budget } from '../host/run-loop.js';
 import { takeRequest } from '../messages/admission.js';
 import type { Item, Undelivered } from '../queues/mailbox.js';
 import { noteAccepted } from '../queues/receipts.js';
+import { keepTime } from './composing/alarm.js';
+import { relay } from './composing/relay.js';
 import { handOver, takeBack } from './mutation-guard.js';
 import { apply, attempt } from './items.js';
 import { advance } from './lifecycle.js';
@@ -131,6 +133,8 @@ function endBatch(member: LocalMember): void {
   report(member);
   answerReads(member);
   if (isGone(member)) return;
+  if (member.membership.hidden) relay(member);
+  if (member.membership.hidden || member.behavior.deadline) keepTime(member);
   if (member.actor.shutdownPeriod !== undefined && member.mailbox.isEmpty) member.actor.setTimeout();
   schedule(member);
 }

@@ -5,20 +5,24 @@
 import { assertNever } from '../../lib/assert.js';
 import type { Delivery } from '../../lib/events.js';
 import { hasState, isCurrent, isDiscarding, isJoined } from '../../lib/member/phase.js';
-import { kindDigest, kindOf, kindVerdict, kindCarried } from '../codec/internal.js';
+import { kindCarried, kindClose, kindDigest, kindOf, kindRelayed, kindVerdict } from '../codec/internal.js';
 import { bootstrapTable, openTable } from '../codec/structures.js';
 import { isPromise } from '../host/calls.js';
 import type { LocalMember } from '../host/host.js';
 import { clearOmissions } from '../host/member-stay.js';
 import { emitStatus } from '../host/observables.js';
 import { noteOf } from '../host/registry.js';
-import { decodePayload, isInternal, takeInternal, waitingMessages } from '../messages/payload.js';
+import { isInternal, waitingMessages } from '../messages/payload.js';
 import { excuse, querierOf } from '../messages/unanswered.js';
 import type { Taken, Undelivered } from '../queues/mailbox.js';
 import { failRest, noteStable, noteDurable } from '../queues/receipts.js';
 import { noteEnd, sendDispatched } from './carrying.js';
 import { endDigestsOf, takeDigest } from './comparing/digests.js';
 import { endVerdictsOf, noteLeftOut, noteViewThrown, takeVerdicts, tellVerdicts } from './comparing/omissions.js';
+import { abortCall } from './composing/effects.js';
+import { answerBatch, isIndirect, noMessage } from './composing/receiving.js';
+import { markerApplied, releaseSynced } from './composing/relay.js';
+import { applyInternal, messageIn } from './replaying.js';
 import { account, deliver, direct } from './deliveries.js';
 import { textOf } from './fault-log.js';
 import { noteAway, noteBack, noteUnsettled, settleFlush } from './flushes.js';
@@ -47,16 +51,17 @@ export function attempt(member: LocalMember, item: Taken): Promise<void> | undef
       }
       if (member.merging && item.kind === 'delivery' && isInternal(item) && kindOf(item.payload) === kindCarried)
         return crashIfRejected(member, item, undefined, takeCarried(member, member.merging, item));
-      if (item.kind === 'delivery' && (isInternal(item) || item.request?.repeated)) {
+      if (item.kind === 'delivery' && !isIndirect(item) && (isInternal(item) || item.request?.repeated)) {
         account(member, item);
-        if (!item.request) handleInternal(member, item);
+        if (!item.request?.repeated) handleInternal(member, item);
         return undefined;
       }
       try {
-        message = item.kind === 'delivery' ? decodePayload(member, item) : member.codec.decode(item.payload);
+        message = item.kind === 'delivery' ? messageIn(member, item) : member.codec.decode(item.payload);
       } catch (error) {
         return void leaveOutUnreadable(member, item, error);
       }
+      if (item.kind === 'delivery' && message === noMessage) return void account(member, item);
       const pending = item.kind === 'delivery' ? deliver(member, item, message) : direct(member, item, message);
       return pending && crashIfRejected(member, item, message, pending);
     }
@@ -83,7 +88,9 @@ function handleInternal(member: LocalMember, item: Delivery): void {
     const kind = kindOf(item.payload);
     if (kind === kindDigest) takeDigest(member, item);
     else if (kind === kindVerdict) takeVerdicts(member, item);
-    else takeInternal(member, item);
+    else if (kind === kindClose) answerBatch(member, item);
+    else applyInternal(member, item);
+    if (kind === kindRelayed) markerApplied(member, item);
   } catch (error) {
     const what = `a message from ${item.from.name} to the members of '${member.group}' cannot be understood: ${String(error)}`;
     noteOf(member, 'error', 'internal', what);
@@ -92,6 +99,7 @@ function handleInternal(member: LocalMember, item: Delivery): void {
 
 /** Hands an error to the supervisor. Resolves when that has decided. */
 export function crash(member: LocalMember, item: Taken, message: unknown, error: unknown): Promise<void> {
+  abortCall(member);
   const threw = `its function threw: ${error instanceof Error ? error.message : textOf(error)}`;
   if (item.kind === 'delivery' || item.kind === 'view') noteThrown(member, item.kind === 'view' ? item.view : item);
   // with an `onCrash`, that function may still answer the query
@@ -172,6 +180,8 @@ export function apply(
     case 'found':
       clearOmissions(comparing, 0);
       if (structures) bootstrapTable(structures);
+      // a transfer that broke off may have brought that of another state
+      member.membership.hidden = undefined;
       if (member.settings.kind === 'plain') return undefined;
       member.membership.bootstrapper = true;
       // a transfer that broke off may have brought the ancestry of another state
@@ -226,6 +236,7 @@ export function apply(
       return item.run();
     case 'durable':
       noteDurable(member.outbox, item.position);
+      releaseSynced(member, item.position);
       return undefined;
     case 'survey':
     case 'irreplaceable':

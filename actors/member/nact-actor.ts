@@ -3,7 +3,7 @@
  * thousands.
  */
 import { Nobody } from 'nact';
-import { isRepeating } from '../host/calls.js';
+import { isRepeating, warnIfRepeated } from '../host/calls.js';
 import type { LocalMember } from '../host/host.js';
 import { type NactActor, type NactParent, slim } from '../host/nact-internals.js';
 import { memberOf } from '../host/registry.js';
@@ -58,6 +58,7 @@ function reset(this: NactActor): void {
 function dispatch(this: NactActor, message: unknown, sender: unknown): void {
   const member = memberOf(this.reference);
   if (isRepeating(member)) return;
+  warnIfRepeated(member.group);
   try {
     const number = send(member, message, member.order, false, true);
     if (sender !== undefined && !(sender instanceof Nobody))

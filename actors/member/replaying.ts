@@ -4,6 +4,10 @@ import type { Delivery, ViewInfo } from '../../lib/events.js';
 import { call, isPromise } from '../host/calls.js';
 import type { LocalMember } from '../host/host.js';
 import { decodePayload, isInternal, takeInternal } from '../messages/payload.js';
+import { kindOf } from '../codec/internal.js';
+import { followView } from '../host/hidden-state.js';
+import { endCall } from './composing/effects.js';
+import { isIndirect, noMessage, takeBookkeeping, takeIndirect } from './composing/receiving.js';
 import { contextOf } from './context.js';
 import { stateWithout } from './returned.js';
 
@@ -11,6 +15,7 @@ import { stateWithout } from './returned.js';
 export function applyView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
   const { behavior, membership } = member;
   const { view, state } = membership;
+  if (membership.hidden) followView(membership.hidden, info);
   if (!behavior.onView || !view) return undefined;
   const result = call(
     member,
@@ -25,15 +30,28 @@ export function applyView(member: LocalMember, info: ViewInfo): Promise<void> | 
 /** Calls the actor's function. Throws or rejects as that does. */
 export function applyMessage(member: LocalMember, item: Delivery): Promise<void> | undefined {
   if (item.request?.repeated) return undefined;
-  if (isInternal(item)) return void takeInternal(member, item);
+  if (isInternal(item) && !isIndirect(item)) return void applyInternal(member, item);
   const { view, state } = member.membership;
-  const message = decodePayload(member, item);
+  const message = messageIn(member, item);
+  if (message === noMessage) return undefined;
   const ctx = contextOf(member, item, must(view?.members[item.fromRank], 'the sender'), false, undefined);
   return adopt(member, call(member, member.behavior.f, state, message, ctx), () => stateWithout(member, item, message));
+}
+
+/** The message that a multicast brings the actor's function, or `noMessage`. Call it once. Throws {@link NotDecodable}. */
+export function messageIn(member: LocalMember, item: Delivery): unknown {
+  return isIndirect(item) ? takeIndirect(member, item) : decodePayload(member, item);
+}
+
+/** Applies an internal multicast that brings no message. Throws {@link NotDecodable}. */
+export function applyInternal(member: LocalMember, item: Delivery): void {
+  takeInternal(member, item);
+  takeBookkeeping(member, kindOf(item.payload), item);
 }
 
 function adopt(member: LocalMember, result: unknown, otherwise: () => unknown): Promise<void> | undefined {
   if (isPromise(result)) return result.then((state) => adopt(member, state, otherwise));
   member.membership.state = result === undefined ? otherwise() : result;
+  endCall(member);
   return undefined;
 }

@@ -15,6 +15,7 @@ import { NotDecodable, TransferInterrupted } from '../types/errors.js';
 import type { Earlier } from '../types/props.js';
 import { installState, noteReplica } from './stepping.js';
 import { setAside } from './written.js';
+import { isPage, PageReader } from './composing/hidden-pages.js';
 import { takeHead } from './state-head.js';
 
 type StateItem = Extract<GroupItem, { kind: 'state' }>;
@@ -30,12 +31,20 @@ export function takeState(member: LocalMember, item: StateItem): Promise<void> |
 
 /** As {@link takeState}, without an acknowledgement to the donor. */
 export function restoreChunk(member: LocalMember, item: StateItem): Promise<void> | undefined {
+  const { membership } = member;
   const { first, last, token } = item;
-  const chunk = first ? takeHead(member, item.chunk) : item.chunk;
+  if (first) membership.pages = new PageReader();
+  if (first && member.settings.kind === 'replicated') {
+    noteReplica(member, { kind: 'state-dropped' });
+    abandonState(member, 'the member that sent the state is gone, and another one sends it anew');
+  }
+  const { pages } = membership;
+  if (!pages) return takeChunk(member, item.chunk, last);
+  if (isPage(item.chunk) && !last) return void pages.push(item.chunk);
+  membership.pages = undefined;
+  membership.hidden = pages.hidden;
+  const chunk = takeHead(member, item.chunk);
   if (member.settings.kind === 'plain') return undefined;
-  if (!first) return takeChunk(member, chunk, last);
-  noteReplica(member, { kind: 'state-dropped' });
-  abandonState(member, 'the member that sent the state is gone, and another one sends it anew');
   const decoder = snapshotDecoder(member.host.refs);
   member.membership.incoming = {
     token,

@@ -15,6 +15,7 @@ import { decodePayload } from '../messages/payload.js';
 import { classOf, noteDelivered } from '../queues/receipts.js';
 import type { Member as ViewMember } from '../types/views.js';
 import { noteFifoApplied } from './comparing/omissions.js';
+import { endCall } from './composing/effects.js';
 import { contextOf } from './context.js';
 import { delivered, whenDelivered } from './deliveries.js';
 import { crash, crashIfRejected, leaveOutUnreadable } from './items.js';
@@ -67,6 +68,7 @@ export function applyRun(member: LocalMember, among: Deliveries, most: number): 
         return void delivered(member, item, message, from, state);
       // what `delivered` does in this case
       membership.state = state;
+      endCall(member);
       membership.consumed += end - start;
       if (time > membership.time) membership.time = time;
       if (position > 0) membership.position = position;

@@ -18,8 +18,10 @@ import { mayReply } from '../messages/unanswered.js';
 import { LateDeferred } from '../queues/deferred.js';
 import { Mailbox } from '../queues/mailbox.js';
 import { DuplicateMember, InvalidOption, NotAMember } from '../types/errors.js';
+import type { ReplicatedFunc } from '../types/composing.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { CommonProps, Earlier, GroupFunc, MemberProps, ReplicatedProps } from '../types/props.js';
+import { warnOfLocalTimers } from './composing/warnings.js';
 import { initialState } from './initial-state.js';
 import { join } from './lifecycle.js';
 import { patchActor, wrapAncestors } from './nact-actor.js';
@@ -53,7 +55,7 @@ const groupOrders: readonly GroupOrder[] = ['fifo', 'causal', 'total'];
  */
 export function spawnReplicated<State, Msg, Answer = unknown>(
   parent: Ref<never>,
-  f: GroupFunc<State, Msg, Answer>,
+  f: ReplicatedFunc<State, Msg, Answer>,
   name: string,
   props: ReplicatedProps<NoInfer<State>, NoInfer<Msg>> = {},
 ): GroupRef<Msg, State, Answer> {
@@ -86,6 +88,7 @@ type AnyProps = CommonProps<unknown, unknown> &
     ReplicatedProps<unknown, unknown>,
     | 'snapshot'
     | 'summary'
+    | 'deadline'
     | 'isEmpty'
     | 'setAside'
     | 'waitForHolders'
@@ -126,6 +129,7 @@ const propNames = Object.keys({
   immutable: 1,
   snapshot: 1,
   summary: 1,
+  deadline: 1,
   isEmpty: 1,
   setAside: 1,
   waitForHolders: 1,
@@ -166,7 +170,7 @@ function spawnGroup(
     throw new InvalidOption(`${inspect(group)} cannot name a group: use only a-z, A-Z, 0-9 and $-_.+!*'(),`);
   if (props.waitForHolders !== undefined && typeof props.waitForHolders !== 'boolean')
     throw new InvalidOption(`waitForHolders must be true or false, not ${inspect(props.waitForHolders)}`);
-  for (const name of ['isEmpty', 'setAside'] as const) {
+  for (const name of ['isEmpty', 'setAside', 'deadline'] as const) {
     if (props[name] !== undefined && typeof props[name] !== 'function')
       throw new InvalidOption(`${name} must be a function of the state, not ${inspect(props[name])}`);
   }
@@ -199,6 +203,7 @@ function spawnGroup(
   patchActor(actor);
   wrapAncestors(member);
   watchPace(member);
+  warnOfLocalTimers(member);
   host.skipped.delete(group);
   if (earlier) host.successors.set(group, member);
   else join(member);
@@ -248,6 +253,7 @@ function createMember(
     snapshot: props.snapshot,
     restore: props.restore,
     summary: props.summary,
+    deadline: props.deadline,
     isEmpty: props.isEmpty,
     setAside: props.setAside,
     accept: props.accept,

@@ -2,8 +2,12 @@
  * The head of a state transfer, at the start of the first chunk: its length, and the structures that the group has
  * agreed on (codec/structures.ts). A plain member sends no state, but it sends the head too.
  *
+ * A hidden state comes before that chunk: see composing/hidden-pages.ts.
+ *
  * In a partitionable group, the ancestry of the state follows, with a length of its own.
  */
+import type { SnapshotChunk, SnapshotEncoder } from '../codec/snapshot.js';
+import { pagesOf } from './composing/hidden-pages.js';
 import { packTable, unpackTable } from '../codec/structures.js';
 import type { LocalMember } from '../host/host.js';
 import { NotDecodable } from '../types/errors.js';
@@ -13,6 +17,32 @@ import { encode } from '../codec/encoder.js';
 import { noRefs } from '../codec/wire-format.js';
 
 const lengthBytes = 4;
+
+/** Puts the hidden state and the head before the chunks of an encoder. Both are those of this moment. */
+export function withHeads(member: LocalMember, encoder: SnapshotEncoder): SnapshotEncoder {
+  const { hidden } = member.membership;
+  return behind(headOf(member), encoder, hidden && pagesOf(hidden));
+}
+
+/** Puts whole chunks before those of an encoder, and a head before its first one. */
+export function behind(head: Uint8Array, encoder: SnapshotEncoder, chunks: Iterable<Uint8Array> = []): SnapshotEncoder {
+  const before = chunks[Symbol.iterator]();
+  let isFirst = true;
+  const headed = ({ chunk, last }: SnapshotChunk): SnapshotChunk => {
+    isFirst = false;
+    return { chunk: withHead(head, chunk), last };
+  };
+  return {
+    next() {
+      if (!isFirst) return encoder.next();
+      const page = before.next();
+      if (!page.done) return { chunk: page.value, last: false };
+      const first = encoder.next();
+      return first instanceof Promise ? first.then(headed) : headed(first);
+    },
+    cancel: () => encoder.cancel(),
+  };
+}
 
 /** Returns the head with the current structures. */
 export function headOf({ membership }: LocalMember): Uint8Array {

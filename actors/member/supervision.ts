@@ -130,6 +130,9 @@ export async function resetMember(member: LocalMember): Promise<void> {
   }
   try {
     const state = initialState(member);
+    // they belong to the state that is given up. What it has sent still arrives
+    const timers = member.membership.hidden?.timers;
+    while (timers?.first) timers.remove(timers.first);
     // awaits only a promise, so that otherwise the new state is there when the call returns
     installState(member, isPromise(state) ? await state : state);
   } catch (error) {

@@ -11,6 +11,9 @@ import type { LocalMember } from '../host/host.js';
 import { emitView } from '../host/observables.js';
 import { memberMaker } from '../messages/references.js';
 import { noteViewApplied } from './comparing/omissions.js';
+import { followView } from '../host/hidden-state.js';
+import { withHidden } from './comparing/digests.js';
+import { endCall } from './composing/effects.js';
 import { contextOf } from './context.js';
 import { viewOf, withRelease } from './views.js';
 import { offerInTurn } from './merging/offering.js';
@@ -28,6 +31,7 @@ export function takeView(member: LocalMember, info: ViewInfo): Promise<void> | u
   member.membership.isLater = member.merging !== undefined || host.laterNodes.hasAll(info.members);
   member.membership.position = info.position;
   member.membership.time = Math.max(member.membership.time, info.time);
+  if (member.membership.hidden) followView(member.membership.hidden, info);
   const { onView } = member.behavior;
   const ctx = contextOf(member, info, view.coordinator, view.rank === 0, undefined);
   const result = onView ? call(member, onView, member.membership.state, view, ctx) : undefined;
@@ -41,10 +45,9 @@ export function takeView(member: LocalMember, info: ViewInfo): Promise<void> | u
 }
 
 function adoptFromView(member: LocalMember, info: ViewInfo, state: unknown): void {
-  if (state !== undefined) {
-    member.membership.state = state;
-    noteViewApplied(member, info);
-  }
+  if (state !== undefined) member.membership.state = state;
+  if (state !== undefined || member.membership.staged) noteViewApplied(member, info);
+  endCall(member);
   viewTaken(member);
 }
 
@@ -71,7 +74,7 @@ function traceDigest(member: LocalMember, v: string): void {
     ...(member.merging && { dom: member.membership.viewInfo?.domain ?? '' }),
     v,
     pos: member.membership.position,
-    h: digestWith(member.host.refs, member.membership.state).slice(0, 16),
+    h: withHidden(member, digestWith(member.host.refs, member.membership.state).slice(0, 16)),
   });
   trace.flush();
 }

@@ -14,6 +14,7 @@
  * donor in turn would leave, and the state would be lost with the last one.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { must } from '../../lib/assert.js';
 import type { TransferToken } from '../../lib/events.js';
 import { isGone } from '../../lib/member/phase.js';
 import {
@@ -27,7 +28,7 @@ import { type LocalMember, type OutgoingTransfer, tell } from '../host/host.js';
 import { noteOf } from '../host/registry.js';
 import { Budget, nextRound } from '../host/run-loop.js';
 import { reportProgress } from './restore.js';
-import { headOf, withHead } from './state-head.js';
+import { behind, headOf, withHeads } from './state-head.js';
 import { withEntry } from '../../lib/lazy-map.js';
 
 /** The log reports a copy for which the actor had to wait longer than this, in milliseconds. */
@@ -48,7 +49,7 @@ export function startSnapshots(member: LocalMember, tokens: readonly TransferTok
   if (wanted.length === 0) return undefined;
   const { snapshot } = member.behavior;
   if (!snapshot && member.settings.kind === 'replicated' && isCopied(member)) return copy(member, wanted);
-  for (const token of wanted) start(member, token, encoderOf(member), []);
+  for (const token of wanted) start(member, token, withHeads(member, refusing(member, encoderOf(member))));
   return undefined;
 }
 
@@ -61,9 +62,50 @@ function encoderOf(member: LocalMember): SnapshotEncoder {
   try {
     return snapshotEncoder(behavior.snapshot(state), host.refs);
   } catch (error) {
-    const refusal = refuse(member, error);
-    return { next: () => refusal, cancel: () => undefined };
+    return replaying([refuse(member, error)]);
   }
+}
+
+/** Gives out chunks that were encoded in advance. */
+function replaying(chunks: readonly SnapshotChunk[]): SnapshotEncoder {
+  let taken = 0;
+  return { next: () => must(chunks[taken++], 'a chunk before the last'), cancel: () => undefined };
+}
+
+/** Turns an error of the encoder into a last chunk with the reason. */
+function refusing(member: LocalMember, encoder: SnapshotEncoder): SnapshotEncoder {
+  let isCancelled = false;
+  const failed = (error: unknown) => (isCancelled ? refusalOf('') : refuse(member, error));
+  return {
+    next() {
+      try {
+        const next = encoder.next();
+        return next instanceof Promise ? next.catch(failed) : next;
+      } catch (error) {
+        return failed(error);
+      }
+    },
+    cancel() {
+      isCancelled = true;
+      encoder.cancel();
+    },
+  };
+}
+
+/**
+ * Turns away the joiners of release 0.2.0 or earlier if the group has a hidden state, which they would lose. Returns
+ * the others.
+ */
+export function turnAwayOlder(member: LocalMember, tokens: readonly TransferToken[]): readonly TransferToken[] {
+  const { host, group, membership } = member;
+  if (!membership.hidden) return tokens;
+  const older = tokens.filter(({ joiner }) => !host.laterNodes.areUpToDate([{ id: joiner }]));
+  for (const token of older) {
+    const why = `'${group}' uses ctx.send or ctx.after, which the release of ${token.joiner} lacks: upgrade that node`;
+    noteOf(member, 'error', 'older joiner', `a node is turned away: ${why}`);
+    if (isWanted(member, token)) start(member, token, behind(headOf(member), replaying([refusalOf(why)])));
+  }
+  return tokens.filter((token) => !older.includes(token));
 }
 
 /** The last chunk for a joiner that cannot get the state. It holds the reason. */
@@ -121,7 +163,7 @@ function copy(member: LocalMember, tokens: readonly TransferToken[]): Promise<vo
     return chunks.at(-1)?.last === true;
   };
   const send = () => {
-    for (const token of tokens) if (isWanted(member, token)) start(member, token, encoder, chunks);
+    for (const token of tokens) if (isWanted(member, token)) start(member, token, withHeads(member, replaying(chunks)));
     if (member.behavior.immutable && isWhole) void checkUnchanged(member, state, chunks);
   };
   if (encode()) {
@@ -173,21 +215,9 @@ function noticeCopy(
   );
 }
 
-function start(
-  member: LocalMember,
-  token: TransferToken,
-  encoder: SnapshotEncoder,
-  ahead: readonly SnapshotChunk[],
-): void {
-  // the head belongs to the same point of the order as the state, because nothing is delivered here while a state is
-  // copied
-  member.outgoing = withEntry(member.outgoing, keyOf(token), {
-    encoder,
-    ahead,
-    taken: 0,
-    head: headOf(member),
-    bytes: 0,
-  });
+/** The encoder's heads belong to the same point of the order as the state: nothing is delivered while that is copied. */
+function start(member: LocalMember, token: TransferToken, encoder: SnapshotEncoder): void {
+  member.outgoing = withEntry(member.outgoing, keyOf(token), { encoder, bytes: 0 });
   continueSnapshot(member, token);
 }
 
@@ -198,22 +228,16 @@ export function startInstead(
   head: Uint8Array,
   encoder: SnapshotEncoder,
 ): void {
-  if (!isWanted(member, token)) return;
-  member.outgoing = withEntry(member.outgoing, keyOf(token), { encoder, ahead: [], taken: 0, head, bytes: 0 });
-  continueSnapshot(member, token);
+  if (isWanted(member, token)) start(member, token, behind(head, refusing(member, encoder)));
 }
 
 /** Sends the next chunk. */
 export function continueSnapshot(member: LocalMember, token: TransferToken): void {
   const outgoing = member.outgoing.get(keyOf(token));
   if (!outgoing) return;
-  try {
-    const next = outgoing.ahead[outgoing.taken++] ?? outgoing.encoder.next();
-    if (next instanceof Promise) void sendLater(member, token, outgoing, next);
-    else send(member, token, outgoing, next);
-  } catch (error) {
-    send(member, token, outgoing, refuse(member, error));
-  }
+  const next = outgoing.encoder.next();
+  if (next instanceof Promise) void next.then((chunk) => send(member, token, outgoing, chunk));
+  else send(member, token, outgoing, next);
 }
 
 /** Called when the joiner needs nothing more from this donor, perhaps before the donor has begun. */
@@ -224,29 +248,14 @@ export function endSnapshot(member: LocalMember, token: TransferToken): void {
   else member.outgoing = withEntry(member.outgoing, key, undefined);
 }
 
-async function sendLater(
-  member: LocalMember,
-  token: TransferToken,
-  outgoing: OutgoingTransfer,
-  next: Promise<SnapshotChunk>,
-): Promise<void> {
-  const isWaitedFor = () => member.outgoing.get(keyOf(token)) === outgoing;
-  try {
-    const chunk = await next;
-    if (isWaitedFor()) send(member, token, outgoing, chunk);
-  } catch (error) {
-    if (isWaitedFor()) send(member, token, outgoing, refuse(member, error));
-  }
-}
-
 function send(
   member: LocalMember,
   token: TransferToken,
   outgoing: OutgoingTransfer,
   { chunk, last }: SnapshotChunk,
 ): void {
-  const bytes = outgoing.bytes === 0 ? withHead(outgoing.head, chunk) : chunk;
-  outgoing.bytes += bytes.length;
-  tell(member.host, { kind: 'snapshot', group: member.group, token, chunk: bytes, last });
+  if (member.outgoing.get(keyOf(token)) !== outgoing) return;
+  outgoing.bytes += chunk.length;
+  tell(member.host, { kind: 'snapshot', group: member.group, token, chunk, last });
   if (member.settings.kind === 'replicated') reportProgress(member, token, outgoing.bytes, last);
 }

@@ -7,6 +7,7 @@ import { hasState, isCurrent } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
 import { type LocalMember, tell } from '../host/host.js';
 import { isInternal } from '../messages/payload.js';
+import { isIndirect } from './composing/receiving.js';
 
 /** True if the node has yet to hear of a write, and this member could have one. A state that is merged is never lost. */
 function isWatched({ host, settings, merging }: LocalMember): boolean {
@@ -15,7 +16,8 @@ function isWatched({ host, settings, merging }: LocalMember): boolean {
 
 /** Notes whether the actor is about to get messages of users. */
 export function noteMessagesOfUsers(member: LocalMember, deliveries: Deliveries): void {
-  if (isWatched(member)) member.membership.hasMessages ||= !eachOf(deliveries).every(isInternal);
+  if (isWatched(member))
+    member.membership.hasMessages ||= eachOf(deliveries).some((item) => !isInternal(item) || isIndirect(item));
 }
 
 /** After a batch: tells the node if the member has applied a write. */

@@ -17,7 +17,8 @@ import { apart, isPromise } from '../host/calls.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember } from '../types/errors.js';
 import { noteOf } from '../host/registry.js';
 import { tell, type RequestAdmission, type LocalMember, type RequestItem } from '../host/host.js';
-import { kindOf } from '../codec/internal.js';
+import { kindBatch, kindOf } from '../codec/internal.js';
+import { AdmittedBatch, judgeBatch, passOnBatch } from './batch-admission.js';
 import { textOf } from '../host/logging.js';
 import { decodeRequest } from './payload.js';
 import { passOn } from './sending.js';
@@ -85,9 +86,11 @@ function judge(member: LocalMember, { previous, request, payload, incarnation }:
   if (previous > (admissionOf(member).handled.get(client) ?? 0))
     return new Later('an earlier request has to be let in first');
   // clients must not send internal messages
-  if (payload.length === 0 || kindOf(payload) !== 0) return 'it is not a message';
+  const kind = kindOf(payload);
+  if (payload.length === 0 || (kind !== 0 && kind !== kindBatch)) return 'it is not a message';
   const objection = objectionTo(host, member.group, client);
   if (objection !== null) return objection;
+  if (kind === kindBatch) return judgeBatch(member, client, payload);
   const { accept } = behavior;
   if (!accept) return true;
   let message: unknown;
@@ -116,7 +119,7 @@ function settle(member: LocalMember, item: RequestItem, verdict: unknown): void 
     return;
   }
   const { request, payload, incarnation } = item;
-  if (verdict !== true) {
+  if (verdict !== true && !(verdict instanceof AdmittedBatch)) {
     noteHandled(member, item);
     refuse(member, item, typeof verdict === 'string' ? verdict : 'accept said no', false);
     return;
@@ -127,7 +130,8 @@ function settle(member: LocalMember, item: RequestItem, verdict: unknown): void 
     return;
   }
   try {
-    passOn(member, request, payload);
+    if (verdict === true) passOn(member, request, payload);
+    else passOnBatch(member, request, verdict);
     noteHandled(member, item);
   } catch (error) {
     const isFinal = error instanceof MessageTooLarge;

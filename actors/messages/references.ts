@@ -106,6 +106,17 @@ export function outsideOf(ref: object): OutsideGroup | undefined {
   };
 }
 
+/**
+ * The name of the group behind a ref of any kind; undefined if it is no group of the host's domain. The answer does not
+ * depend on whether this node has a member of the group.
+ */
+export function groupBehind(host: Host, ref: unknown): string | undefined {
+  if (typeof ref !== 'object' || ref === null) return undefined;
+  const member = ref instanceof OutsideRef || !isRef(ref) ? undefined : memberBehind(ref);
+  if (member) return member.host.options.domain === host.options.domain ? member.group : undefined;
+  return ref instanceof OutsideRef && refusal(host, ref) === undefined ? ref.group : undefined;
+}
+
 /** Extends the system's `find` to members, groups, and actors of other nodes. */
 export function patchFind(host: Host): void {
   const { system } = host;

@@ -8,7 +8,7 @@ import { inspect } from 'node:util';
 import type { OpenRequests } from '../../lib/state/asks.js';
 import type { Wanted } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
-import { guard } from '../host/calls.js';
+import { guard, warnIfRepeated } from '../host/calls.js';
 import { deferred, type Deferred } from '../queues/deferred.js';
 import {
   GroupFull,
@@ -182,6 +182,7 @@ export function multicastFromOutside(outside: OutsideGroup, message: unknown, op
 
 /** Calls `send`, in a trace span of its own if the caller is in a trace. */
 function inSpan<Result>({ host, group }: OutsideGroup, send: (span: SendSpan | undefined) => Result): Result {
+  warnIfRepeated(group);
   const span = host.tracing?.begin(group, 'send');
   try {
     const result = send(span);

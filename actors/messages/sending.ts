@@ -139,6 +139,25 @@ export function sendInternal(
   hand(member, internal(kind, body), order, uniform);
 }
 
+/** The number of multicasts that the member's queue can still take. Throws as {@link send} does if it can take none. */
+export function roomOf(member: LocalMember): number {
+  checkReady(member, 'total');
+  return member.queueLengthMax - (member.outbox.last - member.outbox.accepted);
+}
+
+/**
+ * Multicasts a payload of the library in total order, uniform, and returns its number. It may go in a batch, and no
+ * later stay sends it. The caller minds the length of the queue. Throws {@link GroupFull} if too many bytes wait.
+ */
+export function sendForStay(member: LocalMember, payload: Uint8Array, request?: RequestId): number {
+  if (request) return hand(member, payload, 'total', true, { request });
+  const number = takeNumber(member, payload.length, classOf('total', true));
+  const head = isSending(member) ? headIn(member.host.inbox, member.group, 'total', true) : undefined;
+  if (head && mayFollow(head, number, payload.length)) appendEntry(head, payload);
+  else post(member, new BatchHead(member.group, number, payload, 'total', true, member.isDurable));
+  return number;
+}
+
 /** The payload of a multicast that only marks a place in the order. No message has an empty payload. */
 const marker = new Uint8Array(0);
 

@@ -1,8 +1,10 @@
 /**
- * The grace period of `leaveDomain`: the node works as usual while the toolkit's leaders, lock holders and jobs end.
+ * The grace period of `leaveDomain`: the node works as usual while the toolkit's leaders, lock holders and jobs end,
+ * and while targets confirm what its groups have sent.
  */
 import type { Host } from '../host/host.js';
 import type { Timer } from '../host/runtime.js';
+import { untilConfirmed } from '../member/composing/draining.js';
 import { beginLeaveDomain } from './leave-domain.js';
 
 /** Tells work to end. Returns a promise while some is left. */
@@ -43,7 +45,8 @@ export async function finishAndLeave(host: Host, grace: number): Promise<void> {
     late ??= new Promise((resolve) => (timer = runtime.after(Math.min(grace, 2 ** 31 - 1), () => resolve('late'))));
     if ((await Promise.race([Promise.allSettled(work), host.left.promise, late])) !== 'late') continue;
     host.log.warn(
-      `this node leaves although a leader, the holder of a lock or a job has not ended within ${grace} ms; ` +
+      `this node leaves although a leader, the holder of a lock or a job has not ended within ${grace} ms, ` +
+        'or a target has not confirmed its sends; ' +
         'end such work when its signal aborts, or give leaveDomain a longer grace',
     );
     break;
@@ -54,7 +57,8 @@ export async function finishAndLeave(host: Host, grace: number): Promise<void> {
 
 function askAll(host: Host): Promise<unknown>[] {
   if (host.phase !== 'running') return [];
-  return [...(listeners.get(host) ?? [])].flatMap((finish) => {
+  const sends = [...host.members.values()].flatMap((member) => untilConfirmed(member) ?? []);
+  const work = [...(listeners.get(host) ?? [])].flatMap((finish) => {
     try {
       return finish() ?? [];
     } catch (error) {
@@ -62,4 +66,5 @@ function askAll(host: Host): Promise<unknown>[] {
       return [];
     }
   });
+  return [...work, ...sends];
 }

@@ -87,6 +87,48 @@ export interface Explanation {
    * that is a second or more.
    */
   readonly waiting: readonly string[];
+  /** The timers of `ctx.after`, if some are pending. */
+  readonly timers?: PendingTimers;
+  /** The targets that have not confirmed all of `ctx.send`, if there are any. The longest backlog comes first. */
+  readonly sends?: readonly PendingSends[];
   /** The tables of the prop `summary`, if the member has that prop. */
   readonly summary?: readonly ShownTable[];
+}
+
+/**
+ * The pending timers of a group.
+ *
+ * @example
+ * ```ts
+ * const timers: PendingTimers | undefined = explain(stock).timers;
+ * if (timers) console.log(`${timers.count} timers, the next in ${timers.nextIn} ms`);
+ * ```
+ */
+export interface PendingTimers {
+  readonly count: number;
+  /** The bytes of their messages and names. */
+  readonly bytes: number;
+  /** The milliseconds until the next one is due. Negative if it is overdue. */
+  readonly nextIn: number;
+  /** The name of that timer, if it has one. */
+  readonly nextName?: string;
+}
+
+/**
+ * The sends of a group that one target has not confirmed.
+ *
+ * @example
+ * ```ts
+ * const sends: readonly PendingSends[] = explain(stock).sends ?? [];
+ * for (const { target, count, why } of sends) console.log(`${count} wait for ${target}: ${why ?? 'under way'}`);
+ * ```
+ */
+export interface PendingSends {
+  /** The target's group. */
+  readonly target: string;
+  readonly count: number;
+  /** The bytes of their messages. */
+  readonly bytes: number;
+  /** What holds them up, if this member knows. The oldest member transmits them, and knows most. */
+  readonly why?: string;
 }

@@ -1,6 +1,7 @@
 /** The props with which users spawn a member of a group. */
 import type { Ref } from 'nact';
 import type { GroupOrder } from '../../lib/membership/configuration.js';
+import type { Deadline, ReplicatedContext } from './composing.js';
 import type { SummaryTable } from './summary.js';
 import type { View } from './views.js';
 import type { Client, Context, SupervisionContext } from './context.js';
@@ -98,7 +99,9 @@ export interface CommonProps<State, Msg> {
    * Called for each view, in order with the messages. A joiner calls it for its first view too, with the state that it
    * received. Returns the new state, or nothing to keep the state.
    */
-  readonly onView?: ((state: State, view: View, ctx: Context<Msg>) => State | void | Promise<State | void>) | undefined;
+  readonly onView?:
+    // the type of a method is bivariant, so that a replicated actor's `onView` may ask for more of its context
+    { onView(state: State, view: View, ctx: Context<Msg>): State | void | Promise<State | void> }['onView'] | undefined;
   /**
    * Decides what happens when a function throws, by returning one of nact's actions. `msg` is the one message at which
    * it threw, or undefined if it threw at something else.
@@ -196,6 +199,16 @@ export interface Earlier<State, Msg> {
  * ```
  */
 export interface ReplicatedProps<State, Msg> extends CommonProps<State, Msg> {
+  /** As for all members. Here it may also call `ctx.send`, `ctx.after` and `ctx.cancel`. */
+  readonly onView?:
+    | ((state: State, view: View, ctx: ReplicatedContext<Msg>) => State | void | Promise<State | void>)
+    | undefined;
+  /**
+   * For a state that keeps its own deadlines, such as the expiries in a cache: returns the next one. When that time has
+   * come, a member multicasts `message`. The function must then move the deadline on. It must also bear a message that
+   * comes twice or early, so let it compare with `ctx.time`. `ctx.after` has neither duty.
+   */
+  readonly deadline?: ((state: State) => Deadline<Msg> | undefined) | undefined;
   /**
    * Handles a message to this member alone. Such a message cannot change a replicated state, so the return value is
    * ignored.

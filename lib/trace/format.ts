@@ -6,6 +6,16 @@
  */
 import type { LeaveCause, Order } from '../membership/configuration.js';
 
+/** The call of a replicated function in which something happens. `replayed`: the member applies a log again. */
+interface CallPlace {
+  readonly g: string;
+  readonly dom: string;
+  readonly v: string;
+  readonly pos: number;
+  readonly time: number;
+  readonly replayed?: true;
+}
+
 /**
  * A record without its time and process.
  *
@@ -198,6 +208,31 @@ export type TraceRecord = {
   | { readonly e: 'reborn'; readonly was: string }
   /** The member gives up the state `c`, and its log says so. */
   | { readonly e: 'unmerged'; readonly g: string; readonly c: string; readonly why: string }
+  /**
+   * The replica has put a `ctx.send` to the group `to` into its outbox, or has taken one of the group `from`. A send is
+   * named by its source, the founding `f`, its target and the number `n`. `h` is '' if the target has refused it.
+   */
+  | (CallPlace & {
+      readonly e: 'posted';
+      readonly to: string;
+      readonly f: string;
+      readonly n: number;
+      readonly h: string;
+    })
+  | (CallPlace & {
+      readonly e: 'taken';
+      readonly from: string;
+      readonly f: string;
+      readonly n: number;
+      readonly h: string;
+    })
+  /** What becomes of the group's timer `n`. `at` is its deadline; if `onView` sets it, -1 minus its delay. */
+  | (CallPlace & {
+      readonly e: 'timer';
+      readonly op: 'set' | 'cancel' | 'fire';
+      readonly n: number;
+      readonly at: number;
+    })
   | { readonly e: 'suspect'; readonly who: string; readonly why?: string }
   /** Without `g`: all groups at once. */
   | { readonly e: 'leave'; readonly g?: string }

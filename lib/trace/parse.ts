@@ -90,6 +90,15 @@ const types = {
 /** The type that a field must have. With a question mark, the field may be missing. */
 type FieldType = keyof typeof types | `${keyof typeof types}?`;
 
+const callPlace = {
+  g: 'string',
+  dom: 'string',
+  v: 'string',
+  pos: 'number',
+  time: 'number',
+  replayed: 'boolean?',
+} as const;
+
 /** The fields of each record that the checker reads. A record may have others too. */
 const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, FieldType>> } = {
   start: { domain: 'string', protocol: 'number' },
@@ -112,6 +121,9 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, FieldType>>
     dom: 'string?',
     divisible: 'boolean?',
   },
+  posted: { ...callPlace, to: 'string', f: 'string', n: 'number', h: 'string' },
+  taken: { ...callPlace, from: 'string', f: 'string', n: 'number', h: 'string' },
+  timer: { ...callPlace, op: 'string', n: 'number', at: 'number' },
   blocked: { g: 'string', v: 'string' },
   send: { g: 'string', id: 'string', o: 'string', u: 'boolean', v: 'string|null', h: 'string', r: 'string?' },
   xmit: { g: 'string', id: 'string', v: 'string' },

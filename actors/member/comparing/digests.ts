@@ -20,6 +20,7 @@ import { encode } from '../../codec/encoder.js';
 import { bodyOf, kindDigest } from '../../codec/internal.js';
 import { sizeOf } from '../../codec/snapshot.js';
 import { noRefs } from '../../codec/wire-format.js';
+import { outlineOf } from '../../host/hidden-state.js';
 import type { Digests, LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { sendInternal } from '../../messages/sending.js';
@@ -40,7 +41,7 @@ export function noteApplied(member: LocalMember, digests: Digests, { position, v
   if (position % digests.every !== 0) return;
   // the message may belong to an earlier incarnation of the node
   if (!isSettled(member) || viewInfo?.id !== view.id) return;
-  const digest = digestOfState(member, digests);
+  const digest = withHidden(member, digestOfState(member, digests));
   traceDigest(member, view, position, digest);
   if (view.members.length === 1) return;
   comparing.digests = withEntry(comparing.digests, position, openPoll(view));
@@ -56,6 +57,11 @@ export function noteApplied(member: LocalMember, digests: Digests, { position, v
       `the digest of '${member.group}' at position ${position} is not sent: ${error.message}`,
     );
   }
+}
+
+/** Lets a digest of the user's state cover the hidden state too. */
+export function withHidden({ membership: { hidden } }: LocalMember, digest: string): string {
+  return hidden ? digestWith(noRefs, [digest, outlineOf(hidden)]).slice(0, 16) : digest;
 }
 
 function digestOfState(member: LocalMember, digests: Digests): string {

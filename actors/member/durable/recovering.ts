@@ -20,6 +20,7 @@ import { emitStatus } from '../../host/observables.js';
 import { Budget, nextRound } from '../../host/run-loop.js';
 import { memberMaker } from '../../messages/references.js';
 import { DiskFailed } from '../../types/disk-failed.js';
+import { abortCall } from '../composing/effects.js';
 import { applyMessage, applyView } from '../replaying.js';
 import { abandonState, reportProgress, restoreChunk } from '../restore.js';
 import { noteReplica } from '../stepping.js';
@@ -164,6 +165,7 @@ function skippingFaults<Item extends { readonly position: number }>(
   const { member, log } = recovery;
   const note = (error: unknown): undefined => {
     const { position } = item;
+    abortCall(member);
     // a view comes after its position
     const wasTaken = 'members' in item ? position < log.cursor.applied : position <= log.cursor.applied;
     if (wasTaken && !log.cursor.thrown.has(position)) {

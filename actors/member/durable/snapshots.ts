@@ -7,10 +7,11 @@ import { servedAt, type Cursor } from '../../../lib/durable/cursor.js';
 import type { LogRecordOf } from '../../../lib/durable/records.js';
 import { hasState, isDiscarding, isLeaving } from '../../../lib/member/phase.js';
 import { snapshotEncoder, stateEncoder, type SnapshotEncoder } from '../../codec/snapshot.js';
+import { outlineOf } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { append, type Journal, type OpenLog } from '../../host/journal.js';
 import { nextRound } from '../../host/run-loop.js';
-import { headOf, withHead } from '../state-head.js';
+import { withHeads } from '../state-head.js';
 
 /** Messages between two snapshots by default. */
 const snapshotEveryDefault = 100_000;
@@ -121,6 +122,8 @@ function encoderOf({ behavior, membership: { state }, host }: LocalMember): Snap
 export async function checksumOf(member: LocalMember): Promise<string> {
   const encoder = encoderOf(member);
   const hash = createHash('sha256');
+  const { hidden } = member.membership;
+  if (hidden) hash.update(JSON.stringify(outlineOf(hidden)));
   for (;;) {
     const { chunk, last } = await encoder.next();
     hash.update(chunk);
@@ -131,14 +134,12 @@ export async function checksumOf(member: LocalMember): Promise<string> {
 
 /** Writes the state into the draft. False if the stay ends first. */
 async function encode(member: LocalMember, journal: Journal, draft: OpenLog): Promise<boolean> {
-  const encoder = encoderOf(member);
-  let head: Uint8Array | undefined = headOf(member);
+  const encoder = withHeads(member, encoderOf(member));
   try {
     for (;;) {
       const { chunk, last } = await encoder.next();
       if (journal.isOver) return false;
-      append(draft, { kind: 'chunk', last, body: head ? withHead(head, chunk) : chunk });
-      head = undefined;
+      append(draft, { kind: 'chunk', last, body: chunk });
       if (last) return true;
       if (draft.writer.pendingBytes >= sliceBytes) await draft.writer.sync();
     }

@@ -5,6 +5,7 @@ import { call } from '../../host/calls.js';
 import type { LocalMember } from '../../host/host.js';
 import { textOf } from '../../host/logging.js';
 import type { CarriedState, Merging } from '../../host/merging.js';
+import { endCall } from '../composing/effects.js';
 import { contextOf } from '../context.js';
 import { account } from '../deliveries.js';
 import { installState } from '../stepping.js';
@@ -53,6 +54,7 @@ async function mergeOne(member: LocalMember, { merge }: Merging, item: Delivery,
     state,
     contextOf(member, item, from, item.mine, undefined),
   );
+  endCall(member);
   if (merged === undefined) throw new TypeError('merge returned nothing: return the merged state');
   membership.state = merged;
   log.info(`'${group}' has merged the state of the side of ${m.join(', ')}`);

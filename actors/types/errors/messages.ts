@@ -80,10 +80,11 @@ export class MessageTooLarge extends Error {
   constructor(
     readonly bytes: number,
     readonly limit: number,
+    /** `effect`: the message is for `ctx.send` or `ctx.after`, whose limit is fixed. */
+    what?: 'effect',
   ) {
-    super(
-      `the message has ${bytes} bytes, and the limit is ${limit}; send it in parts, or raise limits.messageBytesMax at all nodes`,
-    );
+    const remedy = what ? 'keep it in the state' : 'raise limits.messageBytesMax at all nodes';
+    super(`the message has ${bytes} bytes, and the limit is ${limit}; send it in parts, or ${remedy}`);
   }
 }
 

@@ -205,6 +205,9 @@ function goldenLine(stage: Stage, record: Traced): string | undefined {
     case 'tell':
     case 'told':
     case 'leased':
+    case 'posted':
+    case 'taken':
+    case 'timer':
     case 'gauge':
       return undefined;
   }

@@ -1,0 +1,116 @@
+/**
+ * The bytes of `ctx.send`. A source keeps each send as an *entry*, and transmits entries in batches:
+ *
+ *     batch   = marker · kindBatch · length (u32) · header (CBOR) · entry*
+ *     entry   = length (u32) · payload
+ *     payload = marker · kindSent · trace context? · message
+ *
+ * The member that gets a batch multicasts its header, then each payload, then a closing request. So each send has a
+ * position of its own, and carries two bytes beyond its message. Integers are big-endian.
+ */
+import { NotDecodable } from '../types/errors.js';
+import { decode } from './decoder.js';
+import { encode } from './encoder.js';
+import { kindBatch, kindSent } from './internal.js';
+import { Marker, noRefs } from './wire-format.js';
+
+/** The bytes of a length. */
+export const lengthBytes = 4;
+/** The bytes of a payload's marker and kind. */
+export const prefixBytes = 2;
+
+/** Says which sends follow. */
+export interface BatchHeader {
+  /** The group that has sent them. */
+  readonly source: string;
+  /** Names the part of the source's history in which these numbers count. */
+  readonly founding: string;
+  readonly isDurable: boolean;
+  /** The source never transmits a send up to this number again. */
+  readonly floor: number;
+  /** The number of the first send. */
+  readonly first: number;
+  readonly count: number;
+}
+
+/** A batch that has been read. */
+export interface SendBatch {
+  readonly header: BatchHeader;
+  readonly payloads: readonly Uint8Array[];
+}
+
+/** The length that stands at this place. */
+export function lengthAt(bytes: Uint8Array, at: number): number {
+  let length = 0;
+  for (let i = at; i < at + lengthBytes; i++) length = length * 256 + (bytes[i] as number);
+  return length;
+}
+
+/** Writes a length at this place. */
+export function writeLength(bytes: Uint8Array, at: number, length: number): void {
+  for (let i = 0; i < lengthBytes; i++) bytes[at + i] = length >>> (8 * (lengthBytes - 1 - i));
+}
+
+/** Encodes a header. */
+export function packHeader({ source, founding, isDurable, floor, first, count }: BatchHeader): Uint8Array {
+  return encode([source, founding, isDurable, floor, first, count], noRefs);
+}
+
+/** No name of a group or a founding is longer. */
+const nameLengthMax = 2048;
+
+/** Decodes a header. Throws {@link NotDecodable}. */
+export function unpackHeader(bytes: Uint8Array): BatchHeader {
+  const said = decode(bytes, noRefs);
+  const [source, founding, isDurable, floor, first, count] = Array.isArray(said) ? (said as unknown[]) : [];
+  if (isName(source) && isName(founding) && typeof isDurable === 'boolean') {
+    if (isCount(floor) && isCount(first) && isCount(count)) return { source, founding, isDurable, floor, first, count };
+  }
+  throw new NotDecodable('malformed header of sends');
+}
+
+function isName(value: unknown): value is string {
+  return typeof value === 'string' && value.length <= nameLengthMax;
+}
+
+/** True for a whole number from 0. */
+export function isCount(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
+}
+
+/** The request for these entries. */
+export function packBatch(header: BatchHeader, entries: Uint8Array): Uint8Array {
+  const head = packHeader(header);
+  const start = prefixBytes + lengthBytes;
+  const bytes = new Uint8Array(start + head.length + entries.length);
+  bytes.set([Marker.internal, kindBatch]);
+  writeLength(bytes, prefixBytes, head.length);
+  bytes.set(head, start);
+  bytes.set(entries, start + head.length);
+  return bytes;
+}
+
+/** Reads a request with a batch. The payloads share its bytes. Throws {@link NotDecodable}. */
+export function unpackBatch(bytes: Uint8Array): SendBatch {
+  const [head, ...payloads] = blocksOf(bytes, prefixBytes);
+  const header = unpackHeader(head ?? bytes.subarray(0, 0));
+  if (payloads.length !== header.count || !payloads.every(isSent)) throw new NotDecodable('malformed batch of sends');
+  return { header, payloads };
+}
+
+/** A client must not get other internal messages into a group. */
+function isSent(payload: Uint8Array): boolean {
+  return payload[0] === Marker.internal && payload[1] === kindSent;
+}
+
+/** Splits the bytes from `at` on into blocks that begin with their length. Throws {@link NotDecodable}. */
+export function blocksOf(bytes: Uint8Array, at = 0): Uint8Array[] {
+  const blocks: Uint8Array[] = [];
+  while (at < bytes.length) {
+    const start = at + lengthBytes;
+    at = start > bytes.length ? Infinity : start + lengthAt(bytes, at);
+    if (at > bytes.length) throw new NotDecodable('a list of sends is cut off');
+    blocks.push(bytes.subarray(start, at));
+  }
+  return blocks;
+}

@@ -1,0 +1,165 @@
+/**
+ * The part of a replicated state that the user's function does not see: the timers of `ctx.after`, the outbox of
+ * `ctx.send`, and the counters by which a target applies each send once. member/composing/ changes it, at the same
+ * points of the order in every replica. Transfers, snapshots and digests include it.
+ *
+ * A group has none until it first uses one of these calls, or gets a send.
+ */
+import type { ViewInfo } from '../../lib/events.js';
+import type { SendLog } from '../queues/send-log.js';
+import { Timers } from '../queues/timers.js';
+
+/** The hidden state of a group. */
+export interface HiddenState {
+  readonly timers: Timers;
+  /** The last view that this state has seen. */
+  view: ViewPlace;
+  /**
+   * Names the unbroken run of views in which sends are numbered now. A state that goes on after a break may lack sends
+   * that a target has, so it must not use their numbers again.
+   */
+  founding: string;
+  /** The number of the last send of this founding, by target. */
+  readonly numbers: Map<string, number>;
+  /** The unconfirmed sends by target, the oldest founding first. No log is empty. */
+  readonly outboxes: Map<string, SendLog[]>;
+  /** The number of all unconfirmed sends, and the sum of their logs' weights. */
+  unconfirmed: number;
+  unconfirmedWeight: number;
+  /** By source, the latest founding last. */
+  readonly counters: Map<string, Counter[]>;
+  /** The last batch that each member has begun to multicast, by the member's id. */
+  readonly cursors: Map<string, BatchCursor>;
+}
+
+/** Identifies a view among those of all lineages of the domain. */
+export interface ViewPlace {
+  readonly domain: string;
+  readonly groupId: number;
+  readonly id: number;
+}
+
+/** What a target has received from one founding of a source. */
+export interface Counter {
+  readonly source: string;
+  readonly founding: string;
+  readonly isDurable: boolean;
+  /** The number of the last send. */
+  last: number;
+  /** The group's time at the last batch. */
+  time: number;
+}
+
+/** Gives the multicasts of a batch the numbers of their sends. */
+export interface BatchCursor {
+  readonly counter: Counter;
+  /** Add this to a multicast's number. */
+  readonly offset: number;
+  /** The number of the multicast that closes the batch. */
+  readonly closing: number;
+}
+
+/** A hidden state that begins in this view. */
+export function createHidden({ domain, groupId, id }: ViewPlace): HiddenState {
+  const view = { domain, groupId, id };
+  return {
+    timers: new Timers(),
+    view,
+    founding: foundingAt(view),
+    numbers: new Map(),
+    outboxes: new Map(),
+    unconfirmed: 0,
+    unconfirmedWeight: 0,
+    counters: new Map(),
+    cursors: new Map(),
+  };
+}
+
+function foundingAt({ domain, groupId, id }: ViewPlace): string {
+  return `${domain}/${groupId}/${id}`;
+}
+
+/** Takes a view, before `onView` does. */
+export function followView(hidden: HiddenState, { domain, groupId, id }: ViewInfo): void {
+  const last = hidden.view;
+  hidden.view = { domain, groupId, id };
+  if (domain === last.domain && groupId === last.groupId && (id === last.id || id === last.id + 1)) return;
+  hidden.founding = foundingAt(hidden.view);
+  hidden.numbers.clear();
+}
+
+/** A small value that is equal for equal hidden states, for digests. */
+export function outlineOf({ timers, founding, numbers, counters, ...hidden }: HiddenState): unknown {
+  const received = [...counters.values()].flat().map((counter) => [counter.source, counter.founding, counter.last]);
+  const sent = [founding, [...numbers], hidden.unconfirmed, hidden.unconfirmedWeight];
+  return [timers.made, timers.size, timers.weight, timers.checksum, sent, received];
+}
+
+/** Where a call of the user's function stands in the order. */
+export interface OpenCall {
+  readonly position: number;
+  readonly time: number;
+}
+
+/** What a call of the user's function has asked for. It takes effect when the function returns. */
+export type StagedEffect =
+  | { readonly kind: 'send'; readonly target: string; readonly message: Uint8Array }
+  | { readonly kind: 'after'; readonly at: number; readonly name: string | undefined; readonly message: string }
+  | { readonly kind: 'cancel'; readonly name: string };
+
+/** The effects of the open call, and what they add to the amounts that have limits. */
+export interface Staged {
+  readonly effects: StagedEffect[];
+  sends: number;
+  sendsWeight: number;
+  timers: number;
+  timersWeight: number;
+}
+
+/** What the oldest member knows about transmitting one log. It is no part of the replicated state. */
+export interface RelayLink {
+  /** The sends up to this number stand before a marker that the relay has applied. */
+  marked: number;
+  /** The sends up to this number may be transmitted, because the source cannot lose their causes. */
+  released: number;
+  /** The number of the last send that was transmitted, and of the last one that the target has confirmed. */
+  sent: number;
+  confirmed: number;
+  /** The number of batches under way. */
+  underway: number;
+  /** Counts how often the relay has gone back to `confirmed`. Answers to earlier batches then change nothing. */
+  round: number;
+  /** The number of attempts in a row that have brought no progress. */
+  failures: number;
+  /** True while the next attempt has to wait. */
+  isPaused: boolean;
+  /** True if the log already says that the target holds the sends up. */
+  isReported?: true;
+  /** Why the last attempt has failed. */
+  why: string | undefined;
+  /** When the target last confirmed something, or the wait began; by the monotonic clock. */
+  since: number;
+}
+
+/** The oldest member's part in `ctx.send`: see member/composing/relay.ts. */
+export interface Relay {
+  readonly links: Map<SendLog, RelayLink>;
+  /** The number of its own `kindRelayed` multicast that has not been applied yet; 0 if there is none. */
+  marker: number;
+  /** Releases that wait until a position is on all disks, oldest first. */
+  readonly unsynced: { readonly position: number; readonly ends: readonly (readonly [RelayLink, number])[] }[];
+  /** True while a timer waits to send the next marker, and while one waits to look for vanished sources. */
+  isDelaying: boolean;
+  isSweeping: boolean;
+  /** The sources that the next marker tells the group to forget. */
+  vanished: readonly string[];
+}
+
+/** A member's wait for its group's next deadline: see member/composing/alarm.ts. */
+export interface Alarm {
+  /** The deadline for which `timer` is set. */
+  at: number;
+  timer: object | undefined;
+  /** The number of the last multicast that the alarm has sent. */
+  sent: number;
+}

@@ -1,0 +1,102 @@
+/**
+ * A group's time moves only with its messages. So the oldest member multicasts when a deadline has come: one
+ * `kindFire` for each timer of `ctx.after` that is due, or the message that the prop `deadline` names.
+ *
+ * The alarm only makes messages. The replicas decide from the time of a message what is due, so a message too many or
+ * too early does no harm, and a successor needs nothing from the last oldest member.
+ */
+import { clockSkewMax } from '../../../lib/limits.js';
+import { isSending, isSettled } from '../../../lib/member/phase.js';
+import { messageOf } from '../../../transport/errors.js';
+import { internal, kindFire } from '../../codec/internal.js';
+import type { Alarm } from '../../host/hidden-state.js';
+import type { LocalMember } from '../../host/host.js';
+import { noteOf } from '../../host/registry.js';
+import { roomOf, send, sendForStay } from '../../messages/sending.js';
+import { classOf } from '../../queues/receipts.js';
+import type { Deadline } from '../../types/composing.js';
+import { GroupFull, GroupWedged } from '../../types/errors.js';
+import { groupTimeOf, leadOfMember } from './group-time.js';
+import { later } from './relay.js';
+
+/** The alarm reads the clock at least this often, in milliseconds: timers stop while a machine sleeps. */
+const lookMillis = 500;
+/** The least wait for a time that is still to come, and the wait after a full queue, in milliseconds. */
+const waitMillisMin = 2;
+const retryMillis = 20;
+/** So many timers fire in one step. The next step begins when they have. */
+const firesMax = 1000;
+
+/** Sets the alarm to the next deadline. Called after each batch of the member. */
+export function keepTime(member: LocalMember): void {
+  const { membership, outbox } = member;
+  if (!isSettled(member) || !isSending(member) || !membership.view) return;
+  const alarm = (membership.alarm ??= { at: Infinity, timer: undefined, sent: 0 });
+  if (alarm.sent > (outbox.deliveredByClass[classOf('total', true)] ?? 0)) return;
+  const at = Math.min(nextTimerOf(member), deadlineOf(member)?.at ?? Infinity);
+  if (at >= alarm.at) return;
+  setAlarm(member, alarm, at, at <= membership.time ? 0 : Math.max(waitMillisMin, at - groupTimeOf(member)));
+}
+
+function setAlarm(member: LocalMember, alarm: Alarm, at: number, millis: number): void {
+  member.host.runtime.cancel(alarm.timer);
+  alarm.at = at;
+  alarm.timer = later(member, Math.min(millis, lookMillis), () => ring(member, alarm));
+}
+
+/** The deadline of the next timer, if it is up to this member. */
+function nextTimerOf({ membership: { hidden, view } }: LocalMember): number {
+  return (view?.rank === 0 ? hidden?.timers.first?.at : undefined) ?? Infinity;
+}
+
+/** The state's own deadline. Younger members wait longer, so that the oldest comes first. */
+function deadlineOf(member: LocalMember): Deadline<unknown> | undefined {
+  const { behavior, membership, group } = member;
+  try {
+    const next = behavior.deadline?.(membership.state);
+    if (next === undefined) return undefined;
+    if (typeof next.at !== 'number' || Number.isNaN(next.at)) throw new TypeError(`'at' is ${String(next.at)}`);
+    return membership.view?.rank === 0 ? next : { at: next.at + clockSkewMax, message: next.message };
+  } catch (error) {
+    noteOf(
+      member,
+      'error',
+      'deadline',
+      `deadline of '${group}' must return { at, message } or undefined: ${messageOf(error)}`,
+    );
+    return undefined;
+  }
+}
+
+function ring(member: LocalMember, alarm: Alarm): void {
+  alarm.at = Infinity;
+  // the state may be half changed; the end of the batch sets the alarm again
+  if (member.batch === 'running' || !isSettled(member) || !isSending(member)) return;
+  const now = groupTimeOf(member);
+  const own = deadlineOf(member);
+  const at = Math.min(nextTimerOf(member), own?.at ?? Infinity);
+  try {
+    if (nextTimerOf(member) <= now) return fireDue(member, alarm, now);
+    // an oldest member of release 0.2.0 waits for its own clock, even if the group's time is ahead
+    if (own && own.at <= now && (member.membership.view?.rank === 0 || leadOfMember(member) > 0))
+      return void (alarm.sent = send(member, own.message, 'total', true));
+  } catch (error) {
+    if (error instanceof GroupFull || error instanceof GroupWedged)
+      return setAlarm(member, alarm, -Infinity, retryMillis);
+    noteOf(
+      member,
+      'error',
+      'deadline',
+      `the message for a deadline of '${member.group}' cannot be sent: ${messageOf(error)}`,
+    );
+  }
+  if (at < Infinity) setAlarm(member, alarm, at, at <= now ? lookMillis : Math.max(waitMillisMin, at - now));
+}
+
+function fireDue(member: LocalMember, alarm: Alarm, now: number): void {
+  // half of the room stays for the member's own multicasts
+  const most = Math.min(firesMax, Math.ceil(roomOf(member) / 2));
+  const fire = internal(kindFire, new Uint8Array(0));
+  for (let left = member.membership.hidden?.timers.countDue(now, most) ?? 0; left > 0; left--)
+    alarm.sent = sendForStay(member, fire);
+}

@@ -1,0 +1,37 @@
+/** Tells `explain`, the metrics and the inspector about pending timers and unconfirmed sends. */
+import type { LocalMember } from '../../host/host.js';
+import type { Explanation, PendingSends, PendingTimers } from '../../types/domain.js';
+import { groupTimeOf } from './group-time.js';
+import { absenceOf } from './transmitting.js';
+
+/** A target counts as slow if it has confirmed nothing for this long, in milliseconds. */
+const slowMillis = 1000;
+
+/** The group's timers and sends, as far as it has any. */
+export function pendingOf(member: LocalMember): Pick<Explanation, 'timers' | 'sends'> {
+  const timers = timersOf(member);
+  const sends = sendsOf(member);
+  return { ...(timers && { timers }), ...(sends.length > 0 && { sends }) };
+}
+
+function timersOf(member: LocalMember): PendingTimers | undefined {
+  const timers = member.membership.hidden?.timers;
+  if (!timers?.first) return undefined;
+  const { at, name } = timers.first;
+  const nextIn = Math.round(at < 0 ? -1 - at : at - groupTimeOf(member));
+  return { count: timers.size, bytes: timers.weight, nextIn, ...(name !== undefined && { nextName: name }) };
+}
+
+function sendsOf(member: LocalMember): PendingSends[] {
+  const { hidden, relay } = member.membership;
+  const all = [...(hidden?.outboxes ?? [])].map(([target, logs]): PendingSends => {
+    const link = logs[0] && relay?.links.get(logs[0]);
+    const waited = link ? member.host.runtime.now() - link.since : 0;
+    const silence = waited >= slowMillis ? `it has confirmed nothing for ${Math.floor(waited / 1000)} s` : undefined;
+    const why = absenceOf(member, target) ?? link?.why ?? silence;
+    const count = logs.reduce((sum, log) => sum + log.count, 0);
+    const bytes = logs.reduce((sum, log) => sum + log.weight, 0);
+    return { target, count, bytes, ...(why !== undefined && { why }) };
+  });
+  return all.sort((one, other) => other.count - one.count);
+}

@@ -1,0 +1,26 @@
+/** Lets a node that leaves its domain wait for the sends of its groups in memory: it may have their last replica. */
+import { isSettled } from '../../../lib/member/phase.js';
+import type { LocalMember } from '../../host/host.js';
+import { absenceOf } from './transmitting.js';
+
+/** The wait looks this often, in milliseconds. */
+const lookMillis = 5;
+
+/** Resolves when the targets that exist have confirmed the sends so far. Undefined if there is nothing to wait for. */
+export function untilConfirmed(member: LocalMember): Promise<void> | undefined {
+  const { membership, host } = member;
+  if (member.isDurable || !membership.hidden) return undefined;
+  const ends = [...membership.hidden.outboxes].flatMap(([target, logs]) =>
+    logs.map((log) => ({ target, log, last: log.last })),
+  );
+  const isDone = () =>
+    member.membership !== membership ||
+    !isSettled(member) ||
+    host.phase !== 'running' ||
+    ends.every(({ target, log, last }) => log.confirmed >= last || absenceOf(member, target) !== undefined);
+  if (isDone()) return undefined;
+  return new Promise((resolve) => {
+    const look = (): void => (isDone() ? resolve() : void host.runtime.after(lookMillis, look, 'background'));
+    look();
+  });
+}

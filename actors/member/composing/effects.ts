@@ -1,0 +1,193 @@
+/**
+ * `ctx.send`, `ctx.after` and `ctx.cancel`. A call only stages its effect. When the user's function has returned, the
+ * effects go into the hidden state (host/hidden-state.ts); if it throws, they are dropped.
+ *
+ * Invariant: whether a call throws depends only on the replicated state and the call's arguments.
+ */
+import { inspect } from 'node:util';
+import { must } from '../../../lib/assert.js';
+import {
+  effectBytesMax,
+  sendsBytesMax,
+  sendsMax,
+  timerNameLengthMax,
+  timersBytesMax,
+  timersMax,
+} from '../../../lib/limits.js';
+import { contextIfFits } from '../../codec/trace-context.js';
+import { encodeValue } from '../../codec/values.js';
+import { isWellFormed } from '../../codec/wire-format.js';
+import { createHidden, type HiddenState, type Staged, type StagedEffect } from '../../host/hidden-state.js';
+import type { LocalMember } from '../../host/host.js';
+import { checkKeys } from '../../host/options.js';
+import { groupBehind } from '../../messages/references.js';
+import { SendLog, weightOf } from '../../queues/send-log.js';
+import { PendingTimer, weightOfTimer } from '../../queues/timers.js';
+import { sendTo, type SendTarget, type TimerOptions } from '../../types/composing.js';
+import { BacklogFull, EffectRefused, InvalidOption, MessageTooLarge, NotEncodable } from '../../types/errors.js';
+import { isMixed } from '../views.js';
+import { traceSend, traceTimer } from './tracing.js';
+
+/** Throws {@link EffectRefused} unless the call with this context may have effects. Returns those that it has so far. */
+export function stagedFor(member: LocalMember, ctx: object, call: EffectRefused['call'], isDirect: boolean): Staged {
+  const { membership } = member;
+  if (membership.call === ctx && membership.staged) return membership.staged;
+  const why = obstacleTo(member, ctx, isDirect);
+  if (why !== undefined) throw new EffectRefused(member.group, call, why);
+  return (membership.staged = { effects: [], sends: 0, sendsWeight: 0, timers: 0, timersWeight: 0 });
+}
+
+function obstacleTo(member: LocalMember, ctx: object, isDirect: boolean): string | undefined {
+  if (member.settings.kind === 'plain') return 'its members have no common state; spawn it with spawnReplicated';
+  if (member.order !== 'total') return `its replicas may differ in the order '${member.order}'; use the order 'total'`;
+  if (member.merging) return "with whenCut: 'both' each side of a partition would do it again; remove that prop";
+  if (isDirect) return 'onDirect runs at one replica only; multicast a message, and make the call in the function';
+  if (member.membership.call !== ctx) return 'the call that got this context has ended; make it before you return';
+  return hasOlderMember(member) ? `${olderMember}; upgrade all its members first` : undefined;
+}
+
+/** Why a group cannot begin to have a hidden state. */
+export const olderMember = 'a member runs release 0.2.0 or an earlier one';
+
+/**
+ * True if a member of an earlier release may have the group's state. Once there is a hidden state, donors turn such
+ * nodes away, so one in the view does no harm.
+ */
+export function hasOlderMember({ membership: { hidden, view } }: LocalMember): boolean {
+  return hidden === undefined && (view === undefined || isMixed(view));
+}
+
+/** The group's hidden state. Creates it on first use. */
+export function hiddenOf({ membership }: LocalMember): HiddenState {
+  return (membership.hidden ??= createHidden(must(membership.viewInfo, 'the view of a call')));
+}
+
+/** Stages a `ctx.send`. */
+export function stageSend(member: LocalMember, staged: Staged, to: unknown, given: unknown): void {
+  const { host, group, membership } = member;
+  const redirected = isSendTarget(to) ? to[sendTo](given) : undefined;
+  const target = redirected ? redirected.group : groupBehind(host, to);
+  if (typeof target !== 'string' || target === '') {
+    const kinds = 'the ref of a group in this domain, a jobs queue or a topic';
+    throw new InvalidOption(`ctx.send needs ${kinds}, not ${inspect(to, { depth: 0, breakLength: Infinity })}`);
+  }
+  // not in the target's codec: a replica without a member of the target does not know it
+  const message = checked(encodeValue(redirected ? redirected.message : given, host.refs));
+  const count = (membership.hidden?.unconfirmed ?? 0) + staged.sends;
+  const weight = (membership.hidden?.unconfirmedWeight ?? 0) + staged.sendsWeight;
+  if (count >= sendsMax || weight + message.length > sendsBytesMax)
+    throw new BacklogFull(group, 'sends', count, weight, slowestTarget(membership.hidden) ?? target);
+  staged.sends += 1;
+  staged.sendsWeight += message.length;
+  staged.effects.push({ kind: 'send', target, message: host.tracing ? inSpan(member, target, message) : message });
+}
+
+function isSendTarget(to: unknown): to is SendTarget<unknown> {
+  return typeof (to as Partial<SendTarget<unknown>> | null | undefined)?.[sendTo] === 'function';
+}
+
+/** Each replica has a span for the send. That of the replica which transmits it becomes the parent at the target. */
+function inSpan({ host }: LocalMember, target: string, message: Uint8Array): Uint8Array {
+  const span = host.tracing?.begin(target, 'send');
+  span?.end();
+  return span ? contextIfFits(span.context, message, Infinity) : message;
+}
+
+function checked(message: Uint8Array): Uint8Array {
+  if (message.length > effectBytesMax) throw new MessageTooLarge(message.length, effectBytesMax, 'effect');
+  if (message.length === 0) throw new NotEncodable('message', 'the codec gave no bytes');
+  return message;
+}
+
+/** The target with the most unconfirmed sends. */
+function slowestTarget(hidden: HiddenState | undefined): string | undefined {
+  let slowest: { readonly target: string; readonly weight: number } | undefined;
+  for (const [target, logs] of hidden?.outboxes ?? []) {
+    const weight = logs.reduce((sum, log) => sum + log.weight, 0);
+    if (weight > (slowest?.weight ?? 0)) slowest = { target, weight };
+  }
+  return slowest?.target;
+}
+
+/** Stages a `ctx.after`. `time` is undefined in `onView`, whose time may be long ago. */
+export function stageTimer(
+  { group, codec, membership }: LocalMember,
+  staged: Staged,
+  time: number | undefined,
+  [millis, given, options]: readonly [number, unknown, TimerOptions | undefined],
+): void {
+  if (typeof millis !== 'number' || !Number.isFinite(millis))
+    throw new InvalidOption(`ctx.after needs a finite number of milliseconds, not ${inspect(millis)}`);
+  if (options !== undefined) checkKeys('ctx.after', options, ['name']);
+  const name = options?.name === undefined ? undefined : checkedName('ctx.after', options.name);
+  const bytes = checked(codec.encode(given));
+  const timers = membership.hidden?.timers;
+  const replaced = name === undefined ? undefined : timers?.named(name);
+  const count = (timers?.size ?? 0) + staged.timers;
+  const weight = (timers?.weight ?? 0) + staged.timersWeight;
+  const added = Math.max(
+    0,
+    weightOfTimer(name, bytes.length) - weightOfTimer(replaced?.name, replaced?.message.length ?? 0),
+  );
+  if ((count >= timersMax && !replaced) || weight + added > timersBytesMax)
+    throw new BacklogFull(group, 'timers', count, weight);
+  staged.timers += replaced ? 0 : 1;
+  staged.timersWeight += added;
+  const delay = Math.max(0, Math.ceil(millis));
+  const message = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+  staged.effects.push({ kind: 'after', at: time === undefined ? -1 - delay : time + delay, name, message });
+}
+
+/** Stages a `ctx.cancel`. */
+export function stageCancel(staged: Staged, name: unknown): void {
+  staged.effects.push({ kind: 'cancel', name: checkedName('ctx.cancel', name) });
+}
+
+function checkedName(call: string, name: unknown): string {
+  if (typeof name === 'string' && name.length <= timerNameLengthMax && isWellFormed(name)) return name;
+  const shown = inspect(name, { depth: 0, maxStringLength: 40 });
+  throw new InvalidOption(
+    `${call} needs a well-formed string of up to ${timerNameLengthMax} characters as a name, not ${shown}`,
+  );
+}
+
+/** Ends the open call of the user's function, which has returned. */
+export function endCall(member: LocalMember): void {
+  const { membership } = member;
+  const { staged } = membership;
+  if (staged !== undefined) for (const effect of staged.effects) commit(member, effect);
+  membership.call = membership.staged = undefined;
+}
+
+/** Ends the open call of the user's function, which has thrown. */
+export function abortCall({ membership }: LocalMember): void {
+  membership.call = membership.staged = undefined;
+}
+
+function commit(member: LocalMember, effect: StagedEffect): void {
+  if (effect.kind === 'send') return commitSend(member, hiddenOf(member), effect.target, effect.message);
+  const earlier = effect.name === undefined ? undefined : member.membership.hidden?.timers.named(effect.name);
+  if (earlier) {
+    hiddenOf(member).timers.remove(earlier);
+    traceTimer(member, 'cancel', earlier);
+  }
+  if (effect.kind === 'cancel') return;
+  const { timers } = hiddenOf(member);
+  const timer = new PendingTimer(effect.at, ++timers.made, effect.name, effect.message);
+  timers.add(timer);
+  traceTimer(member, 'set', timer);
+}
+
+function commitSend(member: LocalMember, hidden: HiddenState, target: string, message: Uint8Array): void {
+  const { founding, numbers, outboxes } = hidden;
+  let log = outboxes.get(target)?.at(-1);
+  if (log?.founding !== founding) {
+    log = new SendLog(founding, numbers.get(target) ?? 0);
+    outboxes.set(target, [...(outboxes.get(target) ?? []), log]);
+  }
+  log.append(message);
+  numbers.set(target, log.last);
+  hidden.unconfirmed += 1;
+  hidden.unconfirmedWeight += weightOf(message);
+  traceSend(member, target, log, message);
+}

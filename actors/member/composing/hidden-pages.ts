@@ -1,0 +1,184 @@
+/**
+ * The hidden state in a transfer or a snapshot. It goes in chunks of its own, *pages*, before the first chunk of the
+ * user's state. A chunk begins with four bytes that no head of a state has (../state-head.ts). The next byte is 1 if the
+ * page goes on in the next chunk. A page is the CBOR of `[kind, rows]`; docs/disk-format.md lists the rows.
+ */
+import { decode } from '../../codec/decoder.js';
+import { encode } from '../../codec/encoder.js';
+import { blocksOf, lengthAt, lengthBytes, prefixBytes } from '../../codec/send-batch.js';
+import { noRefs } from '../../codec/wire-format.js';
+import { createHidden, type HiddenState } from '../../host/hidden-state.js';
+import { SendLog, weightOf } from '../../queues/send-log.js';
+import { PendingTimer } from '../../queues/timers.js';
+import { NotDecodable } from '../../types/errors.js';
+
+const mark = [0xff, 0xff, 0xff, 0xfe];
+const Page = { start: 0, numbers: 1, counters: 2, cursors: 3, sends: 4, timers: 5 } as const;
+/** A page is full at about this size. One row may be larger, and then takes several chunks. */
+const pageBytes = 128 * 1024;
+
+type Row = readonly unknown[];
+
+/** True for a chunk with a page, or with a part of one. */
+export function isPage(chunk: Uint8Array): boolean {
+  return mark.every((byte, i) => chunk[i] === byte);
+}
+
+/** The chunks for the hidden state as of this call. The group may go on while they are read. */
+export function pagesOf(hidden: HiddenState): Iterable<Uint8Array> {
+  const { view, founding, timers } = hidden;
+  const counters = [...hidden.counters.values()].flat();
+  const logs = [...hidden.outboxes].flatMap(([target, all]) =>
+    all.map((log) => [target, log.founding, log.confirmed, log.entries] as const),
+  );
+  return chunksOf([
+    [Page.start, [[view.domain, view.groupId, view.id, founding, timers.made]]],
+    [Page.numbers, [...hidden.numbers]],
+    [Page.counters, counters.map((each) => [each.source, each.founding, each.isDurable, each.last, each.time])],
+    [
+      Page.cursors,
+      [...hidden.cursors].map(([id, { counter, offset, closing }]) => [
+        id,
+        counter.source,
+        counter.founding,
+        offset,
+        closing,
+      ]),
+    ],
+    [Page.sends, rowsOfSends(logs)],
+    [Page.timers, rowsOfTimers(timers.all())],
+  ]);
+}
+
+function* rowsOfSends(logs: readonly (readonly [string, string, number, Uint8Array])[]): Iterable<Row> {
+  for (const [target, founding, confirmed, entries] of logs) {
+    for (let from = 0, to = 0; from < entries.length; from = to) {
+      while (to < entries.length && to - from < pageBytes) to += lengthBytes + lengthAt(entries, to);
+      yield [target, founding, confirmed, entries.subarray(from, to)];
+    }
+  }
+}
+
+function* rowsOfTimers(timers: readonly PendingTimer[]): Iterable<Row> {
+  for (const { at, number, name, message } of timers) yield [at, number, name, message];
+}
+
+function* chunksOf(tables: readonly (readonly [kind: number, rows: Iterable<Row>])[]): Iterable<Uint8Array> {
+  for (const [kind, rows] of tables) {
+    let page: Row[] = [];
+    let bytes = 0;
+    for (const row of rows) {
+      page.push(row);
+      for (const cell of row) bytes += typeof cell === 'string' || cell instanceof Uint8Array ? 4 + cell.length : 8;
+      if (bytes < pageBytes) continue;
+      yield* partsOf(encode([kind, page], noRefs));
+      page = [];
+      bytes = 0;
+    }
+    if (page.length > 0) yield* partsOf(encode([kind, page], noRefs));
+  }
+}
+
+/** A chunk has at most this many bytes of a page. */
+const partBytes = 256 * 1024;
+
+function* partsOf(page: Uint8Array): Iterable<Uint8Array> {
+  for (let at = 0; at < page.length; at += partBytes) {
+    const part = page.subarray(at, at + partBytes);
+    const chunk = new Uint8Array(mark.length + 1 + part.length);
+    chunk.set([...mark, at + partBytes < page.length ? 1 : 0]);
+    chunk.set(part, mark.length + 1);
+    yield chunk;
+  }
+}
+
+/** Builds a hidden state from its chunks. */
+export class PageReader {
+  hidden: HiddenState | undefined;
+  #parts: Uint8Array[] = [];
+
+  /** Takes the next chunk for which {@link isPage} holds. Throws {@link NotDecodable}. */
+  push(chunk: Uint8Array): void {
+    this.#parts.push(chunk.subarray(mark.length + 1));
+    if (chunk[mark.length] === 1) return;
+    const page = decode(Buffer.concat(this.#parts.splice(0)), noRefs);
+    const [kind, rows] = Array.isArray(page) ? (page as unknown[]) : [];
+    const types = typeof kind === 'number' ? cellTypes[kind] : undefined;
+    if (!types || !Array.isArray(rows) || !rows.every((row) => fits(row, types))) throw malformed();
+    for (const row of rows as never[]) {
+      if (kind === Page.start) this.hidden = startOf(row);
+      else if (this.hidden) loaders[kind as keyof typeof loaders](this.hidden, row);
+      else throw malformed();
+    }
+  }
+}
+
+function malformed(): NotDecodable {
+  return new NotDecodable('malformed timers or sends in a state');
+}
+
+/** The types of the cells of a row, by the kind of page. */
+const cellTypes = [
+  ['string', 'number', 'number', 'string', 'number'],
+  ['string', 'number'],
+  ['string', 'string', 'boolean', 'number', 'number'],
+  ['string', 'string', 'string', 'number', 'number'],
+  ['string', 'string', 'number', 'bytes'],
+  ['number', 'number', 'string undefined', 'string'],
+];
+
+function fits(row: unknown, types: readonly string[]): boolean {
+  return (
+    Array.isArray(row) &&
+    types.every((type, i) => type.includes(row[i] instanceof Uint8Array ? 'bytes' : typeof row[i]))
+  );
+}
+
+function startOf([domain, groupId, id, founding, made]: [string, number, number, string, number]): HiddenState {
+  const hidden = createHidden({ domain, groupId, id });
+  hidden.founding = founding;
+  hidden.timers.made = made;
+  return hidden;
+}
+
+const loaders = {
+  [Page.numbers]({ numbers }: HiddenState, [target, number]: [string, number]): void {
+    numbers.set(target, number);
+  },
+  [Page.counters](
+    { counters }: HiddenState,
+    [source, founding, isDurable, last, time]: [string, string, boolean, number, number],
+  ): void {
+    counters.set(source, [...(counters.get(source) ?? []), { source, founding, isDurable, last, time }]);
+  },
+  [Page.cursors](
+    { counters, cursors }: HiddenState,
+    [id, source, founding, offset, closing]: [string, string, string, number, number],
+  ): void {
+    const counter = counters.get(source)?.find((each) => each.founding === founding);
+    if (!counter) throw malformed();
+    cursors.set(id, { counter, offset, closing });
+  },
+  [Page.sends](
+    hidden: HiddenState,
+    [target, founding, confirmed, entries]: [string, string, number, Uint8Array],
+  ): void {
+    const logs = hidden.outboxes.get(target) ?? [];
+    if (logs.at(-1)?.founding !== founding) logs.push(new SendLog(founding, confirmed));
+    hidden.outboxes.set(target, logs);
+    for (const payload of blocksOf(entries)) {
+      const message = payload.subarray(prefixBytes);
+      logs.at(-1)?.append(message);
+      hidden.unconfirmed += 1;
+      hidden.unconfirmedWeight += weightOf(message);
+    }
+  },
+  [Page.timers](
+    { timers }: HiddenState,
+    [at, number, name, message]: [number, number, string | undefined, string],
+  ): void {
+    if (name !== undefined && timers.named(name)) throw malformed();
+    // text with the decoder's own layout could take two bytes for each character
+    timers.add(new PendingTimer(at, number, name, Buffer.from(message, 'latin1').toString('latin1')));
+  },
+};

@@ -1,0 +1,149 @@
+/**
+ * Applies the internal multicasts that change the hidden state: sends that arrive, timers that fire, and the relay's
+ * markers. A log replays them in the same way.
+ *
+ * A send counts as received, and a timer as fired, before the user's function sees its message. So a message at which
+ * the function throws does not come again.
+ */
+import type { Delivery } from '../../../lib/events.js';
+import { foundingsKept } from '../../../lib/limits.js';
+import { decode } from '../../codec/decoder.js';
+import { encode } from '../../codec/encoder.js';
+import { bodyOf, kindFire, kindOpen, kindRelayed, kindSent } from '../../codec/internal.js';
+import { isCount, prefixBytes, unpackHeader } from '../../codec/send-batch.js';
+import { messageAt } from '../../codec/trace-context.js';
+import { decodePart } from '../../codec/values.js';
+import { Marker, noRefs } from '../../codec/wire-format.js';
+import type { BatchCursor, HiddenState } from '../../host/hidden-state.js';
+import { type LocalMember, tell } from '../../host/host.js';
+import { PendingTimer, type Timers } from '../../queues/timers.js';
+import { NotDecodable } from '../../types/errors.js';
+import { hasOlderMember, hiddenOf } from './effects.js';
+import { traceReceived, traceTimer } from './tracing.js';
+
+/** The result of {@link takeIndirect} if the user's function has nothing to do. */
+export const noMessage = Symbol('no message');
+
+/** True for a multicast that may bring the user's function a send or a timer's message. */
+export function isIndirect({ among: { bytes }, start, end }: Delivery): boolean {
+  return (
+    bytes[start] === Marker.internal &&
+    end > start + 1 &&
+    (bytes[start + 1] === kindSent || bytes[start + 1] === kindFire)
+  );
+}
+
+/** Takes such a multicast, and returns the message for the user's function. Throws {@link NotDecodable}. */
+export function takeIndirect(member: LocalMember, item: Delivery): unknown {
+  const { hidden } = member.membership;
+  if (!hidden) return noMessage;
+  return item.among.bytes[item.start + 1] === kindSent
+    ? takeSent(member, hidden, item)
+    : fire(member, hidden.timers, item);
+}
+
+function takeSent(member: LocalMember, hidden: HiddenState, item: Delivery): unknown {
+  const cursor = cursorAt(hidden, item);
+  // anything but the next number is a repetition, or follows a batch that was lost
+  if (!cursor || item.message + cursor.offset !== cursor.counter.last + 1) return noMessage;
+  cursor.counter.last += 1;
+  traceReceived(member, cursor.counter, item);
+  const { among, start, end } = item;
+  // the contact has left out a message that it refused
+  if (end === start + prefixBytes) return noMessage;
+  return decodePart(among.bytes, member.host.refs, messageAt(among.bytes, start + prefixBytes, end), end);
+}
+
+/** The batch to which a multicast belongs, if its header has counted. */
+function cursorAt({ cursors }: HiddenState, { from, message }: Delivery): BatchCursor | undefined {
+  const cursor = cursors.get(from.id);
+  return cursor && message <= cursor.closing ? cursor : undefined;
+}
+
+function fire(member: LocalMember, timers: Timers, item: Delivery): unknown {
+  for (let first = timers.first; first && first.at < 0; first = timers.first) {
+    timers.remove(first);
+    timers.add(new PendingTimer(item.time - 1 - first.at, first.number, first.name, first.message));
+  }
+  const { first } = timers;
+  if (!first || first.at > item.time) return noMessage;
+  timers.remove(first);
+  traceTimer(member, 'fire', first, item);
+  return member.codec.decode(new Uint8Array(Buffer.from(first.message, 'latin1')));
+}
+
+/** Takes an internal multicast that is no message for the user's function. Throws {@link NotDecodable}. */
+export function takeBookkeeping(member: LocalMember, kind: number, item: Delivery): void {
+  const { hidden } = member.membership;
+  if (kind === kindOpen && !hasOlderMember(member)) openBatch(hiddenOf(member), item);
+  else if (kind === kindRelayed && hidden) takeMarker(hidden, item);
+}
+
+function openBatch({ counters, cursors }: HiddenState, { payload, from, message, view, time }: Delivery): void {
+  const { source, founding, isDurable, floor, first, count } = unpackHeader(bodyOf(payload));
+  const known = counters.get(source) ?? [];
+  let counter = known.find((each) => each.founding === founding);
+  if (!counter) {
+    counter = { source, founding, isDurable, last: 0, time };
+    counters.set(source, [...known, counter].slice(-foundingsKept));
+    for (const [id, cursor] of cursors)
+      if (!counters.get(cursor.counter.source)?.includes(cursor.counter)) cursors.delete(id);
+  }
+  // this state lacks the sends below the floor if the group has begun anew since it confirmed them
+  counter.last = Math.max(counter.last, floor);
+  counter.time = time;
+  cursors.set(from.id, { counter, offset: first - message - 1, closing: message + count + 1 });
+  if (cursors.size > view.members.length)
+    for (const id of cursors.keys()) if (!view.members.some((member) => member.id === id)) cursors.delete(id);
+}
+
+/** Tells the source's relay how far the group has its sends. The core holds the reply until that is on all disks. */
+export function answerBatch({ host, group, membership: { hidden, me } }: LocalMember, item: Delivery): void {
+  const { request } = item;
+  if (!request || me?.id !== host.incarnation.id) return;
+  const last = (hidden && cursorAt(hidden, item)?.counter.last) ?? 0;
+  tell(host, {
+    kind: 'reply',
+    group,
+    request: { client: request.client, number: request.number },
+    payload: encode(last, noRefs),
+  });
+}
+
+/** What a marker says: up to which number targets have confirmed a founding, and which sources are gone for good. */
+export type MarkerBody = readonly [
+  confirmed: readonly (readonly [target: string, founding: string, number: number])[],
+  vanished: readonly string[],
+];
+
+function takeMarker(hidden: HiddenState, { payload }: Delivery): void {
+  const said = decode(bodyOf(payload), noRefs);
+  if (!isMarkerBody(said)) throw new NotDecodable('malformed marker of sends');
+  const [confirmed, vanished] = said;
+  for (const [target, founding, number] of confirmed) confirm(hidden, target, founding, number);
+  for (const source of vanished) {
+    hidden.counters.delete(source);
+    for (const [id, { counter }] of hidden.cursors) if (counter.source === source) hidden.cursors.delete(id);
+  }
+}
+
+function isMarkerBody(said: unknown): said is MarkerBody {
+  const [confirmed, vanished] = Array.isArray(said) ? (said as unknown[]) : [];
+  return (
+    Array.isArray(vanished) &&
+    Array.isArray(confirmed) &&
+    confirmed.every((row) => Array.isArray(row) && isCount(row[2]))
+  );
+}
+
+function confirm(hidden: HiddenState, target: string, founding: string, number: number): void {
+  const [log, ...later] = hidden.outboxes.get(target) ?? [];
+  if (log?.founding !== founding) return;
+  const { count, weight } = log;
+  log.confirm(number);
+  hidden.unconfirmed -= count - log.count;
+  hidden.unconfirmedWeight -= weight - log.weight;
+  if (log.count > 0) return;
+  if (later.length > 0) hidden.outboxes.set(target, later);
+  else hidden.outboxes.delete(target);
+}

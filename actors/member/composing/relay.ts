@@ -1,0 +1,136 @@
+/**
+ * The oldest member of a source transmits its sends: it is the *relay*. Its successor goes on from the last
+ * confirmation in the replicated state, and the target drops what comes twice.
+ *
+ * A send may leave only when the source cannot lose its cause. So the relay multicasts a uniform *marker*. When it has
+ * applied that, every member that goes on has all causes before it; in a durable group it also waits for the disks.
+ * The same marker tells the replicas what the targets have confirmed. One marker is under way at a time.
+ */
+import type { Delivery } from '../../../lib/events.js';
+import { isSending, isSettled } from '../../../lib/member/phase.js';
+import { encode } from '../../codec/encoder.js';
+import { internal, kindRelayed } from '../../codec/internal.js';
+import { noRefs } from '../../codec/wire-format.js';
+import type { HiddenState, Relay, RelayLink } from '../../host/hidden-state.js';
+import type { LocalMember } from '../../host/host.js';
+import { sendForStay } from '../../messages/sending.js';
+import type { SendLog } from '../../queues/send-log.js';
+import { GroupFull } from '../../types/errors.js';
+import type { MarkerBody } from './receiving.js';
+import { transmit } from './transmitting.js';
+import { sweepMillis, vanishedSources } from './vanished.js';
+
+/** A marker that has only confirmations waits this long, so that it can carry more of them. In milliseconds. */
+const confirmMillis = 10;
+
+/** True if this member acts for its group now. */
+export function isOldest(member: LocalMember): boolean {
+  return member.membership.view?.rank === 0 && isSettled(member) && isSending(member);
+}
+
+/** Calls `run` after a while, if the member is in the same stay then. */
+export function later(member: LocalMember, millis: number, run: () => void): object {
+  const { membership } = member;
+  return member.host.runtime.after(millis, () => member.membership === membership && run(), 'background');
+}
+
+/** Does what the relay has to do now. Called after each batch of the member, and when a target has answered. */
+export function relay(member: LocalMember, isDelayOver = false): void {
+  const { membership } = member;
+  const { hidden } = membership;
+  if (!hidden || !isOldest(member)) return;
+  const state = (membership.relay ??= {
+    links: new Map(),
+    marker: 0,
+    unsynced: [],
+    isDelaying: false,
+    isSweeping: false,
+    vanished: [],
+  });
+  if (hidden.counters.size > 0 && !state.isSweeping) sweepLater(member, hidden, state);
+  let hasNew = state.vanished.length > 0;
+  let hasConfirmed = false;
+  for (const [target, [log]] of hidden.outboxes) {
+    if (!log) continue;
+    const link = linkOf(member, state, log);
+    transmit(member, target, log, link, relay);
+    // a target that is held up needs no more sends, and so no marker
+    hasNew ||= log.last > link.marked && link.sent >= link.released;
+    hasConfirmed ||= link.confirmed > log.confirmed;
+  }
+  if (state.marker > 0) return;
+  if (hasNew || (hasConfirmed && isDelayOver)) sendMarker(member, hidden, state);
+  else if (hasConfirmed) delay(member, state);
+}
+
+function linkOf({ host }: LocalMember, { links }: Relay, log: SendLog): RelayLink {
+  let link = links.get(log);
+  if (link) return link;
+  const { confirmed } = log;
+  const progress = { marked: confirmed, released: confirmed, sent: confirmed, confirmed };
+  link = {
+    ...progress,
+    underway: 0,
+    round: 0,
+    failures: 0,
+    isPaused: false,
+    why: undefined,
+    since: host.runtime.now(),
+  };
+  links.set(log, link);
+  return link;
+}
+
+function delay(member: LocalMember, state: Relay): void {
+  if (state.isDelaying) return;
+  state.isDelaying = true;
+  later(member, confirmMillis, () => {
+    state.isDelaying = false;
+    relay(member, true);
+  });
+}
+
+function sweepLater(member: LocalMember, hidden: HiddenState, state: Relay): void {
+  state.isSweeping = true;
+  later(member, sweepMillis, () => {
+    state.isSweeping = false;
+    state.vanished = vanishedSources(member, hidden);
+    relay(member);
+  });
+}
+
+function sendMarker(member: LocalMember, { outboxes }: HiddenState, state: Relay): void {
+  const confirmed = [...outboxes].flatMap(([target, [log]]) => {
+    const number = (log && state.links.get(log)?.confirmed) ?? 0;
+    return log && number > log.confirmed ? [[target, log.founding, number] as const] : [];
+  });
+  const body: MarkerBody = [confirmed, state.vanished];
+  try {
+    state.marker = sendForStay(member, internal(kindRelayed, encode(body, noRefs)));
+    state.vanished = [];
+  } catch (error) {
+    if (!(error instanceof GroupFull)) throw error;
+    delay(member, state);
+  }
+}
+
+/** Called when the member has applied a marker. If it is its own, the sends before it may leave. */
+export function markerApplied(member: LocalMember, { from, message, position }: Delivery): void {
+  const { relay: state, hidden, me } = member.membership;
+  if (!state || !hidden || from.id !== me?.id || message !== state.marker) return;
+  state.marker = 0;
+  for (const log of state.links.keys()) if (log.count === 0) state.links.delete(log);
+  // only the oldest founding: its successor leaves when the source cannot transmit that one again
+  const ends = [...hidden.outboxes.values()].flatMap(([log]) =>
+    log ? [[linkOf(member, state, log), log.last] as const] : [],
+  );
+  for (const [link, last] of ends) link.marked = last;
+  state.unsynced.push({ position, ends });
+  if (!member.isDurable) releaseSynced(member, position);
+}
+
+/** Called when the group cannot lose anything up to this position any more. */
+export function releaseSynced({ membership: { relay: state } }: LocalMember, position: number): void {
+  while (state?.unsynced[0] && state.unsynced[0].position <= position)
+    for (const [link, last] of state.unsynced.shift()?.ends ?? []) link.released = last;
+}

@@ -1,0 +1,32 @@
+/**
+ * Finds the sources whose counters a target may forget. That is safe only if the source can never transmit one of its
+ * old sends again, so every state that it had must be gone.
+ */
+import { tombstoneOf } from '../../../lib/membership/restart/ledger.js';
+import type { HiddenState } from '../../host/hidden-state.js';
+import type { LocalMember } from '../../host/host.js';
+import { groupTimeOf } from './group-time.js';
+
+/** The oldest member looks this often, in milliseconds. */
+export const sweepMillis = 10 * 60_000;
+/** A source must have been silent for this long, in milliseconds. */
+const silenceMillis = 24 * 60 * 60_000;
+
+/**
+ * The silent sources that have no member, and whose state no excluded node may hold. A durable one may come back from
+ * any disk, so it counts only once an operator has deleted it.
+ */
+export function vanishedSources(member: LocalMember, { counters }: HiddenState): string[] {
+  const { domain, incarnation } = member.host;
+  const config = domain.value;
+  const ledger = incarnation.core?.membership.ledger;
+  if (!config || !ledger) return [];
+  const before = groupTimeOf(member) - silenceMillis;
+  const isHeld = (source: string) => config.roster?.holders.some(({ groups }) => groups.includes(source)) === true;
+  return [...counters]
+    .filter(([source]) => !config.groups.has(source) && !isHeld(source))
+    .filter(([source, all]) =>
+      all.every(({ time, isDurable }) => time < before && (!isDurable || tombstoneOf(ledger, source))),
+    )
+    .map(([source]) => source);
+}

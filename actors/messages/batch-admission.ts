@@ -1,0 +1,90 @@
+/**
+ * The contact's part in `ctx.send`: it checks a batch of sends that came as a request, and multicasts them one by one
+ * (codec/send-batch.ts). The target's counters drop repetitions, so it does no harm if the contact gets only half-way.
+ */
+import type { RequestId } from '../../lib/events.js';
+import { nameOf } from '../../lib/ids.js';
+import { messageOf } from '../../transport/errors.js';
+import { internal, kindClose, kindOpen, kindSent } from '../codec/internal.js';
+import { packHeader, prefixBytes, type SendBatch, unpackBatch } from '../codec/send-batch.js';
+import { messageAt } from '../codec/trace-context.js';
+import { decodePart } from '../codec/values.js';
+import { apart, isPromise } from '../host/calls.js';
+import type { LocalMember } from '../host/host.js';
+import { textOf } from '../host/logging.js';
+import { noteOf } from '../host/registry.js';
+import { GroupFull } from '../types/errors.js';
+import { roomOf, sendForStay } from './sending.js';
+
+/** The sends of a batch that may go to the group. A refused one has lost its message, and only takes its number. */
+export class AdmittedBatch {
+  readonly payloads: Uint8Array[] = [];
+
+  constructor(readonly batch: SendBatch) {}
+}
+
+const nothing = new Uint8Array(0);
+
+/** Checks a batch. Returns the reason if the group cannot take it now; the source tries again later. */
+export function judgeBatch(member: LocalMember, client: RequestId['client'], payload: Uint8Array): BatchVerdict {
+  const { host, membership, merging } = member;
+  if (merging) return "a group with whenCut: 'both' takes no sends";
+  if (!membership.hidden && !host.laterNodes.areUpToDate(membership.viewInfo?.members ?? []))
+    return 'one of its members runs release 0.2.0 or an earlier one';
+  try {
+    return judgeRest(member, client, new AdmittedBatch(unpackBatch(payload)));
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+type BatchVerdict = AdmittedBatch | string | Promise<AdmittedBatch | string>;
+
+/** Judges the sends that are not admitted yet, one after the other. */
+function judgeRest(member: LocalMember, client: RequestId['client'], admitted: AdmittedBatch): BatchVerdict {
+  const { payloads, header } = admitted.batch;
+  const take = (verdict: unknown): boolean => {
+    if (verdict instanceof GroupFull) return false;
+    const payload = payloads[admitted.payloads.length] as Uint8Array;
+    admitted.payloads.push(verdict === true ? payload : refused(member, header.source, verdict));
+    return true;
+  };
+  const full = () => (admitted.payloads.length > 0 ? admitted : 'it is full');
+  while (admitted.payloads.length < payloads.length) {
+    const verdict = judgeSend(member, client, payloads[admitted.payloads.length] as Uint8Array);
+    if (isPromise(verdict))
+      return verdict.catch(verdictOn).then((later) => (take(later) ? judgeRest(member, client, admitted) : full()));
+    if (!take(verdict)) return full();
+  }
+  return admitted;
+}
+
+function judgeSend({ behavior: { accept }, host }: LocalMember, id: RequestId['client'], payload: Uint8Array): unknown {
+  if (!accept) return true;
+  try {
+    const message = decodePart(payload, host.refs, messageAt(payload, prefixBytes, payload.length), payload.length);
+    return apart(() => accept({ message, from: { name: nameOf(id), id } }));
+  } catch (error) {
+    return verdictOn(error);
+  }
+}
+
+/** An `accept` that throws {@link GroupFull} makes the send wait. Any other error refuses it. */
+function verdictOn(error: unknown): GroupFull | string {
+  return error instanceof GroupFull ? error : `accept threw: ${textOf(error)}`;
+}
+
+function refused(member: LocalMember, source: string, verdict: unknown): Uint8Array {
+  const why = typeof verdict === 'string' ? verdict : 'accept said no';
+  noteOf(member, 'error', 'refused send', `a send of '${source}' to '${member.group}' is dropped: ${why}`);
+  return internal(kindSent, nothing);
+}
+
+/** Multicasts as much of a batch as the queue takes. Throws {@link GroupFull}, {@link GroupWedged}, {@link NotAMember}. */
+export function passOnBatch(member: LocalMember, request: RequestId, { batch, payloads }: AdmittedBatch): void {
+  // half of the room stays for the member's own multicasts
+  const count = Math.min(payloads.length, Math.max(1, Math.floor(roomOf(member) / 2) - 2));
+  sendForStay(member, internal(kindOpen, packHeader({ ...batch.header, count })));
+  for (let i = 0; i < count; i++) sendForStay(member, payloads[i] as Uint8Array);
+  sendForStay(member, internal(kindClose, nothing), request);
+}

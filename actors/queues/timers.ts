@@ -1,0 +1,121 @@
+/**
+ * The pending timers of a replicated actor: a binary heap by deadline, then by creation, with an index by name.
+ */
+
+/** One timer. Only `place` ever changes, so a snapshot may keep it while the heap goes on. */
+export class PendingTimer {
+  /** Its index in the heap. */
+  place = 0;
+
+  constructor(
+    /** The deadline in the group's time. A negative one has not begun to run: it is -1 minus the delay. */
+    readonly at: number,
+    /** Counts the timers of the group from 1. */
+    readonly number: number,
+    readonly name: string | undefined,
+    /** The encoded message, one character for each byte. An array of bytes would take a hundred bytes more. */
+    readonly message: string,
+  ) {}
+}
+
+function isBefore(one: PendingTimer, other: PendingTimer): boolean {
+  return one.at < other.at || (one.at === other.at && one.number < other.number);
+}
+
+/** The bytes of a timer that count against a limit. */
+export function weightOfTimer(name: string | undefined, messageBytes: number): number {
+  return messageBytes + (name?.length ?? 0);
+}
+
+/** A priority queue of timers. */
+export class Timers {
+  /** The number of the last timer that was made. */
+  made = 0;
+  /** The sum of {@link weightOfTimer}. */
+  weight = 0;
+  /** A sum over deadlines and numbers, for digests. */
+  checksum = 0;
+  readonly #heap: PendingTimer[] = [];
+  readonly #named = new Map<string, PendingTimer>();
+
+  get size(): number {
+    return this.#heap.length;
+  }
+
+  /** The timer that fires next. */
+  get first(): PendingTimer | undefined {
+    return this.#heap[0];
+  }
+
+  named(name: string): PendingTimer | undefined {
+    return this.#named.get(name);
+  }
+
+  /** All timers as they are now, in an order in which they are quickly added again. */
+  all(): readonly PendingTimer[] {
+    return this.#heap.slice();
+  }
+
+  /** Adds a timer. No other one may have its name. */
+  add(timer: PendingTimer): void {
+    if (timer.name !== undefined) this.#named.set(timer.name, timer);
+    this.#count(timer, 1);
+    this.#rise(timer, this.#heap.length);
+  }
+
+  /** Removes a pending timer. */
+  remove(timer: PendingTimer): void {
+    if (timer.name !== undefined) this.#named.delete(timer.name);
+    this.#count(timer, -1);
+    const last = this.#heap.pop() as PendingTimer;
+    if (last === timer) return;
+    if (isBefore(last, timer)) this.#rise(last, timer.place);
+    else this.#sink(last, timer.place);
+  }
+
+  /** The number of timers that are due at this time, but at most `most`. */
+  countDue(time: number, most: number): number {
+    let count = 0;
+    const places = [0];
+    for (let place = places.pop(); place !== undefined && count < most; place = places.pop()) {
+      if (place >= this.#heap.length || (this.#heap[place] as PendingTimer).at > time) continue;
+      count += 1;
+      places.push(2 * place + 1, 2 * place + 2);
+    }
+    return count;
+  }
+
+  #count({ at, number, name, message }: PendingTimer, sign: 1 | -1): void {
+    this.weight += sign * weightOfTimer(name, message.length);
+    this.checksum ^= Math.imul(at ^ message.length, 2 * number + 1);
+  }
+
+  #put(timer: PendingTimer, place: number): void {
+    this.#heap[place] = timer;
+    timer.place = place;
+  }
+
+  #rise(timer: PendingTimer, place: number): void {
+    while (place > 0) {
+      const above = (place - 1) >> 1;
+      const parent = this.#heap[above] as PendingTimer;
+      if (!isBefore(timer, parent)) break;
+      this.#put(parent, place);
+      place = above;
+    }
+    this.#put(timer, place);
+  }
+
+  #sink(timer: PendingTimer, place: number): void {
+    const heap = this.#heap;
+    for (let left = 2 * place + 1; left < heap.length; left = 2 * place + 1) {
+      const isRight = left + 1 < heap.length && isBefore(heap[left + 1] as PendingTimer, heap[left] as PendingTimer);
+      const below = isRight ? left + 1 : left;
+      const child = heap[below] as PendingTimer;
+      if (!isBefore(child, timer)) break;
+      this.#put(child, place);
+      place = below;
+    }
+    this.#put(timer, place);
+  }
+}
