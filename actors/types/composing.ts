@@ -66,16 +66,16 @@ export interface ReplicatedContext<Msg = never, Answer = unknown> extends Contex
    *
    * Throws {@link BacklogFull}, {@link NotEncodable}, {@link MessageTooLarge}, {@link InvalidOption}.
    */
-  send<Sent>(target: Ref<Sent> | SendTarget<Sent>, message: NoInfer<Sent>): void;
+  readonly send: <Sent>(target: Ref<Sent> | SendTarget<Sent>, message: NoInfer<Sent>) => void;
   /**
    * Gives this actor the message once, when `ctx.time` is at least so many milliseconds later than now. In `onView` the
    * delay begins just after the view.
    *
    * Throws {@link BacklogFull}, {@link NotEncodable}, {@link MessageTooLarge}, {@link InvalidOption}.
    */
-  after(millis: number, message: Msg, options?: TimerOptions): void;
+  readonly after: (millis: number, message: Msg, options?: TimerOptions) => void;
   /** Removes the pending timer with this name, if there is one. */
-  cancel(name: string): void;
+  readonly cancel: (name: string) => void;
 }
 
 /**

@@ -117,6 +117,9 @@ function take(history: History, process: Process, record: Traced, at: number): v
     case 'left':
     case 'excluded':
       return takeEnd(history, process, record);
+    case 'posted':
+    case 'taken':
+    case 'timer':
     case 'gauge':
       return void process.gauges.push(record);
     case 'start':

@@ -157,6 +157,9 @@ export function take(history: PageHistory, record: Seen, every = 1): void {
     case 'internal':
     case 'reborn':
     case 'part':
+    case 'posted':
+    case 'taken':
+    case 'timer':
     case 'gauge':
     case 'durable':
     case 'resumed':

@@ -53,7 +53,7 @@ export class BacklogFull extends Error {
         ? `'${group}' cannot have more timers: ${count} (${bytes} bytes) are pending; ` +
             'cancel those that are not needed, or put less into their messages'
         : `'${group}' cannot send more: ${count} sends (${bytes} bytes) are not confirmed, most of them by ` +
-            `'${target}'; start a member of that group, or send more slowly`,
+            `'${String(target)}'; start a member of that group, or send more slowly`,
     );
   }
 }

@@ -21,6 +21,9 @@ export interface Got {
 /** An actor that keeps all its messages. */
 export type Recorder = GroupRef<unknown, Got[]>;
 
+/** The context of a {@link Recorder}. */
+export type Ctx = ReplicatedContext<unknown>;
+
 /** Spawns a {@link Recorder}, which also calls `act` with each message. */
 export function recorder(
   system: Ref<never>,

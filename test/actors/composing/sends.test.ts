@@ -13,7 +13,7 @@ import {
   spawnMember,
 } from '../../../actors/index.js';
 import { forEachSeed } from '../../../actors/testkit/index.js';
-import { drained, type Got, gotBy, messagesOf, recorder, started, upTo } from './kit.js';
+import { drained, type Ctx, type Got, gotBy, messagesOf, recorder, started, upTo } from './kit.js';
 
 /** A source that passes each message on to `target`. */
 function source(system: Ref<never>, props?: ReplicatedProps<Got[], unknown>) {
@@ -152,10 +152,7 @@ test('groups answer each other by refs in their messages, also asynchronous ones
   const domain = await started(t, {
     spawn: (system) => {
       type Ball = { readonly n: number; readonly from: Ref<unknown> };
-      const play = async (
-        { n, from }: Ball,
-        { send, self }: Parameters<NonNullable<Parameters<typeof recorder>[2]>>[1],
-      ) => {
+      const play = async ({ n, from }: Ball, { send, self }: Ctx) => {
         await Promise.resolve();
         if (n < 6) send(from, { n: n + 1, from: self });
       };

@@ -3,12 +3,12 @@ import test from 'ava';
 import { dispatch, type Ref } from 'nact';
 import { explain, flush, type ReplicatedProps, spawnReplicated, read } from '../../../actors/index.js';
 import { forEachSeed } from '../../../actors/testkit/index.js';
-import { type Got, gotBy, messagesOf, recorder, started, upTo } from './kit.js';
+import { type Ctx, type Got, gotBy, messagesOf, recorder, started, upTo } from './kit.js';
 
 type Order = { after: number; say: unknown; name?: string } | { cancel: string };
 
 function clock(system: Ref<never>, props?: ReplicatedProps<Got[], unknown>) {
-  const act = (order: Order | string, ctx: Parameters<NonNullable<Parameters<typeof recorder>[2]>>[1]): void => {
+  const act = (order: Order | string, ctx: Ctx): void => {
     if (typeof order !== 'object') return;
     if ('cancel' in order) ctx.cancel(order.cancel);
     else ctx.after(order.after, order.say, { name: order.name });
