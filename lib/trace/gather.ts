@@ -117,9 +117,6 @@ function take(history: History, process: Process, record: Traced, at: number): v
     case 'left':
     case 'excluded':
       return takeEnd(history, process, record);
-    case 'posted':
-    case 'taken':
-    case 'timer':
     case 'gauge':
       return void process.gauges.push(record);
     case 'start':
@@ -133,6 +130,9 @@ function take(history: History, process: Process, record: Traced, at: number): v
     case 'adopt':
     case 'internal':
     case 'reborn':
+    case 'posted':
+    case 'taken':
+    case 'timer':
     case 'suspect':
     case 'leased':
     case 'leave':
