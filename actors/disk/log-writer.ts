@@ -37,6 +37,8 @@ export interface FormerLog extends LogExtent {
 /** Writes a new log, or appends to that of an earlier incarnation. */
 export class LogFileWriter implements LogWriter {
   path: string;
+  format: number;
+  #formatInHead: number;
   readonly #salt: number;
   readonly #tail: LogTail;
   #file: OpenFile | undefined;
@@ -59,6 +61,7 @@ export class LogFileWriter implements LogWriter {
     former?: FormerLog,
   ) {
     this.path = former?.path ?? this.#publicPath();
+    this.format = this.#formatInHead = former?.format ?? 1;
     this.#salt = former?.salt ?? home.files.salt();
     this.#incarnationInName = former?.incarnation ?? identity.incarnation;
     this.#synced = former?.end ?? recordsOffset;
@@ -90,8 +93,11 @@ export class LogFileWriter implements LogWriter {
     this.path = freePath(files, path, (n) => draftOf(logName(this.identity.group, this.identity.incarnation, n)));
     this.#file = files.open(this.path, 'create');
     this.#isDraft = true;
-    const head = encodeHead({ ...this.identity, format: 1, kind: 'log', salt: this.#salt });
-    this.#file.writeNow(Buffer.concat([head], recordsOffset), 0);
+    this.#file.writeNow(Buffer.concat([this.#head()], recordsOffset), 0);
+  }
+
+  #head(): Buffer {
+    return encodeHead({ ...this.identity, format: this.#formatInHead, kind: 'log', salt: this.#salt });
   }
 
   /**
@@ -106,6 +112,8 @@ export class LogFileWriter implements LogWriter {
     void this.#enqueue(async (file) => {
       const range = { salt, from: synced, synced: end, to: end };
       for await (const { bytes, offset } of readBatches(file, this.path, range)) await file.write(bytes, offset);
+      // a head that was raised may be only in the page cache too
+      if (this.#formatInHead > 1) file.writeNow(this.#head(), 0);
       file.resize(end);
       await file.sync();
       this.#writeSyncedOffset(file);
@@ -149,6 +157,26 @@ export class LogFileWriter implements LogWriter {
     return this.#tail.end - this.#synced;
   }
 
+  raiseFormat(format: number): void {
+    if (format <= this.format) return;
+    this.format = format;
+    // no earlier sync covers the head
+    this.#lastSync = undefined;
+  }
+
+  /**
+   * Writes the records that wait, and before them a head that has changed. Only its first sector differs, so a power
+   * loss leaves the old head or the new one. Nobody reads a draft, whose publication syncs the head.
+   */
+  async #writeOut(file: OpenFile): Promise<void> {
+    while (this.#formatInHead < this.format) {
+      this.#formatInHead = this.format;
+      file.writeNow(this.#head(), 0);
+      if (!this.#isDraft) await file.sync();
+    }
+    await this.#tail.writeTo(file);
+  }
+
   append(head: Uint8Array, body?: Uint8Array): void {
     if (this.#failure || this.#closing) {
       // no earlier sync covers this record
@@ -164,7 +192,7 @@ export class LogFileWriter implements LogWriter {
     this.#isWriteQueued = true;
     void this.#enqueue((file) => {
       this.#isWriteQueued = false;
-      return this.#tail.writeTo(file);
+      return this.#writeOut(file);
     });
   }
 
@@ -182,7 +210,7 @@ export class LogFileWriter implements LogWriter {
   }
 
   async #flush(file: OpenFile): Promise<void> {
-    await this.#tail.writeTo(file);
+    await this.#writeOut(file);
     const from = this.home.files.now();
     const syncing = file.sync();
     const syncedOffset = this.#nextSyncedOffset(this.#tail.written);
@@ -246,7 +274,7 @@ export class LogFileWriter implements LogWriter {
   async #close(): Promise<void> {
     void this.#enqueue(async (file) => {
       if (this.#isDraft) return;
-      if (this.pendingBytes > 0) await this.#flush(file);
+      if (this.pendingBytes > 0 || this.#formatInHead < this.format) await this.#flush(file);
       file.resize(this.#synced);
       await file.sync();
     });

@@ -74,6 +74,10 @@ export interface LogWriter {
   readonly path: string;
   /** Bytes that were appended and are not synced yet. */
   readonly pendingBytes: number;
+  /** The format that the head says before any further record reaches the file. */
+  readonly format: number;
+  /** Makes the head say at least this format. That is on disk before any later record is written. Never throws. */
+  raiseFormat(format: number): void;
   /** Appends one record that consists of both parts. Copies the bytes, and never throws. */
   append(head: Uint8Array, body?: Uint8Array): void;
   /** Resolves when all records so far are durable. Group commit: one fsync serves all calls made during the last. */

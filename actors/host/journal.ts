@@ -13,6 +13,7 @@ import type { SnapshotDecoder } from '../codec/snapshot.js';
 import type { Folder, LogFile, LogWriter } from '../disk/store.js';
 import type { DiskWatch } from './disk-watch.js';
 import type { IncarnationState } from './incarnation-state.js';
+import { hiddenFormat, needsHiddenFormat } from './log-format.js';
 
 /** The open folder and journals of a node with the option `directory`. */
 export interface Disk {
@@ -74,6 +75,7 @@ export interface JournalListener {
 
 /** Appends a record to one log. */
 export function append({ writer, cursor }: OpenLog, record: LogRecord): void {
+  if (writer.format < hiddenFormat && needsHiddenFormat(cursor, record)) writer.raiseFormat(hiddenFormat);
   advance(cursor, record);
   writer.append(fieldsOf(record), record.body);
 }
@@ -179,6 +181,16 @@ export class Journal {
     if (this.current) append(this.current, record);
     if (this.draft) append(this.draft, record);
     this.#bytes += bytes;
+    this.#syncSoon();
+  }
+
+  /**
+   * The group has got a hidden state. Its logs may show that in no record yet, but an earlier release would lose the
+   * timers and sends of the logged messages.
+   */
+  noteHidden(): void {
+    if (this.isOver) return;
+    for (const log of [this.current, this.draft]) log?.writer.raiseFormat(hiddenFormat);
     this.#syncSoon();
   }
 

@@ -8,6 +8,7 @@
  */
 import type { GroupItem, TransferToken } from '../../lib/events.js';
 import { Feed } from '../codec/feed.js';
+import { isPage } from '../codec/page-mark.js';
 import { snapshotDecoder, StateRefused } from '../codec/snapshot.js';
 import { type LocalMember, tell } from '../host/host.js';
 import type { IncomingTransfer } from '../host/member-stay.js';
@@ -15,7 +16,7 @@ import { NotDecodable, TransferInterrupted } from '../types/errors.js';
 import type { Earlier } from '../types/props.js';
 import { installState, noteReplica } from './stepping.js';
 import { setAside } from './written.js';
-import { isPage, PageReader } from './composing/hidden-pages.js';
+import { PageReader } from './composing/hidden-pages.js';
 import { takeHead } from './state-head.js';
 
 type StateItem = Extract<GroupItem, { kind: 'state' }>;

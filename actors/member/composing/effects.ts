@@ -58,8 +58,10 @@ export function hasOlderMember({ membership: { hidden, view } }: LocalMember): b
 }
 
 /** The group's hidden state. Creates it on first use. */
-export function hiddenOf({ membership }: LocalMember): HiddenState {
-  return (membership.hidden ??= createHidden(must(membership.viewInfo, 'the view of a call')));
+export function hiddenOf({ membership, host, group, isDurable }: LocalMember): HiddenState {
+  if (membership.hidden) return membership.hidden;
+  if (isDurable) host.disk?.journals.get(group)?.noteHidden();
+  return (membership.hidden = createHidden(must(membership.viewInfo, 'the view of a call')));
 }
 
 /** Stages a `ctx.send`. */

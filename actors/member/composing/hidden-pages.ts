@@ -5,6 +5,7 @@
  */
 import { decode } from '../../codec/decoder.js';
 import { encode } from '../../codec/encoder.js';
+import { pageMark as mark } from '../../codec/page-mark.js';
 import { blocksOf, lengthAt, lengthBytes, prefixBytes } from '../../codec/send-batch.js';
 import { noRefs } from '../../codec/wire-format.js';
 import { createHidden, type HiddenState } from '../../host/hidden-state.js';
@@ -12,17 +13,11 @@ import { SendLog, weightOf } from '../../queues/send-log.js';
 import { PendingTimer } from '../../queues/timers.js';
 import { NotDecodable } from '../../types/errors.js';
 
-const mark = [0xff, 0xff, 0xff, 0xfe];
 const Page = { start: 0, numbers: 1, counters: 2, cursors: 3, sends: 4, timers: 5 } as const;
 /** A page is full at about this size. One row may be larger, and then takes several chunks. */
 const pageBytes = 128 * 1024;
 
 type Row = readonly unknown[];
-
-/** True for a chunk with a page, or with a part of one. */
-export function isPage(chunk: Uint8Array): boolean {
-  return mark.every((byte, i) => chunk[i] === byte);
-}
 
 /** The chunks for the hidden state as of this call. The group may go on while they are read. */
 export function pagesOf(hidden: HiddenState): Iterable<Uint8Array> {
@@ -97,7 +92,7 @@ export class PageReader {
   hidden: HiddenState | undefined;
   #parts: Uint8Array[] = [];
 
-  /** Takes the next chunk for which {@link isPage} holds. Throws {@link NotDecodable}. */
+  /** Takes the next chunk for which `isPage` holds. Throws {@link NotDecodable}. */
   push(chunk: Uint8Array): void {
     this.#parts.push(chunk.subarray(mark.length + 1));
     if (chunk[mark.length] === 1) return;

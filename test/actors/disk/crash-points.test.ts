@@ -26,7 +26,12 @@ class Witness {
     this.#vote(folder, 1500);
     const first = await this.#resume(folder, incarnation);
     await this.#append(first);
-    const second = await published(folder, this.#records, 'stock', incarnation);
+    first.raiseFormat(incarnation === 1 ? 2 : 3);
+    await this.#append(first);
+    const second = folder.createLog('stock', incarnation);
+    second.raiseFormat(first.format);
+    for (const record of this.#records) second.append(Buffer.from(record));
+    await second.publish();
     await first.close();
     await this.#append(second);
     // the second incarnation outgrows the file of votes
@@ -55,16 +60,17 @@ class Witness {
     assert.equal(more.length, 0);
     assert.deepEqual(found, this.#records.slice(0, Math.max(found.length, this.#confirmed)));
     const writer = log?.continueAs(incarnation) ?? folder.createLog('stock', incarnation);
+    for (const record of found) assert.ok(parseInt(record) <= writer.format, 'a record is newer than the head says');
     await writer.publish();
     this.#records = found;
     this.#confirmed = found.length;
     return writer;
   }
 
-  /** All records have one length, so a stale one would fit behind a new one. */
+  /** All records have one length, so a stale one would fit behind a new one. Each begins with its format. */
   async #append(writer: LogWriter): Promise<void> {
     for (let i = 0; i < (this.#incarnation % 2 === 0 ? 5 : 1); i += 1) {
-      const record = ''.padEnd(400, `${this.#incarnation}.${this.#records.length} `);
+      const record = ''.padEnd(400, `${writer.format} ${this.#incarnation}.${this.#records.length} `);
       this.#records.push(record);
       writer.append(Buffer.from(record));
     }
