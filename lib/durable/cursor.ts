@@ -5,7 +5,7 @@ import { assertNever } from '../assert.js';
 import type { GroupMember } from '../membership/configuration.js';
 import { Malformed } from '../wire/bytes.js';
 import type { LogPoint } from '../wire/durable-messages.js';
-import type { LoggedView, LogRecord, LogRecordOf } from './records.js';
+import { isUpToDate, type LoggedView, type LogRecord, type LogRecordOf } from './records.js';
 
 /** What a log holds up to some record. */
 export interface Cursor {
@@ -14,6 +14,8 @@ export interface Cursor {
   codec: string;
   owner: GroupMember | null;
   view: LoggedView | null;
+  /** True if all members of that view run a release later than 0.2.0. */
+  isUpToDate: boolean;
   position: Position;
   time: WallTime;
   /** See `LogPoint`. */
@@ -38,7 +40,16 @@ export interface Cursor {
 export function createCursor(): Cursor {
   const counts = { records: 0, snapshotBytes: 0, messages: 0, messageBytes: 0 };
   const place = { view: null, position: 0, time: 0, order: 0, applied: 0, thrown: new Set<Position>(), durable: 0 };
-  return { domain: null, codec: '', owner: null, hasSnapshot: false, served: new Map(), ...place, ...counts };
+  return {
+    domain: null,
+    codec: '',
+    owner: null,
+    isUpToDate: false,
+    hasSnapshot: false,
+    served: new Map(),
+    ...place,
+    ...counts,
+  };
 }
 
 /** Moves over the next record. Throws {@link Malformed} if it cannot follow the records before it. */
@@ -49,6 +60,7 @@ export function advance(cursor: Cursor, record: LogRecord): void {
       cursor.domain = record.domain;
       return;
     case 'start':
+      cursor.isUpToDate = isUpToDate(record);
       return start(cursor, record);
     case 'chunk':
       cursor.snapshotBytes += record.body?.length ?? 0;
@@ -56,6 +68,7 @@ export function advance(cursor: Cursor, record: LogRecord): void {
       return;
     case 'view':
       if (cursor.view !== null) mustFollow(cursor, record.view.position);
+      cursor.isUpToDate = isUpToDate(record);
       return enterView(cursor, record.view, record.isOwn);
     case 'messages':
       return passMessages(cursor, record);

@@ -54,7 +54,10 @@ const logRecord = union({
     codec: text(groupNameBytesMax),
     /** The requests whose effects the snapshot contains. */
     served: list(struct({ client, floor: uint(), numbers: list(uint(), Infinity) }), Infinity),
-    /** Where in a view the snapshot was taken. Null: right before the first view that follows. */
+    /**
+     * Where in a view the snapshot was taken; the byte `upToDate` may follow then. Null: right before the first view
+     * that follows.
+     */
     within: nullable(struct({ view, position, time, order: uint() })),
   }),
   /** The bytes of the chunk follow. */
@@ -118,9 +121,9 @@ export function loggedView(info: ViewInfo, history: HistoryId): LoggedView {
 /** Follows the record of a view whose members all run a release later than 0.2.0. Earlier ones pass it on unread. */
 export const upToDate = Uint8Array.of(1);
 
-/** True if this is the record of such a view. */
+/** True if this is the record of such a view, or the start of a log within one. */
 export function isUpToDate(record: LogRecord): boolean {
-  return record.kind === 'view' && record.body?.[0] === upToDate[0];
+  return (record.kind === 'view' || record.kind === 'start') && record.body?.[0] === upToDate[0];
 }
 
 /** A member as users see it. */

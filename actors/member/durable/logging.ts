@@ -108,6 +108,7 @@ function takeView(member: LocalMember, journal: Journal, item: GroupItem & { kin
     beginSnapshot(member, journal, {
       served: [],
       within: { view, position: view.position, time: view.time, order: 0 },
+      ...release,
     });
   }
 }

@@ -127,9 +127,8 @@ async function takeRecord(recovery: LogRecovery, record: LogRecord): Promise<voi
     recovery.early = undefined;
     for (const next of early ?? []) if (!isOver(recovery)) await takeRecord(recovery, next);
   } else if (early) early.push(record);
-  else if (record.kind === 'start' && record.within) enterView(member, record.within.view);
-  else if (record.kind === 'view')
-    await skippingFaults(recovery, applyView, enterView(member, record.view, isUpToDate(record)));
+  else if (record.kind === 'start' && record.within) enterView(member, record.within.view, record);
+  else if (record.kind === 'view') await skippingFaults(recovery, applyView, enterView(member, record.view, record));
   else if (record.kind === 'messages') {
     const deliveries = deliveriesOf(record, must(member.membership.viewInfo, 'the view of logged messages'));
     while (deliveries.count > 0) {
@@ -147,9 +146,9 @@ async function yieldIfDue(recovery: LogRecovery): Promise<void> {
   recovery.budget = new Budget(scheduler);
 }
 
-function enterView({ membership, host, group }: LocalMember, logged: LoggedView, isUpToDate = false): ViewInfo {
+function enterView({ membership, host, group }: LocalMember, logged: LoggedView, record: LogRecord): ViewInfo {
   const info = (membership.viewInfo = viewInfoOf(group, logged));
-  membership.view = withRelease(viewOf(info, memberMaker(host, group)), isUpToDate);
+  membership.view = withRelease(viewOf(info, memberMaker(host, group)), isUpToDate(record));
   return info;
 }
 
