@@ -31,6 +31,7 @@ const commands: Readonly<Record<string, Entry>> = {
     what: 'one request, write, read or lock at a time, next to Redis',
     load: () => import('./calls/command.js'),
   },
+  composing: { what: 'a chain of replicated actors, and pending timers', load: () => import('./composing/command.js') },
   durable: {
     what: 'writes a second that are confirmed on disk, and recovery',
     load: () => import('./durable/command.js'),
