@@ -85,7 +85,8 @@ export interface Context<Msg = never, Answer = unknown> {
   /** This member. */
   readonly me: Member;
   /**
-   * True at one replica only. Use it for effects that should happen once.
+   * True at one replica only. Use it for effects that may get lost, such as a line of output. For all others use
+   * `ctx.send` ({@link ReplicatedContext}).
    *
    * It is true at the replica of the sender. If the sender dies and the message is delivered only at the view change
    * after that, it is true at the member with rank 0 in the next view.

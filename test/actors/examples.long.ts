@@ -133,3 +133,17 @@ test.serial('telemetry shows an order and its deliveries in three processes as o
   await shows(sender, 'nact_groups.view.changes');
   for (const { child } of shops) child.kill('SIGTERM');
 });
+
+test.serial('orders: the timer of a killed process fires once at the next', async (t) => {
+  const domain = `orders-${process.pid}`;
+  const ann = run(t, 'orders', domain, 'ann');
+  await shows(ann, "ann's good card: paid");
+  const bob = run(t, 'orders', domain, 'bob');
+  await shows(bob, "bob's good card: paid");
+  ann.child.kill('SIGKILL');
+  await shows(bob, "bob's blocked card: expired");
+  t.deepEqual(bob.output.match(/\w+'s blocked card: \w+/g), [
+    "ann's blocked card: expired",
+    "bob's blocked card: expired",
+  ]);
+});

@@ -26,6 +26,13 @@ declare const key: Key;
 
 /** What the code of each guide has around it, where the text says so or a reader can guess it. */
 const aroundGuides: Readonly<Record<string, string>> = {
+  'composing.md': `
+    type Step = { readonly type: 'place' | 'expire' | 'paid'; readonly id: string };
+    type Orders = ReadonlyMap<string, string>;
+    declare const system: Ref<unknown>;
+    declare const stock: GroupRef<{ readonly type: 'reserve'; readonly id: string; readonly replyTo: Ref<Step> }>;
+    declare const next: (state: Orders, msg: Step) => Orders;
+    declare const initialState: Orders;`,
   'cuts.md': '',
   'disk.md': '',
   'errors.md': 'declare const stock: GroupRef<{ readonly sku: string; readonly n: number }>;',
