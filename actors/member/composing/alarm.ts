@@ -6,7 +6,7 @@
  * too early does no harm, and a successor needs nothing from the last oldest member.
  */
 import { clockSkewMax } from '../../../lib/limits.js';
-import { isSending, isSettled } from '../../../lib/member/phase.js';
+import { hasState, isSending, isSettled } from '../../../lib/member/phase.js';
 import { messageOf } from '../../../transport/errors.js';
 import { internal, kindFire } from '../../codec/internal.js';
 import type { Alarm } from '../../host/hidden-state.js';
@@ -30,11 +30,13 @@ const firesMax = 1000;
 /** Sets the alarm to the next deadline. Called after each batch of the member. */
 export function keepTime(member: LocalMember): void {
   const { membership, outbox } = member;
-  if (!isSettled(member) || !isSending(member) || !membership.view) return;
+  if (!hasState(member) || !membership.view) return;
+  // most batches bring no earlier deadline, so that comes first
+  const own = member.behavior.deadline ? dueOf(member, deadlineOf(member)) : Infinity;
+  const at = membership.hidden ? Math.min(nextTimerOf(member), own) : own;
+  if (at >= (membership.alarm?.at ?? Infinity) || !isSettled(member) || !isSending(member)) return;
   const alarm = (membership.alarm ??= { at: Infinity, timer: undefined, sent: 0 });
   if (alarm.sent > (outbox.deliveredByClass[classOf('total', true)] ?? 0)) return;
-  const at = Math.min(nextTimerOf(member), deadlineOf(member)?.at ?? Infinity);
-  if (at >= alarm.at) return;
   setAlarm(member, alarm, at, at <= membership.time ? 0 : Math.max(waitMillisMin, at - groupTimeOf(member)));
 }
 
@@ -49,14 +51,19 @@ function nextTimerOf({ membership: { hidden, view } }: LocalMember): number {
   return (view?.rank === 0 ? hidden?.timers.first?.at : undefined) ?? Infinity;
 }
 
-/** The state's own deadline. Younger members wait longer, so that the oldest comes first. */
+/** When this member acts on the state's own deadline. Younger members wait longer, so that the oldest comes first. */
+function dueOf({ membership }: LocalMember, own: Deadline<unknown> | undefined): number {
+  return own === undefined ? Infinity : own.at + (membership.view?.rank === 0 ? 0 : clockSkewMax);
+}
+
+/** The state's own deadline. */
 function deadlineOf(member: LocalMember): Deadline<unknown> | undefined {
   const { behavior, membership, group } = member;
   try {
     const next = behavior.deadline?.(membership.state);
     if (next === undefined) return undefined;
     if (typeof next.at !== 'number' || Number.isNaN(next.at)) throw new TypeError(`'at' is ${String(next.at)}`);
-    return membership.view?.rank === 0 ? next : { at: next.at + clockSkewMax, message: next.message };
+    return next;
   } catch (error) {
     noteOf(
       member,
@@ -74,11 +81,11 @@ function ring(member: LocalMember, alarm: Alarm): void {
   if (member.batch === 'running' || !isSettled(member) || !isSending(member)) return;
   const now = groupTimeOf(member);
   const own = deadlineOf(member);
-  const at = Math.min(nextTimerOf(member), own?.at ?? Infinity);
+  const at = Math.min(nextTimerOf(member), dueOf(member, own));
   try {
     if (nextTimerOf(member) <= now) return fireDue(member, alarm, now);
     // an oldest member of release 0.2.0 waits for its own clock, even if the group's time is ahead
-    if (own && own.at <= now && (member.membership.view?.rank === 0 || leadOfMember(member) > 0))
+    if (own && at <= now && (member.membership.view?.rank === 0 || leadOfMember(member) > 0))
       return void (alarm.sent = send(member, own.message, 'total', true));
   } catch (error) {
     if (error instanceof GroupFull || error instanceof GroupWedged)

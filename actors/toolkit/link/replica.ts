@@ -3,11 +3,15 @@
  * will apply too. The state machine has no effects: its results wait until the member has applied its batch of
  * messages, and in a durable group until they are on the disks.
  *
- * The oldest replica also multicasts a tick when a deadline is due, and sends the clients their results.
+ * The oldest replica also sends the clients their results.
+ *
+ * Ticks come by the prop `deadline`. `ctx.after` cannot serve: it is refused beside replicas of release 0.2.0 and with
+ * `whenCut: 'both'`, and its hidden state would turn such replicas away.
  */
 import type { Ref } from 'nact';
 import {
   type Context,
+  type Deadline,
   domain,
   type DomainView,
   type Environment,
@@ -19,7 +23,6 @@ import {
   spawnReplicated,
   type View,
 } from '../../index.js';
-import { Alarm } from './alarm.js';
 import { post, updateFor } from './client-updates.js';
 import { ToolLink } from './link.js';
 import { type Machine, nodeOf, skewMillisMax, timeOf } from './machine.js';
@@ -38,6 +41,18 @@ const lossText = 'has lost its earlier state, confirmed writes included: the dom
 const uniformly = { uniform: true };
 const underLease = { lease: true };
 
+/** The member asks for a deadline after each batch, but seldom sends it. So only its message reads the clock. */
+class TickDeadline implements Deadline<ToolMessage> {
+  constructor(
+    private readonly link: Pick<ToolLink, 'lead'>,
+    readonly at: number,
+  ) {}
+
+  get message(): ToolMessage {
+    return ['tick', this.link.lead];
+  }
+}
+
 /** A link that runs the state machine in this process. */
 export class ReplicaLink<M extends Machine> extends ToolLink<M> implements EffectSink {
   protected readonly member: GroupRef<ToolMessage>;
@@ -54,13 +69,6 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
   /** The number of steps so far, and of those that are known to be on all disks. */
   #steps = 0;
   #stepsOnDisks = 0;
-  /** The group's time at the last step. */
-  #steppedAt = 0;
-  readonly #alarm = new Alarm(
-    this.env,
-    () => this.#look(),
-    () => this.announce(['tick', this.lead]),
-  );
   #domain: DomainView | undefined;
 
   constructor(
@@ -74,7 +82,6 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
     const apply = (state: ToolState<M>, message: ToolMessage, { time }: Context<ToolMessage>) => {
       this.#step(state, time).message(message);
       if (message[0] === 'hello') this.#dismissClients();
-      if (message[0] === 'tick') this.#alarm.clear();
       return state;
     };
     this.member = spawnReplicated(env.system, apply, group, {
@@ -84,6 +91,7 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
         this.#step(state, time).view(view, env.isMixed(view));
         return state;
       },
+      deadline: (state) => this.#deadline(state),
       snapshot,
       restore: (pages: AsyncIterable<unknown>) => restore(create(), pages),
       summary: ({ machine }) => machine.summary(timeOf(this), this.explained),
@@ -186,7 +194,6 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
     this.#unsynced.clear();
     this.#isOldest = false;
     this.#addressees.clear();
-    this.#alarm.clear();
     // notices only report what this replica has applied, but a result promises that the write is on disk
     super.close(why, this.durable ? notes.filter(([isResult]) => !isResult) : notes);
   }
@@ -195,7 +202,6 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
   #step(state: ToolState<M>, time: number): ToolReducer {
     this.#shared = state;
     this.#steps += 1;
-    this.#steppedAt = time;
     this.time = Math.max(0, time - this.lead);
     if (!this.#isReleasing) this.env.beforeSend(this.#release);
     this.#isReleasing = true;
@@ -206,7 +212,6 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
   readonly #release = (): void => {
     this.#isReleasing = false;
     this.stepped(this.#shared as ToolState<M>);
-    this.#keepTime();
     if (this.#notes.length === 0 && this.#addressees.size === 0) return;
     const { session } = this;
     const notes = this.#notes;
@@ -241,23 +246,12 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
     flush(this.member).then(synced, failed);
   }
 
-  /** The group's time moves only with messages, so the oldest replica sends one when something comes due. */
-  #keepTime(): void {
-    const due = this.session === undefined ? undefined : this.#shared?.machine.due?.();
-    if (due === undefined) return;
-    if (!this.#isOldest) this.#alarm.set(due + skewMillisMax);
-    else this.#alarm.set(due <= this.#steppedAt ? -Infinity : due);
-  }
-
-  /**
-   * The alarm's clock. It makes a tick due at once if `lead` has changed and the logs must record that. Younger
-   * replicas tick only while the group's time is ahead, since an oldest replica of an earlier release then waits for
-   * its own clock.
-   */
-  #look(): number {
-    if (!this.#isOldest) return this.lead > 0 ? timeOf(this) : -Infinity;
-    const isLeadNew = this.durable && Math.abs(this.lead - (this.#shared?.lead ?? 0)) > skewMillisMax;
-    return isLeadNew ? Infinity : timeOf(this);
+  /** When the next tick is due: at once if `lead` has changed, and the logs must record that. */
+  #deadline({ machine, lead: logged = 0 }: ToolState<M>): Deadline<ToolMessage> | undefined {
+    const due = machine.due?.();
+    if (due === undefined) return undefined;
+    const isLeadNew = this.durable && this.#isOldest && Math.abs(this.lead - logged) > skewMillisMax;
+    return new TickDeadline(this, isLeadNew ? 0 : due);
   }
 
   /** Ends the sessions of clients whose nodes are out of the domain. */
