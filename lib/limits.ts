@@ -19,6 +19,8 @@ export const ackDelay = 4;
 export const ackDelayMax = 20;
 /** A frame that follows the delivery of its sender's last within this time continues a chain (`group/urgency.ts`). */
 export const chainGapMax = 0.25;
+/** A node has chains in at most this many groups at a time, since each of its frames may have to tell of all of them. */
+export const chainsMax = 8;
 /** A receiver acknowledges the frames of a chain to all within this time. The others deliver them so much later. */
 export const chainAckDelay = 2;
 /** After a member has asked for ack vectors, the members of a durable group tell all of each sync for this long. */

@@ -11,7 +11,7 @@
  * Only the time of an ack vector depends on this, never its content. Earlier releases ignore the mark.
  */
 import type { Millis, Rank } from '../ids.js';
-import { chainAckDelay, chainGapMax } from '../limits.js';
+import { chainAckDelay, chainGapMax, chainsMax } from '../limits.js';
 import { type Group, oweTo, type ViewState } from '../state/group.js';
 import type { Node } from '../state/node.js';
 import { knowWatermarks, sendWatermark } from './ack-aggregation.js';
@@ -23,14 +23,20 @@ function isChained({ now, options }: Node, group: Group, state: ViewState): bool
   return now - state.ownDeliveredAt < chainGapMax && group.undelivered === 0 && state.runs.length === 0;
 }
 
-/** To be called before each new frame. Ends the node's chain in another group. True if the frame continues one. */
+/** To be called before each new frame. Tells what the node's chains in other groups made stable. True if the frame continues a chain. */
 export function followChain(node: Node, group: Group, state: ViewState): boolean {
-  const last = node.chain;
-  if (last !== group && last?.current && !last.ended && node.now < last.current.ownDeliveredAt + chainAckDelay) {
-    if (knowWatermarks(node, last.current)) sendWatermark(node, last, last.current);
+  const { chains } = node;
+  for (const other of chains) {
+    if (other === group) continue;
+    const { current } = other;
+    const isNews = current && !other.ended && node.now < current.ownDeliveredAt + chainAckDelay;
+    if (isNews && knowWatermarks(node, current)) sendWatermark(node, other, current);
+    // a frame that is still under way has to be told of later
+    if (other.undelivered === 0 || other.ended) chains.delete(other);
   }
-  node.chain = isChained(node, group, state) ? group : null;
-  return node.chain !== null;
+  if (!isChained(node, group, state) || (chains.size >= chainsMax && !chains.has(group))) return false;
+  chains.add(group);
+  return true;
 }
 
 /** Notes that a uniform multicast of `sender` waits for this member's acknowledgement. */

@@ -96,7 +96,7 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     pieces: createPieces(),
     observers: new Map(),
     order: null,
-    chain: null,
+    chains: new Set(),
     dirty: new Set(),
     timed: new Set(),
     timedFrom: Infinity,

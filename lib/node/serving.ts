@@ -91,7 +91,7 @@ function takeItems(group: Group): readonly GroupItem[] {
 export function retire(node: Node, group: Group): void {
   for (const { message } of group.early) noteLostState(node, message);
   setRecent(node.lastMessages, group.name, group.lastMessage, groupsLeftMax);
-  if (node.chain === group) node.chain = null;
+  node.chains.delete(group);
   node.timed.delete(group);
   node.donors.delete(group);
   node.moved.delete(group);

@@ -79,8 +79,8 @@ export interface Node {
   readonly observers: Map<Incarnation, KnownObserver>;
   /** The last order that an operator has given from outside. */
   order: TakenOrder | null;
-  /** The group of the node's last frame, if that continued a chain (S7). */
-  chain: Group | null;
+  /** The groups whose other members may not know yet that this node's last chained frame is stable (S7). */
+  readonly chains: Set<Group>;
   /** Groups with work for the end of the batch of steps, and groups that wait for a time. */
   readonly dirty: Set<Group>;
   readonly timed: Set<Group>;
