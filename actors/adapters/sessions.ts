@@ -13,7 +13,13 @@ import { checkedFlag, type OnNode, type LeaseOption, mapOptionNames, openOn } fr
 
 /** A session as far as a store looks at it. */
 export interface Session {
-  readonly cookie?: { readonly expires?: Date | string | null | undefined } | undefined;
+  readonly cookie?: Lifetime | undefined;
+}
+
+/** When a cookie ends, and how long it lasts after each request. */
+interface Lifetime {
+  readonly expires?: Date | string | null | undefined;
+  readonly originalMaxAge?: number | null | undefined;
 }
 
 /** The names of the options that both stores take. */
@@ -22,10 +28,15 @@ export const sessionOptionNames = ['name', 'ttl', 'lease', ...mapOptionNames];
 const dayMillis = 24 * 60 * 60 * 1000;
 /** A touch is left out if it would put the end off by less than this share of the `ttl`. */
 const unwrittenShare = 0.01;
-/** The same for one that would bring the end nearer, in milliseconds at most: a session must not outlive its cookie. */
+/**
+ * The same in milliseconds at most, for a touch that would bring the end nearer: a session must not outlive its cookie.
+ * Also for all touches in a map that evicts, since that takes the sessions which were written longest ago.
+ */
 const slackMillisMax = 1000;
 /** Nobody waits for a touch that moves the end by less than this share of the `ttl`. */
 const unawaitedShare = 0.1;
+/** Stands in the JSON of a session whose cookie has no end. */
+const endless = '"originalMaxAge":null';
 /** Thrown to call an update off. */
 const ended = new Error('the session has ended');
 
@@ -34,6 +45,7 @@ export class Sessions {
   readonly #onNode: OnNode<SharedMap<string>>;
   readonly #map: SharedMap<string>;
   readonly #ttl: number;
+  readonly #evicts: boolean;
   readonly #read: 'latest' | 'fetch';
   /** The sessions with a touch under way that nobody waits for. */
   readonly #touching = new Set<string>();
@@ -46,6 +58,7 @@ export class Sessions {
     { ttl = dayMillis, lease = true, ...ofMap }: Omit<SharedMapOptions<string>, 'replica'> & LeaseOption,
   ) {
     this.#ttl = ttl;
+    this.#evicts = ofMap.whenFull === 'evict';
     this.#read = checkedFlag('lease', lease) ? 'latest' : 'fetch';
     this.#onNode = openOn(where, (system) => sharedMap<string>(system, name, { ...ofMap, ttl }));
     this.#map = this.#onNode.opened;
@@ -95,16 +108,22 @@ export class Sessions {
     const left = timeLeft(session);
     const ttl = left ?? this.#ttl;
     if (ttl <= 0) return this.destroy(id);
-    const gain = this.#gainOf(id, ttl);
+    const { cookie } = session;
+    const age = cookie?.originalMaxAge;
+    const wasEndless = this.#map.get(id)?.includes(endless);
+    // a request may have given a cookie its first end, or have taken the end away
+    const isNewKind = left === undefined ? age === null && wasEndless === false : typeof age === 'number' && wasEndless;
+    const gain = isNewKind ? Infinity : this.#gainOf(id, ttl);
     // each touch makes a save under way try again, so a stream of them could hold that up for ever
-    if (gain >= 0 ? gain < unwrittenShare * ttl : -gain < Math.min(slackMillisMax, ttl / 1000)) return;
-    const expires = left === undefined ? undefined : session.cookie?.expires;
-    if (!(gain > 0 && gain < unawaitedShare * ttl)) return this.#prolong(id, ttl, expires);
+    const slack = gain >= 0 && !this.#evicts ? unwrittenShare * ttl : Math.min(slackMillisMax, ttl / 1000);
+    if (Math.abs(gain) < slack) return;
+    const life = left === undefined && !isNewKind ? undefined : cookie;
+    if (!(gain > 0 && gain < unawaitedShare * ttl)) return this.#prolong(id, ttl, life);
     if (this.#touching.has(id)) return;
     this.#touching.add(id);
     // if it fails, the session's next request tries again
     const end = () => this.#touching.delete(id);
-    this.#prolongOnce(id, ttl, expires).then(end, end);
+    this.#prolongOnce(id, ttl, life).then(end, end);
   }
 
   async destroy(id: string): Promise<void> {
@@ -149,17 +168,17 @@ export class Sessions {
     return session;
   }
 
-  async #prolong(id: string, ttl: number, expires: unknown): Promise<void> {
-    if (expires === undefined) await this.#map.touch(id, { ttl });
+  async #prolong(id: string, ttl: number, life: Lifetime | undefined): Promise<void> {
+    if (life === undefined) await this.#map.touch(id, { ttl });
     // the next request gets the stored cookie. If that kept its first end, a save could end a session that is in use
-    else await this.#change(id, ttl, (old) => withEnd(old, expires));
+    else await this.#change(id, ttl, (old) => withLifetime(old, life));
   }
 
   /** Writes only over the entry that this replica has. A second try could undo what a later request has saved. */
-  async #prolongOnce(id: string, ttl: number, expires: unknown): Promise<void> {
+  async #prolongOnce(id: string, ttl: number, life: Lifetime | undefined): Promise<void> {
     const entry = this.#map.entry(id);
     if (entry)
-      await this.#map.replace(id, expires ? withEnd(entry.value, expires) : entry.value, entry.version, { ttl });
+      await this.#map.replace(id, life ? withLifetime(entry.value, life) : entry.value, entry.version, { ttl });
   }
 
   /** By how much a new `ttl` would move the end of a session; infinite if this process cannot tell. */
@@ -183,10 +202,16 @@ export function timeLeft({ cookie }: Session): number | undefined {
   return Number.isNaN(end) ? undefined : end - Date.now();
 }
 
-/** The JSON of a session with another end of its cookie, if that has one. */
-function withEnd(json: string, expires: unknown): string {
+/** The JSON of a session with the lifetime of another cookie. */
+function withLifetime(json: string, { expires, originalMaxAge }: Lifetime): string {
   const session = JSON.parse(json) as Session;
-  return session.cookie?.expires ? JSON.stringify({ ...session, cookie: { ...session.cookie, expires } }) : json;
+  if (!session.cookie || (!session.cookie.expires && typeof originalMaxAge !== 'number')) return json;
+  const old = session.cookie.originalMaxAge;
+  // express-session computes it anew from the clock in each request, so it would shrink bit by bit
+  const isSame =
+    old && originalMaxAge && Math.abs(originalMaxAge - old) < Math.min(slackMillisMax, unwrittenShare * old);
+  const kept = isSame || originalMaxAge === undefined ? old : originalMaxAge;
+  return JSON.stringify({ ...session, cookie: { ...session.cookie, expires, originalMaxAge: kept } });
 }
 
 /** Passes the outcome of some work to a callback. Without a callback, a failure becomes a warning. */
