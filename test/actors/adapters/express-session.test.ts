@@ -31,10 +31,11 @@ test.serial('a program may write an id anew, but not with the copy that it has r
   await set('ann', pattern);
   t.deepEqual(await get('ann'), pattern);
 
+  const endingIn = (millis: number) => ({ cookie: { originalMaxAge: millis, expires: new Date(millis) } });
+  await set('ann', endingIn(Date.now() + 86_400_000));
   const map = sharedMap(node, 'sessions');
   const { version } = map.entry('ann') ?? {};
   const touch = promisify(store.touch.bind(store));
-  const endingIn = (millis: number) => ({ cookie: { originalMaxAge: millis, expires: new Date(millis) } });
   const end = map.entry('ann')?.expiresAt ?? 0;
   await touch('ann', endingIn(end + 600_000));
   t.is((await map.fetch('ann'))?.version, version, 'a touch that adds less than a hundredth is no write');
