@@ -5,8 +5,7 @@ import { call, isPromise } from '../host/calls.js';
 import type { LocalMember } from '../host/host.js';
 import { decodePayload, isInternal, takeInternal } from '../messages/payload.js';
 import { kindOf } from '../codec/internal.js';
-import { followView } from '../host/hidden-state.js';
-import { endCall } from './composing/effects.js';
+import { endCall, enterView } from './composing/effects.js';
 import { isIndirect, noMessage, takeBookkeeping, takeIndirect } from './composing/receiving.js';
 import { contextOf } from './context.js';
 import { stateWithout } from './returned.js';
@@ -15,7 +14,7 @@ import { stateWithout } from './returned.js';
 export function applyView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
   const { behavior, membership } = member;
   const { view, state } = membership;
-  if (membership.hidden) followView(membership.hidden, info);
+  enterView(member, info);
   if (!behavior.onView || !view) return undefined;
   const result = call(
     member,

@@ -17,6 +17,7 @@ import type { Earlier } from '../types/props.js';
 import { installState, noteReplica } from './stepping.js';
 import { setAside } from './written.js';
 import { PageReader } from './composing/hidden-pages.js';
+import { traceLoaded, tracePage } from './composing/tracing.js';
 import { takeHead } from './state-head.js';
 
 type StateItem = Extract<GroupItem, { kind: 'state' }>;
@@ -41,9 +42,13 @@ export function restoreChunk(member: LocalMember, item: StateItem): Promise<void
   }
   const { pages } = membership;
   if (!pages) return takeChunk(member, item.chunk, last);
-  if (isPage(item.chunk) && !last) return void pages.push(item.chunk);
+  if (isPage(item.chunk) && !last) {
+    tracePage(member, pages, item.chunk);
+    return void pages.push(item.chunk);
+  }
   membership.pages = undefined;
   membership.hidden = pages.hidden;
+  traceLoaded(member, pages);
   const chunk = takeHead(member, item.chunk);
   if (member.settings.kind === 'plain') return undefined;
   const decoder = snapshotDecoder(member.host.refs);

@@ -8,6 +8,7 @@
  */
 import type { SnapshotChunk, SnapshotEncoder } from '../codec/snapshot.js';
 import { pagesOf } from './composing/hidden-pages.js';
+import { traceSaved } from './composing/tracing.js';
 import { packTable, unpackTable } from '../codec/structures.js';
 import type { LocalMember } from '../host/host.js';
 import { NotDecodable } from '../types/errors.js';
@@ -21,7 +22,7 @@ const lengthBytes = 4;
 /** Puts the hidden state and the head before the chunks of an encoder. Both are those of this moment. */
 export function withHeads(member: LocalMember, encoder: SnapshotEncoder): SnapshotEncoder {
   const { hidden } = member.membership;
-  return behind(headOf(member), encoder, hidden && pagesOf(hidden));
+  return behind(headOf(member), encoder, hidden && traceSaved(member, hidden, pagesOf(hidden)));
 }
 
 /** Puts whole chunks before those of an encoder, and a head before its first one. */

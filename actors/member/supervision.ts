@@ -22,6 +22,7 @@ import type { LocalMember } from '../host/host.js';
 import type { NactActor, NactRef } from '../host/nact-internals.js';
 import { memberOf } from '../host/registry.js';
 import type { Taken } from '../queues/mailbox.js';
+import { cancelAll } from './composing/effects.js';
 import { faultLine, items, kindCharsMax, textOf } from './fault-log.js';
 import { initialState } from './initial-state.js';
 import { beginLeave, beginRejoin } from './lifecycle.js';
@@ -131,8 +132,7 @@ export async function resetMember(member: LocalMember): Promise<void> {
   try {
     const state = initialState(member);
     // they belong to the state that is given up. What it has sent still arrives
-    const timers = member.membership.hidden?.timers;
-    while (timers?.first) timers.remove(timers.first);
+    cancelAll(member);
     // awaits only a promise, so that otherwise the new state is there when the call returns
     installState(member, isPromise(state) ? await state : state);
   } catch (error) {

@@ -3,6 +3,7 @@
  * included. Where Chockler, Keidar, Vitenberg, "Group communication specifications: a comprehensive study", ACM CSUR
  * 33(4), 2001, has a name for a property, the checker uses it.
  */
+import { copiesIn } from './copies.js';
 import { properties, violate, type Finding, type Property, type Violation } from './finding.js';
 import type { Traced } from './format.js';
 import { gather } from './gather.js';
@@ -18,6 +19,8 @@ import { liveDelivery, liveView } from './properties/liveness.js';
 import { barrier, fifo } from './properties/order.js';
 import { once } from './properties/once.js';
 import { rpc } from './properties/rpc.js';
+import { send } from './properties/send.js';
+import { timer } from './properties/timer.js';
 import { state } from './properties/state.js';
 import { total, totalPositions, type Contamination, type Positions } from './properties/total.js';
 import { uniform } from './properties/uniform.js';
@@ -97,6 +100,8 @@ export function check(records: readonly Traced[], options: CheckOptions = {}): R
   const findings = checkAll(history, options, positions);
   for (const run of ofComponents(agreed)) checkComponent(run, findings);
   findings.push(lease(ofDomain(records), options.oneClock === true), ...checkPartitions(history, records));
+  const copies = copiesIn(history, records, untracedIn(history).length === 0);
+  findings.push(send(copies), timer(copies));
   for (const found of findings) expectHeld(found, options.expect ?? []);
   return {
     ok: findings.every((found) => found.violations.length === 0),

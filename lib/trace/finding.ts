@@ -41,6 +41,8 @@ export const properties = [
   'DURABLE',
   'ONE-HISTORY',
   'LEASE',
+  'SEND',
+  'TIMER',
   ...cutProperties,
 ] as const;
 

@@ -6,9 +6,14 @@
  */
 import type { LeaveCause, Order } from '../membership/configuration.js';
 
-/** The call of a replicated function in which something happens. `replayed`: the member applies a log again. */
+/**
+ * Where something happens to a group's hidden state: its timers, outbox and counters. `c` names one copy of that state
+ * in one process's memory, and `i` counts the records of the copy from 0. `replayed`: the member applies a log again.
+ */
 interface CallPlace {
   readonly g: string;
+  readonly c: string;
+  readonly i: number;
   readonly dom: string;
   readonly v: string;
   readonly pos: number;
@@ -233,6 +238,25 @@ export type TraceRecord = {
       readonly n: number;
       readonly at: number;
     })
+  /**
+   * `confirmed`: the replica forgets the sends to `to` up to number `n`. `held`: it transmits them, and has to wait
+   * before it tries again. `moving`: that has ended.
+   */
+  | (CallPlace & {
+      readonly e: 'outbox';
+      readonly op: 'confirmed' | 'held' | 'moving';
+      readonly to: string;
+      readonly f: string;
+      readonly n: number;
+    })
+  /** The copy of a hidden state goes on in view `v`. */
+  | (CallPlace & { readonly e: 'entered' })
+  /**
+   * The copy `c` of a hidden state, as it was after `i` records, has gone into a transfer or a snapshot; or it begins
+   * with the bytes of one. `h` is the hash of these bytes.
+   */
+  | { readonly e: 'saved'; readonly g: string; readonly c: string; readonly i: number; readonly h: string }
+  | { readonly e: 'loaded'; readonly g: string; readonly c: string; readonly h: string }
   | { readonly e: 'suspect'; readonly who: string; readonly why?: string }
   /** Without `g`: all groups at once. */
   | { readonly e: 'leave'; readonly g?: string }

@@ -119,6 +119,13 @@ function take(history: History, process: Process, record: Traced, at: number): v
       return takeEnd(history, process, record);
     case 'gauge':
       return void process.gauges.push(record);
+    case 'posted':
+    case 'taken':
+    case 'timer':
+    case 'outbox':
+    case 'entered':
+    case 'saved':
+    case 'loaded':
     case 'start':
     case 'diverged':
     case 'part':
@@ -130,9 +137,6 @@ function take(history: History, process: Process, record: Traced, at: number): v
     case 'adopt':
     case 'internal':
     case 'reborn':
-    case 'posted':
-    case 'taken':
-    case 'timer':
     case 'suspect':
     case 'leased':
     case 'leave':

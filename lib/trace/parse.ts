@@ -92,6 +92,8 @@ type FieldType = keyof typeof types | `${keyof typeof types}?`;
 
 const callPlace = {
   g: 'string',
+  c: 'string',
+  i: 'number',
   dom: 'string',
   v: 'string',
   pos: 'number',
@@ -124,6 +126,10 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, FieldType>>
   posted: { ...callPlace, to: 'string', f: 'string', n: 'number', h: 'string' },
   taken: { ...callPlace, from: 'string', f: 'string', n: 'number', h: 'string' },
   timer: { ...callPlace, op: 'string', n: 'number', at: 'number' },
+  outbox: { ...callPlace, op: 'string', to: 'string', f: 'string', n: 'number' },
+  entered: callPlace,
+  saved: { g: 'string', c: 'string', i: 'number', h: 'string' },
+  loaded: { g: 'string', c: 'string', h: 'string' },
   blocked: { g: 'string', v: 'string' },
   send: { g: 'string', id: 'string', o: 'string', u: 'boolean', v: 'string|null', h: 'string', r: 'string?' },
   xmit: { g: 'string', id: 'string', v: 'string' },

@@ -160,6 +160,10 @@ export function take(history: PageHistory, record: Seen, every = 1): void {
     case 'posted':
     case 'taken':
     case 'timer':
+    case 'outbox':
+    case 'entered':
+    case 'saved':
+    case 'loaded':
     case 'gauge':
     case 'durable':
     case 'resumed':

@@ -6,6 +6,7 @@
  */
 import { inspect } from 'node:util';
 import { must } from '../../../lib/assert.js';
+import type { ViewInfo } from '../../../lib/events.js';
 import {
   effectBytesMax,
   sendsBytesMax,
@@ -17,7 +18,7 @@ import {
 import { contextIfFits } from '../../codec/trace-context.js';
 import { encodeValue } from '../../codec/values.js';
 import { isWellFormed } from '../../codec/wire-format.js';
-import { createHidden, type HiddenState, type Staged, type StagedEffect } from '../../host/hidden-state.js';
+import { createHidden, followView, type HiddenState, type Staged, type StagedEffect } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { checkKeys } from '../../host/options.js';
 import { groupBehind } from '../../messages/references.js';
@@ -26,7 +27,7 @@ import { PendingTimer, weightOfTimer } from '../../queues/timers.js';
 import { sendTo, type SendTarget, type TimerOptions } from '../../types/composing.js';
 import { BacklogFull, EffectRefused, InvalidOption, MessageTooLarge, NotEncodable } from '../../types/errors.js';
 import { isMixed } from '../views.js';
-import { traceSend, traceTimer } from './tracing.js';
+import { traceEntered, traceSend, traceTimer } from './tracing.js';
 
 /** Throws {@link EffectRefused} unless the call with this context may have effects. Returns those that it has so far. */
 export function stagedFor(member: LocalMember, ctx: object, call: EffectRefused['call'], isDirect: boolean): Staged {
@@ -62,6 +63,22 @@ export function hiddenOf({ membership, host, group, isDurable }: LocalMember): H
   if (membership.hidden) return membership.hidden;
   if (isDurable) host.disk?.journals.get(group)?.noteHidden();
   return (membership.hidden = createHidden(must(membership.viewInfo, 'the view of a call')));
+}
+
+/** Lets the hidden state, if there is one, take a view before `onView` does. */
+export function enterView(member: LocalMember, info: ViewInfo): void {
+  if (!member.membership.hidden) return;
+  followView(member.membership.hidden, info);
+  traceEntered(member, info);
+}
+
+/** Removes all pending timers. */
+export function cancelAll(member: LocalMember): void {
+  const timers = member.membership.hidden?.timers;
+  for (let first = timers?.first; first; first = timers?.first) {
+    timers?.remove(first);
+    traceTimer(member, 'cancel', first);
+  }
 }
 
 /** Stages a `ctx.send`. */

@@ -19,7 +19,7 @@ import { type LocalMember, tell } from '../../host/host.js';
 import { PendingTimer, type Timers } from '../../queues/timers.js';
 import { NotDecodable } from '../../types/errors.js';
 import { hasOlderMember, hiddenOf } from './effects.js';
-import { traceReceived, traceTimer } from './tracing.js';
+import { traceOutbox, traceReceived, traceTimer } from './tracing.js';
 
 /** The result of {@link takeIndirect} if the user's function has nothing to do. */
 export const noMessage = Symbol('no message');
@@ -76,7 +76,7 @@ function fire(member: LocalMember, timers: Timers, item: Delivery): unknown {
 export function takeBookkeeping(member: LocalMember, kind: number, item: Delivery): void {
   const { hidden } = member.membership;
   if (kind === kindOpen && !hasOlderMember(member)) openBatch(hiddenOf(member), item);
-  else if (kind === kindRelayed && hidden) takeMarker(hidden, item);
+  else if (kind === kindRelayed && hidden) takeMarker(member, hidden, item);
 }
 
 function openBatch({ counters, cursors }: HiddenState, { payload, from, message, view, time }: Delivery): void {
@@ -116,11 +116,11 @@ export type MarkerBody = readonly [
   vanished: readonly string[],
 ];
 
-function takeMarker(hidden: HiddenState, { payload }: Delivery): void {
+function takeMarker(member: LocalMember, hidden: HiddenState, { payload }: Delivery): void {
   const said = decode(bodyOf(payload), noRefs);
   if (!isMarkerBody(said)) throw new NotDecodable('malformed marker of sends');
   const [confirmed, vanished] = said;
-  for (const [target, founding, number] of confirmed) confirm(hidden, target, founding, number);
+  for (const [target, founding, number] of confirmed) confirm(member, hidden, target, founding, number);
   for (const source of vanished) {
     hidden.counters.delete(source);
     for (const [id, { counter }] of hidden.cursors) if (counter.source === source) hidden.cursors.delete(id);
@@ -136,11 +136,12 @@ function isMarkerBody(said: unknown): said is MarkerBody {
   );
 }
 
-function confirm(hidden: HiddenState, target: string, founding: string, number: number): void {
+function confirm(member: LocalMember, hidden: HiddenState, target: string, founding: string, number: number): void {
   const [log, ...later] = hidden.outboxes.get(target) ?? [];
   if (log?.founding !== founding) return;
   const { count, weight } = log;
   log.confirm(number);
+  traceOutbox(member, 'confirmed', target, log);
   hidden.unconfirmed -= count - log.count;
   hidden.unconfirmedWeight -= weight - log.weight;
   if (log.count > 0) return;

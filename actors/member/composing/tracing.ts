@@ -1,22 +1,45 @@
 /** Writes sends and timers to the protocol trace, for the checker's properties SEND and TIMER. */
-import { createHash } from 'node:crypto';
-import type { Delivery } from '../../../lib/events.js';
+import { createHash, type Hash } from 'node:crypto';
+import { must } from '../../../lib/assert.js';
+import type { Delivery, ViewInfo } from '../../../lib/events.js';
 import { prefixBytes } from '../../codec/send-batch.js';
 import { isTraced, tracedBytes } from '../../codec/trace-context.js';
-import type { Counter, OpenCall } from '../../host/hidden-state.js';
+import type { Counter, HiddenState, OpenCall } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import type { SendLog } from '../../queues/send-log.js';
 import type { PendingTimer } from '../../queues/timers.js';
 
-/** The fields that say in which call of the user's function something happens. */
-function placeOf({ group, membership }: LocalMember, reason: OpenCall | undefined = membership.call) {
-  const { viewInfo, isRecovering } = membership;
+/** The name of a hidden state in the trace, and the number of its records. It keeps both in a new incarnation. */
+interface TracedCopy {
+  readonly name: string;
+  records: number;
+}
+
+const copies = new WeakMap<HiddenState, TracedCopy>();
+/** The number of copies that each incarnation has named. */
+const named = new WeakMap<object, number>();
+
+function copyOf({ host: { incarnation } }: LocalMember, hidden: HiddenState): TracedCopy {
+  let copy = copies.get(hidden);
+  if (copy) return copy;
+  const number = (named.get(incarnation) ?? 0) + 1;
+  named.set(incarnation, number);
+  copies.set(hidden, (copy = { name: `${incarnation.id}/${number}`, records: 0 }));
+  return copy;
+}
+
+/** The fields that say where something happens. Each call counts as a record. */
+function placeOf(member: LocalMember, reason: OpenCall | undefined = member.membership.call) {
+  const { viewInfo, isRecovering, hidden, position, time } = member.membership;
+  const copy = copyOf(member, must(hidden, 'the hidden state of a record'));
   return {
-    g: group,
+    g: member.group,
+    c: copy.name,
+    i: copy.records++,
     dom: viewInfo?.domain ?? '',
     v: String(viewInfo?.id),
-    pos: reason?.position ?? 0,
-    time: reason?.time ?? 0,
+    pos: reason?.position ?? position,
+    time: reason?.time ?? time,
     ...(isRecovering && { replayed: true as const }),
   };
 }
@@ -24,7 +47,7 @@ function placeOf({ group, membership }: LocalMember, reason: OpenCall | undefine
 /** A hash of a message without its trace context, in which replicas may differ. */
 function hashOf(message: Uint8Array): string {
   const bytes = isTraced(message, 0) ? message.subarray(tracedBytes) : message;
-  return bytes.length === 0 ? '' : createHash('sha256').update(bytes).digest('hex').slice(0, 16);
+  return bytes.length === 0 ? '' : textOf(createHash('sha256').update(bytes));
 }
 
 /** Notes the last send of a log. */
@@ -59,4 +82,64 @@ export function traceTimer(
   item?: Delivery,
 ): void {
   member.host.incarnation.trace?.record({ e: 'timer', ...placeOf(member, item), op, n: timer.number, at: timer.at });
+}
+
+/** Notes that a target has confirmed sends, or that the relay waits for it or goes on. */
+export function traceOutbox(
+  member: LocalMember,
+  op: 'confirmed' | 'held' | 'moving',
+  to: string,
+  { founding, confirmed }: SendLog,
+): void {
+  member.host.incarnation.trace?.record({ e: 'outbox', ...placeOf(member), op, to, f: founding, n: confirmed });
+}
+
+/** Notes that the member's hidden state has taken a view. */
+export function traceEntered(member: LocalMember, view: ViewInfo): void {
+  member.host.incarnation.trace?.record({ e: 'entered', ...placeOf(member, view) });
+}
+
+/** Passes on the chunks of a hidden state. After the last it notes their hash, by which the checker finds their origin. */
+export function traceSaved(
+  member: LocalMember,
+  hidden: HiddenState,
+  chunks: Iterable<Uint8Array>,
+): Iterable<Uint8Array> {
+  const { host, group } = member;
+  if (!host.incarnation.trace) return chunks;
+  const { name, records } = copyOf(member, hidden);
+  return hashing(chunks, (h) => host.incarnation.trace?.record({ e: 'saved', g: group, c: name, i: records, h }));
+}
+
+function* hashing(chunks: Iterable<Uint8Array>, done: (hash: string) => void): Iterable<Uint8Array> {
+  const hash = createHash('sha256');
+  for (const chunk of chunks) {
+    hash.update(chunk);
+    yield chunk;
+  }
+  done(textOf(hash));
+}
+
+const loading = new WeakMap<object, Hash>();
+
+/** Takes a chunk that a reader of pages gets. */
+export function tracePage({ host }: LocalMember, reader: object, chunk: Uint8Array): void {
+  if (host.incarnation.trace) loading.set(reader, (loading.get(reader) ?? createHash('sha256')).update(chunk));
+}
+
+/** Notes that the member's hidden state, if it has one, is the result of this reader. */
+export function traceLoaded(member: LocalMember, reader: object): void {
+  const { hidden } = member.membership;
+  const hash = loading.get(reader);
+  if (!hidden || !hash) return;
+  member.host.incarnation.trace?.record({
+    e: 'loaded',
+    g: member.group,
+    c: copyOf(member, hidden).name,
+    h: textOf(hash),
+  });
+}
+
+function textOf(hash: Hash): string {
+  return hash.digest('hex').slice(0, 16);
 }

@@ -15,6 +15,7 @@ import { noteOf } from '../../host/registry.js';
 import { sendRequest } from '../../messages/requesting.js';
 import type { PendingRequest, RequestEnd } from '../../queues/requests.js';
 import type { SendLog } from '../../queues/send-log.js';
+import { traceOutbox } from './tracing.js';
 
 /** The bytes of a batch, and the batches of one log that may be under way. */
 const batchBytes = 48 * 1024;
@@ -101,12 +102,13 @@ function numberIn(reply: Uint8Array): number | undefined {
 }
 
 function batchEnded(channel: Channel, last: number, answer: number | undefined, { why }: RequestEnd): void {
-  const { member, stay, log, link, wake } = channel;
+  const { member, stay, target, log, link, wake } = channel;
   if (member.membership !== stay) return;
   link.underway -= 1;
   // the target has more than this relay has sent if its predecessor came further
   const confirmed = Math.min(answer ?? 0, log.last);
   const hasMoved = confirmed > link.confirmed;
+  if (hasMoved && link.failures > 0) traceOutbox(member, 'moving', target, log);
   if (hasMoved) Object.assign(link, { confirmed, failures: 0, why: undefined, since: member.host.runtime.now() });
   link.sent = Math.max(link.sent, link.confirmed);
   if (link.confirmed < last) goBack(channel, hasMoved ? undefined : reasonOf(why));
@@ -119,7 +121,7 @@ function reasonOf(why: string): string {
 }
 
 /** Gives up the batches under way. With a reason, the next attempt waits. */
-function goBack({ member, stay, target, link, wake }: Channel, why: string | undefined): void {
+function goBack({ member, stay, target, log, link, wake }: Channel, why: string | undefined): void {
   Object.assign(link, { round: link.round + 1, underway: 0, sent: link.confirmed, why });
   if (why === undefined) return;
   const { runtime } = member.host;
@@ -127,6 +129,7 @@ function goBack({ member, stay, target, link, wake }: Channel, why: string | und
     link.isReported = true;
     noteOf(member, 'warn', 'sends wait', `the sends of '${member.group}' to '${target}' wait: ${why}`);
   }
+  if (link.failures === 0) traceOutbox(member, 'held', target, log);
   link.isPaused = true;
   const resume = (): void => {
     link.isPaused = false;

@@ -13,9 +13,9 @@ import { cutProperties, properties as all } from '../../../lib/trace/finding.js'
 
 /**
  * The properties that the good trace puts to the test. Those of cuts have their traces in test/verification/partitions,
- * and LEASE, which needs one clock, in lease.test.ts.
+ * LEASE, which needs one clock, in lease.test.ts, and SEND and TIMER in composing.test.ts.
  */
-export const properties = all.filter((property) => ![...cutProperties, 'LEASE'].includes(property));
+export const properties = all.filter((property) => ![...cutProperties, 'LEASE', 'SEND', 'TIMER'].includes(property));
 
 /** A record of this kind. */
 export type RecordOf<E extends Traced['e']> = Extract<Traced, { readonly e: E }>;

@@ -208,6 +208,10 @@ function goldenLine(stage: Stage, record: Traced): string | undefined {
     case 'posted':
     case 'taken':
     case 'timer':
+    case 'outbox':
+    case 'entered':
+    case 'saved':
+    case 'loaded':
     case 'gauge':
       return undefined;
   }

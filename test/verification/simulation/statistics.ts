@@ -6,11 +6,13 @@ import type { RunResult } from './run.js';
 
 /** Antecedents and the like are only judged over so many seeds. */
 export const seedsToJudge = 200;
-/** These runs have no disks, sides or leases. `durable`, `cuts` and `history --leases` put their properties to the test. */
+/** These runs have no disks, sides, leases or actors. `durable`, `cuts`, `history --leases` and `composing` put their properties to the test. */
 const ofOtherRuns = new Set([
   'DURABLE',
   'ONE-HISTORY',
   'LEASE',
+  'SEND',
+  'TIMER',
   'SIDES',
   'TRANSITIONAL',
   'MERGE-AGREE',

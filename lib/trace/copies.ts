@@ -1,0 +1,174 @@
+/**
+ * The histories of hidden states: the timers, outboxes and counters of `ctx.after` and `ctx.send`.
+ *
+ * A *copy* is such a state in one process's memory. It begins empty, or with the bytes that another copy has saved for
+ * a transfer or a snapshot. So the copies of a group form trees, and the path to a copy is all that its state has been
+ * through. What a dying replica did alone is on a branch that ends, and a replayed log is a branch of its own.
+ */
+import { entryOf, listsBy } from '../lists.js';
+import type { Traced } from './format.js';
+import type { History, Of } from './history.js';
+
+/** A record of something that happens to a copy. */
+export type Step = Of<'posted' | 'taken' | 'timer' | 'outbox' | 'entered'>;
+
+/** One copy of a group's hidden state. */
+export interface Copy {
+  readonly group: string;
+  /** In their order. A trace may lack some. */
+  readonly steps: Step[];
+  readonly saves: Of<'saved'>[];
+  loaded: Of<'loaded'> | null;
+  /** True if a member has this copy at the end of a quiesced run. */
+  isFinal: boolean;
+}
+
+/** The copies of a run, and what excuses their groups. */
+export interface Copies {
+  readonly all: readonly Copy[];
+  /** True if no member of a view lacks a trace. */
+  readonly isComplete: boolean;
+  /** The groups that may have lost a part of their history: they began anew, went on from a former state, or were forced. */
+  readonly broken: ReadonlySet<string>;
+  /** The groups in which a replica has found that it differs, so that its function is not deterministic. */
+  readonly diverged: ReadonlySet<string>;
+  /** The groups that have a member at the end of a quiesced run. */
+  readonly living: ReadonlySet<string>;
+}
+
+/** Sorts the records of a settled history into copies. */
+export function copiesIn(history: History, records: readonly Traced[], isComplete: boolean): Copies {
+  const copies = new Map<string, Copy>();
+  const diverged = new Set<string>();
+  const copyOf = ({ g, c }: { readonly g: string; readonly c: string }): Copy =>
+    entryOf(copies, keyOf(g, c), () => ({ group: g, steps: [], saves: [], loaded: null, isFinal: false }));
+  for (const record of records) {
+    if (record.e === 'diverged') diverged.add(record.g);
+    else if (record.e === 'saved') copyOf(record).saves.push(record);
+    else if (record.e === 'loaded') copyOf(record).loaded = record;
+    else if (isStep(record)) copyOf(record).steps.push(record);
+  }
+  const all = [...copies.values()];
+  const ends = history.stays.filter(({ until }) => until === 'end').map(({ record }) => record);
+  const lastViews = new Set(ends.map(({ p, g, dom, v }) => keyOf(p, g, dom, v)));
+  for (const copy of all) {
+    // a copy may outlive an incarnation, and so stand in several traces
+    const last = copy.steps.sort((one, other) => one.i - other.i).at(-1);
+    copy.isFinal = last !== undefined && !last.replayed && lastViews.has(keyOf(last.p, last.g, last.dom, last.v));
+  }
+  return { all, isComplete, diverged, broken: brokenIn(history), living: new Set(ends.map(({ g }) => g)) };
+}
+
+const stepKinds = new Set<Traced['e']>(['posted', 'taken', 'timer', 'outbox', 'entered']);
+
+function isStep(record: Traced): record is Step {
+  return stepKinds.has(record.e);
+}
+
+/** One key for several names and numbers. */
+export function keyOf(...parts: readonly (string | number)[]): string {
+  return parts.join('\0');
+}
+
+function brokenIn({ groups }: History): Set<string> {
+  const broken = new Set<string>();
+  for (const { name, lineages } of groups.values()) {
+    const starts = [...lineages.values()].flatMap(({ epochs }) => epochs.map(([first]) => first?.resumed));
+    const beginnings = starts.filter((resumed) => !resumed?.from).length;
+    if (beginnings > 1 || starts.some((resumed) => resumed?.forced)) broken.add(name);
+  }
+  return broken;
+}
+
+/** Follows what a state has been through. */
+export interface Follower<State> {
+  /** `isKnown`: the state is empty. Otherwise the traces do not show what it has been through. */
+  begin(isKnown: boolean): State;
+  clone(state: State): State;
+  step(state: State, step: Step): void;
+  /** Gets the state of each copy that is final. */
+  end(state: State, copy: Copy): void;
+}
+
+/** Takes each copy through its steps, after the copy from which it comes. A state is cloned once for each load. */
+export function follow<State>({ all }: Copies, follower: Follower<State>): void {
+  const waiting = listsBy(
+    all.filter(({ loaded }) => loaded !== null),
+    ({ group, loaded }) => keyOf(group, loaded!.h),
+  );
+  const ready = all.filter(({ loaded }) => loaded === null).map((copy) => ({ copy, state: follower.begin(true) }));
+  const release = (key: string, make: () => State): void => {
+    for (const copy of waiting.get(key) ?? []) ready.push({ copy, state: make() });
+    waiting.delete(key);
+  };
+  const drain = (): void => {
+    for (let next = ready.pop(); next; next = ready.pop()) followCopy(next.copy, next.state, follower, release);
+  };
+  drain();
+  const saved = new Set(all.flatMap(({ saves }) => saves.map(({ g, h }) => keyOf(g, h))));
+  // first the bytes that nobody is known to have saved; a copy may also save again just what it has loaded
+  for (const key of [...[...waiting.keys()].filter((each) => !saved.has(each)), ...waiting.keys()]) {
+    release(key, () => follower.begin(false));
+    drain();
+  }
+}
+
+function followCopy<State>(
+  copy: Copy,
+  state: State,
+  follower: Follower<State>,
+  release: (key: string, make: () => State) => void,
+): void {
+  const saves = listsBy(copy.saves, ({ i }) => i);
+  let count = 0;
+  const save = (): void => saves.get(count)?.forEach(({ g, h }) => release(keyOf(g, h), () => follower.clone(state)));
+  save();
+  for (const step of copy.steps) {
+    if (step.i !== count) state = follower.begin(false);
+    follower.step(state, step);
+    count = step.i + 1;
+    save();
+  }
+  if (copy.isFinal) follower.end(state, copy);
+}
+
+/** A step that takes the position of a uniform multicast, on which even dying replicas agree. */
+type Placed = Of<'taken' | 'timer'>;
+
+/** Finds replicas that differ in what they do at a position, or in what they did last before a view or the end. */
+export class Agreement {
+  readonly #steps = new Map<string, Placed>();
+  readonly #lasts = new Map<string, Placed | null>();
+
+  constructor(
+    private readonly copies: Copies,
+    /** Names the send or the timer of a step. */
+    private readonly nameOf: (step: Placed) => string,
+    private readonly differ: (one: Placed, other: Placed | null) => void,
+  ) {}
+
+  /** Compares a step with those of the same position, and of the same name in its view. */
+  place(step: Placed): void {
+    const { g, dom, v, pos } = step;
+    const name = this.nameOf(step);
+    const other = [keyOf(g, dom, v, 'at', pos), keyOf(g, dom, v, 'of', name)]
+      .map((key) => entryOf(this.#steps, key, () => step))
+      // what one copy does twice has a sentence of its own
+      .find((each) => each.c !== step.c && !this.#isSame(each, step));
+    if (other && !this.copies.diverged.has(g)) this.differ(step, other);
+  }
+
+  /** Compares the last step of a state with those of the others that enter the view, or that are there at the end. */
+  meet({ g, dom, v }: Step, when: 'entry' | 'end', last: Placed | null): void {
+    const key = keyOf(g, dom, v, when);
+    const other = this.#lasts.get(key);
+    if (other === undefined) return void this.#lasts.set(key, last);
+    if (this.copies.diverged.has(g)) return;
+    if (last && !(other && this.#isSame(last, other))) this.differ(last, other);
+    else if (other && !last) this.differ(other, null);
+  }
+
+  #isSame(one: Placed, other: Placed): boolean {
+    return one.pos === other.pos && one.v === other.v && this.nameOf(one) === this.nameOf(other);
+  }
+}

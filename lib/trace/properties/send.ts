@@ -1,0 +1,219 @@
+/**
+ * Checks the messages of `ctx.send`, along the history of each replica's state (../copies.ts). A *stream* is the sends
+ * of one founding of a source to one target.
+ */
+import { entryOf } from '../../lists.js';
+import { Agreement, type Copies, type Copy, follow, keyOf, type Step } from '../copies.js';
+import { finding, violate, type Finding } from '../finding.js';
+import type { Of } from '../history.js';
+
+type Posted = Of<'posted'>;
+type Taken = Of<'taken'>;
+
+/** What all replicas of source and target have done with a stream. */
+interface Stream {
+  readonly source: string;
+  /** By number. Replicas that die may have posted something else than the others. */
+  readonly posted: Map<number, Posted[]>;
+  readonly taken: Map<number, Taken>;
+  /** The lowest number that was posted while the traces ran. They show what became of all from there on. */
+  first: number;
+  /** The taken send with the highest number. */
+  last: Taken | null;
+  /** The source's last send to the target before this stream. */
+  after: Posted | null;
+}
+
+/** What a state has posted and taken. */
+interface Mail {
+  readonly isKnown: boolean;
+  /** The last send of each stream. */
+  readonly posted: Map<Stream, Posted>;
+  readonly confirmed: Map<Stream, number>;
+  readonly taken: Map<Stream, Taken>;
+  /** The streams of which the state has taken a successor, with a send of that. */
+  readonly closed: Map<Stream, Taken>;
+  last: Taken | null;
+}
+
+interface Judging {
+  readonly found: Finding;
+  readonly copies: Copies;
+  readonly streams: Map<string, Stream>;
+  /** The streams whose relay waits at the end. */
+  readonly held: Set<Stream>;
+}
+
+/**
+ * SEND: a state of the target takes a send at most once, in order, with the content that was posted, and at the same
+ * position in all replicas. The source keeps the cause of a send that was taken, and forgets no send that was not. At
+ * the end of a quiesced run a send waits only if its target is absent or holds it up.
+ *
+ * A group that has lost a part of its history may lack causes, and sends that it once took.
+ */
+export function send(copies: Copies): Finding {
+  const judging: Judging = { found: finding('SEND'), copies, streams: new Map(), held: new Set() };
+  const { found } = judging;
+  for (const copy of copies.all) for (const step of copy.steps) gatherStep(judging, copy, step);
+  // a pass of its own, because a target may be followed before its source
+  follow<Map<string, Posted>>(copies, {
+    begin: () => new Map(),
+    clone: (latest) => new Map(latest),
+    step(latest, step) {
+      if (step.e !== 'posted') return;
+      if (step.n === 1) streamOf(judging, step).after ??= latest.get(step.to) ?? null;
+      latest.set(step.to, step);
+    },
+    end: () => undefined,
+  });
+  const agreement = new Agreement(
+    copies,
+    (step) => (step.e === 'taken' ? keyOf(step.from, step.f, step.n, step.h) : ''),
+    (one, other) => violate(found, `the replicas of ${one.g} differ in where they take send ${one.n}`, other, one),
+  );
+  follow<Mail>(copies, {
+    begin,
+    clone,
+    step(mail, step) {
+      if (step.e === 'entered' && mail.isKnown) agreement.meet(step, 'entry', mail.last);
+      else if (step.e === 'posted') post(judging, mail, step);
+      else if (step.e === 'outbox' && step.op === 'confirmed') forget(judging, mail, step);
+      else if (step.e === 'taken') {
+        agreement.place(step);
+        take(judging, mail, step);
+      }
+    },
+    end(mail, { group, steps }) {
+      if (mail.isKnown) agreement.meet(steps.at(-1)!, 'end', mail.last);
+      checkCausesKept(judging, mail, group);
+      checkNothingWaits(judging, mail);
+    },
+  });
+  for (const stream of judging.streams.values())
+    for (const taken of stream.taken.values()) checkContent(judging, stream, taken);
+  return found;
+}
+
+function begin(isKnown: boolean): Mail {
+  return { isKnown, posted: new Map(), confirmed: new Map(), taken: new Map(), closed: new Map(), last: null };
+}
+
+function clone(mail: Mail): Mail {
+  const { posted, confirmed, taken, closed } = mail;
+  return {
+    ...mail,
+    posted: new Map(posted),
+    confirmed: new Map(confirmed),
+    taken: new Map(taken),
+    closed: new Map(closed),
+  };
+}
+
+function streamOf({ streams }: Judging, step: Posted | Taken | Of<'outbox'>): Stream {
+  const [source, target] = step.e === 'taken' ? [step.from, step.g] : [step.g, step.to];
+  return entryOf(streams, keyOf(source, target, step.f), () => {
+    return { source, posted: new Map(), taken: new Map(), first: Infinity, last: null, after: null };
+  });
+}
+
+function nameOf(step: Posted | Taken | Of<'outbox'>, n = step.n): string {
+  return step.e === 'taken' ? `send ${n} of ${step.from} to ${step.g}` : `send ${n} of ${step.g} to ${step.to}`;
+}
+
+function gatherStep(judging: Judging, { isFinal }: Copy, step: Step): void {
+  if (step.e === 'timer' || step.e === 'entered') return;
+  const stream = streamOf(judging, step);
+  if (step.e === 'posted') {
+    const variants = entryOf(stream.posted, step.n, () => []);
+    if (!variants.some(({ h, v }) => h === step.h && v === step.v)) variants.push(step);
+    if (!step.replayed) stream.first = Math.min(stream.first, step.n);
+  } else if (step.e === 'taken') {
+    if (!stream.taken.get(step.n)?.h) stream.taken.set(step.n, step);
+    if (step.n > (stream.last?.n ?? 0)) stream.last = step;
+  } else if (isFinal && step.op === 'held') judging.held.add(stream);
+  else if (isFinal && step.op === 'moving') judging.held.delete(stream);
+}
+
+/** True if the traces would show it if anybody had taken this send, and they do not. */
+function isUntaken({ copies }: Judging, stream: Stream, n: number): boolean {
+  return copies.isComplete && n >= stream.first && !stream.taken.has(n);
+}
+
+function post(judging: Judging, mail: Mail, step: Posted): void {
+  const stream = streamOf(judging, step);
+  const before = mail.posted.get(stream);
+  if ((before || mail.isKnown) && step.n !== (before?.n ?? 0) + 1)
+    violate(judging.found, `${nameOf(step)} is posted after send ${before?.n ?? 0}`, before, step);
+  mail.posted.set(stream, step);
+}
+
+function forget(judging: Judging, mail: Mail, step: Of<'outbox'>): void {
+  const stream = streamOf(judging, step);
+  mail.confirmed.set(stream, step.n);
+  if (isUntaken(judging, stream, step.n))
+    violate(judging.found, `${nameOf(step)} is forgotten, and was never taken`, stream.posted.get(step.n)?.[0], step);
+}
+
+function take(judging: Judging, mail: Mail, step: Taken): void {
+  const { found, copies } = judging;
+  const stream = streamOf(judging, step);
+  const before = mail.taken.get(stream);
+  const last = before?.n ?? 0;
+  found.held += 1;
+  if (step.n <= last)
+    violate(found, `${nameOf(step)} is taken ${step.n === last ? 'twice' : `after send ${last}`}`, before, step);
+  else if (step.n > last + 1 && !isGapExcused(judging, mail, stream, step))
+    violate(found, `${nameOf(step)} is taken, and send ${step.n - 1} is left out`, before, step);
+  const later = mail.closed.get(stream);
+  // a source that has gone back in its history may repeat an earlier founding
+  if (later && !copies.broken.has(stream.source))
+    violate(found, `${nameOf(step)} is taken after a send of a later founding`, later, step);
+  if (stream.after && !before) mail.closed.set(streamOf(judging, stream.after), step);
+  if (step.n > last) mail.taken.set(stream, step);
+  mail.last = step;
+}
+
+/** A state may lack sends that another state of the target has confirmed. */
+function isGapExcused(judging: Judging, mail: Mail, stream: Stream, { g, dom, v, n }: Taken): boolean {
+  const before = mail.taken.get(stream);
+  if ((before?.v === v && before.dom === dom) || isUntaken(judging, stream, n - 1)) return false;
+  const isShown = judging.copies.isComplete && n > stream.first && (before !== undefined || mail.isKnown);
+  return !isShown || judging.copies.broken.has(g);
+}
+
+function checkContent({ found, copies }: Judging, stream: Stream, taken: Taken): void {
+  const variants = stream.posted.get(taken.n) ?? [];
+  const isShown = copies.isComplete && taken.n >= stream.first;
+  if (variants.length === 0 && isShown) violate(found, `${nameOf(taken)} is taken, and was never posted`, taken);
+  if (variants.length === 0 || taken.h === '') return;
+  const same = variants.filter(({ h }) => h === taken.h);
+  if (same.length === 0) {
+    if (isShown) violate(found, `${nameOf(taken)} is taken with other content than was posted`, variants[0], taken);
+    return;
+  }
+  // the replica that posted it has not gone on, and the target will drop the other send as a repetition
+  const other = variants.find(({ h, v }) => h !== taken.h && same.every((posted) => Number(posted.v) < Number(v)));
+  if (other) violate(found, `${nameOf(taken)} is taken, and its source goes on with another`, same[0], taken, other);
+}
+
+function checkCausesKept({ found, copies, streams }: Judging, mail: Mail, group: string): void {
+  if (!mail.isKnown || copies.broken.has(group) || copies.diverged.has(group)) return;
+  for (const stream of streams.values()) {
+    const { source, last, first } = stream;
+    if (source !== group || !last || last.n < first) continue;
+    const posted = mail.posted.get(stream);
+    if (!posted || posted.n < last.n || (posted.n === last.n && last.h !== '' && posted.h !== last.h))
+      violate(found, `${nameOf(last)} is taken, and its source has lost the cause`, posted, last);
+  }
+}
+
+function checkNothingWaits(judging: Judging, mail: Mail): void {
+  const busy = new Set<string>();
+  for (const [stream, last] of mail.isKnown ? mail.posted : []) {
+    // a founding leaves a moment after the one before it is confirmed
+    if (busy.has(last.to) || mail.confirmed.get(stream) === last.n) continue;
+    busy.add(last.to);
+    if (judging.copies.living.has(last.to) && !judging.held.has(stream) && isUntaken(judging, stream, last.n))
+      violate(judging.found, `${nameOf(last)} is never taken`, last);
+  }
+}

@@ -1,0 +1,86 @@
+/** Checks the timers of `ctx.after`, along the history of each replica's state (../copies.ts). */
+import { Agreement, type Copies, follow } from '../copies.js';
+import { finding, omits, violate, type Finding } from '../finding.js';
+import type { Of } from '../history.js';
+
+type Timer = Of<'timer'>;
+
+/** What a state has done with timers. */
+interface Clock {
+  readonly isKnown: boolean;
+  /** By number: the record that has set it, and how many had fired by then. */
+  readonly pending: Map<number, { readonly set: Timer; readonly fires: number }>;
+  /** If the state's past is unknown: the timers that have ended since. */
+  readonly ended: Set<number>;
+  fires: number;
+  fired: Timer | null;
+}
+
+/**
+ * TIMER: a timer fires at most once, not after a cancel, and not before its deadline. Timers fire by deadline, then by
+ * creation, and at the same positions in all replicas.
+ */
+export function timer(copies: Copies): Finding {
+  const found = finding('TIMER');
+  const agreement = new Agreement(
+    copies,
+    ({ n }) => String(n),
+    (one, other) => violate(found, `the replicas of ${one.g} differ in where timer ${one.n} fires`, other, one),
+  );
+  follow<Clock>(copies, {
+    begin: (isKnown) => ({ isKnown, pending: new Map(), ended: new Set(), fires: 0, fired: null }),
+    clone: (clock) => ({ ...clock, pending: new Map(clock.pending), ended: new Set(clock.ended) }),
+    step(clock, step) {
+      if (step.e === 'entered' && clock.isKnown) agreement.meet(step, 'entry', clock.fired);
+      if (step.e !== 'timer') return;
+      if (step.op === 'set') return void clock.pending.set(step.n, { set: step, fires: clock.fires });
+      if (step.op === 'fire') {
+        found.held += 1;
+        agreement.place(step);
+        checkFire(found, copies, clock, step);
+      }
+      endTimer(found, clock, step);
+    },
+    end(clock, { steps }) {
+      if (clock.isKnown) agreement.meet(steps.at(-1)!, 'end', clock.fired);
+      for (const { set } of clock.pending.values()) checkTurn(found, clock, set);
+    },
+  });
+  return found;
+}
+
+function checkFire(found: Finding, copies: Copies, clock: Clock, fire: Timer): void {
+  const { g, n, time } = fire;
+  const set = clock.pending.get(n)?.set;
+  if (!set && (clock.isKnown || clock.ended.has(n))) return notPending(found, copies, fire);
+  // the delay of a timer of `onView` begins at some time after the view
+  const deadline = Math.max(fire.at, !set ? 0 : set.at < 0 ? set.time - 1 - set.at : set.at);
+  if (time < deadline) violate(found, `timer ${n} of ${g} fires ${deadline - time} ms early`, set, fire);
+}
+
+function notPending(found: Finding, { all }: Copies, fire: Timer): void {
+  if (omits(found)) return;
+  const { g, n, c, i } = fire;
+  const steps = all.flatMap((copy) => (copy.group === g ? copy.steps : []));
+  const ends = steps.filter((step): step is Timer => step.e === 'timer' && step.n === n && step.op !== 'set');
+  const end = ends.find((step) => step.c === c && step.i < i) ?? ends.find(({ pos }) => pos !== fire.pos);
+  const how = !end ? 'and was never set' : end.op === 'fire' ? 'twice' : 'after it was cancelled';
+  violate(found, `timer ${n} of ${g} fires ${how}`, end, fire);
+}
+
+function endTimer(found: Finding, clock: Clock, end: Timer): void {
+  checkTurn(found, clock, end);
+  clock.pending.delete(end.n);
+  if (!clock.isKnown) clock.ended.add(end.n);
+  if (end.op !== 'fire') return;
+  clock.fires += 1;
+  clock.fired = end;
+}
+
+/** The last timer that has fired while this one was pending must come before it. */
+function checkTurn(found: Finding, { pending, fires, fired }: Clock, record: Timer): void {
+  const { g, n, at } = record;
+  if (!fired || at < 0 || (pending.get(n)?.fires ?? fires) === fires) return;
+  if (at < fired.at || (at === fired.at && n < fired.n))
+    violate(found, `timer ${fired.n} of ${g} fires before timer ${n}, whose turn it is`, fired, record);
+}
