@@ -98,6 +98,14 @@ export const methods = {
       ...batches(night, { count: 1000, size: 250 }, '--voters'),
     ],
   },
+  composing: {
+    what: 'runs random groups that send to each other and keep timers, under faults',
+    program: 'dist/test/verification/composing/main.js',
+    steps: (night) => [
+      ...batches(night, { count: 1000, size: 250 }),
+      ...batches(night, { count: 1000, size: 250 }, '--voters'),
+    ],
+  },
   programs: {
     what: 'runs random programs over the public API',
     program: 'dist/test/actors/testkit/programs/main.js',

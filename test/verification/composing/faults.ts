@@ -1,0 +1,113 @@
+/** What goes wrong in a run. Each fault strikes just after a burst of messages. */
+import { chance, integer, pick, shuffled } from '../../../transport/simulation/random.js';
+import type { World } from './world.js';
+
+type Fault = (world: World) => Promise<void>;
+
+const anyOne = ({ random, running }: World): string => pick(random, running);
+const anyMinority = ({ random, running }: World): string[] =>
+  shuffled(random, running).slice(0, integer(random, 1, Math.max(1, (running.length - 1) >> 1)));
+
+async function restart(world: World, nodes: readonly string[], how: 'crash' | 'losePower'): Promise<void> {
+  world.note(`${how}: ${nodes.join(' ')}`);
+  for (const node of nodes) {
+    world.domain[how](node);
+    if (chance(world.random, 0.3)) await world.burst();
+  }
+  await world.linger();
+  await world.boot(shuffled(world.random, world.plan.nodes));
+}
+
+const faults: Readonly<Record<string, Fault>> = {
+  crash: (world) => restart(world, [anyOne(world)], 'crash'),
+  'crash of all': (world) => restart(world, shuffled(world.random, world.running), 'crash'),
+  'power loss': (world) => restart(world, anyMinority(world), 'losePower'),
+  'power loss of all': (world) => restart(world, shuffled(world.random, world.running), 'losePower'),
+  'end of a group': (world) =>
+    restart(
+      world,
+      pick(world.random, world.plan.groups).homes.filter((node) => world.running.includes(node)),
+      'losePower',
+    ),
+  async partition(world) {
+    const side = anyMinority(world);
+    world.note(`cut off: ${side.join(' ')}`);
+    world.domain.partition(side);
+    await world.burst();
+    if (chance(world.random, 0.3)) await restart(world, [pick(world.random, side)], 'crash');
+    else await world.linger();
+    world.domain.heal();
+  },
+  async pause(world) {
+    const node = anyOne(world);
+    world.note(`paused: ${node}`);
+    world.domain.pause(node);
+    await world.linger();
+    world.domain.resume(node);
+  },
+  async 'packet loss'({ domain, random }) {
+    Object.assign(domain.network, { loss: pick(random, [0, 0.03, 0.15]), duplication: pick(random, [0, 0.1]) });
+  },
+  async 'leave of a node'(world) {
+    const node = anyOne(world);
+    world.note(`leaves: ${node}`);
+    await world.stop(node);
+    await world.linger();
+    await world.boot();
+  },
+  async 'join or leave of a member'(world) {
+    const group = pick(world.random, world.plan.groups);
+    // the log of a durable group must be at a node that spawns it after a restart
+    const node = group.isDurable ? pick(world.random, group.homes) : anyOne(world);
+    for (let times = 0; times < 2 && world.running.includes(node); times++) {
+      world.note(`${node} joins or leaves ${group.name}`);
+      await world.toggle(node, group);
+      await world.linger();
+    }
+    await world.boot();
+  },
+};
+
+/** A majority dies with its disks, and an operator forces the rest on. */
+async function force(world: World): Promise<void> {
+  const { domain, random, plan } = world;
+  await repair(world);
+  await world.burst();
+  const dead = shuffled(random, plan.nodes).slice((plan.nodes.length - 1) >> 1);
+  world.note(`lost for good: ${dead.join(' ')}`);
+  // meanwhile these go on, and the others miss it
+  domain.partition(dead);
+  await world.linger();
+  for (const node of dead) domain.crash(node);
+  domain.heal();
+  await domain.advance(4000);
+  if (await world.force()) {
+    world.count('forced on');
+    for (const node of plan.hasDisks ? dead : []) domain.disk(node).wipe();
+  }
+  await world.linger();
+  await world.boot();
+}
+
+/** Ends all faults, and waits until the nodes form one domain. */
+export async function repair(world: World): Promise<void> {
+  Object.assign(world.domain.network, { loss: 0, duplication: 0 });
+  await world.boot();
+  await world.domain.until(() => world.domain.missing() === undefined, 120_000);
+}
+
+/** Some faults, at times without a repair between them. */
+export async function storm(world: World): Promise<void> {
+  const { random, plan } = world;
+  const all = { ...faults, ...(plan.mayForce && { force, 'force again': force }) };
+  for (let left = integer(random, 2, 6); left > 0; left--) {
+    const [name, fault] = pick(random, Object.entries(all));
+    await world.burst();
+    world.note(name);
+    world.count(`fault: ${name}`);
+    await fault(world);
+    await world.linger();
+    if (chance(random, 0.4)) await repair(world);
+  }
+  await repair(world);
+}

@@ -1,0 +1,69 @@
+/** Plays one seed: a random program of groups that send to each other and keep timers, under faults. */
+import { inspect } from 'node:util';
+import { explain, read } from '../../../actors/index.js';
+import { MembersStopped } from '../../../actors/testkit/index.js';
+import { createRandom, fork } from '../../../transport/simulation/random.js';
+import { farMillis, planned } from './actor.js';
+import { storm } from './faults.js';
+import { faultsIn, type Outcome } from './oracle.js';
+import { type GroupPlan, planOf } from './plan.js';
+import { World } from './world.js';
+
+/** Plays a seed, and judges it by the trace checker and by the oracle. */
+export async function play(seed: number, hasVoters = false): Promise<{ world: World; violation: string | undefined }> {
+  const random = createRandom(seed);
+  const world = await World.open(seed, planOf(fork(random), hasVoters), random);
+  let violation: string | undefined;
+  try {
+    await storm(world);
+    violation = await judge(world);
+  } catch (error) {
+    violation = error instanceof Error ? error.message : inspect(error);
+  }
+  for (const node of world.running) world.domain.crash(node);
+  return { world, violation };
+}
+
+async function judge(world: World): Promise<string | undefined> {
+  const { domain, plan } = world;
+  const waiting = () =>
+    plan.groups.flatMap(({ name }) =>
+      world.membersOf(name).flatMap((member) => {
+        const { sends, timers } = explain(member);
+        return sends || (timers && timers.nextIn < farMillis / 2) ? `${name}: ${inspect({ sends, timers })}` : [];
+      }),
+    );
+  for (let seconds = 0; waiting().length > 0 || domain.missing() !== undefined; seconds++) {
+    if (seconds === 60) return `it never ends: ${waiting().join(', ') || String(domain.missing())}`;
+    await domain.advance(1000);
+  }
+  await domain.expectConverged().catch((error: unknown) => {
+    if (!(error instanceof MembersStopped) || !error.members.every(({ why }) => why.includes(planned))) throw error;
+  });
+  const { SEND, TIMER } = domain.check().antecedents;
+  world.count('SEND', SEND);
+  world.count('TIMER', TIMER);
+  const outcomes: Outcome[] = [];
+  for (const group of plan.groups) outcomes.push(await outcomeOf(world, group));
+  const stuck = outcomes.find(
+    ({ name, books }) => books.pending.length !== (explain(world.membersOf(name)[0]!).timers?.count ?? 0),
+  );
+  const complaint = domain.log.find((line) =>
+    /a bug|cannot be understood|cannot be decoded|differs? at|fetches the whole state/.test(line),
+  );
+  return faultsIn(outcomes)[0] ?? (stuck && `${stuck.name} has other timers than it has set`) ?? complaint;
+}
+
+async function outcomeOf(world: World, { name, isDurable }: GroupPlan): Promise<Outcome> {
+  const books = await world.domain.until(read(world.membersOf(name)[0]!, (state) => structuredClone(state)));
+  const witness = world.witnesses.get(name)!;
+  const isIntact = !world.isForced && (isDurable || (witness.lives.size === 1 && !books.hasBreak));
+  world.count(isIntact ? 'groups that are intact' : 'groups that may have lost a part');
+  return { name, books, witness, isIntact };
+}
+
+/** The plan, and the faults among the lines of the log. */
+export function storyOf({ plan, story, domain }: World): string[] {
+  const lines = [...story, ...domain.log.filter((line) => !line.includes(planned))];
+  return [JSON.stringify(plan), ...lines.sort((one, other) => parseFloat(one) - parseFloat(other))];
+}

@@ -1,0 +1,39 @@
+/** A short form of `npm run verify -- composing`, and a test of its oracle. */
+import test from 'ava';
+import type { Books } from './actor.js';
+import { faultsIn, type Outcome } from './oracle.js';
+import { play } from './run.js';
+
+for (const [seed, hasVoters] of [
+  [1, true],
+  [2, true],
+  [3, false],
+] as const) {
+  test.serial(`npm run verify -- composing${hasVoters ? ' --voters' : ''} --seed ${seed}`, async (t) => {
+    const { world, violation } = await play(seed, hasVoters);
+    t.is(violation, undefined);
+    t.true(world.counts.get('SEND')! > 0 && world.counts.get('TIMER')! > 0);
+  });
+}
+
+/** The faults if a source has sent `x` and `y`, and the target's state has these. */
+function faultsWith(ids: string, isIntact = true, seen = ids): string[] {
+  const outcome = (name: string, books: Partial<Books>, arrived = ''): Outcome => ({
+    name,
+    books: { sent: {}, got: {}, faults: [], ...books } as Books,
+    witness: { lives: new Set(), arrivals: new Map([...arrived].map((id) => [id, 's'])) },
+    isIntact,
+  });
+  const got = [...ids].map((id) => ({ id, previous: id === 'y' ? 'x' : undefined }));
+  return faultsIn([outcome('s', { sent: { t: ['x', 'y'] } }), outcome('t', { got: { s: got } }, seen)]);
+}
+
+test('the oracle sees a loss, a repetition, another order, and a send without a cause', (t) => {
+  t.deepEqual(faultsWith('xy'), []);
+  t.deepEqual(faultsWith('x'), ['s to t: y has never come']);
+  t.deepEqual(faultsWith('x', true, 'xy'), ['s to t: the target has lost y']);
+  t.deepEqual(faultsWith('xyy'), ['s to t: y has come twice']);
+  t.deepEqual(faultsWith('yx'), ['s to t: y has come before x']);
+  t.deepEqual(faultsWith('xyz'), ['s to t: z has come, and the source has lost its cause']);
+  t.deepEqual(faultsWith('yz', false, 'xyz'), [], 'groups that have begun anew');
+});
