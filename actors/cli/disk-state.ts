@@ -12,19 +12,25 @@ import {
 } from '../../lib/durable/records.js';
 import type { Delivery, TransferToken, ViewInfo } from '../../lib/events.js';
 import { takeOne } from '../../lib/multicasts/deliveries.js';
+import { codecOf } from '../codec/codec.js';
 import { Feed } from '../codec/feed.js';
+import { kindFire, kindOf, kindSent } from '../codec/internal.js';
 import { codecName } from '../codec/values.js';
-import { noRefs } from '../codec/wire-format.js';
 import { readLog } from '../disk/log-reader.js';
 import { systemFiles } from '../disk/system-files.js';
+import { followView } from '../host/hidden-state.js';
 import type { LocalMember } from '../host/host.js';
+import { hiddenFormat } from '../host/log-format.js';
 import { newStay } from '../host/member-stay.js';
+import { abortCall, endCall } from '../member/composing/effects.js';
+import { isIndirect, noMessage } from '../member/composing/receiving.js';
 import { contextOf } from '../member/context.js';
+import { applyInternal, messageIn } from '../member/replaying.js';
 import { restoreChunk } from '../member/restore.js';
 import { viewOf, withRelease } from '../member/views.js';
-import { decodePayload, isInternal, takeInternal } from '../messages/payload.js';
+import { isInternal } from '../messages/payload.js';
 import { jsonPieces } from '../operating/json.js';
-import { ShownRef } from '../operating/values.js';
+import { acceptAnyTarget, dropUnknownSends, pendingLines, shownRefs, standIn } from './disk-effects.js';
 import { builtInFunction, type Apply, type Functions } from './disk-functions.js';
 import type { WholeLog } from './disk-survey.js';
 import { print } from './output.js';
@@ -47,15 +53,17 @@ async function printLine(value: unknown): Promise<void> {
 /** The parts of a member that restoring, decoding and contexts use. So the command reads a log with a node's own code. */
 function memberWithoutNode({ group, cursor }: WholeLog, { restore, codec }: Functions): LocalMember {
   const nobody = new Nobody();
+  const asBytes = { decode: (bytes: Uint8Array) => bytes };
   return {
     group,
     phase: { kind: 'transferring', replica: 'awaited', behind: 0 } satisfies LocalMember['phase'],
     settings: { kind: 'replicated' },
+    order: 'total',
     behavior: { restore },
-    codec: codec ?? { decode: (bytes: Uint8Array) => bytes },
+    codec: cursor.codec === codecName ? codecOf(undefined, shownRefs) : codec ? codecOf(codec, shownRefs) : asBytes,
     membership: { ...newStay(cursor.codec !== codecName), isRecovering: true, isLater: true },
-    host: { refs: { ...noRefs, unpack: (packed: unknown) => new ShownRef(packed) }, beingSent: new Set() },
-    ref: nobody,
+    host: { refs: shownRefs, beingSent: new Set(), incarnation: {} },
+    ref: standIn('group', group),
     actor: { name: group, path: { parts: [group] }, parent: { reference: nobody }, childReferences: [] },
     log: new Proxy({}, { get: () => () => undefined }),
   } as unknown as LocalMember;
@@ -82,6 +90,7 @@ class Playback {
   #early: LogRecord[] | undefined = [];
   #chunks = 0;
   #position = 0;
+  #unknownSends = 0;
 
   constructor(
     private readonly log: WholeLog,
@@ -107,9 +116,9 @@ class Playback {
   async take(record: LogRecord): Promise<void> {
     if (record.kind === 'chunk') await this.#takeChunk(record);
     else if (this.#early) this.#early.push(record);
-    else if (record.kind === 'view') await this.#takeView(this.#enter(record.view, isUpToDate(record)));
+    else if (record.kind === 'view') await this.#takeView(this.#enter(record.view, record));
     else if (record.kind === 'start' && record.within) {
-      this.#enter(record.within.view);
+      this.#enter(record.within.view, record);
       this.#position = record.within.position;
     } else if (record.kind === 'messages') {
       const deliveries = deliveriesOf(record, must(this.#member.membership.viewInfo, 'the view of logged messages'));
@@ -128,23 +137,26 @@ class Playback {
       last,
     });
     if (!last) return;
+    if (!this.#apply) await this.#printPending();
     const early = this.#early ?? [];
     this.#early = undefined;
     for (const record of early) await this.take(record);
   }
 
-  #enter(logged: LoggedView, isUpToDate = false): ViewInfo {
+  #enter(logged: LoggedView, record: LogRecord): ViewInfo {
     const { membership, group } = this.#member;
     this.#position = logged.position;
     membership.viewInfo = viewInfoOf(group, logged);
-    const view = viewOf(membership.viewInfo, ({ name, id }) => ({ name, id, ref: new Nobody() }));
-    membership.view = withRelease(view, isUpToDate);
+    const view = viewOf(membership.viewInfo, ({ name, id }) => ({ name, id, ref: standIn('member', group, id) }));
+    membership.view = withRelease(view, isUpToDate(record));
     return membership.viewInfo;
   }
 
   async #takeView(info: ViewInfo): Promise<void> {
     const { id, position, time, members } = info;
     const { onView } = this.functions;
+    const { hidden } = this.#member.membership;
+    if (hidden) followView(hidden, info);
     if (!this.#apply) await printLine({ event: 'view', id, position, time, members: members.map(({ name }) => name) });
     else if (onView) await this.#call(onView, this.#member.membership.view, info, 0).catch(this.#leaveOut);
   }
@@ -154,10 +166,16 @@ class Playback {
     this.#position = position;
     try {
       if (request?.repeated) return;
-      if (isInternal(item)) return takeInternal(this.#member, item);
-      const value = decodePayload(this.#member, item);
-      if (this.#apply) await this.#call(this.#apply, value, item, fromRank);
-      else await printLine({ event: 'message', position, time, from: from.name, value });
+      if (isInternal(item) && !isIndirect(item)) return applyInternal(this.#member, item);
+      const kind = kindOf(item.payload);
+      // any message since the snapshot may have set or cancelled the earliest timer
+      if (kind === kindFire && !this.#apply) return await printLine({ event: 'timer', position, time });
+      const value = messageIn(this.#member, item);
+      if (value === noMessage) return;
+      if (this.#apply) return await this.#call(this.#apply, value, item, fromRank);
+      const batch = kind === kindSent ? this.#member.membership.hidden?.cursors.get(from.id) : undefined;
+      const source = batch && { source: batch.counter.source };
+      await printLine({ event: 'message', position, time, from: from.name, ...source, value });
     } catch (error) {
       this.#leaveOut(error);
     }
@@ -166,16 +184,36 @@ class Playback {
   async #call(f: Apply, what: unknown, occasion: Delivery | ViewInfo, rank: number): Promise<void> {
     const { membership } = this.#member;
     const ctx = contextOf(this.#member, occasion, must(membership.view?.members[rank], 'the sender'), false, undefined);
+    acceptAnyTarget(ctx);
     const state = await f.call(ctx, membership.state, what, ctx);
     if (state !== undefined) membership.state = state;
+    endCall(this.#member);
+    this.#unknownSends += dropUnknownSends(this.#member);
   }
 
   readonly #leaveOut = (error: unknown): void => {
+    abortCall(this.#member);
     process.stderr.write(`warning: position ${this.#position} is left out: ${printable(String(error))}\n`);
   };
 
+  async #printPending(): Promise<void> {
+    for (const line of pendingLines(this.#member)) await printLine(line);
+  }
+
   async end(): Promise<void> {
-    if (this.#apply)
+    if (this.#apply) {
       await printLine({ event: 'state', position: this.#position, value: this.#member.membership.state });
+      await this.#printPending();
+    }
+    const what = this.#unknown();
+    if (what !== undefined) await printLine({ event: 'unknown', what });
+  }
+
+  /** What the printed lines leave open. */
+  #unknown(): string | undefined {
+    if (this.#unknownSends > 0)
+      return `whether ${this.#unknownSends} of the sends since the snapshot are pending: the module has no ref to their targets`;
+    if (this.#apply || this.log.format < hiddenFormat || this.log.cursor.messages === 0) return undefined;
+    return 'what the function has sent and set since the snapshot, and which timers have fired: give --module, without --messages';
   }
 }

@@ -28,6 +28,7 @@ const asideEnd = /\.\d+\.aside$/;
 /** A log whose records are all whole. */
 export interface WholeLog extends LogIdentity {
   readonly path: string;
+  readonly format: number;
   readonly bytes: number;
   readonly cursor: Cursor;
   /** Null if the log holds no state yet. */
@@ -136,7 +137,14 @@ async function checkLog(
       onProgress(bytes);
     }
     const { copy } = foundAt(cursor, incarnation);
-    found.logs.push({ ...identity, path, bytes, cursor, copy: copy && { ...copy, hasTravelled: false } });
+    found.logs.push({
+      ...identity,
+      path,
+      format: head.format,
+      bytes,
+      cursor,
+      copy: copy && { ...copy, hasTravelled: false },
+    });
   } catch (error) {
     throw error instanceof Malformed ? damage(path, bytes, error.message) : error;
   }

@@ -54,6 +54,7 @@ function reportOf(found: Survey) {
     logs: found.logs.map((log) => ({
       group: log.group,
       file: log.path,
+      format: log.format,
       newest: newestLog(found, log.group) === log,
       view: log.copy?.end.view ?? null,
       members: log.copy?.members.map(({ node }) => nameOf(node)) ?? [],

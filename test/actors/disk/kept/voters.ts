@@ -22,7 +22,7 @@ async function startVoters(directory: string) {
 }
 
 /** Kills the nodes, and puts the folders of all machines side by side. */
-function copyDisks(domain: TestDomain<unknown>, to: string): void {
+export function copyDisks(domain: TestDomain<unknown>, to: string): void {
   domain.stop();
   for (const disk of ['a', 'b', 'c'].map((name) => domain.disk(name))) {
     for (const file of disk.files()) {
