@@ -1,5 +1,5 @@
 /**
- * Writes a directory that all later releases must open: `node dist/test/actors/disk/kept/main.js format-3`. The archive holds
+ * Writes a directory that all later releases must open: `node dist/test/actors/disk/kept/main.js format-4`. The archive holds
  * the files of three killed nodes, and their state. Add an archive for each new format, and never replace one.
  */
 import { execFileSync } from 'node:child_process';
@@ -7,6 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openStage, root } from '../../../harness/stage.js';
 import { salesOf, writeShops } from '../shops.js';
+import { writeComposing } from './composing.js';
 import { useTools } from './tools.js';
 import { writeVoters } from './voters.js';
 
@@ -19,7 +20,8 @@ writeFileSync(join(stage.folder, 'state.json'), JSON.stringify(salesOf(state)));
 await useTools(join(stage.folder, 'running'), 'a');
 await useTools(join(stage.folder, 'running'), 'b', join(stage.folder, 'tools'));
 await writeVoters(stage.folder);
-const parts = ['data', 'state.json', 'tools', 'voters', 'voters.json', 'unwritten'];
+await writeComposing(stage.folder);
+const parts = ['data', 'state.json', 'tools', 'voters', 'voters.json', 'unwritten', 'composing'];
 const archive = execFileSync('tar', ['-czf', '-', '--owner=0', '--group=0', ...parts], { cwd: stage.folder });
 stage.clear(false);
 writeFileSync(join(root, 'test/actors/disk/kept', `${name}.tar.gz`), archive, { flag: 'wx' });
