@@ -89,7 +89,10 @@ const actors: Record<Name, GroupRef<Step, Book>> = {
     } else pass('payment', 'back');
   }),
   // every tenth card never answers
-  payment: spawnBook('payment', ({ type, id }, _, pass) => type === 'charge' && !id.endsWith('0') && pass('stock', 'paid')),
+  payment: spawnBook(
+    'payment',
+    ({ type, id }, _, pass) => type === 'charge' && !id.endsWith('0') && pass('stock', 'paid'),
+  ),
 };
 const refs = Object.values(actors);
 const readAll = <T>(look: (book: Book) => T) => Promise.all(refs.map((ref) => read(ref, look, { linearizable: true })));

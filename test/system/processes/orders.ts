@@ -156,7 +156,9 @@ export async function runOrders(t: ExecutionContext, stage: Stage, course: Cours
   }
   const seconds = Math.round((monotonic() - from) / 1000);
   const figures = { confirmed: confirmed.length, failed: shop.told('failed').length, ...counts, wrong: wrong.length };
-  t.log(`${JSON.stringify(figures)} with ${kills.length} kills of ${shop.all.length - names.length} processes in ${seconds} s`);
+  t.log(
+    `${JSON.stringify(figures)} with ${kills.length} kills of ${shop.all.length - names.length} processes in ${seconds} s`,
+  );
   t.deepEqual(wrong.slice(0, 10), []);
   t.true(confirmed.length >= orders);
   const alarms = shop.all.flatMap(({ log }) => log.filter((line) => /another state|threw|differ/.test(line)));

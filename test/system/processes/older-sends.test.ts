@@ -1,0 +1,143 @@
+/** `ctx.send` and `ctx.after` beside processes of release 0.2.0, and in a directory that it has written. */
+import path from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import type { Explanation } from '../../../actors/index.js';
+import { hashesIn } from '../../actors/disk/folders.js';
+import { startEventProcess } from '../../harness/event-process.js';
+import { root, stageOf } from '../../harness/stage.js';
+import { eventually, freshDomain } from '../../harness/waiting.js';
+import type { Command, Note, Setup } from './noting-node.js';
+import { compile, previousRelease, secondRelease } from './release.js';
+
+const present = path.join(root, 'dist');
+const program = path.join(present, 'test/system/processes/noting-node.js');
+
+let compiled: string | undefined;
+let clearCompiled: (() => void) | undefined;
+test.after.always(() => clearCompiled?.());
+
+/** Returns a function that starts processes of one domain. With disks, each has its own directory. */
+function domainOf(t: ExecutionContext, hasDisks: boolean) {
+  const stage = stageOf(t);
+  const domain = freshDomain();
+  return (name: string, release: string) => {
+    const directory = path.join(stage.folder, name);
+    const setup: Setup = { release, options: { domain, name, ...(hasDisks && { directory }) } };
+    const started = startEventProcess(stage, name, process.execPath, [program, JSON.stringify(setup)]);
+    const ask = async (...command: Command): Promise<unknown> => {
+      started.child.stdin?.write(`${JSON.stringify(command)}\n`);
+      const answer = await started.event(({ event }) => event === 'answer', command.join(), started.events.length);
+      if (typeof answer['error'] === 'string') throw new Error(answer['error']);
+      return answer['value'];
+    };
+    const texts = (group: string) => ask('texts', group) as Promise<string[]>;
+    return Object.assign(started, {
+      directory,
+      texts,
+      spawn: (group: string) => ask('spawn', group),
+      put: (group: string, note: Note) => ask('put', group, note),
+      explain: (group: string) => ask('explain', group) as Promise<Explanation>,
+      awaitText: (group: string, text: string) => eventually(async () => (await texts(group)).includes(text), text),
+      thrown: () =>
+        started.events.flatMap(({ event, text, why }) =>
+          event === 'threw' ? [`${String(text)}: ${String(why)}`] : [],
+        ),
+      kill: () => (started.child.kill('SIGKILL'), started.exited),
+    });
+  };
+}
+
+function withOlder(title: string, course: (t: ExecutionContext, older: string) => Promise<void>): void {
+  test.serial(title, async (t) => {
+    const release = previousRelease();
+    if ('why' in release) {
+      t.log(`not tried with a previous release: ${release.why}`);
+      t.pass();
+      return;
+    }
+    await course(t, (compiled ??= compile({ teardown: (clear) => (clearCompiled = clear) }, secondRelease)));
+  });
+}
+
+withOlder('the calls wait for the upgrade only in groups that have an old member', async (t, older) => {
+  const launch = domainOf(t, true);
+  // the old node is the oldest, so it coordinates the domain
+  const old = launch('old', older);
+  for (const group of ['mixed', 'theirs']) await old.spawn(group);
+  const [a, b] = [launch('a', present), launch('b', present)];
+  for (const group of ['mixed', 'source', 'target']) await Promise.all([a.spawn(group), b.spawn(group)]);
+
+  // as a bystander it does no harm
+  await a.put('source', { text: 'first', to: 'target', after: 1 });
+  await Promise.all([a.awaitText('source', 'first is due'), b.awaitText('target', 'first')]);
+
+  await a.put('mixed', { text: 'send', to: 'target' });
+  await b.put('mixed', { text: 'after', after: 1 });
+  for (const each of [a, b, old]) t.deepEqual(await each.texts('mixed'), ['send', 'after']);
+  const why = 'a member runs release 0.2.0 or an earlier one; upgrade all its members first';
+  const refusals = ['send', 'after'].map((call) => `${call}: EffectRefused: 'mixed' cannot use ctx.${call}: ${why}`);
+  t.deepEqual([a.thrown(), b.thrown()], [refusals, refusals]);
+
+  for (const text of ['one', 'two']) for (const to of ['mixed', 'theirs']) await b.put('source', { text, to });
+  const waiting = async () => [(await a.explain('source')).sends, (await b.explain('source')).sends].flat();
+  const reasons = async () => (await waiting()).filter((sends) => /runs release 0\.2\.0/.test(sends?.why ?? ''));
+  let seen: unknown;
+  await eventually(
+    async () => (seen = await waiting()) && new Set((await reasons()).map((sends) => sends?.target)).size === 2,
+    () => `a reason for each target in ${JSON.stringify(seen)}`,
+  );
+  t.deepEqual([await old.texts('mixed'), await old.texts('theirs')], [['send', 'after'], []]);
+
+  // the calls go on while it tries to join
+  const sent = ['first'];
+  for (const group of ['source', 'target']) {
+    const joining = { isOver: false };
+    const refusal = old.spawn(group).then(String, String);
+    void refusal.then(() => (joining.isOver = true));
+    do await a.put('source', { text: `${sent.push(`${sent.length + 1}`)}`, to: 'target', after: 1 });
+    while (!joining.isOver);
+    const reason = new RegExp(`'${group}' uses ctx.send or ctx.after, which the release of old#\\d+ lacks: upgrade`);
+    t.regex(await refusal, reason);
+  }
+  await Promise.all([a.awaitText('source', `${sent.length} is due`), b.awaitText('target', `${sent.length}`)]);
+  t.deepEqual(await a.texts('target'), sent);
+
+  await old.kill();
+  const upgraded = launch('old', present);
+  for (const group of ['mixed', 'theirs', 'source']) await upgraded.spawn(group);
+  await eventually(async () => (await waiting()).every((sends) => !sends), 'the sends arrive');
+  t.deepEqual(await upgraded.texts('mixed'), ['send', 'after', 'one', 'two']);
+  t.deepEqual(await upgraded.texts('theirs'), ['one', 'two']);
+  await upgraded.put('mixed', { text: 'now', to: 'target', after: 1 });
+  await Promise.all([a.awaitText('mixed', 'now is due'), b.awaitText('target', 'now')]);
+  t.deepEqual([a.thrown(), b.thrown(), upgraded.thrown()], [refusals, refusals, []]);
+});
+
+withOlder(
+  'a group in an old directory begins to use the calls, and the old release refuses it then',
+  async (t, older) => {
+    const launch = domainOf(t, true);
+    const first = launch('a', older);
+    await first.spawn('source');
+    await first.put('source', { text: 'old' });
+    await first.kill();
+
+    const second = launch('a', present);
+    t.deepEqual(await second.spawn('source'), ['old']);
+    await second.put('source', { text: 'new', to: 'target', after: 3_600_000 });
+    await second.put('source', { text: 'last' });
+    await second.kill();
+
+    const before = hashesIn(second.directory);
+    const refusal = await launch('a', older).event(({ event }) => event === 'refused', 'refusal');
+    t.regex(String(refusal['why']), /source\.\d+\.log.*newer format 3.*upgrade nact-groups/);
+    t.deepEqual(hashesIn(second.directory), before);
+
+    const third = launch('a', present);
+    t.deepEqual(await third.spawn('source'), ['old', 'new', 'last']);
+    t.like((await third.explain('source')).timers, { count: 1 });
+    await third.spawn('target');
+    await third.awaitText('target', 'new');
+    t.deepEqual([second.thrown(), third.thrown()], [[], []]);
+  },
+);
