@@ -1,6 +1,6 @@
 /**
- * A fast path that decodes flat values in place: numbers, ASCII text, bytes and constants, alone, in a record or in
- * lists.
+ * A fast path that decodes flat values in place: numbers, ASCII text, bytes and constants, alone, in a record, or in
+ * lists and small objects.
  *
  * Most messages are short and flat. For them the copy and the scan that cbor-x needs cost more than the decoding.
  * Without this file a group carries a third fewer small objects (`npm run bench -- rates --values objects`).
@@ -87,6 +87,7 @@ function item(depth: number): unknown {
   if (first < 0x60) return byteString(argumentOf(first), first === 0x5a && hasBuffers);
   if (first < 0x80) return text(argumentOf(first));
   if (first <= 0x98) return list(argumentOf(first), depth + 1);
+  if (first >= 0xa0 && first < 0xb8) return object(first - 0xa0, depth + 1);
   if (first >= 0xf4 && first <= 0xf7) return constants[first - 0xf4];
   if (first !== 0xfb || end - at < 8) return giveUp();
   for (let i = 0; i < 8; i++) double.setUint8(i, bytes[at++] as number);
@@ -98,6 +99,33 @@ function list(length: number, depth: number): unknown {
   const items = new Array<unknown>(length);
   for (let i = 0; i < length && isFlat; i++) items[i] = item(depth);
   return items;
+}
+
+function object(count: number, depth: number): unknown {
+  if (depth > flatDepthMax) return giveUp();
+  const fields: Record<string, unknown> = {};
+  for (let i = 0; i < count && isFlat; i++) fields[key()] = item(depth);
+  return fields;
+}
+
+/** Recent keys, by a hash of their bytes. V8 has to look a new string up before it can name a property. */
+const recentKeys = Array.from({ length: 256 }, () => '');
+
+/** A key of less than 24 characters. */
+function key(): string {
+  const length = at < end ? (bytes[at++] as number) - 0x60 : -1;
+  if (length < 0 || length >= 24 || length > end - at) return String(giveUp());
+  let slot = length;
+  for (let i = 0; i < length; i++) slot = (slot * 31 + (bytes[at + i] as number)) & 0xff;
+  const recent = recentKeys[slot] as string;
+  let isSame = recent.length === length;
+  for (let i = 0; i < length && isSame; i++) isSame = recent.charCodeAt(i) === bytes[at + i];
+  if (isSame) {
+    at += length;
+    return recent;
+  }
+  const name = text(length);
+  return typeof name !== 'string' || name === '__proto__' ? String(giveUp()) : (recentKeys[slot] = name);
 }
 
 /** The number or length in a head of up to five bytes. */

@@ -16,7 +16,17 @@ const scalars = fc.oneof(
   fc.uint8Array({ maxLength: 300, size: 'medium' }).map((bytes) => Buffer.from(bytes)),
 );
 const listsOf = (items: fc.Arbitrary<unknown>) => fc.array(fc.oneof(scalars, items), { maxLength: 2 });
-const flatValues = fc.oneof(scalars, fc.array(scalars, { maxLength: 10 }), listsOf(listsOf(listsOf(scalars))));
+const keys = fc
+  .oneof(fc.string({ unit: 'binary-ascii', maxLength: 23 }), fc.constantFrom('0', '7', 'constructor', 'toString'))
+  .filter((key) => key !== '__proto__');
+const objectsOf = (items: fc.Arbitrary<unknown>) => fc.dictionary(keys, items, { maxKeys: 4, noNullPrototype: true });
+const flatValues = fc.oneof(
+  scalars,
+  objectsOf(scalars),
+  objectsOf(objectsOf(scalars)),
+  fc.array(scalars, { maxLength: 10 }),
+  listsOf(listsOf(listsOf(scalars))),
+);
 const anyValues = fc.oneof(flatValues, fc.array(fc.oneof(flatValues, fc.string({ unit: 'grapheme' }), fc.bigInt())));
 const changes = fc.array(fc.tuple(fc.nat(40), fc.nat(255)), { maxLength: 2 });
 
@@ -84,4 +94,11 @@ test('lists that are nested too deeply are left to the general decoder, which re
   const bytes = Uint8Array.of(...Buffer.alloc(1000, 0x81), 0);
   t.is(readFlat(...framed(bytes), false), notFlat);
   t.throws(() => decode(bytes, noRefs), { message: /nested too deeply/ });
+});
+
+test('an object with the key __proto__ is left to the general decoder; one with a key twice is read as there', (t) => {
+  const object = (...names: string[]) =>
+    Uint8Array.of(0xa0 + names.length, ...names.flatMap((name, i) => [...encode(name, noRefs), i]));
+  t.is(readFlat(...framed(object('__proto__')), false), notFlat);
+  t.deepEqual(readFlat(...framed(object('a', 'b', 'a')), false), decode(object('a', 'b', 'a'), noRefs));
 });
