@@ -88,6 +88,11 @@ export function followView(hidden: HiddenState, { domain, groupId, id }: ViewInf
   hidden.numbers.clear();
 }
 
+/** True if the group still has something to do without a further message. */
+export function hasPending(hidden: HiddenState | undefined): boolean {
+  return hidden !== undefined && hidden.timers.size + hidden.unconfirmed > 0;
+}
+
 /** A small value that is equal for equal hidden states, for digests. */
 export function outlineOf({ timers, founding, numbers, counters, ...hidden }: HiddenState): unknown {
   const received = [...counters.values()].flat().map((counter) => [counter.source, counter.founding, counter.last]);

@@ -9,6 +9,7 @@
 import type { GroupItem } from '../../lib/events.js';
 import { isCurrent, isGone } from '../../lib/member/phase.js';
 import { consumeQuietly } from '../../lib/node/group-events.js';
+import { hasPending } from '../host/hidden-state.js';
 import { type LocalMember, tell } from '../host/host.js';
 import type { Budget } from '../host/run-loop.js';
 import { takeRequest } from '../messages/admission.js';
@@ -135,7 +136,8 @@ function endBatch(member: LocalMember): void {
   if (isGone(member)) return;
   if (member.membership.hidden) relay(member);
   if (member.membership.hidden || member.behavior.deadline) keepTime(member);
-  if (member.actor.shutdownPeriod !== undefined && member.mailbox.isEmpty) member.actor.setTimeout();
+  if (member.actor.shutdownPeriod !== undefined && member.mailbox.isEmpty && !hasPending(member.membership.hidden))
+    member.actor.setTimeout();
   schedule(member);
 }
 

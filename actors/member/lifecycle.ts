@@ -17,6 +17,7 @@ import { emitStatus, endStream } from '../host/observables.js';
 import { closeUnsent, failRest, failUnconfirmed } from '../queues/receipts.js';
 import { NotAMember } from '../types/errors.js';
 import { carryAcrossJoin, giveUp } from './carrying.js';
+import { warnOfLost } from './composing/draining.js';
 import { endFlushes, endToldFlushes } from './flushes.js';
 import { abandonComponent, sendHeld } from './merging/holding.js';
 import { abandonState, endTransfers } from './restore.js';
@@ -158,6 +159,7 @@ function detach({ actor }: LocalMember): void {
 function cleanUp(member: LocalMember, why: Error, status: 'left' | 'excluded'): void {
   const { actor, host, stream, group } = member;
   if (member.merging) abandonComponent(member, member.merging);
+  warnOfLost(member);
   const fault = faultOf(member);
   if (fault !== undefined) setRecent(host.faults, group, fault, groupsLeftMax);
   if (stream.status !== status) emitStatus(stream, status, why.message);

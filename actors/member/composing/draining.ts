@@ -1,5 +1,6 @@
 /** Lets a node that leaves its domain wait for the sends of its groups in memory: it may have their last replica. */
 import { isSettled } from '../../../lib/member/phase.js';
+import { hasPending } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { absenceOf } from './transmitting.js';
 
@@ -23,4 +24,14 @@ export function untilConfirmed(member: LocalMember): Promise<void> | undefined {
     const look = (): void => (isDone() ? resolve() : void host.runtime.after(lookMillis, look, 'background'));
     look();
   });
+}
+
+/** Called when a member ends. Logs what is lost with the last replica of a group in memory. */
+export function warnOfLost({ membership: { hidden, view }, isDurable, group, log }: LocalMember): void {
+  if (!hidden || !hasPending(hidden) || isDurable || view?.members.length !== 1) return;
+  const targets = hidden.unconfirmed > 0 ? ` (to ${[...hidden.outboxes.keys()].slice(0, 5).join(', ')})` : '';
+  log.warn(
+    `the last member of '${group}' leaves with ${hidden.timers.size} pending timers and ${hidden.unconfirmed} ` +
+      `unconfirmed sends${targets}; give it durable: true to keep them`,
+  );
 }

@@ -34,7 +34,7 @@ export function later(member: LocalMember, millis: number, run: () => void): obj
   return member.host.runtime.after(millis, () => member.membership === membership && run(), 'background');
 }
 
-/** Does what the relay has to do now. Called after each batch of the member, and when a target has answered. */
+/** Does what the relay has to do now. Called after each batch of the member. */
 export function relay(member: LocalMember, isDelayOver = false): void {
   const { membership } = member;
   const { hidden } = membership;
@@ -48,19 +48,34 @@ export function relay(member: LocalMember, isDelayOver = false): void {
     vanished: [],
   });
   if (hidden.counters.size > 0 && !state.isSweeping) sweepLater(member, hidden, state);
-  let hasNew = state.vanished.length > 0;
-  let hasConfirmed = false;
-  for (const [target, [log]] of hidden.outboxes) {
-    if (!log) continue;
-    const link = linkOf(member, state, log);
-    transmit(member, target, log, link, relay);
-    // a target that is held up needs no more sends, and so no marker
-    hasNew ||= log.last > link.marked && link.sent >= link.released;
-    hasConfirmed ||= link.confirmed > log.confirmed;
-  }
-  if (state.marker > 0) return;
-  if (hasNew || (hasConfirmed && isDelayOver)) sendMarker(member, hidden, state);
-  else if (hasConfirmed) delay(member, state);
+  let need: Need = state.vanished.length > 0 ? Need.now : Need.none;
+  for (const [target, [log]] of hidden.outboxes) if (log) need = Math.max(need, serve(member, state, target, log));
+  askMarker(member, state, isDelayOver && need === Need.soon ? Need.now : need);
+}
+
+/** How soon a log needs a marker. */
+const Need = { none: 0, soon: 1, now: 2 } as const;
+type Need = number;
+
+function serve(member: LocalMember, state: Relay, target: string, log: SendLog): Need {
+  const link = linkOf(member, state, log);
+  transmit(member, target, log, link, resume);
+  // a target that is held up needs no more sends, and so no marker
+  if (log.last > link.marked && link.sent >= link.released) return Need.now;
+  return link.confirmed > log.confirmed ? Need.soon : Need.none;
+}
+
+/** Goes on with one log, whose target has answered or whose pause is over. A group may have thousands. */
+function resume(member: LocalMember, target: string, log: SendLog): void {
+  const state = member.membership.relay;
+  if (state && log.count > 0 && isOldest(member)) askMarker(member, state, serve(member, state, target, log));
+}
+
+function askMarker(member: LocalMember, state: Relay, need: Need): void {
+  const { hidden } = member.membership;
+  if (!hidden || state.marker > 0) return;
+  if (need === Need.now) sendMarker(member, hidden, state);
+  else if (need === Need.soon) delay(member, state);
 }
 
 function linkOf({ host }: LocalMember, { links }: Relay, log: SendLog): RelayLink {

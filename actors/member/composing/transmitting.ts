@@ -37,7 +37,7 @@ export function absenceOf({ host }: LocalMember, target: string): string | undef
 /** Fills the window. Calls `wake` whenever the link has changed. */
 export function transmit(member: LocalMember, target: string, log: SendLog, link: RelayLink, wake: Wake): void {
   const channel = { member, stay: member.membership, target, log, link, wake };
-  while (!link.isPaused && link.sent < link.released && link.underway < (link.failures > 0 ? 1 : windowBatches)) {
+  while (!link.isPaused && link.sent < link.released && link.underway < windowOf(member, link)) {
     const absence = absenceOf(member, target);
     if (absence !== undefined) return goBack(channel, absence);
     try {
@@ -48,7 +48,12 @@ export function transmit(member: LocalMember, target: string, log: SendLog, link
   }
 }
 
-type Wake = (member: LocalMember) => void;
+/** The batches that may be under way. Half of the room for the node's requests stays for those of its program. */
+function windowOf({ host }: LocalMember, { failures }: RelayLink): number {
+  return failures > 0 || 2 * host.incarnation.requests.bytes > host.options.queueBytesMax ? 1 : windowBatches;
+}
+
+type Wake = (member: LocalMember, target: string, log: SendLog) => void;
 
 /** A log on its way to its target. */
 interface Channel {
@@ -112,7 +117,7 @@ function batchEnded(channel: Channel, last: number, answer: number | undefined, 
   if (hasMoved) Object.assign(link, { confirmed, failures: 0, why: undefined, since: member.host.runtime.now() });
   link.sent = Math.max(link.sent, link.confirmed);
   if (link.confirmed < last) goBack(channel, hasMoved ? undefined : reasonOf(why));
-  wake(member);
+  wake(member, target, log);
 }
 
 function reasonOf(why: string): string {
@@ -133,7 +138,7 @@ function goBack({ member, stay, target, log, link, wake }: Channel, why: string 
   link.isPaused = true;
   const resume = (): void => {
     link.isPaused = false;
-    if (member.membership === stay) wake(member);
+    if (member.membership === stay) wake(member, target, log);
   };
   runtime.after(Math.min(pauseMillisMax, pauseMillisMin * 2 ** link.failures++), resume, 'background');
 }

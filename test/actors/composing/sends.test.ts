@@ -251,3 +251,25 @@ test('a cycle that never ends lets other groups work', async (t) => {
   await domain.until(multicast(other, 'hello').stable, 50);
   t.true((await gotBy(domain, loop)).length > 300);
 });
+
+test('a source serves a thousand targets, of which most do not exist', async (t) => {
+  const domain = await started(t, {
+    nodes: 1,
+    spawn: (system) => ({
+      from: recorder(system, 'source', (n: number, ctx) =>
+        upTo(1000).map((to) => ctx.send(groupRef(system, `t${to}`), n)),
+      ),
+      targets: upTo(50).map((to) => recorder(system, `t${to}`)),
+    }),
+  });
+  const { from, targets } = domain.node('a').actors;
+  for (const n of [1, 2]) dispatch(from, n);
+  await domain.advance(1000);
+  t.is(explain(from).sends?.length, 950);
+  for (const target of targets) t.deepEqual(await messagesOf(domain, target), [1, 2]);
+  await domain.until(leave(from));
+  t.regex(
+    domain.log.join(),
+    /the last member of 'source' leaves with 0 pending timers and 1900 unconfirmed sends \(to t51, /,
+  );
+});

@@ -1,7 +1,18 @@
 /** `ctx.after` and `ctx.cancel` as callers see them: a timer fires once, and never early. */
 import test from 'ava';
 import { dispatch, type Ref } from 'nact';
-import { explain, flush, type ReplicatedProps, spawnReplicated, read } from '../../../actors/index.js';
+import { lastValueFrom } from 'rxjs';
+import { system } from '../../harness/systems.js';
+import {
+  explain,
+  flush,
+  memoryHub,
+  ready,
+  status,
+  type ReplicatedProps,
+  spawnReplicated,
+  read,
+} from '../../../actors/index.js';
 import { forEachSeed } from '../../../actors/testkit/index.js';
 import { type Ctx, type Got, gotBy, messagesOf, recorder, started, upTo } from './kit.js';
 
@@ -122,4 +133,19 @@ test('the prop deadline brings its message when the time has come, also after a 
   domain.crash('a');
   await domain.advance(4900);
   t.is(await left(), 0);
+});
+
+test('shutdownAfter waits for pending timers', async (t) => {
+  const seen: unknown[] = [];
+  const node = system(t, memoryHub(), 'a');
+  await ready(node);
+  const ref = recorder(
+    node,
+    'idle',
+    (message, ctx) => (message === 'begin' ? ctx.after(600, 'end') : seen.push(message)),
+    { shutdownAfter: 200 },
+  );
+  dispatch(ref, 'begin');
+  await lastValueFrom(status(ref));
+  t.deepEqual(seen, ['end']);
 });
