@@ -26,7 +26,11 @@ function domainOf(t: ExecutionContext, hasDisks: boolean) {
     const started = startEventProcess(stage, name, process.execPath, [program, JSON.stringify(setup)]);
     const ask = async (...command: Command): Promise<unknown> => {
       started.child.stdin?.write(`${JSON.stringify(command)}\n`);
-      const answer = await started.event(({ event }) => event === 'answer', command.join(), started.events.length);
+      const answer = await started.event(
+        ({ event }) => event === 'answer',
+        JSON.stringify(command),
+        started.events.length,
+      );
       if (typeof answer['error'] === 'string') throw new Error(answer['error']);
       return answer['value'];
     };

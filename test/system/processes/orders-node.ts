@@ -57,14 +57,14 @@ const tell = (event: string, fields: object = {}): void => console.log(JSON.stri
 
 function spawnBook(name: Name, rule: Rule): GroupRef<Step, Book> {
   const apply = (book: Book, step: Step, ctx: Ctx): Book => {
-    const { type, id, from, number, due = 0 } = step;
+    const { type, id, from, number = 0, due = 0 } = step;
     const before = book.steps.get(id) ?? '';
     book.steps.set(id, before + type.charAt(0));
     if (ctx.time < due) book.faults.push(`${id} has expired ${due - ctx.time} ms early`);
     if (from !== undefined) {
       const last = book.received[from] ?? 0;
       if (number !== last + 1) book.faults.push(`message ${number} of ${from} has come after ${last}`);
-      book.received[from] = number ?? 0;
+      book.received[from] = number;
     }
     const pass = (to: Name, next: Step['type']): void =>
       ctx.send(actors[to], { type: next, id, from: name, number: (book.sent[to] = (book.sent[to] ?? 0) + 1) });
