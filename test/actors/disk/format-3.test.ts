@@ -4,7 +4,7 @@ import { decodeHead } from '../../../actors/disk/format.js';
 import { explain, groupRef, multicast, type ReplicatedProps } from '../../../actors/index.js';
 import type { TestDomain } from '../../../actors/testkit/index.js';
 import { jobs, sharedMap } from '../../../actors/toolkit/index.js';
-import { drained, type Got, messagesOf, recorder, started } from '../composing/kit.js';
+import { drained, type Got, messagesOf, recorder, started, upTo } from '../composing/kit.js';
 
 /** The format of each log of a group on a node's disk. */
 function formatsOf(domain: TestDomain<unknown>, node: string, group: string): number[] {
@@ -47,7 +47,8 @@ test('groups and tools that use neither call keep format 1', async (t) => {
     }),
   });
   const { list, map, queue } = domain.node('a').actors;
-  for (let first = 0; first < 256; first++) await domain.until(multicast(list, Uint8Array.of(first, 7, 1)).durable);
+  const receipts = upTo(256).map((first) => multicast(list, Uint8Array.of(first, 7, 1)).durable);
+  await domain.until(Promise.all(receipts));
   await domain.until(Promise.all([map.set('brief', 1, { ttl: 100 }), queue.add('later', { delay: 100 })]));
   await domain.until(() => !map.has('brief'));
   await domain.join('d');
@@ -71,6 +72,23 @@ test('the first send raises the running logs of source and target', async (t) =>
   await drained(domain, source);
   domain.losePower('a', 'b');
   t.deepEqual(formats(), [3, 3, 3, 3]);
+});
+
+test('a log says format 3 before it holds a send that the actor has not reached yet', async (t) => {
+  const domain = await started(t, {
+    nodes: 2,
+    groups: { directory: 'data' },
+    spawn: (system, name) => ({
+      source: recorder(system, 'source', (_, ctx) => ctx.send(groupRef(system, 'target'), 'sent')),
+      target: recorder(system, 'target', () => name === 'b' && new Promise(() => undefined), { durable: true }),
+    }),
+  });
+  const { source, target } = domain.node('a').actors;
+  await domain.until(multicast(target, 'holds b up').durable);
+  multicast(source, 'send');
+  await drained(domain, source);
+  domain.losePower('b');
+  t.deepEqual(formatsOf(domain, 'b', 'target'), [3]);
 });
 
 test('a pending timer raises the log, though no record shows it', async (t) => {

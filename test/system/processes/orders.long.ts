@@ -18,3 +18,14 @@ test.serial('on the disks of three machines, under kills of one process and of a
 test.serial('in memory, under kills of one process at a time', (t) =>
   runOrders(t, stageOf(t), { ...size, kills: repeated('oldest', 'oldest', 'newest', 'oldest'), isDurable: false }),
 );
+
+test.serial('fewer, with traces and with kills during the restart', (t) =>
+  runOrders(t, stageOf(t), {
+    orders: 6000,
+    expiry: 500,
+    snapshotEvery: 1500,
+    kills: ['oldest', 'all twice', 'newest', 'all twice', 'oldest', 'all twice'],
+    isDurable: true,
+    isTraced: true,
+  }),
+);

@@ -3,14 +3,18 @@ import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { ExecutionContext } from 'ava';
+import { runCli } from '../../harness/commands.js';
 import { startEventProcess, type Event, type EventProcess } from '../../harness/event-process.js';
 import { freePort } from '../../harness/ports.js';
 import { root, type Stage } from '../../harness/stage.js';
 import { eventually, freshDomain, monotonic, patience } from '../../harness/waiting.js';
 import type { Setup } from './orders-node.js';
 
-/** Whom a round kills: the process that has run longest, which transmits the sends, the newest one, or all three. */
-export type Victim = 'oldest' | 'newest' | 'all';
+/**
+ * Whom a round kills: the process that has run longest, the newest one, or all three. 'all twice' kills them again as
+ * soon as one is back, while overdue timers fire and sends are repeated.
+ */
+export type Victim = 'oldest' | 'newest' | 'all' | 'all twice';
 
 /** A run. */
 export interface Course extends Pick<Setup, 'expiry' | 'snapshotEvery'> {
@@ -20,6 +24,7 @@ export interface Course extends Pick<Setup, 'expiry' | 'snapshotEvery'> {
   readonly isDurable: boolean;
   /** Sets the processes up as three machines: TCP, voters, and a directory for each. */
   readonly isApart?: boolean;
+  /** Lets the processes write traces, and checks them. */
   readonly isTraced?: boolean;
 }
 
@@ -52,10 +57,11 @@ class Shop {
     private readonly seeds: string[] | undefined,
   ) {}
 
-  /** Starts processes, and waits until they have the three states. */
-  async start(starting: readonly string[]): Promise<void> {
+  /** Starts processes, and waits until they have the three states, or until the first has. */
+  async start(starting: readonly string[], awaited: 'all' | 'first' = 'all'): Promise<void> {
     const started = starting.map((name) => this.#launch(name));
-    await Promise.all(started.map((each) => each.event(({ event }) => event === 'ready', 'states', 0, 2 * patience)));
+    const ready = started.map((each) => each.event(({ event }) => event === 'ready', 'states', 0, 2 * patience));
+    await (awaited === 'all' ? Promise.all(ready) : Promise.race(ready));
   }
 
   #launch(name: string): EventProcess {
@@ -79,7 +85,9 @@ class Shop {
 
   /** Returns the names of the processes that it has killed. */
   async kill(victim: Victim): Promise<string[]> {
-    const killed = victim === 'all' ? this.running.splice(0) : this.running.splice(victim === 'oldest' ? 0 : -1, 1);
+    const killed = victim.startsWith('all')
+      ? this.running.splice(0)
+      : this.running.splice(victim === 'oldest' ? 0 : -1, 1);
     for (const { child } of killed) child.kill('SIGKILL');
     await Promise.all(killed.map(({ exited }) => exited));
     return killed.map(({ name }) => name);
@@ -135,6 +143,7 @@ export async function runOrders(t: ExecutionContext, stage: Stage, course: Cours
   for (const [round, victim] of kills.entries()) {
     // each kill comes at another point of its round
     await shop.place((round + 1) * perRound, (round + 0.3 + 0.1 * (round % 6)) * perRound);
+    if (victim === 'all twice') await shop.start(await shop.kill(victim), 'first');
     await shop.start(await shop.kill(victim));
   }
   await shop.place(orders, orders);
@@ -163,4 +172,7 @@ export async function runOrders(t: ExecutionContext, stage: Stage, course: Cours
   t.true(confirmed.length >= orders);
   const alarms = shop.all.flatMap(({ log }) => log.filter((line) => /another state|threw|differ/.test(line)));
   t.deepEqual(alarms.slice(0, 10), []);
+  if (!course.isTraced) return;
+  const { code, stdout } = await runCli('check', '--expect', 'SEND,TIMER', ...stage.traces());
+  t.is(code, 0, stdout);
 }
