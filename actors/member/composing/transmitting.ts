@@ -121,7 +121,9 @@ function batchEnded(channel: Channel, last: number, answer: number | undefined, 
 }
 
 function reasonOf(why: string): string {
-  if (why === 'it is not a message') return 'one of its members runs release 0.2.0 or an earlier one';
+  // what releases 0.2.0 and 0.1.0 say to a batch
+  if (why === 'it is not a message' || why === 'it is no message')
+    return 'one of its members runs release 0.2.0 or an earlier one';
   return why === '' ? 'it has not taken the last batch' : why;
 }
 

@@ -1,5 +1,5 @@
 /**
- * A process of `older-sends.test.ts`. It loads the release that its argument names. Its actors keep texts, and send them
+ * A process of `noting.ts`. It loads the release that its argument names. Its actors keep texts, and send them
  * on or set timers if a message says so. Each line of its input is a command in JSON, and gets one answer.
  */
 import path from 'node:path';
@@ -50,7 +50,8 @@ function keep(texts: readonly string[], { text, to, after }: Note, ctx: Core.Rep
 }
 
 async function obey([command, group, note]: Command): Promise<unknown> {
-  if (command === 'spawn') refs.set(group, core.spawnReplicated(system, keep, group, { initialState: [], durable }));
+  if (command === 'spawn')
+    refs.set(group, core.spawnReplicated(system, keep, group, { initialState: [], ...(durable && { durable }) }));
   const ref = refs.get(group);
   if (!ref) throw new Error(`'${group}' is not spawned`);
   if (command === 'explain') return core.explain(ref);
