@@ -23,7 +23,7 @@ export const sendTo: unique symbol = Symbol.for('nact-groups.sendTo');
  */
 export interface SendTarget<Msg> {
   /** Names the group that gets a message, and the form in which it does. The result must be equal in all processes. */
-  readonly [sendTo]: (message: Msg) => { readonly group: string; readonly message: unknown };
+  [sendTo](message: Msg): { readonly group: string; readonly message: unknown };
 }
 
 /**
