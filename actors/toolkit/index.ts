@@ -20,6 +20,7 @@ export type {
   ListOptions,
   RemoveOptions,
   RepeatOptions,
+  SendJobOptions,
 } from './jobs/types.js';
 export { rateLimit } from './limits/rate-limit.js';
 export type { Allowance, RateLimit, RateLimitOptions, TakeOptions } from './limits/types.js';

@@ -34,8 +34,8 @@ export class JobTable {
     return this.#stageIndex;
   }
 
-  /** Returns false if the id is known. */
-  add(op: AddJob, watchers: readonly string[], time: number): boolean | Full {
+  /** Returns false if the id is known. A job that `isAdmitted` already may exceed the limits. */
+  add(op: AddJob, watchers: readonly string[], time: number, isAdmitted = false): boolean | Full {
     const [, id, data, priority, delay, attempts, backoff, timeLimit] = op;
     if (this.jobs.has(id)) return false;
     const job: JobMessage = {
@@ -55,7 +55,7 @@ export class JobTable {
       watchers,
       outcome: '',
     };
-    const full = this.refusal(job);
+    const full = isAdmitted ? undefined : this.refusal(job);
     if (full) return full;
     this.loadRow(job);
     if (timeLimit) this.extras?.timeLimits.set(id, timeLimit);
@@ -71,11 +71,23 @@ export class JobTable {
 
   /** The limit that one more unfinished job would exceed, if any. */
   refusal(job: JobMessage): Full | undefined {
+    return this.#exceeded(1, bytesOf(job));
+  }
+
+  /** An empty queue takes one send of any size, since that would hold up all later ones for ever. */
+  hasRoom(count: number, bytes: number): boolean {
+    return this.#unfinished + count === 1 || this.#exceeded(count, bytes) === undefined;
+  }
+
+  get #unfinished(): number {
+    return this.jobs.size - this.#stageIndex.done.size - this.#stageIndex.failed.size;
+  }
+
+  #exceeded(count: number, bytes: number): Full | undefined {
     const { maxBacklog, maxBytes } = this.bounds;
-    const { bytes, done, failed } = this.#stageIndex;
-    if (this.jobs.size - done.size - failed.size >= maxBacklog) return { option: 'maxBacklog', limit: maxBacklog };
-    const total = bytes.delayed + bytes.waiting + bytes.running + bytesOf(job);
-    return total > maxBytes ? { option: 'maxBytes', limit: maxBytes } : undefined;
+    if (this.#unfinished + count > maxBacklog) return { option: 'maxBacklog', limit: maxBacklog };
+    const { delayed, waiting, running } = this.#stageIndex.bytes;
+    return delayed + waiting + running + bytes > maxBytes ? { option: 'maxBytes', limit: maxBytes } : undefined;
   }
 
   /** Returns the record of a worker, and creates it if there is none. */

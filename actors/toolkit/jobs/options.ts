@@ -1,7 +1,7 @@
 /** Checks the options of a queue and of its jobs. */
-import { checkCount, checkMillis, invalid, onlyGiven } from '../base/checks.js';
-import { type QueueBounds, boundsDefault } from './records.js';
-import type { JobsOptions, JobTerms } from './types.js';
+import { checkCount, checkMillis, checkName, checkOptions, invalid, onlyGiven } from '../base/checks.js';
+import { type QueueSettings, boundsDefault } from './records.js';
+import type { JobsOptions, JobTerms, SendJobOptions } from './types.js';
 
 /** The options of a job, with the defaults filled in. A time limit of 0 is none. */
 export type ResolvedTerms = Readonly<Record<keyof JobTerms, number>>;
@@ -9,10 +9,11 @@ export type ResolvedTerms = Readonly<Record<keyof JobTerms, number>>;
 /** The names in {@link JobTerms}. */
 export const termNames = ['attempts', 'backoff', 'delay', 'priority', 'timeLimit'];
 
+const termsDefault: ResolvedTerms = { attempts: 1, backoff: 1000, delay: 0, priority: 0, timeLimit: 0 };
+
 /** The default terms of a queue's jobs. */
-export function usualTerms(options: JobsOptions): ResolvedTerms {
-  const { attempts = 1, backoff = 1000, delay = 0, priority = 0 } = options;
-  return termsOf({ attempts, backoff, delay, priority, timeLimit: 0 }, options);
+export function usualTerms(options: JobTerms): ResolvedTerms {
+  return termsOf(termsDefault, options);
 }
 
 /** The given terms, completed by the queue's defaults. */
@@ -26,8 +27,16 @@ export function termsOf(usual: ResolvedTerms, given: JobTerms): ResolvedTerms {
   return { attempts, backoff, delay, priority, timeLimit: given.timeLimit || usual.timeLimit };
 }
 
-/** Undefined if the options give no limit, so that those of other processes stay. */
-export function boundsOf(options: JobsOptions): Partial<QueueBounds> | undefined {
+/** Checks the options of a sent job. Returns those that are given, always in the same order. */
+export function sendOptionsOf(options: SendJobOptions): SendJobOptions | undefined {
+  checkOptions('with', options, [...termNames, 'id']);
+  const { id } = options;
+  if (id !== undefined) checkName('id', id);
+  return onlyGiven({ ...usualTerms(options), id }, options);
+}
+
+/** The limits and terms that the options give, so that those of other processes stay. Undefined if they give none. */
+export function settingsOf(options: JobsOptions): Partial<QueueSettings> | undefined {
   const {
     maxBacklog = boundsDefault.maxBacklog,
     maxBytes = boundsDefault.maxBytes,
@@ -38,5 +47,5 @@ export function boundsOf(options: JobsOptions): Partial<QueueBounds> | undefined
   checkCount('maxBytes', maxBytes);
   checkCount('keep', keep, 0);
   checkCount('maxCrashes', maxCrashes);
-  return onlyGiven({ maxBacklog, maxBytes, keep, maxCrashes }, options);
+  return onlyGiven({ maxBacklog, maxBytes, keep, maxCrashes, ...usualTerms(options) }, options);
 }

@@ -1,7 +1,7 @@
 /** The object that `jobs` returns. It turns a user's calls into operations of the queue's state machine. */
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
-import { domain, environment, NotAMember } from '../../index.js';
+import { domain, environment, NotAMember, type SendTarget, sendTo } from '../../index.js';
 import { checkChoice, checkCount, checkName, invalid } from '../base/checks.js';
 import { needsUpgrade } from '../base/errors.js';
 import { nextNumber } from '../base/numbers.js';
@@ -13,7 +13,7 @@ import type { Full } from '../link/machine.js';
 import type { JobWork } from './attempt.js';
 import { infoOf, schedulesOf } from './describing.js';
 import { eventsOf } from './events.js';
-import { boundsOf, type ResolvedTerms, termNames, termsOf, usualTerms } from './options.js';
+import { type ResolvedTerms, sendOptionsOf, settingsOf, termNames, termsOf, usualTerms } from './options.js';
 import { JobPool } from './pool/pool.js';
 import {
   type AddJob,
@@ -22,6 +22,7 @@ import {
   type LaterOp,
   type Query,
   scheduleMark,
+  type SentJob,
   type Stage,
   stageNames,
 } from './records.js';
@@ -39,6 +40,7 @@ import type {
   ListOptions,
   RemoveOptions,
   RepeatOptions,
+  SendJobOptions,
 } from './types.js';
 import { Worker } from './worker.js';
 
@@ -64,7 +66,7 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     const { concurrency = 1, durable = false, isolation } = options;
     checkCount('concurrency', concurrency);
     const terms = usualTerms(options);
-    const bounds = boundsOf(options);
+    const settings = settingsOf(options);
     if (typeof work === 'function' && isolation !== undefined)
       throw invalid(
         'isolation',
@@ -78,7 +80,7 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     super(kind, parent, name, options, durable);
     this.#terms = terms;
     this.#pool = pool;
-    if (bounds) this.listen({ opened: () => this.link.tell(['bound', bounds]) });
+    if (settings) this.listen({ opened: () => this.link.tell(['bound', settings]) });
     this.listen(this.#results);
     this.listen({ viewed: () => this.#warnOfLostPause() });
     planFor(this.link);
@@ -106,6 +108,15 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     done.catch(ignore);
     added.catch((error) => this.env.warn('add', `adding to ${this.title} has failed: ${String(error)}`));
     return Object.assign(added, { id, done });
+  }
+
+  [sendTo](value: Data): { group: string; message: SentJob } {
+    return this.#sent(value);
+  }
+
+  with(options: SendJobOptions): SendTarget<Data> {
+    const given = sendOptionsOf(options);
+    return { [sendTo]: (value) => this.#sent(value, given) };
   }
 
   result(id: string, options: WaitOptions = none): Promise<Result> {
@@ -229,6 +240,11 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     this.#worker?.end();
     await Promise.all([this.link.drained(), this.#pool?.close()]);
     this.#results.ended(new NotAMember(this.link.group, `${this.title} was closed; the job goes on without it`));
+  }
+
+  #sent(value: Data, options?: SendJobOptions): { group: string; message: SentJob } {
+    const data = pack(this.env.codec, value);
+    return { group: this.link.group, message: options ? ['sent', data, options] : ['sent', data] };
   }
 
   async #callLater<T>(what: string, op: LaterOp, options: WaitOptions): Promise<T> {

@@ -1,6 +1,7 @@
 /** The types of a job queue's state machine: its records, operations and notices. */
 import type { place } from '../base/heap.js';
 import type { Packed } from '../base/packing.js';
+import type { JobTerms, SendJobOptions } from './types.js';
 
 /** Where a job stands. */
 export type Stage = 'delayed' | 'waiting' | 'running' | 'done' | 'failed';
@@ -84,8 +85,11 @@ export interface Schedule extends Timing {
 /** The prefix of a schedule's key in the settings. */
 export const scheduleMark = 'repeat ';
 
-/** The settings of a whole queue. Replicas of release 0.2.0 keep and pass on the keys that they do not know. */
-export interface QueueSettings extends QueueBounds {
+/**
+ * The settings of a whole queue. Its terms are the defaults of the jobs that `ctx.send` adds. Replicas of release 0.2.0
+ * keep and pass on the keys that they do not know.
+ */
+export interface QueueSettings extends QueueBounds, JobTerms {
   readonly isPaused?: boolean;
   readonly [key: `${typeof scheduleMark}${string}`]: Schedule | undefined;
 }
@@ -101,6 +105,12 @@ export type AddJob = readonly [
   backoff: number,
   timeLimit?: number,
 ];
+
+/**
+ * A job of `ctx.send`. It must be equal at all replicas of its source, whose processes may open the queue with different
+ * options. So the queue's state machine adds the defaults, and the id.
+ */
+export type SentJob = readonly ['sent', data: Packed, options?: SendJobOptions];
 
 /** Names one attempt. Its ticket is 0 if it was begun by the rules of release 0.2.0. */
 export type AttemptId = readonly [id: string, ticket: number, addedAt: number];

@@ -5,6 +5,7 @@ import { dueMax, type Full, type Machine, nameOf, type Saved, type Turn } from '
 import { JobTable } from './backlog.js';
 import { copyOf, type JobExtras } from './extras.js';
 import { comeBack, endLate, takeBack, timeLosses } from './losses.js';
+import { termsOf, usualTerms } from './options.js';
 import { convict, noQuarantine, runSuspects } from './quarantine.js';
 import {
   cancelled,
@@ -16,6 +17,7 @@ import {
   type JobOp,
   type Query,
   rowOf,
+  type SentJob,
   type QueueSettings,
   type WorkerRecord,
 } from './records.js';
@@ -70,6 +72,12 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
       case 'settings':
         return this.extras && this.#applyLater(op, this.extras, session, turn);
     }
+  }
+
+  takeSent([, data, options = {}]: SentJob, { time }: Turn<JobNotice>): void {
+    const { priority, delay, attempts, backoff, timeLimit } = termsOf(usualTerms(this.bounds), options);
+    const id = options.id ?? this.#newId(time);
+    this.add(['add', id, data, priority, delay, attempts, backoff, timeLimit], [], time, true);
   }
 
   query(op: Query): unknown {
@@ -164,6 +172,12 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     ]);
     const title = this.effectiveSettings()[0].isPaused ? 'Workers (the queue is paused)' : 'Workers';
     return [...this.stageIndex.summary(now), { title, columns: ['process', 'running', 'concurrency'], rows }];
+  }
+
+  /** The time sets it apart from the ids of a state that was lost. A user may have chosen any id. */
+  #newId(time: number): string {
+    while (this.jobs.has(`sent.${time}.${this.count}`)) this.count += 1;
+    return `sent.${time}.${this.count}`;
   }
 
   #applyLater(op: LaterOp, extras: JobExtras, session: string, turn: Turn<JobNotice>): unknown {

@@ -1,5 +1,6 @@
 /** A queue of jobs as its users see it. */
 import type { Observable } from 'rxjs';
+import type { SendTarget } from '../../index.js';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 
 /**
@@ -28,7 +29,8 @@ export interface JobTerms {
 }
 
 /**
- * Options of {@link jobs}. The terms are defaults for `add`. The last process that gives a limit sets it for all.
+ * Options of {@link jobs}. The terms are defaults for this object's `add`. The last process that gives a limit sets it
+ * for all, and the last that gives a term sets it for the jobs of `ctx.send`.
  *
  * @example
  * ```ts
@@ -64,6 +66,21 @@ export interface JobsOptions extends ToolOptions, JobTerms {
  */
 export interface AddOptions extends WaitOptions, JobTerms {
   /** If the queue knows this id, nothing is added, and `done` has the result of the known job. Default: a new id. */
+  readonly id?: string | undefined;
+}
+
+/**
+ * Options of the jobs that `ctx.send` adds: see {@link Jobs.with}.
+ *
+ * @example
+ * ```ts
+ * const tomorrow: SendJobOptions = { delay: 24 * 3_600_000 };
+ * const reminders = jobs<string>(system, 'mails').with(tomorrow);
+ * spawnReplicated(system, (n: number, to: string, ctx) => (ctx.send(reminders, to), n + 1), 'users', { initialState: 0 });
+ * ```
+ */
+export interface SendJobOptions extends JobTerms {
+  /** If the queue knows this id, nothing is added. Default: a new id. */
   readonly id?: string | undefined;
 }
 
@@ -220,6 +237,7 @@ export interface ListOptions extends WaitOptions {
 
 /**
  * A queue of jobs. `close` waits for the jobs that this process runs; its signal or timeout aborts them.
+ * In a replicated actor, `ctx.send(queue, data)` adds one job.
  *
  * @example
  * ```ts
@@ -227,9 +245,11 @@ export interface ListOptions extends WaitOptions {
  * for (const { id } of await mails.failed()) await mails.retry(id);
  * ```
  */
-export interface Jobs<Data, Result> extends Tool {
+export interface Jobs<Data, Result> extends Tool, SendTarget<Data> {
   /** Adds a job. Throws at once if the data or the options are invalid. */
   add(data: Data, options?: AddOptions): AddedJob<Result>;
+  /** A target for `ctx.send` whose jobs have these options. Throws {@link InvalidOption}. */
+  with(options: SendJobOptions): SendTarget<Data>;
   /** Waits for the result of a job that any process has added. Rejects with {@link JobFailed}. */
   result(id: string, options?: WaitOptions): Promise<Result>;
   /** Lets an unfinished job fail, and aborts its signal if it runs. Resolves with false for any other job. */

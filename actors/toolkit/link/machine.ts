@@ -9,6 +9,9 @@ import type { Codec, Environment, SummaryTable } from '../../index.js';
 /** A call to a machine: its kind, then its arguments. */
 export type Operation = readonly [kind: string, ...rest: unknown[]];
 
+/** What `ctx.send` brings a tool. Its other fields are the machine's own. It has no session, and gets no result. */
+export type SentMessage = readonly [kind: 'sent', ...rest: unknown[]];
+
 /** The context of a machine while it applies one message or view. */
 export interface Turn<Notice> {
   /** The group's agreed time. */
@@ -30,6 +33,10 @@ export interface Turn<Notice> {
 export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   /** Applies an operation, and returns its result, which must not change afterwards. Do not keep `op` itself. */
   apply(op: Op, session: string, turn: Turn<Notice>): unknown;
+  /** Applies a send. Its source forgets it now, so no limit may drop it. */
+  takeSent?(sent: SentMessage, turn: Turn<Notice>): void;
+  /** False if so many further sends, of about so many bytes in all, have to wait. */
+  hasRoom?(count: number, bytes: number): boolean;
   /** Does what has come due. Called after the operations of each message, and after each view. */
   advance?(turn: Turn<Notice>): void;
   /** The time at which `advance` has something to do. */

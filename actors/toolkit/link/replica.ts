@@ -27,6 +27,7 @@ import { post, updateFor } from './client-updates.js';
 import { ToolLink } from './link.js';
 import { type Machine, nodeOf, skewMillisMax, timeOf } from './machine.js';
 import type { EncodedOperations } from './operations.js';
+import { SendGate } from './send-gate.js';
 import {
   type ClientUpdate,
   type ToolMessage,
@@ -84,6 +85,7 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
       if (message[0] === 'hello') this.#dismissClients();
       return state;
     };
+    const gate = new SendGate(this);
     this.member = spawnReplicated(env.system, apply, group, {
       initialStateFunc: () => emptyState(create()),
       onView: (state, view, { time }) => {
@@ -104,7 +106,10 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
       merge:
         merge &&
         ((state, other, { time }) => merge(state, other.machine, () => this.#step(state, time)).then(() => state)),
-      accept: ({ message }) => durable || message[0] !== 'hello' || !message[4] || 'its replicas lack durable: true',
+      accept: ({ message }) => {
+        if (message[0] === 'sent') return gate.admit(message);
+        return durable || message[0] !== 'hello' || !message[4] || 'its replicas lack durable: true';
+      },
     });
     this.follow();
     const watching = domain(env.system).views.subscribe((view) => {

@@ -9,7 +9,7 @@
  */
 import type { Ref } from 'nact';
 import type { View } from '../../index.js';
-import { type Machine, nodeOf, type Turn } from './machine.js';
+import { type Machine, nodeOf, type SentMessage, type Turn } from './machine.js';
 import { type EncodedOperations, forEachOperation } from './operations.js';
 
 /** The result of a session's next operation, or a notice. */
@@ -38,9 +38,10 @@ type OperationBatch = readonly [
   ref?: Ref<ClientUpdate>,
 ];
 
-/** A message to a tool's group. */
+/** A message to a tool's group. Release 0.2.0 does not know `sent`, but no send reaches a group with such a replica. */
 export type ToolMessage =
   | OperationBatch
+  | SentMessage
   | readonly [kind: 'hello', session: string, ref: Ref<ClientUpdate>, domainView: number, durable: boolean]
   | readonly [kind: 'begin', session: string]
   | readonly [kind: 'end', sessions: readonly string[]]
@@ -124,6 +125,7 @@ export class ToolReducer implements Turn<unknown> {
     else if (message[0] === 'hello') this.#hello(message[1], message[2], message[3]);
     else if (message[0] === 'begin') this.#begin(message[1]);
     else if (message[0] === 'end') this.#end(message[1]);
+    else if (message[0] === 'sent') this.state.machine.takeSent?.(message, this);
     else if (message[1]) this.state.lead = message[1];
     else delete this.state.lead;
     for (const [session, { ref, weight, confirmedWeight }] of this.state.clients) {

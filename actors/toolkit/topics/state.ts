@@ -25,6 +25,20 @@ type TopicOp =
   | readonly ['subscribe', pattern: string, start: SubscriptionStart, sizeMax: number]
   | readonly ['unsubscribe', pattern: string];
 
+/**
+ * A message of `ctx.send`. The limits always take the same number of bytes. So the replicas of a source count the same
+ * size, and stay equal, even if their processes open the topic with different options.
+ */
+export type SentPost = readonly ['sent', topic: string, data: Packed, limits: Uint8Array];
+
+/** Builds such a message. */
+export function sentPost(topic: string, data: Packed, keep: number, maxBytes: number): SentPost {
+  const limits = new DataView(new ArrayBuffer(16));
+  limits.setFloat64(0, keep);
+  limits.setFloat64(8, maxBytes);
+  return ['sent', topic, data, new Uint8Array(limits.buffer)];
+}
+
 interface TopicHistory {
   readonly topic: string;
   /** The kept messages begin at `first`. */
@@ -72,6 +86,11 @@ export class TopicState implements Machine<TopicOp, Post> {
     turn.emit?.(post);
     if (this.wanted.size > 0) this.#forward(post, turn);
     return undefined;
+  }
+
+  takeSent([, topic, data, { buffer, byteOffset }]: SentPost, turn: Turn<Post>): void {
+    const limits = new DataView(buffer, byteOffset);
+    this.apply(['post', topic, data, limits.getFloat64(0), limits.getFloat64(8)], '', turn);
   }
 
   /** A new state knows nothing of the messages before its first view. */

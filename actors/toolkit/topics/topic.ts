@@ -1,6 +1,7 @@
 /** `topic`, and a topic as its users see it. */
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
+import { type SendTarget, sendTo } from '../../index.js';
 import { checkCount, checkFunction, checkOptions, invalid } from '../base/checks.js';
 import { thrownText } from '../base/errors.js';
 import { pack, unpack } from '../base/packing.js';
@@ -9,7 +10,7 @@ import { checkWait, none } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';
 import { nextStamp } from '../link/machine.js';
 import { isPattern } from './patterns.js';
-import { type Post, TopicState } from './state.js';
+import { type Post, type SentPost, sentPost, TopicState } from './state.js';
 import { type Subscription, subscriptionsOf } from './subscriptions.js';
 
 /**
@@ -46,6 +47,7 @@ export interface SubscribeOptions {
 
 /**
  * A topic, or a pattern of topics. All subscribers get the messages of all topics in the same order.
+ * In a replicated actor, `ctx.send(topic, message)` publishes once.
  *
  * @example
  * ```ts
@@ -53,7 +55,7 @@ export interface SubscribeOptions {
  * prices.messages().subscribe(({ topic: name, message }) => console.log(name, message));
  * ```
  */
-export interface Topic<Message> extends Tool {
+export interface Topic<Message> extends Tool, SendTarget<Message> {
   /**
    * Sends a message, and resolves when every replica has it. You need not await it: a failure also goes to the log, and
    * is never an unhandled rejection. Throws at once if the message cannot be encoded.
@@ -118,6 +120,12 @@ class OpenTopic<Message> extends Handle<TopicState> implements Topic<Message> {
       }
     });
     return published;
+  }
+
+  [sendTo](message: Message): { group: string; message: SentPost } {
+    const { name, env } = this;
+    if (this.#isPattern) throw invalid('the topic of ctx.send', 'a name without wildcards', name);
+    return { group: kind.group, message: sentPost(name, pack(env.codec, message), this.#keep, this.#maxBytes) };
   }
 
   subscribe(options: SubscribeOptions = {}): Observable<Message> {
