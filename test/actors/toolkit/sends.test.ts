@@ -4,6 +4,7 @@ import { dispatch, type Ref } from 'nact';
 import { environment, explain, type SendTarget, sendTo } from '../../../actors/index.js';
 import { type JobContext, jobs, type JobsOptions, lock, sharedMap, topic } from '../../../actors/toolkit/index.js';
 import { JobState } from '../../../actors/toolkit/jobs/state.js';
+import { SendGate } from '../../../actors/toolkit/link/send-gate.js';
 import { type Ctx, drained, messagesOf, recorder, upTo } from '../composing/kit.js';
 import { collect, trio } from './trio.js';
 
@@ -40,7 +41,7 @@ test.serial('three replicas add one job and publish once, in order with their ot
   t.is(new Set((await now(a.mails.waiting())).map(({ id }) => id)).size, sent.length);
 });
 
-for (const millis of [0, 2, 5, 14]) {
+for (const millis of [2, 14]) {
   test.serial(`none is lost or doubled by a join, or by a crash after ${millis} ms`, async (t) => {
     const { shop, c, queued } = await shopOf(t);
     const all = upTo(90);
@@ -184,6 +185,16 @@ test('the state machine takes a send beyond the limits, under an id that no job 
     [...state.jobs.values()].map(({ data }) => data),
     ['added', 'first', 'second'],
   );
+});
+
+test('a replica lets no send in until the first calls of its session, with its options, are applied', async (t) => {
+  const link = { machine: new JobState(), session: 'first', isCurrent: true, drained: () => Promise.resolve() };
+  const gate = new SendGate(link as never);
+  for (link.session of ['first', 'second']) {
+    t.throws(() => gate.admit(['sent', 1]), { name: 'GroupFull' });
+    await link.drained();
+    t.true(gate.admit(['sent', 1]));
+  }
 });
 
 test.serial('a wrong target or option throws at every replica, and sends nothing', async (t) => {

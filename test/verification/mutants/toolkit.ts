@@ -523,7 +523,7 @@ export const toolMutants: readonly Mutant[] = [
   },
   {
     name: 'a full queue drops a send that it has let in',
-    rule: 'JOB',
+    rule: 'DONE',
     why: 'The source forgets the send, so the job would be lost.',
     file: '../actors/toolkit/jobs/backlog.js',
     find: 'isAdmitted ? undefined',
@@ -532,7 +532,7 @@ export const toolMutants: readonly Mutant[] = [
   },
   {
     name: 'a queue does not count the sends that it has let in',
-    rule: 'JOB',
+    rule: 'DONE',
     why: 'One batch of sends would exceed its limits.',
     file: '../actors/toolkit/link/send-gate.js',
     find: 'this.#count += 1;',
@@ -541,7 +541,7 @@ export const toolMutants: readonly Mutant[] = [
   },
   {
     name: 'a queue takes sends ahead of its own options',
-    rule: 'JOB',
+    rule: 'DONE',
     why: 'The first jobs would lack its defaults.',
     file: '../actors/toolkit/link/send-gate.js',
     find: 'session === this.#session',
