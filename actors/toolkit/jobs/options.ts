@@ -9,11 +9,10 @@ export type ResolvedTerms = Readonly<Record<keyof JobTerms, number>>;
 /** The names in {@link JobTerms}. */
 export const termNames = ['attempts', 'backoff', 'delay', 'priority', 'timeLimit'];
 
-const termsDefault: ResolvedTerms = { attempts: 1, backoff: 1000, delay: 0, priority: 0, timeLimit: 0 };
-
 /** The default terms of a queue's jobs. */
 export function usualTerms(options: JobTerms): ResolvedTerms {
-  return termsOf(termsDefault, options);
+  const { attempts = 1, backoff = 1000, delay = 0, priority = 0 } = options;
+  return termsOf({ attempts, backoff, delay, priority, timeLimit: 0 }, options);
 }
 
 /** The given terms, completed by the queue's defaults. */

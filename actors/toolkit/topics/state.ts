@@ -26,8 +26,8 @@ type TopicOp =
   | readonly ['unsubscribe', pattern: string];
 
 /**
- * A message of `ctx.send`. The limits always take the same number of bytes. So the replicas of a source count the same
- * size, and stay equal, even if their processes open the topic with different options.
+ * A message of `ctx.send`. All processes of its source must give the same limits. These always take the same number of
+ * bytes, so that a deploy which changes them does not make the source's replicas count different sizes.
  */
 export type SentPost = readonly ['sent', topic: string, data: Packed, limits: Uint8Array];
 

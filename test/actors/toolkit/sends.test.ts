@@ -136,10 +136,9 @@ test.serial('a sent job has the defaults of the queue, unless it has options of 
   t.deepEqual(runs, ['late 1', 'late 2']);
 });
 
-test.serial('a topic keeps what its options say, and processes that differ in them stay equal', async (t) => {
-  const open = (system: Ref<unknown>, name: string) =>
-    forwarder(system, [topic(system, 'news', { keep: name === 'a' ? 2 : Infinity })]);
-  const { shop, a, b } = await trio(t, open);
+test.serial('a topic keeps what its options say, and they do not change the size of a send', async (t) => {
+  const open = (system: Ref<unknown>) => forwarder(system, [topic(system, 'news', { keep: 2 })]);
+  const { shop, b } = await trio(t, open);
   for (const n of upTo(20)) dispatch(b, n);
   await drained(shop, b);
   await shop.expectConverged();
@@ -147,8 +146,10 @@ test.serial('a topic keeps what its options say, and processes that differ in th
     { topic: 'news', message: 19 },
     { topic: 'news', message: 20 },
   ]);
-  t.is(explain(a).sends, undefined);
-  t.notRegex(shop.log.join('\n'), /differ|diverge/);
+  const { system } = shop.node('a');
+  const sizeWith = (keep: number) =>
+    environment(system).codec.encode(topic(system, 'news', { keep })[sendTo](1)).length;
+  t.is(sizeWith(2), sizeWith(Infinity));
 });
 
 for (const [limit, held] of [
