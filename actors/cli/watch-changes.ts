@@ -1,6 +1,7 @@
 /** Differences between two snapshots of a domain: one change a line, for logs and programs. */
 import { isDeepStrictEqual } from 'node:util';
-import type { DomainSnapshot } from '../inspector/format.js';
+import { isOverdue } from '../../lib/inspection/due.js';
+import type { DomainSnapshot, GroupSeen } from '../inspector/format.js';
 import type { ShownTable } from '../types/summary.js';
 
 /** One change of a domain. */
@@ -14,6 +15,7 @@ export type WatchedChange =
       readonly cause: string;
     }
   | { readonly event: 'summary'; readonly group: string; readonly tables: readonly ShownTable[] }
+  | ({ readonly event: 'pending'; readonly group: string } & Pick<GroupSeen, 'timers' | 'sends' | 'targetsOmitted'>)
   | { readonly event: 'group-ended'; readonly group: string }
   | { readonly event: 'quorum'; readonly lack: string | null }
   | { readonly event: 'phase'; readonly phase: DomainSnapshot['phase'] };
@@ -51,6 +53,25 @@ export function summaryChanges(before: DomainSnapshot | null, after: DomainSnaps
   return after.groups
     .filter(({ name, summary }) => !isDeepStrictEqual(summary, old.get(name)))
     .map(({ name, summary = [] }) => ({ event: 'summary', group: name, tables: summary }));
+}
+
+/** The groups whose timers or sends differ between two snapshots. A timer that only comes nearer is no change. */
+export function pendingChanges(before: DomainSnapshot | null, after: DomainSnapshot): WatchedChange[] {
+  const gistOf = ({ timers, sends, targetsOmitted }: Partial<GroupSeen> = {}) => [
+    timers && [timers.count, timers.bytes, isOverdue(timers.nextIn)],
+    sends,
+    targetsOmitted,
+  ];
+  const old = new Map((before?.groups ?? []).map((group) => [group.name, group]));
+  return after.groups
+    .filter((group) => !isDeepStrictEqual(gistOf(group), gistOf(old.get(group.name))))
+    .map(({ name, timers, sends = [], targetsOmitted }) => ({
+      event: 'pending',
+      group: name,
+      ...(timers && { timers }),
+      sends,
+      ...(targetsOmitted !== undefined && { targetsOmitted }),
+    }));
 }
 
 function groupChanges(before: DomainSnapshot | null, after: DomainSnapshot): WatchedChange[] {

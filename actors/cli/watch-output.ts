@@ -3,7 +3,7 @@ import type { DomainSnapshot } from '../inspector/format.js';
 import type { Spectator } from '../inspector/watching.js';
 import { printEvent } from './output.js';
 import { paintFor } from './terminal.js';
-import { type WatchedChange, changesBetween, summaryChanges } from './watch-changes.js';
+import { type WatchedChange, changesBetween, pendingChanges, summaryChanges } from './watch-changes.js';
 import { changeLine, ratesLine, watchScreen, helpLine, scrollOf, type ScreenContents } from './watch-screen.js';
 
 /** Shows a domain. */
@@ -13,15 +13,15 @@ export interface Output extends Pick<Spectator, 'snapshot' | 'rates'> {
   close(): void;
 }
 
-/** Summaries may hold durations, which always change. So they are printed once in so many milliseconds at most. */
+/** Summaries, timers and sends may change all the time. So they are printed once in so many milliseconds at most. */
 const summariesEvery = 5000;
 
-/** Returns a function that gives the changes of summaries that are due. */
-function pacedSummaries(): (snapshot: DomainSnapshot) => WatchedChange[] {
+/** Returns a function that gives those of the changes that are due. */
+function paced(changesOf: typeof summaryChanges): (snapshot: DomainSnapshot) => WatchedChange[] {
   let printed: DomainSnapshot | null = null;
   let dueAt = 0;
   return (snapshot) => {
-    const changes = performance.now() < dueAt ? [] : summaryChanges(printed, snapshot);
+    const changes = performance.now() < dueAt ? [] : changesOf(printed, snapshot);
     if (changes.length > 0) [printed, dueAt] = [snapshot, performance.now() + summariesEvery];
     return changes;
   };
@@ -32,10 +32,10 @@ export function lineOutput(isJson: boolean): Output {
   const paint = paintFor(process.stdout);
   let last: DomainSnapshot | null = null;
   let wasIdle = true;
-  const summariesOf = pacedSummaries();
+  const [summariesOf, pendingOf] = [paced(summaryChanges), paced(pendingChanges)];
   return {
     snapshot(snapshot) {
-      for (const change of [...changesBetween(last, snapshot), ...summariesOf(snapshot)])
+      for (const change of [...changesBetween(last, snapshot), ...summariesOf(snapshot), ...pendingOf(snapshot)])
         printEvent(isJson, `${timeOfDay()} ${changeLine(change, paint)}`, change);
       last = snapshot;
       return true;

@@ -1,6 +1,7 @@
 /** The screen of `nact-groups watch`, as lines of text. A node's *lag* is that of its event loop, not of its replicas. */
 import { nameOf } from '../../lib/ids.js';
 import { listsBy } from '../../lib/lists.js';
+import { isOverdue, spellDue } from '../../lib/inspection/due.js';
 import type { GroupSeen, NodeSeen, Rates, DomainSnapshot } from '../inspector/format.js';
 import type { ShownTable } from '../types/summary.js';
 import type { WatchedChange } from './watch-changes.js';
@@ -53,6 +54,8 @@ export function watchScreen({ snapshot, rates, sending, said }: ScreenContents, 
     // before the first answer of a node the groups are unknown
     ...(configNumber === 0 ? [] : groupLines(groups, rates, width)),
     ...(groupsOmitted > 0 ? [{ tone: 'soft' as const, text: `and ${groupsOmitted} more groups` }] : []),
+    ...timerLines(groups, width),
+    ...sendLines(groups, width),
     ...groups.flatMap(({ name, summary = [] }) => summary.flatMap((table) => summaryLines(name, table, width))),
   ];
   const room = Math.max(0, rows - top.length);
@@ -194,6 +197,48 @@ function groupLines(groups: readonly GroupSeen[], rates: Rates | null, width: nu
   return tableOf(columns([heads, ...rows], layout), () => false);
 }
 
+/** The groups with pending timers. */
+function timerLines(groups: readonly GroupSeen[], width: number): ScreenLine[] {
+  const all = groups.flatMap(({ name, timers }) => (timers ? [{ name, ...timers }] : []));
+  if (all.length === 0) return [];
+  const rows = all.map(({ name, count, bytes, nextIn }) => [
+    printable(name),
+    whole.format(count),
+    whole.format(bytes),
+    spellDue(nextIn),
+  ]);
+  const layout = { right: new Set([1, 2]), elastic: new Set([0]), names: new Set([0]), width };
+  const lines = columns([['GROUP', 'TIMERS', 'BYTES', 'NEXT'], ...rows], layout);
+  return [{ text: '' }, ...tableOf(lines, (i) => isOverdue(all[i]?.nextIn ?? 0))];
+}
+
+/** The targets that have not confirmed sends. */
+function sendLines(groups: readonly GroupSeen[], width: number): ScreenLine[] {
+  const all = groups.flatMap(({ name, sends = [] }) => sends.map((each) => ({ name, ...each })));
+  if (all.length === 0) return [];
+  const rows = all.map(({ name, target, count, why = 'under way' }) =>
+    [name, target, whole.format(count), why].map(printable),
+  );
+  const layout = { right: new Set([2]), elastic: new Set([0, 1, 3]), names: new Set([0, 1]), width };
+  const lines = columns([['FROM', 'TO', 'UNCONFIRMED', 'STATE'], ...rows], layout);
+  const omitted = groups.reduce((sum, { targetsOmitted = 0 }) => sum + targetsOmitted, 0);
+  return [
+    { text: '' },
+    ...tableOf(lines, (i) => all[i]?.why !== undefined),
+    ...(omitted > 0 ? [{ tone: 'soft' as const, text: `and ${counted(omitted, 'more target')}` }] : []),
+  ];
+}
+
+/** A group's timers and sends, within a line. */
+function pendingText({ timers, sends = [], targetsOmitted }: Partial<GroupSeen>): string {
+  const parts = [
+    ...(timers ? [`${counted(timers.count, 'timer')}, the next ${spellDue(timers.nextIn)}`] : []),
+    ...sends.map(({ target, count, why = 'under way' }) => `${counted(count, 'send')} to ${target} (${why})`),
+    ...(targetsOmitted ? [counted(targetsOmitted, 'more target')] : []),
+  ];
+  return parts.join('; ') || 'nothing';
+}
+
 /** One table of a group's summary, below its title. */
 function summaryLines(group: string, { title, columns: heads, rows, total }: ShownTable, width: number): ScreenLine[] {
   const places = [...heads.keys()];
@@ -242,6 +287,8 @@ export function changeLine(change: WatchedChange, paint: Paint = plain): string 
     }
     case 'summary':
       return printable(`summary of ${change.group}: ${change.tables.map(summaryText).join(' ') || 'none'}`);
+    case 'pending':
+      return printable(`pending in ${change.group}: ${pendingText(change)}`);
     case 'group-ended':
       return printable(`group ${change.group} has ended`);
     case 'quorum':

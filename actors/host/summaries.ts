@@ -13,6 +13,7 @@ import { mayEnter } from './authorizing.js';
 import { isPromise } from './calls.js';
 import type { Host, LocalMember } from './host.js';
 import { textOf } from './logging.js';
+import { type PendingReport, readPendingReport } from './pending-report.js';
 
 const tablesMax = 4;
 const columnsMax = 8;
@@ -37,17 +38,25 @@ export function summaryOf(member: LocalMember): readonly ShownTable[] {
 /**
  * The summaries that an observer may see, as JSON; '' if there are none. When the room runs short, tables lose their
  * rows. With `rekey` there are none, since an observer has no group key.
+ *
+ * A group's entry ends with the report of its timers and sends, if it has one. Release 0.2.0 passes over that.
  */
-export function writeSummaries(host: Host, observerIdentity: ObserverIdentity): string {
+export function writeSummaries(
+  host: Host,
+  observerIdentity: ObserverIdentity,
+  reportOf: (member: LocalMember) => PendingReport | undefined,
+): string {
   if (host.options.rekey) return '';
   const entries: string[] = [];
   let room = summariesBytesMax - '[]'.length;
   for (const [group, member] of host.members) {
-    if (member.behavior.summary === undefined || !mayEnter(host, observerIdentity, group)) continue;
+    if (member.behavior.summary === undefined && !member.membership.hidden) continue;
+    if (!mayEnter(host, observerIdentity, group)) continue;
     const tables = summaryOf(member);
-    if (tables.length === 0) continue;
+    const report = reportOf(member);
+    if (tables.length === 0 && !report) continue;
     const entry = [tables, tables.map((table) => ({ ...table, rows: [] }))]
-      .map((each) => JSON.stringify([group, each]))
+      .map((each) => JSON.stringify(report ? [group, each, report] : [group, each]))
       .find((text) => Buffer.byteLength(text) < room);
     if (entry === undefined) break;
     entries.push(entry);
@@ -56,11 +65,22 @@ export function writeSummaries(host: Host, observerIdentity: ObserverIdentity): 
   return entries.length === 0 ? '' : `[${entries.join()}]`;
 }
 
-/** Reads what another node's {@link writeSummaries} wrote: tables by group. Malformed text gives none. */
-export function readSummaries(text: string): ReadonlyMap<string, readonly ShownTable[]> {
+/** What a member tells observers about its group's state. */
+export interface StateReport {
+  readonly tables: readonly ShownTable[];
+  readonly pending: PendingReport | undefined;
+}
+
+/** Reads what another node's {@link writeSummaries} wrote, by group. Malformed text gives nothing. */
+export function readSummaries(text: string): ReadonlyMap<string, StateReport> {
   try {
-    const entries = JSON.parse(text) as readonly (readonly [unknown, unknown])[];
-    return new Map(entries.map(([group, tables]) => [String(group), cutTables(tables)]));
+    const entries = JSON.parse(text) as readonly (readonly [unknown, unknown, unknown?])[];
+    return new Map(
+      entries.map(([group, tables, pending]) => [
+        String(group),
+        { tables: cutTables(tables), pending: readPendingReport(pending) },
+      ]),
+    );
   } catch {
     return new Map();
   }

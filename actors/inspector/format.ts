@@ -101,6 +101,20 @@ export interface GroupSeen {
   readonly views: readonly ViewSeen[];
   /** The tables of the group's prop `summary`, if any are known here. */
   readonly summary?: readonly ShownTable[];
+  /** Its pending timers, if any are known here. `nextIn` is in milliseconds, and negative if that timer is overdue. */
+  readonly timers?: { readonly count: number; readonly bytes: number; readonly nextIn: number };
+  /** Its unconfirmed sends by target, if any are known here, and the number of targets that are left out. */
+  readonly sends?: readonly SendsSeen[];
+  readonly targetsOmitted?: number;
+}
+
+/** The sends that a target has not confirmed. */
+export interface SendsSeen {
+  readonly target: string;
+  readonly count: number;
+  readonly bytes: number;
+  /** What holds them up; absent while they are under way. */
+  readonly why?: string;
 }
 
 /** The stability matrix of a group. */

@@ -1,7 +1,7 @@
 /** Builds snapshots for pages and terminals: a domain's nodes, groups and waits, as a monitor knows them now. */
 import type { GroupState } from '../../lib/membership/configuration.js';
 import { claimsFrom } from '../host/claims.js';
-import type { ShownTable } from '../types/summary.js';
+import type { StateReport } from '../host/summaries.js';
 import { heardView } from './packet-tap.js';
 import type { GroupSeen, MatrixSeen, NodeSeen, DomainSnapshot } from './format.js';
 import { groupsMax, type Monitor } from './monitor.js';
@@ -12,7 +12,7 @@ export function snapshotOf(monitor: Monitor, monitors: readonly Monitor[], group
   const groups = [...new Map([...(domain?.groups ?? []), ...(from.component?.groups ?? [])]).values()];
   const shown = groups.slice(0, groupsMax);
   const looked = groups.find(({ name }) => name === group) ?? shown[0];
-  const summaries = from.summaries(shown.map(({ name }) => name));
+  const states = from.states(shown.map(({ name }) => name));
   return {
     domain: from.domain,
     self: from.id,
@@ -24,7 +24,7 @@ export function snapshotOf(monitor: Monitor, monitors: readonly Monitor[], group
     ...(from.component && { side: from.component.nodes.map(({ id }) => id) }),
     nodes: nodesOf(monitor),
     waits: from.waits.filter(({ waiting }) => waiting.length > 0),
-    groups: shown.map((each, i) => groupOf(monitor, each, summaries[i])),
+    groups: shown.map((each, i) => groupOf(monitor, each, states[i] as StateReport)),
     groupsOmitted: groups.length - shown.length,
     matrix: looked ? matrixSeen(monitor, looked.name) : null,
   };
@@ -45,7 +45,7 @@ function nodesOf({ from, domain }: Monitor): NodeSeen[] {
 function groupOf(
   { from, views }: Monitor,
   { name, settings, view, members }: GroupState,
-  summary: readonly ShownTable[] = [],
+  { tables, pending }: StateReport,
 ): GroupSeen {
   return {
     name,
@@ -55,7 +55,10 @@ function groupOf(
     members: members.map(({ node }) => node),
     own: from.own(name),
     views: views.get(name) ?? [],
-    ...(summary.length > 0 && { summary }),
+    ...(tables.length > 0 && { summary: tables }),
+    ...(pending?.timers && { timers: pending.timers }),
+    ...(pending && pending.sends.length > 0 && { sends: pending.sends }),
+    ...(pending && pending.targetsOmitted > 0 && { targetsOmitted: pending.targetsOmitted }),
   };
 }
 

@@ -10,10 +10,10 @@ import type { Config, LeaveCause } from '../../lib/membership/configuration.js';
 import { coreOf } from '../../lib/state/node.js';
 import { InvalidOption } from '../types/errors.js';
 import type { Host, Watcher } from '../host/host.js';
-import { summaryOf } from '../host/summaries.js';
+import { type StateReport, summaryOf } from '../host/summaries.js';
+import { reportOf } from '../member/composing/describing.js';
 import type { Operator } from '../operating/operator.js';
 import { operatorWithin } from '../operating/admin-endpoint.js';
-import type { ShownTable } from '../types/summary.js';
 import type { MemberWaits, OwnMember, DomainSnapshot } from './format.js';
 
 /** Callbacks for the events at a vantage point. */
@@ -50,8 +50,8 @@ export interface Vantage {
   readonly waits: readonly MemberWaits[];
   /** The local member of a group, or null. */
   own(group: string): OwnMember | null;
-  /** The tables that describe the states of these groups, in the same order. */
-  summaries(groups: readonly string[]): readonly (readonly ShownTable[])[];
+  /** The summaries, timers and sends of these groups, in the same order. */
+  states(groups: readonly string[]): readonly StateReport[];
   /** The stability matrix of a group, or null. */
   matrix(group: string): Matrix | null;
   /** Asks the nodes to read or change data. Call it anew for each request. */
@@ -107,7 +107,10 @@ export function vantageOf(host: Host): Vantage {
       return inCore((core) => [...host.members.keys()].map((group) => waitsOf(host, core, group)), []);
     },
     own: (group) => ownMember(host, group),
-    summaries: (groups) => groups.map((group) => host.members.get(group)).map((own) => (own ? summaryOf(own) : [])),
+    states: (groups) =>
+      groups
+        .map((group) => host.members.get(group))
+        .map((own) => ({ tables: own ? summaryOf(own) : [], pending: own && reportOf(own) })),
     matrix: (group) => inCore((core) => matrixOf(coreOf(core, group), group), null),
     operator: () => operatorWithin(host),
     look: (told) => lookFrom(host, told),

@@ -10,6 +10,7 @@ import { Rekeying, rekeyingBytes } from '../../transport/encryption/rekeying.js'
 import type { Transport } from '../../transport/transport.js';
 import { authorizeFor } from '../host/authorizing.js';
 import { writeSummaries } from '../host/summaries.js';
+import { reportOf } from '../member/composing/describing.js';
 import type { Host } from '../host/host.js';
 import type { IncarnationState } from '../host/incarnation-state.js';
 import { noticesStalls } from '../host/options.js';
@@ -75,7 +76,7 @@ export function startCore(host: Host, former?: FormerNode): void {
       publicKey: rekeying?.keyPair.publicKey ?? '',
       versions: defaults.versions,
       authorize: authorizeFor(host),
-      summaries: (observerIdentity) => writeSummaries(host, observerIdentity),
+      summaries: (observerIdentity) => writeSummaries(host, observerIdentity, reportOf),
       isTapped: () => host.watcher !== undefined,
       // no challenge where nobody can forge an address, or where no outsider can send
       challenge: transport.isLocal || transport.isProtected ? null : () => 1 + runtime.random(challengeLimit),

@@ -5,6 +5,7 @@ import { button, byId, el, fill, setText } from './dom.js';
 import { heat, type Cell } from './heat.js';
 import { type PageHistory, nameOf } from './history.js';
 import { spellTime } from './layout.js';
+import { showPending } from './pending.js';
 import { counted } from './spelling.js';
 import { showSummaries } from './summaries.js';
 import type { DrawnView } from './views.js';
@@ -30,6 +31,7 @@ export function showSnapshot(snapshot: DomainSnapshot, group: string, rates: Rat
   for (const each of document.querySelectorAll('.group-name')) setText(each, group);
   fill(byId('views'), viewRows(chosen));
   fill(byId('waits'), waitRows(snapshot));
+  showPending(groups);
   showSummaries(groups);
   showMatrix(matrix);
 }

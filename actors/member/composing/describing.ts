@@ -1,5 +1,6 @@
 /** Tells `explain`, the metrics and the inspector about pending timers and unconfirmed sends. */
 import type { LocalMember } from '../../host/host.js';
+import { type PendingReport, targetsMax } from '../../host/pending-report.js';
 import type { Explanation, PendingSends, PendingTimers } from '../../types/domain.js';
 import { groupTimeOf } from './group-time.js';
 import { absenceOf } from './transmitting.js';
@@ -14,6 +15,19 @@ export function pendingOf(member: LocalMember): Pick<Explanation, 'timers' | 'se
   return { ...(timers && { timers }), ...(sends.length > 0 && { sends }) };
 }
 
+/** The same for observers. Undefined if the group has never had a timer or a send. */
+export function reportOf(member: LocalMember): PendingReport | undefined {
+  const { hidden, view } = member.membership;
+  if (!hidden) return undefined;
+  const { timers, sends = [] } = pendingOf(member);
+  return {
+    ...(timers && { timers: { count: timers.count, bytes: timers.bytes, nextIn: timers.nextIn } }),
+    sends: sends.slice(0, targetsMax),
+    targetsOmitted: Math.max(0, sends.length - targetsMax),
+    isRelay: view?.rank === 0,
+  };
+}
+
 function timersOf(member: LocalMember): PendingTimers | undefined {
   const timers = member.membership.hidden?.timers;
   if (!timers?.first) return undefined;
@@ -22,7 +36,8 @@ function timersOf(member: LocalMember): PendingTimers | undefined {
   return { count: timers.size, bytes: timers.weight, nextIn, ...(name !== undefined && { nextName: name }) };
 }
 
-function sendsOf(member: LocalMember): PendingSends[] {
+/** The group's unconfirmed sends, the target with the most first. */
+export function sendsOf(member: LocalMember): PendingSends[] {
   const { hidden, relay } = member.membership;
   const all = [...(hidden?.outboxes ?? [])].map(([target, logs]): PendingSends => {
     const link = logs[0] && relay?.links.get(logs[0]);
