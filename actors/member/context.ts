@@ -138,7 +138,8 @@ class CallContext implements ReplicatedContext<unknown> {
 
   // getters, so that a function may take them apart: `(state, message, { send }) => ...`
   get send(): ReplicatedContext['send'] {
-    return (target, message) => stageSend(this.#member, this.#stagedFor('send'), target, message);
+    const cause = 'view' in this.#reason ? this.#reason : undefined;
+    return (target, message) => stageSend(this.#member, this.#stagedFor('send'), target, message, cause);
   }
 
   get after(): ReplicatedContext<unknown>['after'] {

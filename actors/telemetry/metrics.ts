@@ -4,13 +4,14 @@
  * what to do about each.
  *
  * There are few series: one for each domain, or for each group of which the node has a member. There is none for each
- * peer, as peers come and go.
+ * peer, as peers come and go. Sends have one for each target that a reading has found with unconfirmed ones.
  */
 
 /** The attributes that distinguish the series of a metric. */
 export interface Attributes {
   readonly 'nact_groups.domain': string;
   readonly 'nact_groups.group'?: string;
+  readonly 'nact_groups.target'?: string;
   readonly 'nact_groups.reason'?: 'malformed' | 'foreign' | 'unknown' | 'unauthentic';
   readonly 'network.io.direction'?: 'transmit' | 'receive';
   readonly [extra: string]: string | undefined;
@@ -22,8 +23,8 @@ export interface Metric {
   readonly kind: 'counter' | 'gauge' | 'histogram';
   readonly unit: string;
   readonly description: string;
-  /** The attribute that its series have besides the domain. */
-  readonly by?: 'nact_groups.group' | 'nact_groups.reason' | 'network.io.direction';
+  /** The attributes that its series have besides the domain. */
+  readonly by?: readonly ('nact_groups.group' | 'nact_groups.target' | 'nact_groups.reason' | 'network.io.direction')[];
   /** Upper bounds of a histogram's buckets. */
   readonly bounds?: readonly number[];
 }
@@ -45,8 +46,10 @@ function of(
   return { name: `nact_groups.${name}`, kind, unit, description, ...rest };
 }
 
-const byGroup = { by: 'nact_groups.group' } as const;
-const byReason = { by: 'nact_groups.reason' } as const;
+const byGroup = { by: ['nact_groups.group'] } as const;
+const byTarget = { by: ['nact_groups.group', 'nact_groups.target'] } as const;
+const byDirection = { by: ['network.io.direction'] } as const;
+const byReason = { by: ['nact_groups.reason'] } as const;
 const timed = { ...byGroup, bounds: durations };
 const sized = { ...byGroup, bounds: sizes };
 
@@ -77,14 +80,20 @@ export const metrics = {
   mailbox: of('gauge', 'mailbox.length', '{item}', "Items that wait for the member's function", byGroup),
   unstable: of('gauge', 'unstable.size', 'By', 'Bytes kept until all members are known to have them', byGroup),
   droppedMessages: of('counter', 'messages.dropped', '{message}', 'Messages that could not be sent or read', byGroup),
+  timers: of('gauge', 'timers.pending', '{timer}', 'Timers of ctx.after that have not fired', byGroup),
+  timersSize: of('gauge', 'timers.size', 'By', 'Bytes of the messages and names of pending timers', byGroup),
+  timersOverdue: of('gauge', 'timers.overdue', 's', 'Time by which the next timer is late', byGroup),
+  sends: of('gauge', 'sends.unconfirmed', '{message}', 'Sends that the target has not confirmed', byTarget),
+  sendsSize: of('gauge', 'sends.size', 'By', 'Bytes of the sends that the target has not confirmed', byTarget),
+  sendsBlocked: of('gauge', 'sends.blocked', '{flag}', '1 while something holds the sends up, else 0', byTarget),
   nodes: of('gauge', 'nodes', '{node}', 'Nodes in the domain'),
   suspected: of('gauge', 'nodes.suspected', '{node}', 'Nodes that this node does not hear'),
   suspicions: of('counter', 'suspicions', '{suspicion}', 'Times that this node began to suspect another'),
   wedged: of('gauge', 'wedged', '{flag}', '1 while this node hears no quorum of its domain, else 0'),
   credit: of('gauge', 'credit', 'By', 'Bytes that may be sent before something sent is stable'),
   retransmissions: of('counter', 'retransmissions', '{frame}', 'Frames that this node sent again'),
-  packets: of('counter', 'network.packets', '{packet}', 'Packets sent and received', { by: 'network.io.direction' }),
-  io: of('counter', 'network.io', 'By', 'Bytes of packets sent', { by: 'network.io.direction' }),
+  packets: of('counter', 'network.packets', '{packet}', 'Packets sent and received', byDirection),
+  io: of('counter', 'network.io', 'By', 'Bytes of packets sent', byDirection),
   droppedPackets: of('counter', 'packets.dropped', '{packet}', 'Packets received and ignored', byReason),
   refusedConnections: of(
     'counter',

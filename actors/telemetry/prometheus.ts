@@ -99,7 +99,7 @@ class RegistryMetrics {
     const config = {
       name: prometheusName(metric),
       help: metric.description,
-      labelNames: [...extra, 'nact_groups_domain', ...(metric.by === undefined ? [] : [plain(metric.by)])],
+      labelNames: [...extra, 'nact_groups_domain', ...(metric.by ?? []).map(plain)],
       registers: [this.registry],
     };
     if (metric.kind === 'histogram') {

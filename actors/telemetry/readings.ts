@@ -6,6 +6,7 @@ import { entryOf } from '../../lib/lists.js';
 import { holding, lack } from '../../lib/inspection/inspect.js';
 import { statisticsOf } from '../domain.js';
 import type { Host, LocalMember } from '../host/host.js';
+import { pendingOf } from '../member/composing/describing.js';
 import { queuedBytes } from '../queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
 import { attributesOf, observe, type Counted, type Observe, type Tally } from './tally.js';
@@ -17,6 +18,9 @@ export interface Reading {
   readonly value: number;
   readonly attributes: Attributes;
 }
+
+/** A member keeps the series of so many targets that have confirmed all its sends. */
+const quietTargetsMax = 100;
 
 /** Turns a counter that restarts into one that never falls. */
 class MonotonicCounter {
@@ -35,6 +39,8 @@ class MonotonicCounter {
 export class Readings {
   readonly #tally: Tally;
   readonly #rising = new Map<string, MonotonicCounter>();
+  /** The targets that have series, the oldest first. */
+  readonly #targets = new WeakMap<LocalMember, Set<string>>();
   /** Ends the counting for this reader. */
   readonly stop: () => void;
 
@@ -51,7 +57,10 @@ export class Readings {
   /** The present values of all counters and gauges. */
   now(): Reading[] {
     const groups = [...this.#tally.groups].flatMap(([group, counted]) => this.#ofGroup(group, counted));
-    const members = [...this.host.members.values()].flatMap((member) => this.#ofMember(member));
+    const members = [...this.host.members.values()].flatMap((member) => [
+      ...this.#ofMember(member),
+      ...this.#ofPending(member),
+    ]);
     // report 0 for members that have stopped: no alert notices a series that ends
     const stopped = [...this.host.faults.keys()].map((group): Reading => {
       return { metric: metrics.members, value: 0, attributes: attributesOf(this.host, group) };
@@ -112,6 +121,30 @@ export class Readings {
       { metric: metrics.queueSize, value: queuedBytes(outbox), attributes },
       { metric: metrics.mailbox, value: mailbox.length, attributes },
       { metric: metrics.unstable, value: unstableBytes, attributes },
+    ];
+  }
+
+  /** Only for a group that has had a timer or a send. A series goes to 0: an exporter may repeat the last value of one that ends. */
+  #ofPending(member: LocalMember): Reading[] {
+    if (!member.membership.hidden && !this.#targets.has(member)) return [];
+    const { timers, sends = [] } = pendingOf(member);
+    const byTarget = new Map(sends.map((each) => [each.target, each]));
+    const quiet = [...(this.#targets.get(member) ?? [])].filter((target) => !byTarget.has(target));
+    this.#targets.set(member, new Set([...quiet.slice(-quietTargetsMax), ...byTarget.keys()]));
+    const ofGroup = attributesOf(member.host, member.group);
+    return [
+      { metric: metrics.timers, value: timers?.count ?? 0, attributes: ofGroup },
+      { metric: metrics.timersSize, value: timers?.bytes ?? 0, attributes: ofGroup },
+      { metric: metrics.timersOverdue, value: Math.max(0, -(timers?.nextIn ?? 0)) / 1000, attributes: ofGroup },
+      ...[...quiet, ...byTarget.keys()].flatMap((target) => {
+        const { count = 0, bytes = 0, why } = byTarget.get(target) ?? {};
+        const attributes = { ...ofGroup, 'nact_groups.target': target };
+        return [
+          { metric: metrics.sends, value: count, attributes },
+          { metric: metrics.sendsSize, value: bytes, attributes },
+          { metric: metrics.sendsBlocked, value: why === undefined ? 0 : 1, attributes },
+        ];
+      }),
     ];
   }
 

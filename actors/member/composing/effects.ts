@@ -6,6 +6,7 @@
  */
 import { inspect } from 'node:util';
 import { must } from '../../../lib/assert.js';
+import type { Delivery } from '../../../lib/events.js';
 import type { ViewInfo } from '../../../lib/events.js';
 import {
   effectBytesMax,
@@ -15,9 +16,11 @@ import {
   timersBytesMax,
   timersMax,
 } from '../../../lib/limits.js';
-import { contextIfFits } from '../../codec/trace-context.js';
+import { kindSent } from '../../codec/internal.js';
+import { prefixBytes } from '../../codec/send-batch.js';
+import { contextAt, contextIfFits, isTraced, tracedBytes } from '../../codec/trace-context.js';
 import { encodeValue } from '../../codec/values.js';
-import { isWellFormed } from '../../codec/wire-format.js';
+import { isWellFormed, Marker } from '../../codec/wire-format.js';
 import { createHidden, followView, type HiddenState, type Staged, type StagedEffect } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { checkKeys } from '../../host/options.js';
@@ -81,8 +84,8 @@ export function cancelAll(member: LocalMember): void {
   }
 }
 
-/** Stages a `ctx.send`. */
-export function stageSend(member: LocalMember, staged: Staged, to: unknown, given: unknown): void {
+/** Stages a `ctx.send`. `cause` is the message for which the function runs. */
+export function stageSend(member: LocalMember, staged: Staged, to: unknown, given: unknown, cause?: Delivery): void {
   const { host, group, membership } = member;
   const redirected = isSendTarget(to) ? to[sendTo](given) : undefined;
   const target = redirected ? redirected.group : groupBehind(host, to);
@@ -98,18 +101,27 @@ export function stageSend(member: LocalMember, staged: Staged, to: unknown, give
     throw new BacklogFull(group, 'sends', count, weight, slowestTarget(membership.hidden) ?? target);
   staged.sends += 1;
   staged.sendsWeight += message.length;
-  staged.effects.push({ kind: 'send', target, message: host.tracing ? inSpan(member, target, message) : message });
+  staged.effects.push({ kind: 'send', target, message: inTrace(member, target, message, cause) });
 }
 
 function isSendTarget(to: unknown): to is SendTarget<unknown> {
   return typeof (to as Partial<SendTarget<unknown>> | null | undefined)?.[sendTo] === 'function';
 }
 
-/** Each replica has a span for the send. That of the replica which transmits it becomes the parent at the target. */
-function inSpan({ host }: LocalMember, target: string, message: Uint8Array): Uint8Array {
+/**
+ * Each replica has a span for the send. That of the replica which transmits it becomes the parent at the target. A
+ * replica that has no telemetry, or replays its log, passes on the context of the cause.
+ */
+function inTrace({ host }: LocalMember, target: string, message: Uint8Array, cause: Delivery | undefined): Uint8Array {
   const span = host.tracing?.begin(target, 'send');
   span?.end();
-  return span ? contextIfFits(span.context, message, Infinity) : message;
+  const context = span?.context ?? (cause && traceContextOf(cause));
+  return context ? contextIfFits(context, message, Infinity) : message;
+}
+
+function traceContextOf({ among: { bytes }, start, end }: Delivery): Uint8Array | undefined {
+  const at = bytes[start] === Marker.internal && bytes[start + 1] === kindSent ? start + prefixBytes : start;
+  return at + tracedBytes < end && isTraced(bytes, at) ? contextAt(bytes, at) : undefined;
 }
 
 function checked(message: Uint8Array): Uint8Array {

@@ -13,6 +13,7 @@ import { Registry } from 'prom-client';
 import {
   InvalidOption,
   domain,
+  groupRef,
   leaveDomain,
   memoryHub,
   multicast,
@@ -61,7 +62,15 @@ test('OpenTelemetry: views, traffic, durations and batches; a lost node shows as
   instrument(a, { meterProvider, attributes: { node: 'a' } });
   instrument(b, { meterProvider, attributes: { node: 'b' } });
   await Promise.all([ready(a), ready(b), ready(c)]);
-  const one = spawnReplicated(a, append, 'list', { initialState, whileWedged: 'queue' });
+  const one = spawnReplicated(a, append, 'list', {
+    initialState,
+    whileWedged: 'queue',
+    onView(state, { members }, ctx) {
+      // for the series of timers and sends
+      if (members.length === 1) ctx.send(groupRef(a, 'absent'), 0);
+      return state;
+    },
+  });
   await viewOf(one, 1);
   const two = spawnReplicated(b, append, 'list', { initialState });
   await viewOf(one, 2);
@@ -115,7 +124,7 @@ test('OpenTelemetry: views, traffic, durations and batches; a lost node shows as
   for (const { name, kind } of Object.values(metrics)) {
     const series = [...(await collect(name, 'a')).keys()];
     t.true(series.length > 0, `${kind} ${name}`);
-    t.true(series.every((each) => ['', 'list', 'transmit', 'receive', ...reasons].includes(each)));
+    t.true(series.every((each) => ['', 'list', 'list absent', 'transmit', 'receive', ...reasons].includes(each)));
   }
 });
 
