@@ -5,7 +5,7 @@
 import { explain as explainCore } from '../lib/inspection/explain.js';
 import { wedgedFor } from '../lib/inspection/inspect.js';
 import { endOf, hasState, isGone, isLeaving, isSending } from '../lib/member/phase.js';
-import { guard, isRepeating, warnIfRepeated } from './host/calls.js';
+import { guard, isRepeating, spies, warnIfRepeated } from './host/calls.js';
 import { type LocalMember, tell, type Waiter } from './host/host.js';
 import { readIndexFor, traceTime } from './host/lease.js';
 import { checkedFlag, checkKeys } from './host/options.js';
@@ -44,6 +44,7 @@ import { grown } from '../lib/lists.js';
  * ```
  */
 export function multicast<Msg>(ref: GroupRef<Msg>, message: NoInfer<Msg>, options?: MulticastOptions): Receipt {
+  spies.multicast?.();
   if (options !== undefined) checkMulticast(options);
   const outside = outsideOf(ref);
   if (outside) return multicastFromOutside(outside, message, options ?? {});

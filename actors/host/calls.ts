@@ -158,6 +158,9 @@ export function isRepeating(member: LocalMember): boolean {
   return trusted === member || (inside?.host === member.host && inside.group === member.group);
 }
 
+/** `expectDeterministic` listens here in its own processes, because it cannot wrap an export of an ES module. */
+export const spies: { multicast: (() => void) | undefined } = { multicast: undefined };
+
 /** The members that have been warned of {@link warnIfRepeated}. */
 const warned = new WeakSet<LocalMember>();
 

@@ -78,12 +78,16 @@ function wrap(object: object, key: string, name: string, instead: string): () =>
   return () => void (own ? Object.defineProperty(object, key, own) : Reflect.deleteProperty(object, key));
 }
 
-/** The innermost caller in the user's code, or else the innermost one outside of Node.js. */
-function callerOf(wrapper: (...args: never[]) => unknown): string {
+/** The lines of the stack from the caller of a running function outwards. */
+export function framesOf(wrapper: (...args: never[]) => unknown): string[] {
   const at: { stack?: string } = {};
   Error.captureStackTrace(at, wrapper);
-  const frames = (at.stack ?? '').split('\n').slice(1);
-  const outside = frames.filter((frame) => !/\(node:|at node:/.test(frame));
+  return (at.stack ?? '').split('\n').slice(1);
+}
+
+/** The innermost caller in the user's code, or else the innermost one outside of Node.js. */
+export function callerOf(wrapper: (...args: never[]) => unknown): string {
+  const outside = framesOf(wrapper).filter((frame) => !/\(node:|at node:/.test(frame));
   const frame = outside.find((each) => !each.includes('/node_modules/')) ?? outside[0] ?? '';
   return frame.trim().replace(/^at (Object\.)?/, '');
 }

@@ -6,7 +6,8 @@
  * module has seen before, the member's identity, a state that came by a transfer, and the order of messages as far as
  * the group's order allows. If the states differ, the function depends on that thing.
  *
- * Random numbers and clocks are found by their calls, because a few messages may not show their effect.
+ * Random numbers and clocks are found by their calls, because a few messages may not show their effect. So are a
+ * plain `dispatch` and a timer, which each replica repeats. `ctx.send`, `ctx.after` and `ctx.cancel` count as state.
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -61,8 +62,8 @@ export interface DeterminismCheck<Msg = unknown> {
   /** Seed for the choice of the other orders. Default: `NACT_GROUPS_SEED`, else 1. */
   readonly seed?: number | undefined;
   /**
-   * Calls to accept because their results do not get into the state, by the names in the error: `['performance.now']`
-   * for a function that measures its own duration. Default: none.
+   * Calls to accept, by the names in the error: `['performance.now']` for a function that measures its own duration,
+   * `['dispatch', 'setTimeout']` if each replica is meant to tell an actor of its own process. Default: none.
    */
   readonly allow?: readonly string[] | undefined;
   /** Options of Node.js for the processes, for modules that need a loader. Default: those of this process. */
@@ -106,7 +107,9 @@ export async function expectDeterministic<Msg>(check: DeterminismCheck<Msg>): Pr
     const whole: Replay = { steps, members, rank: 0, lag: 0, state: encode(check.initialState, noRefs), clock };
     const first = await one.replay(whole);
     refuseCalls(check, first);
+    await refuseRepeated(check, first, () => two.replay({ ...whole, rank: 1 }));
     refuseStateless(first);
+    refuseUnordered(steps, first);
     const compare = comparisonOf(check.messages, first);
     compare(
       await two.replay(whole),
@@ -171,6 +174,45 @@ function refuseCalls<Msg>({ messages, allow = [] }: DeterminismCheck<Msg>, { cal
 }
 
 /**
+ * Throws if two replicas make the same plain `dispatch` or set the same timer at one message. Behind `if (ctx.mine)` only
+ * one does.
+ */
+async function refuseRepeated<Msg>(
+  { messages, allow = [] }: DeterminismCheck<Msg>,
+  { outward }: Replayed,
+  atAnotherMember: () => Promise<Replayed>,
+): Promise<void> {
+  const suspects = outward.map((calls) => calls.filter(({ name }) => !allow.includes(name)));
+  if (suspects.every((calls) => calls.length === 0)) return;
+  const other = await atAnotherMember();
+  for (const [step, calls] of suspects.entries()) {
+    const call = calls.find(({ where }) => other.outward[step]?.some((each) => each.where === where));
+    if (!call) continue;
+    const harm =
+      call.name === 'dispatch' || call.name === 'multicast'
+        ? 'so the target gets the message several times: use ctx.send, which delivers it once'
+        : 'and a joiner or a restarted replica lacks the timer: use ctx.after, whose timer fires once for the group';
+    throw new NotDeterministic(
+      `The function calls ${call.name}() at every replica, ${harm}. The call is at ${call.where}. If each replica is ` +
+        `meant to do this for its own process, set allow: ['${call.name}'].`,
+      step,
+      messages[step],
+      null,
+    );
+  }
+}
+
+/** Throws if the function sends or keeps a timer in a group that would refuse it. */
+function refuseUnordered(steps: readonly ReplayStep[], { effects }: Replayed): void {
+  const weaker = steps.find(({ order }) => order !== 'total');
+  const step = effects.findIndex((each) => each.length > 0);
+  if (!weaker || step < 0) return;
+  throw new Misused(
+    `at message ${step} the function calls ${String(effects[step]?.[0]?.shown)}, which needs a group in total order, not '${weaker.order}'`,
+  );
+}
+
+/**
  * Throws if the function never returned a state, as there would be nothing to compare. It may refuse single messages.
  */
 function refuseStateless({ thrown, waitedAt, shown }: Replayed): void {
@@ -191,9 +233,20 @@ function refuseStateless({ thrown, waitedAt, shown }: Replayed): void {
 
 /** Compares replays of the same steps, from `first` on, with the first replay. */
 function comparisonOf(messages: readonly unknown[], one: Replayed) {
+  const effectsAt = ({ effects }: Replayed, step: number, part: 'digest' | 'shown'): string =>
+    (effects[step] ?? []).map((effect) => effect[part]).join(', ');
   return (other: Replayed, because: string, first = 0): void => {
-    const at = other.digests.findIndex((digest, i) => digest !== one.digests[first + i]);
+    const at = other.digests.findIndex(
+      (digest, i) =>
+        digest !== one.digests[first + i] || effectsAt(other, i, 'digest') !== effectsAt(one, first + i, 'digest'),
+    );
     if (at < 0) return;
+    if (other.digests[at] === one.digests[first + at]) {
+      const shown = (replayed: Replayed, step: number): string =>
+        `${String(replayed.shown[step])} with ${effectsAt(replayed, step, 'shown') || 'no send or timer'}`;
+      const why = `The sends or timers differ, and they are a part of the state. ${because}`;
+      throw new NotDeterministic(why, first + at, messages[first + at], [shown(one, first + at), shown(other, at)]);
+    }
     const states = [one.shown[first + at] as string, other.shown[at] as string] as const;
     throw new NotDeterministic(because, first + at, messages[first + at], states);
   };

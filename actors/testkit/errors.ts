@@ -86,7 +86,7 @@ export class ReplicasDiffer extends Error {
   override readonly name = 'ReplicasDiffer';
   constructor(
     readonly group: string,
-    /** States by node. */
+    /** States by node. If those are equal: figures of the timers and sends, which differ. */
     readonly states: Readonly<Record<string, unknown>>,
     readonly seed: number,
   ) {
@@ -145,7 +145,7 @@ export class Misused extends Error {
 
 /**
  * The function of a replicated actor led to different states where replicas must agree, or made a call whose result
- * differs between replicas.
+ * differs between replicas. Or it calls `dispatch` or `setTimeout`, which every replica would repeat.
  *
  * @example
  * ```ts

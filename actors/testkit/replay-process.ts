@@ -5,7 +5,8 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { wrapSources } from './ambient.js';
-import { holdClock, replay, type Reducer, type Replay } from './replay.js';
+import { wrapOutward } from './outward.js';
+import type { Reducer, Replay } from './replay.js';
 
 /** The first message to the process. */
 export interface Load {
@@ -24,6 +25,10 @@ process.setSourceMapsEnabled(true);
 const watch = new Worker(new URL('./parent-watch.js', import.meta.url), { execArgv: [] });
 const watching = once(watch, 'message').then(() => watch.unref());
 
+// before anything imports nact
+wrapOutward();
+const replaying = import('./replay.js');
+
 let reducer: Promise<Reducer> | undefined;
 
 process.on('message', (message: Load | Replay) => {
@@ -31,7 +36,7 @@ process.on('message', (message: Load | Replay) => {
     reducer = watching.then(() => load(message));
   } else if (reducer) {
     void reducer
-      .then((f) => replay(f, message))
+      .then(async (f) => (await replaying).replay(f, message))
       .then(
         (replayed) => process.send?.(replayed),
         (error: unknown) => process.send?.({ error: String(error) }),
@@ -40,7 +45,7 @@ process.on('message', (message: Load | Replay) => {
 });
 
 async function load({ module, name, clock, directory }: Load): Promise<Reducer> {
-  holdClock(clock);
+  (await replaying).holdClock(clock);
   // before the import, as the module may keep one of these functions in a variable
   const unwrap = wrapSources();
   const loaded = (await import(module).finally(unwrap)) as Record<string, unknown>;

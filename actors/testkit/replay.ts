@@ -10,12 +10,19 @@ import type { GroupOrder } from '../../lib/membership/configuration.js';
 import { decode } from '../codec/decoder.js';
 import { digestWith } from '../codec/digest.js';
 import { encode } from '../codec/encoder.js';
+import { spies } from '../host/calls.js';
+import type { NactRef } from '../host/nact-internals.js';
+import { hosts, memberBehind } from '../host/registry.js';
 import { createRandom } from '../member/random.js';
+import { multicast } from '../members.js';
+import type { ReplicatedContext } from '../types/composing.js';
 import type { Context } from '../types/context.js';
 import type { Member, View } from '../types/views.js';
 import { noRefs } from '../codec/wire-format.js';
 import { noteCall, watched, wrapSources, type AmbientCall } from './ambient.js';
 import { show } from './errors.js';
+import { noteOutward, type OutwardCall, watchedOutward } from './outward.js';
+import { type RecordedEffect, recordingInto } from './recorded-effects.js';
 
 /** A message of a replay, with the parts of its context that are the same at all members. */
 export interface ReplayStep {
@@ -47,6 +54,10 @@ export interface Replayed {
   readonly digests: readonly string[];
   /** The same states as text. */
   readonly shown: readonly string[];
+  /** By step: the sends, timers and cancellations. A step that throws has none. */
+  readonly effects: readonly (readonly RecordedEffect[])[];
+  /** By step: the plain messages, and the timers that were still pending when the function returned. */
+  readonly outward: readonly (readonly Pick<OutwardCall, 'name' | 'where'>[])[];
   /** The last state, encoded; null if it cannot be sent, with the reason in `why`. */
   readonly state: Uint8Array | null;
   readonly why: string;
@@ -59,7 +70,7 @@ export interface Replayed {
 }
 
 /** The function of an actor, as a user writes it. */
-export type Reducer = (state: unknown, message: unknown, ctx: Context) => unknown;
+export type Reducer = (state: unknown, message: unknown, ctx: ReplicatedContext<unknown>) => unknown;
 
 /** `ctx.time` of the first message, and the time from one message to the next, in milliseconds. */
 const timeOfFirst = 1_700_000_000_000;
@@ -112,9 +123,11 @@ export function holdClock(at: number): void {
 export async function replay(f: Reducer, what: Replay): Promise<Replayed> {
   clock = what.clock;
   const unwrap = wrapSources();
+  spies.multicast = () => noteOutward(multicast, { name: 'multicast' });
   try {
     return await replaySteps(f, what);
   } finally {
+    spies.multicast = undefined;
     unwrap();
   }
 }
@@ -124,6 +137,8 @@ async function replaySteps(f: Reducer, { steps, members, rank, lag, state }: Rep
   const digests: string[] = [];
   const shown: string[] = [];
   const thrown: (string | null)[] = [];
+  const effects: (readonly RecordedEffect[])[] = [];
+  const outward: Replayed['outward'][number][] = [];
   let waitedAt: number | null = null;
   const calls: (AmbientCall & { readonly step: number })[] = [];
   let now = decode(state, noRefs);
@@ -131,27 +146,44 @@ async function replaySteps(f: Reducer, { steps, members, rank, lag, state }: Rep
     const isTotal = order === 'total';
     const position = isTotal ? index + 1 : 0;
     const time = timeOfFirst + (isTotal ? timeStep * index : timeStep * place + lag);
-    const ctx = contextOf(view, from, index, position, time);
+    const asked: RecordedEffect[] = [];
+    const ctx = { ...contextOf(view, from, index, position, time), ...recordingInto(asked) };
+    const done: OutwardCall[] = [];
     const made: AmbientCall[] = [];
     looks = 0;
     try {
-      now = await watched(made, () => f.call(ctx, now, decode(message, noRefs), ctx));
+      now = await watched(made, () => watchedOutward(done, () => f.call(ctx, now, decode(message, noRefs), ctx)));
       digests.push(digestWith(noRefs, now));
       shown.push(show(now));
       thrown.push(null);
     } catch (error) {
+      asked.length = 0;
       digests.push(`threw ${String(error)}`);
       shown.push(`it threw ${String(error)}; state ${show(now)}`);
       thrown.push(String(error));
     }
+    effects.push([...asked]);
+    outward.push(done.filter((call) => !isHarmless(call, ctx)).map(({ name, where }) => ({ name, where })));
     if (looks > looksMax) waitedAt ??= place;
     for (const call of made) if (!calls.some(({ name }) => name === call.name)) calls.push({ ...call, step: place });
   }
+  const replayed = { digests, shown, effects, outward, thrown, waitedAt, calls };
   try {
-    return { digests, shown, thrown, waitedAt, calls, state: encode(now, noRefs), why: '' };
+    return { ...replayed, state: encode(now, noRefs), why: '' };
   } catch (error) {
-    return { digests, shown, thrown, waitedAt, calls, state: null, why: String(error) };
+    return { ...replayed, state: null, why: String(error) };
   }
+}
+
+/**
+ * True for a timer that is over, a reply, and a message to an actor that surely belongs to this process alone. An actor
+ * of a system without a domain may stand in for a group.
+ */
+function isHarmless({ target, isOver }: OutwardCall, { sender, parent }: Context): boolean {
+  if (isOver) return isOver();
+  if (target === sender || target === parent) return true;
+  const ref = target as NactRef | undefined;
+  return ref?.type === 'actor' && hosts.has(ref.system.name) && memberBehind(ref) === undefined;
 }
 
 function viewOf(names: readonly string[], rank: number): View {
@@ -177,12 +209,12 @@ const silent = Object.fromEntries(
   ]),
 ) as unknown as Logger;
 
-function contextOf(view: View, from: string, index: number, position: number, time: number): Context {
+function contextOf(view: View, from: string, index: number, position: number, time: number): Context<unknown> {
   const nobody = new Nobody() as Ref<unknown>;
   return {
     parent: nobody,
     path: { parts: ['checked'], system: 'checked' } as unknown as ActorPath,
-    self: nobody,
+    self: new Nobody(),
     name: view.group,
     children: new Map(),
     sender: nobody,
