@@ -160,7 +160,7 @@ function withGroup<T>(host: Host, name: string, f: (core: Node, group: Group) =>
 
 function after({ runtime }: Host, millis: number, run: () => void): () => void {
   const set = (left: number): object =>
-    runtime.after(Math.min(left, delayMax), left > delayMax ? () => (timer = set(left - delayMax)) : run, 'background');
+    runtime.after(Math.min(left, delayMax), left > delayMax ? () => (timer = set(left - delayMax)) : run, 'user');
   let timer = set(millis);
   return () => runtime.cancel(timer);
 }

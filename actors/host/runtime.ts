@@ -15,6 +15,15 @@ import { afterCallback, type Scheduler } from './run-loop.js';
 /** A timer; opaque. */
 export type Timer = object;
 
+/**
+ * What a timer is for, if it is no timeout. The test kit needs that to skip idle time.
+ *
+ * - `tick`: the core's next tick.
+ * - `background`: a regular look or a retry, which may come late. It does not keep the process alive.
+ * - `user`: a timer of `environment().after`. It does not keep the process alive either.
+ */
+export type TimerKind = 'tick' | 'background' | 'user';
+
 /** The source of a node's time, randomness and files. */
 export interface Runtime {
   /** True in the test kit, whose nodes leave no files on the real machine. */
@@ -26,8 +35,8 @@ export interface Runtime {
   nanos(): number;
   /** The wall clock, in milliseconds since 1970. */
   wall(): number;
-  /** Calls `run` after so many milliseconds. The timer keeps the process alive, unless it is a `background` one. */
-  after(millis: number, run: () => void, background?: 'background'): Timer;
+  /** Calls `run` after so many milliseconds. */
+  after(millis: number, run: () => void, kind?: TimerKind): Timer;
   cancel(timer: Timer | undefined): void;
   /** A random whole number from 0 up to, but not including, `limit`. */
   random(limit: number): number;
@@ -60,9 +69,9 @@ export function systemRuntime(): Runtime {
     // exact to some tens of nanoseconds
     nanos: () => Number(process.hrtime.bigint()),
     wall: () => Date.now(),
-    after(millis, run, background) {
+    after(millis, run, kind) {
       const timer = setTimeout(run, millis);
-      if (background) timer.unref();
+      if (kind === 'background' || kind === 'user') timer.unref();
       return timer;
     },
     cancel: (timer) => clearTimeout(timer as NodeJS.Timeout | undefined),

@@ -52,11 +52,13 @@ export class Ticker {
     this.cancel();
     if (due === Infinity) return;
     this.#due = due;
-    this.#timer = this.runtime.after(Math.max(0, Math.ceil(due - this.runtime.now())), () => {
-      this.#due = Infinity;
-      this.wake();
-    });
+    this.#timer = this.runtime.after(Math.max(0, Math.ceil(due - this.runtime.now())), this.#ring, 'tick');
   }
+
+  readonly #ring = (): void => {
+    this.#due = Infinity;
+    this.wake();
+  };
 
   /** Stops the timer. */
   cancel(): void {

@@ -1,38 +1,65 @@
 /** Checks whether all nodes of a test are at rest and agree, and says what is missing otherwise. */
 import { onAllDisks } from '../../lib/durable/confirming.js';
 import { gauge } from '../../lib/inspection/inspect.js';
+import { listsBy } from '../../lib/lists.js';
 import { hasState, isJoined } from '../../lib/member/phase.js';
 import type { Node } from '../../lib/node/node.js';
 import { digestWith } from '../codec/digest.js';
+import { outlineOf } from '../host/hidden-state.js';
 import type { Host, LocalMember } from '../host/host.js';
+import { sendsOf } from '../member/composing/describing.js';
+import { absenceOf } from '../member/composing/transmitting.js';
+import { renewRecord } from '../member/mutation-guard.js';
 
 /** What is missing, in words; undefined if nothing is. This does not compare the states. */
 export function missing(hosts: readonly Host[]): string | undefined {
-  const ids = hosts.map(({ incarnation }) => incarnation.id);
   for (const host of hosts) {
-    const { incarnation, phase, inbox } = host;
-    if (phase !== 'running' || !incarnation.core || !incarnation.domain)
-      return `${incarnation.id} is not in the domain`;
-    if (incarnation.core.partition.component) return `${incarnation.id} is still at its side of a cut`;
-    const { number, nodes } = incarnation.domain;
-    const inDomain = nodes.map(({ id }) => id);
-    if (!isSame(inDomain, ids)) return `${incarnation.id} has a domain of ${inDomain.join(', ')}`;
-    const latest = Math.max(...hosts.map((each) => each.incarnation.domain?.number ?? 0));
-    if (number !== latest) return `${incarnation.id} is in state ${number} of the domain, others in ${latest}`;
+    const { incarnation, inbox } = host;
+    const apart = missingNode(host, hosts);
+    if (apart !== undefined) return apart;
     for (const member of host.members.values()) {
-      const what =
-        missingMember(member, hosts) ??
-        undelivered(incarnation.core, member.group) ??
-        unwritten(incarnation.core, member);
+      const what = unrestOf(member, hosts);
       if (what !== undefined) return `${incarnation.id} in '${member.group}': ${what}`;
     }
-    const held = Object.entries(gauge(incarnation.core)).find(([, count]) => count > 0);
+    const held = Object.entries(gauge(incarnation.core as Node)).find(([, count]) => count > 0);
     if (held) return `${incarnation.id} holds ${held[1]} (${held[0]})`;
     if (inbox.length > 0) return `${incarnation.id} has unprocessed events`;
     const asked = incarnation.requests.open.size;
     if (asked > 0) return `${incarnation.id} waits for answers to ${asked} asks or requests`;
   }
-  return p2pMessageUnderWay(hosts);
+  return p2pMessageUnderWay(hosts) ?? unconfirmed(hosts);
+}
+
+/** Why a node is not in one domain with exactly these nodes; undefined if it is. */
+export function missingNode({ incarnation, phase }: Host, hosts: readonly Host[]): string | undefined {
+  if (phase !== 'running' || !incarnation.core || !incarnation.domain) return `${incarnation.id} is not in the domain`;
+  if (incarnation.core.partition.component) return `${incarnation.id} is still at its side of a cut`;
+  const { number, nodes } = incarnation.domain;
+  const inDomain = nodes.map(({ id }) => id);
+  const ids = hosts.map((each) => each.incarnation.id);
+  if (!isSame(inDomain, ids)) return `${incarnation.id} has a domain of ${inDomain.join(', ')}`;
+  const latest = Math.max(...hosts.map((each) => each.incarnation.domain?.number ?? 0));
+  return number === latest ? undefined : `${incarnation.id} is in state ${number} of the domain, others in ${latest}`;
+}
+
+/** Why a member of a node in the domain is not at rest; undefined if it is. */
+export function unrestOf(member: LocalMember, hosts: readonly Host[]): string | undefined {
+  const core = member.host.incarnation.core as Node;
+  return missingMember(member, hosts) ?? undelivered(core, member.group) ?? unwritten(core, member);
+}
+
+/** The sends that a target has not confirmed although it exists, in words; undefined if there are none. */
+export function unconfirmed(hosts: readonly Host[]): string | undefined {
+  const sources = hosts.flatMap(({ members }) => [...members.values()]).filter((each) => each.membership.hidden);
+  // the oldest member transmits the sends, and knows best what holds them up
+  const rankOf = ({ membership }: LocalMember): number => membership.view?.rank ?? 0;
+  for (const member of sources.sort((one, other) => rankOf(one) - rankOf(other))) {
+    const sends = sendsOf(member).find(({ target }) => absenceOf(member, target) === undefined);
+    if (!sends) continue;
+    const { target, count, why = 'they are under way' } = sends;
+    return `'${target}' has not confirmed ${count} of the sends of '${member.group}': ${why}`;
+  }
+  return undefined;
 }
 
 /** A message from one node to another that was not delivered yet. */
@@ -96,26 +123,35 @@ export function stopped(hosts: readonly Host[]): { group: string; node: string; 
   );
 }
 
-/** The first replicated group whose replicas differ, with their states by node. */
-export function differing(hosts: readonly Host[]): { group: string; states: Record<string, unknown> } | undefined {
-  const digests = new Map<string, string>();
-  for (const host of hosts) {
-    for (const { group, settings, membership } of host.members.values()) {
-      if (settings.kind !== 'replicated') continue;
-      const digest = digestWith(host.refs, membership.state);
-      const known = digests.get(group);
-      if (known === undefined) digests.set(group, digest);
-      else if (known !== digest) return { group, states: statesOf(hosts, group) };
-    }
+/** A group whose replicas differ, with what they hold by node. */
+export interface Difference {
+  readonly group: string;
+  readonly states: Record<string, unknown>;
+}
+
+/** The members of each group. */
+export function membersByGroup(hosts: readonly Host[]): Map<string, LocalMember[]> {
+  const all = hosts.flatMap(({ members }) => [...members.values()]);
+  return listsBy(all, ({ group }) => group);
+}
+
+/** Compares the replicas of a group that is at rest: first their states, then their timers, sends and counters. */
+export function differenceOf(group: string, members: readonly LocalMember[]): Difference | undefined {
+  members.forEach(renewRecord);
+  if (members[0]?.settings.kind !== 'replicated') return undefined;
+  for (const partOf of [({ membership }: LocalMember) => membership.state, hiddenPartOf]) {
+    if (new Set(members.map((member) => digestWith(member.host.refs, partOf(member)))).size === 1) continue;
+    return { group, states: Object.fromEntries(members.map((member) => [member.host.options.name, partOf(member)])) };
   }
   return undefined;
 }
 
-function statesOf(hosts: readonly Host[], group: string): Record<string, unknown> {
-  return Object.fromEntries(
-    hosts.flatMap(({ options, members }) => {
-      const member = members.get(group);
-      return member ? [[options.name, member.membership.state]] : [];
-    }),
-  );
+/** The outline decides. The other fields tell a reader what it is about. */
+function hiddenPartOf({ membership: { hidden } }: LocalMember): unknown {
+  return {
+    pendingTimers: hidden?.timers.size ?? 0,
+    nextTimerAt: hidden?.timers.first?.at,
+    sendsByTarget: Object.fromEntries(hidden?.numbers ?? []),
+    outline: hidden && outlineOf(hidden),
+  };
 }

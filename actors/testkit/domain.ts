@@ -13,15 +13,16 @@ import { optionsFault } from '../../transport/options.js';
 import { fork } from '../../transport/simulation/random.js';
 import { leaveDomain, ready } from '../domain.js';
 import { hostOf } from '../host/registry.js';
-import type { Host } from '../host/host.js';
-import { renewRecord } from '../member/mutation-guard.js';
+import type { Host, LocalMember } from '../host/host.js';
 import { endHost } from '../node/leave-domain.js';
 import type { NactActor, NactParent } from '../host/nact-internals.js';
 import { groupsIn } from '../node/plugin.js';
 import type { GroupsOptions } from '../types/options.js';
-import { differing, missing, stopped } from './convergence.js';
+import { differenceOf, membersByGroup, missing, stopped, unconfirmed } from './convergence.js';
+import { CycleWatch } from './cycles.js';
 import type { TestDisk } from './disk.js';
 import { GuaranteeViolated, MembersStopped, Misused, NotInTime, ReplicasDiffer, show } from './errors.js';
+import { IdleSkipper, isLong } from './idle-time.js';
 import { Machines } from './machines.js';
 import { seedOf } from './seeds.js';
 import { checkFakeTimers } from './fake-timers.js';
@@ -108,7 +109,7 @@ export async function testDomain<Actors>(options: TestDomainOptions<Actors>): Pr
   if (checking) await checking;
   const domain = new TestDomain(options);
   for (const name of namesOf(options.nodes ?? 3)) await domain.join(name);
-  await domain.until(() => domain.missing() === undefined, withinDefault);
+  await domain.untilAtRest(withinDefault);
   return domain;
 }
 
@@ -148,7 +149,8 @@ class LivingNode<Actors> implements TestNode<Actors> {
 
 /**
  * A simulated domain. Time passes only in `advance`, `until` and the functions built on them. So wait through `until`
- * for anything that takes time: a delivery, a view, an `ask`.
+ * for anything that takes time: a delivery, a view, an `ask`. A wait of more than two minutes skips the time in which
+ * the nodes are idle, so a test of a day's expiry is as quick as any other.
  *
  * @example
  * ```ts
@@ -167,6 +169,7 @@ export class TestDomain<Actors> {
   /** The simulated network; `loss` and `duplication` can be changed at any time. */
   readonly network: NetworkConditions;
   readonly #simulation: Simulation;
+  readonly #skipper: IdleSkipper;
   readonly #machines: Machines;
   readonly #living = new Map<string, LivingNode<Actors>>();
   readonly #trace: Traced[] = [];
@@ -179,6 +182,12 @@ export class TestDomain<Actors> {
     this.#machines = new Machines(this.seed, options.machine);
     this.network = { ...conditionsDefault, ...options.network };
     this.#simulation = new Simulation(this.seed, this.network, () => activityOf(this.#living.values()));
+    this.#skipper = new IdleSkipper(this.#simulation, this.network, this.#living);
+    this.#simulation.skip = () => this.#skipper.skip();
+  }
+
+  get #hosts(): Host[] {
+    return [...this.#living.values()].map(({ host }) => host);
   }
 
   /** @internal */
@@ -188,7 +197,7 @@ export class TestDomain<Actors> {
 
   /** Simulated milliseconds since the beginning. */
   get now(): number {
-    return this.#simulation.now;
+    return this.#simulation.elapsed;
   }
 
   /** The running nodes, in the order of their start. */
@@ -367,18 +376,25 @@ export class TestDomain<Actors> {
     this.#simulation.join();
   }
 
-  /** Lets this much simulated time pass, in milliseconds. */
+  /** Lets this much simulated time pass, in milliseconds. Timers fire on the way, each at its time. */
   async advance(millis: number): Promise<void> {
     if (!(millis >= 0 && millis < Infinity)) throw new Misused(`advance takes milliseconds, not ${String(millis)}`);
     const until = this.now + millis;
-    while (await this.#simulation.step(until));
-    await this.#simulation.settle();
+    const endWait = this.#skipper.open(millis);
+    try {
+      // a step may also stop at the end of a shorter wait
+      while ((await this.#simulation.step(this.#skipper.limitOf(until))) || (isLong({ millis }) && this.now < until));
+      await this.#simulation.settle();
+    } finally {
+      endWait();
+    }
   }
 
   /**
    * Lets time pass until a promise has settled or a condition holds. Resolves or rejects as the promise does.
    *
-   * Rejects with {@link NotInTime} after `within` simulated milliseconds, by default a minute.
+   * Rejects with {@link NotInTime} after `within` simulated milliseconds, by default a minute. To wait for a later
+   * timer, give a longer limit.
    */
   async until<T>(what: PromiseLike<T> | (() => boolean), within = withinDefault): Promise<T> {
     if (typeof what !== 'function' && typeof (what as Partial<PromiseLike<T>> | undefined)?.then !== 'function') {
@@ -386,29 +402,36 @@ export class TestDomain<Actors> {
     }
     const deadline = this.now + within;
     const wait = typeof what === 'function' ? conditionOf<T>(what) : settlementOf(what);
-    for (;;) {
-      await this.#simulation.settle();
-      const settled = wait();
-      if (settled) return settled.value();
-      if (this.now >= deadline) throw this.#late(typeof what === 'function' ? String(what) : 'a promise', within);
-      await this.#simulation.step(deadline);
+    const endWait = this.#skipper.open(within, () => wait() !== undefined);
+    try {
+      for (;;) {
+        await this.#simulation.settle();
+        const settled = wait();
+        if (settled) return settled.value();
+        if (this.now >= deadline) throw this.#late(typeof what === 'function' ? String(what) : 'a promise', within);
+        await this.#simulation.step(this.#skipper.limitOf(deadline));
+      }
+    } finally {
+      endWait();
     }
   }
 
   #late(what: string, within: number): NotInTime {
-    const lacks = this.missing();
-    const why = lacks === undefined ? what : `${what}\nMissing for convergence: ${lacks}`;
+    // each new attempt to transmit sends keeps something else from resting too
+    const lacks = [...new Set([this.missing(), unconfirmed(this.#hosts)])].filter((lack) => lack !== undefined);
+    const why = lacks.length === 0 ? what : `${what}\nMissing for convergence: ${lacks.join('; ')}`;
     const warnings = this.#log.filter((line) => / (warn|error) /.test(line));
     return new NotInTime(why, within, this.seed, warnings);
   }
 
   /**
    * Says what is missing for convergence; undefined if nothing is. The running nodes have converged if they form one
-   * domain with one view of each group, every message is delivered everywhere and stable, and nothing waits.
+   * domain with one view of each group, every message is delivered everywhere and stable, every target that exists has
+   * confirmed its sends, and nothing waits. Pending timers do not count.
    */
   missing(): string | undefined {
     for (const { name, process } of this.#living.values()) if (process.paused) return `${name} is paused`;
-    const what = missing([...this.#living.values()].map(({ host }) => host));
+    const what = missing(this.#hosts);
     const { sides } = this.#simulation;
     return (
       what ??
@@ -418,31 +441,49 @@ export class TestDomain<Actors> {
 
   /**
    * Waits until the running nodes have converged. Then checks that the replicas of each group are equal, and that the
-   * traces of all nodes, including ended ones, keep every guarantee.
+   * traces of all nodes, including ended ones, keep every guarantee. If sends cause further sends without an end, it
+   * stops waiting for them after a hundred rounds.
    *
    * Rejects with {@link MembersStopped}, {@link NotInTime}, {@link ReplicasDiffer}, {@link GuaranteeViolated}.
    */
   async expectConverged(within = withinDefault): Promise<void> {
-    const deadline = this.now + within;
-    await this.#simulation.settle();
-    while (this.missing() !== undefined) {
-      if (this.now >= deadline) throw this.#late('convergence', within);
-      await this.#simulation.step(deadline);
-      await this.#simulation.settle();
-    }
-    const hosts = [...this.#living.values()].map(({ host }) => host);
-    for (const { members } of hosts) members.forEach(renewRecord);
-    const differs = differing(hosts);
-    if (differs) throw new ReplicasDiffer(differs.group, differs.states, this.seed);
+    const compare = (group: string, members: readonly LocalMember[]): void => {
+      const differs = differenceOf(group, members);
+      if (differs) throw new ReplicasDiffer(group, differs.states, this.seed);
+    };
+    const isQuiet = await this.untilAtRest(within, compare);
+    const hosts = this.#hosts;
+    if (isQuiet) for (const [group, members] of membersByGroup(hosts)) compare(group, members);
     for (const { incarnation } of hosts) {
       if (!incarnation.core) continue;
       const t = Math.round(this.now * 1e6);
       this.#trace.push({ t, p: incarnation.id, e: 'gauge', ...gauge(incarnation.core), rss: 0, lagMs: 0 });
     }
-    this.#check(true);
+    this.#check(isQuiet);
     // this comes last: a test that expects only this error can rely on everything else
     const members = stopped(hosts);
     if (members.length > 0) throw new MembersStopped(members, this.seed);
+  }
+
+  /**
+   * Waits for convergence, and resolves to true. In an endless cycle of sends the groups never rest at the same time. It
+   * then calls `atRest` for each group when that one does, and resolves to false.
+   *
+   * @internal
+   */
+  async untilAtRest(within: number, atRest?: (group: string, members: LocalMember[]) => void): Promise<boolean> {
+    const deadline = this.now + within;
+    const cycles = new CycleWatch(atRest);
+    await this.#simulation.settle();
+    while (this.missing() !== undefined) {
+      const isWhole = this.#simulation.sides.length === 0 && this.nodes.every(({ isPaused }) => !isPaused);
+      if (isWhole && cycles.hasEachRested(this.#hosts)) return false;
+      if (this.now >= deadline)
+        throw this.#late(cycles.isEndless ? 'convergence, while sends keep causing sends' : 'convergence', within);
+      await this.#simulation.step(deadline);
+      await this.#simulation.settle();
+    }
+    return true;
   }
 
   /** Checks the trace so far. Throws {@link GuaranteeViolated}. */
@@ -468,7 +509,8 @@ export class TestDomain<Actors> {
 type WaitCheck<T> = () => { value(): T } | undefined;
 
 function conditionOf<T>(holds: () => boolean): WaitCheck<T> {
-  return () => (holds() ? { value: () => undefined as T } : undefined);
+  let hasHeld = false;
+  return () => ((hasHeld ||= holds()) ? { value: () => undefined as T } : undefined);
 }
 
 function settlementOf<T>(promise: PromiseLike<T>): WaitCheck<T> {

@@ -12,6 +12,7 @@ import { cut, createNetwork, mend, type Network, type NetworkRule } from '../../
 import { chance, createRandom, fork, type SimulationRandom } from '../../transport/simulation/random.js';
 import { budgetMillis } from '../host/run-loop.js';
 import { addressOf, post, type SimulatedProcess } from './station.js';
+import { VirtualTimers } from './virtual-timers.js';
 
 /**
  * The simulated network. Everything but `delay` can be changed at any time.
@@ -47,13 +48,17 @@ export type ActorActivity = 'none' | 'busy' | 'backlog';
 /** The simulation: its clock, its network and its processes. */
 export class Simulation implements Medium<SimulatedProcess> {
   readonly agenda: EventQueue = createEventQueue();
+  readonly timers = new VirtualTimers(this.agenda);
   readonly random: SimulationRandom;
   readonly network: Network;
   readonly processes: SimulatedProcess[] = [];
   readonly options: Medium<SimulatedProcess>['options'];
   readonly counters = { packets: 0, datagrams: 0, streams: 0, bytes: 0 };
   readonly onSend: Medium<SimulatedProcess>['onSend'] = new Set();
+  /** The clock of the network and of the protocol. It stands still while idle time is skipped. */
   now = 0;
+  /** Called before each event. True if it has skipped time, which then counts as the step. */
+  skip: () => boolean = () => false;
   /** The chance that the system takes the processor away between two readings of a budget, which cuts the turn short. */
   preemption = 0;
   readonly #preemptions: SimulationRandom;
@@ -75,6 +80,11 @@ export class Simulation implements Medium<SimulatedProcess> {
     this.network.rules.add(rule(conditions, fork(this.random), delayMax));
   }
 
+  /** The milliseconds since the beginning, with those that were skipped. */
+  get elapsed(): number {
+    return this.now + this.timers.skipped;
+  }
+
   /** The clock of the nodes' budgets. Work takes no simulated time, so this clock counts it. */
   readonly workClock = (): number =>
     (this.#worked += chance(this.#preemptions, this.preemption) ? budgetMillis : readingMillis);
@@ -83,7 +93,7 @@ export class Simulation implements Medium<SimulatedProcess> {
     post(process, event);
   }
 
-  /** Runs the next event that is due until `limit`. If there is none, sets the clock to `limit` and returns false. */
+  /** Runs the next event that is due until `elapsed` is `limit`. If there is none, goes to `limit` and returns false. */
   step(limit: number): Promise<boolean> {
     this.#stepping ??= this.#step(limit).finally(() => (this.#stepping = undefined));
     return this.#stepping;
@@ -91,9 +101,11 @@ export class Simulation implements Medium<SimulatedProcess> {
 
   async #step(limit: number): Promise<boolean> {
     await this.settle();
-    const due = nextTime(this.agenda) <= limit ? takeNext(this.agenda) : undefined;
+    if (this.skip()) return true;
+    const end = limit - this.timers.skipped;
+    const due = nextTime(this.agenda) <= end ? takeNext(this.agenda) : undefined;
     if (due === undefined) {
-      if (limit < Infinity) this.now = Math.max(this.now, limit);
+      if (end < Infinity) this.now = Math.max(this.now, end);
       return false;
     }
     this.now = Math.max(this.now, due.at);

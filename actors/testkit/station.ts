@@ -21,6 +21,7 @@ import { integer, type SimulationRandom } from '../../transport/simulation/rando
 import type { FileSystem } from '../disk/file-system.js';
 import { afterCallback } from '../host/run-loop.js';
 import type { Runtime, Timer } from '../host/runtime.js';
+import type { VirtualTimer, VirtualTimers } from './virtual-timers.js';
 
 /** A process with all its mutable state. */
 export interface SimulatedProcess extends Station {
@@ -176,7 +177,7 @@ function identityOf({ name, incarnation }: SimulatedProcess): string {
  * processes. Budgets go by `clock`.
  */
 export function runtimeOf(
-  medium: Medium<SimulatedProcess>,
+  medium: Medium<SimulatedProcess> & { readonly timers: VirtualTimers },
   process: SimulatedProcess,
   random: SimulationRandom,
   incarnation: () => number,
@@ -184,25 +185,27 @@ export function runtimeOf(
   clock: () => number,
 ): Runtime {
   const { incarnation: ownIncarnation } = process;
+  const { timers } = medium;
   const inline = (run: () => void): void =>
     afterCallback(() => (process.paused ? process.overdue.push(() => inline(run)) : run()));
   const runtime: Runtime = {
     isVirtual: true,
     scheduler: { clock, inline, defer: (run) => void runtime.after(0, run) },
     now: () => medium.now - process.lost.monotonic,
-    nanos: () => Math.round(medium.now * 1e6),
-    wall: () => wallTime + Math.floor(medium.now - process.lost.wall),
-    after(millis, run) {
-      const timer: VirtualTimer = { cancelled: false };
-      const [at, lost] = [medium.now + Math.max(0, millis), process.lost.monotonic];
+    nanos: () => Math.round((medium.now + timers.skipped) * 1e6),
+    wall: () => wallTime + timers.skipped + Math.floor(medium.now - process.lost.wall),
+    after(millis, run, kind): Timer {
+      const lost = process.lost.monotonic;
+      const isVoid = (): boolean => timer.cancelled || process.incarnation !== ownIncarnation;
       const goOff = (): void => {
-        if (timer.cancelled || process.incarnation !== ownIncarnation) return;
-        const due = at + (process.lost.monotonic - lost);
+        if (isVoid()) return;
+        const due = timer.at + (process.lost.monotonic - lost);
         if (process.paused) process.overdue.push(goOff);
         else if (due > medium.now) schedule(medium.agenda, due, goOff);
         else run();
       };
-      schedule(medium.agenda, at, goOff);
+      const timer: VirtualTimer = { kind, at: medium.now + Math.max(0, millis), cancelled: false, isVoid };
+      timers.add(timer, goOff);
       return timer;
     },
     cancel(timer) {
@@ -216,8 +219,4 @@ export function runtimeOf(
       !process.isApart && !medium.processes.some((other) => other.node !== null && identityOf(other) === identity),
   };
   return runtime;
-}
-
-interface VirtualTimer extends Timer {
-  cancelled: boolean;
 }
