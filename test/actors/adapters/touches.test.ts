@@ -13,7 +13,7 @@ async function storeOf(t: ExecutionContext, options: SessionStoreOptions = {}) {
   await domain.until(store.ready());
   const call = (method: 'get' | 'set' | 'touch', ...args: unknown[]) =>
     domain.until(
-      promisify(store[method].bind(store) as (...all: unknown[]) => void)(...(args as [])) as Promise<unknown>,
+      promisify(store[method].bind(store) as (...all: unknown[]) => void)(...(args as [])),
     ) as Promise<Stored>;
   return { domain, call };
 }
