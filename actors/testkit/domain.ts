@@ -109,7 +109,7 @@ export async function testDomain<Actors>(options: TestDomainOptions<Actors>): Pr
   if (checking) await checking;
   const domain = new TestDomain(options);
   for (const name of namesOf(options.nodes ?? 3)) await domain.join(name);
-  await domain.untilAtRest(withinDefault);
+  await domain.untilAtRest();
   return domain;
 }
 
@@ -451,7 +451,7 @@ export class TestDomain<Actors> {
       const differs = differenceOf(group, members);
       if (differs) throw new ReplicasDiffer(group, differs.states, this.seed);
     };
-    const isQuiet = await this.untilAtRest(within, compare);
+    const isQuiet = await this.#untilAtRest(within, compare);
     const hosts = this.#hosts;
     if (isQuiet) for (const [group, members] of membersByGroup(hosts)) compare(group, members);
     for (const { incarnation } of hosts) {
@@ -466,12 +466,19 @@ export class TestDomain<Actors> {
   }
 
   /**
-   * Waits for convergence, and resolves to true. In an endless cycle of sends the groups never rest at the same time. It
-   * then calls `atRest` for each group when that one does, and resolves to false.
+   * Waits for convergence, and checks nothing.
    *
    * @internal
    */
-  async untilAtRest(within: number, atRest?: (group: string, members: LocalMember[]) => void): Promise<boolean> {
+  async untilAtRest(): Promise<void> {
+    await this.#untilAtRest(withinDefault);
+  }
+
+  /**
+   * Waits for convergence, and resolves to true. In an endless cycle of sends the groups never rest at the same time. It
+   * then calls `atRest` for each group when that one does, and resolves to false.
+   */
+  async #untilAtRest(within: number, atRest?: (group: string, members: LocalMember[]) => void): Promise<boolean> {
     const deadline = this.now + within;
     const cycles = new CycleWatch(atRest);
     await this.#simulation.settle();
