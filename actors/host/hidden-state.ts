@@ -79,13 +79,22 @@ function foundingAt({ domain, groupId, id }: ViewPlace): string {
   return `${domain}/${groupId}/${id}`;
 }
 
-/** Takes a view, before `onView` does. */
-export function followView(hidden: HiddenState, { domain, groupId, id }: ViewInfo): void {
+/**
+ * Takes a view, before `onView` does. The ids of a group's views have gaps, and `previous` is each member's own. So a
+ * break shows in a view whose members are all new, as when a durable group resumes, or by {@link noteBreak}.
+ */
+export function followView(hidden: HiddenState, { domain, groupId, id, members, joined }: ViewInfo): void {
   const last = hidden.view;
   hidden.view = { domain, groupId, id };
-  if (domain === last.domain && groupId === last.groupId && (id === last.id || id === last.id + 1)) return;
+  const isSameGroup = domain === last.domain && groupId === last.groupId;
+  if (isSameGroup && (id === last.id || joined.length < members.length)) return;
   hidden.founding = foundingAt(hidden.view);
   hidden.numbers.clear();
+}
+
+/** Notes that others may have gone on without this state. With its next view a founding begins, also at joiners. */
+export function noteBreak(hidden: HiddenState): void {
+  hidden.view = { ...hidden.view, domain: '' };
 }
 
 /** True if the group still has something to do without a further message. */

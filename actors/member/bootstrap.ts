@@ -5,6 +5,7 @@
 import { hasState } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
 import { isPromise } from '../host/calls.js';
+import { noteBreak } from '../host/hidden-state.js';
 import type { LocalMember } from '../host/host.js';
 import type { MemberStay } from '../host/member-stay.js';
 import type { Undelivered } from '../queues/mailbox.js';
@@ -39,6 +40,7 @@ export function bootstrapState(member: LocalMember, resumes: boolean): Promise<v
       `'${group}' goes on with the state of ${member.host.incarnation.id}: ${why}`,
     );
     const resume = ({ state, hidden }: Pick<MemberStay, 'state' | 'hidden'>): undefined => {
+      if (hidden) noteBreak(hidden);
       member.membership.hidden = hidden;
       installState(member, state);
     };
