@@ -249,8 +249,8 @@ export type TraceRecord = {
       readonly f: string;
       readonly n: number;
     })
-  /** The copy of a hidden state goes on in view `v`. */
-  | (CallPlace & { readonly e: 'entered' })
+  /** The copy of a hidden state goes on in view `v`. `prev`: its member's view before. */
+  | (CallPlace & { readonly e: 'entered'; readonly prev: string | null })
   /**
    * The copy `c` of a hidden state, as it was after `i` records, has gone into a transfer or a snapshot; or it begins
    * with the bytes of one. `h` is the hash of these bytes.

@@ -127,7 +127,7 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, FieldType>>
   taken: { ...callPlace, from: 'string', f: 'string', n: 'number', h: 'string' },
   timer: { ...callPlace, op: 'string', n: 'number', at: 'number' },
   outbox: { ...callPlace, op: 'string', to: 'string', f: 'string', n: 'number' },
-  entered: callPlace,
+  entered: { ...callPlace, prev: 'string|null' },
   saved: { g: 'string', c: 'string', i: 'number', h: 'string' },
   loaded: { g: 'string', c: 'string', h: 'string' },
   blocked: { g: 'string', v: 'string' },

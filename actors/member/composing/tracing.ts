@@ -96,7 +96,8 @@ export function traceOutbox(
 
 /** Notes that the member's hidden state has taken a view. */
 export function traceEntered(member: LocalMember, view: ViewInfo): void {
-  member.host.incarnation.trace?.record({ e: 'entered', ...placeOf(member, view) });
+  const prev = view.previous === null ? null : String(view.previous);
+  member.host.incarnation.trace?.record({ e: 'entered', ...placeOf(member, view), prev });
 }
 
 /** Passes on the chunks of a hidden state. After the last it notes their hash, by which the checker finds their origin. */

@@ -13,9 +13,9 @@ type Taken = Of<'taken'>;
 /** What all replicas of source and target have done with a stream. */
 interface Stream {
   readonly source: string;
-  /** By number. Replicas that die may have posted something else than the others. */
+  /** By number, one for each content. Replicas that die may have posted something else than the others. */
   readonly posted: Map<number, Posted[]>;
-  readonly taken: Map<number, Taken>;
+  readonly taken: Map<number, Taken[]>;
   /** The lowest number that was posted while the traces ran. They show what became of all from there on. */
   first: number;
   /** The taken send with the highest number. */
@@ -33,7 +33,11 @@ interface Mail {
   readonly taken: Map<Stream, Taken>;
   /** The streams of which the state has taken a successor, with a send of that. */
   readonly closed: Map<Stream, Taken>;
+  /** The first send of each stream under whose number the target has taken another. */
+  readonly displaced: Map<Stream, Posted>;
   last: Taken | null;
+  /** Its last step, for the view. */
+  step: Step | null;
 }
 
 interface Judging {
@@ -75,6 +79,9 @@ export function send(copies: Copies): Finding {
     begin,
     clone,
     step(mail, step) {
+      // what a replica has posted alone, just before a break, is part of what its group gives up
+      if (mail.step && isBreak(mail.step, step) && copies.broken.has(step.g)) mail.displaced.clear();
+      mail.step = step;
       if (step.e === 'entered' && mail.isKnown) agreement.meet(step, 'entry', mail.last);
       else if (step.e === 'posted') post(judging, mail, step);
       else if (step.e === 'outbox' && step.op === 'confirmed') forget(judging, mail, step);
@@ -90,22 +97,32 @@ export function send(copies: Copies): Finding {
     },
   });
   for (const stream of judging.streams.values())
-    for (const taken of stream.taken.values()) checkContent(judging, stream, taken);
+    for (const taken of [...stream.taken.values()].flat()) checkContent(judging, stream, taken);
   return found;
 }
 
 function begin(isKnown: boolean): Mail {
-  return { isKnown, posted: new Map(), confirmed: new Map(), taken: new Map(), closed: new Map(), last: null };
+  return {
+    isKnown,
+    posted: new Map(),
+    confirmed: new Map(),
+    taken: new Map(),
+    closed: new Map(),
+    displaced: new Map(),
+    last: null,
+    step: null,
+  };
 }
 
 function clone(mail: Mail): Mail {
-  const { posted, confirmed, taken, closed } = mail;
+  const { posted, confirmed, taken, closed, displaced } = mail;
   return {
     ...mail,
     posted: new Map(posted),
     confirmed: new Map(confirmed),
     taken: new Map(taken),
     closed: new Map(closed),
+    displaced: new Map(displaced),
   };
 }
 
@@ -124,14 +141,22 @@ function gatherStep(judging: Judging, { isFinal }: Copy, step: Step): void {
   if (step.e === 'timer' || step.e === 'entered') return;
   const stream = streamOf(judging, step);
   if (step.e === 'posted') {
-    const variants = entryOf(stream.posted, step.n, () => []);
-    if (!variants.some(({ h, v }) => h === step.h && v === step.v)) variants.push(step);
+    addVariant(stream.posted, step);
     if (!step.replayed) stream.first = Math.min(stream.first, step.n);
   } else if (step.e === 'taken') {
-    if (!stream.taken.get(step.n)?.h) stream.taken.set(step.n, step);
+    addVariant(stream.taken, step);
     if (step.n > (stream.last?.n ?? 0)) stream.last = step;
   } else if (isFinal && step.op === 'held') judging.held.add(stream);
   else if (isFinal && step.op === 'moving') judging.held.delete(stream);
+}
+
+function addVariant<Send extends Posted | Taken>(byNumber: Map<number, Send[]>, step: Send): void {
+  const variants = entryOf(byNumber, step.n, () => []);
+  if (!variants.some(({ h }) => h === step.h)) variants.push(step);
+}
+
+function isBreak(before: Step, step: Step): boolean {
+  return step.e === 'entered' && (step.dom !== before.dom || step.prev !== before.v);
 }
 
 /** True if the traces would show it if anybody had taken this send, and they do not. */
@@ -145,11 +170,18 @@ function post(judging: Judging, mail: Mail, step: Posted): void {
   if ((before || mail.isKnown) && step.n !== (before?.n ?? 0) + 1)
     violate(judging.found, `${nameOf(step)} is posted after send ${before?.n ?? 0}`, before, step);
   mail.posted.set(stream, step);
+  const isDisplaced = stream.taken.get(step.n)?.every(({ h }) => h !== step.h && h !== '');
+  if (isDisplaced && !mail.displaced.has(stream)) mail.displaced.set(stream, step);
 }
 
 function forget(judging: Judging, mail: Mail, step: Of<'outbox'>): void {
   const stream = streamOf(judging, step);
   mail.confirmed.set(stream, step.n);
+  const displaced = mail.displaced.get(stream);
+  if (displaced && displaced.n <= step.n && mail.displaced.delete(stream) && !judging.copies.diverged.has(step.g)) {
+    const other = stream.taken.get(displaced.n)?.[0];
+    violate(judging.found, `${nameOf(displaced)} is dropped as a repetition of another`, other, displaced, step);
+  }
   if (isUntaken(judging, stream, step.n))
     violate(judging.found, `${nameOf(step)} is forgotten, and was never taken`, stream.posted.get(step.n)?.[0], step);
 }
@@ -183,17 +215,10 @@ function isGapExcused(judging: Judging, mail: Mail, stream: Stream, { g, dom, v,
 
 function checkContent({ found, copies }: Judging, stream: Stream, taken: Taken): void {
   const variants = stream.posted.get(taken.n) ?? [];
-  const isShown = copies.isComplete && taken.n >= stream.first;
-  if (variants.length === 0 && isShown) violate(found, `${nameOf(taken)} is taken, and was never posted`, taken);
-  if (variants.length === 0 || taken.h === '') return;
-  const same = variants.filter(({ h }) => h === taken.h);
-  if (same.length === 0) {
-    if (isShown) violate(found, `${nameOf(taken)} is taken with other content than was posted`, variants[0], taken);
-    return;
-  }
-  // the replica that posted it has not gone on, and the target will drop the other send as a repetition
-  const other = variants.find(({ h, v }) => h !== taken.h && same.every((posted) => Number(posted.v) < Number(v)));
-  if (other) violate(found, `${nameOf(taken)} is taken, and its source goes on with another`, same[0], taken, other);
+  if (!copies.isComplete || taken.n < stream.first) return;
+  if (variants.length === 0) violate(found, `${nameOf(taken)} is taken, and was never posted`, taken);
+  else if (taken.h !== '' && variants.every(({ h }) => h !== taken.h))
+    violate(found, `${nameOf(taken)} is taken with other content than was posted`, variants[0], taken);
 }
 
 function checkCausesKept({ found, copies, streams }: Judging, mail: Mail, group: string): void {

@@ -33,8 +33,12 @@ class Replica {
     return this.#add({ e: 'view', v: String(k), k, m, primary: true, prev, joined: prev ? [] : m, left: [], dom: 'd' });
   }
 
+  exclude(): this {
+    return this.#add({ e: 'excluded', v: String(this.#view), why: 'cut off' });
+  }
+
   enter(): this {
-    return this.#step(0, { e: 'entered' });
+    return this.#step(0, { e: 'entered', prev: null });
   }
 
   resume(v: number, from: string | null, forced = false): this {
@@ -173,11 +177,27 @@ test('a replica that goes on without a send', breaks, /differ in where they take
 for (const taken of ['kept', 'lost']) {
   const story: Story = (at) => {
     at('a', 'source').view(1, ['a', 'c']).post(1, 'lost');
-    at('c', 'source').view(1, ['a', 'c']).view(2, ['c'], '1').post(1, 'kept');
+    at('c', 'source').view(1, ['a', 'c']).view(2, ['c'], '1').post(1, 'kept').outbox('confirmed', 1);
     at('b', 'target').view(1).take(1, 1, taken);
   };
   if (taken === 'kept') test('a cause dies with its only replica', holds, story, ['b', 'c']);
-  else test('the send of a dead cause takes the number of another', breaks, /goes on with another/, story);
+  else
+    test('the send of a dead cause takes the number of another', breaks, /dropped as a repetition of another/, story);
+}
+
+for (const when of ['before', 'after']) {
+  const story: Story = (at) => {
+    at('a', 'source').view(1, ['a', 'c']).view(2, ['a'], '1').post(1, 'agreed');
+    at('b', 'target').view(1).take(1, 1, 'agreed');
+    const excluded = at('c', 'source').view(1, ['a', 'c']).enter();
+    if (when === 'before') excluded.post(1, 'alone');
+    excluded.exclude().view(4).enter();
+    if (when === 'after') excluded.post(1, 'alone');
+    excluded.outbox('confirmed', 1);
+  };
+  if (when === 'before')
+    test('a source goes on from an excluded replica, and gives up what that did alone', holds, story);
+  else test('a source goes on from an excluded replica, and uses a number again', breaks, /repetition/, story);
 }
 
 test(
