@@ -16,10 +16,12 @@ import { decodePart } from '../../codec/values.js';
 import { Marker, noRefs } from '../../codec/wire-format.js';
 import type { BatchCursor, HiddenState } from '../../host/hidden-state.js';
 import { type LocalMember, tell } from '../../host/host.js';
+import type { SendLog } from '../../queues/send-log.js';
 import { PendingTimer, type Timers } from '../../queues/timers.js';
 import { NotDecodable } from '../../types/errors.js';
 import { hasOlderMember, hiddenOf } from './effects.js';
 import { traceOutbox, traceReceived, traceTimer } from './tracing.js';
+import { isSilent } from './vanished.js';
 
 /** The result of {@link takeIndirect} if the user's function has nothing to do. */
 export const noMessage = Symbol('no message');
@@ -76,7 +78,10 @@ function fire(member: LocalMember, timers: Timers, item: Delivery): unknown {
 export function takeBookkeeping(member: LocalMember, kind: number, item: Delivery): void {
   const { hidden } = member.membership;
   if (kind === kindOpen && !hasOlderMember(member)) openBatch(hiddenOf(member), item);
-  else if (kind === kindRelayed && hidden) takeMarker(member, hidden, item);
+  else if (kind === kindRelayed && hidden)
+    applyMarker(hidden, bodyOf(item.payload), item.time, (target, log) =>
+      traceOutbox(member, 'confirmed', target, log),
+    );
 }
 
 function openBatch({ counters, cursors }: HiddenState, { payload, from, message, view, time }: Delivery): void {
@@ -116,12 +121,25 @@ export type MarkerBody = readonly [
   vanished: readonly string[],
 ];
 
-function takeMarker(member: LocalMember, hidden: HiddenState, { payload }: Delivery): void {
-  const said = decode(bodyOf(payload), noRefs);
+/** Applies a marker's body, and tells of each log that it shortens. Throws {@link NotDecodable}. */
+export function applyMarker(
+  hidden: HiddenState,
+  body: Uint8Array,
+  time: number,
+  told: (target: string, log: SendLog) => void,
+): void {
+  const said = decode(body, noRefs);
   if (!isMarkerBody(said)) throw new NotDecodable('malformed marker of sends');
   const [confirmed, vanished] = said;
-  for (const [target, founding, number] of confirmed) confirm(member, hidden, target, founding, number);
+  for (const [target, founding, number] of confirmed) {
+    const log = hidden.outboxes.get(target)?.[0];
+    if (log?.founding !== founding) continue;
+    confirm(hidden, target, log, number);
+    told(target, log);
+  }
   for (const source of vanished) {
+    // it may have come back since the relay looked
+    if (!isSilent(hidden.counters.get(source) ?? [], time)) continue;
     hidden.counters.delete(source);
     for (const [id, { counter }] of hidden.cursors) if (counter.source === source) hidden.cursors.delete(id);
   }
@@ -136,15 +154,13 @@ function isMarkerBody(said: unknown): said is MarkerBody {
   );
 }
 
-function confirm(member: LocalMember, hidden: HiddenState, target: string, founding: string, number: number): void {
-  const [log, ...later] = hidden.outboxes.get(target) ?? [];
-  if (log?.founding !== founding) return;
+function confirm(hidden: HiddenState, target: string, log: SendLog, number: number): void {
   const { count, weight } = log;
   log.confirm(number);
-  traceOutbox(member, 'confirmed', target, log);
   hidden.unconfirmed -= count - log.count;
   hidden.unconfirmedWeight -= weight - log.weight;
   if (log.count > 0) return;
+  const later = hidden.outboxes.get(target)?.slice(1) ?? [];
   if (later.length > 0) hidden.outboxes.set(target, later);
   else hidden.outboxes.delete(target);
 }

@@ -3,7 +3,7 @@
  * old sends again, so every state that it had must be gone.
  */
 import { tombstoneOf } from '../../../lib/membership/restart/ledger.js';
-import type { HiddenState } from '../../host/hidden-state.js';
+import type { Counter, HiddenState } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { groupTimeOf } from './group-time.js';
 
@@ -11,6 +11,11 @@ import { groupTimeOf } from './group-time.js';
 export const sweepMillis = 10 * 60_000;
 /** A source must have been silent for this long, in milliseconds. */
 const silenceMillis = 24 * 60 * 60_000;
+
+/** True if a source with these counters has sent nothing for long enough. */
+export function isSilent(counters: readonly Counter[], now: number): boolean {
+  return counters.every(({ time }) => time < now - silenceMillis);
+}
 
 /**
  * The silent sources that have no member, and whose state no excluded node may hold. A durable one may come back from
@@ -21,12 +26,12 @@ export function vanishedSources(member: LocalMember, { counters }: HiddenState):
   const config = domain.value;
   const ledger = incarnation.core?.membership.ledger;
   if (!config || !ledger) return [];
-  const before = groupTimeOf(member) - silenceMillis;
+  const now = groupTimeOf(member);
   const isHeld = (source: string) => config.roster?.holders.some(({ groups }) => groups.includes(source)) === true;
   return [...counters]
     .filter(([source]) => !config.groups.has(source) && !isHeld(source))
-    .filter(([source, all]) =>
-      all.every(({ time, isDurable }) => time < before && (!isDurable || tombstoneOf(ledger, source))),
+    .filter(
+      ([source, all]) => isSilent(all, now) && all.every(({ isDurable }) => !isDurable || tombstoneOf(ledger, source)),
     )
     .map(([source]) => source);
 }
