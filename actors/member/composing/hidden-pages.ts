@@ -6,7 +6,7 @@
 import { decode } from '../../codec/decoder.js';
 import { encode } from '../../codec/encoder.js';
 import { pageMark as mark } from '../../codec/page-mark.js';
-import { blocksOf, lengthAt, lengthBytes, prefixBytes } from '../../codec/send-batch.js';
+import { blocksOf, isCount, lengthAt, lengthBytes, prefixBytes } from '../../codec/send-batch.js';
 import { noRefs } from '../../codec/wire-format.js';
 import { createHidden, type HiddenState } from '../../host/hidden-state.js';
 import { SendLog, weightOf } from '../../queues/send-log.js';
@@ -98,8 +98,8 @@ export class PageReader {
     if (chunk[mark.length] === 1) return;
     const page = decode(Buffer.concat(this.#parts.splice(0)), noRefs);
     const [kind, rows] = Array.isArray(page) ? (page as unknown[]) : [];
-    const types = typeof kind === 'number' ? cellTypes[kind] : undefined;
-    if (!types || !Array.isArray(rows) || !rows.every((row) => fits(row, types))) throw malformed();
+    const tests = typeof kind === 'number' ? cellTests[kind] : undefined;
+    if (!tests || !Array.isArray(rows) || !rows.every((row) => fits(row, tests))) throw malformed();
     for (const row of rows as never[]) {
       if (kind === Page.start) this.hidden = startOf(row);
       else if (this.hidden) loaders[kind as keyof typeof loaders](this.hidden, row);
@@ -112,21 +112,23 @@ function malformed(): NotDecodable {
   return new NotDecodable('malformed timers or sends in a state');
 }
 
-/** The types of the cells of a row, by the kind of page. */
-const cellTypes = [
-  ['string', 'number', 'number', 'string', 'number'],
-  ['string', 'number'],
-  ['string', 'string', 'boolean', 'number', 'number'],
-  ['string', 'string', 'string', 'number', 'number'],
-  ['string', 'string', 'number', 'bytes'],
-  ['number', 'number', 'string undefined', 'string'],
+type CellTest = (cell: unknown) => boolean;
+
+const isText: CellTest = (cell) => typeof cell === 'string';
+const { isInteger, isFinite } = Number;
+
+/** What the cells of a row must be, by the kind of page. */
+const cellTests: readonly (readonly CellTest[])[] = [
+  [isText, isFinite, isFinite, isText, isCount],
+  [isText, isCount],
+  [isText, isText, (cell) => typeof cell === 'boolean', isInteger, isFinite],
+  [isText, isText, isText, isInteger, isInteger],
+  [isText, isText, isCount, (cell) => cell instanceof Uint8Array && cell.length > 0],
+  [isFinite, isCount, (cell) => cell === undefined || isText(cell), isText],
 ];
 
-function fits(row: unknown, types: readonly string[]): boolean {
-  return (
-    Array.isArray(row) &&
-    types.every((type, i) => type.includes(row[i] instanceof Uint8Array ? 'bytes' : typeof row[i]))
-  );
+function fits(row: unknown, tests: readonly CellTest[]): boolean {
+  return Array.isArray(row) && tests.every((test, i) => test(row[i]));
 }
 
 function startOf([domain, groupId, id, founding, made]: [string, number, number, string, number]): HiddenState {

@@ -30,6 +30,7 @@ import { answer, question } from '../../../lib/inspection/node-reports.js';
 import { check } from '../../../lib/trace/check.js';
 import { parseTrace } from '../../../lib/trace/parse.js';
 import { formatReport } from '../../../lib/trace/report.js';
+import { composingTargets } from './composing.js';
 import { operatingTargets } from './operating.js';
 import { orders } from './orders.js';
 import { rosters } from './rosters.js';
@@ -566,4 +567,5 @@ export const targets: readonly Target[] = [
   ...durableTargets,
   ...partitionTargets,
   ...operatingTargets,
+  ...composingTargets,
 ];

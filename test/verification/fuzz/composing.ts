@@ -1,0 +1,143 @@
+/** The parsers of `ctx.send` and `ctx.after`: batches, markers, and the pages of a hidden state. */
+import { deepStrictEqual, ok, strictEqual } from 'node:assert/strict';
+import { encode } from '../../../actors/codec/encoder.js';
+import { pageMark } from '../../../actors/codec/page-mark.js';
+import { packBatch, unpackBatch } from '../../../actors/codec/send-batch.js';
+import { noRefs } from '../../../actors/codec/wire-format.js';
+import { createHidden, type HiddenState, outlineOf } from '../../../actors/host/hidden-state.js';
+import { PageReader, pagesOf } from '../../../actors/member/composing/hidden-pages.js';
+import { applyMarker } from '../../../actors/member/composing/receiving.js';
+import { SendLog } from '../../../actors/queues/send-log.js';
+import { PendingTimer } from '../../../actors/queues/timers.js';
+import { NotDecodable } from '../../../actors/types/errors.js';
+import type { Target } from './fuzz.js';
+
+/** The result, or undefined if the parser refuses its input as it should. */
+function unlessRefused<T>(parse: () => T): T | undefined {
+  try {
+    return parse();
+  } catch (error) {
+    if (error instanceof NotDecodable) return undefined;
+    throw error;
+  }
+}
+
+function logOf(founding: string, confirmed: number): SendLog {
+  const log = new SendLog(founding, confirmed);
+  for (const message of ['one', 'two', 'three']) log.append(encode(message, noRefs));
+  return log;
+}
+
+/** A hidden state with something of every kind. */
+function fullState(): HiddenState {
+  const hidden = createHidden({ domain: 'd', groupId: 1, id: 2 });
+  const logs = [logOf('e', 4), logOf(hidden.founding, 0)];
+  const counter = { source: 's', founding: 'f', isDurable: true, last: 3, time: 9 };
+  hidden.outboxes.set('t', logs);
+  hidden.numbers.set('t', 3);
+  hidden.unconfirmed = 6;
+  hidden.unconfirmedWeight = logs.reduce((sum, { weight }) => sum + weight, 0);
+  hidden.counters.set('s', [counter]);
+  hidden.cursors.set('a#1', { counter, offset: -2, closing: 6 });
+  hidden.timers.add(new PendingTimer(50, ++hidden.timers.made, 'x', 'a'));
+  hidden.timers.add(new PendingTimer(-8, ++hidden.timers.made, undefined, 'b'));
+  return hidden;
+}
+
+/** Throws unless the relay and the alarm can work with this state. */
+function checkSound({ outboxes, unconfirmed, unconfirmedWeight, timers, counters }: HiddenState): void {
+  const logs = [...outboxes.values()].flat();
+  const total = (amountOf: (log: SendLog) => number) => logs.reduce((sum, log) => sum + amountOf(log), 0);
+  deepStrictEqual([total(({ count }) => count), total(({ weight }) => weight)], [unconfirmed, unconfirmedWeight]);
+  for (const log of logs) {
+    ok(log.count > 0 && Number.isSafeInteger(log.last) && log.weight >= 0, 'a log has sends with whole numbers');
+    strictEqual(log.after(log.confirmed, log.last, Infinity).bytes.length, log.entries.length);
+  }
+  for (const { last } of [...counters.values()].flat()) ok(Number.isInteger(last), 'a counter is whole');
+  for (const { at } of timers.all()) ok(at >= timers.first!.at, 'the first timer is the earliest');
+}
+
+const batches: Target = {
+  name: 'batches',
+  shows: 'batches of sends: one that is read has only sends, and is written and read again as the same',
+  bytesMax: 512,
+  words: [],
+  seeds: () => [
+    packBatch({ source: 's', founding: 'f', isDurable: true, floor: 4, first: 5, count: 3 }, logOf('f', 4).entries),
+  ],
+  run(input) {
+    const batch = unlessRefused(() => unpackBatch(input));
+    if (!batch) return;
+    const log = new SendLog('f', 0);
+    for (const payload of batch.payloads) log.append(payload.subarray(2));
+    const again = unpackBatch(packBatch(batch.header, log.entries));
+    deepStrictEqual(again.header, batch.header);
+    strictEqual(Buffer.compare(Buffer.concat(again.payloads), Buffer.concat(batch.payloads)), 0);
+  },
+};
+
+const markers: Target = {
+  name: 'markers',
+  shows: "a relay's markers: each is refused, or leaves a sound outbox",
+  bytesMax: 256,
+  words: [],
+  seeds: () =>
+    [
+      [[['t', 'e', 5]], []],
+      [
+        [
+          ['t', 'e', 7],
+          ['t', 'd/1/2', 9],
+        ],
+        ['s'],
+      ],
+    ].map((body) => encode(body, noRefs)),
+  run(input) {
+    const hidden = fullState();
+    unlessRefused(() => applyMarker(hidden, input, Date.UTC(2030), () => undefined));
+    checkSound(hidden);
+  },
+};
+
+function read(chunks: Iterable<Uint8Array>): HiddenState | undefined {
+  const reader = new PageReader();
+  for (const chunk of chunks) reader.push(chunk);
+  return reader.hidden;
+}
+
+/** Splits the input before each mark of a page. */
+function chunksIn(input: Uint8Array): Uint8Array[] {
+  const starts = [...input.keys()].filter((at) => pageMark.every((byte, i) => input[at + i] === byte));
+  return starts.map((start, i) => input.subarray(start, starts[i + 1]));
+}
+
+const pages: Target = {
+  name: 'pages',
+  shows: 'the pages of a hidden state: what is read is sound, and is written and read again as the same',
+  bytesMax: 1024,
+  words: [
+    [...pageMark, 0],
+    [...pageMark, 1],
+  ],
+  seeds() {
+    const good = [...pagesOf(fullState())];
+    const { entries } = logOf('f', 0);
+    // damage rarely leads to these: a counter, two logs and a timer that have the right types, and make no sense
+    const senseless = [
+      [2, [['s', 'g', true, 0.5, 0]]],
+      [4, [['u', 'f', 0.5, entries]]],
+      [4, [['u', 'f', 0, entries.subarray(0, 0)]]],
+      [5, [[NaN, 3, undefined, 'c']]],
+    ].map((page) => [Uint8Array.of(...pageMark, 0, ...encode(page, noRefs))]);
+    return [[], ...senseless].map((more) => new Uint8Array(Buffer.concat([...good, ...more])));
+  },
+  run(input) {
+    const hidden = unlessRefused(() => read(chunksIn(input)));
+    if (!hidden) return;
+    checkSound(hidden);
+    deepStrictEqual(outlineOf(read(pagesOf(hidden))!), outlineOf(hidden));
+  },
+};
+
+/** All of them. */
+export const composingTargets: readonly Target[] = [batches, markers, pages];
