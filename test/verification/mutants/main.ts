@@ -26,6 +26,7 @@ import { partitionMutants } from './partitions.js';
 import { aggregationMutants } from './ack-aggregation.js';
 import { historyMutants } from './history.js';
 import { chainMutants } from './chains.js';
+import { composingMutants } from './composing.js';
 import { leaseMutants } from './leases.js';
 import { phaseMutants } from './phases.js';
 import { relayingMutants } from './relaying.js';
@@ -43,6 +44,7 @@ const mutants = [
   ...historyMutants,
   ...leaseMutants,
   ...chainMutants,
+  ...composingMutants,
   ...toolMutants,
   ...phaseMutants,
 ];

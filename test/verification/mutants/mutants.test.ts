@@ -10,6 +10,7 @@ import { partitionMutants } from './partitions.js';
 import { aggregationMutants } from './ack-aggregation.js';
 import { historyMutants } from './history.js';
 import { chainMutants } from './chains.js';
+import { composingMutants } from './composing.js';
 import { leaseMutants } from './leases.js';
 import { relayingMutants } from './relaying.js';
 import { batchMutants } from './batches.js';
@@ -24,6 +25,7 @@ const mutants = [
   ...historyMutants,
   ...leaseMutants,
   ...chainMutants,
+  ...composingMutants,
 ];
 
 // a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
@@ -35,7 +37,7 @@ for (const mutant of [...mutants, ...toolMutants, ...burstMutants]) {
 
 test('each mutant breaks a rule of docs/protocol.md, and no two have one name', (t) => {
   const protocol = readFileSync(new URL('../../../../docs/protocol.md', import.meta.url), 'utf8');
-  const stated = new Set([...protocol.matchAll(/^- \*\*([DJEKSOFTLRVWPXQHN]\d+)\.\*\*/gm)].map(([, rule]) => rule));
+  const stated = new Set([...protocol.matchAll(/^- \*\*([DJEKSOFTLRVWPXQHNM]\d+)\.\*\*/gm)].map(([, rule]) => rule));
   for (const { name, rule } of mutants) t.true(stated.has(rule), `${name}: rule ${rule}`);
   t.is(new Set(mutants.map(({ name }) => name)).size, mutants.length);
 });
@@ -71,6 +73,7 @@ test('there is a mutant for each rule that a counterexample stands behind', (t) 
     ...['P1', 'P2', 'P3', 'P4', 'P5', 'P6', 'P7', 'P8', 'P9', 'P10'],
     ...['X1', 'X2', 'X3', 'X4', 'X5', 'X6', 'X7', 'X8', 'X9'],
     ...['N1', 'N2', 'N3', 'N4', 'N5', 'N6'],
+    ...['M1', 'M2', 'M3', 'M4', 'M5', 'M6', 'M7', 'M8', 'M9'],
     ...['W1', 'W2', 'W3', 'W4', 'W5'],
     ...['F1', 'F2', 'F4', 'F5', 'F6', 'F7', 'F8', 'F10', 'F13'],
   ];
