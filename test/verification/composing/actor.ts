@@ -35,10 +35,11 @@ interface Pending {
 export interface Books {
   /** A hash of all that the state has been through. */
   history: string;
-  /** The first value of `history`, the last view, and whether the views had a gap. */
+  /** Names the first view, and the last one. */
   life: string | undefined;
-  view: number | undefined;
-  hasBreak: boolean;
+  view: string | undefined;
+  /** The ids of the sends since the last view. */
+  recent: string[];
   /** The ids of the sends by target, and the sends that have come by source. */
   readonly sent: Record<string, string[]>;
   readonly got: Record<string, Pick<Message, 'id' | 'previous'>[]>;
@@ -54,6 +55,8 @@ export interface Witness {
   readonly lives: Set<string>;
   /** The source of each send, by its id. */
   readonly arrivals: Map<string, string>;
+  /** The sends of a state's last view before a break. Others may have gone on from that view without them. */
+  readonly doubtful: Set<string>;
 }
 
 /** The ref of such an actor. */
@@ -75,8 +78,11 @@ export function spawnActor(system: Ref<never>, plan: GroupPlan, witness: Witness
   };
   const onView = (books: Books, view: View, ctx: ReplicatedContext<Message>): Books => {
     const id = `${view.id} ${view.members.map((member) => member.id).join()}`;
-    books.hasBreak ||= books.view !== undefined && Number(view.id) !== books.view + 1;
-    books.view = Number(view.id);
+    const isCarriedOn =
+      view.previous === null ? view.joined.length < view.members.length : view.previous === books.view;
+    for (const sent of isCarriedOn ? [] : books.recent) witness.doubtful.add(sent);
+    books.view = view.id;
+    books.recent = [];
     witness.lives.add((books.life ??= id));
     return act(books, { id, hops: 1 }, ctx, targets, true);
   };
@@ -95,7 +101,7 @@ export function spawnActor(system: Ref<never>, plan: GroupPlan, witness: Witness
 }
 
 function emptyBooks({ name, ballast }: GroupPlan): Books {
-  const views = { life: undefined, view: undefined, hasBreak: false };
+  const views = { life: undefined, view: undefined, recent: [] };
   return {
     history: name,
     ...views,
@@ -149,7 +155,7 @@ function act(
       // a few of these fill a batch
       const padding = chance(random, 0.03) ? 'x'.repeat(30_000) : '';
       ctx.send(target.ref, { ...message, from: ctx.name, previous: sent.at(-1), padding });
-      if (!isVoid) sent.push(message.id);
+      for (const list of isVoid ? [] : [sent, books.recent]) list.push(message.id);
       continue;
     }
     const delay = name !== undefined && chance(random, 0.3) ? undefined : pick(random, delays);

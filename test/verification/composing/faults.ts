@@ -45,6 +45,34 @@ const faults: Readonly<Record<string, Fault>> = {
     await world.linger();
     world.domain.resume(node);
   },
+  async 'slow disk'(world) {
+    if (world.plan.hasDisks)
+      world.domain.disk(anyOne(world)).syncDelay = pick(world.random, [
+        [0.5, 2],
+        [20, 60],
+        [100, 400],
+      ]);
+  },
+  /** The node that has just done something with a send or a timer dies. */
+  async 'aimed crash'(world) {
+    const { domain, random } = world;
+    const kind = pick(random, ['posted', 'ask', 'taken', 'answered', 'asked', 'outbox', 'timer'] as const);
+    const node = await world.nextTo(kind);
+    if (node !== undefined)
+      await restart(world, chance(random, 0.7) ? [node] : domain.nodes.map(({ name }) => name), 'losePower');
+  },
+  /** A node comes back from its exclusion, and one that gives it a state dies. */
+  async 'death of a donor'(world) {
+    const side = anyMinority(world);
+    world.note(`cut off: ${side.join(' ')}`);
+    world.domain.partition(side);
+    await world.burst();
+    await world.domain.advance(2500);
+    await world.burst();
+    world.domain.heal();
+    const donor = await world.nextTo('saved');
+    if (donor !== undefined) await restart(world, [donor], 'crash');
+  },
   async 'packet loss'({ domain, random }) {
     Object.assign(domain.network, { loss: pick(random, [0, 0.03, 0.15]), duplication: pick(random, [0, 0.1]) });
   },

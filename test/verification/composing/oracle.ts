@@ -25,12 +25,14 @@ function faultsBetween(source: Outcome, target: Outcome): string[] {
   const got = target.books.got[source.name] ?? [];
   const places = new Map(got.map(({ id }, place) => [id, place]));
   const faults: string[] = [];
+  const isGivenUp = (id = ''): boolean => !source.isIntact && source.witness.doubtful.has(id);
   for (const [place, { id, previous }] of got.entries()) {
     const before = previous === undefined ? -1 : places.get(previous);
     if (places.get(id) !== place) faults.push(`${id} has come twice`);
-    else if (before === undefined ? target.isIntact : before > place) faults.push(`${id} has come before ${previous}`);
+    else if (before === undefined ? target.isIntact && !isGivenUp(previous) : before > place)
+      faults.push(`${id} has come before ${previous}`);
   }
-  for (const id of sent) {
+  for (const id of [...sent].filter((each) => !isGivenUp(each))) {
     if (!target.witness.arrivals.has(id)) faults.push(`${id} has never come`);
     else if (target.isIntact && !places.has(id)) faults.push(`the target has lost ${id}`);
   }

@@ -49,7 +49,7 @@ async function judge(world: World): Promise<string | undefined> {
     ({ name, books }) => books.pending.length !== (explain(world.membersOf(name)[0]!).timers?.count ?? 0),
   );
   const complaint = domain.log.find((line) =>
-    /a bug|cannot be understood|cannot be decoded|differs? at|fetches the whole state/.test(line),
+    /a bug|EffectRefused|cannot be understood|cannot be decoded|differs? at|fetches the whole state/.test(line),
   );
   return faultsIn(outcomes)[0] ?? (stuck && `${stuck.name} has other timers than it has set`) ?? complaint;
 }
@@ -57,7 +57,8 @@ async function judge(world: World): Promise<string | undefined> {
 async function outcomeOf(world: World, { name, isDurable }: GroupPlan): Promise<Outcome> {
   const books = await world.domain.until(read(world.membersOf(name)[0]!, (state) => structuredClone(state)));
   const witness = world.witnesses.get(name)!;
-  const isIntact = !world.isForced && (isDurable || (witness.lives.size === 1 && !books.hasBreak));
+  const hasGoneBack = world.domain.log.some((line) => line.includes(`'${name}' goes on with the state of`));
+  const isIntact = !world.isForced && (isDurable || (witness.lives.size === 1 && !hasGoneBack));
   world.count(isIntact ? 'groups that are intact' : 'groups that may have lost a part');
   return { name, books, witness, isIntact };
 }

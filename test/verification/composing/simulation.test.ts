@@ -21,7 +21,7 @@ function faultsWith(ids: string, isIntact = true, seen = ids): string[] {
   const outcome = (name: string, books: Partial<Books>, arrived = ''): Outcome => ({
     name,
     books: { sent: {}, got: {}, faults: [], ...books } as Books,
-    witness: { lives: new Set(), arrivals: new Map([...arrived].map((id) => [id, 's'])) },
+    witness: { lives: new Set(), doubtful: new Set(), arrivals: new Map([...arrived].map((id) => [id, 's'])) },
     isIntact,
   });
   const got = [...ids].map((id) => ({ id, previous: id === 'y' ? 'x' : undefined }));

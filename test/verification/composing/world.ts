@@ -2,6 +2,7 @@
 import { dispatch, type Ref } from 'nact';
 import { CannotForce, domain as domainOf, explain, leave, leaveDomain, multicast } from '../../../actors/index.js';
 import { type TestDomain, testDomain } from '../../../actors/testkit/index.js';
+import type { Traced } from '../../../lib/trace/format.js';
 import { between, chance, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
 import { type Actor, spawnActor, type Witness } from './actor.js';
 import type { GroupPlan, Plan } from './plan.js';
@@ -26,7 +27,7 @@ export class World {
   /** Starts all nodes. */
   static async open(seed: number, plan: Plan, random: SimulationRandom): Promise<World> {
     const witnesses = new Map<string, Witness>(
-      plan.groups.map(({ name }) => [name, { lives: new Set(), arrivals: new Map() }]),
+      plan.groups.map(({ name }) => [name, { lives: new Set(), arrivals: new Map(), doubtful: new Set() }]),
     );
     const spawn = (system: Ref<never>, node: string): Members => {
       const here = plan.groups.filter(({ homes }) => homes.includes(node));
@@ -90,6 +91,18 @@ export class World {
       await this.domain.advance(between(this.random, 0, millis));
       await this.burst();
     }
+  }
+
+  /** Waits a few seconds at most for a record of this kind. Returns the running node that has written it. */
+  async nextTo(kind: Traced['e']): Promise<string | undefined> {
+    const { domain } = this;
+    const end = domain.now + 3000;
+    let next = domain.trace.length;
+    await domain.until(() => {
+      while (next < domain.trace.length && domain.trace[next]!.e !== kind) next++;
+      return next < domain.trace.length || domain.now >= end;
+    });
+    return domain.nodes.find(({ id }) => id === domain.trace[next]?.p)?.name;
   }
 
   /** Starts the nodes that do not run. */
