@@ -131,7 +131,7 @@ function noteArrival(
   const known = books.pending.filter(({ isOfView }) => !isOfView);
   const next = known.find(({ at }) => known.every((other) => at <= other.at));
   if (time < own.at) books.faults.push(`timer ${id} fires ${own.at - time} ms early`);
-  if (!own.isOfView && next !== own) books.faults.push(`timer ${id} fires before ${next?.id}`);
+  if (!own.isOfView && next !== own) books.faults.push(`timer ${id} fires before ${String(next?.id)}`);
   books.pending = books.pending.filter((timer) => timer !== own);
   books.fired += 1;
 }

@@ -114,7 +114,8 @@ async function force(world: World): Promise<void> {
     for (const node of plan.hasDisks ? dead : []) domain.disk(node).wipe();
   }
   await world.linger();
-  await world.boot();
+  // a power loss before the groups have resumed would need the operator again
+  await repair(world);
 }
 
 /** Ends all faults, and waits until the nodes form one domain. */

@@ -30,7 +30,7 @@ function faultsBetween(source: Outcome, target: Outcome): string[] {
     const before = previous === undefined ? -1 : places.get(previous);
     if (places.get(id) !== place) faults.push(`${id} has come twice`);
     else if (before === undefined ? target.isIntact && !isGivenUp(previous) : before > place)
-      faults.push(`${id} has come before ${previous}`);
+      faults.push(`${id} has come before ${String(previous)}`);
   }
   for (const id of [...sent].filter((each) => !isGivenUp(each))) {
     if (!target.witness.arrivals.has(id)) faults.push(`${id} has never come`);
