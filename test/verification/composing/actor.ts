@@ -78,8 +78,8 @@ export function spawnActor(system: Ref<never>, plan: GroupPlan, witness: Witness
   };
   const onView = (books: Books, view: View, ctx: ReplicatedContext<Message>): Books => {
     const id = `${view.id} ${view.members.map((member) => member.id).join()}`;
-    const isCarriedOn =
-      view.previous === null ? view.joined.length < view.members.length : view.previous === books.view;
+    const isJoiner = view.joined.some((member) => member.id === ctx.me.id) && view.joined.length < view.members.length;
+    const isCarriedOn = isJoiner || view.previous === books.view;
     for (const sent of isCarriedOn ? [] : books.recent) witness.doubtful.add(sent);
     books.view = view.id;
     books.recent = [];
