@@ -55,6 +55,7 @@ export interface View {
   /** The oldest member. */
   readonly coordinator: Member;
   readonly joined: readonly Member[];
+  /** In the first view of a plain member it is empty. A replicated actor's first view has the same as the others'. */
   readonly left: readonly Departure[];
   /**
    * Why there is a new view, in words: `founded`, `joined: b`, `failed: c` or `left: a; joined: d`. It is `barrier` if

@@ -65,6 +65,8 @@ export function install(
   const snapshots = beginTransfers(node, group, target, record, rank);
   const isSequel = waited.kind === 'present' || waited === group.replica;
   const view = describe(group, target, record, rank, isSequel ? before : null);
+  if (group.settings.kind === 'replicated')
+    for (const { joiner } of snapshots) must(group.giving.get(joiner), 'a transfer').left = view.left;
   // kept with the position and the time at which the cut has ended (F10)
   group.lastInstall = { ...record, position: group.position, time: group.time };
   const isQuiet = group.future.length === 0 && group.durability === null;

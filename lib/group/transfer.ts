@@ -20,6 +20,7 @@ import { must } from '../assert.js';
 import { earlyBytesMax, earlyOverheadBytes, stateChunksMax, stateChunksTold } from '../limits.js';
 import { type Digest, createDigest, spellDigest, update } from '../wire/digest.js';
 import type { InstallRecord, FlushReport } from '../wire/flush-messages.js';
+import { addDepartures, packDepartures, unpackDepartures } from './departures.js';
 import { pass, updateStatus } from './replica.js';
 import { forgetGone, forgetServed, servedMessages, servedNow, takeServed, servedNumbers } from '../requests/serving.js';
 import type { DonorTransfer, Group, HeldItem } from '../state/group.js';
@@ -103,6 +104,7 @@ function createGiving(group: Group, token: TransferToken): DonorTransfer {
     taken: 0,
     complete: false,
     served: servedNow(group),
+    left: none,
     digest: createDigest(),
   };
 }
@@ -133,6 +135,8 @@ export function giveChunk(node: Node, group: Group, token: TransferToken, chunk:
   for (const pieces of first ? servedMessages(group, giving.served) : []) {
     sendState(node, token.joiner, { kind: 'served', ...to, pieces }, nothing);
   }
+  if (first && giving.left.length > 0)
+    sendState(node, token.joiner, { kind: 'served', ...to, pieces: [] }, packDepartures(giving.left));
   sendState(node, token.joiner, { kind: 'state', ...to, first, last }, chunk);
   giving.sent++;
   giving.waiting = true;
@@ -205,6 +209,7 @@ export function receiveState(
     receiveTaken(node, group, from, message);
     return true;
   }
+  const left = message.kind === 'served' && payload.length > 0 ? unpackDepartures(payload) : undefined;
   if (message.view <= group.splitOffAt) return true;
   if (message.view > (group.current?.view.id ?? 0)) {
     if (group.earlyBytes >= earlyBytesMax) return false;
@@ -223,6 +228,7 @@ export function receiveState(
     return true;
   if (message.kind === 'served') {
     takeServed(group, message.pieces);
+    if (left) addDepartures(replica.held, left);
     return true;
   }
   const { first, last } = message;

@@ -1,7 +1,8 @@
 /** What goes over the link between two nodes: point-to-point messages, and pieces of state. */
 import type { ConfigNumber, GroupId, NodeId, Rank, Seqno, ViewId } from '../ids.js';
 import { groupsMax, membersMax, replyBytesMax, servedPerMessageMax } from '../limits.js';
-import { type Of, blob, bool, list, nullable, struct, text, uint, union } from '../wire/schema.js';
+import { memberForm } from '../wire/durable-messages.js';
+import { type Of, blob, bool, list, nullable, oneOf, struct, text, uint, union } from '../wire/schema.js';
 
 const viewId = uint<ViewId>();
 const rank = uint<Rank>(membersMax);
@@ -17,6 +18,9 @@ const servedPiece = struct({
 });
 /** See {@link servedPiece}. */
 export type ServedPiece = Of<typeof servedPiece>;
+
+/** The payload of a `served` message, if it has one: who has left at the state's view. Earlier releases ignore it. */
+export const departures = list(struct({ member: memberForm, cause: oneOf('left', 'failed', 'excluded') }), membersMax);
 
 /** A message on the reliable link between two nodes. Its payload follows it. */
 export const linkMessage = union({

@@ -243,6 +243,8 @@ export interface DonorTransfer {
   complete: boolean;
   /** The requests whose effects the state contains. */
   readonly served: ReadonlyMap<NodeId, Served>;
+  /** The members that have left at the state's view. The joiner has not seen the view before. */
+  left: ViewInfo['left'];
   /** Digest of all chunks, for the trace. */
   readonly digest: Digest;
 }
