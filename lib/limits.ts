@@ -597,7 +597,7 @@ export const leaseWantedFor = 60_000;
 /** The pending timers of a group, and the bytes of their messages and names. */
 export const timersMax = 2_000_000;
 export const timersBytesMax = 512 * 1024 * 1024;
-/** The unconfirmed sends of a group, and the bytes of their messages. */
+/** The unconfirmed sends of a group, and the bytes of their messages. One target, and one call, may have half. */
 export const sendsMax = 2_000_000;
 export const sendsBytesMax = 128 * 1024 * 1024;
 /** The message of one send or timer. */

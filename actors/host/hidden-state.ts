@@ -160,8 +160,15 @@ export interface Relay {
   readonly links: Map<SendLog, RelayLink>;
   /** The number of its own `kindRelayed` multicast that has not been applied yet; 0 if there is none. */
   marker: number;
-  /** Releases that wait until a position is on all disks, oldest first. */
-  readonly unsynced: { readonly position: number; readonly ends: readonly (readonly [RelayLink, number])[] }[];
+  /** Releases that wait until their position is `synced`, and the replicas agree on their `doubts`. Oldest first. */
+  readonly unsynced: {
+    readonly position: number;
+    readonly ends: readonly (readonly [RelayLink, number])[];
+    /** The messages that this replica has left out: see member/comparing/omissions.ts. */
+    readonly doubts: readonly string[];
+  }[];
+  /** The group cannot lose anything up to this position. */
+  synced: number;
   /** True while a timer waits to send the next marker, and while one waits to look for vanished sources. */
   isDelaying: boolean;
   isSweeping: boolean;

@@ -26,6 +26,8 @@ export interface MemberStay {
   staged: Staged | undefined;
   relay: Relay | undefined;
   alarm: Alarm | undefined;
+  /** The position of the last marker, and the counts of timers and sends there: see member/composing/warnings.ts. */
+  atMarker: readonly [position: number, counts: string] | undefined;
   /** Set from the first chunk of a transfer or snapshot until the chunk with which the user's state begins. */
   pages: { readonly hidden: HiddenState | undefined; push(chunk: Uint8Array): void } | undefined;
   /** True if the group's state began as the initial state of this member. */
@@ -124,6 +126,7 @@ export function newStay(hasCodec: boolean, state?: unknown): MemberStay {
     staged: undefined,
     relay: undefined,
     alarm: undefined,
+    atMarker: undefined,
     pages: undefined,
     bootstrapper: false,
     isRecovering: false,

@@ -46,7 +46,7 @@ export function attempt(member: LocalMember, item: Taken): Promise<void> | undef
   try {
     if (item.kind === 'delivery' || item.kind === 'direct') {
       if (isDiscarding(member)) {
-        if (item.kind === 'delivery') account(member, item);
+        if (item.kind === 'delivery') discard(member, item);
         return undefined;
       }
       if (member.merging && item.kind === 'delivery' && isInternal(item) && kindOf(item.payload) === kindCarried)
@@ -70,6 +70,15 @@ export function attempt(member: LocalMember, item: Taken): Promise<void> | undef
   } catch (error) {
     return crash(member, item, message, error);
   }
+}
+
+/**
+ * Drops a multicast, because the member gives its state up. The source of a batch of sends still learns how far it has
+ * come: otherwise the send at which all members have stopped would stop each of their successors too.
+ */
+function discard(member: LocalMember, item: Delivery): void {
+  account(member, item);
+  if (item.request?.repeated === false && kindOf(item.payload) === kindClose) answerBatch(member, item);
 }
 
 /** A function of its own, because a closure in {@link attempt} would take memory at each call. */

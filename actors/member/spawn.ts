@@ -21,7 +21,7 @@ import { DuplicateMember, InvalidOption, NotAMember } from '../types/errors.js';
 import type { ReplicatedFunc } from '../types/composing.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { CommonProps, Earlier, GroupFunc, MemberProps, ReplicatedProps } from '../types/props.js';
-import { warnOfLocalTimers } from './composing/warnings.js';
+import { warnOfText } from './composing/warnings.js';
 import { initialState } from './initial-state.js';
 import { join } from './lifecycle.js';
 import { patchActor, wrapAncestors } from './nact-actor.js';
@@ -203,7 +203,7 @@ function spawnGroup(
   patchActor(actor);
   wrapAncestors(member);
   watchPace(member);
-  warnOfLocalTimers(member);
+  warnOfText(member);
   host.skipped.delete(group);
   if (earlier) host.successors.set(group, member);
   else join(member);

@@ -13,6 +13,7 @@ import { apart, isPromise } from '../host/calls.js';
 import type { LocalMember } from '../host/host.js';
 import { textOf } from '../host/logging.js';
 import { noteOf } from '../host/registry.js';
+import { queuedBytes } from '../queues/receipts.js';
 import { GroupFull } from '../types/errors.js';
 import { roomOf, sendForStay } from './sending.js';
 
@@ -80,10 +81,23 @@ function refused(member: LocalMember, source: string, verdict: unknown): Uint8Ar
   return internal(kindSent, nothing);
 }
 
-/** Multicasts as much of a batch as the queue takes. Throws {@link GroupFull}, {@link GroupWedged}, {@link NotAMember}. */
+/**
+ * Multicasts as much of a batch as the queue takes. Throws {@link GroupFull}, {@link GroupWedged}, {@link NotAMember},
+ * {@link MessageTooLarge}.
+ */
 export function passOnBatch(member: LocalMember, request: RequestId, { batch, payloads }: AdmittedBatch): void {
+  const { host, outbox, group } = member;
+  const { queueBytesMax, messageBytesMax } = host.options;
+  const queued = queuedBytes(outbox);
   // half of the room stays for the member's own multicasts
-  const count = Math.min(payloads.length, Math.max(1, Math.floor(roomOf(member) / 2) - 2));
+  const most = Math.min(payloads.length, Math.max(1, Math.floor(roomOf(member) / 2) - 2));
+  let bytes = payloads[0]?.length ?? 0;
+  if (queued > 0 && queued + bytes > queueBytesMax) throw new GroupFull(group, outbox.last - outbox.accepted, queued);
+  let count = Math.min(most, 1);
+  for (; count < most; count++) {
+    const { length } = payloads[count] as Uint8Array;
+    if (length > messageBytesMax || queued + 2 * (bytes += length) > queueBytesMax) break;
+  }
   sendForStay(member, internal(kindOpen, packHeader({ ...batch.header, count })));
   for (let i = 0; i < count; i++) sendForStay(member, payloads[i] as Uint8Array);
   sendForStay(member, internal(kindClose, nothing), request);

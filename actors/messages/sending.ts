@@ -147,15 +147,21 @@ export function roomOf(member: LocalMember): number {
 
 /**
  * Multicasts a payload of the library in total order, uniform, and returns its number. It may go in a batch, and no
- * later stay sends it. The caller minds the length of the queue. Throws {@link GroupFull} if too many bytes wait.
+ * later stay sends it. The caller minds the bytes in the queue, and the member's own limit. Throws {@link GroupFull}
+ * at the node's limit, and {@link MessageTooLarge}.
  */
 export function sendForStay(member: LocalMember, payload: Uint8Array, request?: RequestId): number {
-  if (request) return hand(member, payload, 'total', true, { request });
-  const number = takeNumber(member, payload.length, classOf('total', true));
-  const head = isSending(member) ? headIn(member.host.inbox, member.group, 'total', true) : undefined;
-  if (head && mayFollow(head, number, payload.length)) appendEntry(head, payload);
-  else post(member, new BatchHead(member.group, number, payload, 'total', true, member.isDurable));
-  return number;
+  const { host, outbox, group } = member;
+  if (outbox.last - outbox.accepted >= host.options.queueLengthMax) throw full(member);
+  checkLength(member, payload);
+  const message = nextNumber(outbox, payload.length, classOf('total', true));
+  host.meter?.sent(member, message);
+  const head = isSending(member) && !request ? headIn(host.inbox, group, 'total', true) : undefined;
+  if (head && mayFollow(head, message, payload.length)) appendEntry(head, payload);
+  else if (request)
+    post(member, { kind: 'multicast', group, message, payload, order: 'total', uniform: true, request });
+  else post(member, new BatchHead(group, message, payload, 'total', true, member.isDurable));
+  return message;
 }
 
 /** The payload of a multicast that only marks a place in the order. No message has an empty payload. */

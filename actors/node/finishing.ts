@@ -15,6 +15,8 @@ export const graceMillis = 5000;
 
 /** Work may begin other work as it ends, such as a job that takes a lock. So all are asked again, but not for ever. */
 const roundsMax = 3;
+/** A send may cause another in a group of the same node. A leave follows such a chain for so many steps. */
+const sendRoundsMax = 8;
 
 const listeners = new WeakMap<Host, Set<Finish>>();
 const finishing = new WeakSet<Host>();
@@ -39,8 +41,8 @@ export async function finishAndLeave(host: Host, grace: number): Promise<void> {
   const since = runtime.now();
   let timer: Timer | undefined;
   let late: Promise<'late'> | undefined;
-  for (let round = 0; round < roundsMax; round++) {
-    const work = askAll(host);
+  for (let round = 0; round < sendRoundsMax; round++) {
+    const work = [...(round < roundsMax ? askAll(host) : []), ...unconfirmedOf(host)];
     if (work.length === 0) break;
     late ??= new Promise((resolve) => (timer = runtime.after(Math.min(grace, 2 ** 31 - 1), () => resolve('late'))));
     if ((await Promise.race([Promise.allSettled(work), host.left.promise, late])) !== 'late') continue;
@@ -55,10 +57,13 @@ export async function finishAndLeave(host: Host, grace: number): Promise<void> {
   beginLeaveDomain(host, Math.min(runtime.now() - since, graceMillis));
 }
 
+function unconfirmedOf({ members }: Host): Promise<unknown>[] {
+  return [...members.values()].flatMap((member) => untilConfirmed(member) ?? []);
+}
+
 function askAll(host: Host): Promise<unknown>[] {
   if (host.phase !== 'running') return [];
-  const sends = [...host.members.values()].flatMap((member) => untilConfirmed(member) ?? []);
-  const work = [...(listeners.get(host) ?? [])].flatMap((finish) => {
+  return [...(listeners.get(host) ?? [])].flatMap((finish) => {
     try {
       return finish() ?? [];
     } catch (error) {
@@ -66,5 +71,4 @@ function askAll(host: Host): Promise<unknown>[] {
       return [];
     }
   });
-  return [...work, ...sends];
 }

@@ -81,7 +81,8 @@ function carryOutOrder(
 /** Why the domain cannot be forced on with these nodes, or null if it can. */
 function whyNot(m: Control, nodes: readonly string[]): string | null {
   if (!isMember(m)) return 'this node is in no domain';
-  if (isQuorate(m)) return 'the domain goes on by itself: there is nothing to force';
+  if (isQuorate(m))
+    return 'the domain goes on by itself: there is nothing to force; for a group that waits, ask one of its members';
   const heard = m.config.nodes.filter(({ id }) => !m.suspects.has(id)).map(({ name }) => name);
   return misnamed(nodes, heard);
 }

@@ -2,28 +2,42 @@
 import { isSettled } from '../../../lib/member/phase.js';
 import { hasPending } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
+import { markSent, sentBefore } from '../../queues/receipts.js';
+import type { SendLog } from '../../queues/send-log.js';
 import { absenceOf } from './transmitting.js';
 
 /** The wait looks this often, in milliseconds. */
 const lookMillis = 5;
 
-/** Resolves when the targets that exist have confirmed the sends so far. Undefined if there is nothing to wait for. */
+/**
+ * Resolves when the member has applied what it has now, and the targets that exist have confirmed the sends of that.
+ * Undefined if there is nothing to wait for.
+ */
 export function untilConfirmed(member: LocalMember): Promise<void> | undefined {
-  const { membership, host } = member;
-  if (member.isDurable || !membership.hidden) return undefined;
-  const ends = [...membership.hidden.outboxes].flatMap(([target, logs]) =>
-    logs.map((log) => ({ target, log, last: log.last })),
-  );
-  const isDone = () =>
-    member.membership !== membership ||
-    !isSettled(member) ||
-    host.phase !== 'running' ||
-    ends.every(({ target, log, last }) => log.confirmed >= last || absenceOf(member, target) !== undefined);
+  const { membership, host, outbox, mailbox } = member;
+  if (member.isDurable || !maySend(member)) return undefined;
+  const [mark, enqueued] = [markSent(outbox), mailbox.enqueued];
+  let ends: { readonly target: string; readonly log: SendLog; readonly last: number }[] | undefined;
+  const isDone = (): boolean => {
+    if (member.membership !== membership || !isSettled(member) || host.phase !== 'running') return true;
+    if (host.incarnation.core?.quorate !== true) return true;
+    if (!sentBefore(outbox, mark) || mailbox.applied < enqueued) return false;
+    ends ??= [...(membership.hidden?.outboxes ?? [])].flatMap(([target, logs]) =>
+      logs.map((log) => ({ target, log, last: log.last })),
+    );
+    return ends.every(({ target, log, last }) => log.confirmed >= last || absenceOf(member, target) !== undefined);
+  };
   if (isDone()) return undefined;
   return new Promise((resolve) => {
     const look = (): void => (isDone() ? resolve() : void host.runtime.after(lookMillis, look, 'background'));
     look();
   });
+}
+
+/** Before a group's first send, only the text of its function can tell. Other groups leave without a wait. */
+function maySend({ membership, settings, behavior }: LocalMember): boolean {
+  if (settings.kind === 'plain') return false;
+  return membership.hidden !== undefined || /\bsend\b/.test(Function.prototype.toString.call(behavior.f));
 }
 
 /** Called when a member ends. Logs what is lost with the last replica of a group in memory. */

@@ -5,6 +5,7 @@
  * Invariant: whether a call throws depends only on the replicated state and the call's arguments.
  */
 import { inspect } from 'node:util';
+import { none } from '../../../lib/lists.js';
 import { must } from '../../../lib/assert.js';
 import type { Delivery } from '../../../lib/events.js';
 import type { ViewInfo } from '../../../lib/events.js';
@@ -99,9 +100,21 @@ export function stageSend(member: LocalMember, staged: Staged, to: unknown, give
   const weight = (membership.hidden?.unconfirmedWeight ?? 0) + staged.sendsWeight;
   if (count >= sendsMax || weight + message.length > sendsBytesMax)
     throw new BacklogFull(group, 'sends', count, weight, slowestTarget(membership.hidden) ?? target);
+  checkTarget(member, staged, target, message.length);
   staged.sends += 1;
   staged.sendsWeight += message.length;
   staged.effects.push({ kind: 'send', target, message: inTrace(member, target, message, cause) });
+}
+
+/** One target may take half of the outbox, so that it cannot block the others. All sends of the call count for it. */
+function checkTarget({ group, membership }: LocalMember, staged: Staged, target: string, bytes: number): void {
+  let { sends: count, sendsWeight: weight } = staged;
+  for (const log of membership.hidden?.outboxes.get(target) ?? none) {
+    count += log.count;
+    weight += log.weight;
+  }
+  if (2 * count >= sendsMax || 2 * (weight + bytes) > sendsBytesMax)
+    throw new BacklogFull(group, 'sends', count, weight, target);
 }
 
 function isSendTarget(to: unknown): to is SendTarget<unknown> {

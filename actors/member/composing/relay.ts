@@ -9,19 +9,24 @@
 import type { Delivery } from '../../../lib/events.js';
 import { isSending, isSettled } from '../../../lib/member/phase.js';
 import { encode } from '../../codec/encoder.js';
-import { internal, kindRelayed } from '../../codec/internal.js';
+import { decode } from '../../codec/decoder.js';
+import { bodyOf, internal, kindRelayed } from '../../codec/internal.js';
 import { noRefs } from '../../codec/wire-format.js';
 import type { HiddenState, Relay, RelayLink } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { sendForStay } from '../../messages/sending.js';
 import type { SendLog } from '../../queues/send-log.js';
-import { GroupFull } from '../../types/errors.js';
+import { GroupFull, MessageTooLarge } from '../../types/errors.js';
 import type { MarkerBody } from './receiving.js';
 import { transmit } from './transmitting.js';
+import { compareAtMarker } from './warnings.js';
 import { sweepMillis, vanishedSources } from './vanished.js';
 
 /** A marker that has only confirmations waits this long, so that it can carry more of them. In milliseconds. */
 const confirmMillis = 10;
+
+/** The confirmations in one marker take about this many bytes at most. */
+const markerBytesMax = 64 * 1024;
 
 /** True if this member acts for its group now. */
 export function isOldest(member: LocalMember): boolean {
@@ -43,10 +48,12 @@ export function relay(member: LocalMember, isDelayOver = false): void {
     links: new Map(),
     marker: 0,
     unsynced: [],
+    synced: 0,
     isDelaying: false,
     isSweeping: false,
     vanished: [],
   });
+  release(member, state);
   if (hidden.counters.size > 0 && !state.isSweeping) sweepLater(member, hidden, state);
   let need: Need = state.vanished.length > 0 ? Need.now : Need.none;
   for (const [target, [log]] of hidden.outboxes) if (log) need = Math.max(need, serve(member, state, target, log));
@@ -115,22 +122,30 @@ function sweepLater(member: LocalMember, hidden: HiddenState, state: Relay): voi
 }
 
 function sendMarker(member: LocalMember, { outboxes }: HiddenState, state: Relay): void {
-  const confirmed = [...outboxes].flatMap(([target, [log]]) => {
+  const confirmed: MarkerBody[0][number][] = [];
+  // what does not fit goes with the next marker
+  let room = Math.min(markerBytesMax, member.host.options.messageBytesMax / 2);
+  for (const [target, [log]] of outboxes) {
     const number = (log && state.links.get(log)?.confirmed) ?? 0;
-    return log && number > log.confirmed ? [[target, log.founding, number] as const] : [];
-  });
+    if (!log || number <= log.confirmed) continue;
+    if ((room -= Buffer.byteLength(target + log.founding) + 16) < 0 && confirmed.length > 0) break;
+    confirmed.push([target, log.founding, number]);
+  }
   const body: MarkerBody = [confirmed, state.vanished];
   try {
-    state.marker = sendForStay(member, internal(kindRelayed, encode(body, noRefs)));
+    state.marker = sendForStay(member, internal(kindRelayed, encode([...body, member.membership.atMarker], noRefs)));
     state.vanished = [];
   } catch (error) {
-    if (!(error instanceof GroupFull)) throw error;
+    if (!(error instanceof GroupFull) && !(error instanceof MessageTooLarge)) throw error;
+    state.vanished = state.vanished.slice(0, state.vanished.length >> 1);
     delay(member, state);
   }
 }
 
 /** Called when the member has applied a marker. If it is its own, the sends before it may leave. */
-export function markerApplied(member: LocalMember, { from, message, position }: Delivery): void {
+export function markerApplied(member: LocalMember, { from, message, position, payload }: Delivery): void {
+  const said = decode(bodyOf(payload), noRefs);
+  compareAtMarker(member, position, Array.isArray(said) ? said[2] : undefined);
   const { relay: state, hidden, me } = member.membership;
   if (!state || !hidden || from.id !== me?.id || message !== state.marker) return;
   state.marker = 0;
@@ -140,12 +155,23 @@ export function markerApplied(member: LocalMember, { from, message, position }: 
     log ? [[linkOf(member, state, log), log.last] as const] : [],
   );
   for (const [link, last] of ends) link.marked = last;
-  state.unsynced.push({ position, ends });
+  const doubts = [...(member.membership.comparing.omissions?.leftOut.keys() ?? [])];
+  state.unsynced.push({ position, ends, doubts });
   if (!member.isDurable) releaseSynced(member, position);
 }
 
 /** Called when the group cannot lose anything up to this position any more. */
 export function releaseSynced({ membership: { relay: state } }: LocalMember, position: number): void {
-  while (state?.unsynced[0] && state.unsynced[0].position <= position)
-    for (const [link, last] of state.unsynced.shift()?.ends ?? []) link.released = last;
+  if (state) state.synced = position;
+}
+
+/**
+ * Releases the sends before the markers that are safe. If this replica has left a message out, the others may have
+ * made sends for it, and so have other numbers for all later ones. Then it waits until they have said the same.
+ */
+function release({ membership: { comparing } }: LocalMember, { unsynced, synced }: Relay): void {
+  while (unsynced[0] && unsynced[0].position <= synced) {
+    if (unsynced[0].doubts.some((id) => comparing.omissions?.leftOut.has(id))) return;
+    for (const [link, last] of unsynced.shift()?.ends ?? []) link.released = last;
+  }
 }

@@ -68,8 +68,10 @@ interface Channel {
 function sendBatch(channel: Channel): void {
   const { member, target, log, link } = channel;
   const { host, group, isDurable } = member;
+  const { messageBytesMax, queueBytesMax } = host.options;
+  const bytesMax = Math.min(batchBytes, messageBytesMax / 2, queueBytesMax / (2 * windowBatches));
   // after a failure one send finds out how far the target is: it may only be slow
-  const { bytes, count } = log.after(link.sent, link.released, link.failures > 0 ? 0 : batchBytes);
+  const { bytes, count } = log.after(link.sent, link.released, link.failures > 0 ? 0 : bytesMax);
   const header = {
     source: group,
     founding: log.founding,
@@ -79,6 +81,10 @@ function sendBatch(channel: Channel): void {
     count,
   };
   const payload = packBatch(header, bytes);
+  if (payload.length > messageBytesMax)
+    throw new Error(
+      `the next needs ${payload.length} bytes: raise limits.messageBytesMax from ${messageBytesMax} at all nodes`,
+    );
   const { round } = link;
   const last = link.sent + count;
   let answer: number | undefined;

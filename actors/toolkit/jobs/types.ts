@@ -248,7 +248,7 @@ export interface ListOptions extends WaitOptions {
 export interface Jobs<Data, Result> extends Tool, SendTarget<Data> {
   /** Adds a job. Throws at once if the data or the options are invalid. */
   add(data: Data, options?: AddOptions): AddedJob<Result>;
-  /** A target for `ctx.send` whose jobs have these options. Throws {@link InvalidOption}. */
+  /** A target for `ctx.send` whose jobs have these options. Throws `InvalidOption`. */
   with(options: SendJobOptions): SendTarget<Data>;
   /** Waits for the result of a job that any process has added. Rejects with {@link JobFailed}. */
   result(id: string, options?: WaitOptions): Promise<Result>;

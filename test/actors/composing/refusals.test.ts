@@ -130,7 +130,7 @@ test.serial('the bound on sends is the same at all replicas, joiners too, and na
       { initialState: [] },
     );
   const domain = await started(t, { nodes: 1, spawn });
-  const fitting = sendsBytesMax / (4 * mebibyte);
+  const fitting = sendsBytesMax / 2 / (4 * mebibyte);
   for (const n of upTo(2)) await domain.until(multicast(domain.node('a').actors, n).delivered);
   await domain.until(read((await domain.join('b')).actors, () => undefined));
   for (const n of upTo(fitting + 1).slice(2)) await domain.until(multicast(domain.node('a').actors, n).stable);
@@ -189,4 +189,24 @@ test('a function with a setTimeout gets a warning, unless it waits for the timer
     domain.log.flatMap((line) => /the function of '(\w+)' sets a timer.*Use ctx\.after/.exec(line)?.[1] ?? []),
     ['hasty'],
   );
+});
+
+test('calls that only one replica makes get an error in the log', async (t) => {
+  const domain = await started(t, {
+    nodes: 2,
+    spawn: (system) => {
+      const target = recorder(system, 'target');
+      spawnReplicated(system, (n: number, _: unknown, ctx) => (ctx.mine && ctx.send(target, n), n), 'plainly', {
+        initialState: 0,
+      });
+      return ['hidden', 'right'].map((name) =>
+        recorder(system, name, (n, ctx) => (name === 'right' || ctx.rank === 0) && ctx.send(target, n)),
+      );
+    },
+  });
+  for (const ref of domain.node('a').actors) dispatch(ref, 1);
+  await domain.advance(100);
+  const named = (pattern: RegExp) => domain.log.flatMap((line) => pattern.exec(line)?.[1] ?? []);
+  t.deepEqual(named(/the function of '(\w+)' calls ctx.send only if ctx.mine/), ['plainly', 'plainly']);
+  t.deepEqual(named(/this replica of '(\w+)' has other timers or sends than the oldest/), ['hidden']);
 });

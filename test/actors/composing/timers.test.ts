@@ -13,6 +13,7 @@ import {
   spawnReplicated,
   read,
 } from '../../../actors/index.js';
+import { hostOf } from '../../../actors/host/registry.js';
 import { forEachSeed } from '../../../actors/testkit/index.js';
 import { type Ctx, type Got, gotBy, messagesOf, recorder, started, upTo } from './kit.js';
 
@@ -148,4 +149,15 @@ test('shutdownAfter waits for pending timers', async (t) => {
   dispatch(ref, 'begin');
   await lastValueFrom(status(ref));
   t.deepEqual(seen, ['end']);
+});
+
+test('a pending timer counts as a write, whatever isEmpty says', async (t) => {
+  const domain = await started(t, { nodes: 1, spawn: (system) => clock(system, { isEmpty: () => true }) });
+  const { actors, system: node } = domain.node('a');
+  const isWritten = async (order: Order) => {
+    dispatch(actors, order);
+    await domain.advance(10);
+    return hostOf(node).incarnation.core?.membership.isWritten;
+  };
+  t.deepEqual([await isWritten({ cancel: 'none' }), await isWritten({ after: 60_000, say: 'now' })], [false, true]);
 });
