@@ -210,3 +210,30 @@ test('calls that only one replica makes get an error in the log', async (t) => {
   t.deepEqual(named(/the function of '(\w+)' calls ctx.send only if ctx.mine/), ['plainly', 'plainly']);
   t.deepEqual(named(/this replica of '(\w+)' has other timers or sends than the oldest/), ['hidden']);
 });
+
+test.serial('one full target leaves room for others, and all of them together have a bound', async (t) => {
+  const large = new Uint8Array(4 * mebibyte - 1);
+  const refused: string[] = [];
+  const spawn = (system: Ref<never>) =>
+    recorder(system, 'it', (target: string, ctx) => {
+      try {
+        ctx.send(groupRef(system, target), large);
+      } catch (error) {
+        refused.push(`${target} for ${String((error as BacklogFull).target)}`);
+      }
+    });
+  const domain = await started(t, { nodes: 1, spawn });
+  const { actors } = domain.node('a');
+  const half = sendsBytesMax / 2 / (4 * mebibyte);
+  for (const [target, count] of [
+    ['x', half + 1],
+    ['y', half - 1],
+    ['z', 2],
+  ] as const)
+    for (let sent = 0; sent < count; sent++) await domain.until(multicast(actors, target).delivered);
+  t.deepEqual(refused, ['x for x', 'z for x']);
+  t.deepEqual(
+    explain(actors).sends?.map(({ count }) => count),
+    [half, half - 1, 1],
+  );
+});

@@ -275,6 +275,16 @@ export const composingMutants: readonly Mutant[] = [
     title: 'M8: a target that has begun',
   },
   {
+    name: 'an outbox has no bound',
+    rule: 'M8',
+    why: 'Many absent targets exhaust the memory.',
+    file: '../actors/member/composing/effects.js',
+    find: 'weight + message.length > sendsBytesMax',
+    replace: 'weight + message.length > sendsBytesMax && !hit()',
+    foundBy: 'actors/composing/refusals',
+    title: 'one full target leaves room',
+  },
+  {
     name: 'one target may fill the whole outbox',
     rule: 'M8',
     why: 'An absent target blocks the sends to all others.',
