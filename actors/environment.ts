@@ -1,11 +1,9 @@
 /** What code on top of groups needs from its node: clocks, timers, the codec, the log, and notice of its stop. */
 import type { Ref } from 'nact';
 import { isOnlyDelayed } from '../lib/membership/sole-survivor.js';
-import { leadOf, restoreLead } from '../lib/group/clock.js';
-import type { Group } from '../lib/state/group.js';
-import { coreOf, type Node } from '../lib/state/node.js';
+import { restoreLead } from '../lib/group/clock.js';
 import { defaultCodec } from './codec/codec.js';
-import { followClock } from './host/clock.js';
+import { followClock, leadIn, withGroup } from './host/clock.js';
 import type { Host } from './host/host.js';
 import { hasLease, readIndexFor } from './host/lease.js';
 import { inside, type NactParent, outside } from './host/nact-internals.js';
@@ -124,7 +122,7 @@ function create(host: Host, ref: Ref<never>): Environment {
     codec: defaultCodec(host.refs),
     messageBytesMax: host.options.messageBytesMax,
     now: () => host.runtime.wall(),
-    leadOf: (group) => withGroup(host, group, leadOf) ?? 0,
+    leadOf: (group) => leadIn(host, group),
     restoreLead: (group, lead) => withGroup(host, group, (_, found) => restoreLead(found, lead)),
     after: (millis, run) => after(host, millis, run),
     soon: (run) => host.runtime.scheduler.defer(run),
@@ -148,14 +146,6 @@ function create(host: Host, ref: Ref<never>): Environment {
 function stallOf(host: Host): number {
   followClock(host);
   return host.stall.wall;
-}
-
-/** Calls `f` with this node's part of a group, if it has one. The core's wall clock is up to date then. */
-function withGroup<T>(host: Host, name: string, f: (core: Node, group: Group) => T): T | undefined {
-  followClock(host);
-  const core = host.incarnation.core && coreOf(host.incarnation.core, name);
-  const group = core?.groups.get(name);
-  return core && group && f(core, group);
 }
 
 function after({ runtime }: Host, millis: number, run: () => void): () => void {

@@ -1,7 +1,9 @@
 /** Keeps the core's wall clock in step with the system's. That one jumps when it is set, or after the machine slept. */
-import { setClock } from '../../lib/group/clock.js';
+import { leadOf, setClock } from '../../lib/group/clock.js';
 import { clockSkewMax } from '../../lib/limits.js';
 import { hasStalled } from '../../lib/membership/detector.js';
+import type { Group } from '../../lib/state/group.js';
+import { coreOf, type Node } from '../../lib/state/node.js';
 import type { Host } from './host.js';
 
 /**
@@ -47,4 +49,17 @@ function noteStall(host: Host, now: number, step: number): void {
   if (!detector) return;
   const noted = Math.max(0, host.stall.at - detector.awakeAt);
   if (hasStalled(detector, now - noted + Math.max(0, step))) host.stall = { at: now, wall: host.runtime.wall() };
+}
+
+/** Calls `f` with this node's part of a group, if it has one. The core's wall clock is up to date then. */
+export function withGroup<T>(host: Host, name: string, f: (core: Node, group: Group) => T): T | undefined {
+  followClock(host);
+  const core = host.incarnation.core && coreOf(host.incarnation.core, name);
+  const group = core?.groups.get(name);
+  return core && group && f(core, group);
+}
+
+/** How far a group's time is ahead of this node's clock; 0 if the node has no member of it. */
+export function leadIn(host: Host, name: string): number {
+  return withGroup(host, name, leadOf) ?? 0;
 }

@@ -9,6 +9,7 @@ import { clockSkewMax } from '../../../lib/limits.js';
 import { hasState, isSending, isSettled } from '../../../lib/member/phase.js';
 import { messageOf } from '../../../transport/errors.js';
 import { internal, kindFire } from '../../codec/internal.js';
+import { leadIn } from '../../host/clock.js';
 import type { Alarm } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
@@ -16,7 +17,7 @@ import { roomOf, send, sendForStay } from '../../messages/sending.js';
 import { classOf } from '../../queues/receipts.js';
 import type { Deadline } from '../../types/composing.js';
 import { GroupFull, GroupWedged } from '../../types/errors.js';
-import { groupTimeOf, leadOfMember } from './group-time.js';
+import { groupTimeOf } from './group-time.js';
 import { later } from './relay.js';
 
 /** The alarm reads the clock at least this often, in milliseconds: timers stop while a machine sleeps. */
@@ -85,7 +86,7 @@ function ring(member: LocalMember, alarm: Alarm): void {
   try {
     if (nextTimerOf(member) <= now) return fireDue(member, alarm, now);
     // an oldest member of release 0.2.0 waits for its own clock, even if the group's time is ahead
-    if (own && at <= now && (member.membership.view?.rank === 0 || leadOfMember(member) > 0))
+    if (own && at <= now && (member.membership.view?.rank === 0 || leadIn(member.host, member.group) > 0))
       return void (alarm.sent = send(member, own.message, 'total', true));
   } catch (error) {
     if (error instanceof GroupFull || error instanceof GroupWedged)
