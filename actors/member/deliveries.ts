@@ -1,11 +1,10 @@
 /** Calls the actor's function for each message and stores the new state. A change here may be needed in runs.ts too. */
 import type { Delivery, GroupItem } from '../../lib/events.js';
-import { contextAt, isTraced } from '../codec/trace-context.js';
 import { call, isPromise } from '../host/calls.js';
 import type { LocalMember, Tracing } from '../host/host.js';
 import { deliveryEvent } from '../host/observables.js';
 import { noteOf } from '../host/registry.js';
-import { isInternal } from '../messages/payload.js';
+import { isInternal, traceContextOf } from '../messages/payload.js';
 import { memberMaker } from '../messages/references.js';
 import { noteUnreplied } from '../messages/unanswered.js';
 import { classOf, noteDelivered } from '../queues/receipts.js';
@@ -13,7 +12,6 @@ import type { Context } from '../types/context.js';
 import type { Member as ViewMember } from '../types/views.js';
 import { noteApplied } from './comparing/digests.js';
 import { noteFifoApplied } from './comparing/omissions.js';
-import { prefixBytes } from '../codec/send-batch.js';
 import { endCall } from './composing/effects.js';
 import { isIndirect } from './composing/receiving.js';
 import { contextOf, directOf } from './context.js';
@@ -55,10 +53,10 @@ export function deliver(member: LocalMember, item: Delivery, message: unknown): 
       : undefined;
   const ctx = contextOf(member, item, from, item.mine, sender);
   const { tracing } = member.host;
-  const start = isIndirect(item) ? item.start + prefixBytes : item.start;
+  const context = tracing && traceContextOf(item);
   const result =
-    tracing && start < item.end && isTraced(item.among.bytes, start)
-      ? callInSpan(member, tracing, item, start, message, ctx)
+    tracing && context
+      ? callInSpan(member, tracing, item, context, message, ctx)
       : call(member, member.behavior.f, member.membership.state, message, ctx);
   if (isPromise(result)) return whenDelivered(member, item, message, from, result);
   delivered(member, item, message, from, result);
@@ -70,11 +68,10 @@ function callInSpan(
   member: LocalMember,
   tracing: Tracing,
   item: Delivery,
-  start: number,
+  context: Uint8Array,
   message: unknown,
   ctx: Context,
 ): unknown {
-  const context = contextAt(item.among.bytes, start);
   return tracing.process(member, item, context, () =>
     call(member, member.behavior.f, member.membership.state, message, ctx),
   );

@@ -13,10 +13,11 @@ import type { Order } from '../../lib/membership/configuration.js';
 import { MessageTooLarge } from '../types/errors.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { copyOf, isShared, sharedOf } from '../codec/pool.js';
-import { bodyOf, guarded, kindOf, kindStructure, unguarded } from '../codec/internal.js';
+import { bodyOf, guarded, kindOf, kindSent, kindStructure, unguarded } from '../codec/internal.js';
 import { copyTable, createTable, define, type StructureTable } from '../codec/structures.js';
 import { decodeWith, encodeValue, encodeWith } from '../codec/values.js';
-import { contextAt, contextIfFits, messageAt } from '../codec/trace-context.js';
+import { prefixBytes } from '../codec/send-batch.js';
+import { contextAt, contextIfFits, isTraced, messageAt, tracedBytes } from '../codec/trace-context.js';
 import { Marker, type RefCodec } from '../codec/wire-format.js';
 
 /** Encodes the message of a multicast. Throws {@link NotEncodable}. */
@@ -112,6 +113,12 @@ export function decodeRequest({ membership, codec }: LocalMember, payload: Uint8
 function bytesOf({ host }: LocalMember, { among, end, fromRank, view }: Delivery, start: number): Uint8Array {
   const isBusy = fromRank === view.rank && !isShared(among.bytes) && host.beingSent.has(among.bytes.buffer);
   return isBusy ? copyOf(among.bytes, start, end) : sharedOf(among.bytes, start, end);
+}
+
+/** The trace context that came with a multicast or a send, if one did. */
+export function traceContextOf({ among: { bytes }, start, end }: Delivery): Uint8Array | undefined {
+  const at = bytes[start] === Marker.internal && bytes[start + 1] === kindSent ? start + prefixBytes : start;
+  return at + tracedBytes < end && isTraced(bytes, at) ? contextAt(bytes, at) : undefined;
 }
 
 /** True for an internal message, which the user's function does not see. */

@@ -7,8 +7,7 @@
 import { inspect } from 'node:util';
 import { none } from '../../../lib/lists.js';
 import { must } from '../../../lib/assert.js';
-import type { Delivery } from '../../../lib/events.js';
-import type { ViewInfo } from '../../../lib/events.js';
+import type { Delivery, ViewInfo } from '../../../lib/events.js';
 import {
   effectBytesMax,
   sendsBytesMax,
@@ -17,14 +16,13 @@ import {
   timersBytesMax,
   timersMax,
 } from '../../../lib/limits.js';
-import { kindSent } from '../../codec/internal.js';
-import { prefixBytes } from '../../codec/send-batch.js';
-import { contextAt, contextIfFits, isTraced, tracedBytes } from '../../codec/trace-context.js';
+import { contextIfFits } from '../../codec/trace-context.js';
 import { encodeValue } from '../../codec/values.js';
-import { isWellFormed, Marker } from '../../codec/wire-format.js';
+import { isWellFormed } from '../../codec/wire-format.js';
 import { createHidden, followView, type HiddenState, type Staged, type StagedEffect } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { checkKeys } from '../../host/options.js';
+import { traceContextOf } from '../../messages/payload.js';
 import { groupBehind } from '../../messages/references.js';
 import { SendLog, weightOf } from '../../queues/send-log.js';
 import { PendingTimer, weightOfTimer } from '../../queues/timers.js';
@@ -130,11 +128,6 @@ function inTrace({ host }: LocalMember, target: string, message: Uint8Array, cau
   span?.end();
   const context = span?.context ?? (cause && traceContextOf(cause));
   return context ? contextIfFits(context, message, Infinity) : message;
-}
-
-function traceContextOf({ among: { bytes }, start, end }: Delivery): Uint8Array | undefined {
-  const at = bytes[start] === Marker.internal && bytes[start + 1] === kindSent ? start + prefixBytes : start;
-  return at + tracedBytes < end && isTraced(bytes, at) ? contextAt(bytes, at) : undefined;
 }
 
 function checked(message: Uint8Array): Uint8Array {
