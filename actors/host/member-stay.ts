@@ -10,7 +10,8 @@ import type { Feed } from '../codec/feed.js';
 import type { SnapshotDecoder } from '../codec/snapshot.js';
 import { createTable, type StructureTable } from '../codec/structures.js';
 import type { Member as ViewMember, View } from '../types/views.js';
-import type { Alarm, HiddenState, OpenCall, Relay, Staged } from './hidden-state.js';
+import type { Alarm, OpenCall, Relay, Staged } from './effect-state.js';
+import type { HiddenState } from './hidden-state.js';
 import type { Ancestry } from './merging.js';
 import { LazyMap, noEntries, type SparseMap } from '../../lib/lazy-map.js';
 

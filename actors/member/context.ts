@@ -11,7 +11,7 @@ import { type NactRef, outside } from '../host/nact-internals.js';
 import { sendReply } from '../messages/replies.js';
 import type { Client, Context } from '../types/context.js';
 import type { Member as ViewMember, View } from '../types/views.js';
-import type { Staged } from '../host/hidden-state.js';
+import type { Staged } from '../host/effect-state.js';
 import type { ReplicatedContext } from '../types/composing.js';
 import type { EffectRefused } from '../types/errors.js';
 import { stageCancel, stagedFor, stageSend, stageTimer } from './composing/effects.js';

@@ -10,7 +10,7 @@ import { hasState, isSending, isSettled } from '../../../lib/member/phase.js';
 import { messageOf } from '../../../transport/errors.js';
 import { internal, kindFire } from '../../codec/internal.js';
 import { leadIn } from '../../host/clock.js';
-import type { Alarm } from '../../host/hidden-state.js';
+import type { Alarm } from '../../host/effect-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { roomOf, send, sendForStay } from '../../messages/sending.js';

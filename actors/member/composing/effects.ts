@@ -19,7 +19,8 @@ import {
 import { contextIfFits } from '../../codec/trace-context.js';
 import { encodeValue } from '../../codec/values.js';
 import { isWellFormed } from '../../codec/wire-format.js';
-import { createHidden, followView, type HiddenState, type Staged, type StagedEffect } from '../../host/hidden-state.js';
+import type { Staged, StagedEffect } from '../../host/effect-state.js';
+import { createHidden, followView, type HiddenState } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { checkKeys } from '../../host/options.js';
 import { traceContextOf } from '../../messages/payload.js';

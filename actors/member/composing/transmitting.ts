@@ -9,7 +9,7 @@ import { decode } from '../../codec/decoder.js';
 import { isCount, packBatch } from '../../codec/send-batch.js';
 import { noRefs } from '../../codec/wire-format.js';
 import { messageOf } from '../../../transport/errors.js';
-import type { RelayLink } from '../../host/hidden-state.js';
+import type { RelayLink } from '../../host/effect-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { sendRequest } from '../../messages/requesting.js';

@@ -1,0 +1,81 @@
+/**
+ * What one member keeps for `ctx.send` and `ctx.after` during a stay: the effects of its open call, its work as the
+ * relay, and its alarm. None of it is replicated, so a successor begins without it. hidden-state.ts has the rest.
+ */
+import type { SendLog } from '../queues/send-log.js';
+
+/** Where a call of the user's function stands in the order. */
+export interface OpenCall {
+  readonly position: number;
+  readonly time: number;
+}
+
+/** What a call of the user's function has asked for. It takes effect when the function returns. */
+export type StagedEffect =
+  | { readonly kind: 'send'; readonly target: string; readonly message: Uint8Array }
+  | { readonly kind: 'after'; readonly at: number; readonly name: string | undefined; readonly message: string }
+  | { readonly kind: 'cancel'; readonly name: string };
+
+/** The effects of the open call, and what they add to the amounts that have limits. */
+export interface Staged {
+  readonly effects: StagedEffect[];
+  sends: number;
+  sendsWeight: number;
+  timers: number;
+  timersWeight: number;
+}
+
+/** What the oldest member knows about transmitting one log. It is no part of the replicated state. */
+export interface RelayLink {
+  /** The sends up to this number stand before a marker that the relay has applied. */
+  marked: number;
+  /** The sends up to this number may be transmitted, because the source cannot lose their causes. */
+  released: number;
+  /** The number of the last send that was transmitted, and of the last one that the target has confirmed. */
+  sent: number;
+  confirmed: number;
+  /** The number of batches under way. */
+  underway: number;
+  /** Counts how often the relay has gone back to `confirmed`. Answers to earlier batches then change nothing. */
+  round: number;
+  /** The number of attempts in a row that have brought no progress. */
+  failures: number;
+  /** True while the next attempt has to wait. */
+  isPaused: boolean;
+  /** True if the log already says that the target holds the sends up. */
+  isReported?: true;
+  /** Why the last attempt has failed. */
+  why: string | undefined;
+  /** When the target last confirmed something, or the wait began; by the monotonic clock. */
+  since: number;
+}
+
+/** The oldest member's part in `ctx.send`: see member/composing/relay.ts. */
+export interface Relay {
+  readonly links: Map<SendLog, RelayLink>;
+  /** The number of its own `kindRelayed` multicast that has not been applied yet; 0 if there is none. */
+  marker: number;
+  /** Releases that wait until their position is `synced`, and the replicas agree on their `doubts`. Oldest first. */
+  readonly unsynced: {
+    readonly position: number;
+    readonly ends: readonly (readonly [RelayLink, number])[];
+    /** The messages that this replica has left out: see member/comparing/omissions.ts. */
+    readonly doubts: readonly string[];
+  }[];
+  /** The group cannot lose anything up to this position. */
+  synced: number;
+  /** True while a timer waits to send the next marker, and while one waits to look for vanished sources. */
+  isDelaying: boolean;
+  isSweeping: boolean;
+  /** The sources that the next marker tells the group to forget. */
+  vanished: readonly string[];
+}
+
+/** A member's wait for its group's next deadline: see member/composing/alarm.ts. */
+export interface Alarm {
+  /** The deadline for which `timer` is set. */
+  at: number;
+  timer: object | undefined;
+  /** The number of the last multicast that the alarm has sent. */
+  sent: number;
+}
