@@ -21,7 +21,7 @@ import { endDigestsOf, takeDigest } from './comparing/digests.js';
 import { endVerdictsOf, noteLeftOut, noteViewThrown, takeVerdicts, tellVerdicts } from './comparing/omissions.js';
 import { abortCall } from './composing/effects.js';
 import { answerBatch, isIndirect, noMessage } from './composing/receiving.js';
-import { markerApplied, releaseSynced } from './composing/relay.js';
+import { markerApplied, noteSynced } from './composing/relay.js';
 import { applyInternal, messageIn } from './replaying.js';
 import { account, deliver, direct } from './deliveries.js';
 import { textOf } from './fault-log.js';
@@ -245,7 +245,7 @@ export function apply(
       return item.run();
     case 'durable':
       noteDurable(member.outbox, item.position);
-      releaseSynced(member, item.position);
+      noteSynced(member, item.position);
       return undefined;
     case 'survey':
     case 'irreplaceable':

@@ -47,11 +47,10 @@ function obstacleTo(member: LocalMember, ctx: object, isDirect: boolean): string
   if (member.merging) return "with whenCut: 'both' each side of a partition would do it again; remove that prop";
   if (isDirect) return 'onDirect runs at one replica only; multicast a message, and make the call in the function';
   if (member.membership.call !== ctx) return 'the call that got this context has ended; make it before you return';
-  return hasOlderMember(member) ? `${olderMember}; upgrade all its members first` : undefined;
+  return hasOlderMember(member)
+    ? 'a member runs release 0.2.0 or an earlier one; upgrade all its members first'
+    : undefined;
 }
-
-/** Why a group cannot begin to have a hidden state. */
-export const olderMember = 'a member runs release 0.2.0 or an earlier one';
 
 /**
  * True if a member of an earlier release may have the group's state. Once there is a hidden state, donors turn such

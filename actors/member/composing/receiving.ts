@@ -115,7 +115,10 @@ export function answerBatch({ host, group, membership: { hidden, me } }: LocalMe
   });
 }
 
-/** What a marker says: up to which number targets have confirmed a founding, and which sources are gone for good. */
+/**
+ * What a marker says: up to which number targets have confirmed a founding, and which sources are gone for good. The
+ * relay's counts follow, which change no state: see `compareAtMarker` in warnings.ts.
+ */
 export type MarkerBody = readonly [
   confirmed: readonly (readonly [target: string, founding: string, number: number])[],
   vanished: readonly string[],

@@ -30,7 +30,7 @@ const confirmMillis = 10;
 const markerBytesMax = 64 * 1024;
 
 /** True if this member acts for its group now. */
-export function isOldest(member: LocalMember): boolean {
+function isOldest(member: LocalMember): boolean {
   return member.membership.view?.rank === 0 && isSettled(member) && isSending(member);
 }
 
@@ -158,11 +158,11 @@ export function markerApplied(member: LocalMember, { from, message, position, pa
   for (const [link, last] of ends) link.marked = last;
   const doubts = [...(member.membership.comparing.omissions?.leftOut.keys() ?? [])];
   state.unsynced.push({ position, ends, doubts });
-  if (!member.isDurable) releaseSynced(member, position);
+  if (!member.isDurable) noteSynced(member, position);
 }
 
 /** Called when the group cannot lose anything up to this position any more. */
-export function releaseSynced({ membership: { relay: state } }: LocalMember, position: number): void {
+export function noteSynced({ membership: { relay: state } }: LocalMember, position: number): void {
   if (state) state.synced = position;
 }
 
