@@ -62,6 +62,13 @@ test('a uniform multicast takes one more hop, and waits for no timer', (t) => {
     runUntil(net, () => actorOf(at(net, 'c')).deliveries.length === sent, 'it is delivered');
     t.true(net.now - from <= 4, `${net.now - from} ms`);
   }
+  // the sequencer's own take one hop less, so only they are quicker than the timer
+  for (let sent = 4; sent <= 6; sent++) {
+    const from = net.now;
+    multicast(net, 'a', 'x', { uniform: true });
+    runUntil(net, () => actorOf(at(net, 'c')).deliveries.length === sent, 'it is delivered');
+    t.true(net.now - from <= 3, `${net.now - from} ms`);
+  }
 });
 
 test('nothing is stable while one member lacks it, and soon all know which', (t) => {
