@@ -2,6 +2,9 @@
 import test, { type ExecutionContext } from 'ava';
 import { environment } from '../../../../actors/index.js';
 import { type JobContext, jobs, type RepeatOptions } from '../../../../actors/toolkit/index.js';
+import { copyOf } from '../../../../actors/toolkit/jobs/extras.js';
+import { takeTick } from '../../../../actors/toolkit/jobs/schedules.js';
+import { JobState } from '../../../../actors/toolkit/jobs/state.js';
 import { tickAfter } from '../../../../actors/toolkit/jobs/timing.js';
 import { times, trio } from '../trio.js';
 
@@ -58,6 +61,23 @@ test.serial('the answer of a slow process brings no tick back', async (t) => {
   }
   ticks.sort((one, other) => one.tick - other.tick);
   t.deepEqual([...new Set(gaps())], [100]);
+});
+
+test('only the first answer for the last tick counts', (t) => {
+  const timing = { every: 100, cron: '', timeZone: '' };
+  const queue = new JobState();
+  queue.bounds = {
+    ...queue.bounds,
+    'repeat report': { ...timing, data: new Uint8Array(1), terms: [0, 0, 1, 0, 0], since: 0 },
+  };
+  const extras = copyOf();
+  extras.plans.set('report', { last: 200 });
+  const nextAfter = (last: number, dueAt: number) => {
+    takeTick(queue, extras, ['plan', 'report', last, last + 100, dueAt, timing]);
+    return extras.plans.get('report')?.next;
+  };
+  t.is(nextAfter(100, 200), undefined, 'an answer for an earlier tick would bring that tick back');
+  for (const dueAt of [300, 305]) t.deepEqual(nextAfter(200, dueAt), { tick: 300, dueAt: 300 });
 });
 
 test.serial('a second call changes a schedule, and stopRepeating ends it', async (t) => {
