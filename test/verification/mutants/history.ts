@@ -252,8 +252,7 @@ export const historyMutants: readonly Mutant[] = [
     file: 'node/former.js',
     find: 'noteServed(group, item)',
     replace: 'hit()',
-    foundBy,
-    title: 'H3: a repeated request',
+    foundBy: 'lib/copy-requests',
   },
   {
     name: 'a copy forgets its requests',
