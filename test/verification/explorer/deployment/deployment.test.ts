@@ -44,6 +44,10 @@ for (const [title, course] of [
     'a majority that still listens gives way to later writes',
     `${boot}; cut b|c; restart a +1523; cut b|ac; crash a; heal +0; start a`,
   ],
+  [
+    'a majority that still listens gives way to later writes, also after a later cut',
+    `${boot}; cut b|c; restart a +1700; cut b|ac; crash a; heal +0; start a`,
+  ],
   ['a majority that falls apart while it listens gives way', `cut a|bc +0; ${boot}; cut b|c; crash a; start a; heal`],
   [
     'a voter that has missed a founding does not go on from its old copy',
