@@ -49,23 +49,9 @@ function isGroups(value: unknown): value is readonly string[] {
 /**
  * Appends the capability marks to the claims. They tell this node's release, its number of voters and whether it has a
  * directory. The marks are white space, which JSON allows and earlier releases ignore: see lib/wire/capabilities.ts.
- *
- * The marks matter where nodes have to behave alike and an earlier release behaves differently. The new behaviour then
- * waits until all nodes concerned run a later release. A node whose claims leave no room for a mark counts as one of an
- * earlier release. Throws {@link InvalidOption} if its options need that mark.
  */
 export function withMarks(claims: string, voters: number, hasFolder: boolean): string {
-  const last = hasFolder ? folderMark : laterMark;
-  const all = traitsMark({ voters, isReturning: false }) + last;
-  const needed = voters > 0 ? all : hasFolder ? last : '';
-  const json = claims === '' ? '{}' : claims;
-  const room = metadataBytesMax - Buffer.byteLength(json);
-  const marks = [all, last, ''].find((some) => some.length <= room && some.length >= needed.length);
-  if (marks !== undefined) return json + marks;
-  throw new InvalidOption(
-    `with ${voters > 0 ? 'voters' : 'a directory'}, metadata and groups must have at most ` +
-      `${metadataBytesMax - needed.length} bytes as JSON: shorten them`,
-  );
+  return (claims || '{}') + traitsMark({ voters, isReturning: false }) + (hasFolder ? folderMark : laterMark);
 }
 
 /**

@@ -10,7 +10,7 @@
  * only ever replies. So a node keeps no retransmission timer for an operator who has vanished. See `actors/operating/`
  * for both ends.
  */
-import { metadataBytesMax, nameBytesMax, reasonBytesMax } from '../limits.js';
+import { markedMetadataBytesMax, nameBytesMax, reasonBytesMax } from '../limits.js';
 import { Writer } from '../wire/bytes.js';
 import { type PacketHeader, Section, beginSection, endSection, writeHeader } from '../wire/packet.js';
 import { type Of, blob, struct, text, uint, union } from '../wire/schema.js';
@@ -29,7 +29,7 @@ export const adminRpc = struct({
   proof: uint(),
   session: uint(),
   said: union({
-    hello: struct({ name: text(nameBytesMax), metadata: text(metadataBytesMax), share }),
+    hello: struct({ name: text(nameBytesMax), metadata: text(markedMetadataBytesMax), share }),
     /** A part of a request. `has`: the bytes of the answer that have arrived. */
     call: struct({ number, has: uint(), ...part }),
     bye: struct({}),

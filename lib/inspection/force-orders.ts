@@ -10,7 +10,7 @@
 import {
   groupNameBytesMax,
   membersShownMax,
-  metadataBytesMax,
+  markedMetadataBytesMax,
   nameBytesMax,
   nodesMax,
   reasonBytesMax,
@@ -30,7 +30,7 @@ export type ForceOrder = Of<typeof order>;
 /** An operator's message. `proof` is as in an observer's question. Without `order` it only asks for the situation. */
 export const instruction = struct({
   name: text(nameBytesMax),
-  metadata: text(metadataBytesMax),
+  metadata: text(markedMetadataBytesMax),
   proof: uint(),
   order: nullable(order),
 });

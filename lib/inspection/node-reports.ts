@@ -15,7 +15,7 @@ import {
   groupNameBytesMax,
   lagMax,
   membersShownMax,
-  metadataBytesMax,
+  markedMetadataBytesMax,
   nameBytesMax,
   nodesMax,
   observersMax,
@@ -44,7 +44,7 @@ import { list, nullable, oneOf, struct, text, uint, union, type Of } from '../wi
  */
 export const question = struct({
   name: text(nameBytesMax),
-  metadata: text(metadataBytesMax),
+  metadata: text(markedMetadataBytesMax),
   lineage: uint(0xffff_ffff),
   number: uint(),
   proof: uint(),

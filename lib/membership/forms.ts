@@ -11,7 +11,7 @@ import {
   formerMembersMax,
   groupNameBytesMax,
   groupsMax,
-  metadataBytesMax,
+  markedMetadataBytesMax,
   nameBytesMax,
   nodesMax,
   processBytesMax,
@@ -74,7 +74,7 @@ const settings: WireCodec<GroupSettings> = recurring(
 
 const weight = uint(weightMax);
 const process = text(processBytesMax);
-const metadata = text(metadataBytesMax);
+const metadata = text(markedMetadataBytesMax);
 const publicKey = text(publicKeyBytesMax);
 /** A minimum weight, in halves. Weights are whole numbers, so a finer minimum would make no difference. */
 const halves: WireCodec<number> = {

@@ -23,6 +23,8 @@ export interface Times {
 
 /** What a node's release and options let it do. They never change during an incarnation. */
 export interface Capabilities {
+  /** The node's release, by its place among all releases: 3 for 0.3.0, 4 for 0.4.0. */
+  readonly release: number;
   /** Later than release 0.1.0: the node keeps a ledger, and gives it to the nodes that it admits. */
   readonly keepsLedger: boolean;
   /** Later than release 0.2.0: the node keeps a roster, and says whether its domain has writes. */
@@ -37,6 +39,11 @@ export interface Capabilities {
   readonly times: Times | undefined;
 }
 
+/** This release, as {@link Capabilities} counts. A release that nodes have to tell from the one before raises it. */
+const thisRelease = 4;
+/** The first release whose nodes state traits. */
+const firstWithTraits = 3;
+
 /** Ends the metadata, which is JSON, of every node later than release 0.1.0. */
 export const laterMark = ' ';
 /** Ends the metadata of a node that keeps its votes on disk. */
@@ -50,8 +57,11 @@ export const shardedMark = ', sharded';
 
 /** Two binary numbers of line feeds (0) and carriage returns (1), each followed by a space. */
 const timesPattern = /^(\r[\r\n]{0,30}) (\r[\r\n]{0,30}) /;
-/** A binary number of spaces (0) and carriage returns (1) between two line feeds, before the final mark. */
-const traitsPattern = /\n([ \r]{1,11})\n(?=\t? $)/;
+/**
+ * A tab for each release since 0.3.0. Then a binary number of spaces (0) and carriage returns (1) between two line
+ * feeds, before the final mark.
+ */
+const traitsPattern = /(\t{0,16})\n([ \r]{1,11})\n(?=\t? $)/;
 
 function spell(number: number, zero: string): string {
   return Math.round(number).toString(2).replaceAll('0', zero).replaceAll('1', '\r');
@@ -64,9 +74,10 @@ function parse(digits: string): number {
 /** Decodes the capabilities in a node's metadata. */
 export function capabilitiesOf(metadata: string): Capabilities {
   const [, heartbeat, timeout] = timesPattern.exec(metadata) ?? [];
-  const [, digits] = traitsPattern.exec(metadata) ?? [];
+  const [, tabs, digits] = traitsPattern.exec(metadata) ?? [];
   const traits = digits === undefined ? 0 : parse(digits);
   return {
+    release: tabs === undefined ? 1 + Number(metadata.endsWith(laterMark)) : firstWithTraits + tabs.length,
     keepsLedger: metadata.endsWith(laterMark),
     keepsRoster: digits !== undefined,
     hasFolder: metadata.endsWith(folderMark),
@@ -89,20 +100,29 @@ export function withCapabilities<T extends { readonly metadata: string }>(
   };
 }
 
-/** Encodes the capabilities that came after release 0.2.0. A final mark has to follow. */
-export function traitsMark({ voters, isReturning }: Pick<Capabilities, 'voters' | 'isReturning'>): string {
-  return `\n${spell(2 * voters + Number(isReturning), ' ')}\n`;
+/** Encodes a node's release and traits. A final mark has to follow. */
+export function traitsMark(
+  { voters, isReturning }: Pick<Capabilities, 'voters' | 'isReturning'>,
+  release = thisRelease,
+): string {
+  return `${'\t'.repeat(release - firstWithTraits)}\n${spell(2 * voters + Number(isReturning), ' ')}\n`;
 }
 
 /** The metadata of an incarnation that follows one with this metadata. */
 export function asReturning(metadata: string): string {
-  return metadata.replace(traitsPattern, traitsMark({ ...capabilitiesOf(metadata), isReturning: true }));
+  const { voters, release } = capabilitiesOf(metadata);
+  return metadata.replace(traitsPattern, () => traitsMark({ voters, isReturning: true }, release));
 }
 
-/** Adds a node's times to its metadata. If there is no room for them, the node counts as one of an earlier release. */
+/** True if metadata with its marks is longer than release 0.3.0 reads. */
+export function isOversize(metadata: string): boolean {
+  return utf8Length(metadata) > metadataBytesMax;
+}
+
+/** Adds a node's times to its metadata, unless only they would make it too long for release 0.3.0. */
 export function withTimes(metadata: string, { heartbeat, timeout }: Times): string {
   const text = `${spell(heartbeat, '\n')} ${spell(timeout, '\n')} ${metadata}`;
-  return metadata !== '' && utf8Length(text) <= metadataBytesMax ? text : metadata;
+  return isOversize(text) && !isOversize(metadata) ? metadata : text;
 }
 
 /** The settings of a group, as far as they carry capabilities. */

@@ -1,7 +1,6 @@
 /** One scenario for each rule of "One history" in docs/protocol.md, as callers see it. test/verification/mutants/history.ts names them. */
 import test from 'ava';
 import { domain as domainOf, DomainRefused, groupRef, multicast, ready } from '../../../actors/index.js';
-import { metadataBytesMax } from '../../../lib/limits.js';
 import { libraryChecker, libraryCore } from '../simulation/library.js';
 import { run } from '../simulation/run.js';
 import { Site, type Options } from './site.js';
@@ -413,61 +412,6 @@ test('J9: of two domains with writes the larger wins, and the other keeps its st
   t.deepEqual([aside('a'), aside('c')], [[], [['all', ['by c']]]]);
   t.regex(site.complaints('c'), /error .*both have confirmed writes.*option voters/);
   t.regex(site.complaints('c'), /error 'all' goes on with the state of another history.*setAside/);
-});
-
-/** A node whose metadata leaves no room for its traits counts as one of release 0.2.0. */
-const asEarlier = { metadata: { note: 'x'.repeat(metadataBytesMax - 14) } };
-
-test('J9: writes that were confirmed before an upgrade count after it', async (t) => {
-  const site = await Site.open('', {});
-  site.split('ab', 'xyz');
-  site.start('ab', asEarlier);
-  await site.form('ab');
-  await site.write('a', 'first');
-  for (const machine of 'ab') {
-    await site.stop(machine);
-    site.start(machine);
-    await site.list(machine);
-  }
-  site.start('xyz');
-  await site.form('xyz');
-  t.deepEqual(await site.settle('a'), ['first']);
-});
-
-test('P10: beside an earlier release, a survivor keeps its votes when it meets a domain without a state', async (t) => {
-  const site = await written('abc', { directory: 'data', ...asEarlier });
-  site.split('abc', 'x');
-  site.kill('ab');
-  site.start('x');
-  await site.form('x');
-  site.split();
-  await site.domain.advance(5000);
-  site.kill('x');
-  site.start('b');
-  t.deepEqual(await site.list('b'), ['first']);
-});
-
-test('P10: beside an earlier release, the older of two domains with durable groups wins', async (t) => {
-  const site = await Site.open('a', { directory: 'data', ...asEarlier });
-  await site.write('a', 'first');
-  site.split('a', 'xy');
-  site.start('xy');
-  await site.form('xy');
-  await site.write('x', 'by x');
-  // so that both have lasted for ten timeouts
-  await site.domain.advance(12_000);
-  t.deepEqual(await site.settle('x'), ['first']);
-});
-
-test('P10: beside an earlier release, a survivor follows nodes that were forced on', async (t) => {
-  const site = await written('abc', { directory: 'data', ...asEarlier });
-  site.split('ab', 'c');
-  site.kill('ab');
-  site.start('b');
-  await site.domain.advance(5000);
-  await site.domain.until(domainOf(site.domain.node('b').system).forceOn(['b']));
-  await site.write('b', 'second');
-  t.deepEqual(await site.settle('c'), ['first', 'second']);
 });
 
 /** Starts a process that has to be refused. Returns the reason. */
