@@ -10,7 +10,7 @@ import { inside, type NactParent, outside } from './host/nact-internals.js';
 import { hostOf } from './host/registry.js';
 import { stopListenersOf } from './host/stop-listeners.js';
 import { isFinishing, onLeave } from './node/finishing.js';
-import { isMixed } from './member/views.js';
+import { isLegacy } from './member/views.js';
 import type { Codec } from './types/props.js';
 import type { View } from './types/views.js';
 
@@ -79,8 +79,8 @@ export interface Environment {
    */
   readonly hasLease: (group?: string) => boolean;
   /**
-   * True if a member of this view runs release 0.2.0 or an earlier one. `onView` gets the same answer at all members of
-   * later releases, and again when a durable group reads its log.
+   * True for a view in a log that release 0.2.0, or a node beside it, has written. Only replay shows `onView` such a
+   * view.
    */
   readonly isMixed: (view: View) => boolean;
   /** True if the actor or one above it has stopped, or if the node leaves its domain or has left it. */
@@ -140,7 +140,7 @@ function create(host: Host, ref: Ref<never>): Environment {
       host.incarnation.core !== undefined && isOnlyDelayed(host.incarnation.core.membership, host.runtime.now()),
     standstill: () => stallOf(host),
     hasLease: (group) => (group === undefined ? hasLease(host) : readIndexFor(host, group) !== null),
-    isMixed,
+    isMixed: isLegacy,
     isStopped: () =>
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),
     onStop: (run) => onStop(host, line, run),

@@ -28,7 +28,7 @@ import { isIndirect, noMessage } from '../member/composing/receiving.js';
 import { contextOf } from '../member/context.js';
 import { applyInternal, messageIn } from '../member/replaying.js';
 import { restoreChunk } from '../member/restore.js';
-import { viewOf, withRelease } from '../member/views.js';
+import { viewOf, asLogged } from '../member/views.js';
 import { isInternal } from '../messages/payload.js';
 import { jsonPieces } from '../operating/json.js';
 import { acceptAnyTarget, dropUnknownSends, pendingLines, shownRefs, standIn } from './disk-effects.js';
@@ -62,7 +62,7 @@ function memberWithoutNode({ group, cursor }: WholeLog, { restore, codec }: Func
     order: 'total',
     behavior: { restore },
     codec: cursor.codec === codecName ? codecOf(undefined, shownRefs) : codec ? codecOf(codec, shownRefs) : asBytes,
-    membership: { ...newStay(cursor.codec !== codecName), isRecovering: true, isLater: true },
+    membership: { ...newStay(cursor.codec !== codecName), isRecovering: true },
     host: { refs: shownRefs, beingSent: new Set(), incarnation: {}, system: { reference: nobody } },
     ref: standIn('group', group),
     actor: { name: group, path: { parts: [group] }, parent: { reference: nobody }, childReferences: [] },
@@ -151,7 +151,7 @@ class Playback {
     this.#position = logged.position;
     membership.viewInfo = viewInfoOf(group, logged);
     const view = viewOf(membership.viewInfo, ({ name, id }) => ({ name, id, ref: standIn('member', group, id) }));
-    membership.view = withRelease(view, isUpToDate(record));
+    membership.view = asLogged(view, isUpToDate(record));
     return membership.viewInfo;
   }
 

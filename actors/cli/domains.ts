@@ -28,6 +28,6 @@ export async function listDomains(flags: { readonly json?: boolean }): Promise<v
       directory: ({ nodes }) => [...new Set(nodes.flatMap(({ directory }) => directory ?? []))].join(', '),
       transport: ({ nodes }) => nodes[0]?.transport.split(', ').slice(0, 2).join(', ') ?? '',
     },
-    'No node runs on this machine, unless it has another temporary directory or an earlier release.',
+    'No node runs on this machine, unless it has another temporary directory.',
   );
 }

@@ -64,10 +64,7 @@ export function addOperatorCommands(cli: Command): void {
     .command('domains')
     .description('list the domains that have nodes on this machine')
     .option('--json', 'print one JSON object a line')
-    .addHelpText(
-      'after',
-      '\nIt finds the nodes that share its temporary directory, and none of release 0.2.0 or earlier.',
-    )
+    .addHelpText('after', '\nIt finds the nodes that share its temporary directory.')
     .action(async (flags: Pick<Flags, 'json'>) => (await import('./domains.js')).listDomains(flags));
   const tools = cli.command('tools').description("list a domain's maps, queues and other tools, and what they hold");
   act(tools, async (context) => (await groups()).listTools(context));

@@ -17,8 +17,6 @@ async function namesIn({ config, operator, flags }: CommandContext): Promise<str
   for (const { name, members } of config.groups.values()) {
     if (parseShardGroup(name) || members.some(({ node }) => answered.has(node))) continue;
     const nodes = members.flatMap(({ node }) => nodeOf(config, node) ?? []);
-    // earlier releases ignore operators, and have no sharded actors
-    if (!nodes.every(({ capabilities }) => capabilities.keepsRoster)) continue;
     for (const node of nodes) {
       try {
         const own = await operator.sendTo(node, request, { wait: flags.wait * 1000 });

@@ -100,7 +100,7 @@ function read(bytes: Uint8Array, length: number, refCodec: RefCodec, reader: Val
   try {
     // the type declarations lack the parameter `end`
     const { decoder } = reader as { decoder: { decode(bytes: Uint8Array, end: number): unknown } };
-    if (buffers.length === 0 || refCodec.bytesOnly) return decoder.decode(bytes, length);
+    if (buffers.length === 0) return decoder.decode(bytes, length);
     return decoder.decode(withTags(bytes, length, buffers), length + tagBytes * buffers.length);
   } catch (error) {
     throw error instanceof NotDecodable

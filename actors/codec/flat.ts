@@ -32,31 +32,24 @@ let memory: ArrayBufferLike | undefined;
 let offset = 0;
 let at = 0;
 let end = 0;
-let hasBuffers = true;
 let isFlat = true;
 
-/** The value from `start` to `stop`, or {@link notFlat}. With `bytesOnly`, a Buffer becomes a Uint8Array. */
-export function readFlat(source: Uint8Array, start: number, stop: number, bytesOnly: boolean): unknown {
-  if (!begin(source, start, stop, bytesOnly)) return notFlat;
+/** The value from `start` to `stop`, or {@link notFlat}. */
+export function readFlat(source: Uint8Array, start: number, stop: number): unknown {
+  if (!begin(source, start, stop)) return notFlat;
   return finish(item(0));
 }
 
 /** As {@link readFlat}, for the values of a record with these keys. */
-export function readFlatRecord(
-  source: Uint8Array,
-  start: number,
-  stop: number,
-  bytesOnly: boolean,
-  keys: readonly string[],
-): unknown {
-  if (!begin(source, start, stop, bytesOnly)) return notFlat;
+export function readFlatRecord(source: Uint8Array, start: number, stop: number, keys: readonly string[]): unknown {
+  if (!begin(source, start, stop)) return notFlat;
   // no structure has the key `__proto__`
   const record: Record<string, unknown> = {};
   for (let i = 0; i < keys.length && isFlat; i++) record[keys[i] as string] = item(1);
   return finish(record);
 }
 
-function begin(source: Uint8Array, start: number, stop: number, bytesOnly: boolean): boolean {
+function begin(source: Uint8Array, start: number, stop: number): boolean {
   if (stop <= start || stop - start > flatBytesMax) return false;
   if (source !== bytes) {
     bytes = source;
@@ -64,7 +57,6 @@ function begin(source: Uint8Array, start: number, stop: number, bytesOnly: boole
   }
   at = start;
   end = stop;
-  hasBuffers = !bytesOnly;
   return (isFlat = true);
 }
 
@@ -84,7 +76,7 @@ function item(depth: number): unknown {
   const first = bytes[at++] as number;
   if (first < 0x20) return argumentOf(first);
   if (first < 0x40) return -1 - argumentOf(first);
-  if (first < 0x60) return byteString(argumentOf(first), first === 0x5a && hasBuffers);
+  if (first < 0x60) return byteString(argumentOf(first), first === 0x5a);
   if (first < 0x80) return text(argumentOf(first));
   if (first <= 0x98) return list(argumentOf(first), depth + 1);
   if (first >= 0xa0 && first < 0xb8) return object(first - 0xa0, depth + 1);

@@ -54,7 +54,7 @@ export const Tag = {
   wide: 7,
   /** f64: the milliseconds of a Date. */
   date: 8,
-  /** n, then n bytes: a Uint8Array. It is a Buffer if n ends with a byte of zeros, which release 0.1.0 ignores. */
+  /** n, then n bytes: a Uint8Array. It is a Buffer if n ends with a byte of zeros. */
   bytes: 9,
   /** n values. */
   array: 10,

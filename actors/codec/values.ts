@@ -49,7 +49,7 @@ export function decodeValue(bytes: Uint8Array, refs: RefCodec = noRefs): unknown
 /** Like {@link decodeValue}, for a part of the bytes. */
 export function decodePart(bytes: Uint8Array, refs: RefCodec, start: number, end: number): unknown {
   if (start < end && bytes[start] === Marker.raw) return copyOf(bytes, start + 1, end);
-  const flat = readFlat(bytes, start, end, refs.bytesOnly === true);
+  const flat = readFlat(bytes, start, end);
   return flat === notFlat ? decode(bytes, refs, undefined, start, end) : flat;
 }
 
@@ -81,7 +81,7 @@ export function decodeWith(
   if (first === Marker.records) return decode(bytes, refs, table.reader, cursor.at, end);
   const id = readVarint(cursor);
   const keys = table.reader.structures[id];
-  const flat = keys ? readFlatRecord(bytes, cursor.at, end, refs.bytesOnly === true, keys) : notFlat;
+  const flat = keys ? readFlatRecord(bytes, cursor.at, end, keys) : notFlat;
   return flat === notFlat ? decodeRecord(bytes, refs, table.reader, cursor.at, end, id) : flat;
 }
 

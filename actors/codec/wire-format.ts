@@ -7,7 +7,7 @@
  * - {@link Tag}: for values without an exact form in CBOR.
  * - {@link Marker}: first bytes with which no CBOR item begins.
  *
- * A Buffer is a plain byte string too, and release 0.1.0 reads it as a Uint8Array. What marks it as a Buffer is the form of
+ * A Buffer is a plain byte string too. What marks it as a Buffer is the form of
  * a length: CBOR allows a length to take more bytes than it needs, and every reader accepts that.
  *
  * - A Buffer of less than {@link longBytes} has its own length in four bytes.
@@ -127,8 +127,6 @@ export const noRefs: RefCodec = {
 
 /** The form of refs in messages. The codec knows that there are refs, but not what they are. */
 export interface RefCodec {
-  /** True to decode Buffers as Uint8Arrays, as release 0.1.0 does. */
-  readonly bytesOnly?: boolean;
   /** True if this object is a ref. Called for instances of classes only. */
   isRef(value: object): boolean;
   /** The reason why a ref cannot be sent, or undefined. */

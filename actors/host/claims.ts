@@ -6,8 +6,6 @@
  * so they stay the same as long as the node is in the domain.
  */
 import { inspect } from 'node:util';
-import type { NodeId } from '../../lib/ids.js';
-import type { Config } from '../../lib/membership/configuration.js';
 import { metadataBytesMax } from '../../lib/limits.js';
 import { InvalidOption } from '../types/errors.js';
 import { folderMark, laterMark, traitsMark } from '../../lib/wire/capabilities.js';
@@ -52,45 +50,6 @@ function isGroups(value: unknown): value is readonly string[] {
  */
 export function withMarks(claims: string, voters: number, hasFolder: boolean): string {
   return (claims || '{}') + traitsMark({ voters, isReturning: false }) + (hasFolder ? folderMark : laterMark);
-}
-
-/**
- * The number of departed nodes to remember. A member may still have to handle messages that were delivered before those nodes left.
- */
-const laterNodesMax = 4096;
-
-/** The nodes that run a release later than 0.1.0, present and departed. */
-export class LaterNodes {
-  /** The value is true for a release later than 0.2.0. */
-  readonly #ids = new Map<NodeId, boolean>();
-
-  /** Takes on a new configuration of the domain. */
-  follow(config: Config | undefined): void {
-    const nodes = config?.nodes ?? [];
-    for (const { id, capabilities } of nodes) {
-      // moves present nodes to the end, so that the departed ones are forgotten first
-      const isUpToDate = this.#ids.get(id) ?? capabilities.keepsRoster;
-      this.#ids.delete(id);
-      if (capabilities.keepsLedger) this.#ids.set(id, isUpToDate);
-    }
-    for (const oldest of this.#ids.keys()) {
-      if (this.#ids.size <= laterNodesMax + nodes.length) break;
-      this.#ids.delete(oldest);
-    }
-  }
-
-  /**
-   * True if all these nodes run a release later than 0.1.0. All members of a view get the same answer, because a node never changes its
-   * claims.
-   */
-  hasAll(members: readonly { readonly id: NodeId }[]): boolean {
-    return members.every(({ id }) => this.#ids.has(id));
-  }
-
-  /** True if all these nodes run a release later than 0.2.0. */
-  areUpToDate(members: readonly { readonly id: NodeId }[]): boolean {
-    return members.every(({ id }) => this.#ids.get(id));
-  }
 }
 
 /** Decodes the claims of another node; null if they are malformed. */

@@ -24,7 +24,6 @@ import type { Mailbox } from '../queues/mailbox.js';
 import type { Outbox } from '../queues/receipts.js';
 import type { Codec, Earlier } from '../types/props.js';
 import type { Behavior } from './behavior.js';
-import type { LaterNodes } from './claims.js';
 import type { HiddenState } from './hidden-state.js';
 import type { HeldKeys } from './keys.js';
 import type { IncarnationState } from './incarnation-state.js';
@@ -34,6 +33,7 @@ import type { NactActor, NactParent, NactRef, NactSystem } from './nact-internal
 import type { GroupStream } from './observables.js';
 import type { ResolvedOptions } from './options.js';
 import type { RunLoop } from './run-loop.js';
+import type { Releases } from './releases.js';
 import type { Runtime, Timer } from './runtime.js';
 import type { ShardRoute } from './shard-route.js';
 import type { Ticker } from './ticker.js';
@@ -142,8 +142,6 @@ export interface Host {
   forcing: (Deferred & { readonly timer: Timer }) | undefined;
   readonly left: Deferred;
   readonly domain: BehaviorSubject<Config | undefined>;
-  /** The nodes that run a release later than 0.1.0. */
-  readonly laterNodes: LaterNodes;
   /** Members by group. */
   readonly members: Map<string, LocalMember>;
   /** The shards of all sharded actors that this node has spawned, by group. */
@@ -160,8 +158,7 @@ export interface Host {
   /** The states that have lost against another history, by group: see `Domain.setAside`. */
   readonly setAside: Map<string, unknown>;
   readonly refs: RefCodec;
-  /** As `refs`, for messages that members of release 0.1.0 get too. Buffers are then decoded as Uint8Arrays. */
-  readonly olderRefs: RefCodec;
+  readonly releases: Releases;
   /** Set while an inspector watches this node. */
   watcher: Watcher | undefined;
   /** Set if the user has asked for metrics. */

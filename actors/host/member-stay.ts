@@ -45,8 +45,6 @@ export interface MemberStay {
   viewInfo: ViewInfo | undefined;
   /** This member in the view. */
   me: ViewMember | undefined;
-  /** True if all members of the view run a release later than 0.1.0: see LaterNodes. */
-  isLater: boolean;
   /** Bytes that the actor has consumed and not yet reported to the core. */
   consumed: number;
   /** Set while another member sends the state to this one. */
@@ -137,7 +135,6 @@ export function newStay(hasCodec: boolean, state?: unknown): MemberStay {
     view: undefined,
     viewInfo: undefined,
     me: undefined,
-    isLater: false,
     consumed: 0,
     incoming: undefined,
     rest: undefined,

@@ -20,7 +20,7 @@ export interface PendingReport {
   readonly isRelay: boolean;
 }
 
-/** Reads a report of another node. Undefined if it has sent none, as earlier releases do, or a malformed one. */
+/** Reads a report of another node. Undefined if it has sent none, or a malformed one. */
 export function readPendingReport(said: unknown): PendingReport | undefined {
   const { timers, sends, targetsOmitted, isRelay } = Object(said) as Record<keyof PendingReport, unknown>;
   if (!Array.isArray(sends)) return undefined;

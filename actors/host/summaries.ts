@@ -45,7 +45,7 @@ export function summaryOf(member: LocalMember): readonly ShownTable[] {
  * The summaries that an observer may see, as JSON; '' if there are none. When the room runs short, tables lose their
  * rows. With `rekey` there are none, since an observer has no group key.
  *
- * A group's entry ends with the report of its timers and sends, if it has one. Release 0.2.0 passes over that.
+ * A group's entry ends with the report of its timers and sends, if it has one.
  */
 export function writeSummaries(
   host: Host,

@@ -3,9 +3,7 @@
  * from a newer version and the function's `switch` has no case for it. Taking `undefined` as the new state would
  * destroy the state at every replica.
  *
- * There are two exceptions. A state that may begin as `undefined` may become `undefined` again. And an older release
- * takes `undefined` as the new state: while a node with such a release is in the group, all members do the same,
- * because replicas must stay equal.
+ * There is one exception: a state that may begin as `undefined` may become `undefined` again.
  */
 import type { Delivery } from '../../lib/events.js';
 import type { LocalMember } from '../host/host.js';
@@ -28,7 +26,7 @@ export function beginsUndefined(
 /** The state after a message for which the function returned nothing. */
 export function stateWithout(member: LocalMember, item: Delivery, message: unknown): unknown {
   const { settings, behavior, membership } = member;
-  const { state, isLater } = membership;
+  const { state } = membership;
   if (state === undefined || settings.kind === 'plain') return undefined;
   member.returnedNothing += 1;
   if (behavior.mayBeUndefined) {
@@ -36,15 +34,8 @@ export function stateWithout(member: LocalMember, item: Delivery, message: unkno
       say(member, item, message, `its state is undefined again, as in the beginning; ${remedy}`);
     return undefined;
   }
-  say(
-    member,
-    item,
-    message,
-    isLater
-      ? 'its state stays as it was'
-      : 'its state is undefined now, because a node with an older release takes it so',
-  );
-  return isLater ? state : undefined;
+  say(member, item, message, 'its state stays as it was');
+  return state;
 }
 
 const remedy = "to keep the state in such cases, give the actor an 'initialState'";

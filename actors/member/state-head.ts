@@ -46,7 +46,7 @@ export function behind(head: Uint8Array, encoder: SnapshotEncoder, chunks: Itera
 }
 
 /** Returns the head with the current structures. */
-export function headOf({ membership }: LocalMember): Uint8Array {
+function headOf({ membership }: LocalMember): Uint8Array {
   const { structures, ancestry } = membership;
   const table = withLength(structures ? packTable(structures) : new Uint8Array(0));
   return ancestry ? withHead(table, withLength(encode([ancestry.contents, ancestry.missing], noRefs))) : table;

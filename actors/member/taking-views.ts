@@ -14,7 +14,7 @@ import { noteViewApplied } from './comparing/omissions.js';
 import { withHidden } from './comparing/digests.js';
 import { endCall, enterView } from './composing/effects.js';
 import { contextOf } from './context.js';
-import { viewOf, withRelease } from './views.js';
+import { viewOf } from './views.js';
 import { offerInTurn } from './merging/offering.js';
 import { finderOf, none } from '../../lib/lists.js';
 
@@ -24,10 +24,9 @@ export function takeView(member: LocalMember, info: ViewInfo): Promise<void> | u
   const before = finderOf(member.membership.view?.members ?? none);
   const make = memberMaker(host, member.group);
   const view = viewOf(info, (one) => before(one.id) ?? make(one), member.membership.ancestry?.missing);
-  member.membership.view = withRelease(view, host.laterNodes.areUpToDate(info.members));
+  member.membership.view = view;
   member.membership.viewInfo = info;
   member.membership.me = view.members[view.rank];
-  member.membership.isLater = member.merging !== undefined || host.laterNodes.hasAll(info.members);
   member.membership.position = info.position;
   member.membership.time = Math.max(member.membership.time, info.time);
   enterView(member, info);

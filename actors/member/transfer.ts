@@ -28,7 +28,7 @@ import { type LocalMember, type OutgoingTransfer, tell } from '../host/host.js';
 import { noteOf } from '../host/registry.js';
 import { Budget, nextRound } from '../host/run-loop.js';
 import { reportProgress } from './restore.js';
-import { behind, headOf, withHeads } from './state-head.js';
+import { behind, withHeads } from './state-head.js';
 import { withEntry } from '../../lib/lazy-map.js';
 
 /** The log reports a copy for which the actor had to wait longer than this, in milliseconds. */
@@ -90,22 +90,6 @@ function refusing(member: LocalMember, encoder: SnapshotEncoder): SnapshotEncode
       encoder.cancel();
     },
   };
-}
-
-/**
- * Turns away the joiners of release 0.2.0 or earlier if the group has a hidden state, which they would lose. Returns
- * the others.
- */
-export function turnAwayOlder(member: LocalMember, tokens: readonly TransferToken[]): readonly TransferToken[] {
-  const { host, group, membership } = member;
-  if (!membership.hidden) return tokens;
-  const older = tokens.filter(({ joiner }) => !host.laterNodes.areUpToDate([{ id: joiner }]));
-  for (const token of older) {
-    const why = `'${group}' uses ctx.send or ctx.after, which the release of ${token.joiner} lacks: upgrade that node`;
-    noteOf(member, 'error', 'older joiner', `a node is turned away: ${why}`);
-    if (isWanted(member, token)) start(member, token, behind(headOf(member), replaying([refusalOf(why)])));
-  }
-  return tokens.filter((token) => !older.includes(token));
 }
 
 /** The last chunk for a joiner that cannot get the state. It holds the reason. */

@@ -49,15 +49,15 @@ export function causeOf({ members, previous, joined, left }: ViewInfo): string {
   });
 }
 
-const upToDate = new WeakSet<View>();
+const legacyViews = new WeakSet<View>();
 
-/** Notes whether all members of a view run a release later than 0.2.0, and returns the view. */
-export function withRelease(view: View, isUpToDate: boolean): View {
-  if (isUpToDate) upToDate.add(view);
+/** Notes by which rules a log's view was applied, and returns the view. */
+export function asLogged(view: View, isUpToDate: boolean): View {
+  if (!isUpToDate) legacyViews.add(view);
   return view;
 }
 
-/** True if a member of this view runs release 0.2.0 or an earlier one. */
-export function isMixed(view: View): boolean {
-  return !upToDate.has(view);
+/** True for a view in a log that release 0.2.0, or a node beside it, has written. Replay follows that release's rules. */
+export function isLegacy(view: View): boolean {
+  return legacyViews.has(view);
 }

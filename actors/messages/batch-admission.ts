@@ -28,10 +28,7 @@ const nothing = new Uint8Array(0);
 
 /** Checks a batch. Returns the reason if the group cannot take it now; the source tries again later. */
 export function judgeBatch(member: LocalMember, client: RequestId['client'], payload: Uint8Array): BatchVerdict {
-  const { host, membership, merging } = member;
-  if (merging) return "a group with whenCut: 'both' takes no sends";
-  if (!membership.hidden && !host.laterNodes.areUpToDate(membership.viewInfo?.members ?? []))
-    return 'one of its members runs release 0.2.0 or an earlier one';
+  if (member.merging) return "a group with whenCut: 'both' takes no sends";
   try {
     return judgeRest(member, client, new AdmittedBatch(unpackBatch(payload)));
   } catch (error) {

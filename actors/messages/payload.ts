@@ -47,14 +47,13 @@ function canAllRead(member: LocalMember, structures: StructureTable): boolean {
  */
 export function decodePayload(member: LocalMember, item: Delivery, isShown = false): unknown {
   const { codec, host } = member;
-  const { structures, isLater } = member.membership;
+  const { structures } = member.membership;
   const { bytes } = item.among;
   const start = bytes[item.start] === Marker.internal ? messageAt(bytes, item.start, item.end) : item.start;
   if (structures && bytes[start] === Marker.raw)
     return isShown ? copyOf(bytes, start + 1, item.end) : bytesOf(member, item, start + 1);
   if (!structures) return codec.decode(unguarded(bytes.subarray(start, item.end)));
-  // members of release 0.1.0 decode a Buffer as a Uint8Array; if the view has such a member, all others must do the same
-  return decodeWith(structures, bytes, isLater ? host.refs : host.olderRefs, start, item.end);
+  return decodeWith(structures, bytes, host.refs, start, item.end);
 }
 
 /**

@@ -34,13 +34,7 @@ export function excuse(member: LocalMember, { request }: Delivery, why: string):
 
 /** Tells the asker that this member's function has returned and cannot reply. Other members may still reply. */
 export function noteUnreplied({ host, group, membership }: LocalMember, { request }: Delivery): void {
-  // the trace of an asker that runs release 0.1.0 would show this as a violation
-  if (
-    !request?.wantsReply ||
-    membership.me?.id !== host.incarnation.id ||
-    !host.laterNodes.hasAll([{ id: request.client }])
-  )
-    return;
+  if (!request?.wantsReply || membership.me?.id !== host.incarnation.id) return;
   tell(host, { kind: 'silent', group, request: { client: request.client, number: request.number }, why: notYet });
 }
 

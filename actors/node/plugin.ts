@@ -3,11 +3,11 @@
  */
 import { spawn, type Plugin } from 'nact';
 import { BehaviorSubject } from 'rxjs';
-import { LaterNodes } from '../host/claims.js';
 import { refuseForeignNact } from '../host/copies.js';
 import { SystemNameTaken } from '../types/errors.js';
 import { unwatched } from '../queues/deferred.js';
 import { hosts, logFieldsOf, registerHost } from '../host/registry.js';
+import { Releases } from '../host/releases.js';
 import type { Host } from '../host/host.js';
 import { beginLeaveDomain, wrapSystem } from './leave-domain.js';
 import { outside, type NactActor, type NactSystem } from '../host/nact-internals.js';
@@ -89,9 +89,8 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       faults: new Map(),
       skipped: new Map(),
       setAside: new Map(),
-      laterNodes: new LaterNodes(),
       refs: { isRef: () => false, pack: () => undefined, unpack: () => undefined },
-      olderRefs: { isRef: () => false, pack: () => undefined, unpack: () => undefined },
+      releases: new Releases(),
       watcher: undefined,
       meter: undefined,
       tracing: undefined,
@@ -100,9 +99,8 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       deadLettersTo: new Map(),
       routes: new Map(),
     };
-    const refs = refCodec(host);
-    Object.assign(host, { refs, olderRefs: { ...refs, bytesOnly: true } });
-    host.domain.subscribe((config) => host.laterNodes.follow(config));
+    Object.assign(host, { refs: refCodec(host) });
+    host.domain.subscribe((config) => host.releases.follow(config));
     host.domain.subscribe({ complete: prepareLater(options.logger) });
     registerHost(host);
     logActors(host);

@@ -110,12 +110,12 @@ function quorumOf(host: Host, transport: Transport): 'majority' | 'verified-deat
   return quorum ?? (isFit ? 'verified-deaths' : 'majority');
 }
 
-/** The nodes that have discovered a domain with the default quorum of earlier releases. */
+/** The nodes that have discovered a domain with the quorum `majority`. */
 const amongEarlier = new WeakSet<Host>();
 
 /**
- * Without /proc, earlier releases default to `majority`. True if such a domain has refused this node for its quorum.
- * The next incarnation then uses `majority` too.
+ * Without /proc, a domain that began before release 0.3.0 has the quorum `majority`, and keeps it through upgrades. True
+ * if such a domain has refused this node for its quorum. The next incarnation then uses `majority` too.
  */
 export function followsRefusal(host: Host, why: string): boolean {
   const isDefault = host.options.quorum === undefined && host.incarnation.core?.options.quorum === 'verified-deaths';

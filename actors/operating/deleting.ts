@@ -12,7 +12,6 @@ import { type Config, type GroupSettings, membershipIn } from '../../lib/members
 import { type Host, tell } from '../host/host.js';
 import { deletionOf, sweepLogs } from '../member/durable/dead-logs.js';
 import { beginLeave } from '../member/lifecycle.js';
-import { outdated } from './operator.js';
 import { RequestFailed } from './requests.js';
 
 const markerSettings: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
@@ -68,8 +67,6 @@ function checkedConfig(host: Host, group: string, isUnderWay: boolean): Config {
   if (!config || !core?.quorate)
     throw refusal('the domain has no quorum; bring its nodes back, or run nact-groups force');
   const settings = config.groups.get(group)?.settings;
-  const older = config.nodes.filter((node) => !node.capabilities.keepsRoster);
-  if (older.length > 0) throw outdated(older);
   const why = whyHeld(config, group);
   if (why !== undefined) throw refusal(why);
   if (markedBy(group) !== undefined || (!settings && !storedGroups(host).includes(group)))

@@ -134,10 +134,8 @@ export class Operator {
     const members = (config.groups.get(group ?? '')?.members ?? []).flatMap(({ node }) => nodeOf(config, node) ?? []);
     const able = group === null || (action === 'group.delete' && members.length === 0) ? config.nodes : members;
     if (able.length === 0) throw new RequestFailed('missing', `no node has a member of '${String(group)}'`);
-    const later = able.filter((node) => node.capabilities.keepsRoster);
-    if (later.length === 0) throw outdated(able);
     const rank = (node: NodeInfo): number => this.channel.distance(node) - (node.incarnation === this.#last ? 0.5 : 0);
-    return later.sort((one, other) => rank(one) - rank(other));
+    return able.toSorted((one, other) => rank(one) - rank(other));
   }
 
   async #call(node: NodeInfo, request: AdminRequest, wait: number): Promise<unknown> {
@@ -174,15 +172,6 @@ export class Operator {
     await session.open(channel.identity, millis);
     return session;
   }
-}
-
-/** The error for nodes that ignore operators. */
-export function outdated(nodes: readonly NodeInfo[]): RequestFailed {
-  const who = `${nodes.map(({ id }) => id).join(', ')} ${nodes.length === 1 ? 'runs' : 'run'}`;
-  return new RequestFailed(
-    'outdated',
-    `${who} an older version of nact-groups, which ignores this request: upgrade first`,
-  );
 }
 
 function answerIn(bytes: Uint8Array): AdminAnswer {

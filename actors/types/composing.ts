@@ -43,8 +43,7 @@ export interface TimerOptions {
  * The context of a replicated actor's function and of its `onView`.
  *
  * The three calls take effect when the function returns; if it throws, they have none. They throw {@link EffectRefused}
- * after the function has returned, in a group that is not in total order or has `whenCut: 'both'`, and beside a node of
- * release 0.2.0.
+ * after the function has returned, and in a group that is not in total order or has `whenCut: 'both'`.
  *
  * @example
  * ```ts

@@ -45,7 +45,7 @@ function damaged(bytes: Uint8Array, edits: readonly (readonly [number, number])[
 test('flat values are read in their frame, and share no memory with it', (t) => {
   const isRead = fc.property(flatValues, (value) => {
     const [frame, start, end] = framed(encode(value, noRefs));
-    const read = readFlat(frame, start, end, false);
+    const read = readFlat(frame, start, end);
     frame.fill(0);
     const ownsMemory = [read]
       .flat(4)
@@ -56,10 +56,10 @@ test('flat values are read in their frame, and share no memory with it', (t) => 
 });
 
 test('any bytes give the value of the general decoder, or are left to it', (t) => {
-  const agrees = fc.property(anyValues, changes, fc.nat(2), fc.boolean(), (value, edits, cut, bytesOnly) => {
+  const agrees = fc.property(anyValues, changes, fc.nat(2), (value, edits, cut) => {
     const bytes = damaged(encode(value, noRefs), edits, cut);
-    const read = readFlat(...framed(bytes), bytesOnly);
-    return read === notFlat || isDeepStrictEqual(read, decode(bytes, { ...noRefs, bytesOnly }));
+    const read = readFlat(...framed(bytes));
+    return read === notFlat || isDeepStrictEqual(read, decode(bytes, noRefs));
   });
   t.notThrows(() => fc.assert(agrees, { numRuns: 5000 }));
 });
@@ -69,7 +69,7 @@ test('records of a frequent structure give the value of the general decoder', (t
   const agrees = fc.property(fc.tuple(scalars, scalars), changes, fc.nat(1), (pair, edits, cut) => {
     const keys = ['type', 'constructor'];
     const bytes = damaged(encode(pair, noRefs).subarray(1), edits, cut);
-    const read = Array.from({ length: 20 }, () => readFlatRecord(...framed(bytes), false, keys)).at(-1);
+    const read = Array.from({ length: 20 }, () => readFlatRecord(...framed(bytes), keys)).at(-1);
     if (read === notFlat) return edits.length > 0 || cut > 0;
     reads += 1;
     return isDeepStrictEqual(read, decodeRecord(bytes, noRefs, createReader([keys]), 0, bytes.length, 0));
@@ -84,7 +84,7 @@ test('each first byte, alone or in a list, gives the value of the general decode
   ).flat();
   const wrong = [...items, ...items.map((item) => [0x81, ...item])].filter((codes) => {
     const bytes = Uint8Array.from(codes);
-    const read = readFlat(...framed(bytes), false);
+    const read = readFlat(...framed(bytes));
     return read !== notFlat && !isDeepStrictEqual(read, decode(bytes, noRefs));
   });
   t.deepEqual(wrong, []);
@@ -92,13 +92,13 @@ test('each first byte, alone or in a list, gives the value of the general decode
 
 test('lists that are nested too deeply are left to the general decoder, which refuses them', (t) => {
   const bytes = Uint8Array.of(...Buffer.alloc(1000, 0x81), 0);
-  t.is(readFlat(...framed(bytes), false), notFlat);
+  t.is(readFlat(...framed(bytes)), notFlat);
   t.throws(() => decode(bytes, noRefs), { message: /nested too deeply/ });
 });
 
 test('an object with the key __proto__ is left to the general decoder; one with a key twice is read as there', (t) => {
   const object = (...names: string[]) =>
     Uint8Array.of(0xa0 + names.length, ...names.flatMap((name, i) => [...encode(name, noRefs), i]));
-  t.is(readFlat(...framed(object('__proto__')), false), notFlat);
-  t.deepEqual(readFlat(...framed(object('a', 'b', 'a')), false), decode(object('a', 'b', 'a'), noRefs));
+  t.is(readFlat(...framed(object('__proto__'))), notFlat);
+  t.deepEqual(readFlat(...framed(object('a', 'b', 'a'))), decode(object('a', 'b', 'a'), noRefs));
 });

@@ -6,7 +6,6 @@ import * as cbor from 'cbor-x';
 import fc from 'fast-check';
 import { NotDecodable, NotEncodable } from '../../actors/types/errors.js';
 import { decodeValue, encodeValue } from '../../actors/codec/values.js';
-import { noRefs } from '../../actors/codec/wire-format.js';
 
 const roundTrip = (value: unknown) => decodeValue(encodeValue(value));
 
@@ -177,7 +176,6 @@ test('a Buffer arrives as a Buffer and a Uint8Array as a Uint8Array', (t) => {
   ];
   for (const value of cases) {
     t.true(isDeepStrictEqual(roundTrip(value), value), inspect(value, { maxArrayLength: 3 }));
-    t.true(isDeepStrictEqual(decodeValue(encodeValue(value), { ...noRefs, bytesOnly: true }), withoutBuffers(value)));
   }
   // the one case in which nothing could tell them apart
   const both = [Buffer.alloc(long), new Uint8Array(long)];
@@ -194,7 +192,7 @@ test('a short Buffer has its memory to itself, at every length', (t) => {
   t.true(received.every(([, bytes]) => bytes.buffer.byteLength === bytes.length));
 });
 
-/** The same with Uint8Arrays for Buffers, as release 0.1.0 reads it. */
+/** The same with Uint8Arrays for Buffers. */
 function withoutBuffers(value: unknown): unknown {
   if (Buffer.isBuffer(value)) return new Uint8Array(value);
   if (Array.isArray(value)) return value.map(withoutBuffers);

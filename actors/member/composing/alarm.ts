@@ -5,11 +5,9 @@
  * The alarm only makes messages. The replicas decide from the time of a message what is due, so a message too many or
  * too early does no harm, and a successor needs nothing from the last oldest member.
  */
-import { clockSkewMax } from '../../../lib/limits.js';
 import { hasState, isSending, isSettled } from '../../../lib/member/phase.js';
 import { messageOf } from '../../../transport/errors.js';
 import { internal, kindFire } from '../../codec/internal.js';
-import { leadIn } from '../../host/clock.js';
 import type { Alarm } from '../../host/effect-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
@@ -32,9 +30,9 @@ const firesMax = 1000;
 /** Sets the alarm to the next deadline. Called after each batch of the member. */
 export function keepTime(member: LocalMember): void {
   const { membership, outbox } = member;
-  if (!hasState(member) || !membership.view) return;
+  if (!hasState(member) || membership.view?.rank !== 0) return;
   // most batches bring no earlier deadline, so that comes first
-  const own = member.behavior.deadline ? dueOf(member, deadlineOf(member)) : Infinity;
+  const own = deadlineOf(member)?.at ?? Infinity;
   const at = membership.hidden ? Math.min(nextTimerOf(member), own) : own;
   if (at >= (membership.alarm?.at ?? Infinity) || !isSettled(member) || !isSending(member)) return;
   const alarm = (membership.alarm ??= { at: Infinity, timer: undefined, sent: 0 });
@@ -53,11 +51,6 @@ function nextTimerOf(member: LocalMember): number {
   const { hidden, view } = member.membership;
   const at = view?.rank === 0 ? hidden?.timers.first?.at : undefined;
   return at === undefined || isShut(member) ? Infinity : at;
-}
-
-/** When this member acts on the state's own deadline. Younger members wait longer, so that the oldest comes first. */
-function dueOf({ membership }: LocalMember, own: Deadline<unknown> | undefined): number {
-  return own === undefined ? Infinity : own.at + (membership.view?.rank === 0 ? 0 : clockSkewMax);
 }
 
 /** The state's own deadline. */
@@ -85,12 +78,10 @@ function ring(member: LocalMember, alarm: Alarm): void {
   if (member.batch === 'running' || !isSettled(member) || !isSending(member)) return;
   const now = groupTimeOf(member);
   const own = deadlineOf(member);
-  const at = Math.min(nextTimerOf(member), dueOf(member, own));
+  const at = Math.min(nextTimerOf(member), own?.at ?? Infinity);
   try {
     if (nextTimerOf(member) <= now) return fireDue(member, alarm, now);
-    // an oldest member of release 0.2.0 waits for its own clock, even if the group's time is ahead
-    if (own && at <= now && (member.membership.view?.rank === 0 || leadIn(member.host, member.group) > 0))
-      return void (alarm.sent = send(member, own.message, 'total', true));
+    if (own && at <= now) return void (alarm.sent = send(member, own.message, 'total', true));
   } catch (error) {
     if (error instanceof GroupFull || error instanceof GroupWedged)
       return setAlarm(member, alarm, -Infinity, retryMillis);

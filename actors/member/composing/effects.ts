@@ -29,7 +29,7 @@ import { SendLog, weightOf } from '../../queues/send-log.js';
 import { PendingTimer, weightOfTimer } from '../../queues/timers.js';
 import { sendTo, type SendTarget, type TimerOptions } from '../../types/composing.js';
 import { BacklogFull, EffectRefused, InvalidOption, MessageTooLarge, NotEncodable } from '../../types/errors.js';
-import { isMixed } from '../views.js';
+import { isLegacy } from '../views.js';
 import { traceEntered, traceSend, traceTimer } from './tracing.js';
 
 /** Throws {@link EffectRefused} unless the call with this context may have effects. Returns those that it has so far. */
@@ -47,17 +47,12 @@ function obstacleTo(member: LocalMember, ctx: object, isDirect: boolean): string
   if (member.merging) return "with whenCut: 'both' each side of a partition would do it again; remove that prop";
   if (isDirect) return 'onDirect runs at one replica only; multicast a message, and make the call in the function';
   if (member.membership.call !== ctx) return 'the call that got this context has ended; make it before you return';
-  return hasOlderMember(member)
-    ? 'a member runs release 0.2.0 or an earlier one; upgrade all its members first'
-    : undefined;
+  return replaysLegacy(member) ? 'it replays a message that it first applied under release 0.2.0' : undefined;
 }
 
-/**
- * True if a member of an earlier release may have the group's state. Once there is a hidden state, donors turn such
- * nodes away, so one in the view does no harm.
- */
-export function hasOlderMember({ membership: { hidden, view } }: LocalMember): boolean {
-  return hidden === undefined && (view === undefined || isMixed(view));
+/** True while the member replays a part of its log in which release 0.2.0 ruled out sends and timers. */
+export function replaysLegacy({ membership: { hidden, view } }: LocalMember): boolean {
+  return hidden === undefined && (view === undefined || isLegacy(view));
 }
 
 /** The group's hidden state. Creates it on first use. */

@@ -19,7 +19,7 @@ import { type LocalMember, tell } from '../../host/host.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { PendingTimer, type Timers } from '../../queues/timers.js';
 import { NotDecodable } from '../../types/errors.js';
-import { hasOlderMember, hiddenOf } from './effects.js';
+import { hiddenOf, replaysLegacy } from './effects.js';
 import { traceOutbox, traceReceived, traceTimer } from './tracing.js';
 import { isSilent } from './vanished.js';
 
@@ -77,7 +77,7 @@ function fire(member: LocalMember, timers: Timers, item: Delivery): unknown {
 /** Takes an internal multicast that is no message for the user's function. Throws {@link NotDecodable}. */
 export function takeBookkeeping(member: LocalMember, kind: number, item: Delivery): void {
   const { hidden } = member.membership;
-  if (kind === kindOpen && !hasOlderMember(member)) openBatch(hiddenOf(member), item);
+  if (kind === kindOpen && !replaysLegacy(member)) openBatch(hiddenOf(member), item);
   else if (kind === kindRelayed && hidden)
     applyMarker(hidden, bodyOf(item.payload), item.time, (target, log) =>
       traceOutbox(member, 'confirmed', target, log),

@@ -122,15 +122,8 @@ function batchEnded(channel: Channel, last: number, answer: number | undefined, 
   if (hasMoved && link.failures > 0) traceOutbox(member, 'moving', target, log);
   if (hasMoved) Object.assign(link, { confirmed, failures: 0, why: undefined, since: member.host.runtime.now() });
   link.sent = Math.max(link.sent, link.confirmed);
-  if (link.confirmed < last) goBack(channel, hasMoved ? undefined : reasonOf(why));
+  if (link.confirmed < last) goBack(channel, hasMoved ? undefined : why || 'it has not taken the last batch');
   wake(member, target, log);
-}
-
-function reasonOf(why: string): string {
-  // what releases 0.2.0 and 0.1.0 say to a batch
-  if (why === 'it is not a message' || why === 'it is no message')
-    return 'one of its members runs release 0.2.0 or an earlier one';
-  return why === '' ? 'it has not taken the last batch' : why;
 }
 
 /** Gives up the batches under way. With a reason, the next attempt waits. */

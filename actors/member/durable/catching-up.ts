@@ -12,7 +12,7 @@ import { append, type Journal } from '../../host/journal.js';
 import { clearOmissions } from '../../host/member-stay.js';
 import { reportProgress } from '../restore.js';
 import { withHead } from '../state-head.js';
-import { startInstead, startSnapshots, turnAwayOlder } from '../transfer.js';
+import { startInstead, startSnapshots } from '../transfer.js';
 import { oldLogOf } from './old-logs.js';
 import { recoverFrom } from './recovering.js';
 import { checksumOf, encodesBeside } from './snapshots.js';
@@ -33,8 +33,7 @@ const missedBytesMax = 64 * 1024 * 1024;
 
 /** At the donor: gives each joiner of a view the state, or what it lacks. The actor waits for a returned promise. */
 export function giveStates(member: LocalMember, item: ViewItem): Promise<void> | undefined {
-  const snapshots = turnAwayOlder(member, item.snapshots);
-  return item.durable?.older.length ? giveEither(member, { ...item, snapshots }) : startSnapshots(member, snapshots);
+  return item.durable?.older.length ? giveEither(member, item) : startSnapshots(member, item.snapshots);
 }
 
 async function giveEither(member: LocalMember, item: ViewItem): Promise<void> {

@@ -100,15 +100,14 @@ function takeView(member: LocalMember, journal: Journal, item: GroupItem & { kin
   const view = loggedView(item.view, must(item.durable, 'the history of a durable group').history);
   const { atFirstView } = journal;
   journal.atFirstView = undefined;
-  const release = member.host.laterNodes.areUpToDate(item.view.members) && { body: upToDate };
-  if (atFirstView !== 'snapshot') journal.write({ kind: 'view', view, isOwn: true, ...release });
+  if (atFirstView !== 'snapshot') journal.write({ kind: 'view', view, isOwn: true, body: upToDate });
   member.mailbox.put(item);
   if (atFirstView === 'publish') journal.publish(journal.draft);
   else if (atFirstView === 'snapshot') {
     beginSnapshot(member, journal, {
       served: [],
       within: { view, position: view.position, time: view.time, order: 0 },
-      ...release,
+      body: upToDate,
     });
   }
 }

@@ -24,7 +24,7 @@ import { abortCall } from '../composing/effects.js';
 import { applyMessage, applyView } from '../replaying.js';
 import { abandonState, reportProgress, restoreChunk } from '../restore.js';
 import { noteReplica } from '../stepping.js';
-import { viewOf, withRelease } from '../views.js';
+import { viewOf, asLogged } from '../views.js';
 import { stopNode } from './failing.js';
 import { beginRejoin } from '../lifecycle.js';
 import { checksumOf } from './snapshots.js';
@@ -58,7 +58,7 @@ export function recoverFrom(member: LocalMember, journal: Journal, log: OpenLog,
     const recovery: LogRecovery = { member, journal, log, token, early: [], chunks: 0, bytes: 0, budget };
     emitStatus(stream, 'transferring', `reads ${what} from its disk`);
     noteReplica(member, { kind: 'state-dropped' });
-    membership.isRecovering = membership.isLater = true;
+    membership.isRecovering = true;
     try {
       await readLog(recovery, log, records);
       if (checksum !== undefined && !isOver(recovery) && checksum !== (await checksumOf(member)))
@@ -148,7 +148,7 @@ async function yieldIfDue(recovery: LogRecovery): Promise<void> {
 
 function enterView({ membership, host, group }: LocalMember, logged: LoggedView, record: LogRecord): ViewInfo {
   const info = (membership.viewInfo = viewInfoOf(group, logged));
-  membership.view = withRelease(viewOf(info, memberMaker(host, group)), isUpToDate(record));
+  membership.view = asLogged(viewOf(info, memberMaker(host, group)), isUpToDate(record));
   return info;
 }
 

@@ -1,0 +1,33 @@
+/** Tells nodes of this release from those of the one before, for rules that all members must change together. */
+import type { NodeId } from '../../lib/ids.js';
+import type { Config } from '../../lib/membership/configuration.js';
+
+/** So many departed nodes are remembered: a member may still have to apply what was delivered before they left. */
+const departedMax = 4096;
+
+/** The nodes that run a release later than 0.3.0, present and departed. */
+export class Releases {
+  readonly #current = new Set<NodeId>();
+
+  /** Takes on a new configuration of the domain. */
+  follow(config: Config | undefined): void {
+    const nodes = config?.nodes ?? [];
+    for (const { id, capabilities } of nodes) {
+      // moves present nodes to the end, so that the departed ones are forgotten first
+      this.#current.delete(id);
+      if (capabilities.release >= 4) this.#current.add(id);
+    }
+    for (const oldest of this.#current) {
+      if (this.#current.size <= departedMax + nodes.length) break;
+      this.#current.delete(oldest);
+    }
+  }
+
+  /**
+   * True if none of these nodes runs 0.3.0. All members of a view get the same answer for it. A member that replays its
+   * log does not, so no change of a replicated state may depend on it.
+   */
+  areCurrent(members: readonly { readonly id: NodeId }[]): boolean {
+    return members.every(({ id }) => this.#current.has(id));
+  }
+}
