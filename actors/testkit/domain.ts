@@ -27,7 +27,16 @@ import { Machines } from './machines.js';
 import { seedOf } from './seeds.js';
 import { checkFakeTimers } from './fake-timers.js';
 import { type ActorActivity, Simulation, type NetworkConditions } from './simulation.js';
-import { begin, createProcess, end, goOn, runtimeOf, transportOf, type SimulatedProcess } from './station.js';
+import {
+  begin,
+  createProcess,
+  end,
+  goOn,
+  runtimeOf,
+  transportOf,
+  type Apart,
+  type SimulatedProcess,
+} from './station.js';
 
 /**
  * Options of {@link testDomain}.
@@ -258,20 +267,20 @@ export class TestDomain<Actors> {
    * does.
    */
   start(name: string): TestNode<Actors> {
-    return this.#start(name, name, false);
+    return this.#start(name, name);
   }
 
   /**
-   * Starts a node on a machine of its own, which keeps its address and its disk. The test calls the node `machine`, and
+   * Starts a node on a machine of its own, which keeps its disk. The test calls the node `machine`, and
    * the domain calls it `nodeName`.
    *
    * @internal
    */
-  startApart(machine: string, nodeName: string): TestNode<Actors> {
-    return this.#start(machine, nodeName, true);
+  startApart(machine: string, nodeName: string, apart: Apart = {}): TestNode<Actors> {
+    return this.#start(machine, nodeName, apart);
   }
 
-  #start(name: string, nodeName: string, isApart: boolean): TestNode<Actors> {
+  #start(name: string, nodeName: string, apart?: Apart): TestNode<Actors> {
     if (this.#living.has(name)) throw new Misused(`a node '${name}' is running already`);
     const metadata = this.#metadataOf(name);
     const simulation = this.#simulation;
@@ -280,8 +289,7 @@ export class TestDomain<Actors> {
       process = createProcess(name);
       simulation.add(process);
     }
-    process.isApart = isApart;
-    begin(process);
+    begin(process, apart);
     systems += 1;
     const files = this.#machines.mount(simulation, process);
     const runtime = runtimeOf(

@@ -26,6 +26,7 @@ import type { VirtualTimer, VirtualTimers } from './virtual-timers.js';
 /** A process with all its mutable state. */
 export interface SimulatedProcess extends Station {
   readonly name: string;
+  address: string;
   node: object | null;
   incarnation: number;
   paused: boolean;
@@ -33,6 +34,8 @@ export interface SimulatedProcess extends Station {
   livenessConnections: readonly string[];
   /** True if it has a machine to itself, so that only the network tells it anything about the others. */
   isApart: boolean;
+  /** The earlier processes of such a machine whose end its system can confirm, by identity. */
+  predecessors: string[];
   /** The milliseconds that its clocks have lost. In a sleep, only the monotonic one stands still. */
   readonly lost: { monotonic: number; wall: number };
   handlers: TransportHandlers | undefined;
@@ -48,7 +51,7 @@ const receiveBufferBytes = 8 * 1024 * 1024;
 /** The wall clock at the start of a simulation: 2023-11-14T22:13:20Z. */
 const wallTime = 1_700_000_000_000;
 
-/** The address of the process with this name, in all its incarnations. */
+/** The address of the process with this name, at its usual port. */
 export function addressOf(name: string): string {
   return `simulated:${name}`;
 }
@@ -65,6 +68,7 @@ export function createProcess(name: string): SimulatedProcess {
     livenessConnections: [],
     machineGone: false,
     isApart: false,
+    predecessors: [],
     lost: { monotonic: 0, wall: 0 },
     handlers: undefined,
     overdue: [],
@@ -72,8 +76,19 @@ export function createProcess(name: string): SimulatedProcess {
   };
 }
 
+/** How a process starts on a machine of its own. */
+export interface Apart {
+  /** Default: the machine's usual port. */
+  readonly port?: number | undefined;
+  /** True if it runs in the system of the process before it: not after a reboot, and not in a new container. */
+  readonly isSameSystem?: boolean | undefined;
+}
+
 /** Starts an incarnation of the process. */
-export function begin(process: SimulatedProcess): void {
+export function begin(process: SimulatedProcess, apart?: Apart): void {
+  process.isApart = apart !== undefined;
+  process.address = addressOf(apart?.port === undefined ? process.name : `${process.name}#${apart.port}`);
+  if (!apart?.isSameSystem) process.predecessors = [];
   process.node = process;
   process.incarnation += 1;
 }
@@ -81,6 +96,7 @@ export function begin(process: SimulatedProcess): void {
 /** Ends an incarnation. Its connections break, as when a process ends. */
 export function end(medium: Medium<SimulatedProcess>, process: SimulatedProcess): void {
   if (process.node === null) return;
+  process.predecessors.push(identityOf(process));
   process.node = null;
   process.incarnation += 1;
   process.paused = false;
@@ -217,7 +233,9 @@ export function runtimeOf(
     files,
     process: identityOf(process),
     isDead: (identity) =>
-      !process.isApart && !medium.processes.some((other) => other.node !== null && identityOf(other) === identity),
+      process.isApart
+        ? process.predecessors.includes(identity)
+        : !medium.processes.some((other) => other.node !== null && identityOf(other) === identity),
   };
   return runtime;
 }

@@ -1,12 +1,19 @@
-/** Faults of a test domain that the test kit does not offer to its users: clocks that stand, and choosy firewalls. */
+/** Faults of a test domain that the test kit does not offer to its users: clocks that stand, and middleboxes. */
 import type { TestDomain } from '../../actors/testkit/index.js';
 import { addressOf, type SimulatedProcess } from '../../actors/testkit/station.js';
+import type { NodeEvent } from '../../lib/events.js';
 import { type ControlMessage, controlMessage } from '../../lib/membership/messages.js';
 import { Reader } from '../../lib/wire/bytes.js';
 import { readHeader, readSection, Section } from '../../lib/wire/packet.js';
 import { schedule } from '../../transport/simulation/event-queue.js';
 import { deliverHeld, severStream } from '../../transport/simulation/medium.js';
-import type { NetworkRule, SimulatedPacket } from '../../transport/simulation/network.js';
+import {
+  isStreamCut,
+  type Middlebox,
+  type NetworkRule,
+  type SimulatedPacket,
+  withoutPort,
+} from '../../transport/simulation/network.js';
 
 function processOf({ simulation }: TestDomain<unknown>, name: string): SimulatedProcess {
   const process = simulation.processes.find((each) => each.name === name);
@@ -25,25 +32,95 @@ export function haveLagged(domain: TestDomain<unknown>, name: string, millis: nu
   processOf(domain, name).lost.wall += millis;
 }
 
+/** Puts a middlebox into the network, until the returned function is called. */
+function interpose({ simulation: { network } }: TestDomain<unknown>, box: Middlebox): () => void {
+  network.middleboxes.add(box);
+  return () => void network.middleboxes.delete(box);
+}
+
+const isAt = (address: string, name: string): boolean => withoutPort(address) === addressOf(name);
+
 /**
  * A firewall resets the connections of these nodes to `target`, and refuses their new ones until the returned function is
- * called. So they take a living node for ended. The caller cuts the links.
+ * called. So a living node looks ended to them. The caller cuts the links.
  */
 export function rejectConnections(domain: TestDomain<unknown>, names: readonly string[], target: string): () => void {
+  const { address } = processOf(domain, target);
+  for (const name of names) severStream(domain.simulation, processOf(domain, name).address, address);
+  return interpose(domain, {
+    answer: (from, to) => (isAt(to, target) && names.some((name) => isAt(from, name)) ? 'nobody' : undefined),
+  });
+}
+
+/** A firewall that resets connections does so at most once in so many milliseconds for each link. */
+const resetEvery = 500;
+
+/**
+ * All partitions, present and future, refuse new connections until the returned function is called, as `reject` does in
+ * nftables. With `resets` they also break the open ones, as `reject with tcp reset` does.
+ */
+export function rejectInCuts(domain: TestDomain<unknown>, resets = false): () => void {
   const { simulation } = domain;
-  const to = addressOf(target);
-  let isOver = false;
-  const refuse = (): void => {
-    if (isOver) return;
-    for (const name of names) {
-      const process = processOf(domain, name);
-      if (process.probes.has(to)) simulation.post(process, { kind: 'probed', to, found: 'nobody' });
-    }
-    schedule(simulation.agenda, simulation.now + 2, refuse);
+  const resetAt = new Map<string, number>();
+  return interpose(domain, {
+    answer: (from, to) => (isStreamCut(simulation.network, from, to) ? 'nobody' : undefined),
+    keep({ from, to }) {
+      const link = [from, to].sort().join();
+      if (!resets || simulation.now < (resetAt.get(link) ?? -Infinity) + resetEvery) return;
+      resetAt.set(link, simulation.now);
+      schedule(simulation.agenda, simulation.now, () => severStream(simulation, from, to));
+    },
+  });
+}
+
+/**
+ * A forwarded port or a proxy stands before this machine until the returned function is called. It accepts each new
+ * connection, also for a dead or cut-off process, or refuses each, also for a living one. Packets pass as before.
+ */
+export function forward(domain: TestDomain<unknown>, name: string, does: 'accepts' | 'refuses'): () => void {
+  const found = does === 'accepts' ? 'somebody' : 'nobody';
+  return interpose(domain, { answer: (_, to) => (isAt(to, name) ? found : undefined) });
+}
+
+/** What a process has sent into a partition. Its system, or a proxy, keeps that also after the process has died. */
+export interface LatePackets {
+  /**
+   * Lets the first `count` packets for each receiver arrive in their order, spread over so many milliseconds. Then their
+   * connections close. Where the partition lasts, they are lost.
+   */
+  deliver(millis?: number, count?: number): void;
+}
+
+/** Keeps what the present process of this machine sends into partitions from now on. */
+export function keepLatePackets(domain: TestDomain<unknown>, name: string): LatePackets {
+  const { simulation } = domain;
+  const sender = processOf(domain, name);
+  const { incarnation, address: from } = sender;
+  const kept = new Map<string, SimulatedPacket[]>();
+  const remove = interpose(domain, {
+    keep(packet) {
+      if (packet.from !== from || sender.incarnation !== incarnation) return;
+      if (!kept.has(packet.to)) kept.set(packet.to, []);
+      kept.get(packet.to)?.push({ ...packet, bytes: packet.bytes.slice() });
+    },
+  });
+  const arrive = (to: string, millis: number, event: NodeEvent): void =>
+    void schedule(simulation.agenda, simulation.now + millis, () => {
+      const receiver = simulation.processes.find(({ address }) => address === to);
+      if (receiver && !isStreamCut(simulation.network, from, to)) simulation.post(receiver, event);
+    });
+  return {
+    deliver(millis = 0, count = Infinity) {
+      remove();
+      for (const [to, all] of kept) {
+        const packets = all.slice(0, count);
+        for (const [i, { kind, bytes }] of packets.entries())
+          arrive(to, (millis * i) / packets.length, { kind: kind === 'stream' ? kind : 'datagram', bytes, from });
+        arrive(to, millis, { kind: 'stream-down', to: from, wasUp: true });
+      }
+      kept.clear();
+    },
   };
-  for (const name of names) severStream(simulation, addressOf(name), to);
-  refuse();
-  return () => void (isOver = true);
 }
 
 type Kind = ControlMessage['kind'];
@@ -67,7 +144,7 @@ export interface Held {
 export function holdBack({ simulation }: TestDomain<unknown>, { from, to, kinds }: Selection): Held {
   const packets: SimulatedPacket[] = [];
   const rule: NetworkRule = (packet) => {
-    if ((from && packet.from !== addressOf(from)) || (to && packet.to !== addressOf(to))) return undefined;
+    if ((from && !isAt(packet.from, from)) || (to && !isAt(packet.to, to))) return undefined;
     if (kinds && !kindsIn(packet.bytes).some((kind) => kinds.includes(kind))) return undefined;
     packets.push({ ...packet, bytes: packet.bytes.slice() });
     return { kind: 'hold' };

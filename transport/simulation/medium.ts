@@ -13,9 +13,11 @@ import {
   breakStream,
   connectionOf,
   datagramDelays,
+  interception,
   isCut,
   isStreamCut,
   sendOnStream,
+  withoutPort,
 } from './network.js';
 import { type SimulationRandom, between } from './random.js';
 
@@ -101,7 +103,7 @@ export function sendDatagram<S extends Station>(medium: Medium<S>, packet: Simul
 
 function arriveLater<S extends Station>(medium: Medium<S>, packet: SimulatedPacket, peer: S, delay: number): void {
   after(medium, delay, () => {
-    if (isCut(medium.network, packet.from, packet.to)) return;
+    if (isCut(medium.network, packet.from, packet.to) || peer.address !== packet.to) return;
     medium.counters.datagrams += 1;
     medium.counters.bytes += packet.bytes.length;
     if (peer.paused && queuedBytes(peer) > medium.options.socketBytes) return;
@@ -228,10 +230,13 @@ export function probe<S extends Station>(medium: Medium<S>, process: S, to: stri
       if (process.incarnation === incarnation) medium.post(process, { kind: 'probed', to, found });
     });
   after(medium, between(medium.random, delayMin, delayMax), () => {
-    const target = processAt(medium, to);
-    const isReachable =
-      target !== undefined && !target.machineGone && !isStreamCut(medium.network, process.address, to);
-    if (!isReachable) answer(streamPatience, 'silence');
-    else answer(between(medium.random, delayMin, delayMax), target.node === null ? 'nobody' : 'somebody');
+    const found = interception(medium.network, process.address, to) ?? machineAnswer(medium, process.address, to);
+    answer(found === 'silence' ? streamPatience : between(medium.random, delayMin, delayMax), found);
   });
+}
+
+function machineAnswer<S extends Station>({ processes, network }: Medium<S>, from: string, to: string): Found {
+  const target = processes.find(({ address }) => withoutPort(address) === withoutPort(to));
+  if (target === undefined || target.machineGone || isStreamCut(network, from, to)) return 'silence';
+  return target.node === null || target.address !== to ? 'nobody' : 'somebody';
 }

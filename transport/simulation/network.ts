@@ -7,6 +7,7 @@
  *
  * A rule may damage a datagram. It is then checked with the transport's own CRC, so it arrives intact or not at all.
  */
+import type { Found } from '../../lib/events.js';
 import { checksumBytes, checksumOf, verifyChecksum } from '../encryption/checksum.js';
 import { type SimulationRandom, between } from './random.js';
 
@@ -32,6 +33,14 @@ export type PacketFate =
 
 export type NetworkRule = (packet: SimulatedPacket) => PacketFate | undefined;
 
+/** A firewall, a forwarded port or a proxy. */
+export interface Middlebox {
+  /** What it answers to a new connection, whatever the process behind it does; undefined if it lets that pass. */
+  answer?(from: string, to: string): Found | undefined;
+  /** Takes each packet that is sent into a partition. */
+  keep?(packet: SimulatedPacket): void;
+}
+
 /** The stream connection between two addresses. */
 interface SimulatedConnection {
   readonly ends: readonly [string, string];
@@ -48,13 +57,33 @@ export interface Network {
   readonly delayMin: number;
   readonly delayMax: number;
   readonly rules: Set<NetworkRule>;
+  readonly middleboxes: Set<Middlebox>;
   /** By `from>to`: how many partitions keep packets of this direction from getting through. */
   readonly cuts: Map<string, number>;
   readonly connections: Map<string, SimulatedConnection>;
 }
 
 export function createNetwork(random: SimulationRandom, delayMin: number, delayMax: number): Network {
-  return { random, delayMin, delayMax, rules: new Set(), cuts: new Map(), connections: new Map() };
+  return {
+    random,
+    delayMin,
+    delayMax,
+    rules: new Set(),
+    middleboxes: new Set(),
+    cuts: new Map(),
+    connections: new Map(),
+  };
+}
+
+/** An address may end in `#` and a port. A partition holds for all ports. */
+export function withoutPort(address: string): string {
+  const mark = address.indexOf('#');
+  return mark < 0 ? address : address.slice(0, mark);
+}
+
+/** What a middlebox answers in the place of the process at `to`, if one does. */
+export function interception({ middleboxes }: Network, from: string, to: string): Found | undefined {
+  return Array.from(middleboxes, (box) => box.answer?.(from, to)).find((found) => found !== undefined);
 }
 
 /** Stops packets from one address to another, including those on their way. {@link mend} must be called once for each partition. */
@@ -71,7 +100,7 @@ export function mend(network: Network, from: string, to: string): void {
 }
 
 export function isCut(network: Network, from: string, to: string): boolean {
-  return network.cuts.size > 0 && network.cuts.has(`${from}>${to}`);
+  return network.cuts.size > 0 && network.cuts.has(`${withoutPort(from)}>${withoutPort(to)}`);
 }
 
 /** A stream needs both directions: without acknowledgements the sender's kernel stops sending. */
@@ -94,7 +123,10 @@ function survives(bytes: Uint8Array, damage: (checksummed: Uint8Array) => Uint8A
 
 /** After how many milliseconds each copy of a datagram arrives; none if it is lost, damaged or held. */
 export function datagramDelays(network: Network, packet: SimulatedPacket): number[] {
-  if (isCut(network, packet.from, packet.to)) return [];
+  if (isCut(network, packet.from, packet.to)) {
+    for (const box of network.middleboxes) box.keep?.(packet);
+    return [];
+  }
   const delays = [delayOf(network)];
   for (const rule of network.rules) {
     const verdict = rule(packet);
@@ -135,8 +167,10 @@ export function sendOnStream(network: Network, packet: SimulatedPacket, now: num
     if (verdict?.kind === 'hold' || verdict?.kind === 'drop') return { kind: 'held' };
     if (verdict?.kind === 'delay') delay += verdict.millis;
   }
-  if (connection.stalled.length > 0 || isStreamCut(network, packet.from, packet.to))
+  if (connection.stalled.length > 0 || isStreamCut(network, packet.from, packet.to)) {
+    for (const box of network.middleboxes) box.keep?.(packet);
     return { kind: 'stalls', epoch: connection.epoch, first: connection.stalled.push(packet) === 1 };
+  }
   const at = Math.max(now + delay, (connection.lastArrival.get(packet.to) ?? 0) + 0.001);
   connection.lastArrival.set(packet.to, at);
   return { kind: 'arrives', at, epoch: connection.epoch };
