@@ -10,7 +10,7 @@ import { incarnationOf, type DomainId, type NodeId } from '../ids.js';
 import { inheritEvery, logsShownMax, restartToldEvery, resumeToldAfter } from '../limits.js';
 import { lastResort } from '../membership/control.js';
 import { emptyGroupRecord, type GroupRecord } from '../membership/restart/ledger.js';
-import { hasFolder, keepsLedger } from '../membership/configuration.js';
+import { hasFolder } from '../membership/configuration.js';
 import { restartWait, startThem } from '../membership/restart/presence.js';
 import type { Group } from '../state/group.js';
 import type { Durability } from '../state/durability.js';
@@ -127,10 +127,7 @@ function isTooSoon(node: Node, group: Group, target: AgreedView, choice: Choice 
   const waited = node.now - (group.durability?.readySince ?? node.now);
   // no ledger tells whether an operator has given up a log of another lineage in favour of one that is about to come
   const isInherited = choice.copy !== null && choice.copy.end.domain !== node.domain?.id;
-  if (!choice.isForced && !choice.mayBeBetter && !isInherited) {
-    // if a node of release 0.1.0 has let this one in, the ledger is still on its way from the others
-    return choice.copy === null && !nodes.every(keepsLedger) && waited < node.options.timeout;
-  }
+  if (!choice.isForced && !choice.mayBeBetter && !isInherited) return false;
   // most nodes never join a given shard, and a longer log of the same view has nothing more that was confirmed
   if (group.isShard && !choice.isForced && !isInherited) return waited < node.options.timeout;
   const mayJoin = nodes.some((other) => hasFolder(other) && !target.ranks.has(other.id));

@@ -28,7 +28,6 @@ import {
 import { addSection } from '../links/outbox.js';
 import { zeros } from '../lists.js';
 import { isRelaying } from '../membership/exemptions.js';
-import { keepsLedger } from '../membership/configuration.js';
 import type { AckAggregation, Group, ViewState } from '../state/group.js';
 import type { Node } from '../state/node.js';
 import { Malformed, type Reader, Writer } from '../wire/bytes.js';
@@ -52,9 +51,8 @@ const scratch = new Writer();
  * needs to know how far each other has synced. Between far nodes, the second hop would hold up the window.
  */
 export function aggregationOf(node: Node, group: Group, state: ViewState): AckAggregation | null {
-  if (state.size <= node.options.relayAbove || state.rank === state.sequencer) return null;
+  if (state.size <= node.options.relayAbove || state.rank === state.sequencer || group.durability !== null) return null;
   state.aggregation ??= {
-    isPossible: group.durability === null && knowWatermarks(node, state),
     isAsked: false,
     answers: 0,
     hasReminded: false,
@@ -63,12 +61,7 @@ export function aggregationOf(node: Node, group: Group, state: ViewState): AckAg
     nextAckVectorsToAll: ackVectorsToAllFactor,
     slowest: [],
   };
-  return state.aggregation.isPossible && node.distances.longest === 0 ? state.aggregation : null;
-}
-
-/** Release 0.1.0 knows no stable watermarks. */
-export function knowWatermarks({ domain }: Node, { view }: ViewState): boolean {
-  return domain?.nodes.every((each) => keepsLedger(each) || !view.ranks.has(each.id)) ?? false;
+  return node.distances.longest === 0 ? state.aggregation : null;
 }
 
 /** True if the sequencer is on the oldest node, whose polls show that it gets this node's unicasts. */

@@ -22,14 +22,13 @@ export function audienceOf(node: Node, view: AgreedView): Audience | null {
   return known === undefined ? entryOf(node.routing.audiences, view.ranks, () => findAudience(node, view)) : known;
 }
 
-/** Releases 0.2.0 and earlier answer no pings, and send their own packets to all. So their groups have no audience. */
 function findAudience({ domain, self, routing }: Node, { ranks }: AgreedView): Audience | null {
   const nodes = domain?.nodes ?? [];
   const members = nodes.filter(({ id }) => ranks.has(id));
   const others = members.filter(({ id }) => id !== self);
   if (others.length === 0) return nobody;
   if (members.length === nodes.length) return null;
-  if (others.some(({ id, capabilities }) => !capabilities.keepsRoster || routing.detours.has(id))) return null;
+  if (others.some(({ id }) => routing.detours.has(id))) return null;
   return {
     channel: tagOf(members.map(({ id }) => id).join()),
     recipients: others.map(({ incarnation, address }): Recipient => ({ incarnation, address })),

@@ -27,9 +27,8 @@ export function leadOf(node: Node, group: Group): number {
 /**
  * Follows the group's time at the next position. `stamp` is the time that the sender gave.
  *
- * A joiner, or a member of an earlier release, stamps without a lead. Its multicast gets the time of the position
- * before, which may be long ago. All members then go on from that time, or else a deadline that the multicast sets
- * could be over at once.
+ * A joiner stamps without a lead. Its multicast gets the time of the position before, which may be long ago. All
+ * members then go on from that time, or else a deadline that the multicast sets could be over at once.
  */
 export function followTime(node: Node, group: Group, stamp: WallTime, from: NodeId): void {
   const { lead, time } = group;

@@ -13,18 +13,16 @@ import { flushRepeatMax, restartToldEvery } from '../limits.js';
 import { bootstrapperOf } from '../membership/domain-ids.js';
 import type { RecoveryWait } from '../membership/restart/presence.js';
 import { holdersOf, isVolatile } from '../membership/roster.js';
-import { succeeds } from '../membership/configuration.js';
-import { nodeOf, type Config, type Holder } from '../membership/configuration.js';
+import { succeeds, type Config, type Holder } from '../membership/configuration.js';
 import type { Group } from '../state/group.js';
 import { log, type Node } from '../state/node.js';
 import type { AgreedView } from '../state/view.js';
 import type { InstallRecord, MemoryCopy, FlushReport } from '../wire/flush-messages.js';
 
-/** The copy that this member tells the coordinator of. A coordinator of an earlier release could not read it. */
-export function copyToReport(node: Node, group: Group, target: AgreedView): Pick<FlushReport, 'copy'> {
+/** The copy that this member tells the coordinator of. */
+export function copyToReport(node: Node, group: Group): Pick<FlushReport, 'copy'> {
   const copy = node.copies.size > 0 ? node.copies.get(group.name) : undefined;
-  const coordinator = copy && node.domain && target.members[0] && nodeOf(node.domain, target.members[0].node);
-  return copy && coordinator?.capabilities.keepsRoster ? { copy } : {};
+  return copy ? { copy } : {};
 }
 
 /** The holders that may have a state for which the group waits. */

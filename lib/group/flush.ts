@@ -120,7 +120,7 @@ function report(node: Node, group: Group, { target, repeatDelay }: Flush): Flush
     hasState: replica.kind === 'present',
     waitsFor: replica.kind === 'transferring' ? { donor: replica.token.donor, view: replica.token.view } : null,
     inVain: repeatDelay >= flushRepeatEveryWay,
-    ...(group.durability ? { holdings: holdingsOf(node, group, group.durability) } : copyToReport(node, group, target)),
+    ...(group.durability ? { holdings: holdingsOf(node, group, group.durability) } : copyToReport(node, group)),
   };
 }
 

@@ -3,7 +3,7 @@
  * The runtime decides which member steps out (`actors/member/pace.ts`, `actors/member/durable/stalls.ts`).
  *
  * A notice travels in the flags of an ack vector, which flow control never blocks. So it may get lost, and it counts
- * only in its own view. Earlier releases ignore these flags.
+ * only in its own view.
  */
 import type { Notice } from '../events.js';
 import type { Rank } from '../ids.js';

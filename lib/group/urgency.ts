@@ -8,7 +8,7 @@
  * So the sender knows before the others that its last frame is stable. It tells them before it sends in another group:
  * otherwise a lock's next holder, or whoever it notifies, would regularly miss that write.
  *
- * Only the time of an ack vector depends on this, never its content. Earlier releases ignore the mark.
+ * Only the time of an ack vector depends on this, never its content.
  */
 import type { Millis, Rank } from '../ids.js';
 import { chainAckDelay, chainGapMax, chainsMax } from '../limits.js';
@@ -16,7 +16,7 @@ import { type Group, oweTo, type ViewState } from '../state/group.js';
 import type { Node } from '../state/node.js';
 import { audienceOf } from './addressing.js';
 import { finish } from '../links/outbox.js';
-import { knowWatermarks, sendWatermark } from './ack-aggregation.js';
+import { sendWatermark } from './ack-aggregation.js';
 
 /** True if this member's next frame continues a chain: it answers the delivery of its last, and nobody else sends. */
 function isChained({ now, options }: Node, group: Group, state: ViewState): boolean {
@@ -32,7 +32,7 @@ export function followChain(node: Node, group: Group, state: ViewState): boolean
     if (other === group) continue;
     const { current } = other;
     const isNews = current?.owesWatermark === true && !other.ended && node.now < current.ownDeliveredAt + chainAckDelay;
-    if (isNews && knowWatermarks(node, current)) {
+    if (isNews) {
       current.owesWatermark = false;
       sendWatermark(node, other, current);
       // a packet to all would leave first

@@ -6,8 +6,7 @@
  * since a busy process answers late. One quick echo proves that a node is near; the two then measure again only after a
  * timeout. A far node is measured periodically.
  *
- * An echo is: 0, a byte that is 1 in an answer, the time. Release 0.1.0 reads the 0 as a group that it does not have,
- * and skips the section. So its nodes count as near.
+ * An echo is: 0, a byte that is 1 in an answer, the time.
  */
 import { type Millis, type NodeId, incarnationOf } from '../ids.js';
 import { echoEvery, echoRepeat, echoSamples, echoesInVainMax, roundTripMax } from '../limits.js';

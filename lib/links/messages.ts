@@ -19,7 +19,7 @@ const servedPiece = struct({
 /** See {@link servedPiece}. */
 export type ServedPiece = Of<typeof servedPiece>;
 
-/** The payload of a `served` message, if it has one: who has left at the state's view. Earlier releases ignore it. */
+/** The payload of a `served` message, if it has one: who has left at the state's view. */
 export const departures = list(struct({ member: memberForm, cause: oneOf('left', 'failed', 'excluded') }), membersMax);
 
 /** A message on the reliable link between two nodes. Its payload follows it. */

@@ -24,7 +24,8 @@ import type { JoinOffer } from './peers.js';
 import { log, unicast, type Outputs, type Sender } from './outputs.js';
 import { versionFault } from './protocol.js';
 import { draw } from './random.js';
-import { oldPrecedenceOf } from './precedence.js';
+import { metadataFault, turnAway } from './releases.js';
+import { runningSizeOf } from './precedence.js';
 import { hasPublicKeys, nodeByIncarnation, nodeOf, profileOf } from './configuration.js';
 import type { Change, ConfigChange, Config, NodeInfo } from './configuration.js';
 import { mayMix, timesFault } from './timing.js';
@@ -51,7 +52,7 @@ export function invitationOf(m: Control, config: Config, { id, address }: NodeIn
     kind: 'invitation',
     domain: config.id,
     number: config.number,
-    size: oldPrecedenceOf(m),
+    size: runningSizeOf(m),
     proposer: id,
     address,
   };
@@ -107,7 +108,10 @@ export function onOffer(m: Control, from: Sender, message: ControlMessageOf<'off
       unicast(joiner, { kind: 'refusal', domain: m.config.id, why: 'it has taken its offer back' }, out);
     return;
   }
-  const denial = m.options.authorize({ ...joiner, kind: 'join', name: message.name, metadata: message.metadata });
+  const denial =
+    m.options.authorize({ ...joiner, kind: 'join', name: message.name, metadata: message.metadata }) ??
+    turnAway(m, message, now, out) ??
+    metadataFault([...m.config.nodes, message]);
   if (denial !== null) {
     m.admission.offers.delete(message.incarnation);
     unicast(joiner, { kind: 'refusal', domain: m.config.id, why: reasonOf(denial) }, out);
@@ -141,13 +145,13 @@ export function onOffer(m: Control, from: Sender, message: ControlMessageOf<'off
 
 /**
  * Passes an offer on to the members that the joiner has to hear (E8) and does not. Over TCP it knows only its seeds and
- * the proposer, and the others do not know its address. Release 0.2.0 would send the offer back.
+ * the proposer, and the others do not know its address.
  */
 function introduce(m: Control, config: Config, offer: ControlMessageOf<'offer'>, out: Outputs): void {
   if (!m.admission.excludedFrom.has(offer.address)) return;
   for (const node of config.nodes) {
     const isUnheard = node.id !== m.id && !m.suspects.has(node.id) && !offer.hears.includes(node.incarnation);
-    if (isUnheard && node.capabilities.keepsRoster) unicast(node, offer, out);
+    if (isUnheard) unicast(node, offer, out);
   }
 }
 

@@ -20,6 +20,7 @@ import {
   nodesMax,
   smallDomainMax,
 } from '../limits.js';
+import { isOversize } from '../wire/capabilities.js';
 import { invitationOf, membersHeard } from './admitting.js';
 import { jittered, multicast, wake, type Control } from './control.js';
 import { noteFirstOffer } from './detector.js';
@@ -35,6 +36,7 @@ import { log, unicast, type Outputs, type Sender } from './outputs.js';
 import { becomeJoining, end, endOrLeave, isOutside, type Joining, type Discovering } from './phase.js';
 import { versionMax } from './protocol.js';
 import { statedBy } from './quorum.js';
+import { shortenMetadata } from './releases.js';
 import { takeConfigSnapshot } from './restart/answering.js';
 import { createLedger } from './restart/ledger.js';
 import { keepsRoster, rosterOf } from './roster.js';
@@ -153,6 +155,7 @@ function bestDiscoveredDomain(m: Control): { id: DomainId; discoveredDomain: Dis
   let best: { id: DomainId; discoveredDomain: DiscoveredDomain } | null = null;
   for (const [id, discoveredDomain] of m.discoveredDomains) {
     if (discoveredDomain.contact === null || id !== (m.recovered?.config?.id ?? id)) continue;
+    if (discoveredDomain.hasOutdatedNode) continue;
     // a directory that is ahead of the running nodes could never enter their configuration
     if (m.recovered?.isOnDisk && discoveredDomain.strongerSince !== null && id === m.recovered.config?.id) continue;
     if (best === null || isBetter(id, discoveredDomain, best.id, best.discoveredDomain))
@@ -252,10 +255,10 @@ export function join(m: Control, phase: Joining, now: Millis, out: Outputs): voi
 }
 
 /** A node never enters an earlier configuration than its folder has voted in. */
-function whyNotIn({ recovered }: Control, { domain, seen }: Joining): string {
+function whyNotIn({ recovered, profile }: Control, { domain, seen }: Joining): string {
   return recovered?.config?.id === domain && recovered.config.number > seen
     ? 'not let in yet: the running nodes are behind this directory. If they run on a copy of it, such as a backup, stop them'
-    : 'not let in yet: the domain may have no quorum';
+    : `not let in yet: the domain may have no quorum${isOversize(profile.metadata) ? `; ${shortenMetadata}` : ''}`;
 }
 
 function offerOf(m: Control, { domain, seen, proof }: Joining, now: Millis): ControlMessageOf<'offer'> {

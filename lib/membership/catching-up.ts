@@ -128,7 +128,7 @@ function supply(m: Control, config: Config, to: Sender, peer: Peer, out: Outputs
   const member = nodeByIncarnation(config, to.incarnation) !== undefined;
   peer.pushes += 1;
   const isAgain = peer.pushes > datagramsInVain;
-  if (peer.tag === 0 && member) unicast(replyTo(m, to), welcomeOf(m, config, to), out, isAgain);
+  if (peer.tag === 0 && member) unicast(replyTo(m, to), welcomeOf(m, config), out, isAgain);
   else answer(m, config, to, peer.number, out, isAgain);
 }
 
@@ -151,14 +151,10 @@ function answer(m: Control, config: Config, to: Sender, after: ConfigNumber, out
   else unicast(replyTo(m, to), { kind: 'forgotten', domain: config.id, number: config.number, member }, out, isAgain);
 }
 
-/**
- * The configuration for a node that was just let in, with the configuration changes that led to it, and the ledger if
- * the node can read it.
- */
-export function welcomeOf(m: Control, config: Config, to: Sender): ControlMessageOf<'welcome' | 'config-snapshot'> {
+/** The configuration for a node that was just let in, with the changes that led to it, and the ledger. */
+export function welcomeOf(m: Control, config: Config): ControlMessageOf<'welcome' | 'config-snapshot'> {
   const { ledger } = m;
-  const isLater = nodeByIncarnation(config, to.incarnation)?.capabilities.keepsLedger;
-  if (isLater && !isBlank(ledger)) return { kind: 'config-snapshot', config, configChanges: tail(m.log), ledger };
+  if (!isBlank(ledger)) return { kind: 'config-snapshot', config, configChanges: tail(m.log), ledger };
   return { kind: 'welcome', config, configChanges: tail(m.log) };
 }
 

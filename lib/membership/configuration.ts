@@ -238,11 +238,6 @@ export function hasFolder({ capabilities }: Profile): boolean {
   return capabilities.hasFolder;
 }
 
-/** True if the node runs a later release than 0.1.0. */
-export function keepsLedger({ capabilities }: Profile): boolean {
-  return capabilities.keepsLedger;
-}
-
 /** True if a node has the name or the address of an earlier one. That one has ended, or lives on as this node. */
 export function succeeds(node: Pick<NodeInfo, 'name' | 'address'>, { id, address }: Seat): boolean {
   return node.name === nameOf(id) || node.address === address;

@@ -123,6 +123,7 @@ export function createControl(options: ControlOptions, now: Millis): Control {
     },
     requests: new Map(),
     admission: {
+      outdatedToldAt: -Infinity,
       soughtAt: -Infinity,
       offers: new Map(),
       withdrawn: new Map(),

@@ -19,13 +19,13 @@ import type { Millis, NodeId } from '../ids.js';
 import { pollsUnnamedMax } from '../limits.js';
 import { wake, type Control } from './control.js';
 import { confirmsDeaths } from './quorum.js';
-import { keepsLedger, nodeOf, type Config } from './configuration.js';
+import { nodeOf, type Config } from './configuration.js';
 
-/** Follows a new configuration. It is *relayed* if it has many nodes, all of one machine, and none of release 0.1.0. */
+/** Follows a new configuration. It is *relayed* if it has many nodes, all of one machine. */
 export function followInExemptions({ id, options, relay }: Control, config: Config): void {
   const { nodes, number } = config;
   relay.succeededBy = null;
-  if (nodes.length <= options.relayAbove || !confirmsDeaths(config) || !nodes.every(keepsLedger)) {
+  if (nodes.length <= options.relayAbove || !confirmsDeaths(config)) {
     relay.since = null;
   } else if (relay.since === null) {
     relay.since = number;
@@ -58,7 +58,6 @@ function mayEndExemptions({ instance, options, relay }: Control, { nodes }: Conf
   if (changes === undefined) return false;
   const gone = changes.flatMap((change) => (change.kind === 'leave' || change.kind === 'exclude' ? [change.node] : []));
   if (nodes.length - gone.length <= options.relayAbove) return true;
-  if (changes.some((change) => change.kind === 'join' && !keepsLedger(change))) return true;
   // the heartbeats of all would hold up a takeover, so its new watchers wait for them
   return gone.some((id) => id === nodes[0]?.id) && now >= (relay.succeededBy ??= now + options.heartbeat);
 }

@@ -121,7 +121,7 @@ const group = struct({
   view: uint<ViewId>(),
   members: list(struct({ rank: uint(nodesMax - 1), joined: number }), nodesMax),
 });
-/** A configuration. `form` is its kind of quorum, plus 2 if a roster follows. Releases without rosters reject that. */
+/** A configuration. `form` is its kind of quorum, plus 2 if a roster follows. */
 const table = struct({
   id: domain,
   number,

@@ -16,7 +16,7 @@ import { isExempt } from './exemptions.js';
 import { isNeeded } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
 import { unicast, type Outputs, type Sender } from './outputs.js';
-import { rankingOf, precedenceOf, oldPrecedenceOf } from './precedence.js';
+import { rankingOf, precedenceOf, runningSizeOf } from './precedence.js';
 import type { Config } from './configuration.js';
 
 /** A heartbeat as of now. */
@@ -26,7 +26,7 @@ export function heartbeatOf(m: Control, now: Millis): ControlMessageOf<'heartbea
     .filter(({ id }) => m.suspects.has(id) && !isNeeded(m, config, id))
     .map((node) => node.incarnation);
   const lag = Math.min(lagMax, lagOf(m.detector, now));
-  const said = { domain: config.id, number: config.number, size: oldPrecedenceOf(m), suspected, lag };
+  const said = { domain: config.id, number: config.number, size: runningSizeOf(m), suspected, lag };
   return { kind: 'heartbeat', ...said, strangers: strangersHeard(m, now), ...rankingOf(m, config, now) };
 }
 
@@ -61,7 +61,7 @@ export function beatAlong(m: Control, now: Millis): void {
 
 /**
  * A node of this domain that is not in the configuration has sent its heartbeat. If it departs, it waits to see the
- * configuration in the packets of the others, and release 0.1.0 reads no polls.
+ * configuration in the packets of the others, and the polls of the oldest may not reach it.
  */
 export function beatBack(m: Control, from: Sender, number: ConfigNumber, now: Millis, out: Outputs): void {
   if (number <= (m.config?.number ?? 0) && isSilent(m, now)) unicast(replyTo(m, from), heartbeatOf(m, now), out);

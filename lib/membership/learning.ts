@@ -21,8 +21,8 @@ import { confirmsDeaths, isQuorum, votersOf } from './quorum.js';
 import { forgetReleases, reconsider } from './requesting.js';
 import { dropRound } from './restart/recovered-state.js';
 import { followInLedger } from './restart/ledger.js';
-import { mayHaveUntoldWrites } from './precedence.js';
-import { isLarge, keepsLedger, nodeOf, type ConfigChange, type Config, type NodeInfo } from './configuration.js';
+import { stepsOut } from './releases.js';
+import { isLarge, nodeOf, type ConfigChange, type Config, type NodeInfo } from './configuration.js';
 import { updateLivenessConnections } from './liveness-connections.js';
 import { followTimes } from './timing.js';
 
@@ -39,7 +39,7 @@ export function enter(
   noteNewVote(m, now);
   m.log.push(...configChanges);
   m.learner.establishedFrom = m.discoveredDomains.get(config.id)?.isEstablished ? -Infinity : now + lastResort(m);
-  m.isWritten ||= m.discoveredDomains.get(config.id)?.precedence?.isWritten === true || mayHaveUntoldWrites(m, config);
+  m.isWritten ||= m.discoveredDomains.get(config.id)?.precedence?.isWritten === true;
   m.discoveredDomains.delete(config.id);
   const { instance, recovered } = m;
   moveTo(m, config, config.nodes, now);
@@ -47,6 +47,7 @@ export function enter(
   if (recovered?.config?.number === config.number) m.instance = instance;
   followInLedger(m.ledger, config, config);
   m.ledger.ended = m.ledger.ended.filter((id) => id !== config.id);
+  if (stepsOut(m, config, !m.profile.capabilities.isReturning, out)) return;
   out.push({ kind: 'installed', config, configChange: null }, { kind: 'joined' });
   log(out, 'info', 'in the domain', { founding: config.id, number: config.number, size: config.nodes.length });
   updateLivenessConnections(m, out);
@@ -70,6 +71,7 @@ export function learn(m: Control, configChange: ConfigChange, now: Millis, out: 
     updateLivenessConnections(m, out);
     return;
   }
+  if (stepsOut(m, config, false, out)) return;
   log(out, 'info', 'decree', {
     number: configChange.number,
     changes: configChange.changes.length,
@@ -77,18 +79,10 @@ export function learn(m: Control, configChange: ConfigChange, now: Millis, out: 
   });
   out.push({ kind: 'installed', config, configChange });
   sayGoodbye(m, before, configChange, now, out);
-  if (m.ledger.groupRecords.size > 0 && !before.nodes.every(keepsLedger)) giveLedger(m, config, out);
   updateLivenessConnections(m, out);
   const touched = groupsTouchedBy(configChange);
   // the ledger may have heard of more durable groups since the last configuration change
   reconsider(m, touched && [...touched, ...m.ledger.groupRecords.keys()], now, out);
-}
-
-/** A node of release 0.1.0 may have let the joiners in, and gives them no ledger. */
-function giveLedger({ log: known, ledger }: Control, config: Config, out: Outputs): void {
-  for (const joiner of joinersOf(config).filter(keepsLedger)) {
-    unicast(joiner, { kind: 'config-snapshot', config, configChanges: tail(known), ledger }, out, true);
-  }
 }
 
 /** The nodes that are new in this configuration. */

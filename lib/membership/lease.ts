@@ -36,16 +36,11 @@ export function wantLease(m: Control, now: Millis): boolean {
 }
 
 /**
- * Nodes of earlier releases grant nothing, and among many nodes the grants would cost too much. The process of a vacant
- * seat may propose in a recovery round (Q2), although it is in no configuration and so has granted nothing.
+ * Among many nodes the grants would cost too much. The process of a vacant seat may propose in a recovery round (Q2),
+ * although it is in no configuration and so has granted nothing.
  */
 function allowsLeases({ lease }: Control, config: Config): boolean {
-  if (lease.closedIn === config.number || isLarge(config) || (config.roster?.vacant.length ?? 0) > 0) return false;
-  return config.nodes.length === 1 || config.nodes.every(knowsLeases);
-}
-
-function knowsLeases({ capabilities }: Pick<NodeInfo, 'capabilities'>): boolean {
-  return capabilities.keepsRoster;
+  return lease.closedIn !== config.number && !isLarge(config) && (config.roster?.vacant.length ?? 0) === 0;
 }
 
 /** How long a holder counts a grant. A new lineage waits for no grant, only for a timeout of silence. */
@@ -111,12 +106,10 @@ export function noteProposal(m: Control, config: Config, configChange: ConfigCha
 }
 
 /**
- * The nodes whose leases a change could break. A node of an earlier release would exclude anybody without a wait. Only
- * the operating system can prove a death: a refused connection may come from a firewall.
+ * The nodes whose leases a change could break. Only the operating system can prove a death: a refused connection may
+ * come from a firewall.
  */
 function endangeredBy(m: Control, config: Config, { changes }: ConfigChange): readonly NodeInfo[] {
-  if (changes.some((change) => change.kind === 'join' && !knowsLeases(change)) && config.nodes.every(knowsLeases))
-    return config.nodes;
   return changes.flatMap((change) => {
     const node = change.kind === 'exclude' && !change.dead ? nodeOf(config, change.node) : undefined;
     return node && m.peers.get(node.incarnation)?.death === undefined ? [node] : [];
@@ -125,7 +118,7 @@ function endangeredBy(m: Control, config: Config, { changes }: ConfigChange): re
 
 /** When a node's lease ends at the latest. One that does not know of this node needs no grant of it. */
 function leaseEndOf(m: Control, config: Config, node: NodeInfo): Millis {
-  if (node.id === m.id || !config.nodes.some(knowsLeases)) return -Infinity;
+  if (node.id === m.id) return -Infinity;
   const peer = m.peers.get(node.incarnation);
   const joined = nodeOf(config, m.id)?.joined ?? Infinity;
   const knowsMe = node.joined >= joined || (peer?.tag === domainTag(config.id) && peer.number >= joined);

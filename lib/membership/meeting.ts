@@ -7,16 +7,17 @@
  */
 import type { DomainId, Millis } from '../ids.js';
 import { heartbeatsHeardFor, discoveredDomainsMax } from '../limits.js';
-import { isPartitionable } from '../wire/capabilities.js';
+import { isOutdatedNode } from '../wire/capabilities.js';
 import { holdUntil } from './backoff.js';
 import { wake, type Control } from './control.js';
+import { isComponent } from './domain-ids.js';
 import { believedProposer, isQuorate } from './suspicion.js';
 import type { ControlMessageOf, Ranking } from './messages.js';
 import type { DiscoveredDomain, Precedence } from './peers.js';
 import { log, type Outputs } from './outputs.js';
 import { endOrLeave, isOutside, noteDomainHeard } from './phase.js';
 import { votersOf } from './quorum.js';
-import { endLineage, giveWay, holdsOut } from './restart/ending.js';
+import { endLineage, giveWay } from './restart/ending.js';
 import type { Presence } from './restart/recovered-state.js';
 import { knownConfig } from './restart/votes.js';
 import { outranks, precedenceOf, winsOver } from './precedence.js';
@@ -32,14 +33,13 @@ export function noteDomain(
   now: Millis,
 ): DiscoveredDomain | null {
   const { domain, number, size } = message;
-  const { precedence, isEstablished, hasDurableGroups = false }: Ranking = message.kind === 'heartbeat' ? message : {};
-  // an invitation says nothing but the size, and so may a heartbeat of an earlier release
-  const isBare =
-    message.kind === 'invitation' || (!precedence && isEstablished === undefined && !message.strangers.length);
+  const { precedence, isEstablished }: Ranking = message.kind === 'heartbeat' ? message : {};
+  // an invitation says nothing but the size
+  const isBare = message.kind === 'invitation';
   noteDomainHeard(m, now);
   const discoveredDomain =
     m.discoveredDomains.get(domain) ??
-    (m.discoveredDomains.size < discoveredDomainsMax ? createDiscoveredDomain(number, now) : null);
+    (m.discoveredDomains.size < discoveredDomainsMax ? createDiscoveredDomain(m, message, now) : null);
   if (discoveredDomain === null) return null;
   m.discoveredDomains.set(domain, discoveredDomain);
   discoveredDomain.heardAt = now;
@@ -47,8 +47,8 @@ export function noteDomain(
   // nodes that are cut off from the rest of their domain say 0, which tells nothing of the rest
   if (size > 0) Object.assign(discoveredDomain, { size, runningAt: now, runningIn: number });
   // if one of its nodes says so, that counts for all
-  discoveredDomain.isEstablished ||= isEstablished ?? discoveredDomain.isEstablished;
-  discoveredDomain.hasDurableGroups ||= hasDurableGroups;
+  discoveredDomain.isEstablished ||= isEstablished === true;
+  if (!isBare) discoveredDomain.hasOutdatedNode = !precedence && !isComponent(domain);
   if (!isBare && (size > 0 || !isRunning(m, discoveredDomain, now))) discoveredDomain.precedence = precedence ?? null;
   const config = knownConfig(m);
   if (config === null) return discoveredDomain;
@@ -65,7 +65,12 @@ export function noteDomain(
   return discoveredDomain;
 }
 
-function createDiscoveredDomain(number: number, now: Millis): DiscoveredDomain {
+function createDiscoveredDomain(
+  m: Control,
+  { domain, number }: ControlMessageOf<'heartbeat' | 'invitation'>,
+  now: Millis,
+): DiscoveredDomain {
+  const left = m.profile.capabilities.isReturning ? knownConfig(m) : null;
   return {
     size: 0,
     number,
@@ -76,8 +81,8 @@ function createDiscoveredDomain(number: number, now: Millis): DiscoveredDomain {
     strongerSince: null,
     strongerAt: -Infinity,
     precedence: null,
-    isEstablished: null,
-    hasDurableGroups: false,
+    isEstablished: false,
+    hasOutdatedNode: left?.id === domain && left.nodes.some(isOutdatedNode),
   };
 }
 
@@ -91,7 +96,8 @@ function goesOnInstead(m: Control, config: Config, id: DomainId, other: Discover
   if (isIntruding(m, config, id, other, now)) return true;
   if (id === config.id) return false;
   const own = precedenceOf(m, config, now);
-  if (own === null || other.precedence === null) return m.config !== null && winsOver(m, config.id, id, other, now);
+  if (own === null) return m.config !== null && winsOver(m, config.id, id, other, now);
+  if (other.precedence === null) return false;
   if (!isRunning(m, other, now) && isBesideThePoint(m, id, own)) return false;
   return outranks(id, other.precedence, config.id, own);
 }
@@ -117,7 +123,7 @@ function isOtherHistory(m: Control, config: Config, id: DomainId, other: Discove
   if (!m.recovered?.isOnDisk || m.recovered.incarnations.length === 0 || m.profile.capabilities.isReturning)
     return false;
   if (id === config.id) return other.runningIn < config.number;
-  return m.isWritten && (other.precedence?.isWritten ?? other.hasDurableGroups);
+  return m.isWritten && other.precedence?.isWritten === true;
 }
 
 /**
@@ -172,12 +178,10 @@ export function yieldToStronger(m: Control, now: Millis, out: Outputs): void {
     if (!goesOnInstead(m, config, id, other, now) || (id !== config.id && own && isRunning(m, own, now))) continue;
     if (m.config === null && isOtherHistory(m, config, id, other) && !mayBeSibling(m, config, id))
       return refuseDirectory(m, config, id, out);
-    const isJudged = other.precedence !== null && precedenceOf(m, config, now) !== null;
-    if (!isJudged && holdsOut(m, config.id, id, now)) continue;
     const size = other.precedence?.nodes ?? other.size;
     const why = `the domain ${id} of the same name${size > 0 ? `, with ${size} nodes,` : ''} goes on instead of ${config.id}`;
     if (isIntruding(m, config, id, other, now)) log(out, 'warn', `${why}; the logs in this directory join it`);
-    else tellLoss(m, config, why, isJudged, out);
+    else tellLoss(m, config, why, out);
     return giveWay(m, config, why, out);
   }
 }
@@ -199,17 +203,13 @@ function isSuperseded(m: Control, config: Config, other: DiscoveredDomain, now: 
   return isFirst && precedenceOf(m, config, now)?.nodes === 0;
 }
 
-function tellLoss(m: Control, config: Config, why: string, isJudged: boolean, out: Outputs): void {
-  const loses =
-    config.groups.size === 0 || [...config.groups.values()].some(({ settings }) => !isPartitionable(settings));
+function tellLoss(m: Control, config: Config, why: string, out: Outputs): void {
   if (m.isWritten && (m.complete || m.config === null))
     log(
       out,
       'error',
       `${why}; both have confirmed writes, and those of ${config.id} are set aside${votersOf(config) > 0 ? '' : `. ${remedy}`}`,
     );
-  else if (loses && !isJudged)
-    log(out, 'warn', `${why}; of a group that both have, the state of ${config.id} is dropped`);
   else log(out, m.complete ? 'warn' : 'info', why);
 }
 

@@ -17,6 +17,7 @@
  * | failure detection | `detector.ts`, `suspicion.ts`, `heartbeat.ts`, `liveness-connections.ts`, `relaying.ts` |
  * | going on without a quorum | `restart/`, `forcing.ts`, `sole-survivor.ts` |
  * | two lineages of one domain | `meeting.ts`, `precedence.ts` |
+ * | nodes of other releases | `protocol.ts`, `releases.ts` |
  */
 import { assert, assertNever } from '../assert.js';
 import { incarnationOf, type ConfigNumber, type Millis } from '../ids.js';
@@ -45,6 +46,7 @@ import type { Outputs, Sender } from './outputs.js';
 import { noteDomainHeard } from './phase.js';
 import { onBallot, onVote, propose } from './proposing.js';
 import { alarm, answer, onAlarm, onAnswer, onPoll, poll } from './relaying.js';
+import { avoidOutdated } from './releases.js';
 import { onGroupRefusal, request, reviewHolders } from './requesting.js';
 import { fetchSuccessor, receiveRestart, tellSurvivor } from './restart/answering.js';
 import { runRecoveryRound } from './restart/recovery-round.js';
@@ -225,6 +227,7 @@ function onHeartbeat(
  * Does what is due. The caller calls this at {@link nextTick} or later. `behind`: the caller still has packets to read.
  */
 export function tick(m: Control, now: Millis, out: Outputs, behind = false): void {
+  if (m.phase.kind !== 'over') avoidOutdated(m, now, out);
   if (m.phase.kind === 'over') return;
   awaken(m, now, out);
   // a tick comes at least this often, so that this process can tell its own pauses from the silence of others

@@ -42,26 +42,23 @@ const spelledHeartbeat = struct({
   strangers: list(incarnation, nodesMax),
 });
 
-/** What a heartbeat says of its domain's precedence (`precedence.ts`). Earlier releases say less, or nothing. */
+/** What a heartbeat says of its domain's precedence (`precedence.ts`). */
 export interface Ranking {
+  /** A component states none. Nor does a domain that has an outdated node (`releases.ts`). */
   readonly precedence?: Precedence | undefined;
   /** True if the domain has lasted for ten timeouts. */
   readonly isEstablished?: boolean;
-  /** True if it has durable groups. */
-  readonly hasDurableGroups?: boolean;
 }
 
 /** A heartbeat has one form for ever. So its ranking travels among the strangers, as numbers that no node has. */
 const unestablished = Number.MAX_SAFE_INTEGER;
 const established = unestablished - 1;
-const durability = unestablished - 2;
 const firstScore = unestablished - 2 ** 16;
 
 const heartbeat: WireCodec<Of<typeof spelledHeartbeat> & Ranking> = {
   write: (w, value) => {
     const ranking = value.precedence ? [firstScore + scoreOf(value.precedence)] : [];
     if (value.isEstablished !== undefined) ranking.push(value.isEstablished ? established : unestablished);
-    if (value.hasDurableGroups) ranking.push(durability);
     spelledHeartbeat.write(w, { ...value, strangers: [...ranking, ...value.strangers].slice(0, nodesMax) });
   },
   read: (r) => {
@@ -75,7 +72,6 @@ const heartbeat: WireCodec<Of<typeof spelledHeartbeat> & Ranking> = {
       ...((said.includes(established) || said.includes(unestablished)) && {
         isEstablished: said.includes(established),
       }),
-      ...(said.includes(durability) && { hasDurableGroups: true }),
     };
   },
 };
@@ -164,7 +160,7 @@ const inward = {
 
 const who = withCapabilities(struct({ ...profileFields, rules }));
 
-/** The messages of domains in which nodes have folders: see `restart/`. Release 0.1.0 drops them. */
+/** The messages of domains in which nodes have folders: see `restart/`. */
 const restart = {
   /** To all: I have restarted with this configuration; who is there? With `attempt`, to one: promise or vote. */
   call: struct({ domain, number, who, attempt: nullable(struct({ ballot, configChange: nullable(configChange) })) }),
@@ -188,7 +184,7 @@ const restart = {
   ended: struct({ domain }),
 } as const;
 
-/** Signs of life that the oldest node relays: see `relaying.ts`. Nobody sends them beside a node of release 0.1.0. */
+/** Signs of life that the oldest node relays: see `relaying.ts`. */
 const relayed = {
   /** To all: who is there? These nodes have answered these polls, in these configurations. */
   poll: struct({
@@ -202,7 +198,7 @@ const relayed = {
   alarm: struct({ domain, suspected: list(incarnation, nodesMax) }),
 } as const;
 
-/** Leases: see `lease.ts`. Nobody asks for one beside a node of release 0.2.0 or earlier. */
+/** Leases: see `lease.ts`. */
 const leasing = {
   /** To all: do not exclude me for a while. `askedAt` is the time by my clock. */
   'lease-request': struct({ domain, number, askedAt: uint() }),

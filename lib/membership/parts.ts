@@ -62,6 +62,8 @@ export interface Want {
 export interface Admission {
   /** When this node last heard another one that looks for a domain. */
   soughtAt: Millis;
+  /** When the log last told of an outdated node (`releases.ts`). */
+  outdatedToldAt: Millis;
   readonly offers: Map<Incarnation, JoinOffer>;
   /** The nodes that have withdrawn their offers, and when. Earlier offers of theirs may still arrive. */
   readonly withdrawn: Map<Incarnation, Millis>;

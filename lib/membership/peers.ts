@@ -9,6 +9,8 @@ export interface Peer extends LivenessSignals {
   address: string;
   /** Set once the log says that the node's death does not count. */
   isDeathLogged?: true;
+  /** When this node first refused it for its release. */
+  turnedAwayAt?: Millis;
   /** The tag of the node's domain; 0 while no domain of it is known. An incarnation is never in two domains. */
   tag: number;
   /** The highest configuration number that the node has shown. */
@@ -85,12 +87,12 @@ export interface DiscoveredDomain {
   /** When one of its nodes last said that it is in touch with a quorum, and in which configuration. */
   runningAt: Millis;
   runningIn: ConfigNumber;
-  /** Null if its nodes do not say. */
+  /** Null before its first heartbeat, and for a component. */
   precedence: Precedence | null;
-  /** True if the domain has lasted for ten timeouts. Null if its nodes do not say. */
-  isEstablished: boolean | null;
-  /** True if the domain has durable groups. */
-  hasDurableGroups: boolean;
+  /** True if the domain has lasted for ten timeouts. */
+  isEstablished: boolean;
+  /** True if it has a node beside which this one cannot run (`releases.ts`). */
+  hasOutdatedNode: boolean;
   /** Since when that domain has had precedence over this node's own, not counting long silences; null if it has not. */
   strongerSince: Millis | null;
   /** When that domain last showed that it has precedence; -Infinity if it never has. */

@@ -29,6 +29,7 @@ import { noteProposal } from './lease.js';
 import type { ControlMessageOf } from './messages.js';
 import { unicast, type Outputs, type Sender } from './outputs.js';
 import { canDecide } from './quorum.js';
+import { refusesFirst } from './releases.js';
 import { isBlank } from './restart/ledger.js';
 import { ageRank, nodeByIncarnation, type ConfigChange, type Config } from './configuration.js';
 
@@ -117,6 +118,7 @@ export function onBallot(
 ): void {
   const config = configToVoteIn(m, from, message, now, out);
   if (config === null || (message.kind === 'accept' && message.configChange.number !== message.number)) return;
+  if (message.kind === 'accept' && refusesFirst(m, config, message.configChange, now, out)) return;
   const { promised, accepted } = m.instance.acceptor;
   const { number, ballot } = message;
   const reply = { domain: config.id, number, ballot };
@@ -198,10 +200,9 @@ function countVotes(m: Control, config: Config, now: Millis, out: Outputs): void
 function welcomeJoiners(m: Control, now: Millis, out: Outputs): void {
   const config = must(m.config, 'the state that was decided');
   const joiners = joinersOf(config);
-  const [, second] = joiners;
-  const isOneForAll = second !== undefined && isBlank(m.ledger) && roughBytes(config) < messageBytesMax;
-  if (isOneForAll) multicast(m, welcomeOf(m, config, second), now, out);
-  else for (const joiner of joiners) unicast(joiner, welcomeOf(m, config, joiner), out);
+  const isOneForAll = joiners.length > 1 && isBlank(m.ledger) && roughBytes(config) < messageBytesMax;
+  if (isOneForAll) multicast(m, welcomeOf(m, config), now, out);
+  else for (const joiner of joiners) unicast(joiner, welcomeOf(m, config), out);
 }
 
 function roughBytes(config: Config): number {

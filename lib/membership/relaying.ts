@@ -36,7 +36,7 @@ export function poll(m: Control, now: Millis, out: Outputs): void {
     relay.pollAt = now + m.options.heartbeat;
     const round = (relay.polls.at(-1)?.round ?? 0) + 1;
     remember(relay.polls, { round, at: now });
-    // nodes outside the domain need heartbeats, and those of release 0.1.0 read no further than the poll
+    // nodes outside the domain need heartbeats
     m.beats.news ||= m.beats.lastHeartbeat < now;
     beat(m, now, out);
     multicast(m, { kind: 'poll', domain: config.id, round, answers: takeAnswers(m) }, now, out);

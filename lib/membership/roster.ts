@@ -8,11 +8,12 @@
  * - An excluded node may live on with the states of its groups. It is a *holder* until it is back or known to be dead,
  *   and none of these groups begins from its initial state meanwhile (H1, `last-copy.ts`).
  *
- * Earlier releases know no roster, so a configuration has none while it, or the one before it, has such a node.
+ * Votes on disk may name nodes of release 0.2.0, which knew no roster. A configuration has none while it, or the one
+ * before it, names such a node.
  */
 import type { NodeId } from '../ids.js';
 import { nodesMax } from '../limits.js';
-import { isPartitionable, isDurable } from '../wire/capabilities.js';
+import { hasTraits, isPartitionable, isDurable } from '../wire/capabilities.js';
 import { isComponent } from './domain-ids.js';
 import { isVoter, statedBy, votersOf } from './quorum.js';
 import { succeeds } from './configuration.js';
@@ -30,7 +31,7 @@ export function seatsOf({ nodes, roster }: Config): readonly Seat[] {
 
 /** True if all nodes of a domain can keep a roster. A component keeps none. */
 export function keepsRoster({ id, nodes }: Pick<Config, 'id' | 'nodes'>): boolean {
-  return !isComponent(id) && nodes.every(({ capabilities }) => capabilities.keepsRoster);
+  return !isComponent(id) && nodes.every(hasTraits);
 }
 
 /** True if a group's state exists only in the memory of its members, and is never merged with another. */
@@ -50,7 +51,7 @@ export function asHolder(
   return names.length === 0 ? [] : [{ id, address, bootstrapper, last, groups: names }];
 }
 
-/** The change that releases a holder: the exclusion of a node that is out already. Earlier releases ignore it. */
+/** The change that releases a holder: the exclusion of a node that is out already. */
 export function releaseOf(node: NodeId): Exclusion {
   return { kind: 'exclude', node, cause: 'failed', dead: true };
 }
@@ -68,7 +69,7 @@ export function rosterAfter(
   return rosterOf({ voters, vacant, holders: holders.slice(-nodesMax) });
 }
 
-/** A roster, or none if it says nothing. A configuration without one has the form that all releases read. */
+/** A roster, or none if it says nothing. */
 export function rosterOf(roster: Roster): Roster | undefined {
   return roster.voters > 0 || roster.holders.length > 0 ? roster : undefined;
 }

@@ -7,8 +7,8 @@
  * - Where deaths are confirmed, a node waits for another at least for *that one's* timeout. So no node is suspected for
  *   a stall that is too short for itself to notice (`deaths.ts`).
  *
- * A node of an earlier release does neither, and has the bootstrapper's times. Where deaths are confirmed, it can only
- * be in a domain whose nodes all have those.
+ * Long metadata may leave no room for the times. Where deaths are confirmed, such a node must have the bootstrapper's
+ * times, and can only be in a domain whose nodes all have those.
  */
 import type { Times } from '../wire/capabilities.js';
 import type { Control } from './control.js';
@@ -46,7 +46,7 @@ export function timesFault(config: Config, joiner: Claimant, own: Times): string
   return (
     `the domain's detector has a heartbeat of ${other.heartbeat} ms and a timeout of ${other.timeout} ms, ` +
     `this node ${own.heartbeat} ms and ${own.timeout} ms: with the quorum 'verified-deaths' all nodes have to have the same ` +
-    `as the founder (${rules.heartbeat} ms and ${rules.timeout} ms) while one runs an earlier release; upgrade all first`
+    `as the founder (${rules.heartbeat} ms and ${rules.timeout} ms) while one has no room to state them; shorten its metadata`
   );
 }
 

@@ -24,7 +24,7 @@ export function formerNodeOf({ membership, copies }: Node, isDisplaced: boolean)
 export function keepCopy(node: Node, group: Group): void {
   const { current, replica, leaving, settings } = group;
   if (!node.domain || !current || replica.kind !== 'present' || leaving !== 'no') return;
-  if (!isVolatile(settings) || !node.membership.profile.capabilities.keepsRoster) return;
+  if (!isVolatile(settings)) return;
   const deliveries = current.isQuiet ? [] : restOf(node, group, current);
   for (const item of deliveries) if (item.request) noteServed(group, item);
   if (deliveries.length > 0) pass(node, group, { kind: 'rest', deliveries });

@@ -1,7 +1,6 @@
 /** During a partition: when a node without a quorum forms a minority component, looks for one, or ends its own. */
 import type { Millis } from '../ids.js';
 import { isQuorate } from '../membership/membership.js';
-import { keepsLedger } from '../membership/configuration.js';
 import { isPartitionable } from '../wire/capabilities.js';
 import type { Config } from '../membership/configuration.js';
 import type { Component } from '../state/partition.js';
@@ -154,7 +153,7 @@ function splitOffInTurn(node: Node, core: Node): boolean {
   }
   partition.lackingSince ??= now;
   const members = membersIn(domain);
-  const heard = domain.nodes.filter((one) => one.id === self || (!membership.suspects.has(one.id) && keepsLedger(one)));
+  const heard = domain.nodes.filter((one) => one.id === self || !membership.suspects.has(one.id));
   const elders = heard
     .slice(
       0,

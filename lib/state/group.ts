@@ -70,8 +70,6 @@ export interface Sent {
 
 /** A member's state for ack aggregation in a large view: see `group/ack-aggregation.ts`. */
 export interface AckAggregation {
-  /** True if all members can read stable watermarks, and the group is not durable. */
-  readonly isPossible: boolean;
   /** True if the sequencer has asked for this member's ack vector. */
   isAsked: boolean;
   /** Answers to the sequencer since the stable watermark last rose. */

@@ -4,6 +4,7 @@ import type { WallTime } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
 import { letIn } from '../membership/authorizing.js';
 import { versions } from '../membership/protocol.js';
+import { laterMark, traitsMark } from '../wire/capabilities.js';
 import type { FormerIncarnation, ControlOptions } from '../membership/options.js';
 import type { MemoryCopy } from '../wire/flush-messages.js';
 
@@ -65,7 +66,7 @@ export const defaults = {
   minimumNodes: 1,
   weight: 1,
   process: '',
-  metadata: '',
+  metadata: `{}${traitsMark({ voters: 0, isReturning: false })}${laterMark}`,
   publicKey: '',
   versions,
   authorize: letIn,

@@ -1,13 +1,12 @@
 /**
- * Capabilities: what a node or a group can do that release 0.1.0 did not know of.
+ * Capabilities: a node's release and options, and the kind of a group.
  *
  * The packet format has no fields for them. So they travel inside texts that every release passes on unchanged, and
  * only this file knows how:
  *
  * - A node's capabilities are white space around its metadata, which is JSON: times, then the JSON, then traits, then a
  *   final mark. The decoder puts them into the field `capabilities`, and the protocol reads only that.
- * - A group's capabilities are a suffix of its codec's name. So a node of 0.1.0 stays in the domain, and cannot join
- *   such a group.
+ * - A group's capabilities are a suffix of its codec's name.
  */
 
 import type { Millis } from '../ids.js';
@@ -44,7 +43,7 @@ const thisRelease = 4;
 /** The first release whose nodes state traits. */
 const firstWithTraits = 3;
 
-/** Ends the metadata, which is JSON, of every node later than release 0.1.0. */
+/** Ends the metadata, which is JSON. */
 export const laterMark = ' ';
 /** Ends the metadata of a node that keeps its votes on disk. */
 export const folderMark = `\t${laterMark}`;
@@ -112,6 +111,26 @@ export function traitsMark(
 export function asReturning(metadata: string): string {
   const { voters, release } = capabilitiesOf(metadata);
   return metadata.replace(traitsPattern, () => traitsMark({ voters, isReturning: true }, release));
+}
+
+/** A node, as far as it has capabilities. */
+interface Capable {
+  readonly capabilities: Capabilities;
+}
+
+/** True if the node's release is older than the one before this. */
+export function isOutdatedNode({ capabilities }: Capable): boolean {
+  return capabilities.release < thisRelease - 1;
+}
+
+/** True if the node states traits, and so keeps a roster. Votes on disk may name nodes that do not. */
+export function hasTraits({ capabilities }: Capable): boolean {
+  return capabilities.release >= firstWithTraits;
+}
+
+/** True if the node reads metadata that {@link isOversize}. */
+export function readsOversize({ capabilities }: Capable): boolean {
+  return capabilities.release > firstWithTraits;
 }
 
 /** True if metadata with its marks is longer than release 0.3.0 reads. */

@@ -5,10 +5,7 @@ import type { Of } from './schema.js';
 const nothing = struct({});
 const ofChannel = struct({ channel: uint(0xffff_ffff) });
 
-/**
- * How such a message is written and read. Only `tap` goes to earlier releases. They take its first byte for the id of a
- * group, which is never 0, and drop it.
- */
+/** How such a message is written and read. */
 export const routingMessage = union({
   /** The sender has an inspector, and wants a copy of all groups' packets for a while. */
   tap: nothing,

@@ -78,10 +78,10 @@ test('after a rolling change of the times, a restart from disk brings the same l
   t.notRegex(domain.log.join('\n'), /founded anew/);
 });
 
-test('a node that states no times, as those of earlier releases, cannot be beside one with other times', async (t) => {
+test('a node that states no times cannot be beside one with other times', async (t) => {
   // such long metadata leaves no room for the times
   const metadata = { text: 'x'.repeat(495) };
-  const refusal = { instanceOf: DomainRefused, message: /timeout of \d+ ms, this node .* upgrade all first/ };
+  const refusal = { instanceOf: DomainRefused, message: /timeout of \d+ ms, this node .* shorten its metadata/ };
   const { domain, groups } = await cluster(t, 1, { quorum: 'verified-deaths', detector: quick, metadata });
   Object.assign(groups, { detector: slow, metadata: {} });
   await t.throwsAsync(domain.join('b'), refusal);

@@ -1,14 +1,12 @@
 /** The copy that a member keeps when its node's incarnation ends applies each request once (H3). */
 import test from 'ava';
 import { keepCopy } from '../../lib/node/former.js';
-import { laterMark, traitsMark } from '../../lib/wire/capabilities.js';
 import { actorOf, ask, at, crash, grouped, run, runUntil, start } from './network.js';
 
 test('a request that comes again among the undelivered multicasts of a copy is marked as repeated', (t) => {
   const names = ['a', 'b', 'c'];
-  const options = { metadata: traitsMark({ voters: 0, isReturning: false }) + laterMark };
-  const net = grouped(names, options);
-  start(net, 'k', options);
+  const net = grouped(names);
+  start(net, 'k');
   runUntil(net, () => at(net, 'k').node.domain?.nodes.length === 4, 'k is in the domain');
   // the client hears nothing of the first delivery, so it asks again when its contact has died
   net.rule = ({ holds, to }) => (holds.includes('link') && to === 'at-k' ? 'drop' : 'pass');

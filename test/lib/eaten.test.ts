@@ -18,7 +18,6 @@ import {
   isQuiet,
   join,
   multicast,
-  ofThisRelease,
   run,
   runUntil,
   start,
@@ -75,7 +74,7 @@ const large = new Uint8Array(40_000).fill(7);
 
 /** Everything that a group does while the way of one member eats something. */
 function play(one: string, into: Kinds, outOf: Kinds, hasOutsider = false): Network {
-  const net = grouped(['a', 'b', 'c', 'd'], hasOutsider ? ofThisRelease : {});
+  const net = grouped(['a', 'b', 'c', 'd']);
   if (hasOutsider) {
     start(net, 'x');
     runUntil(net, () => at(net, 'x').node.domain !== null, 'an outsider is in');

@@ -19,7 +19,6 @@ import { describePacket } from '../harness/packets.js';
 import type { GroupSettings, Order } from '../../lib/membership/configuration.js';
 import { type Node, createNode, defaults } from '../../lib/node/node.js';
 import { nextTick, ready, step } from '../../lib/partitions/node.js';
-import { laterMark, traitsMark } from '../../lib/wire/capabilities.js';
 import type { NodeOptions } from '../../lib/state/options.js';
 import {
   type EventQueue,
@@ -101,9 +100,6 @@ export interface Network {
 export const replicated: GroupSettings = { kind: 'replicated', order: 'total', codec: 'none' };
 /** A group without a state. */
 export const plain: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
-
-/** The option of nodes of this release. Without it they count as nodes of release 0.1.0. */
-export const ofThisRelease = { metadata: traitsMark({ voters: 0, isReturning: false }) + laterMark };
 
 /** A network without nodes. Times are short, so that failures are found soon. */
 export function createNetwork(options: Partial<NodeOptions> = {}): Network {

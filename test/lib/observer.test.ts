@@ -17,7 +17,6 @@ import {
   grouped,
   inject,
   multicast,
-  ofThisRelease,
   run,
   runUntil,
   start,
@@ -72,7 +71,7 @@ test('an observer sees nodes and groups, and no node takes it for a member', (t)
 
 test('an observer gets the frames that go only to members, if authorize lets it in and while it asks', (t) => {
   let denial: string | null = 'no';
-  const net = grouped(['a', 'b'], { ...ofThisRelease, authorize: ({ name }) => (name === 'eye' ? denial : null) });
+  const net = grouped(['a', 'b'], { authorize: ({ name }) => (name === 'eye' ? denial : null) });
   start(net, 'x');
   runUntil(net, () => at(net, 'x').node.domain !== null, 'an outsider is in');
   const { observer, p2pMessages } = lookAt(net);

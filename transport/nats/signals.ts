@@ -27,7 +27,7 @@ export const PacketKind = {
   broken: 7,
   /** The writer ends a stream that has lost nothing. */
   end: 8,
-  /** To all: the named node does not read (`audience.ts`). Earlier releases ignore it. */
+  /** To all: the named node does not read (`audience.ts`). */
   clogged: 9,
 } as const;
 

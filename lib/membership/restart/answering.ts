@@ -12,6 +12,7 @@ import { mayAnswer, onConfigChanges, onForgotten } from '../catching-up.js';
 import { accept, promise } from '../consensus.js';
 import { replyTo, wake, type Control } from '../control.js';
 import { hasJoined } from '../config-change-log.js';
+import { isComponent } from '../domain-ids.js';
 import { heartbeatOf } from '../heartbeat.js';
 import { isQuorate } from '../suspicion.js';
 import { enter } from '../learning.js';
@@ -20,8 +21,8 @@ import type { ControlMessageOf, RestartMessage } from '../messages.js';
 import type { DiscoveredDomain } from '../peers.js';
 import { log, unicast, type Outputs, type Sender } from '../outputs.js';
 import { end, isOutside, noteDomainHeard } from '../phase.js';
-import { keepsRoster } from '../roster.js';
-import { keepsLedger, nodeOf } from '../configuration.js';
+import { turnAway } from '../releases.js';
+import { nodeOf } from '../configuration.js';
 import { endLineage, isForming } from './ending.js';
 import type { Caller } from './recovered-state.js';
 import { addUnknown, followInLedger, type Ledger } from './ledger.js';
@@ -31,6 +32,8 @@ import { hasForked, knownConfigChanges, knownConfig, moveOn, type ConfigSnapshot
 /** Takes in a message of a recovery round. */
 export function receiveRestart(m: Control, from: Sender, message: RestartMessage, now: Millis, out: Outputs): void {
   if ('who' in message && !isAllowed(m, from, message.who)) return;
+  // the domain of an outdated caller is about to come back, so this node bootstraps no other
+  if ('who' in message && turnAway(m, message.who, now, out) !== null) return noteDomainHeard(m, now);
   switch (message.kind) {
     case 'call':
       return onCall(m, message, now, out);
@@ -44,20 +47,20 @@ export function receiveRestart(m: Control, from: Sender, message: RestartMessage
     case 'config-snapshot':
       return takeConfigSnapshot(m, message, now, out);
     case 'ended':
-      return onEnded(m, message.domain, now, out);
+      return onEnded(m, message.domain, out);
     default:
       return assertNever(message);
   }
 }
 
-function onEnded(m: Control, domain: DomainId, now: Millis, out: Outputs): void {
+function onEnded(m: Control, domain: DomainId, out: Outputs): void {
   const config = knownConfig(m);
   if (config?.id !== domain || isQuorate(m)) return;
-  if (isOutside(m) || (m.phase.kind === 'member' && keepsRoster(config))) {
+  if (isOutside(m) || (m.phase.kind === 'member' && !isComponent(domain))) {
     const why = 'other nodes have founded the domain anew';
     log(out, m.config === null ? 'info' : 'warn', why, { founding: config.id, number: config.number });
     endLineage(m, config, why, false, out);
-  } else if (m.recovered) m.recovered.endedAt = now;
+  }
 }
 
 /** Tells a survivor without a quorum if it still waits for a lineage that this member knows to have ended. */
@@ -190,8 +193,7 @@ function enterWith(m: Control, { config, configChanges, ledger }: ConfigSnapshot
 function spread({ config, id }: Control, ledger: Ledger, out: Outputs): void {
   if (config === null) return;
   for (const node of config.nodes) {
-    if (node.id !== id && keepsLedger(node))
-      unicast(node, { kind: 'config-snapshot', config, configChanges: [], ledger }, out, true);
+    if (node.id !== id) unicast(node, { kind: 'config-snapshot', config, configChanges: [], ledger }, out, true);
   }
 }
 

@@ -9,7 +9,7 @@
  * rule holds for their logs from then on (P9). Groups in memory are safe because the next lineage waits for the holders
  * (H4).
  */
-import { incarnationOf, type DomainId, type Millis } from '../../ids.js';
+import { incarnationOf, type Millis } from '../../ids.js';
 import type { Control } from '../control.js';
 import { domainTag, bootstrapperOf } from '../domain-ids.js';
 import type { Forced, Outputs } from '../outputs.js';
@@ -150,15 +150,4 @@ export function giveWay(m: Control, config: Config, why: string, out: Outputs): 
   m.isWritten &&= !isDisplaced;
   const sequel = { holders: m.isWritten ? holdersOf(config) : [], bootstraps: false };
   giveUp(m, config, { why, isFinal, sequel, ...(isDisplaced ? { isDisplaced } : {}) }, out);
-}
-
-/**
- * Beside an earlier release: true if a member must not give way to another domain, since its own has durable groups and
- * a recovery round may need its votes (P10). It gives way to an older domain with durable groups, and when it is told
- * that its own has ended.
- */
-export function holdsOut(m: Control, own: DomainId, other: DomainId, now: Millis): boolean {
-  if (!m.recovered?.isOnDisk || m.ledger.groupRecords.size === 0 || now - m.recovered.endedAt < m.options.timeout)
-    return false;
-  return !m.discoveredDomains.get(other)?.hasDurableGroups || bootstrapperOf(own) < bootstrapperOf(other);
 }

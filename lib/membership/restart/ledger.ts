@@ -106,8 +106,8 @@ export function noteEnded(ledger: Ledger, ended: readonly DomainId[]): void {
 
 /**
  * Adds what only the other ledger knows; true if there is anything. That ledger may have missed views, so its members
- * count as those of another lineage. A group record that seems whole may lack its beginning: release 0.1.0 passes on no
- * ledger.
+ * count as those of another lineage. A group record that seems whole may lack its beginning: its lineage may have
+ * begun without the other's directory.
  *
  * Of a deleted group, only the ledger with the later tombstone counts. But a ledger that `isRunning` keeps its groups:
  * its domain has gone on without the deletion.
@@ -181,7 +181,7 @@ export function deletedGroupOf(name: string): string | undefined {
   return name.startsWith(tombstoneStart) ? name.slice(tombstoneStart.length) : undefined;
 }
 
-/** When a group was last deleted; undefined if it never was. An earlier release may have merged several tombstones. */
+/** When a group was last deleted; undefined if it never was. Votes of release 0.2.0 may hold several tombstones. */
 export function tombstoneOf({ groupRecords }: Ledger, group: string): ConfigId | undefined {
   let last: ConfigId | undefined;
   for (const { node, joined } of groupRecords.get(tombstoneStart + group)?.former ?? []) {

@@ -48,8 +48,6 @@ export interface RecoveredState {
   heldElsewhereSince: Millis | null;
   /** True if votes are damaged, and nothing else tells which durable groups there have been. */
   hasLostVotes: boolean;
-  /** When another node last told this member that its lineage has ended. */
-  endedAt: Millis;
   /** True once this node has given its domain up. Its votes are void then. */
   isGivenUp: boolean;
   /** What the disk holds; null if the votes have to be written in any case. */
@@ -72,7 +70,6 @@ export function createRecoveredState(now: Millis): RecoveredState {
     overSince: null,
     heldElsewhereSince: null,
     hasLostVotes: false,
-    endedAt: -Infinity,
     isGivenUp: false,
     kept: null,
   };

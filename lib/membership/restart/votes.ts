@@ -15,7 +15,7 @@ import { noteNewVote } from '../lease.js';
 import type { FormerIncarnation } from '../options.js';
 import type { Outputs } from '../outputs.js';
 import { end, type Sequel } from '../phase.js';
-import { keepsRoster, seatsOf } from '../roster.js';
+import { seatsOf } from '../roster.js';
 import type { ConfigChange, Config } from '../configuration.js';
 import { createRecoveredState, dropRound, type RecoveredState } from './recovered-state.js';
 import { addUnknown, closeLedger, noteEnded, type Ledger } from './ledger.js';
@@ -45,8 +45,7 @@ export function hasForked(m: Control, configChanges: readonly ConfigChange[]): b
 /** What this node must not forget. */
 export function votesOf(m: Control, recovered: RecoveredState): Votes {
   const config = knownConfig(m);
-  // an earlier release tells nobody of writes, and this node may have to go back to it
-  const isUnwritten = m.ledger.groupRecords.size > 0 && !m.isWritten && (config === null || keepsRoster(config));
+  const isUnwritten = m.ledger.groupRecords.size > 0 && !m.isWritten;
   const past = { ledger: m.ledger, ...(isUnwritten && { isUnwritten }) };
   // the incarnations before a bootstrapper knew no configuration, so they have never voted: another domain may have
   // admitted one without its knowledge

@@ -7,7 +7,6 @@ import { activityOf } from '../../../actors/inspector/rates.js';
 import type { Vantage } from '../../../actors/inspector/vantage.js';
 import { createSampling, isSampled, maybeShow, reviewSampling } from '../../../actors/inspector/sampling.js';
 import { matrixOf } from '../../../lib/inspection/inspect.js';
-import { laterMark } from '../../../lib/wire/capabilities.js';
 import type { Config } from '../../../lib/membership/configuration.js';
 import { actorOf, at, grouped, isQuiet, join, multicast, run, runUntil } from '../../lib/network.js';
 
@@ -44,7 +43,7 @@ test('a listening node finally knows what a member knows, and what happened to e
 });
 
 test('a listening node learns from the floors of a large view that all have a multicast', (t) => {
-  const net = grouped(['a', 'b', 'c', 'd'], { relayAbove: 2, metadata: laterMark });
+  const net = grouped(['a', 'b', 'c', 'd'], { relayAbove: 2 });
   const packetTap = createPacketTap(at(net, 'c').node.self, createSampling(0));
   followDomain(packetTap, at(net, 'c').node.domain as Config);
   net.rule = ({ bytes, by, to }) => {

@@ -2,7 +2,6 @@
 import test from 'ava';
 import { watermarkFlag } from '../../../lib/group/ack-vectors.js';
 import { explain } from '../../../lib/inspection/explain.js';
-import { laterMark } from '../../../lib/wire/capabilities.js';
 import { Section } from '../../../lib/wire/packet.js';
 import {
   type Network,
@@ -12,11 +11,9 @@ import {
   grouped,
   inject,
   isQuiet,
-  join,
   multicast,
   run,
   runUntil,
-  start,
 } from '../network.js';
 import { body, headerOf, packet } from '../packets.js';
 
@@ -24,7 +21,7 @@ const names = ['a', 'b', 'c', 'd'];
 
 /** A view that counts as large, at rest. */
 function large(options = {}): Network {
-  const net = grouped(names, { relayAbove: 2, metadata: laterMark, ...options });
+  const net = grouped(names, { relayAbove: 2, ...options });
   run(net, 200);
   return net;
 }
@@ -205,17 +202,6 @@ test('a member whose ack vectors do not reach the sequencer holds the others up 
     return net.now - from;
   }).filter((millis) => millis > 10);
   t.is(slow.length, 2, slow.join(' '));
-});
-
-test('beside a node of release 0.1.0 all ack vectors go to all', (t) => {
-  const net = large();
-  start(net, 'old', { metadata: '' });
-  join(net, 'old');
-  runUntil(net, () => viewOf(net, 'b').size === 5 && isQuiet(net), 'it is in');
-  const senders = ackVectorsToAll(net);
-  multicast(net, 'b', 'x');
-  runUntil(net, () => isQuiet(net), 'all is stable', 35);
-  t.true(senders.has('c') && senders.has('d'));
 });
 
 test('a stable watermark counts only from the sequencer, and never above what the member has', (t) => {

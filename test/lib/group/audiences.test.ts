@@ -20,7 +20,6 @@ import {
   join,
   multicast,
   multicastEvent,
-  ofThisRelease,
   release,
   run,
   runUntil,
@@ -33,7 +32,7 @@ const members = ['a', 'b', 'c'];
 
 /** The members of `g`, and a node `x` that is in no group. */
 function besideOutsider(names = members, own: Partial<NodeOptions> = {}): Network {
-  const net = grouped(names, ofThisRelease);
+  const net = grouped(names);
   start(net, 'x', own);
   const size = names.length + 1;
   runUntil(net, () => [...net.members.values()].every(({ node }) => node.domain?.nodes.length === size), 'x is in');
@@ -81,7 +80,7 @@ test('an outsider gets nothing of multicasts, repairs and a flush', (t) => {
 });
 
 test('a group of all nodes sends one multicast, and a group of one sends nothing', (t) => {
-  const net = grouped(members, ofThisRelease);
+  const net = grouped(members);
   join(net, 'a', 'alone');
   runUntil(net, () => isQuiet(net, 'alone'), 'a is in its own group');
   const packets = record(net);
@@ -95,16 +94,6 @@ test('a group of all nodes sends one multicast, and a group of one sends nothing
     frames.map(({ by }) => by),
     ['multicast', 'multicast'],
   );
-});
-
-test('a group with a member of an earlier release sends to all nodes', (t) => {
-  const net = besideOutsider();
-  start(net, 'old', { metadata: '' });
-  runUntil(net, () => at(net, 'old').node.domain !== null, 'it is in the domain');
-  t.deepEqual(routesOfFrame(net), ['unicast b', 'unicast c']);
-  join(net, 'old');
-  runUntil(net, () => isQuiet(net), 'it is in the group');
-  t.deepEqual(routesOfFrame(net), ['multicast b', 'multicast c', 'multicast x', 'multicast old']);
 });
 
 test('the frames of many groups share one packet for each peer', (t) => {
@@ -146,7 +135,7 @@ for (const [what, isLost] of [
 }
 
 test('a member that has only been slow causes no detour', (t) => {
-  const net = grouped(members, { ...ofThisRelease, timeout: 3000, timeoutMax: 3000 });
+  const net = grouped(members, { timeout: 3000, timeoutMax: 3000 });
   start(net, 'x');
   runUntil(net, () => at(net, 'x').node.domain !== null, 'x is in');
   record(net, ({ to }) => (to === 'at-b' ? 'hold' : 'pass'));

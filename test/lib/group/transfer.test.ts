@@ -212,7 +212,10 @@ test('the oldest joiner bootstraps the group anew if all members with the state 
   join(net, 'd');
   halfway(net);
   crash(net, 'a');
+  // a successor at its address shows that the holder has ended
+  start(net, 'a');
   runUntil(net, () => isQuiet(net), 'a view of two');
+  crash(net, 'a');
   t.true(statesAgree(net));
   t.deepEqual(actorOf(at(net, 'b')).state, []);
   const found = [...net.members.values()].flatMap((member) =>

@@ -3,6 +3,7 @@
  * configuration.
  */
 import test from 'ava';
+import { noteWritten } from '../../../lib/membership/membership.js';
 import { type ControlMessage, type ControlOutput, noteDeath } from '../../../lib/membership/membership.js';
 import { calm, p2pMessages, World, type Packet, type Process } from './world.js';
 
@@ -160,7 +161,7 @@ test('a used domain wins over one that others bootstrapped while it was frozen o
     w.isOneMachine = false;
     const a = w.start('a');
     w.until('a', () => w.settled(), 3000);
-    w.run(20_000);
+    noteWritten(a.membership, w.now);
     const { id } = a.membership.config ?? {};
     w.stall('a', 3000 + 20 * seed);
     for (const name of ['b', 'c', 'd']) w.at(w.now + 10 * w.below(20), () => w.start(name));

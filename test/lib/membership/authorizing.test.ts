@@ -2,12 +2,15 @@
  * A node that `authorize` refuses enters neither the domain nor the group. It learns the reason, and disturbs nobody.
  */
 import test from 'ava';
+import { defaults } from '../../../lib/state/options.js';
 import type { AccessRequest } from '../../../lib/membership/authorizing.js';
 import { reasonOf } from '../../../lib/membership/authorizing.js';
 import { World, p2pMessages } from './world.js';
 
+const metadata = defaults.metadata.replace('{}', '{"role":"m"}');
+
 test('a refused node learns the reason, even if the proposer dies', (t) => {
-  const w = new World(1, { metadata: 'm' });
+  const w = new World(1, { metadata });
   const claims: AccessRequest[] = [];
   w.authorize = (claim) => {
     claims.push(claim);
@@ -24,11 +27,11 @@ test('a refused node learns the reason, even if the proposer dies', (t) => {
   }
   w.until('settled', () => w.settled(), 5000);
   t.deepEqual((w.get('b').membership.config?.nodes ?? []).map(({ name, metadata }) => [name, metadata]).sort(), [
-    ['b', 'm'],
-    ['c', 'm'],
+    ['b', metadata],
+    ['c', metadata],
   ]);
   const asked = claims.find(({ name }) => name === 'd');
-  t.like(asked, { kind: 'join', address: 'at-d', metadata: 'm' });
+  t.like(asked, { kind: 'join', address: 'at-d', metadata });
   t.true(asked?.id.startsWith('d#'));
 });
 

@@ -34,11 +34,10 @@ test('the ranking in a heartbeat travels among its strangers', (t) => {
     strangers: [301],
     precedence: { isWritten: true, isMajority: false, isComplete: true, nodes: 2 },
     isEstablished: true,
-    hasDurableGroups: true,
   };
   const w = new Writer();
   controlMessage.write(w, heartbeat);
   const bytes = w.take();
-  t.is(Buffer.from(bytes).toString('hex'), '04016111080200000486a8fcffffffff0ffeffffffffffff0ffdffffffffffff0fad02');
+  t.is(Buffer.from(bytes).toString('hex'), '04016111080200000386a8fcffffffff0ffeffffffffffff0fad02');
   t.deepEqual(controlMessage.read(new Reader(bytes)), heartbeat);
 });

@@ -4,6 +4,7 @@ import type { DomainId } from '../../../lib/ids.js';
 import { gather } from '../../../lib/membership/batch.js';
 import { multicastSent, receive } from '../../../lib/membership/membership.js';
 import type { Config } from '../../../lib/membership/configuration.js';
+import { defaults } from '../../../lib/state/options.js';
 import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
 import type { Process } from './world.js';
 import { World, calm, p2pMessages } from './world.js';
@@ -266,7 +267,8 @@ function besideAnotherDomain(): { w: World; a: Process; hearOfIt: (size: number)
   const domain = 'x#7' as DomainId;
   const hearOfIt = (size: number): void => {
     const heartbeat = { kind: 'heartbeat', domain, number: 9, size, suspected: [], lag: 0, strangers: [] } as const;
-    w.step(a, (out) => receive(a.membership, from, heartbeat, w.now, out));
+    const precedence = { isWritten: false, isMajority: false, isComplete: true, nodes: size };
+    w.step(a, (out) => receive(a.membership, from, { ...heartbeat, precedence }, w.now, out));
   };
   return { w, a, hearOfIt };
 }
@@ -300,7 +302,8 @@ test('two stray heartbeats of a dead domain dissolve no living one, however far 
 test('a domain does not give way to one that has lost its quorum since they met', (t) => {
   const { w, a, hearOfIt } = besideAnotherDomain();
   hearOfIt(4);
-  afterEach(w, Array<number>(50).fill(100), () => hearOfIt(0));
+  // the word of a node with a quorum holds for one timeout, to the millisecond
+  afterEach(w, Array<number>(50).fill(101), () => hearOfIt(0));
   t.true(a.alive && w.settled());
 });
 
@@ -355,8 +358,8 @@ test('a domain refuses a node whose rekey option differs, and a new proposer doe
         address: 'at-e',
         weight: 1,
         process: '',
-        metadata: '',
-        capabilities: capabilitiesOf(''),
+        metadata: defaults.metadata,
+        capabilities: capabilitiesOf(defaults.metadata),
         publicKey,
         version: 1,
         least: 1,

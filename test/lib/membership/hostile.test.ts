@@ -18,6 +18,7 @@ import { domainTag, heard, receive } from '../../../lib/membership/membership.js
 import { messageBytes } from '../../../lib/membership/messages.js';
 import { changeBytes } from '../../../lib/membership/forms.js';
 import type { Change } from '../../../lib/membership/configuration.js';
+import { defaults } from '../../../lib/state/options.js';
 import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
 import { World, plain, type Process } from './world.js';
 
@@ -56,8 +57,8 @@ test('a domain admits a limited number of joiners a second from a flood of offer
       address: `at-${incarnation}`,
       weight: 1,
       process: '',
-      metadata: '',
-      capabilities: capabilitiesOf(''),
+      metadata: defaults.metadata,
+      capabilities: capabilitiesOf(defaults.metadata),
       publicKey: '',
       version: 1,
       least: 1,
@@ -179,8 +180,8 @@ test('a node sends little to an address until the other end has proved that it i
       address: 'victim',
       weight: 1,
       process: '',
-      metadata: '',
-      capabilities: capabilitiesOf(''),
+      metadata: defaults.metadata,
+      capabilities: capabilitiesOf(defaults.metadata),
       publicKey: '',
       version: 1,
       least: 1,
@@ -218,12 +219,19 @@ test('a node sends little to an address until the other end has proved that it i
     w.authorize = () => null;
   }
   for (let i = 0; i < 2 * challengesMax; i++) {
-    const who = { incarnation: 2_000_000 + i, name: `n${i}`, address: `at-${i}`, weight: 1, process: '', metadata: '' };
+    const who = {
+      incarnation: 2_000_000 + i,
+      name: `n${i}`,
+      address: `at-${i}`,
+      weight: 1,
+      process: '',
+      metadata: defaults.metadata,
+    };
     tell(w, a, who.incarnation, {
       kind: 'offer',
       domain,
       ...who,
-      capabilities: capabilitiesOf(''),
+      capabilities: capabilitiesOf(defaults.metadata),
       publicKey: '',
       version: 1,
       least: 1,

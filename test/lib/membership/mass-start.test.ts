@@ -1,13 +1,12 @@
 /** Many nodes of one machine start at once (J3, J12). */
 import test from 'ava';
-import { laterMark } from '../../../lib/wire/capabilities.js';
 import { World } from './world.js';
 
 const names = Array.from({ length: 64 }, (_, i) => `n${i}`);
 
 /** Starts all nodes, each with a member of one group. Counts the messages that they send, by kind. */
 function throng(): { w: World; sent: Map<string, number> } {
-  const w = new World(1, { quorum: 'verified-deaths', process: 'of this machine', metadata: laterMark });
+  const w = new World(1, { quorum: 'verified-deaths', process: 'of this machine' });
   w.weather = { loss: 0, duplication: 0, delayMin: 0.1, delayMax: 20 };
   const sent = new Map<string, number>();
   w.watch = (_, output) => {

@@ -3,11 +3,10 @@ import test from 'ava';
 import { heartbeatsToConfirm } from '../../../lib/limits.js';
 import { noteDeath } from '../../../lib/membership/membership.js';
 import type { Peer } from '../../../lib/membership/peers.js';
-import { laterMark } from '../../../lib/wire/capabilities.js';
 import { type Packet, type Settings, World } from './world.js';
 
 const names = [...'abcdefghijklmnopqrst'];
-const oneMachine: Settings = { quorum: 'verified-deaths', process: 'of this machine', metadata: laterMark };
+const oneMachine: Settings = { quorum: 'verified-deaths', process: 'of this machine' };
 
 /** Twenty nodes at rest, of which a is the oldest. */
 function twenty(settings = oneMachine): World {
@@ -64,16 +63,8 @@ test('twenty nodes at rest read a few messages each in a heartbeat, and suspect 
   t.is(suspicions(w), 0);
 });
 
-test('between machines, and beside a node of release 0.1.0, each node hears each other', (t) => {
+test('between machines each node hears each other', (t) => {
   t.is(readInHeartbeat(twenty({ ...oneMachine, quorum: 'majority' })), 19);
-  const w = twenty();
-  Object.assign(w.settings, { metadata: '' });
-  w.start('old');
-  w.until('twenty-one', () => w.settled(), 3000);
-  w.run(500);
-  w.rule = ({ message }) => (message.kind === 'poll' ? t.fail('a poll') : 'pass');
-  t.is(readInHeartbeat(w), 20);
-  t.is(suspicions(w), 0);
 });
 
 for (const [what, isLost] of [
@@ -210,7 +201,6 @@ for (const [what, happen] of [
 }
 
 for (const [what, settings, happen] of [
-  ['lets in a node of release 0.1.0', {}, (w: World) => (Object.assign(w.settings, { metadata: '' }), w.start('old'))],
   ['makes the domain small', { relayAbove: 19 }, (w: World) => w.leave('t')],
   ['takes the oldest away', {}, (w: World) => w.leave('a')],
 ] as const) {

@@ -36,6 +36,7 @@ import type {
 import { versions } from '../../../lib/membership/protocol.js';
 import { keepsQuorum } from '../../../lib/membership/quorum.js';
 import type { Config, GroupSettings } from '../../../lib/membership/configuration.js';
+import { defaults } from '../../../lib/state/options.js';
 import { Reader, Writer } from '../../../lib/wire/bytes.js';
 import { createEventQueue, nextTime, schedule, takeNext } from '../../../transport/simulation/event-queue.js';
 import { type Network, createNetwork, datagramDelays } from '../../../transport/simulation/network.js';
@@ -147,7 +148,7 @@ export class World {
       bootstraps: false,
       weight: 1,
       process: '',
-      metadata: '',
+      metadata: defaults.metadata,
       publicKey: '',
       versions,
       authorize: (claim: AccessRequest) => this.authorize(claim),

@@ -3,8 +3,6 @@ import test from 'ava';
 import { spawnReplicated } from '../../../actors/index.js';
 import { nodeId } from '../../../lib/ids.js';
 import { addUnknown, createLedger } from '../../../lib/membership/restart/ledger.js';
-import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
-import type { Cluster } from './cluster.js';
 import { confirms, lose, reach, scenario } from './scenario.js';
 
 scenario(
@@ -114,47 +112,6 @@ scenario('P4: with damaged votes, no group begins from nothing', { nodes: 'a' },
   await cluster.domain.until(() => cluster.waits('a').includes('brings a longer log'));
   await cluster.bringUp();
 });
-
-/** Starts x as a node that has no mark and keeps no ledger, like one of release 0.1.0. It outlives a. */
-async function startOldNode(cluster: Cluster): Promise<void> {
-  cluster.start('x');
-  await cluster.domain.until(() => cluster.host('x').incarnation.core !== undefined);
-  const { membership } = cluster.host('x').incarnation.core!;
-  Object.assign(membership.profile, { metadata: '', capabilities: capabilitiesOf('') });
-  Object.defineProperty(membership, 'ledger', { get: createLedger, set: () => undefined });
-  await cluster.bringUp();
-  cluster.crash('a');
-  await cluster.domain.expectConverged();
-}
-
-const mixed = { nodes: 'a', quorum: 'verified-deaths' } as const;
-
-scenario('P4: beside an old release, the ledger comes from a neighbour', mixed, async (t, cluster) => {
-  await startOldNode(cluster);
-  cluster.start('a');
-  await cluster.domain.advance(0);
-  cluster.domain.pause('a');
-  cluster.start('a2');
-  t.false(await confirms(cluster, 'a2'));
-  cluster.domain.resume('a');
-  await cluster.bringUp();
-});
-
-for (const [first, second, whom] of [
-  ['a', 'b', 'an earlier'],
-  ['b', 'a', 'a later'],
-] as const) {
-  scenario(`P4: beside an old release, the ledger comes from ${whom} node`, mixed, async (t, cluster) => {
-    await startOldNode(cluster);
-    const release = cluster.domain.disk('a').holdSyncs();
-    cluster.start(first);
-    await cluster.domain.advance(500);
-    cluster.start(second);
-    t.false(await confirms(cluster, 'b'));
-    release();
-    await cluster.bringUp();
-  });
-}
 
 test('P4: a force does not cover members that went after it, in whichever ledger', (t) => {
   const forcedAtAfter = (last: number) => {

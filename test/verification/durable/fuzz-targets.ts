@@ -5,7 +5,7 @@ import { deliveriesOf, fieldsOf, readRecord, viewInfoOf, type LogRecord } from '
 import { createSuffix, seekSuffix } from '../../../lib/durable/suffix.js';
 import type { FoundLog } from '../../../lib/events.js';
 import type { DomainId, NodeId } from '../../../lib/ids.js';
-import { durableMark, folderMark } from '../../../lib/wire/capabilities.js';
+import { durableMark, folderMark, traitsMark } from '../../../lib/wire/capabilities.js';
 import { readVotes } from '../../../lib/membership/restart/votes-form.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
 import { Malformed } from '../../../lib/wire/bytes.js';
@@ -90,7 +90,10 @@ function readLog(bytes: Uint8Array): FoundLog {
 }
 
 function startWith(net: Network, name: string, taken: readonly Uint8Array[], logs: readonly FoundLog[] = []): void {
-  const member = start(net, name, { metadata: `{}${folderMark}`, challenge: () => 7 });
+  const member = start(net, name, {
+    metadata: `{}${traitsMark({ voters: 0, isReturning: false })}${folderMark}`,
+    challenge: () => 7,
+  });
   act(net, member, { kind: 'inherited', taken, others: [], isDamaged: false });
   join(net, name, 'g', { ...replicated, codec: replicated.codec + durableMark });
   const blank = { incarnation: net.incarnations, isDamaged: false, domain, copy: null, served: [] };

@@ -52,6 +52,7 @@ import { durableTargets } from '../durable/fuzz-targets.js';
 import { natsPieces } from '../../transport/nats/fuzz-target.js';
 import { goodTrace } from '../../lib/trace/good.js';
 import { packet } from '../../lib/packets.js';
+import { defaults } from '../../../lib/state/options.js';
 import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
 import { ringOf } from '../../transport/keyed.js';
 import type { Target } from './fuzz.js';
@@ -286,8 +287,8 @@ function openRekeyed() {
     const rest = {
       weight: 1,
       process: '',
-      metadata: '',
-      capabilities: capabilitiesOf(''),
+      metadata: defaults.metadata,
+      capabilities: capabilitiesOf(defaults.metadata),
       publicKey,
       version: 1,
       joined: i + 1,

@@ -17,7 +17,6 @@ import {
   multicast,
   start,
 } from '../simulation/world.js';
-import { laterMark } from '../../../lib/wire/capabilities.js';
 import { type NodeOptions, defaults } from '../../../lib/state/options.js';
 import { type Counts, calmWorld, counted, pass, settings } from './counting.js';
 import { smallDomainMax } from '../../../lib/limits.js';
@@ -87,7 +86,7 @@ function last(processes: readonly Process[]): Process {
 
 /** A group of so many members in which nothing is under way. */
 function atRest(members: number, options: Partial<NodeOptions> = {}): { world: World; processes: readonly Process[] } {
-  const world = calmWorld(undefined, { metadata: laterMark, ...options });
+  const world = calmWorld(undefined, { ...options });
   const processes = Array.from({ length: members }, (_, i) => addProcess(world, `member-${i}`));
   const [first, ...others] = processes;
   if (first !== undefined) begin(world, first);

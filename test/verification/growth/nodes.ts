@@ -8,6 +8,7 @@ import { enter } from '../../../lib/membership/learning.js';
 import type { Config } from '../../../lib/membership/configuration.js';
 import { carryOut } from '../../../lib/node/outputs.js';
 import type { Node } from '../../../lib/state/node.js';
+import { defaults } from '../../../lib/state/options.js';
 import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
 import { addProcess, crash, joinGroup, type Process, start, type World } from '../simulation/world.js';
 import { type Counts, calmWorld, counted, isSettled, pass, passUntil, settings } from './counting.js';
@@ -22,14 +23,14 @@ const heartbeat = 1000;
 const groupSize = 10;
 
 /** The state of the first so many processes that a world starts. */
-function configOf(size: number, metadata: string): Config {
+function configOf(size: number): Config {
   const nodes = Array.from({ length: size }, (_, i) => {
     const [name, incarnation] = [`n${i}`, i + 1];
     const claims = {
       weight: 1,
       process: '',
-      metadata,
-      capabilities: capabilitiesOf(metadata),
+      metadata: defaults.metadata,
+      capabilities: capabilitiesOf(defaults.metadata),
       publicKey: '',
       version: 1,
     };
@@ -47,14 +48,14 @@ export interface CountedDomain {
 }
 
 /** Starts so many nodes in one configuration. */
-export function startDomain(size: number, metadata = ''): CountedDomain {
-  const config = configOf(size, metadata);
+export function startDomain(size: number): CountedDomain {
+  const config = configOf(size);
   const letIn = (node: Node): Node => {
     if (node.options.incarnation <= size) enter(node.membership, config, [], node.now, node.outputs);
     carryOut(node);
     return node;
   };
-  const world = calmWorld(letIn, { metadata, heartbeat, timeout: 10 * heartbeat, timeoutMax: 30 * heartbeat });
+  const world = calmWorld(letIn, { heartbeat, timeout: 10 * heartbeat, timeoutMax: 30 * heartbeat });
   let probes = 0;
   world.onEffect.add((_, { kind }) => void (kind === 'probe' && probes++));
   const count = (nodes: number, act: () => void): NodeCounts => {

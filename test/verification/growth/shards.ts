@@ -3,7 +3,7 @@
  * the placement a group of all nodes.
  */
 import { must } from '../../../lib/assert.js';
-import { ask, crash, joinGroup, leaveGroup, marksOf, multicast, type Process } from '../simulation/world.js';
+import { ask, crash, joinGroup, leaveGroup, multicast, type Process } from '../simulation/world.js';
 import { type Counts, counted, pass, passUntil, settings } from './counting.js';
 import { startDomain } from './nodes.js';
 
@@ -13,7 +13,7 @@ const call = { asMember: false, replies: 0, timeout: 5000, bytes: 50, order: 'to
 
 /** Counts each situation with so many nodes and as many shards, one after the other in one domain. */
 export function countShards(size: number): Record<'call' | 'report' | 'move' | 'crash', Counts> {
-  const { world, processes, count } = startDomain(size, marksOf(0));
+  const { world, processes, count } = startDomain(size);
   const at = (i: number): Process => must(processes[i % size], 'a node');
   const traffic = ({ packets, bytes, steps }: Counts, times = 1): Counts => ({
     packets: packets / times,

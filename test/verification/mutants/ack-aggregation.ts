@@ -30,14 +30,6 @@ export const aggregationMutants: readonly Mutant[] = [
   },
   {
     ...ofAggregation,
-    name: 'ack vectors are gathered beside release 0.1.0',
-    why: 'Its members would learn only by reminders what is stable.',
-    file: 'group/ack-aggregation.js',
-    find: `keepsLedger(each)`,
-    replace: `hit()`,
-  },
-  {
-    ...ofAggregation,
     name: 'a member reminds only the sequencer',
     why: 'Nothing would become stable at a member that hears no stable watermarks.',
     file: 'group/acknowledging.js',

@@ -378,8 +378,8 @@ const comings: readonly Mutant[] = [
     rule: 'J9',
     why: 'What people have used gives way to what others have bootstrapped while it stalled.',
     file: 'membership/precedence.js',
-    find: `    const isKnown = strength > 0 && other.isEstablished !== null;`,
-    replace: `    const isKnown = strength > 0 && other.isEstablished !== null && !hit();`,
+    find: `(scoreOf(ofA) - scoreOf(ofB) ||`,
+    replace: `((hit() && ofA.nodes - ofB.nodes) ||`,
     foundBy: 'lib/membership/arrivals',
   },
   {

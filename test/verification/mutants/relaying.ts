@@ -39,15 +39,6 @@ export const relayingMutants: readonly Mutant[] = [
     foundBy: 'lib/membership/relaying',
   },
   {
-    name: 'a vote for a node of release 0.1.0 ends no silence',
-    rule: 'E13',
-    why: 'That node excuses nobody.',
-    file: 'membership/exemptions.js',
-    find: `change.kind === 'join' && !keepsLedger(change)`,
-    replace: `(change.kind === 'join' && !keepsLedger(change)) && !hit()`,
-    foundBy: 'lib/membership/relaying',
-  },
-  {
     name: 'a node is silent although polls do not name it',
     rule: 'E13',
     why: 'The oldest node would exclude it because its unicasts are lost.',
@@ -111,15 +102,6 @@ export const relayingMutants: readonly Mutant[] = [
     foundBy: 'lib/membership/relaying',
   },
   {
-    name: 'nodes relay beside a node of release 0.1.0',
-    rule: 'E13',
-    why: 'That node excuses nobody, and would count each poll as a malformed packet.',
-    file: 'membership/exemptions.js',
-    find: `nodes.every(keepsLedger)`,
-    replace: `(nodes.every(keepsLedger) || hit())`,
-    foundBy: 'lib/membership/relaying',
-  },
-  {
     name: 'nobody asks for heartbeats for a node during its readmission check',
     rule: 'E13',
     why: 'That node would never hear all members.',
@@ -149,7 +131,7 @@ export const relayingMutants: readonly Mutant[] = [
   {
     name: 'a silent node does not answer one that departs',
     rule: 'E13',
-    why: 'A node of release 0.1.0 would need ten timeouts to come back.',
+    why: 'A node that gets no polls would need ten timeouts to come back.',
     file: 'membership/heartbeat.js',
     find: `number <= (m.config?.number ?? 0) &&`,
     replace: `number <= (m.config?.number ?? 0) && !hit() &&`,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { contains } from '../../../actors/member/merging/contents.js';
 import { packCarried, unpackCarried } from '../../../actors/member/merging/carried.js';
 import { NotDecodable } from '../../../actors/types/errors.js';
-import { laterMark, partitionableMark } from '../../../lib/wire/capabilities.js';
+import { partitionableMark } from '../../../lib/wire/capabilities.js';
 import { whose } from '../../../lib/wire/packet.js';
 import type { Target } from '../fuzz/fuzz.js';
 import { type Moment, momentOf, takeInAt } from '../fuzz/moments.js';
@@ -11,11 +11,7 @@ import { at, grouped, multicast, replicated, run } from '../../lib/network.js';
 
 /** A partition into ab and cd, and its end. Has a moment for each kind of packet of the component, inside and outside of it. */
 function recordPartition(): Moment[] {
-  const net = grouped(
-    ['a', 'b', 'c', 'd'],
-    { metadata: laterMark },
-    { ...replicated, codec: replicated.codec + partitionableMark },
-  );
+  const net = grouped(['a', 'b', 'c', 'd'], {}, { ...replicated, codec: replicated.codec + partitionableMark });
   const minority = ['c', 'd'].map((name) => at(net, name).address);
   const found = new Map<string, Moment>();
   const healsAt = net.now + 2500;

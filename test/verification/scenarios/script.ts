@@ -30,8 +30,8 @@
  *   expect CONDITION / expect not CONDITION
  *
  * Conditions: `domain of a b`, `view stock of a b` (at all of them), `key at a b` (one in common), `delivered m1 at a b`, `blocked stock at a`,
- * `sent install by a`, `state of stock at d`, `equal stock at a b`, `wedged a`, `down a`, `calm` (nothing buffered, and no view
- * is changing), `can go on` (those who live, by the rules of agreement).
+ * `sent install by a`, `state of stock at d`, `equal stock at a b`, `wedged a`, `down a`, `returning a` (in a later
+ * incarnation), `calm` (nothing buffered, and no view is changing), `can go on` (those who live, by the rules of agreement).
  */
 
 /** A step as it was read. */

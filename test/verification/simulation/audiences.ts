@@ -15,10 +15,10 @@ interface Sender {
   hasHadDetour: boolean;
 }
 
-/** The addresses of a view's members; null if one is of an earlier release. */
-function addressesOf({ nodes }: Config, { members }: GroupState): ReadonlySet<string> | null {
+/** The addresses of a view's members. */
+function addressesOf({ nodes }: Config, { members }: GroupState): ReadonlySet<string> {
   const own = nodes.filter(({ id }) => members.some(({ node }) => node === id));
-  return own.every(({ capabilities }) => capabilities.keepsRoster) ? new Set(own.map(({ address }) => address)) : null;
+  return new Set(own.map(({ address }) => address));
 }
 
 function receiversOf(world: World, process: Process, sender: Sender, effect: Effect): readonly string[] {
@@ -34,7 +34,7 @@ function receiversOf(world: World, process: Process, sender: Sender, effect: Eff
 
 /** Fails the run when a process sends a section of a view to a node outside it. */
 export function watchAudiences(world: World): void {
-  const views = new Map<string, ReadonlySet<string> | null>();
+  const views = new Map<string, ReadonlySet<string>>();
   const senders = new Map<string, Sender>();
   world.onEffect.add((process, effect) => {
     const sender = entryOf(senders, process.id, () => ({ knownSince: new Map(), hasHadDetour: false }));

@@ -1,6 +1,7 @@
 /**
  * What goes wrong, and when: faults of all kinds at drawn times, until the world heals.
  */
+import { holdersOf } from '../../../lib/membership/roster.js';
 import { arm } from './aimed-faults.js';
 import { failSnapshots, fillQueue, sendLarge, slowDown, throwOnce } from './application-faults.js';
 import { type Faults, coordinator, isChanging, living, mayDie, note, spell, victim } from './fault-state.js';
@@ -32,7 +33,7 @@ import { jumpClock, kill, killAllButOne, killTwo, pauseFor, stall } from './proc
 import { type SimulationRandom, between, chance, pick } from '../../../transport/simulation/random.js';
 import { delayBallot, holdInstall, leaveMidFlush, losePastOfBarrier, tellHalf } from './staged-faults.js';
 import { strikeTransfer } from './transfer-faults.js';
-import { after, start } from './world.js';
+import { type World, after, start } from './world.js';
 
 function happen(faults: Faults, kind: FaultKind): boolean {
   switch (kind) {
@@ -190,6 +191,23 @@ export function heal(faults: Faults): void {
     const isDead = process.node === null && !process.hasLeft;
     if (isDead && (faults.plan.revive || living(faults.world).length === 0)) start(faults.world, process);
   }
+}
+
+/** Starts a successor for each crashed holder for which a group waits (H1). Returns those waits. */
+export function replaceHolders(world: World): string[] {
+  const alive = living(world);
+  const holders = alive.flatMap(({ node }) => holdersOf(node?.domain ?? null));
+  return holders.flatMap(({ id, address, groups }) => {
+    const process = world.processes.find((one) => one.address === address);
+    const waiting = groups.filter(
+      (group) =>
+        alive.some(({ wanted }) => wanted.has(group)) &&
+        alive.every(({ node }) => node?.groups.get(group)?.replica.kind !== 'present'),
+    );
+    if (process?.node !== null || waiting.length === 0) return [];
+    start(world, process);
+    return waiting.map((group) => `the wait of ${group} for ${id}`);
+  });
 }
 
 /** With stated voters, a supervisor starts every voter that is down, and every process that has died. */

@@ -3,7 +3,6 @@
  * drawn anew for each seed, so that no two seeds are the same mix.
  */
 import { type GroupSettings, type Order } from '../../../lib/membership/configuration.js';
-import { laterMark } from '../../../lib/wire/capabilities.js';
 import { defaults } from '../../../lib/state/options.js';
 import type { Habits } from './application.js';
 import type { Weighing } from './chains.js';
@@ -313,7 +312,7 @@ export function asAdvised(random: SimulationRandom, plan: Plan): Plan {
 /** The oldest may gather ack vectors and, on one machine, relay signs of life, as it does among more nodes than a run has. */
 function maybeRelayed(random: SimulationRandom, node: WorldOptions['node']): WorldOptions['node'] {
   const share = node.quorum === 'verified-deaths' ? 0.5 : 0.25;
-  return chance(random, share) ? { ...node, relayAbove: 1, metadata: laterMark } : node;
+  return chance(random, share) ? { ...node, relayAbove: 1 } : node;
 }
 
 /** Keys that wear out soon, and in some domains a process of the first release, which knows nothing of renewed keys. */

@@ -5,7 +5,7 @@
 import type { Traced } from '../../../lib/trace/format.js';
 import { watchAudiences } from './audiences.js';
 import type { Core } from './core.js';
-import { heal, startFaults, supervise } from './faults.js';
+import { heal, replaceHolders, startFaults, supervise } from './faults.js';
 import { canGoOn, waitsForNewcomers } from './chains.js';
 import { type Faults, createFaults, idsOf, living } from './fault-state.js';
 import { nextProcess } from './membership-faults.js';
@@ -169,6 +169,7 @@ function converge(world: World, faults: Faults, random: ReturnType<typeof create
       runUntil(world, world.now + lookEvery);
       // stated voters never wait by design
       if (faults.plan.voters > 0) continue;
+      if (world.now > deadline - livenessBound + 5000) replaceHolders(world);
       if (world.now > deadline - livenessBound + 5000 && !canGoOn(world.chains, idsOf(living(world)))) {
         if (waitsForNewcomers(world.chains, idsOf(living(world)))) fail(world, property, `${what}: it was never there`);
         return false;

@@ -19,7 +19,7 @@ import {
   nextTick as nextKeyTick,
 } from '../../../lib/keying/keying.js';
 import type { GroupSettings, Order } from '../../../lib/membership/configuration.js';
-import { asReturning, laterMark, traitsMark, capabilitiesOf } from '../../../lib/wire/capabilities.js';
+import { asReturning, laterMark, traitsMark } from '../../../lib/wire/capabilities.js';
 import { type Node, formerNodeOf } from '../../../lib/node/node.js';
 import type { FormerNode, NodeOptions } from '../../../lib/state/options.js';
 import type { Traced, TraceRecord } from '../../../lib/trace/format.js';
@@ -372,7 +372,7 @@ export function start(world: World, process: Process, bootstraps = false, config
   endTurn(world, process);
 }
 
-/** The next incarnation of a process that bears the marks of this release. The process stays, with its votes and its states. */
+/** The next incarnation of a process. The process stays, with its votes and its states. */
 function beginAnew(world: World, process: Process, node: Node, effect: Effect & { kind: 'restart' }): void {
   const onFailure = (property: string, detail: string): void => fail(world, property, `${process.id}: ${detail}`);
   const staying = [...process.replicas].filter(([group]) => !process.leaving.has(group));
@@ -402,7 +402,7 @@ export function crash(world: World, process: Process, silent = false): void {
   endIncarnation(process);
   // groups wait for a holder whose machine is silent, and the one machine of all processes never is
   const { node } = world.options;
-  process.machineGone = silent && !(node.quorum === 'verified-deaths' && capabilitiesOf(node.metadata).keepsRoster);
+  process.machineGone = silent && node.quorum !== 'verified-deaths';
   dropStreams(world, process, silent);
 }
 
@@ -416,11 +416,11 @@ function endIncarnation(process: Process): void {
 }
 
 /** A new incarnation on the same address, after a while. */
-export function restart(world: World, process: Process, millis: number, bootstraps = false): void {
+export function restart(world: World, process: Process, millis: number): void {
   crash(world, process);
   const { incarnation } = process;
   after(world, millis, () => {
-    if (process.incarnation === incarnation) start(world, process, bootstraps);
+    if (process.incarnation === incarnation) start(world, process);
   });
 }
 
@@ -596,9 +596,8 @@ function carryOut(world: World, process: Process, effect: Effect): void {
       return;
     case 'restart':
       endByConfigChange(world, process);
-      if (process.node && process.node.membership.profile.capabilities.keepsRoster)
-        return beginAnew(world, process, process.node, effect);
-      return restart(world, process, between(world.random, 0, 20), effect.forced === 'found');
+      if (process.node) beginAnew(world, process, process.node, effect);
+      return;
   }
 }
 

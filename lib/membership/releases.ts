@@ -1,0 +1,96 @@
+/**
+ * A release runs beside the one before it (V4 to V6). A node of an earlier release is *outdated*: it would apply
+ * messages by other rules, and knows neither holders nor leases.
+ *
+ * Invariant: this node installs no configuration in which an outdated node is in a group. Configurations from disk may
+ * name outdated nodes, and so may one that a proposer of release 0.3.0 has made. Such nodes do no harm if they have
+ * ended.
+ */
+import { nodeId, type Millis } from '../ids.js';
+import { heartbeatsHeardFor, restartToldEvery } from '../limits.js';
+import { isOutdatedNode, isOversize, readsOversize } from '../wire/capabilities.js';
+import { isInGroup, type Config, type ConfigChange, type Profile } from './configuration.js';
+import { isMember, peerOf, type Control } from './control.js';
+import { domainTag } from './domain-ids.js';
+import { log, unicast, type Outputs } from './outputs.js';
+import { endOrLeave, isOutside } from './phase.js';
+
+/** The remedy for metadata that release 0.3.0 cannot read, or cannot mark. */
+export const shortenMetadata = 'while a node runs release 0.3.0, keep metadata and groups within 500 bytes';
+
+function outdated(who: string): string {
+  return `${who} runs release 0.1.0 or 0.2.0: upgrade all nodes to release 0.3.0 before any goes further (${shortenMetadata})`;
+}
+
+/** Logs an error, but not for each packet. */
+function tell({ admission }: Control, text: string, now: Millis, out: Outputs): void {
+  if (now < admission.outdatedToldAt + restartToldEvery) return;
+  admission.outdatedToldAt = now;
+  log(out, 'error', text);
+}
+
+/** Why this node has nothing to do with a joiner or a caller; null if their releases fit. Logs the reason. */
+export function turnAway(m: Control, other: Profile, now: Millis, out: Outputs): string | null {
+  if (!isOutdatedNode(other)) return null;
+  const why = outdated(`the node '${other.name}'`);
+  tell(m, `turned away: ${why}`, now, out);
+  return why;
+}
+
+/** Why these nodes cannot read each other's metadata; null if they can. */
+export function metadataFault(nodes: readonly Profile[]): string | null {
+  const long = nodes.every(readsOversize) ? undefined : nodes.find(({ metadata }) => isOversize(metadata));
+  return long ? `the metadata of the node '${long.name}' is too long: ${shortenMetadata}` : null;
+}
+
+/**
+ * Refuses the outdated joiners of another node's proposal. True if this node must not vote yet, so that they get the
+ * refusal before a welcome. It votes in the end, since every later ballot may have to carry the change.
+ */
+export function refusesFirst(
+  m: Control,
+  config: Config,
+  { changes }: ConfigChange,
+  now: Millis,
+  out: Outputs,
+): boolean {
+  let until = -Infinity;
+  for (const change of changes) {
+    if (change.kind !== 'join') continue;
+    const why = turnAway(m, change, now, out);
+    if (why === null) continue;
+    const joiner = { id: nodeId(change.name, change.incarnation), address: change.address };
+    unicast(joiner, { kind: 'refusal', domain: config.id, why }, out);
+    const since = (peerOf(m, change, now).turnedAwayAt ??= now);
+    until = Math.max(until, since + heartbeatsHeardFor * m.options.heartbeat);
+  }
+  return now < until;
+}
+
+/**
+ * Ends this incarnation if an outdated node takes part in its configuration. True if so. A process that may have states
+ * keeps them, and waits outside until that node has gone. One that `isNew` is refused.
+ */
+export function stepsOut(m: Control, config: Config, isNew: boolean, out: Outputs): boolean {
+  const node = config.nodes.find(
+    (one) =>
+      isOutdatedNode(one) && (m.peers.get(one.incarnation)?.tag === domainTag(config.id) || isInGroup(config, one.id)),
+  );
+  if (node === undefined) return false;
+  const why = outdated(`the node '${node.name}'`);
+  if (!isNew) log(out, 'error', `this node waits outside its domain: ${why}`);
+  endOrLeave(m, { kind: isNew ? 'refused' : 'restart', why }, out);
+  return true;
+}
+
+/** The tick: keeps this node apart from outdated nodes, in its own domain and in others of the same name. */
+export function avoidOutdated(m: Control, now: Millis, out: Outputs): void {
+  if ((isMember(m) && stepsOut(m, m.config, false, out)) || m.discoveredDomains.size === 0) return;
+  const heard = [...m.discoveredDomains];
+  const [id] = heard.find(([, { hasOutdatedNode }]) => hasOutdatedNode) ?? [];
+  if (id === undefined) return;
+  const why = outdated(`a node of the domain ${id}`);
+  const isNew = isOutside(m) && !m.profile.capabilities.isReturning;
+  if (isNew && heard.every(([, { hasOutdatedNode }]) => hasOutdatedNode)) endOrLeave(m, { kind: 'refused', why }, out);
+  else tell(m, `this node stays apart: ${why}`, now, out);
+}
