@@ -14,8 +14,6 @@ export const givenBytes = authTagBytes + groupKeyBytes;
 export interface Cipher {
   /** The public half of this incarnation's pair, by which the others encrypt group keys for it. */
   readonly publicKey: string;
-  /** True if the node with this public key can decrypt what was encrypted under a renewed key. */
-  knowsRenewal(publicKey: string): boolean;
   /** Encrypts a group key for the node with this public key; null if that is not valid. Two keys need two contexts. */
   give(to: string, context: string, key: Uint8Array): Uint8Array | null;
   /** Decrypts what {@link give} has encrypted. Null if another node encrypted it, or for another context. */

@@ -7,10 +7,10 @@ import { groupKeyAskDelay, groupKeyAskDelayMax, groupKeyAsksByUnicast, groupKeyA
 import type { Config, NodeInfo } from '../membership/configuration.js';
 import { Writer } from '../wire/bytes.js';
 import { beginSection, endSection, Section, writeHeader } from '../wire/packet.js';
-import { beginEpoch, latestEpoch, encrypt, type Epoch } from './group-keys.js';
+import { beginEpoch, latestEpoch, type Epoch } from './group-keys.js';
 import { contextOf, groupKeyMessage, type GroupKeyMessage } from './messages.js';
 import { sendHeld } from './sending.js';
-import { isCurrent, isReady, oldestOf, stampOf, waitingFor, type Keying, type KeyOffer } from './state.js';
+import { isReady, oldestOf, stampOf, waitingFor, type Keying, type KeyOffer } from './state.js';
 
 /** True if this node draws the keys of this configuration. */
 export function isOldest({ options }: Keying, config: Config): boolean {
@@ -21,26 +21,10 @@ export function isOldest({ options }: Keying, config: Config): boolean {
 export function begin(keying: Keying, epoch: Epoch, key: Uint8Array, now: Millis): void {
   beginEpoch(keying.keys, epoch, key, now);
   keying.counts.groupKeysTaken += 1;
-  if (isCurrent(keying)) stopAsking(keying);
-  if (isReady(keying)) sendHeld(keying);
-}
-
-function stopAsking(keying: Keying): void {
+  if (!isReady(keying)) return;
   keying.askAt = Infinity;
   keying.asks = 0;
-}
-
-function forgetHeard(keying: Keying): void {
-  keying.heard = 0;
-  stopAsking(keying);
-}
-
-/** A node of this configuration uses a later key than this node has. That key may have been lost on its way here. */
-export function missKey(keying: Keying, epoch: Epoch, now: Millis): void {
-  const { config } = keying;
-  if (config === null || epoch > config.number || isOldest(keying, config)) return;
-  keying.heard = Math.max(keying.heard, epoch);
-  askLater(keying, now);
+  sendHeld(keying);
 }
 
 /** Gives a node the latest key. `again`: by multicast too, because a path may drop unicasts. */
@@ -65,24 +49,12 @@ export function askIfDue(keying: Keying, now: Millis): void {
   if (now < keying.askAt || config === null) return;
   keying.askAt = Infinity;
   keying.asks += 1;
-  if (keying.asks % groupKeyAsksToWarn === 0 && !isReady(keying)) {
+  if (keying.asks % groupKeyAsksToWarn === 0) {
     keying.effects.push({ kind: 'warn', message: `${waitingFor(config)}; what it has to send waits` });
   }
   const again = keying.asks > groupKeyAsksByUnicast;
   tell(keying, config, oldestOf(config), { kind: 'ask', again }, again);
   askLater(keying, now);
-}
-
-/**
- * A node uses a former key that this one does not hold, so it may have missed the latest. An empty packet under the
- * latest key makes it ask (K5). Without that it would learn of the key only from messages, and nobody may send any.
- */
-export function showLatest(keying: Keying, config: Config, to: NodeInfo, now: Millis): void {
-  if (now < keying.showAt || !isReady(keying)) return;
-  keying.showAt = now + groupKeyAskDelay;
-  const nothing = new Uint8Array(0);
-  const bytes = encrypt(keying.keys, headFor(keying, config, to).take(), nothing, nothing);
-  keying.effects.push({ kind: 'send', way: { kind: 'unicast', to: to.address }, bytes });
 }
 
 function headFor(keying: Keying, config: Config, to: NodeInfo): Writer {
@@ -131,11 +103,7 @@ export function takeOffered(keying: Keying, now: Millis): boolean {
   keying.offered = null;
   // the giver did not know the configuration that let this node in, so it may not know either that a node is gone
   if (offered.at < keying.entered) return false;
-  if (offered.epoch <= latestEpoch(keying.keys)) {
-    // there is no later key, whatever this node has heard
-    if (isReady(keying)) forgetHeard(keying);
-    return false;
-  }
+  if (offered.epoch <= latestEpoch(keying.keys)) return false;
   const key = openOffer(keying, config, offered);
   if (key === null) {
     keying.counts.payloadsRefused += 1;

@@ -7,8 +7,7 @@
  * The packet's header is authenticated as well. Each sender has its own key, derived from the group key and the public
  * key of the sender's incarnation. The nonce is a counter over that incarnation, so it is never reused.
  *
- * A sender renews its key before the usage limit. The number of renewals travels in the high bits of the epoch. Nodes
- * of release 0.1.0 do not understand them: while one is in the domain, no sender renews its key.
+ * A sender renews its key before the usage limit. The number of renewals travels in the high bits of the epoch.
  */
 import type { ConfigNumber, Millis } from '../ids.js';
 import { assert } from '../assert.js';
@@ -57,23 +56,16 @@ export interface GroupKeys {
   /** How often this incarnation has renewed its key in the present epoch, and the blocks encrypted since. */
   renewals: number;
   blocks: number;
-  /** True if every node of the domain can decrypt what is encrypted under a renewed key. */
-  canRenew: boolean;
 }
 
 /** No keys yet. */
 export function createGroupKeys(cipher: Cipher, blocksMax: number): GroupKeys {
-  return { cipher, blocksMax, held: [], counter: 0, renewals: 0, blocks: 0, canRenew: false };
+  return { cipher, blocksMax, held: [], counter: 0, renewals: 0, blocks: 0 };
 }
 
 /** The latest epoch of which the node has the key; 0 if it has none. */
 export function latestEpoch({ held }: GroupKeys): Epoch {
   return held[0]?.epoch ?? 0;
-}
-
-/** True if a new epoch is needed: this incarnation may not renew its key, and has used it up or renewed it before. */
-export function isWorn({ canRenew, renewals, blocks, blocksMax }: GroupKeys): boolean {
-  return !canRenew && (renewals > 0 || blocks >= blocksMax);
 }
 
 /** Begins a later epoch. */
@@ -118,7 +110,7 @@ export function encrypt(keys: GroupKeys, head: Uint8Array, plain: Uint8Array, pa
 
 /** Counts blocks against the key's usage limit. Renews the key first if they would exceed it. */
 function wear(keys: GroupKeys, blocks: number): void {
-  if (keys.canRenew && keys.blocks + blocks > keys.blocksMax && keys.renewals < renewalsMax) {
+  if (keys.blocks + blocks > keys.blocksMax && keys.renewals < renewalsMax) {
     keys.renewals += 1;
     keys.blocks = 0;
   }

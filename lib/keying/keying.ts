@@ -15,7 +15,7 @@
  *   asks (K5).
  * - Until it has the key, a node queues outgoing payloads and those that it cannot decrypt yet (K4), in `sending.ts`
  *   and `receiving.ts`. No payload travels outside the group key (K9).
- * - The usage limit and the lifetime of a key (K6 to K8) are in `group-keys.ts`.
+ * - The usage limit and the lifetime of a key (K6, K7) are in `group-keys.ts`.
  *
  * No node waits for ever. Requests and keys take the paths of heartbeats. So if no answer comes, one of the two nodes
  * does not hear the other. The domain then excludes one of them, and that begins the next epoch.
@@ -26,7 +26,7 @@ import { assertNever } from '../assert.js';
 import type { Millis } from '../ids.js';
 import type { Config } from '../membership/configuration.js';
 import { askIfDue, askLater, begin, give, isOldest, takeOffered } from './distribution.js';
-import { createGroupKeys, forgetSenders, isWorn, latestEpoch } from './group-keys.js';
+import { createGroupKeys, forgetSenders, latestEpoch } from './group-keys.js';
 import { openWaiting, receive } from './receiving.js';
 import { send } from './sending.js';
 import {
@@ -87,9 +87,8 @@ function follow(keying: Keying, config: Config, key: Uint8Array, now: Millis): v
   keying.nodes = new Map(config.nodes.map((node) => [node.incarnation, node]));
   if (before === null) keying.entered = config.number;
   else noteChanges(keying, before, config);
-  keying.keys.canRenew = canAllRenew(keying, config);
   if (isOldest(keying, config)) {
-    const isNew = !isReady(keying) || isWorn(keying.keys);
+    const isNew = !isReady(keying);
     if (isNew) begin(keying, config.number, key, now);
     for (const node of config.nodes) if (isNew || node.joined === config.number) give(keying, config, node, false);
   } else takeOffered(keying, now);
@@ -97,21 +96,15 @@ function follow(keying: Keying, config: Config, key: Uint8Array, now: Millis): v
   openWaiting(keying, now);
 }
 
-/** Sees whether this configuration begins an epoch (K1, K8). */
+/** Sees whether this configuration begins an epoch (K1). */
 function noteChanges(keying: Keying, before: Config, config: Config): void {
   const { keys, options } = keying;
-  // a node that cannot follow renewals could decrypt nothing of a sender that has renewed its key in the present epoch
-  if (keys.canRenew && !canAllRenew(keying, config)) keying.needed = config.number;
   const present = new Set(config.nodes.map(({ id }) => id));
   if (before.nodes.every(({ id }) => present.has(id))) return;
   keying.needed = config.number;
   const publicKeys = new Set(config.nodes.map(({ publicKey }) => publicKey));
   forgetSenders(keys, publicKeys);
   options.cipher.keepOnly(publicKeys);
-}
-
-function canAllRenew({ options }: Keying, { nodes }: Config): boolean {
-  return nodes.every(({ publicKey }) => options.cipher.knowsRenewal(publicKey));
 }
 
 /** Why this node holds back users' payloads, in words; null if it does not. */

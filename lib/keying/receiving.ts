@@ -7,7 +7,7 @@ import { frameOverheadBytes, waitingForKeyBytesMax } from '../limits.js';
 import { concat, Malformed, owned, Reader } from '../wire/bytes.js';
 import { sectionHeaderBytes } from '../wire/packet.js';
 import { takeApart, type PacketParts } from '../wire/parts.js';
-import { hear, missKey, showLatest } from './distribution.js';
+import { hear } from './distribution.js';
 import { epochOf, latestEpoch, open } from './group-keys.js';
 import { groupKeyMessage, type GroupKeyMessage } from './messages.js';
 import type { ReceivedPacket, Keying, Encrypted } from './state.js';
@@ -75,15 +75,11 @@ function openOrWait(keying: Keying, encrypted: Encrypted, now: Millis): Uint8Arr
   // an unknown sender is gone, unless it names a configuration that this node does not know yet
   if (sender === undefined ? header.number > keying.config.number : epoch > latestEpoch(keying.keys)) {
     wait(keying, encrypted);
-    if (sender !== undefined) missKey(keying, epoch, now);
     return null;
   }
   const plain = sender === undefined ? null : open(keying.keys, head, section, sender.publicKey, now);
   if (plain !== null) return plain;
   keying.counts.payloadsRefused += 1;
-  const latest = latestEpoch(keying.keys);
-  // the sender knows the configuration with which the latest epoch began
-  if (sender !== undefined && epoch < latest && header.number >= latest) showLatest(keying, keying.config, sender, now);
   return null;
 }
 

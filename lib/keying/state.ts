@@ -81,16 +81,12 @@ export interface Keying {
   entered: ConfigNumber;
   /** This node encrypts nothing under a key of an epoch before this one. */
   needed: Epoch;
-  /** The latest epoch under whose key this node was sent something. */
-  heard: Epoch;
   /** The last key that this node was given and could not judge yet. */
   offered: KeyOffer | null;
   /** When this node asks for the key; `Infinity` if it lacks none. */
   askAt: Millis;
   /** Requests for the key since this node last had the current one. */
   asks: number;
-  /** The earliest time at which this node shows its latest key to a node that uses a former one. */
-  showAt: Millis;
   /** Packets that wait for a key to encrypt them, the oldest first. */
   held: { readonly way: PacketRoute; readonly bytes: Uint8Array }[];
   heldDatagramBytes: number;
@@ -106,11 +102,6 @@ export interface Keying {
 /** True if this node may encrypt users' payloads. */
 export function isReady({ keys, needed }: Keying): boolean {
   return latestEpoch(keys) > 0 && latestEpoch(keys) >= needed;
-}
-
-/** True if this node has the key that the others use, as far as it knows. */
-export function isCurrent(keying: Keying): boolean {
-  return isReady(keying) && latestEpoch(keying.keys) >= keying.heard;
 }
 
 /** The node that draws the keys of this configuration. */
@@ -138,11 +129,9 @@ export function createState(options: KeyingOptions, keys: GroupKeys): Keying {
     nodes: new Map(),
     entered: 0,
     needed: 0,
-    heard: 0,
     offered: null,
     askAt: Infinity,
     asks: 0,
-    showAt: -Infinity,
     held: [],
     heldDatagramBytes: 0,
     heldStreamBytes: 0,

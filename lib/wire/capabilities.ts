@@ -24,10 +24,6 @@ export interface Times {
 export interface Capabilities {
   /** The node's release, by its place among all releases: 3 for 0.3.0, 4 for 0.4.0. */
   readonly release: number;
-  /** Later than release 0.1.0: the node keeps a ledger, and gives it to the nodes that it admits. */
-  readonly keepsLedger: boolean;
-  /** Later than release 0.2.0: the node keeps a roster, and says whether its domain has writes. */
-  readonly keepsRoster: boolean;
   /** True if the node keeps its votes on disk. */
   readonly hasFolder: boolean;
   /** The number of voters that its deployment has; 0 if the node states none. */
@@ -77,8 +73,6 @@ export function capabilitiesOf(metadata: string): Capabilities {
   const traits = digits === undefined ? 0 : parse(digits);
   return {
     release: tabs === undefined ? 1 + Number(metadata.endsWith(laterMark)) : firstWithTraits + tabs.length,
-    keepsLedger: metadata.endsWith(laterMark),
-    keepsRoster: digits !== undefined,
     hasFolder: metadata.endsWith(folderMark),
     voters: traits >> 1,
     isReturning: (traits & 1) === 1,

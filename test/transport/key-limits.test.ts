@@ -1,13 +1,10 @@
 /**
- * No key encrypts more than it may. Connections renew their keys, or are replaced if the other end cannot. Datagrams go
+ * No key encrypts more than it may. Connections renew their keys. Datagrams go
  * on under a new incarnation. The tests set a limit that is reached at once, and check what travels.
  */
-import { createHash, randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
-import test, { type ExecutionContext } from 'ava';
+import { randomBytes } from 'node:crypto';
+import test from 'ava';
 import { domainTag } from '../../transport/addresses.js';
-import { Connection, wornOut } from '../../transport/connections/connection.js';
 import { blocksOf } from '../../transport/encryption/aes-gcm.js';
 import { meshMagic, type RecordChannel } from '../../transport/connections/handshake.js';
 import { Keyring } from '../../transport/keyring.js';
@@ -70,7 +67,6 @@ test('a connection renews its keys in both directions before one reaches its lim
     t.true(Buffer.concat(said).equals(Buffer.concat(heard)));
     const wear = wearOf(Buffer.concat(encrypted));
     t.true(wear.length > 25 && Math.max(...wear) <= blocksMax, wear.join());
-    t.false(from.writer.isWorn);
   }
 });
 
@@ -81,7 +77,6 @@ test('a connection also renews its keys after the domain has changed its key', (
     key: keyOf('a'),
     transcript: randomBytes(32),
     writer: 'accepting',
-    canRenew: true,
   } as const;
   const [writer, reader] = [new RecordWriter(common), new RecordReader(common)];
   const heard: Uint8Array[] = [];
@@ -94,42 +89,6 @@ test('a connection also renews its keys after the domain has changed its key', (
       );
   }
   t.is(Buffer.concat(heard).length, 40 * 1600);
-});
-
-/** Two ends of a TCP connection. */
-async function pair(t: ExecutionContext): Promise<readonly [Socket, Socket]> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const one = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  const [other] = (await once(server, 'connection')) as [Socket];
-  t.teardown(() => [one, other, server.close()].forEach((each) => 'destroy' in each && each.destroy()));
-  return [one, other];
-}
-
-test('a connection ends before its key reaches the limit if the other end cannot renew keys', async (t) => {
-  const [own, their] = await pair(t);
-  const common = {
-    keyring: ringOf(),
-    key: keyOf('a'),
-    transcript: createHash('sha256').digest(),
-    writer: 'connecting',
-  } as const;
-  const [writer, reader] = [new RecordWriter(common), new RecordReader({ ...common, writer: 'accepting' })];
-  const ended = new Promise<string>((resolve) => {
-    const connection = new Connection(own, { writer, reader }, { message: () => {}, ended: resolve });
-    const say = (): void => {
-      if (connection.hasEnded) return;
-      connection.write(Buffer.alloc(100));
-      setImmediate(say);
-    };
-    say();
-  });
-  const heard: Buffer[] = [];
-  their.on('data', (chunk: Buffer) => heard.push(chunk));
-  t.is(await ended, wornOut);
-  await once(their, 'close');
-  const wear = wearOf(Buffer.concat(heard));
-  t.true(wear.length === 1 && (wear[0] as number) <= blocksMax, wear.join());
 });
 
 test('datagrams go on under a new incarnation before a key reaches its limit, and none is refused', (t) => {

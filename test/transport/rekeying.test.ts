@@ -57,8 +57,6 @@ class Bench {
   isLost: (by: string, from: string, to: string, bytes: Uint8Array) => boolean = () => false;
   /** What one key may encrypt, if that is less than usual. */
   blocksMax: number | undefined;
-  /** Those who run the first release: the highest bit of their public keys is 0. */
-  released: readonly string[] = [];
   #under: { by: 'datagram' | 'stream'; from: Node; to: Node; bytes: Uint8Array }[] = [];
   #number = 0;
   #infos: NodeInfo[] = [];
@@ -87,11 +85,6 @@ class Bench {
   #join(name: string): NodeInfo {
     const incarnation = this.nodes.size + 1;
     const keyPair = new KeyPair();
-    if (this.released.includes(name)) {
-      const bytes = Buffer.from(keyPair.publicKey, 'base64url');
-      bytes.writeUInt8(bytes.readUInt8(31) & 0x7f, 31);
-      Object.assign(keyPair, { publicKey: bytes.toString('base64url') });
-    }
     const self = nodeId(name, incarnation);
     const send = (by: 'datagram' | 'stream', way: string, to: string | null, bytes: Uint8Array): void => {
       if (node.isDead) return;
@@ -555,10 +548,9 @@ test('two nodes share a secret that no third knows, and refuse a bad public key'
     t.is(a.give(bad, 'context', key), null);
 });
 
-test('a sender renews its key before the limit, unless a node of the first release is in the domain', (t) => {
+test('a sender renews its key before the limit', (t) => {
   const bench = new Bench();
   bench.blocksMax = 500;
-  bench.released = ['d'];
   const talk = (...names: string[]): void => {
     for (const name of names) bench.told(name);
     for (let i = 0; i < 100; i++) {
@@ -572,24 +564,7 @@ test('a sender renews its key before the limit, unless a node of the first relea
   const among = [...bench.wear().values()];
   t.true(among.every(({ blocks }) => blocks <= 500) && among.filter(({ renewals }) => renewals > 2).length > 3);
 
-  let from = bench.recorded.length;
   bench.tell(bench.config('a', 'b', 'c', 'd'));
   talk('a', 'b', 'c', 'd');
-  const mixed = [...bench.wear(from)];
-  t.true(mixed.every(([, { renewals }]) => renewals === 0));
-  t.true(
-    mixed.every(([key]) => key.endsWith(' 2')),
-    'its coming began an epoch',
-  );
-
-  // a key that is worn lasts until the next state
-  from = bench.recorded.length;
-  bench.tell(bench.config('a', 'b', 'c', 'd'));
-  talk('a', 'b', 'c', 'd');
-  t.true([...bench.wear(from).keys()].every((key) => key.endsWith(' 3')));
-  bench.tell(bench.config('a', 'b', 'c'));
-  from = bench.recorded.length;
-  talk('a', 'b', 'c');
-  t.true([...bench.wear(from).values()].some(({ renewals }) => renewals > 2));
   bench.close();
 });

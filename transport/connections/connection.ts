@@ -39,9 +39,6 @@ export const noAnswer = 'ETIMEDOUT';
 /** The code with which a connection ends whose other end broke the protocol. */
 export const brokenProtocol = 'EPROTO';
 
-/** Why a connection ends whose key has reached its usage limit, if the other end is too old to renew it. */
-export const wornOut = 'its key has sealed all that it may; the next connection has another';
-
 /** How often a connection checks for silence, and sends a keep-alive if it is idle. */
 const tickMillis = 1000;
 
@@ -65,7 +62,6 @@ export class Connection {
   #bytesRead = 0;
   #bytesWritten = 0;
   #silentTicks = 0;
-  #isWornOut = false;
 
   /**
    * `beginning`: this end of the handshake, or the record channel of a finished one; undefined: neither. `kindMax`: the
@@ -140,11 +136,7 @@ export class Connection {
   /** Writes bytes of framed messages. Calls `taken` when the kernel has them. */
   write(piece: Uint8Array, taken?: () => void): void {
     if (this.#records === undefined) return void this.socket.write(piece, taken);
-    const { writer } = this.#records;
-    writeAll(this.socket, writer.encrypt(piece), taken);
-    if (!writer.isWorn || this.#isWornOut) return;
-    this.#isWornOut = true;
-    setImmediate(() => this.fail(wornOut));
+    writeAll(this.socket, this.#records.writer.encrypt(piece), taken);
   }
 
   /** Tells the other end if the domain's key has changed. */

@@ -65,9 +65,8 @@ function handshakeOf(
 }
 
 /**
- * Draws the nonce of a connection. Its last four bytes are a hash of the others: that says that this node can read
- * records that renew a key. An older node draws all bytes, and says so by chance once in 2^32 connections. Such a
- * connection breaks when its key is renewed, and is made anew.
+ * Draws the nonce of a connection. Its last four bytes are a hash of the others. Release 0.3.0 renews the key of a
+ * connection only if it sees that mark.
  */
 function drawNonce(): Buffer {
   const drawn = randomBytes(nonceBytes - markBytes);
@@ -76,12 +75,6 @@ function drawNonce(): Buffer {
 
 function markOf(drawn: Uint8Array): Buffer {
   return createHash('sha256').update('nact-groups renews keys\0').update(drawn).digest().subarray(0, markBytes);
-}
-
-/** True if the sender of a handshake can read records that renew a key. */
-function knowsRenewal(handshakeMessage: Uint8Array): boolean {
-  const number = handshakeMessage.subarray(at.nonce, at.share);
-  return markOf(number.subarray(0, -markBytes)).equals(number.subarray(-markBytes));
 }
 
 function proofOf(tag: Uint8Array, key: DomainKey, role: Role, before: Uint8Array, body: Uint8Array): Buffer {
@@ -140,8 +133,7 @@ function recordsOf(
 ): RecordChannel {
   const hash = createHash('sha256').update(secret);
   for (const handshakeMessage of handshakes) hash.update(handshakeMessage);
-  const canRenew = knowsRenewal(handshakes[role === 'connecting' ? 1 : 0]);
-  const common = { keyring, key, transcript: hash.digest(), canRenew };
+  const common = { keyring, key, transcript: hash.digest() };
   const other = role === 'connecting' ? 'accepting' : 'connecting';
   return {
     writer: new RecordWriter({ ...common, writer: role }),

@@ -4,7 +4,7 @@
  */
 import type { Cipher } from '../../lib/keying/cipher.js';
 import { blocksOf, decrypt, encrypt } from './aes-gcm.js';
-import { knowsRenewal, type KeyPair } from './key-agreement.js';
+import type { KeyPair } from './key-agreement.js';
 import { domainKey, type DomainKey } from '../keyring.js';
 
 /** The cryptographic operations of the node with this key pair. */
@@ -17,7 +17,6 @@ export function cipherOf(keyPair: KeyPair): Cipher {
   };
   return {
     publicKey: keyPair.publicKey,
-    knowsRenewal,
     give: (to, context, key) => keyPair.give(to, context, key),
     take: (from, context, given) => keyPair.take(from, context, given),
     keepOnly: (publicKeys) => keyPair.keepOnly(publicKeys),

@@ -62,18 +62,13 @@ const none = new Uint8Array(0);
 
 /**
  * The highest bit of a public key has no influence on the common secret (RFC 7748, 5), and a fresh key has 0 there. A
- * node sets it to say that it can decrypt what is encrypted under a renewed key.
+ * node sets it because release 0.3.0 renews its keys only if all nodes do so.
  */
 const renewalBit = 0x80;
 
-/** True if the node with this public key can decrypt what is encrypted under a renewed key. */
-export function knowsRenewal(publicKey: string): boolean {
-  return ((Buffer.from(publicKey, 'base64url')[keyBytes - 1] ?? 0) & renewalBit) !== 0;
-}
-
 /** One incarnation's key pair. The private key never leaves it. */
 export class KeyPair {
-  /** 32 bytes in base64url, see {@link knowsRenewal}. */
+  /** 32 bytes in base64url, see {@link renewalBit}. */
   readonly publicKey: string;
   readonly #own: Share;
   /** The shared keys, by the peer's public key; null if that is not valid. */

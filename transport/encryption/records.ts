@@ -7,8 +7,7 @@
  * - Kind 0 holds bytes of the stream.
  * - Kind 1 names another key of the keyring, from which all later records derive theirs. So a domain rotates its key
  *   while its connections last.
- * - Kind 2 is empty, and renews the key of this direction before it reaches its usage limit. An older release cannot
- *   read it, so a connection to one is closed before the limit and made anew.
+ * - Kind 2 is empty, and renews the key of this direction before it reaches its usage limit.
  *
  * Each direction has its own key, derived from the domain's key, the handshake's transcript and its ephemeral secret.
  */
@@ -30,8 +29,6 @@ export interface RecordsOptions {
   readonly transcript: Uint8Array;
   /** The end that writes in this direction. */
   readonly writer: 'connecting' | 'accepting';
-  /** True if the reading end can read records that renew the key. Default: false. */
-  readonly canRenew?: boolean;
 }
 
 /** The key of a direction after so many renewals. */
@@ -41,9 +38,6 @@ function derive(key: DomainKey, { writer, transcript }: RecordsOptions, renewals
 
 const nothing = new Uint8Array(0);
 const renewalBlocks = blocksOf(0, headerBytes);
-
-/** A connection whose key cannot be renewed ends when this share of the key is left: far more than can wait to be written. */
-const wornShare = 1 / 16;
 
 /** Encrypts one direction. */
 export class RecordWriter {
@@ -56,14 +50,6 @@ export class RecordWriter {
   constructor(private readonly options: RecordsOptions) {
     this.#domainKey = options.key;
     this.#key = derive(options.key, options, 0);
-  }
-
-  /**
-   * True if the key is near its usage limit and cannot be renewed. Then the connection must end, with everything that
-   * waits for it.
-   */
-  get isWorn(): boolean {
-    return this.options.canRenew !== true && this.#blocks >= this.options.keyring.blocksMax * (1 - wornShare);
   }
 
   /** Encrypts bytes. Returns the pieces to write in their place. */
@@ -100,7 +86,7 @@ export class RecordWriter {
   #record(pieces: Uint8Array[], kind: number, bytes: Uint8Array): void {
     const blocks = blocksOf(bytes.length, headerBytes);
     // the old key still has to encrypt the record that renews it
-    if (this.options.canRenew === true && this.#blocks + blocks + renewalBlocks > this.options.keyring.blocksMax) {
+    if (this.#blocks + blocks + renewalBlocks > this.options.keyring.blocksMax) {
       this.#encrypt(pieces, Kind.renew, nothing);
       this.#renewals += 1;
       this.#blocks = 0;

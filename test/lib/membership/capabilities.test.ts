@@ -5,20 +5,20 @@ import { controlMessage, type ControlMessage } from '../../../lib/membership/mes
 import { Reader, Writer } from '../../../lib/wire/bytes.js';
 import { asReturning, capabilitiesOf, folderMark, traitsMark, withTimes } from '../../../lib/wire/capabilities.js';
 
-const none = { release: 1, keepsLedger: false, keepsRoster: false, hasFolder: false, voters: 0, isReturning: false };
+const none = { release: 1, hasFolder: false, voters: 0, isReturning: false };
 
 test('capabilities are white space around the metadata', (t) => {
   const times = { heartbeat: 5, timeout: 40 };
   const metadata = withTimes(asReturning(`{}${traitsMark({ voters: 3, isReturning: false })}${folderMark}`), times);
   t.is(metadata, '\r\n\r \r\n\r\n\n\n {}\t\n\r\r\r\n\t ');
-  const all = { release: 4, keepsLedger: true, keepsRoster: true, hasFolder: true, voters: 3, isReturning: true };
+  const all = { release: 4, hasFolder: true, voters: 3, isReturning: true };
   t.deepEqual(capabilitiesOf(metadata), { ...all, times });
 });
 
 test('the metadata of an earlier release has only the capabilities of that release', (t) => {
   t.deepEqual(capabilitiesOf('{"a":"b"}'), { ...none, times: undefined });
-  t.deepEqual(capabilitiesOf('{} '), { ...none, release: 2, keepsLedger: true, times: undefined });
-  t.deepEqual(capabilitiesOf('{}\t '), { ...none, release: 2, keepsLedger: true, hasFolder: true, times: undefined });
+  t.deepEqual(capabilitiesOf('{} '), { ...none, release: 2, times: undefined });
+  t.deepEqual(capabilitiesOf('{}\t '), { ...none, release: 2, hasFolder: true, times: undefined });
   t.like(capabilitiesOf(asReturning('{}\n\r\r \n\t ')), { release: 3, voters: 3, isReturning: true });
   t.is(asReturning('{} '), '{} ');
 });

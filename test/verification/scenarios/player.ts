@@ -75,7 +75,7 @@ function perform(stage: Stage, words: readonly string[]): void {
       stage.options[first] = first === 'quorum' ? (rest[1] ?? '') : Number(rest[1]);
       return;
     case 'group-keys':
-      stage.groupKeys = { blocksMax: Number(first), released: rest.slice(1) };
+      stage.groupKeys = { blocksMax: Number(first) };
       return;
     case 'group':
       return defineGroup(stage, first, rest[1] ?? '');

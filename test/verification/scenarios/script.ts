@@ -4,7 +4,7 @@
  *   nodes a b c d                      processes, all down; their addresses survive their incarnations
  *   group stock replicated             a group; `plain` for one without state
  *   option windowBytes 4096            a node option, before the first start
- *   group-keys 1000000 a               before the nodes: users' messages travel under group keys that encrypt so many blocks; a runs the first release
+ *   group-keys 1000000                 before the nodes: users' messages travel under group keys that encrypt so many blocks
  *   start a b                          one after the other: a is the older
  *   start together a b                 at the same time
  *   join stock a b                     one after the other: a has the lower rank

@@ -23,14 +23,12 @@ import { formerKeyMillis } from '../../../lib/limits.js';
 import type { Config } from '../../../lib/membership/configuration.js';
 import { takeApart } from '../../../lib/wire/parts.js';
 import { crc32 } from '../../../transport/encryption/crc32.js';
-import { drawKey, judgeHolders, publicKeyOf, toyCipher, type Ledger } from './toy-cipher.js';
+import { drawKey, judgeHolders, toyCipher, type Ledger } from './toy-cipher.js';
 
 /** How the nodes of a world use group keys. */
 export interface GroupKeyPlan {
   /** What one key may encrypt, in blocks. */
   readonly blocksMax: number;
-  /** Processes that run the first release. */
-  readonly released: readonly string[];
 }
 
 /** The group keys of one incarnation of a process. */
@@ -55,10 +53,9 @@ export function createKeyedIncarnation(
   ledger: Ledger,
   plan: GroupKeyPlan,
   domain: string,
-  name: string,
   id: NodeId,
 ): KeyedIncarnation {
-  const publicKey = publicKeyOf(id, plan.released.includes(name));
+  const publicKey = id;
   const { blocksMax } = plan;
   const cipher = toyCipher(ledger, { publicKey, blocksMax, config: () => keying.config });
   const keying: Keying = createKeying({ domain, self: id, cipher, blocksMax });

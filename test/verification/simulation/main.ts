@@ -19,7 +19,7 @@ const usage = `npm run verify -- sim [options]
   --trace FILE       with one seed: writes its trace there
   --verbose          with one seed: prints the trace as it stands
   --twice N          plays the first N seeds twice: each has to give the same trace, byte for byte
-  --voters           nodes of this release with stated voters, and cuts that move, open or hide a start
+  --voters           stated voters, and cuts that move, open or hide a start
   --stop             ends at the first violation
   --json             prints one JSON object at the end and nothing else
   --help`;

@@ -278,16 +278,12 @@ export function drawPlan(random: SimulationRandom): Plan {
 }
 
 /**
- * A plan with the settings that the manual advises. All nodes bear the marks of this release. On one machine that is
- * all. On several, the first processes are the stated voters, the others have no weight, and any number may die.
+ * A plan with the settings that the manual advises. On one machine those are the defaults.
+ * On several, the first processes are the stated voters, the others have no weight, and any number may die.
  */
 export function asAdvised(random: SimulationRandom, plan: Plan): Plan {
   const { world } = plan;
-  const marked = (voters: number): WorldOptions['node'] => ({
-    ...world.node,
-    metadata: marksOf(voters),
-  });
-  if (world.node.quorum === 'verified-deaths') return { ...plan, world: { ...world, node: marked(0) } };
+  if (world.node.quorum === 'verified-deaths') return plan;
   const voters = pick(random, [2, 3, 3, 3, 3, 4, 5, 5]);
   const weights = Object.fromEntries(nameList.map((name, index) => [name, index < voters ? 1 : 0]));
   return {
@@ -295,7 +291,7 @@ export function asAdvised(random: SimulationRandom, plan: Plan): Plan {
     voters,
     processes: voters + pick(random, [-1, 0, 0, 0, 1]),
     names: voters + integer(random, 1, 2),
-    world: { ...world, node: marked(voters), weighing: { weights, minimum: 0 } },
+    world: { ...world, node: { ...world.node, metadata: marksOf(voters) }, weighing: { weights, minimum: 0 } },
     kinds: [
       ...plan.kinds,
       // with all of them at once, a domain would hardly ever have a quorum
@@ -315,13 +311,10 @@ function maybeRelayed(random: SimulationRandom, node: WorldOptions['node']): Wor
   return chance(random, share) ? { ...node, relayAbove: 1 } : node;
 }
 
-/** Keys that wear out soon, and in some domains a process of the first release, which knows nothing of renewed keys. */
+/** Keys that wear out soon. */
 function drawGroupKeys(random: SimulationRandom): GroupKeyPlan | null {
   if (!chance(random, 0.25)) return null;
-  return {
-    blocksMax: pick(random, [500, 5000, 1e9]),
-    released: chance(random, 0.3) ? [pick(random, nameList)] : [],
-  };
+  return { blocksMax: pick(random, [500, 5000, 1e9]) };
 }
 
 function drawAll(random: SimulationRandom): Plan {

@@ -37,14 +37,6 @@ export function drawKey({ random }: Ledger): Uint8Array {
   return key;
 }
 
-/** Nodes of the first release have public keys that end otherwise. */
-const renewing = '+';
-
-/** The public key of one incarnation. */
-export function publicKeyOf(id: string, isReleased: boolean): string {
-  return isReleased ? id : id + renewing;
-}
-
 /** What a cipher has to know of its incarnation. */
 export interface Holder {
   readonly publicKey: string;
@@ -55,10 +47,8 @@ export interface Holder {
 /** The cryptography of one incarnation. */
 export function toyCipher(ledger: Ledger, holder: Holder): Cipher {
   const { publicKey } = holder;
-  const knowsRenewal = (key: string): boolean => key.endsWith(renewing);
   return {
     publicKey,
-    knowsRenewal,
     give(to, context, key) {
       learn(ledger, key, publicKey);
       learn(ledger, key, to);
@@ -73,10 +63,8 @@ export function toyCipher(ledger: Ledger, holder: Holder): Cipher {
     },
     keepOnly: () => {},
     senderKey(groupKey, sender, renewals) {
-      // a node of the first release knows one key of each sender only
-      const known = renewals > 0 && !knowsRenewal(publicKey) ? -1 : renewals;
       const key = groupKey.slice();
-      new DataView(key.buffer).setUint32(groupKeyBytes - 4, checksum(groupKey, sender, String(known)));
+      new DataView(key.buffer).setUint32(groupKeyBytes - 4, checksum(groupKey, sender, String(renewals)));
       return key;
     },
     blocksOf,
@@ -113,8 +101,7 @@ function judge(ledger: Ledger, holder: Holder, key: Uint8Array, counter: number,
   use.counters.add(counter);
   const config = holder.config();
   if (config === null) return ledger.fail('KEY-GONE', `${publicKey} seals something and is in no domain`);
-  const areRenewing = config.nodes.every((node) => node.publicKey.endsWith(renewing));
-  if (areRenewing && use.blocks > 0 && use.blocks + blocks > blocksMax) {
+  if (use.blocks > 0 && use.blocks + blocks > blocksMax) {
     ledger.fail('KEY-WORN', `${publicKey} seals more than ${blocksMax} blocks under one key`);
   }
   use.blocks += blocks;

@@ -236,7 +236,7 @@ export function createWorld(options: WorldOptions): World {
   return world;
 }
 
-/** The metadata of nodes of this release that state so many voters; 0: no number. */
+/** The metadata of nodes that state so many voters; 0: no number. */
 export function marksOf(voters: number): string {
   return `{}${traitsMark({ voters, isReturning: false })}${laterMark}`;
 }
@@ -386,9 +386,7 @@ function beginAnew(world: World, process: Process, node: Node, effect: Effect & 
 function giveKeys(world: World, process: Process): Partial<NodeOptions> {
   const { groupKeys, node } = world.options;
   process.keys =
-    groupKeys && world.ledger
-      ? createKeyedIncarnation(world.ledger, groupKeys, node.domain, process.name, process.id)
-      : null;
+    groupKeys && world.ledger ? createKeyedIncarnation(world.ledger, groupKeys, node.domain, process.id) : null;
   if (process.keys === null) return {};
   return { publicKey: process.keys.publicKey, datagramBytesMax: node.datagramBytesMax - keyedBytes };
 }

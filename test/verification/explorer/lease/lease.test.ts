@@ -2,7 +2,7 @@
 import test from 'ava';
 import { mutantWorlds, search, small } from './search.js';
 
-for (const newcomer of ['new', 'earlier', 'restarted'] as const) {
+for (const newcomer of ['new', 'restarted'] as const) {
   test(`no configuration without a node is chosen while it has a lease; the newcomer is ${newcomer}`, (t) => {
     const { counterexample, leased, excluded } = search({ ...small, newcomer });
     t.is(counterexample, null);

@@ -43,9 +43,8 @@ function checkRule(): boolean {
   const count = (name: 'changes' | 'requests' | 'length'): number =>
     understood(usage, () => wholeNumber(name, values[name]));
   const bounds = { changes: count('changes'), requests: count('requests'), length: Math.max(2, count('length')) };
-  return (['new', 'earlier', 'restarted'] as const).every((newcomer) =>
+  return (['new', 'restarted'] as const).every((newcomer) =>
     names.every((name, reader) => {
-      if (name === 'n' && newcomer === 'earlier') return true;
       const world = { ...bounds, reader, newcomer, isAnyQuorum: values['any-quorum'], without: null };
       return holdsIn(world, `${name} reads, n is ${newcomer}`);
     }),

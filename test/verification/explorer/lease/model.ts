@@ -30,9 +30,6 @@ export const parts = {
   keptGrants: 'a node remembers its grants in the next configuration',
   exclusionWaits: 'an exclusion waits for the grant of its proposer',
   exclusionBars: 'who has proposed an exclusion grants no more',
-  admissionWaits: 'the admission of an earlier release waits for the grants of its proposer',
-  admissionBars: 'who has proposed such an admission grants no more',
-  admissionVoids: 'who has proposed such an admission has no lease',
   newcomerWaits: 'a newcomer counts as having granted at its entry',
   newcomerHears: 'only a packet from a configuration with the newcomer ends that wait',
   recoveryWaits: 'a restarted node counts as having granted at its start',
@@ -44,8 +41,8 @@ export type Part = keyof typeof parts;
 export interface World {
   /** The index of the reader in {@link names}. */
   readonly reader: number;
-  /** What n is: of this release, of an earlier one, or a restarted voter that may run a recovery round (P5, Q2). */
-  readonly newcomer: 'new' | 'earlier' | 'restarted';
+  /** What n is: a new node, or a restarted voter that may run a recovery round (P5, Q2). */
+  readonly newcomer: 'new' | 'restarted';
   /** The most configuration changes in a run. */
   readonly changes: number;
   /** The most requests for a lease in a run. */
@@ -121,7 +118,6 @@ const only = (node: number): Nodes => 1 << node;
 const has = (nodes: Nodes, node: number): boolean => (nodes & only(node)) !== 0;
 const sizeOf = (nodes: Nodes): number => (nodes & 1) + ((nodes >> 1) & 1) + ((nodes >> 2) & 1) + (nodes >> 3);
 const spell = (nodes: Nodes): string => `{${names.filter((_, node) => has(nodes, node)).join(' ')}}`;
-const isEarlier = (world: World, node: number): boolean => node === n && world.newcomer === 'earlier';
 
 /** D2: more than half, or half with the oldest. */
 function isQuorum(config: Nodes, among: Nodes): boolean {
@@ -243,7 +239,7 @@ function answer(world: World, state: State, request: Request, index: number, emi
     }
     const number = state.knows[node]!;
     if (request.left === 0 && without !== 'fromRequest') continue;
-    if (node === reader || number < 0 || isEarlier(world, node) || has(state.barred, node)) continue;
+    if (node === reader || number < 0 || has(state.barred, node)) continue;
     if (!has(state.configs[number]!, reader) || (request.number < number && without !== 'currentRequest')) continue;
     const requests = having({ sent: request.sent | only(node) });
     emit({ ...state, requests, granted: state.granted.with(node, world.length) }, () => `${nameOf(node)} grants`);
@@ -275,12 +271,8 @@ function propose(world: World, state: State, node: number, emit: Emit): void {
         if (node === reader || !keepsQuorum || (isBound && without !== 'exclusionWaits')) continue;
         isBarred = without !== 'exclusionBars' && state.knows[node] !== outside;
       }
-      if (joiner !== 0 && newcomer === 'earlier') {
-        if (isBound && without !== 'admissionWaits') continue;
-        isBarred ||= without !== (node === reader ? 'admissionVoids' : 'admissionBars');
-      }
       const barred = state.barred | (isBarred ? only(node) : 0);
-      if (gone !== only(reader) && (joiner === 0 || newcomer !== 'earlier')) choose(world, state, proposal, emit);
+      if (gone !== only(reader)) choose(world, state, proposal, emit);
       else emit({ ...state, proposal, barred }, () => `${nameOf(node)} proposes ${spell(proposal)}`);
     }
   }
@@ -306,7 +298,7 @@ function learn(world: World, state: State, node: number, emit: Emit): void {
   const number = isEntry ? configs.findIndex((nodes) => has(nodes, node)) : knows[node]! + 1;
   if (number < 0 || number > last || (isEntry && number === last && !state.isTold)) return;
   const stays = has(configs[number]!, node);
-  const assumes = !isEarlier(world, node) && node !== world.reader && world.without !== 'newcomerWaits';
+  const assumes = node !== world.reader && world.without !== 'newcomerWaits';
   const next: State = {
     ...state,
     isTold: state.isTold || number === last,

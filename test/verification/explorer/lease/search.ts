@@ -62,9 +62,6 @@ export const small: World = {
 };
 
 const needs: Partial<Record<Part, World['newcomer']>> = {
-  admissionWaits: 'earlier',
-  admissionBars: 'earlier',
-  admissionVoids: 'earlier',
   vacancy: 'restarted',
   recoveryWaits: 'restarted',
 };
