@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { cli, root } from '../harness/stage.js';
+import * as tried from '../system/processes/release.js';
 
 const read = (file: string): string => readFileSync(path.join(root, file), 'utf8');
 const { version } = JSON.parse(read('package.json')) as { version: string };
@@ -27,6 +28,13 @@ test('each earlier version has a commit of its own', (t) => {
   t.false(commits.includes(undefined));
   t.is(new Set(commits).size, commits.length);
   t.is(new Set(releases.map(({ number }) => number)).size, releases.length);
+});
+
+test('the tests of upgrades know each release', (t) => {
+  t.deepEqual(
+    Object.entries(tried.commits),
+    releases.slice(1).map(({ number, commit }) => [number, commit]),
+  );
 });
 
 test('the lock file, the command line and the name of the packed file in the manual have this version', (t) => {

@@ -1,5 +1,5 @@
 /**
- * Carries over the counts that release 0.2.0 made for a limiter without a name. That release numbered such limiters in
+ * Carries over the counts that release 0.2.0 has stored for a limiter without a name. That release numbered such limiters in
  * order of creation, so a number does not identify one. An open window carries over only if this program has no other
  * limiter, the old program uses no other number, and the window's length fits. Nothing opens a window under the former
  * name, so that name dies out.

@@ -36,7 +36,7 @@ export type RecoveryRpc =
   | { readonly kind: 'adopt' | 'back-up'; readonly heir: string; readonly owner: string }
   | { readonly kind: 'hand-over' | 'copy'; readonly owner: string };
 
-/** No namespace has this name. So a server of release 0.2.0 answers an RPC with no results, and does nothing. */
+/** No namespace has this name. It marks the RPCs of recovery, and commands that no server acts on. */
 export const noNamespace = { namespace: '' } as const;
 
 /** Tells an RPC from a command. */

@@ -6,7 +6,7 @@
  * - As the parser's frames. A broadcast goes so if the parser writes the same frames again from what it reads in them.
  * - By the library's codec. What that refuses, such as instances of classes, goes as frames too.
  *
- * A command also has its JSON, which is all that a server of release 0.2.0 reads.
+ * A command also has its JSON, for servers with another parser.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Codec } from '../../index.js';

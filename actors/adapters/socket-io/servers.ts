@@ -57,7 +57,6 @@ export interface LocalServer {
   noteGap(): void;
 }
 
-/** Release 0.2.0 sends only `command` and `question`, and reads no more. */
 interface ServerMessage extends PackedCommand, Partial<Pick<ServerRequest, 'stamp' | 'isExact'>> {
   /** The number of the question at its sender; 0 if the sender wants no results. */
   readonly question: number;

@@ -1,6 +1,5 @@
 /** The errors that only the tools have. They also throw the errors of `nact-groups`. */
 import { inspect, types } from 'node:util';
-import { InvalidOption } from '../../index.js';
 
 /**
  * A map, a queue of jobs or a rate limit holds as much as its options allow. The call has changed nothing.
@@ -88,11 +87,4 @@ export function thrownText(error: unknown): string {
   } catch {
     return 'something that cannot be read';
   }
-}
-
-/** The error for a call that replicas of earlier releases cannot apply. The call has changed nothing. */
-export function needsUpgrade(what: string): InvalidOption {
-  return new InvalidOption(
-    `${what} is not possible while a process of release 0.2.0 holds the state; upgrade all first`,
-  );
 }

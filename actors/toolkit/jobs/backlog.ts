@@ -26,7 +26,7 @@ export class JobTable {
   readonly workers = new Map<string, WorkerRecord>();
   bounds: QueueSettings = { ...boundsDefault };
   count = 0;
-  /** Absent while the queue follows the rules of release 0.2.0. */
+  /** Absent while the queue replays a log of release 0.2.0. */
   declare extras?: JobExtras;
   readonly #stageIndex = new StageIndex((id) => this.extras?.suspicions.has(id) === true);
 

@@ -25,13 +25,10 @@ class Events implements ToolListener {
   }
 
   opened(): void {
-    const { env, group } = this.link;
-    const warn = () => env.warn('mixed', `'${group}' has no events until its last process of release 0.2.0 has gone`);
-    if (this.#subscribers.size > 0) this.link.tell(['listen', true], (isOn: boolean | undefined) => isOn ?? warn());
+    if (this.#subscribers.size > 0) this.link.tell(['listen', true]);
   }
 
   notice(notice: JobNotice): void {
-    if (notice[0] === 'upgraded') this.opened();
     if (notice[0] === 'event') for (const subscriber of [...this.#subscribers]) subscriber.next(this.#eventOf(notice));
   }
 

@@ -1,7 +1,4 @@
-/**
- * The part of a queue's state that release 0.2.0 does not know. The rest is a valid state of that release at all times.
- * So when such a replica joins, the others only drop this part.
- */
+/** The part of a queue's state that the snapshots and logs of release 0.2.0 lack. */
 import { type Packed, sizeOf } from '../base/packing.js';
 
 /** The current attempt of a running job. */

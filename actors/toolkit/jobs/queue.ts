@@ -3,7 +3,6 @@ import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
 import { domain, environment, NotAMember, type SendTarget, sendTo } from '../../index.js';
 import { checkChoice, checkCount, checkName, invalid } from '../base/checks.js';
-import { needsUpgrade } from '../base/errors.js';
 import { nextNumber } from '../base/numbers.js';
 import { pack } from '../base/packing.js';
 import type { WaitOptions } from '../base/types.js';
@@ -17,7 +16,6 @@ import { type ResolvedTerms, sendOptionsOf, settingsOf, termNames, termsOf, usua
 import { JobPool } from './pool/pool.js';
 import {
   type AddJob,
-  boundsDefault,
   type Described,
   type LaterOp,
   type Query,
@@ -82,7 +80,6 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     this.#pool = pool;
     if (settings) this.listen({ opened: () => this.link.tell(['bound', settings]) });
     this.listen(this.#results);
-    this.listen({ viewed: () => this.#warnOfLostPause() });
     planFor(this.link);
     const f = pool ?? (work as JobWork | undefined);
     this.#worker = f && new Worker(this.link, f, concurrency, terms.timeLimit);
@@ -129,7 +126,7 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
 
   async cancel(id: string, options: WaitOptions = none): Promise<boolean> {
     checkId('cancel', id, options);
-    return this.#callLater('cancelling a job', ['cancel', id], options);
+    return this.call(['cancel', id], options);
   }
 
   async remove(id: string, options: RemoveOptions = none): Promise<boolean> {
@@ -138,10 +135,9 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     const { force } = options;
     if (force !== undefined) checkChoice('force', force);
     const isForced = force ?? this.#givenUp.has(id);
-    const isRemoved = isForced ? await this.call<boolean | undefined>(['discard', id], options) : undefined;
+    const isRemoved = await this.call<boolean>([isForced ? 'discard' : 'remove', id], options);
     this.#givenUp.delete(id);
-    // replicas of release 0.2.0 remove no running job
-    return isRemoved ?? this.call(['remove', id], options);
+    return isRemoved;
   }
 
   async retry(id: string, options: WaitOptions = none): Promise<boolean> {
@@ -175,7 +171,7 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
 
   async pause(options: WaitOptions = none): Promise<void> {
     checkWait('pause', options);
-    await this.#callLater('pausing a queue', ['pause', true], options);
+    await this.call(['pause', true], options);
   }
 
   async resume(options: WaitOptions = none): Promise<void> {
@@ -197,11 +193,7 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     const { priority, delay, attempts, backoff, timeLimit } = termsOf(this.#terms, options);
     const terms = [priority, delay, attempts, backoff, timeLimit] as const;
     const schedule = { ...timingOf(options, since), data: pack(this.env.codec, value), terms, since };
-    if (await this.call(['bound', { [`${scheduleMark}${name}`]: schedule }], options)) return;
-    this.env.warn(
-      'mixed',
-      `schedule '${name}' of ${this.title} begins when the last process of release 0.2.0 has gone`,
-    );
+    await this.call(['bound', { [`${scheduleMark}${name}`]: schedule }], options);
   }
 
   async stopRepeating(name: string, options: WaitOptions = none): Promise<boolean> {
@@ -247,23 +239,8 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     return { group: this.link.group, message: options ? ['sent', data, options] : ['sent', data] };
   }
 
-  async #callLater<T>(what: string, op: LaterOp, options: WaitOptions): Promise<T> {
-    const result = await this.call<T | undefined>(op, options);
-    if (result === undefined) throw needsUpgrade(what);
-    return result;
-  }
-
-  /** Replicas of release 0.2.0 give a client no answer. */
-  async #settings(options: WaitOptions): Promise<SettingsAnswer> {
-    const answer = await this.#ask<SettingsAnswer | undefined>(['settings'], options, (machine) =>
-      machine.effectiveSettings(),
-    );
-    return answer ?? [{ ...boundsDefault }, new Map()];
-  }
-
-  #warnOfLostPause(): void {
-    if (!this.link.isMixed || !this.link.machine?.bounds.isPaused) return;
-    this.env.warn('mixed', `${this.title} runs in spite of its pause while a process of release 0.2.0 holds its state`);
+  #settings(options: WaitOptions): Promise<SettingsAnswer> {
+    return this.#ask(['settings'], options, (machine) => machine.settings());
   }
 
   /** Sends a job. The wait for its result begins with the group's answer, ahead of any notice that follows. */

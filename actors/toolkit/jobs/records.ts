@@ -85,16 +85,13 @@ export interface Schedule extends Timing {
 /** The prefix of a schedule's key in the settings. */
 export const scheduleMark = 'repeat ';
 
-/**
- * The settings of a whole queue. Its terms are the defaults of the jobs that `ctx.send` adds. Replicas of release 0.2.0
- * keep and pass on the keys that they do not know.
- */
+/** The settings of a whole queue. Its terms are the defaults of the jobs that `ctx.send` adds. */
 export interface QueueSettings extends QueueBounds, JobTerms {
   readonly isPaused?: boolean;
   readonly [key: `${typeof scheduleMark}${string}`]: Schedule | undefined;
 }
 
-/** Adds a job. A time limit of 0 is none. Release 0.2.0 neither sends nor reads the optional fields, here and below. */
+/** Adds a job. A time limit of 0 is none. Logs of release 0.2.0 lack the optional fields, here and below. */
 export type AddJob = readonly [
   'add',
   id: string,
@@ -136,7 +133,7 @@ export type Query =
   | readonly ['list', stages: readonly Stage[], limit: number, sizeMax: number]
   | readonly ['counts'];
 
-/** An operation that release 0.2.0 lacks. While the group has such a replica, it does nothing and returns undefined. */
+/** An operation that release 0.2.0 lacks. Where a log follows that release's rules, it does nothing. */
 export type LaterOp =
   | readonly ['cancel' | 'discard', id: string]
   | readonly ['progress', id: string, ticket: number, progress: Packed]

@@ -27,7 +27,7 @@ import { bytesOf } from './stage-index.js';
 /** The answer to the operation `settings`: the settings, and the next tick of each schedule that has one. */
 export type SettingsAnswer = readonly [settings: QueueSettings, ticks: ReadonlyMap<string, number | undefined>];
 
-/** The state machine of a queue. Without `extras` it does exactly what release 0.2.0 does. */
+/** The state machine of a queue. Without `extras` it replays a log exactly as release 0.2.0 applied it. */
 export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
   /** When a suspect or a schedule needs the next step. */
   #wakeAt = Infinity;
@@ -95,10 +95,10 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return first.filter((job, at) => fits(job) || at === 0);
   }
 
-  /** The settings in effect. A pause has no effect while the group has a replica of release 0.2.0. */
-  effectiveSettings(): SettingsAnswer {
+  /** The answer to the operation `settings`. */
+  settings(): SettingsAnswer {
     const ticks = new Map([...(this.extras?.plans ?? [])].map(([name, { next }]) => [name, next?.tick]));
-    return [this.extras ? this.bounds : { ...this.bounds, isPaused: false }, ticks];
+    return [this.bounds, ticks];
   }
 
   advance(turn: Turn<JobNotice>): void {
@@ -141,7 +141,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
   }
 
   changeRules(turn: Turn<JobNotice>, sessions: Iterable<string>): void {
-    if (turn.isMixed) {
+    if (turn.isLegacy) {
       const suspects = this.stageIndex.suspects.firsts(Infinity);
       for (const job of suspects) this.loosen(job);
       delete this.extras;
@@ -170,7 +170,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
       running,
       concurrency,
     ]);
-    const title = this.effectiveSettings()[0].isPaused ? 'Workers (the queue is paused)' : 'Workers';
+    const title = this.bounds.isPaused ? 'Workers (the queue is paused)' : 'Workers';
     return [...this.stageIndex.summary(now), { title, columns: ['process', 'running', 'concurrency'], rows }];
   }
 
@@ -201,7 +201,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
       case 'back':
         return comeBack(this, extras, [op[1], session, op[2]], op[3], turn);
       case 'settings':
-        return this.effectiveSettings();
+        return this.settings();
     }
   }
 
@@ -211,7 +211,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return { ...rowOf(job), details: details.get(job.id), progress: running.get(job.id)?.progress };
   }
 
-  /** Returns true unless the schedules among the settings have to wait for the last replica of release 0.2.0 to go. */
+  /** Returns true if the schedules among the settings have begun. Callers of release 0.3.0 warn otherwise. */
   #set(settings: Partial<QueueSettings>, session: string, turn: Turn<JobNotice>): true | undefined {
     const before = this.bounds;
     this.bounds = { ...before, ...settings };

@@ -192,10 +192,10 @@ export class Worker implements ToolListener {
     const strays = [...this.#strays];
     const wanted = strays.filter(({ ticket, isStopping }) => ticket > 0 && !isStopping);
     const claims = wanted.map(({ id, ticket, addedAt }): AttemptId => [id, ticket, addedAt]);
-    link.tell(['back', this.#number, this.#former, claims], (tickets: readonly number[] | undefined) => {
+    link.tell(['back', this.#number, this.#former, claims], (tickets: readonly number[]) => {
       this.#former = [];
       for (const attempt of strays) {
-        if (tickets?.includes(attempt.ticket) && this.#strays.delete(attempt)) attempt.adopt(link.session);
+        if (tickets.includes(attempt.ticket) && this.#strays.delete(attempt)) attempt.adopt(link.session);
         else attempt.lose(new Error(`job '${attempt.id}' ${abortTexts.taken}`));
       }
       this.#changed();

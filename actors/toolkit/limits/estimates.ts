@@ -20,7 +20,7 @@ class Estimates {
 
   #countAt(now: number, name: string, key: string, window: number, isAsStored = false): WindowCount {
     this.#alone.advance({ time: now });
-    const agreed = this.link.machine?.look(name, key, window, { time: now, isMixed: isAsStored || this.link.isMixed });
+    const agreed = this.link.machine?.look(name, key, window, { time: now, isLegacy: isAsStored });
     const alone = this.#alone.find(name, key, now);
     const used = (agreed?.[0] ?? 0) + (alone?.used ?? 0) + (this.#underWay.get(idOf(name, key)) ?? 0);
     return [used, agreed?.[1] ?? alone?.resetAt ?? (used > 0 ? now + window : now)];
@@ -73,8 +73,8 @@ class Estimates {
 }
 
 /** A turn under release 0.2.0's rules: an open window keeps its end, whatever length a later take gives. */
-function unmoved(time: number): { readonly time: number; readonly isMixed: true } {
-  return { time, isMixed: true };
+function unmoved(time: number): { readonly time: number; readonly isLegacy: true } {
+  return { time, isLegacy: true };
 }
 
 function idOf(name: string, key: string): string {

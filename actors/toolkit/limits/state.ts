@@ -14,7 +14,7 @@ export type Take = readonly [
   maxKeys: number,
 ];
 
-/** Earlier releases treat any unknown operation as a refund. So each newer one begins with a refund's fields. */
+/** Under the rules of release 0.2.0, `lower` and `prolong` count as refunds. So they begin with a refund's fields. */
 type LimitOp =
   | Take
   | readonly ['refund', name: string, key: string, cost: number]
@@ -31,7 +31,7 @@ interface Counter {
   readonly key: string;
   used: number;
   resetAt: number;
-  /** The length of the window that ends at `resetAt`. 0 if a replica of an earlier release may have held it. */
+  /** The length of the window that ends at `resetAt`. 0 if it stems from release 0.2.0. */
   window: number;
   /** Orders counters that end at the same time. */
   readonly number: number;
@@ -40,7 +40,7 @@ interface Counter {
 
 type CounterRow = readonly [name: string, key: string, used: number, resetAt: number, number: number, window?: number];
 
-type LimitMoment = Pick<Turn<never>, 'time' | 'isMixed'>;
+type LimitMoment = Pick<Turn<never>, 'time' | 'isLegacy'>;
 
 /** Counters that have ended are only garbage, so an idle group sweeps them this much later, in milliseconds. */
 const sweepMillis = 1000;
@@ -59,14 +59,14 @@ export class LimitState implements Machine<LimitOp, never> {
   }
 
   apply(op: LimitOp, _session: string, turn: LimitMoment): WindowCount | Full | undefined {
-    const { time, isMixed } = turn;
+    const { time, isLegacy } = turn;
     if (op[0] === 'take') return this.take(op, turn);
     if (op[0] === 'clear') return void this.limits.get(op[1])?.forEach((counter) => this.#remove(counter));
     const counter = this.find(op[1], op[2], time);
     if (!counter) return [0, time];
     if (op[0] === 'reset') return void this.#remove(counter);
     counter.used = Math.max(0, counter.used - op[3]);
-    if (op[0] === 'refund' || isMixed) return [counter.used, counter.resetAt];
+    if (op[0] === 'refund' || isLegacy) return [counter.used, counter.resetAt];
     const end = endOf(counter, op[4], time);
     if (end <= time) return [0, time];
     if (op[0] === 'lower') return [counter.used, end];
@@ -74,17 +74,17 @@ export class LimitState implements Machine<LimitOp, never> {
     return [counter.used, counter.resetAt];
   }
 
-  /** Replicas of earlier releases do not store window lengths, and any replica may be the donor of a state transfer. */
-  changeRules({ isMixed }: LimitMoment): void {
-    if (!isMixed) return;
+  /** Release 0.2.0 stored no window lengths, so a group dropped them when such a replica joined. */
+  changeRules({ isLegacy }: LimitMoment): void {
+    if (!isLegacy) return;
     for (const counters of this.limits.values()) for (const counter of counters.values()) counter.window = 0;
   }
 
   /** What a take with this window would find; undefined if it would open a window. */
-  look(name: string, key: string, window: number, { time, isMixed }: LimitMoment): WindowCount | undefined {
+  look(name: string, key: string, window: number, { time, isLegacy }: LimitMoment): WindowCount | undefined {
     const counter = this.find(name, key, time);
     if (!counter) return undefined;
-    const end = isMixed ? counter.resetAt : endOf(counter, window, time);
+    const end = isLegacy ? counter.resetAt : endOf(counter, window, time);
     return end > time ? [counter.used, end] : undefined;
   }
 
@@ -94,9 +94,9 @@ export class LimitState implements Machine<LimitOp, never> {
     return counter && counter.resetAt > time ? counter : undefined;
   }
 
-  take([, name, key, cost, limit, window, maxKeys]: Take, { time, isMixed }: LimitMoment): WindowCount | Full {
+  take([, name, key, cost, limit, window, maxKeys]: Take, { time, isLegacy }: LimitMoment): WindowCount | Full {
     const counter = this.find(name, key, time);
-    if (counter && !isMixed && counter.window !== window) {
+    if (counter && !isLegacy && counter.window !== window) {
       this.#move(counter, endOf(counter, window, time), counter.window && window);
     }
     if (counter && counter.resetAt > time) {
@@ -110,7 +110,7 @@ export class LimitState implements Machine<LimitOp, never> {
     if (ended) this.#remove(ended);
     if (counters && counters.size >= maxKeys) this.advance({ time });
     if (counters && counters.size >= maxKeys) return { option: 'maxKeys', limit: maxKeys };
-    this.loadRow([name, key, cost, time + window, ++this.opened, isMixed ? 0 : window]);
+    this.loadRow([name, key, cost, time + window, ++this.opened, isLegacy ? 0 : window]);
     return [cost, time + window, true];
   }
 

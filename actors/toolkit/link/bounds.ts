@@ -5,8 +5,7 @@
  * names it wins. If no claim names it, the default applies. A claim ends with its session, and keeps its age when its
  * process rejoins. A group without claims keeps its limits until a process makes one.
  *
- * Claims are stored as extra keys of the bounds, which replicas of earlier releases keep without reading them. While
- * the group has such a replica, the last process to give a limit sets it, as that replica expects.
+ * Claims are stored as extra keys of the bounds. In a log of release 0.2.0, the last process to give a limit sets it.
  */
 import type { ToolLink } from './link.js';
 import { type Machine, nextStamp, timeOf, type Turn } from './machine.js';
@@ -20,7 +19,7 @@ interface BoundsClaim {
   readonly isNew?: boolean;
 }
 
-type BoundsRules = Pick<Turn<never>, 'isMixed'>;
+type BoundsRules = Pick<Turn<never>, 'isLegacy'>;
 
 const prefix = 'claim of ';
 
@@ -57,11 +56,11 @@ export class BoundsClaims<Bounds extends object> {
   /** For the operation `bound`. The second value is the operation's result. */
   bind(bounds: Bounds, told: Partial<Bounds>, session: string, turn: BoundsRules): [Bounds, number | undefined] {
     const next = { ...bounds, ...told };
-    if (turn.isMixed) return [next, undefined];
+    if (turn.isLegacy) return [next, undefined];
     const claims = claimsIn(bounds);
     let claim = claimsIn(told).get(session);
     if (!claim) {
-      // a client of an earlier release sends only its limits
+      // a log may hold this from a client of release 0.2.0, which sent only its limits
       const given = this.#limitsIn(told);
       if (Object.keys(given).length === 0) return [next, undefined];
       claim = { given: { ...claims.get(session)?.given, ...given }, since: 0, isNew: true };
@@ -72,14 +71,14 @@ export class BoundsClaims<Bounds extends object> {
 
   /** For `Machine.drop`. */
   drop(bounds: Bounds, sessions: ReadonlySet<string>, turn: BoundsRules): Bounds {
-    if (turn.isMixed) return bounds;
+    if (turn.isLegacy) return bounds;
     const claims = claimsIn(bounds);
     return [...sessions].filter((session) => claims.delete(session)).length > 0 ? this.#with(bounds, claims) : bounds;
   }
 
   /** For `Machine.changeRules`. A session without a claim may have set the present limits, so it claims them. */
   changeRules(bounds: Bounds, sessions: Iterable<string>, turn: BoundsRules): Bounds {
-    if (turn.isMixed) return bounds;
+    if (turn.isLegacy) return bounds;
     const claims = claimsIn(bounds);
     const assumed = { given: this.#limitsIn(bounds), since: 0 };
     return this.#with(bounds, new Map([...sessions].map((session) => [session, claims.get(session) ?? assumed])));

@@ -114,11 +114,6 @@ export abstract class ToolLink<M extends Machine = Machine> {
     return this.env.leadOf(this.group);
   }
 
-  /** True if the group had a replica of release 0.2.0 or earlier at its last step here. A client cannot tell. */
-  get isMixed(): boolean {
-    return false;
-  }
-
   /** False if the link goes on at every side of a partition. */
   protected get needsQuorum(): boolean {
     return true;

@@ -2,8 +2,6 @@
 export interface ToolListener {
   /** A session has begun. Operations that this function sends go ahead of the queued calls. */
   opened?(): void;
-  /** This replica has applied a view. */
-  viewed?(): void;
   notice?(notice: never): void;
   /** The others may go on without this process from now on. The session may still survive. */
   cut?(why: Error): void;

@@ -19,10 +19,10 @@ export interface Turn<Notice> {
   /** True for a view. Its time is that of the last message, which may be long ago. A message follows each view. */
   readonly isView?: boolean;
   /**
-   * True while the group has a replica of release 0.2.0 or earlier, and in the logs of those. A machine must then do
-   * exactly what theirs does. Such a replica may join at any view, and gets the state as it was before that view.
+   * True in the parts of a log that release 0.2.0, or a node beside it, has written. A durable machine must replay them
+   * by the rules of that release. Such a part may begin and end at any view.
    */
-  readonly isMixed: boolean;
+  readonly isLegacy: boolean;
   /** Sends a notice to a session. It arrives once, in order with the session's results. Do not change it afterwards. */
   notify(session: string, notice: Notice): void;
   /** Gives a notice to this replica's own process. Undefined if nothing listens there. */
@@ -43,7 +43,7 @@ export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   due?(): number | undefined;
   /** Releases what belonged to sessions that have ended. */
   drop?(sessions: ReadonlySet<string>, turn: Turn<Notice>): void;
-  /** Called at a view that changes `isMixed`, before anything else. */
+  /** Called at a view that changes `isLegacy`, before anything else. */
   changeRules?(turn: Turn<Notice>, sessions: Iterable<string>): void;
   /** True if this replica has applied an operation whose effect outlasts its session. Locks have none. */
   readonly isWritten?: boolean;
@@ -73,7 +73,7 @@ export interface PartitionableMachine<Op extends Operation = Operation, Notice =
 export interface Saved {
   readonly head: unknown;
   readonly rows: Iterable<unknown>;
-  /** Goes with the head, but release 0.2.0 does not see it. */
+  /** Goes with the head. Snapshots of release 0.2.0 lack it. */
   readonly extras?: unknown;
 }
 

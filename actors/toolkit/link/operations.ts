@@ -2,7 +2,7 @@
  * The operations of a batch as bytes. Each has its number of fields, then a tag and a value for each field. Kinds,
  * names and options seldom change from one operation to the next, so one tag says "as before".
  *
- * Replicas of release 0.2.0 read no other format, and logs hold it. The library's codec only copies these bytes, and
+ * Logs hold this format. The library's codec only copies these bytes, and
  * encodes the `others`. It could take all fields as `others`, but the short texts that it decodes keep their neighbours
  * in memory: a map's entry of 270 bytes may then hold on to 6 KB.
  */

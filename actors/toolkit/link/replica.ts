@@ -5,8 +5,7 @@
  *
  * The oldest replica also sends the clients their results.
  *
- * Ticks come by the prop `deadline`. `ctx.after` cannot serve: it is refused beside replicas of release 0.2.0 and with
- * `whenCut: 'both'`, and its hidden state would turn such replicas away.
+ * Ticks come by the prop `deadline`. `ctx.after` cannot serve: it is refused with `whenCut: 'both'`.
  */
 import type { Ref } from 'nact';
 import {
@@ -119,10 +118,6 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
     this.listeners.add({ cut: () => this.#readers.forEach((end) => end()), ended: () => watching.unsubscribe() });
   }
 
-  override get isMixed(): boolean {
-    return this.#shared !== undefined && this.#shared.isUpToDate !== true;
-  }
-
   get emit(): EffectSink['emit'] {
     return this.observers > 0 && this.session !== undefined ? (notice) => this.take([false, notice]) : undefined;
   }
@@ -177,7 +172,6 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
     this.enter(view, shared);
     for (const [session, { ref }] of shared.clients) this.writeTo(session, ref);
     this.#dismissClients();
-    for (const listener of [...this.listeners]) listener.viewed?.();
   }
 
   /** Takes the state of a view, and opens this process's session if it has none. */

@@ -5,7 +5,7 @@
  * replica, stay in the replicated state until the client has acknowledged them, so any replica can send them again.
  *
  * A session numbers its batches. The member's own numbers cannot serve: they also count other messages, and a client
- * has none. Replicas of release 0.2.0 check the numbers too.
+ * has none.
  */
 import type { Ref } from 'nact';
 import type { View } from '../../index.js';
@@ -19,7 +19,7 @@ const noResult: SessionNote = [true, undefined];
 
 /**
  * Notes for a client, beginning with its note number `first`. Null says that the group does not know the session.
- * `time` is the group's time at the sending. Earlier releases neither send nor read it.
+ * `time` is the group's time at the sending.
  */
 export type ClientUpdate = readonly [
   session: string,
@@ -38,7 +38,7 @@ type OperationBatch = readonly [
   ref?: Ref<ClientUpdate>,
 ];
 
-/** A message to a tool's group. Release 0.2.0 does not know `sent`, but no send reaches a group with such a replica. */
+/** A message to a tool's group. */
 export type ToolMessage =
   | OperationBatch
   | SentMessage
@@ -81,11 +81,10 @@ export interface ToolState<M extends Machine = Machine> {
   readonly sessions: Map<string, number>;
   readonly clients: Map<string, ToolClient>;
   /**
-   * How far the group's time was ahead of the oldest replica's clock at the last tick, if it was. No machine reads it,
-   * so replicas of earlier releases may lack it.
+   * How far the group's time was ahead of the oldest replica's clock at the last tick, if it was. No machine reads it.
    */
   lead?: number;
-  /** Set unless the group has a replica of release 0.2.0 or earlier. */
+  /** Absent before the first view, and while a log replays by the rules of release 0.2.0. */
   isUpToDate?: true;
 }
 
@@ -112,7 +111,7 @@ export class ToolReducer implements Turn<unknown> {
     this.emit = sink.emit;
   }
 
-  get isMixed(): boolean {
+  get isLegacy(): boolean {
     return this.state.isUpToDate !== true;
   }
 
@@ -141,11 +140,11 @@ export class ToolReducer implements Turn<unknown> {
   }
 
   /** Ends the sessions of members that are gone, and begins one for each new member. */
-  view({ id, members, joined }: View, isMixed: boolean): void {
+  view({ id, members, joined }: View, isLegacy: boolean): void {
     const { sessions, clients, machine } = this.state;
     this.isView = true;
-    if (isMixed !== this.isMixed) {
-      if (isMixed) delete this.state.isUpToDate;
+    if (isLegacy !== this.isLegacy) {
+      if (isLegacy) delete this.state.isUpToDate;
       else this.state.isUpToDate = true;
       machine.changeRules?.(this, sessions.keys());
     }

@@ -150,7 +150,6 @@ export class KeptLocks {
     if (hasStalled) this.dropAll();
   }
 
-  /** The lease also ends before a node of release 0.2.0 joins, which would not recall an exclusive lock. */
   #beat(): void {
     const { env } = this.link;
     const now = env.now();

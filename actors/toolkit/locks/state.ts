@@ -40,7 +40,7 @@ interface LockClaim {
   readonly since: number;
   /** 0 while the claim waits. */
   readonly fence: number;
-  /** Set for an exclusive claim whose process will keep the lock. Release 0.2.0 carries this field along and ignores it. */
+  /** Set for an exclusive claim whose process will keep the lock. */
   readonly isKept?: true;
 }
 
@@ -62,7 +62,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
     switch (op[0]) {
       case 'claim': {
         const claim = { session, ticket: op[2], permits: op[3], isTry: op[4], since: turn.time, fence: 0 };
-        return void this.#claim(name, op[5] && !turn.isMixed ? { ...claim, isKept: true } : claim, turn);
+        return void this.#claim(name, op[5] ? { ...claim, isKept: true } : claim, turn);
       }
       case 'release':
         return void this.#release(name, session, op[2], turn);
@@ -74,7 +74,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
       case 'unwatch':
         return void this.#unwatch(name, session);
       case 'revoke':
-        return turn.isMixed ? undefined : this.#revoke(name, turn);
+        return this.#revoke(name, turn);
     }
   }
 
@@ -82,7 +82,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
     for (const name of this.watchers.keys()) for (const session of sessions) this.#unwatch(name, session);
     const stays = ({ session }: LockClaim) => !sessions.has(session);
     for (const lock of this.locks.values()) {
-      const keeper = keeperOf(lock, turn);
+      const keeper = keeperOf(lock);
       lock.holders = lock.holders.filter(stays);
       lock.queue = lock.queue.filter(stays);
       this.#serve(lock, turn, keeper);
@@ -114,7 +114,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
     const isFirst = lock.queue.length === 0;
     if (isFirst && admits(lock, claim)) return this.#grant(lock, claim, turn);
     // a lock that is kept may be free, so even a try has to ask. Readers are asked once, for the first claim
-    const keeper = keeperOf(lock, turn);
+    const keeper = keeperOf(lock);
     const asksReaders = isFirst && lock.holders[0]?.permits === reading;
     if (claim.isTry && !asksReaders && !keeper) return turn.notify(claim.session, ['refused', claim.ticket]);
     lock.queue.push(claim);
@@ -124,7 +124,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
 
   #busy([, name, ticket, fence, millis = 0]: LockOp & { 0: 'busy' }, session: string, turn: Turn<LockNotice>): void {
     const lock = this.locks.get(name);
-    const keeper = lock && keeperOf(lock, turn);
+    const keeper = lock && keeperOf(lock);
     if (!keeper) return this.#refuseTry(name, turn);
     if (keeper.session !== session || keeper.ticket !== ticket) return;
     const { permits, isTry } = keeper;
@@ -142,7 +142,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
   #release(name: string, session: string, ticket: number, turn: Turn<LockNotice>): void {
     const lock = this.locks.get(name);
     if (!lock) return;
-    const keeper = keeperOf(lock, turn);
+    const keeper = keeperOf(lock);
     if (takeOut(lock.holders, session, ticket) || takeOut(lock.queue, session, ticket)) this.#serve(lock, turn, keeper);
   }
 
@@ -153,7 +153,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
   #revoke(name: string, turn: Turn<LockNotice>): string[] {
     const lock = this.locks.get(name);
     if (!lock) return [];
-    const holders = keeperOf(lock, turn) ? [...lock.holders] : lock.holders.splice(0);
+    const holders = keeperOf(lock) ? [...lock.holders] : lock.holders.splice(0);
     for (const { session, ticket } of holders) turn.notify(session, ['revoked', ticket]);
     this.#serve(lock, turn);
     return holders.map(({ session }) => nameOf(session));
@@ -187,7 +187,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
   #grant({ name, holders, queue }: LockEntry, claim: LockClaim, turn: Turn<LockNotice>): void {
     const { session, ticket, permits, isTry } = claim;
     const fence = nextStamp(this.fence, turn.time);
-    const spare = claim.isKept && queue.length === 0 && !turn.isMixed ? spareAfter(fence, turn.time) : 0;
+    const spare = claim.isKept && queue.length === 0 ? spareAfter(fence, turn.time) : 0;
     const holder = { session, ticket, permits, isTry, since: turn.time, fence };
     this.fence = fence + spare;
     holders.push(spare > 0 ? { ...holder, isKept: true } : holder);
@@ -224,9 +224,9 @@ function admits({ holders }: LockEntry, { permits }: LockClaim): boolean {
   return holders[0]?.permits === permits && (permits === reading || holders.length < permits);
 }
 
-/** The exclusive holder that may be keeping the lock without using it. Release 0.2.0 takes it for a plain holder. */
-function keeperOf({ holders }: LockEntry, { isMixed }: Turn<LockNotice>): LockClaim | undefined {
-  return holders[0]?.isKept && !isMixed ? holders[0] : undefined;
+/** The exclusive holder that may be keeping the lock without using it. */
+function keeperOf({ holders }: LockEntry): LockClaim | undefined {
+  return holders[0]?.isKept ? holders[0] : undefined;
 }
 
 /**

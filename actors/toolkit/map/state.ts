@@ -18,8 +18,8 @@ export interface MapBounds {
 export type Pairs = readonly (readonly [key: string, data: Packed])[];
 
 /**
- * A `ttl` of 0 means for ever, and null keeps the entry's expiry. `end` is an exact expiry time, which release 0.2.0
- * ignores in favour of `ttl`.
+ * A `ttl` of 0 means for ever, and null keeps the entry's expiry. `end` is an exact expiry time, which the rules of
+ * release 0.2.0 ignore in favour of `ttl`.
  */
 export type MapOp =
   | readonly ['set', key: string, data: Packed, ttl: number, end?: number]
@@ -79,7 +79,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
   apply(op: MapOp, session: string, turn: Turn<KeyChange>): unknown {
     switch (op[0]) {
       case 'set': {
-        const end = op[4] === undefined || turn.isMixed ? endOf(op[3], turn) : op[4];
+        const end = op[4] === undefined || turn.isLegacy ? endOf(op[3], turn) : op[4];
         return this.#write(op[1], op[2], end, this.#find(op[1], turn), turn);
       }
       case 'yield':
@@ -117,7 +117,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
       case 'bound': {
         const [bounds, result] = claims.bind(this.bounds, op[1], session, turn);
         this.#bound(bounds);
-        if (!turn.isMixed) this.evict(turn);
+        if (!turn.isLegacy) this.evict(turn);
         return result;
       }
     }

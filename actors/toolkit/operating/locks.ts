@@ -1,7 +1,6 @@
 /** What an operator can do to locks and leaders. */
 import { serveOperators } from '../../index.js';
 import { checkKey } from '../base/checks.js';
-import { needsUpgrade } from '../base/errors.js';
 import type { ToolLink } from '../link/link.js';
 import { nameOf } from '../link/machine.js';
 import { onePerLink } from '../link/registry.js';
@@ -22,9 +21,7 @@ export const serveLocks = onePerLink((link: ToolLink<LockState>): void => {
 /** Aborts the holders' signals, and hands the lock on at once. Resolves with the names of the holders. */
 async function revoke(link: ToolLink<LockState>, title: string): Promise<string[]> {
   checkKey(title);
-  const holders = await link.call<string[] | undefined>(['revoke', title], 'refuse');
-  if (holders === undefined) throw needsUpgrade(`releasing ${title}`);
-  return holders;
+  return link.call<string[]>(['revoke', title], 'refuse');
 }
 
 async function list(link: ToolLink<LockState>) {

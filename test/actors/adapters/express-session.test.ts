@@ -1,6 +1,4 @@
 /** The store for express-session behind real servers, also beside the store of the previous release. */
-import path from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import test from 'ava';
 import type { SessionData } from 'express-session';
@@ -9,7 +7,7 @@ import { SessionStore } from '../../../actors/adapters/express-session.js';
 import * as present from '../../../actors/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
 import { patient, rememberingLogger, system } from '../../harness/systems.js';
-import { compile, previousRelease, secondRelease } from '../../system/processes/release.js';
+import { lastRelease, load, needing } from '../../system/processes/release.js';
 import { expressSite, logIn, nobody, seenBy, testSessions, usersOf } from './sites.js';
 
 testSessions(test, (t, node, options) => expressSite(t, new SessionStore(node, options)));
@@ -76,16 +74,9 @@ test.serial('a touch moves the end of the stored cookie, and of nothing that has
   await t.notThrowsAsync(touch('ann', { cookie: cookieFor(NaN) }), 'express-session reports an invalid date itself');
 });
 
-test.serial('a store of the previous release shares the sessions', async (t) => {
-  const release = previousRelease();
-  if ('why' in release) {
-    t.log(`not tried with a previous release: ${release.why}`);
-    return void t.pass();
-  }
-  const folder = compile(t, secondRelease);
-  const load = (file: string) => import(pathToFileURL(path.join(folder, 'actors', file)).href);
-  const older = (await load('index.js')) as typeof present;
-  const adapter = (await load('adapters/express-session.js')) as { SessionStore: typeof SessionStore };
+needing(test.serial, lastRelease)('a store of the previous release shares the sessions', async (t) => {
+  const older = await load<typeof present>(lastRelease, 'index.js');
+  const adapter = await load<{ SessionStore: typeof SessionStore }>(lastRelease, 'adapters/express-session.js');
   const hub = present.memoryHub();
   const { logger } = rememberingLogger();
   const node = start(older.groups({ domain: 'd', name: 'old', logger, transport: older.memory(hub), ...patient }));

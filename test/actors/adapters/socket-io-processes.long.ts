@@ -1,10 +1,10 @@
-/** Socket.IO servers in real processes: a rolling upgrade from release 0.2.0, a deploy, and a kill. */
+/** Socket.IO servers in real processes: a rolling upgrade from the last release, a deploy, and a kill. */
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { type Remote, startRemote } from '../../harness/remote.js';
 import { stageOf } from '../../harness/stage.js';
 import { eventually, freshDomain } from '../../harness/waiting.js';
-import { compile, previousRelease, secondRelease } from '../../system/processes/release.js';
+import { compiled, lastRelease, needing } from '../../system/processes/release.js';
 import type { App, Assignment } from './socket-io-app.js';
 import { msgpack, Roamer } from './socket-io-stage.js';
 
@@ -42,19 +42,11 @@ async function actAsOne(t: ExecutionContext, servers: readonly Process[]): Promi
   for (const { roamer } of servers) t.deepEqual(roamer.news.splice(0), names);
 }
 
-const release = previousRelease();
-const upgrade = 'why' in release ? test.serial.skip : test.serial;
-const reason = 'why' in release ? ` (${release.why})` : '';
-
-const entry = 'actors/adapters/socket-io/index.js';
-const clears: (() => void)[] = [];
-let old: string | undefined;
-test.after.always(() => clears.forEach((clear) => clear()));
+const upgrade = needing(test.serial, lastRelease);
 
 for (const isMsgpack of [false, true]) {
-  upgrade(`servers act as one during an upgrade${isMsgpack ? ', with msgpack' : ''}${reason}`, async (t) => {
-    old ??= path.join(compile({ teardown: (clear) => clears.push(clear) }, secondRelease), entry);
-    const module = old;
+  upgrade(`servers act as one during an upgrade${isMsgpack ? ', with msgpack' : ''}`, async (t) => {
+    const module = path.join(compiled(lastRelease), 'actors/adapters/socket-io/index.js');
     const domain = freshDomain();
     const startOf = (name: string, module: string) => start(t, { domain, name, module, isMsgpack });
     const a = await startOf('a', module);
@@ -66,10 +58,10 @@ for (const isMsgpack of [false, true]) {
     await a.call('emit', 1);
     await b.call('close', null);
     await a.call('emit', 2);
-    t.true(await b.roamer.visit(c.url), 'an old server is no heir, and does not hold up a claim');
+    t.true(await b.roamer.visit(c.url));
     t.deepEqual(b.roamer.news, [1, 2]);
     await a.call('close', null);
-    t.false(await a.roamer.visit(c.url), 'an old server keeps no sessions');
+    t.true(await a.roamer.visit(c.url), 'the old server hands its sessions over');
     await c.call('close', null);
     await eventually(() => [a, b, c].every(({ child }) => child.exitCode === 0), 'the processes end by themselves');
   });

@@ -84,7 +84,7 @@ test('of many targets an observer gets those with the most sends', async (t) => 
   t.like(groupOf('orders'), { sends: [{ target: 'shop-30', count: 2 }], targetsOmitted: 10 });
 });
 
-test('the summaries of release 0.2.0 have no report, and a malformed report does no harm', (t) => {
+test('a missing or malformed report does no harm', (t) => {
   const tables = [{ title: 'T', columns: ['c'], rows: [[1]], total: 1 }];
   const read = (...report: unknown[]) => readSummaries(JSON.stringify([['g', tables, ...report]])).get('g');
   for (const report of [[], [null], [5], [{ sends: 'x' }]])

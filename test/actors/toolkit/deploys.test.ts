@@ -108,9 +108,9 @@ test.serial('after a restart a durable map has the limits of the new program, fr
   t.deepEqual(await room(await map('a', { durable: true })), [4, 6]);
 });
 
-test.serial('the limits of a client of an earlier release last while it does, and other keys stay', (t) => {
+test.serial('in a log, the limits of a client of 0.2.0 last while it does, and other keys stay', (t) => {
   const claims = new BoundsClaims<{ max: number; paused?: boolean }>({ max: 9 });
-  const [mixed, unmixed] = [{ isMixed: true }, { isMixed: false }];
+  const [mixed, unmixed] = [{ isLegacy: true }, { isLegacy: false }];
   const none = { 'claim of new': { given: {}, since: 1 } } as object;
   let [bounds] = claims.bind({ max: 9 }, { max: 2, paused: true }, 'old', mixed);
   [bounds] = claims.bind(bounds, none, 'new', mixed);

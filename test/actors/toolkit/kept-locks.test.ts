@@ -7,8 +7,8 @@ import { domain, environment } from '../../../actors/index.js';
 import { advance } from '../../../actors/member/lifecycle.js';
 import type { TestDomainOptions } from '../../../actors/testkit/index.js';
 import { type Hold, type Lock, lock, sharedMap, whileLeader } from '../../../actors/toolkit/index.js';
+import type { LockState } from '../../../actors/toolkit/locks/state.js';
 import type { Handle } from '../../../actors/toolkit/link/handle.js';
-import { LockState } from '../../../actors/toolkit/locks/state.js';
 import { askingAt } from '../operating/asking.js';
 import { times, trio } from './trio.js';
 
@@ -343,23 +343,4 @@ test.serial('without leases only readers keep a lock, and not across a stall', a
   await now(a.acquire());
   shop.resume('c');
   t.is(await now(reader.tryAcquire()), undefined);
-});
-
-// test/system/processes/older-locks.test.ts compares with the code of that release
-test('beside a replica of release 0.2.0, the group neither recalls an exclusive lock nor lets anybody keep one', (t) => {
-  const machine = new LockState();
-  const notices: unknown[] = [];
-  const turn = { time: 1, isMixed: false, emit: undefined, notify: (...note: unknown[]) => void notices.push(note) };
-  machine.apply(['claim', 'x', 1, 1, false, 1], 'a', turn);
-  machine.apply(['claim', 'x', 2, 1, false, 1], 'b', turn);
-  notices.length = 0;
-  turn.isMixed = true;
-  machine.apply(['claim', 'x', 3, 1, true, 1], 'c', turn);
-  machine.apply(['release', 'x', 1], 'a', turn);
-  machine.apply(['claim', 'x', 4, 1, false, 1], 'c', turn);
-  t.deepEqual(notices, [
-    ['c', ['refused', 3]],
-    ['b', ['granted', 2, 1251]],
-  ]);
-  t.notRegex(JSON.stringify(machine.save()), /isKept/);
 });

@@ -5,7 +5,7 @@ import { startEventProcess, type Event, type EventProcess } from '../../harness/
 import { freePort } from '../../harness/ports.js';
 import { root, type Stage } from '../../harness/stage.js';
 import { freshDomain } from '../../harness/waiting.js';
-import type { Setup } from './upgrading-node.js';
+import type { Setup, Shown } from './upgrading-node.js';
 
 /** What a process runs. */
 export interface Version {
@@ -13,12 +13,8 @@ export interface Version {
   readonly voters?: number;
 }
 
-/** What a process has. */
-export interface Shown {
-  readonly list: readonly string[];
-  readonly map: readonly (readonly [string, number])[];
-  readonly waiting: number;
-}
+/** What the machines keep on disk. With `votes` they have a `directory`, and their groups are in memory. */
+export type Disk = 'nothing' | 'votes' | 'states';
 
 export const machines = ['a', 'b', 'c'];
 const program = path.join(root, 'dist/test/system/processes/upgrading-node.js');
@@ -32,14 +28,14 @@ export class Deployment {
 
   private constructor(
     private readonly stage: Stage,
-    private readonly hasDisks: boolean,
+    private readonly disk: Disk,
     private readonly seeds: readonly string[],
   ) {}
 
   /** A deployment in which nothing runs yet. */
-  static async open(stage: Stage, hasDisks: boolean): Promise<Deployment> {
+  static async open(stage: Stage, disk: Disk): Promise<Deployment> {
     const seeds = await Promise.all(machines.map(async () => `127.0.0.1:${await freePort()}`));
-    return new Deployment(stage, hasDisks, seeds);
+    return new Deployment(stage, disk, seeds);
   }
 
   directoryOf(name: string): string {
@@ -57,20 +53,28 @@ export class Deployment {
       // on one machine the default is another
       quorum: 'majority',
       ...(voters ? { voters } : { minimumNodes: 2 }),
-      ...(this.hasDisks && { directory: this.directoryOf(name) }),
+      ...(this.disk !== 'nothing' && { directory: this.directoryOf(name) }),
     };
     const { seeds } = this;
-    const setup: Setup = { release, label, options, seeds, listen: seeds[machines.indexOf(name)] ?? '' };
+    const setup: Setup = {
+      release,
+      label,
+      options,
+      seeds,
+      durable: this.disk === 'states',
+      listen: seeds[machines.indexOf(name)] ?? '',
+    };
     const started = startEventProcess(this.stage, name, process.execPath, [program, JSON.stringify(setup)]);
     this.running.set(name, started);
     this.#all.push(started);
     return started;
   }
 
-  /** Starts processes that write, and waits until all that run have written. */
+  /** Starts processes that write, and waits until all that run have written. If all run, the shards must be at rest too. */
   async start(version: Version, ...names: readonly string[]): Promise<void> {
     for (const name of names) this.launch(name, version).child.stdin?.write('write\n');
     await this.expectWrites();
+    if (this.running.size === machines.length) await this.command('settle');
   }
 
   /** Ends processes: with SIGKILL, or in good order. */
@@ -87,6 +91,11 @@ export class Deployment {
   async restart(how: 'kill' | 'leave', version: Version, ...names: readonly string[]): Promise<void> {
     await this.end(how, ...names);
     await this.start(version, ...names);
+  }
+
+  /** Restarts one machine after the other in good order. */
+  async roll(version: Version): Promise<void> {
+    for (const name of machines) await this.restart('leave', version, name);
   }
 
   /** Freezes a process until the others have excluded it. */
@@ -107,7 +116,7 @@ export class Deployment {
   }
 
   /** Gives all processes a command, and waits for their answers. */
-  command(command: 'write' | 'rest' | 'show'): Promise<Event[]> {
+  command(command: 'write' | 'rest' | 'settle' | 'show'): Promise<Event[]> {
     return Promise.all(
       [...this.running.values()].map((each) => {
         each.child.stdin?.write(`${command}\n`);
@@ -120,6 +129,7 @@ export class Deployment {
   async states(): Promise<Shown[]> {
     await this.command('rest');
     const shown = await this.command('show');
+    await this.command('write');
     return shown.map(({ state }) => state as Shown);
   }
 

@@ -1,6 +1,6 @@
 /** `nact-groups force` with real processes and sockets. */
 import { randomBytes } from 'node:crypto';
-import { existsSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { start } from 'nact';
@@ -8,13 +8,9 @@ import { type AuthorizeRequest, groups, leaveDomain, ready } from '../../../acto
 import { feedCli, runCli } from '../../harness/commands.js';
 import { type MemberProcess, isActive, startMember } from '../../harness/member-process.js';
 import { freePort } from '../../harness/ports.js';
-import { root, stageOf, type Stage } from '../../harness/stage.js';
+import { stageOf, type Stage } from '../../harness/stage.js';
 import { rememberingLogger } from '../../harness/systems.js';
 import { freshDomain } from '../../harness/waiting.js';
-import { compile } from './release.js';
-
-/** The last release whose nodes take no orders. */
-const deaf = '7bb6885';
 
 function keyFlags(stage: Stage, name: string): string[] {
   const file = path.join(stage.folder, name);
@@ -92,18 +88,4 @@ test('force: asks authorize with its metadata, and leaves a domain with a quorum
   t.regex(refused.stderr, /authorize refuses this command: operators only/);
   t.regex(allowed.stderr, /has a quorum at a#\d+, and goes on by itself/);
   t.regex(wrong.stderr, /Must be a JSON object of strings/);
-});
-
-const hasHistory = existsSync(path.join(root, '.git')) && !existsSync(path.join(root, '.git/shallow'));
-if (!hasHistory) console.log(`force is not tried with ${deaf}: this is a copy without its history`);
-
-(hasHistory ? test : test.skip)('force: says that a node of an older release ignores it', async (t) => {
-  t.timeout(90_000);
-  const [stage, domain] = [stageOf(t), freshDomain()];
-  const program = path.join(compile(t, deaf), 'actors/tools/cli.js');
-  const b = await leaveAlone((name) => startMember(stage, name, domain, ['--quorum', 'majority'], { program }));
-  const { code, stderr } = await runCli('force', '--domain', domain, '--yes');
-  t.is(code, 1);
-  t.regex(stderr, /b#\d+ runs an older version of nact-groups, which ignores this command: call forceOn/);
-  t.is(b.events.findLast(({ event }) => event === 'status')?.['status'], 'wedged');
 });

@@ -19,7 +19,7 @@ export type Order =
   /** Writes everywhere. With `isEnd` it ends the session, as a logout does. */
   | { readonly kind: 'write'; readonly value: number; readonly isEnd?: boolean }
   /** `register`: reads only that. */
-  | { readonly kind: 'read' | 'register' | 'lease' | 'log' | 'leave' }
+  | { readonly kind: 'read' | 'register' | 'lease' }
   /** Stops the process while it has a lease. The first thing that it does after SIGCONT is to read. */
   | { readonly kind: 'freeze'; readonly isSleep: boolean };
 
@@ -41,15 +41,15 @@ let slept = 0;
 const realNow = performance.now.bind(performance);
 performance.now = () => realNow() - slept;
 
-const { logger, lines } = rememberingLogger();
+const { logger } = rememberingLogger();
 const system = start(library.groups({ domain, name, logger, trace: path.join(folder, `${name}.jsonl`) }));
 const register = library.spawnReplicated(system, (_: number, value: number) => value, 'register', { initialState: 0 });
 const tools = dist ? undefined : { map: sharedMap<number>(system, 'map'), store: new SessionStore(system) };
 let members = 0;
 library.views(register).subscribe({ next: (view) => (members = view.members.length), error: () => undefined });
 
-const hasLease = (): boolean => present.environment(system).hasLease();
-const readRegister = () => library.read(register, (value) => value, dist ? { linearizable: true } : { lease: true });
+const hasLease = (): boolean => library.environment(system).hasLease();
+const readRegister = () => library.read(register, (value) => value, { lease: true });
 
 async function readAll(): Promise<Readings> {
   const { map, store } = tools!;
@@ -93,10 +93,6 @@ async function obey(order: Order): Promise<unknown> {
       return readRegister();
     case 'lease':
       return hasLease();
-    case 'log':
-      return lines;
-    case 'leave':
-      return library.leaveDomain(system);
     case 'freeze':
       return freeze(order.isSleep);
   }

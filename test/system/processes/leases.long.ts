@@ -1,14 +1,12 @@
 /** Reads under a lease in real processes: after SIGSTOP, after a sleep, and beside nodes of earlier releases. */
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
-import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
 import { runCli } from '../../harness/commands.js';
 import { type Stage, stageOf } from '../../harness/stage.js';
 import { eventually, freshDomain, patience, within } from '../../harness/waiting.js';
 import type { Order, Readings } from './lease-node.js';
-import { compile, previousRelease, secondRelease } from './release.js';
+import { compiled, lastRelease, needing } from './release.js';
 
 const program = fileURLToPath(new URL('lease-node.js', import.meta.url));
 
@@ -65,43 +63,13 @@ for (const isSleep of [false, true]) {
   });
 }
 
-const previous = previousRelease();
-for (const [release, commit] of [
-  ['0.1.0', 'why' in previous ? '' : previous.commit],
-  ['0.2.0', secondRelease],
-] as const) {
-  test.serial(`beside a node of ${release}, reads go through the group and stay right`, async (t) => {
-    if ('why' in previous) {
-      t.log(`not tried with an earlier release: ${previous.why}`);
-      t.pass();
-      return;
-    }
-    const dist = compile(t, commit);
-    const { stage, domain, nodes } = await startAll(t, 'ab');
-    const [a, b] = [nodes[0]!, nodes[1]!];
-    const leasedAtB = () => readFileSync(path.join(stage.folder, 'b.jsonl'), 'utf8').split('"e":"leased"').length - 1;
-    // the older node hears requests for leases while it joins
-    for (const node of nodes) await node.untilLease();
-    const older = await startNode(stage, domain, 'o', dist);
-    for (const { ask } of [a, b, older]) await ask({ kind: 'view', members: 3 });
-
-    const before = leasedAtB();
-    t.true(before > 0);
-    for (let value = 1; value <= 30; value++) {
-      await (value % 2 === 0 ? a : older).ask({ kind: 'write', value });
-      for (const { ask } of [b, older]) t.is(await ask<number>({ kind: 'register' }), value);
-      t.false(await b.ask<boolean>({ kind: 'lease' }));
-    }
-    t.is(leasedAtB(), before);
-    const complaints = (await older.ask<string[]>({ kind: 'log' })).filter((line) => /^(error|warn) /.test(line));
-    t.log(complaints);
-    t.deepEqual(
-      complaints.filter((line) => /^error |malformed/i.test(line)),
-      [],
-    );
-
-    await older.ask({ kind: 'leave' });
-    await b.untilLease();
-    t.is(await b.ask<number>({ kind: 'register' }), 30);
-  });
-}
+needing(test.serial, lastRelease)('nodes of the last release and of this one give each other leases', async (t) => {
+  const { stage, domain, nodes } = await startAll(t, 'ab');
+  const all = [...nodes, await startNode(stage, domain, 'o', compiled(lastRelease))];
+  for (const { ask } of all) await ask({ kind: 'view', members: 3 });
+  for (let value = 1; value <= 30; value++) {
+    for (const node of all) await node.untilLease();
+    await all[value % 3]!.ask({ kind: 'write', value });
+    for (const { ask } of all) t.is(await ask<number>({ kind: 'register' }), value);
+  }
+});

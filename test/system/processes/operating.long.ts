@@ -1,6 +1,6 @@
 /** The operator's commands with real processes and sockets. The nodes run in this process. */
 import { randomBytes } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { start } from 'nact';
@@ -16,14 +16,12 @@ import { nats } from '../../../actors/nats.js';
 import { jobs, lock, sharedMap } from '../../../actors/toolkit/index.js';
 import { Spool } from '../../../actors/cli/spool.js';
 import { feedCli, run, runCli } from '../../harness/commands.js';
-import { isActive, startMember } from '../../harness/member-process.js';
 import { freePort } from '../../harness/ports.js';
-import { cli, root, stageOf } from '../../harness/stage.js';
+import { cli, stageOf } from '../../harness/stage.js';
 import { rememberingLogger } from '../../harness/systems.js';
 import { freshDomain } from '../../harness/waiting.js';
 import { startNats, whyNoNats } from '../../transport/nats/server.js';
 import { collect } from '../../actors/toolkit/trio.js';
-import { compile, secondRelease } from './release.js';
 
 /** A node, and the command line with the flags that reach it. */
 function nodeWith(t: ExecutionContext, options: Partial<GroupsOptions> = {}, flags: readonly string[] = []) {
@@ -157,21 +155,6 @@ if (noNats) console.log(`the operator's commands are not tried over NATS: ${noNa
   const json = `"${randomBytes(1_000_000).toString('hex')}"\n`;
   t.like(await feedCli(json, 'map', 'set', 'carts', 'large', ...way), { code: 0, stderr: '' });
   t.true((await command('map', 'get', 'carts', 'large')).stdout === json);
-});
-
-const hasHistory = existsSync(path.join(root, '.git')) && !existsSync(path.join(root, '.git/shallow'));
-if (!hasHistory) console.log(`the operator's commands are not tried with ${secondRelease}: this copy has no history`);
-
-(hasHistory ? test.serial : test.serial.skip)('group: says that a node of an older release ignores it', async (t) => {
-  t.timeout(120_000);
-  const [stage, domain] = [stageOf(t), freshDomain()];
-  const old = startMember(stage, 'old', domain, [], {
-    program: path.join(compile(t, secondRelease), 'actors/tools/cli.js'),
-  });
-  await old.event(isActive, 'start');
-  const { code, stderr } = await runCli('group', 'list', '--domain', domain);
-  t.is(code, 1);
-  t.regex(stderr, /old#\d+ runs an older version of nact-groups, which ignores this request/);
 });
 
 test('import: what outgrows the memory comes back from a file', async (t) => {

@@ -1,79 +1,89 @@
-/**
- * The previous release for tests: the newest tag `v*` before this commit, compiled anew; where a copy of the repository has no tags, the
- * commit that is recorded below.
- */
+/** The released versions for tests, compiled from the repository's history. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { pathToFileURL } from 'node:url';
+import type { ExecutionContext, SerialFn } from 'ava';
 import { buildSync } from 'esbuild';
+import { root } from '../../harness/stage.js';
 
-const root = fileURLToPath(new URL('../../../..', import.meta.url));
+/** The commit of each release, the newest first. A test compares this with the table in CONTRIBUTING.md. */
+export const commits = { '0.3.0': '4e5ceaaa', '0.2.0': '7bb6885', '0.1.0': 'a16781b' } as const;
+
+/** The number of a release. */
+export type Release = keyof typeof commits;
+
+/** The one release whose nodes share a domain with those of this tree. */
+export const lastRelease = Object.keys(commits)[0] as Release;
+
+/** The folder of this tree's programs. */
+export const thisTree = path.join(root, 'dist');
+
 const sources = ['lib', 'transport', 'actors'];
+const folders = new Map<Release, string>();
 
 function git(...args: readonly string[]): Buffer {
   return execFileSync('git', args, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'], maxBuffer: 256 * 1024 * 1024 });
 }
 
-/** What a copy of the repository without tags is tried with: release 0.1.0 as of this commit. To be changed with each release. */
-const recorded = { name: 'release 0.1.0', commit: 'a16781bc67ff6d6ef95ce85f778b6e9f223c7d30' };
-
-/** Release 0.2.0: the first with files on disk, and the last without a roster. */
-export const secondRelease = '7bb6885';
-
-/** A release in the history. */
-export interface Release {
-  readonly name: string;
-  readonly commit: string;
-}
-
-/** The newest release before this commit; else why there is none to be had, which only a copy without the history may say. */
-export function previousRelease(): Release | { readonly why: string } {
-  const say = (...args: readonly string[]) =>
-    git(...args)
-      .toString()
-      .trim();
+/** Why a release cannot be compiled here; undefined if it can. */
+export function whyMissing(release: Release): string | undefined {
   try {
-    const tag = say('describe', '--tags', '--abbrev=0', '--match', 'v*', 'HEAD');
-    return { name: tag, commit: tag };
+    return void git('cat-file', '-e', `${commits[release]}^{commit}`);
   } catch {
-    // no tags, or no git
-  }
-  if (!existsSync(path.join(root, '.git'))) return { why: 'this is a copy without its history' };
-  if (say('rev-parse', '--is-shallow-repository') === 'true' && !has(recorded.commit)) {
-    return { why: `this is a shallow clone without ${recorded.commit}: git fetch --unshallow` };
-  }
-  return recorded;
-}
-
-function has(commit: string): boolean {
-  try {
-    git('cat-file', '-e', `${commit}^{commit}`);
-    return true;
-  } catch {
-    return false;
+    return `git does not find release ${release}, commit ${commits[release]}: use a clone with its whole history`;
   }
 }
 
-/** Compiles a release, file by file and without a look at its types; returns the folder of its programs. */
-export function compile(t: { teardown(clear: () => void): void }, commit: string): string {
+/** Declares tests that need these releases. Where one is missing they are skipped, and their titles say why. */
+export function needing(test: SerialFn, ...releases: readonly Release[]) {
+  const why = releases.map(whyMissing).find(Boolean);
+  return (title: string, run: (t: ExecutionContext) => Promise<void>): void =>
+    why === undefined ? test(title, run) : test.skip(`${title} (${why})`, run);
+}
+
+/** The folder of a release's programs. Compiles them at the first call, without a look at their types. */
+export function compiled(release: Release): string {
+  const folder = folders.get(release) ?? compile(commits[release]);
+  folders.set(release, folder);
+  return folder;
+}
+
+/** The file of a release's command line. */
+export function cliOf(release: Release): string {
+  const folder = path.dirname(compiled(release));
+  const { bin } = JSON.parse(readFileSync(path.join(folder, 'package.json'), 'utf8')) as { bin: object };
+  return path.join(folder, String(Object.values(bin)[0]));
+}
+
+/** All exports of these modules of a release. The paths begin below `actors`. */
+export async function load<Library>(release: Release, ...files: readonly string[]): Promise<Library> {
+  const urls = files.map((file) => pathToFileURL(path.join(compiled(release), 'actors', file)).href);
+  return Object.assign({}, ...(await Promise.all(urls.map((url) => import(url) as Promise<object>)))) as Library;
+}
+
+function compile(commit: string): string {
   const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-release-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
   execFileSync('tar', ['-x', '-C', folder], { input: git('archive', commit, 'package.json', ...sources) });
   symlinkSync(path.join(root, 'node_modules'), path.join(folder, 'node_modules'));
-  buildSync({
-    absWorkingDir: folder,
-    entryPoints: sources.flatMap((source) => filesOf(folder, source)),
-    outdir: 'dist',
-    target: 'es2023',
-    tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
-  });
+  for (const kind of ['', 'c']) {
+    buildSync({
+      absWorkingDir: folder,
+      entryPoints: sources.flatMap((source) => filesOf(folder, source, `.${kind}ts`)),
+      outbase: '.',
+      outdir: 'dist',
+      outExtension: { '.js': `.${kind}js` },
+      target: 'es2023',
+      tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
+    });
+  }
   return path.join(folder, 'dist');
 }
 
-function filesOf(folder: string, source: string): string[] {
+function filesOf(folder: string, source: string, extension: string): string[] {
   return readdirSync(path.join(folder, source), { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith('.ts') && !file.endsWith('.d.ts'))
+    .filter((file) => file.endsWith(extension) && !file.endsWith('.d.ts'))
     .map((file) => path.join(source, file));
 }

@@ -7,20 +7,13 @@ import test from 'ava';
 import { runCli } from '../../harness/commands.js';
 import { type MemberProcess, startMember } from '../../harness/member-process.js';
 import { cli, stageOf } from '../../harness/stage.js';
-import { compile, previousRelease } from './release.js';
+import { cliOf, lastRelease, needing } from './release.js';
 import { freshDomain } from '../../harness/waiting.js';
 
-test.serial(
+needing(test.serial, lastRelease)(
   'nodes of the previous release and of this one form one domain, whoever dies, leaves or comes',
   async (t) => {
-    const release = previousRelease();
-    if ('why' in release) {
-      t.log(`not tried with a previous release: ${release.why}`);
-      t.pass();
-      return;
-    }
-    t.log(`with ${release.name}, ${release.commit}`);
-    const old = path.join(compile(t, release.commit), 'actors/tools/cli.js');
+    const old = cliOf(lastRelease);
     const stage = stageOf(t);
     const domain = freshDomain();
     const start = async (program: string, name: string, ...others: MemberProcess[]): Promise<MemberProcess> => {

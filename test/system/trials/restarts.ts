@@ -4,6 +4,7 @@ import { createRandom, shuffled } from '../../../transport/simulation/random.js'
 import type { Setup } from '../../verification/durable/processes/fleet.js';
 import { allBlows, playSeries, type Blow } from '../../verification/durable/processes/rounds.js';
 import { apart, keyed, shared, withOlderNode } from '../../verification/durable/processes/setups.js';
+import { lastRelease, whyMissing } from '../processes/release.js';
 import { openStage } from '../../harness/stage.js';
 import type { Report, Trial } from './trial.js';
 
@@ -15,11 +16,11 @@ export const restarts: Trial = {
   name: 'restarts',
   shows: 'what was durable is there exactly once after kill -9 or SIGTERM of one, some or all processes',
   async run(stage, report, length) {
-    const older = withOlderNode(stage);
-    if ('why' in older) report.measure('not tried with a previous release', older.why);
+    const why = whyMissing(lastRelease);
+    if (why) report.measure('not tried with the last release', why);
     const courses = length === 'long' ? Array.from({ length: 4 }, () => longCourse) : [allBlows];
     await Promise.all(
-      [shared, apart, keyed, ...('why' in older ? [] : [older])].map(async (setup) => {
+      [shared, apart, keyed, ...(why ? [] : [withOlderNode()])].map(async (setup) => {
         for (const course of courses) await series(report, setup, course);
       }),
     );

@@ -1,6 +1,7 @@
 /** A few rounds of restarts on real disks. `npm run verify -- trials --only restarts` plays hundreds. */
 import test from 'ava';
 import { stageOf } from '../../../harness/stage.js';
+import { lastRelease, needing } from '../../../system/processes/release.js';
 import { playSeries } from './rounds.js';
 import { keyed, shared, withOlderNode } from './setups.js';
 
@@ -14,13 +15,6 @@ test.serial('what was durable outlives kills and shutdowns with a directory each
   t.true(confirmed > 0);
 });
 
-test.serial('what was durable outlives a kill of all members beside a node of the previous release', async (t) => {
-  const stage = stageOf(t);
-  const setup = withOlderNode(stage);
-  if ('why' in setup) {
-    t.log(`not tried with a previous release: ${setup.why}`);
-    t.pass();
-    return;
-  }
-  t.true((await playSeries(stage, setup, 3, ['kill all'])).confirmed > 0);
+needing(test.serial, lastRelease)('what was durable outlives a kill of all beside the last release', async (t) => {
+  t.true((await playSeries(stageOf(t), withOlderNode(), 3, ['kill all'])).confirmed > 0);
 });
