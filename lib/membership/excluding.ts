@@ -13,7 +13,7 @@
 import type { Millis, NodeId } from '../ids.js';
 import { signalsOf, type Control } from './control.js';
 import { silentSince, unheardSince } from './detector.js';
-import { isSurelyGone } from './suspicion.js';
+import { isStranded, isSurelyGone } from './suspicion.js';
 import { isQuorum, votersOf } from './quorum.js';
 import { ageRank, nodeOf, type Config, type Exclusion, type NodeInfo } from './configuration.js';
 
@@ -25,7 +25,7 @@ import { ageRank, nodeOf, type Config, type Exclusion, type NodeInfo } from './c
 export function mayPropose(m: Control, config: Config, now: Millis): boolean {
   if (config.nodes.find((node) => node.id === m.id || isFit(m, config, node))?.id !== m.id) return false;
   return config.nodes.slice(0, ageRank(config, m.id)).every((older) => {
-    if (m.deaths.confirmed.has(older.id) || isDeaf(m, config, older)) return true;
+    if (m.deaths.confirmed.has(older.id) || isDeaf(m, config, older) || isStranded(m, config, older)) return true;
     const heard = heardBy(m, config, older.id);
     if (2 * (reportersOf(m, heard, older.id) + 1) > heard.length) return true;
     return now - silentSince(signalsOf(m, older)) >= 6 * m.options.timeout;
@@ -33,7 +33,7 @@ export function mayPropose(m: Control, config: Config, now: Millis): boolean {
 }
 
 function isFit(m: Control, config: Config, node: NodeInfo): boolean {
-  return !m.suspects.has(node.id) && !isDeaf(m, config, node);
+  return !m.suspects.has(node.id) && !isDeaf(m, config, node) && !isStranded(m, config, node);
 }
 
 /**

@@ -115,10 +115,22 @@ export function lackOf(m: Control): string {
   return `no quorum of the ${voters > 0 ? `${voters} voters` : `${m.config.nodes.length} nodes`} can be heard: ${missing.join(', ')} missing`;
 }
 
-/** The node that ought to propose: the oldest that this node does not suspect. */
+/**
+ * True if broken links keep a node from a majority of the stated voters. The domain may be too small to exclude it (Q1),
+ * so the next in age has to propose, and to let other voters in (E7).
+ */
+export function isStranded(m: Control, config: Config, { id }: NodeInfo): boolean {
+  if (votersOf(config) === 0 || m.suspects.size + m.suspicion.reports.size === 0) return false;
+  const misses = (one: NodeId, other: NodeId): boolean =>
+    one === m.id ? m.suspects.has(other) : !m.suspects.has(one) && m.suspicion.reports.get(one)?.has(other) === true;
+  return !isQuorum(config, (other) => !misses(id, other) && !misses(other, id));
+}
+
+/** The node that ought to propose: the oldest that this node does not suspect, and if possible no stranded one. */
 export function believedProposer(m: Control, config: Config): NodeInfo {
+  const isHeard = (node: NodeInfo): boolean => !m.suspects.has(node.id);
   return must(
-    config.nodes.find((node) => !m.suspects.has(node.id)),
+    config.nodes.find((node) => isHeard(node) && !isStranded(m, config, node)) ?? config.nodes.find(isHeard),
     'a node that does not suspect itself',
   );
 }

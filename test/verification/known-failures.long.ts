@@ -11,7 +11,6 @@
 import test from 'ava';
 import { playCourse, readCourse } from './explorer/deployment/course.js';
 import { readWords } from './explorer/deployment/plan.js';
-import { play } from './history/run.js';
 import { libraryChecker, libraryCore } from './simulation/library.js';
 import { run } from './simulation/run.js';
 
@@ -38,11 +37,6 @@ function course(text: string, outcome: RegExp): Failing {
     return violation === null ? [] : [violation];
   };
   return { command: `npm run verify -- explore --deployment --course '${text}'`, outcome, replay };
-}
-
-function history(number: number, outcome: RegExp): Failing {
-  const replay = async () => (await play(number, { setup: 'voters' })).problems;
-  return { command: `npm run verify -- history --seed ${number}`, outcome, replay };
 }
 
 const waitsForDeadJoiner = /^LIVE-VIEW: .*: it was never there/;
@@ -73,13 +67,6 @@ const known: readonly { readonly reason: string; readonly runs: readonly Failing
         /^KEPT: write \d+ is confirmed without the confirmed write \d+, which a had/,
       ),
     ],
-  },
-  {
-    reason:
-      'The link between two voters stays broken, and a recovery round makes a bare majority of them and a third. ' +
-      'Those two then lack a quorum, and the third has one, so it answers no further round. Nobody else gets in, ' +
-      'and a group whose state is outside waits until the link works again. Nothing is lost.',
-    runs: [17983775520082].map((number) => history(number, /^RESUMES: nobody has a write of 'few' confirmed/)),
   },
 ];
 

@@ -385,6 +385,16 @@ export const historyMutants: readonly Mutant[] = [
     title: 'a majority goes on with a new voter',
   },
   {
+    name: 'a voter that others do not hear stays the proposer',
+    rule: 'E7',
+    why: 'It lacks a quorum, so nobody lets further voters in.',
+    file: 'membership/suspicion.js',
+    find: `&& !misses(other, id))`,
+    replace: `&& (!misses(other, id) || hit()))`,
+    foundBy: 'verification/history/broken-link',
+    title: 'E7: a voter joins a bare majority',
+  },
+  {
     name: 'a proposer that has missed a recovery round is never deaf',
     rule: 'E7',
     why: 'It cannot report the nodes that it does not know.',
