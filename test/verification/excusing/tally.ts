@@ -20,7 +20,7 @@ export class Tally {
   readonly #covered: Map<string, Map<string, Set<string>>>;
 
   constructor(declared: Excuses) {
-    this.#covered = new Map(Object.values(declared).map((name) => [name, new Map()]));
+    this.#covered = new Map(Object.values(declared).map((name) => [name, new Map<string, Set<string>>()]));
   }
 
   /** Adds the uses of one run, such as `seed 7`. What an excuse covers twice in a run counts once. */
@@ -40,7 +40,7 @@ export class Tally {
     return [...this.#covered].map(([name, runs]) => {
       const [first] = runs;
       if (first === undefined) return `excuse '${name}': not used`;
-      const [run, [example]] = first;
+      const [run, [example = '']] = first;
       const count = [...runs.values()].reduce((sum, { size }) => sum + size, 0);
       return `excuse '${name}': covers ${count} in ${runs.size} of the runs, first ${example} in ${run}`;
     });
