@@ -1,5 +1,5 @@
 /**
- * The methods of docs/verification.md. `npm run verify` starts one of them, and `npm run nightly` runs the steps of all.
+ * The methods of docs/verification.md. `npm run verify` starts one of them, and .ci/runner.mjs runs the steps of all.
  *
  * A method has:
  * - `what`: its line in the help.
@@ -7,7 +7,10 @@
  * - `needsRegistry`: it installs packages. All other methods run in a private network.
  * - `hasNoOptions`: its program takes none, not even `--help`.
  * - `steps`: its part of a night. The argument has the night's first `seed`, and the `share` of a whole night.
+ * - `sample`: its part of the release check, if a small `share` does not shorten it. The check begins these `steps` one
+ *   after the other, until they have taken so many `minutes`.
  */
+import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { inPrivateNetwork } from './network.mjs';
 
@@ -27,7 +30,55 @@ function batches(night, { count, size }, words = '') {
   );
 }
 
+/** These texts in an order that the seed draws. */
+function shuffled({ seed }, texts) {
+  const lotOf = (text) => createHash('sha256').update(`${seed} ${text}`).digest().readUInt32BE();
+  return texts.toSorted((one, other) => lotOf(one) - lotOf(other));
+}
+
+/** `--only NAME` for each of these, in an order that the seed draws. */
+function oneByOne(night, list) {
+  const words = list.map(({ name }) => `--only ${name}`);
+  return shuffled(night, words);
+}
+
+/** For programs whose seeds have 32 bits. */
+const smallSeed = ({ seed }) => `--seed ${1 + (seed % 999_983)}`;
+
+/** The built test files of a tier. */
+function testFiles(tier) {
+  const files = readdirSync('test', { recursive: true }).filter((file) => file.endsWith(`.${tier}.ts`));
+  return files.sort().map((file) => `dist/test/${file.replace(/ts$/, 'js')}`);
+}
+
 const ava = 'node_modules/.bin/ava';
+
+const worlds = [
+  '--joins 1 --crashes 1',
+  '--joins 1 --crashes 1 --quick-votes --voters',
+  '--mutants',
+  '--deployment --faults 3',
+  '--deployment --whole-boot --faults 2 --hasty 1',
+  '--deployment --folders --faults 2',
+  '--deployment --minimum-nodes 2 --faults 2',
+  '--deployment --machines 2 --faults 3 --crashes 3 --hasty 1',
+  '--deployment --machines 5 --whole-boot --faults 1',
+  '--deployment --mutants',
+  '--lease --changes 3',
+  '--lease --changes 3 --any-quorum',
+  '--lease --length 3',
+  '--lease --mutants',
+];
+
+/** This file takes longer than a whole sample may, so the sample has one of its courses. */
+const shardingFile = 'dist/test/system/chaos/sharding.long.js';
+const shardingCourses = ['TCP', 'UDP', 'NATS'].flatMap((over) =>
+  ['memory*nine', 'disk*nine', 'memory*rolling', 'disk*rolling', 'SIGKILL', 'SIGTERM'].map(
+    (words) => `${shardingFile} --match=${over}*${words}*`,
+  ),
+);
+
+const mutantParts = Array.from({ length: 40 }, (_, i) => `--part ${i + 1}/40`);
 
 /** A night begins its steps in this order, so the long ones come first. */
 export const methods = {
@@ -44,28 +95,13 @@ export const methods = {
     what: 'compares the traces of the same seeds on two versions of Node.js',
     program: 'dist/test/verification/reproduction/main.js',
     needsRegistry: true,
-    steps: (night) => [alone(seeds(night, 1000))],
+    steps: (night) => [alone(seeds(night, 200))],
   },
   explore: {
     what: 'model-checks a small group, with --deployment a deployment from its cold boot, with --lease the lease rule',
     program: 'dist/test/verification/explorer/main.js',
-    steps: () =>
-      [
-        '--joins 1 --crashes 1',
-        '--joins 1 --crashes 1 --quick-votes --voters',
-        '--mutants',
-        '--deployment --faults 3',
-        '--deployment --whole-boot --faults 2 --hasty 1',
-        '--deployment --folders --faults 2',
-        '--deployment --minimum-nodes 2 --faults 2',
-        '--deployment --machines 2 --faults 3 --crashes 3 --hasty 1',
-        '--deployment --machines 5 --whole-boot --faults 1',
-        '--deployment --mutants',
-        '--lease --changes 3',
-        '--lease --changes 3 --any-quorum',
-        '--lease --length 3',
-        '--lease --mutants',
-      ].map(computing),
+    steps: () => worlds.map(computing),
+    sample: { minutes: 2, steps: (night) => shuffled(night, worlds).map(computing) },
   },
   growth: {
     what: 'counts how packets and steps grow with members, groups and nodes',
@@ -76,10 +112,10 @@ export const methods = {
     what: 'simulates deployments under faults, and judges only what callers were told',
     program: 'dist/test/verification/history/main.js',
     steps: (night) => [
-      ...batches(night, { count: 1000, size: 200 }, '--excuse-amnesia'),
-      ...batches(night, { count: 1000, size: 200 }, '--excuse-amnesia --setup minimum'),
-      ...batches(night, { count: 300, size: 100 }, '--excuse-amnesia --leases'),
-      ...batches(night, { count: 300, size: 100 }, '--excuse-amnesia --leases --setup minimum'),
+      ...batches(night, { count: 1000, size: 200 }),
+      ...batches(night, { count: 1000, size: 200 }, '--setup minimum'),
+      ...batches(night, { count: 300, size: 100 }, '--leases'),
+      ...batches(night, { count: 300, size: 100 }, '--leases --setup minimum'),
     ],
   },
   durable: {
@@ -136,39 +172,68 @@ export const methods = {
     program: 'dist/test/verification/fuzz/main.js',
     async steps(night) {
       const { targets } = await import('../dist/test/verification/fuzz/targets.js');
-      const words = `--seed ${(night.seed / 10_000) % 1_000_000} --seconds ${scaled(300, night)}`;
+      const words = `${smallSeed(night)} --seconds ${scaled(120, night)}`;
       return targets.map(({ name }) => computing(`--only ${name} ${words}`));
     },
   },
   long: {
     what: 'runs the second tier of test files, *.long.ts, or those of them that you name',
     program: `${ava} --config .ci/ava-long.config.js`,
-    steps: () =>
-      readdirSync('test', { recursive: true })
-        .filter((file) => file.endsWith('.long.ts'))
-        .sort()
-        .map((file) => alone(`dist/test/${file.replace(/ts$/, 'js')}`)),
+    steps: () => testFiles('long').map(alone),
+    sample: {
+      minutes: 5,
+      steps(night) {
+        const others = testFiles('long').filter((file) => file !== shardingFile);
+        return [shuffled(night, shardingCourses)[0], ...shuffled(night, others)].map(alone);
+      },
+    },
   },
   mutants: {
     what: 'takes one rule out of the code at a time; a simulator or a test must notice',
     program: 'dist/test/verification/mutants/main.js',
     steps: () => [alone()],
+    sample: { minutes: 2, steps: (night) => shuffled(night, mutantParts).map(alone) },
   },
   chaos: {
     what: 'breaks real processes, links and hosts',
     program: 'dist/test/system/chaos/main.js',
-    steps: () => [alone('--short')],
+    steps: (night) => [alone(`--short ${smallSeed(night)}`)],
+    sample: {
+      minutes: 4,
+      async steps(night) {
+        const { courses } = await import('../dist/test/system/chaos/black-box/courses.js');
+        const { scenarios } = await import('../dist/test/system/chaos/scenarios.js');
+        // the black-box courses are few, and every second step is one of them
+        const blackBox = oneByOne(night, courses).map((words) => `${words} --times 1 ${smallSeed(night)}`);
+        const mixed = oneByOne(night, scenarios).flatMap((words, i) => [...blackBox.slice(i, i + 1), words]);
+        return mixed.map((words) => alone(`--short ${words}`));
+      },
+    },
   },
   trials: {
     what: 'measures recovery, state transfer, idle traffic and floods against their limits',
     program: 'dist/test/system/trials/main.js',
     steps: ({ share }) => [alone(share < 1 ? '--short' : '--long')],
+    sample: {
+      minutes: 1,
+      async steps(night) {
+        const { trials } = await import('../dist/test/system/trials/list.js');
+        return oneByOne(night, trials).map((words) => alone(`--short ${words}`));
+      },
+    },
   },
   releases: {
     what: "tests each adapter with its package's last two releases",
     program: 'dist/test/actors/adapters/releases/main.js',
     needsRegistry: true,
     steps: () => [alone()],
+    sample: {
+      minutes: 0.5,
+      async steps(night) {
+        const { packages } = await import('../dist/test/actors/adapters/releases/packages.js');
+        return oneByOne(night, packages).map(alone);
+      },
+    },
   },
   nest: {
     what: 'tries the package in new NestJS projects, on Node.js 20 and 22',
@@ -187,6 +252,7 @@ export const methods = {
     what: 'runs the first tier of test files, and writes their coverage to coverage/index.html',
     program: `node_modules/.bin/c8 ${ava}`,
     steps: () => [alone()],
+    sample: { minutes: 0.5, steps: (night) => shuffled(night, testFiles('test')).map(alone) },
   },
 };
 

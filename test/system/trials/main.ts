@@ -6,36 +6,11 @@
  */
 import { cpus, loadavg, totalmem } from 'node:os';
 import { named, readCommandLine, understood } from '../../harness/command-line.js';
-import { ask } from './ask.js';
-import { badInput } from './bad-input.js';
-import { crashDetection } from './crash-detection.js';
-import { flood } from './flood.js';
-import { idle } from './idle.js';
-import { kills } from './kills.js';
-import { manyViews } from './many-views.js';
-import { readme } from './readme.js';
-import { restarts } from './restarts.js';
-import { soak } from './soak.js';
-import { speed } from './speed.js';
 import { openStage } from '../../harness/stage.js';
-import { transfer } from './transfer.js';
+import { trials } from './list.js';
 import { lineOf, reportTo, tableOf, type Figure, type Length, type Trial } from './trial.js';
 import { within } from '../../harness/waiting.js';
 
-const trials: readonly Trial[] = [
-  kills,
-  restarts,
-  crashDetection,
-  idle,
-  manyViews,
-  transfer,
-  speed,
-  ask,
-  badInput,
-  flood,
-  readme,
-  soak,
-];
 /** No trial takes longer. */
 const trialMillisMax = 20 * 60 * 1000;
 

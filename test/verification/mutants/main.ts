@@ -65,6 +65,7 @@ const parallel = 2;
 
 const usage = `npm run verify -- mutants [options] [WORDS]
   WORDS          only the mutants whose names, files or tests contain one of them
+  --part K/N     only every Nth mutant, beginning with the Kth
   --seeds N      a mutant is not found if it passes so many, default ${seedsMax}
   --verbose      what each of them violates
   --scenarios    tries them on the scenarios instead
@@ -249,9 +250,17 @@ function checkTexts(list: readonly Mutant[]): boolean {
   return fits;
 }
 
+/** The mutants that `--part` chooses. */
+function partOf(text: string): Mutant[] {
+  const [, part = 0, parts = 0] = /^(\d+)\/(\d+)$/.exec(text)?.map(Number) ?? [];
+  if (part < 1 || part > parts) throw new Error(`--part: ${text} is not K/N with K from 1 to N, such as 3/40`);
+  return mutants.filter((_, at) => at % parts === part - 1);
+}
+
 async function main(): Promise<boolean> {
   const options = {
     seeds: { type: 'string', default: String(seedsMax) },
+    part: { type: 'string', default: '1/1' },
     verbose: { type: 'boolean', default: false },
     dry: { type: 'boolean', default: false },
     rewrite: { type: 'boolean', default: false },
@@ -262,7 +271,7 @@ async function main(): Promise<boolean> {
   const { values, positionals } = readCommandLine(usage, options, true);
   const { verbose, json } = values;
   const seeds = understood(usage, () => wholeNumber('seeds', values.seeds));
-  const wanted = mutants.filter(
+  const wanted = understood(usage, () => partOf(values.part)).filter(
     (mutant) =>
       positionals.length === 0 ||
       positionals.some((word) => [mutant.name, mutant.file, mutant.foundBy].some((text) => text?.includes(word))),
