@@ -11,10 +11,11 @@ import type { Setup, Shown } from './upgrading-node.js';
 export interface Version {
   readonly release: string;
   readonly voters?: number;
+  readonly disk: Disk;
 }
 
 /** What the machines keep on disk. With `votes` they have a `directory`, and their groups are in memory. */
-export type Disk = 'nothing' | 'votes' | 'states';
+type Disk = 'nothing' | 'votes' | 'states';
 
 export const machines = ['a', 'b', 'c'];
 const program = path.join(root, 'dist/test/system/processes/upgrading-node.js');
@@ -28,14 +29,13 @@ export class Deployment {
 
   private constructor(
     private readonly stage: Stage,
-    private readonly disk: Disk,
     private readonly seeds: readonly string[],
   ) {}
 
   /** A deployment in which nothing runs yet. */
-  static async open(stage: Stage, disk: Disk): Promise<Deployment> {
+  static async open(stage: Stage): Promise<Deployment> {
     const seeds = await Promise.all(machines.map(async () => `127.0.0.1:${await freePort()}`));
-    return new Deployment(stage, disk, seeds);
+    return new Deployment(stage, seeds);
   }
 
   directoryOf(name: string): string {
@@ -43,7 +43,7 @@ export class Deployment {
   }
 
   /** Starts a process, and does not wait for it. */
-  launch(name: string, { release, voters }: Version): EventProcess {
+  launch(name: string, { release, voters, disk }: Version): EventProcess {
     const label = `${name}${this.#all.length}`;
     const options: Setup['options'] = {
       domain: this.#domain,
@@ -53,7 +53,7 @@ export class Deployment {
       // on one machine the default is another
       quorum: 'majority',
       ...(voters ? { voters } : { minimumNodes: 2 }),
-      ...(this.disk !== 'nothing' && { directory: this.directoryOf(name) }),
+      ...(disk !== 'nothing' && { directory: this.directoryOf(name) }),
     };
     const { seeds } = this;
     const setup: Setup = {
@@ -61,7 +61,7 @@ export class Deployment {
       label,
       options,
       seeds,
-      durable: this.disk === 'states',
+      durable: disk === 'states',
       listen: seeds[machines.indexOf(name)] ?? '',
     };
     const started = startEventProcess(this.stage, name, process.execPath, [program, JSON.stringify(setup)]);

@@ -51,6 +51,6 @@ testDeploy(
   },
 );
 
-testDeploy(test.serial, 'a deploy brings `voters`', { disk: 'nothing' }, (deployment, { next }) =>
-  deployment.roll({ ...next, voters: 3 }),
+testDeploy(test.serial, 'a deploy brings `voters` and `directory`', { disk: 'nothing' }, (deployment, { next }) =>
+  deployment.roll({ ...next, voters: 3, disk: 'votes' }),
 );

@@ -2,7 +2,7 @@
 import type { ExecutionContext, SerialFn } from 'ava';
 import { runCli } from '../../harness/commands.js';
 import { stageOf } from '../../harness/stage.js';
-import { Deployment, type Disk, machines, type Version } from './deployment.js';
+import { Deployment, machines, type Version } from './deployment.js';
 import { compiled, lastRelease, needing, thisTree } from './release.js';
 
 /** What happens to a deployment whose machines all run `last`. `check` compares the replicas with what was confirmed. */
@@ -36,15 +36,10 @@ async function expectAllWrites(t: ExecutionContext, deployment: Deployment): Pro
 }
 
 /** Declares a test. After the course it checks the replicas, and the traces of all processes. */
-export function testDeploy(
-  test: SerialFn,
-  title: string,
-  { disk, ...options }: { readonly disk: Disk; readonly voters?: number },
-  course: Course,
-): void {
+export function testDeploy(test: SerialFn, title: string, options: Omit<Version, 'release'>, course: Course): void {
   needing(test, lastRelease)(title, async (t) => {
     const stage = stageOf(t);
-    const deployment = await Deployment.open(stage, disk);
+    const deployment = await Deployment.open(stage);
     const last = { ...options, release: compiled(lastRelease) };
     const check = () => expectAllWrites(t, deployment);
     await deployment.start(last, ...machines);
