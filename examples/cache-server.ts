@@ -6,7 +6,7 @@
  *     curl -X PUT -d hello localhost:8080/greeting
  *     curl localhost:8081/greeting
  *
- * On one machine it needs no settings. On several machines, set VOTERS, SEEDS or DNS, LISTEN, ADVERTISE and
+ * On one machine it needs no settings. On several machines, set VOTERS, DIRECTORY, SEEDS or DNS, LISTEN, ADVERTISE and
  * NACT_GROUPS_KEY_FILE in the environment.
  */
 import { createServer, type IncomingMessage } from 'node:http';
@@ -16,7 +16,7 @@ import { start } from 'nact';
 import { explain, groups, isWritable, leaveDomain, multicast, read, spawnReplicated, status, tcp } from 'nact-groups';
 import type { GroupStatus } from 'nact-groups';
 
-const { DOMAIN = 'cache', NAME, PORT = '8080', VOTERS, MINIMUM_NODES = '1' } = process.env;
+const { DOMAIN = 'cache', NAME, PORT = '8080', VOTERS, DIRECTORY, MINIMUM_NODES = '1' } = process.env;
 const { SEEDS, DNS, LISTEN = '0.0.0.0:7000', ADVERTISE } = process.env;
 
 const isLocal = SEEDS === undefined && DNS === undefined;
@@ -25,6 +25,7 @@ const system = start(
     domain: DOMAIN,
     name: NAME,
     voters: VOTERS === undefined ? undefined : Number(VOTERS),
+    directory: DIRECTORY,
     minimumNodes: Number(MINIMUM_NODES),
     transport: isLocal ? undefined : tcp({ listen: LISTEN, advertise: ADVERTISE, seeds: SEEDS?.split(','), dns: DNS }),
   }),

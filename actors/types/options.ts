@@ -148,6 +148,7 @@ export type AuthorizeRequest = (
  *   key: { file: '/etc/shop/keys' },
  *   rekey: true, // a node that has left cannot read on
  *   voters: 3,
+ *   directory: '/var/lib/shop',
  * };
  * const shop = start(groups(options));
  * ```

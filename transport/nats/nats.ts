@@ -28,7 +28,8 @@ const introductionMillis = 20;
  *
  * @example
  * ```ts
- * const system = start(groups({ domain: 'shop', key, transport: nats({ servers: ['nats://10.0.0.1:4222'] }) }));
+ * const transport = nats({ servers: ['nats://10.0.0.1:4222'] });
+ * const system = start(groups({ domain: 'shop', key, voters: 3, directory: '/var/lib/shop', transport }));
  * ```
  */
 export function nats(options: NatsOptions): TransportFactory {

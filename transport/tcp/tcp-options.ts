@@ -19,7 +19,7 @@ import type { AddressOptions } from '../discovery/node-addresses.js';
  *   advertise: 'till-1.example:17000', // a port that is forwarded to this one
  *   seeds: ['till-1.example:17000', 'till-2.example:17000'], // the same list for all
  * };
- * start(groups({ domain: 'shop', key, transport: tcp(options) }));
+ * start(groups({ domain: 'shop', key, voters: 3, directory: '/var/lib/shop', transport: tcp(options) }));
  * ```
  */
 export interface TcpOptions {

@@ -31,8 +31,8 @@ const openMillisMax = 1000;
  *
  * @example
  * ```ts
- * const transport = tcp({ listen: '0.0.0.0:7000', seeds: ['10.0.0.1:7000', '10.0.0.2:7000'] });
- * const system = start(groups({ domain: 'shop', key, transport }));
+ * const transport = tcp({ listen: '0.0.0.0:7000', seeds: ['10.0.0.1:7000', '10.0.0.2:7000', '10.0.0.3:7000'] });
+ * const system = start(groups({ domain: 'shop', key, voters: 3, directory: '/var/lib/shop', transport }));
  * ```
  */
 export function tcp(options: TcpOptions = {}): TransportFactory {
