@@ -72,6 +72,8 @@ export interface Report {
   /** True if there is no violation. */
   readonly ok: boolean;
   readonly violations: readonly Violation[];
+  /** The losses of shards that the guarantees allow. Each has the reason, and the two messages at which the history forks. */
+  readonly excused: readonly Violation[];
   /** How many violations of each property the report leaves out. It keeps the first twenty. */
   readonly omitted: Readonly<Record<Property, number>>;
   /** How often each property's antecedent held: 0 means that nothing was checked. */
@@ -107,6 +109,7 @@ export function check(records: readonly Traced[], options: CheckOptions = {}): R
   return {
     ok: findings.every((found) => found.violations.length === 0),
     violations: findings.flatMap((found) => found.violations),
+    excused: findings.flatMap((found) => found.excused ?? []),
     omitted: byProperty(findings, (found) => found.omitted),
     antecedents: byProperty(findings, (found) => found.held),
     contaminated: positions.contaminated,

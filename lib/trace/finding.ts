@@ -84,6 +84,8 @@ export interface Finding {
   /** The first violations only, since one bug can violate a property a million times. */
   readonly violations: Violation[];
   omitted: number;
+  /** What would be violations, if docs/guarantees.md did not allow them. */
+  excused?: Violation[];
 }
 
 /** How many violations of one property a finding keeps. It only counts the rest. */

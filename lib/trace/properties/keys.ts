@@ -2,14 +2,15 @@
  * Checks keyed actors, along the history of each replica's state (../copies.ts).
  *
  * A confirmed message *follows* the last confirmed one that its state had been through. If two follow the same, the
- * history *forks*: the later one has met a state without the earlier one. Each loss that is allowed excuses one fork.
+ * history *forks*: the later one has met a state without the earlier one. Each loss that is allowed excuses one fork,
+ * between a message from before that loss and one of a later founding.
  */
 import { ownerOfGroup } from '../../shard-names.js';
 import { entryOf } from '../../lists.js';
 import { type Copies, type Copy, follow, keyOf } from '../copies.js';
 import { finding, violate, type Finding } from '../finding.js';
 import type { Traced } from '../format.js';
-import type { History, Of } from '../history.js';
+import type { History, Of, TracedView } from '../history.js';
 import { withPositions } from '../keyed-copies.js';
 
 type Keyed = Of<'keyed'>;
@@ -46,12 +47,13 @@ export function keys(history: History, records: readonly Traced[], copies: Copie
   const groups = new Set(all.map(({ group }) => group));
   const confirmed = confirmedIn(records, groups);
   const losses = lossesIn(history, records, groups);
-  const ofKey = new Forks(losses, (first, second) =>
-    violate(one, `key ${second.k} of ${second.g} has two histories`, first, second),
-  );
-  const ofShard = new Forks(losses, (first, second) =>
-    violate(kept, `${second.g} confirms two messages, each in a state that lacks the other`, first, second),
-  );
+  const ofKey = new Forks(history, losses, (first, second, loss) => {
+    if (!loss) violate(one, `key ${second.k} of ${second.g} has two histories`, first, second);
+  });
+  const ofShard = new Forks(history, losses, (first, second, loss) => {
+    if (loss) (kept.excused ??= []).push({ property: kept.property, sentence: loss.why, events: [first, second] });
+    else violate(kept, `${second.g} confirms two messages, each in a state that lacks the other`, first, second);
+  });
   const isAgreed = agreementIn(history, all);
   const homes = new Map<string, Keyed>();
   const befores = new Map<string, { readonly step: Keyed; readonly before: string }>();
@@ -91,30 +93,58 @@ export function keys(history: History, records: readonly Traced[], copies: Copie
       end: () => undefined,
     },
   );
+  ofKey.judge();
+  ofShard.judge();
   return [one, kept];
 }
 
-/** Finds the forks of a key or a shard that no loss excuses. */
+/** An event at which a shard may lose messages, with the number of the configuration at that time. */
+interface AllowedLoss {
+  readonly why: 'it was given up' | 'it was forced on' | 'its placement was lost too';
+  readonly dom: string;
+  readonly k: number;
+}
+
+/** Finds the forks of a key or a shard, each with the loss that excuses it. */
 class Forks {
-  readonly #followers = new Map<string, Message>();
-  readonly #seen = new Set<string>();
-  readonly #counts = new Map<string, number>();
+  /** By shard and key, and by message: the messages that follow it. */
+  readonly #followers = new Map<string, Map<string, Message[]>>();
 
   constructor(
-    private readonly losses: ReadonlyMap<string, number>,
-    private readonly report: (first: Keyed, second: Keyed) => void,
+    private readonly history: History,
+    private readonly losses: ReadonlyMap<string, readonly AllowedLoss[]>,
+    private readonly report: (first: Keyed, second: Keyed, loss: AllowedLoss | undefined) => void,
   ) {}
 
   add(key: string, before: Message | null | undefined, message: Message): void {
-    const { g } = message.step;
-    const link = keyOf(g, key, before?.name ?? '');
-    if (before === undefined || this.#seen.has(keyOf(link, message.name))) return;
-    this.#seen.add(keyOf(link, message.name));
-    const first = entryOf(this.#followers, link, () => message);
-    if (first === message) return;
-    const count = (this.#counts.get(keyOf(g, key)) ?? 0) + 1;
-    this.#counts.set(keyOf(g, key), count);
-    if (count > (this.losses.get(g) ?? 0)) this.report(first.step, message.step);
+    if (before === undefined) return;
+    const links = entryOf(this.#followers, keyOf(message.step.g, key), () => new Map<string, Message[]>());
+    const followers = entryOf(links, before?.name ?? '', () => []);
+    if (!followers.some(({ name }) => name === message.name)) followers.push(message);
+  }
+
+  /** Reports each fork. */
+  judge(): void {
+    for (const links of this.#followers.values()) {
+      let count = 0;
+      for (const followers of links.values()) {
+        const steps = followers.map(({ step }) => step);
+        steps.sort((a, b) => (a.dom === b.dom ? Number(a.v) - Number(b.v) : a.t - b.t));
+        for (const [i, second] of steps.slice(1).entries()) {
+          const [first, losses] = [steps[i]!, this.losses.get(second.g) ?? []];
+          const loss = losses.find((each) => this.#parts(each, first, second));
+          this.report(first, second, loss && ++count <= losses.length ? loss : undefined);
+        }
+      }
+    }
+  }
+
+  /** True if the shard began again between two messages, and the loss came after the first. Lineages have no order. */
+  #parts({ dom, k }: AllowedLoss, one: Keyed, other: Keyed): boolean {
+    if (one.dom !== other.dom) return true;
+    const epochs = this.history.groups.get(one.g)?.lineages.get(one.dom)?.epochs ?? [];
+    const epochOf = ({ v }: Keyed) => epochs.find((views) => views.some(({ id }) => id === v));
+    return dom === one.dom && k > Number(one.v) && epochOf(one) !== epochOf(other);
   }
 }
 
@@ -137,13 +167,13 @@ function placeOf({ g, dom, v, pos }: Pick<Keyed, 'g' | 'dom' | 'v' | 'pos'>): st
 /** False if the actors may have begun anew, with another number of shards. */
 function isOfOneLife(history: History, one: Keyed, other: Keyed): boolean {
   const numberOf = ({ g }: Keyed): string => g.slice(g.lastIndexOf('of'));
-  return numberOf(one) === numberOf(other) || breaksOf(history, ownerOfGroup(one.g)) === 0;
+  return numberOf(one) === numberOf(other) || breaksOf(history, ownerOfGroup(one.g)).length === 0;
 }
 
-/** How often a group has begun again because no member carried it on. */
-function breaksOf({ groups }: History, group: string): number {
+/** The views with which a group has begun again because no member carried it on. */
+function breaksOf({ groups }: History, group: string): TracedView[] {
   const lineages = [...(groups.get(group)?.lineages.values() ?? [])];
-  return Math.max(0, lineages.flatMap(({ epochs }) => epochs).length - 1);
+  return lineages.flatMap(({ epochs }) => epochs.flatMap((views) => views.slice(0, 1))).slice(1);
 }
 
 /** The places of the requests that their clients know to be done. */
@@ -164,16 +194,33 @@ function confirmedIn(records: readonly Traced[], groups: ReadonlySet<string>): S
   return new Set(done.flatMap((request) => (places.get(request)?.size === 1 ? [...places.get(request)!] : [])));
 }
 
-/** How often each shard was allowed to lose messages. */
-function lossesIn(history: History, records: readonly Traced[], groups: ReadonlySet<string>): Map<string, number> {
-  const given = new Map<string, Set<string>>();
-  const durable = new Set(history.resumptions.map(({ g }) => g));
+/** When each shard was allowed to lose messages. */
+function lossesIn(
+  history: History,
+  records: readonly Traced[],
+  groups: ReadonlySet<string>,
+): Map<string, AllowedLoss[]> {
+  const ordered = new Map<string, Map<string, AllowedLoss>>();
+  const views = new Map<string, Of<'view'>>();
   for (const record of records) {
-    if (record.e === 'given-up') entryOf(given, record.g, () => new Set()).add(record.f);
-    else if (record.e === 'resumed' && record.forced)
-      entryOf(given, record.g, () => new Set()).add(keyOf(record.dom, record.v));
+    if (record.e === 'view') views.set(keyOf(record.p, record.g), record);
+    else if (record.e === 'given-up') {
+      const { dom = '', k = 0 } = views.get(keyOf(record.p, record.g)) ?? {};
+      entryOf(ordered, record.g, () => new Map()).set(record.f, { why: 'it was given up', dom, k });
+    } else if (record.e === 'resumed' && record.forced) {
+      const { g, dom, v } = record;
+      entryOf(ordered, g, () => new Map()).set(keyOf(dom, v), { why: 'it was forced on', dom, k: Number(v) });
+    }
   }
-  const lossesOf = (group: string): number =>
-    (given.get(group)?.size ?? 0) + (durable.has(group) ? 0 : breaksOf(history, ownerOfGroup(group)));
+  const durable = new Set(history.resumptions.map(({ g }) => g));
+  const withPlacement = ({ lineage: { dom }, k }: TracedView): AllowedLoss => ({
+    why: 'its placement was lost too',
+    dom,
+    k,
+  });
+  const lossesOf = (group: string): AllowedLoss[] => [
+    ...(ordered.get(group)?.values() ?? []),
+    ...(durable.has(group) ? [] : breaksOf(history, ownerOfGroup(group)).map(withPlacement)),
+  ];
   return new Map([...groups].map((group) => [group, lossesOf(group)]));
 }

@@ -99,6 +99,16 @@ test('the loss of the placement excuses a shard in memory, and only forcing a du
   t.deepEqual(resume(true).serve('b#1', 1, 'bob').faults, []);
 });
 
+test('an excuse names its messages, and covers none that come after its cause', (t) => {
+  const early = new Run().found('p#1', 1, 'carts').found('p#2', 2, 'carts').found('a#1', 3).serve('a#1', 1, 'ann');
+  const run = early.found('b#1', 5).serve('b#1', 1, 'bob');
+  t.deepEqual(run.faults, [lost]);
+  t.deepEqual(run.found('p#3', 4, 'carts').faults, []);
+  t.like(check(run.records).excused, [
+    { sentence: 'its placement was lost too', events: [{ k: 'ann' }, { k: 'bob' }] },
+  ]);
+});
+
 test('a key is in one shard', (t) => {
   for (const other of ['carts+1of2', 'carts+0of3'])
     t.deepEqual(begun().found('b#1', 2, other).serve('b#1', 1, 'ann').faults, [
