@@ -6,12 +6,13 @@ import { statistics } from '../lib/inspection/inspect.js';
 import type { Config } from '../lib/membership/configuration.js';
 import { claimsFrom } from './host/claims.js';
 import type { Host } from './host/host.js';
+import { checkedFlag } from './host/options.js';
 import { hostOf } from './host/registry.js';
 import { domainKeys, type DomainKeys } from './node/domain-keys.js';
 import { forceOn } from './node/forcing.js';
-import { finishAndLeave, graceMillis } from './node/finishing.js';
+import { finishAndLeave, graceMillis, reportOfLeave } from './node/finishing.js';
 import { InvalidOption } from './types/errors.js';
-import type { DomainGroup, DomainView } from './types/domain.js';
+import type { DomainGroup, DomainView, Leftover } from './types/domain.js';
 
 /**
  * Resolves when the system is in its domain. Rejects if the system cannot join: with {@link DomainRefused}, or with the
@@ -38,14 +39,24 @@ export function ready(system: Ref<never>): Promise<void> {
 export interface LeaveDomainOptions {
   /** How long leaders, holders of locks and jobs may take to end, in milliseconds. Default 5000. */
   readonly grace?: number | undefined;
+  /** After so many milliseconds the node waits for nothing any more, not even to hand over a last copy. Default: no limit. */
+  readonly timeout?: number | undefined;
 }
 
-/** Leaves the domain gracefully, with another time for the work to end. The rest takes up to 3 s beyond that. */
+/** Leaves the domain gracefully, and resolves with the groups whose last copy it could not hand over. */
+export function leaveDomain(
+  system: Ref<never>,
+  options: LeaveDomainOptions & { readonly report: true },
+): Promise<Leftover[]>;
+/** Leaves the domain gracefully, with other times. The goodbye takes up to 3 s beyond them. */
 export function leaveDomain(system: Ref<never>, options: LeaveDomainOptions): Promise<void>;
 /**
  * Leaves the domain gracefully. The signals of leaders, locks and jobs abort, and the node waits for that work to end.
  * Then its groups deliver what is under way, its members apply it, and its streams complete. The promise resolves when
- * that is done, after 8 s at most.
+ * that is done, as a rule after 8 s at most.
+ *
+ * The node stays longer while it hands over a state that no other process has, until that stands still for 20 s. The log
+ * names each state in memory that ends with the node, and `report: true` tells the caller.
  *
  * A node that does not get the consent of the others in time leaves without it. A member is then ended with a warning
  * if its function is still running or messages still wait for it. nact's `stop` of the system leaves the domain in the
@@ -57,16 +68,27 @@ export function leaveDomain(system: Ref<never>, options: LeaveDomainOptions): Pr
  * ```
  */
 export function leaveDomain(system: Ref<never>): Promise<void>;
-export function leaveDomain(system: Ref<never>, options?: LeaveDomainOptions): Promise<void> {
+export function leaveDomain(
+  system: Ref<never>,
+  options?: LeaveDomainOptions & { readonly report?: boolean },
+): Promise<unknown> {
   const host = hostOf(system);
   // `systems.map(leaveDomain)` passes a number
-  const { grace = graceMillis, ...others } = typeof options === 'object' ? { ...options } : {};
+  const {
+    grace = graceMillis,
+    timeout = Infinity,
+    report = false,
+    ...others
+  } = typeof options === 'object' ? { ...options } : {};
   const [unknown] = Object.keys(others);
-  if (unknown !== undefined) throw new InvalidOption(`leaveDomain has no option '${unknown}'; it has grace`);
-  if (typeof grace !== 'number' || !(grace >= 0))
-    throw new InvalidOption(`grace must be a number of milliseconds, 0 or more, not ${inspect(grace)}`);
-  void finishAndLeave(host, grace);
-  return host.left.promise;
+  if (unknown !== undefined)
+    throw new InvalidOption(`leaveDomain has no option '${unknown}'; it has grace, timeout and report`);
+  for (const [option, value] of Object.entries({ grace, timeout }))
+    if (typeof value !== 'number' || !(value >= 0))
+      throw new InvalidOption(`${option} must be a number of milliseconds, 0 or more, not ${inspect(value)}`);
+  checkedFlag('report', report);
+  void finishAndLeave(host, Math.min(grace, timeout), timeout);
+  return report ? host.left.promise.then(() => reportOfLeave(host)) : host.left.promise;
 }
 
 /**

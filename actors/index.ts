@@ -8,7 +8,8 @@ import './host/nact-types.js';
 export { domain, leaveDomain, ready } from './domain.js';
 export type { Domain, LeaveDomainOptions } from './domain.js';
 export { explain, flush, leave, multicast, read } from './members.js';
-export { isWritable } from './writable.js';
+export { isWritable, readiness } from './writable.js';
+export type { Readiness } from './writable.js';
 export { deliveries, events, status, views } from './streams.js';
 export type { DomainKeys } from './node/domain-keys.js';
 export { ask } from './messages/asking.js';
@@ -78,7 +79,15 @@ export type {
 } from './types/props.js';
 export type { DeliveryEvent, GroupEvent } from './types/group-events.js';
 export type { Departure, Member, View } from './types/views.js';
-export type { DomainGroup, DomainNode, DomainView, Explanation, PendingSends, PendingTimers } from './types/domain.js';
+export type {
+  DomainGroup,
+  DomainNode,
+  DomainView,
+  Leftover,
+  Explanation,
+  PendingSends,
+  PendingTimers,
+} from './types/domain.js';
 export type { GroupRef } from './types/group-ref.js';
 export type { MulticastOptions, Receipt } from './types/multicasts.js';
 export type { ReadContext, ReadOptions } from './types/reading.js';

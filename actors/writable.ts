@@ -1,19 +1,23 @@
-/** `isWritable`: the answer to a readiness probe. It asks the core, since the members' own statuses wait in mailboxes. */
+/** `isWritable` and `readiness`: the answers to probes. They ask the core, since the members' own statuses wait in mailboxes. */
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
-import { isLeaving, isSending, isSettled } from '../lib/member/phase.js';
+import { faultOf, isLeaving, isSending, isSettled } from '../lib/member/phase.js';
 import { isHeavy } from '../lib/membership/quorum.js';
 import { coreOf } from '../lib/state/node.js';
 import type { Host, LocalMember } from './host/host.js';
 import { hostOf, memberBehind } from './host/registry.js';
+import { shardedStatuses } from './host/sharded-status.js';
+import { isFinishing } from './node/finishing.js';
 import { InvalidOption } from './types/errors.js';
 
 /**
- * Tells at once whether this node takes writes, for a readiness probe. It sends nothing and waits for nothing.
+ * Tells at once whether this node takes writes. It sends nothing and waits for nothing. For a rolling restart, ask
+ * {@link readiness}.
  *
  * It is false while the node starts, waits for more nodes, is wedged, rejoins or leaves, and after it has stopped. For a
- * system it is also false while one of its replicated members has no state yet or cannot write. For the ref of a member
- * it speaks of that member alone, which may go on at both sides of a partition. Any other ref stands for its system.
+ * system it is also false while one of its replicated members has no state yet or cannot write, and once a spawn was
+ * refused. For the ref of a member it speaks of that member alone, which may go on at both sides of a partition.
+ * Any other ref stands for its system.
  *
  * A node learns of a failure only after the detector's timeout, so true is no promise that the next write succeeds.
  *
@@ -26,17 +30,95 @@ import { InvalidOption } from './types/errors.js';
  * ```
  */
 export function isWritable(ref: Ref<never>): boolean {
-  if (typeof ref !== 'object' || ref === null || !('system' in ref))
-    throw new InvalidOption(`isWritable takes a system or the ref of a member, not ${inspect(ref, { depth: 0 })}`);
-  const member = memberBehind(ref);
+  const member = memberBehind(checkedRef('isWritable', ref));
   if (member) return isRunning(member.host) && canWrite(member);
   const host = hostOf(ref);
-  const core = host.incarnation.core;
-  if (!isRunning(host) || !core?.domain || !core.quorate) return false;
-  const { phase, complete } = core.membership;
-  if (phase.kind !== 'member' || !complete || !isHeavy(core.domain, core.domain.nodes)) return false;
-  const counts = (each: LocalMember) => each.settings.kind === 'replicated' && !isLeaving(each);
-  return [...host.members.values(), ...host.successors.values()].every((each) => !counts(each) || canWrite(each));
+  return obstaclesOf(host, membersOf(host)).length === 0;
+}
+
+/**
+ * The answer of {@link readiness}.
+ *
+ * @example
+ * ```ts
+ * const { isSafe, reasons }: Readiness = readiness(system);
+ * console.log(isSafe ? 'restart the next process' : `wait: ${reasons.join('; ')}`);
+ * ```
+ */
+export interface Readiness {
+  /**
+   * For a readiness probe: this process takes writes, none of its spawns was refused, and it has got its copies. It stays
+   * true when another process goes later, or one crash would take all processes out of their load balancer.
+   */
+  readonly isReady: boolean;
+  /** For a script: the process is ready, and right now no shard is lost or lacks a copy that a host could hold. */
+  readonly isSafe: boolean;
+  /** Why `isSafe` is false, in words. */
+  readonly reasons: readonly string[];
+}
+
+/** The members at which a call has found all copies, and the nodes that have been ready. */
+const supplied = new WeakSet<LocalMember | Host>();
+
+/**
+ * Tells at once whether a rolling restart may go on to the next process, and if not, why. Call it after your spawns.
+ * It never waits for a process that has yet to start, except for a quorum.
+ *
+ * Throws {@link NotInDomain} if the system was started without `groups()`, and {@link NotLocal}.
+ *
+ * @example
+ * ```ts
+ * import { createServer } from 'node:http';
+ * createServer((_request, response) => {
+ *   const { isReady, reasons } = readiness(system);
+ *   response.writeHead(isReady ? 200 : 503).end(reasons.join('; '));
+ * }).listen(8081);
+ * ```
+ */
+export function readiness(system: Ref<never>): Readiness {
+  const host = hostOf(checkedRef('readiness', system));
+  // calls to a shard need no replica here
+  const members = membersOf(host).filter(({ group }) => !host.routes.has(group));
+  const obstacles = isFinishing(host) ? ['this node leaves'] : obstaclesOf(host, members);
+  const risks: string[] = [];
+  const faults = [...host.faults, ...[...host.members].map(([group, member]) => [group, faultOf(member)] as const)];
+  for (const [group, fault] of faults) {
+    if (fault === undefined || host.routes.has(group) || host.refusals.has(group)) continue;
+    (supplied.has(host) ? risks : obstacles).push(`the member of '${group}' has stopped: ${fault}`);
+  }
+  for (const member of members) {
+    const { awaited = [], others = [] } = shardedStatuses.get(member)?.shortages() ?? {};
+    (supplied.has(member) ? risks : obstacles).push(...awaited);
+    risks.push(...others);
+  }
+  if (obstacles.length === 0) for (const each of [host, ...members]) supplied.add(each);
+  const reasons = [...obstacles, ...risks];
+  return { isReady: obstacles.length === 0, isSafe: reasons.length === 0, reasons };
+}
+
+function checkedRef(call: string, ref: Ref<never>): Ref<never> {
+  if (typeof ref === 'object' && ref !== null && 'system' in ref) return ref;
+  throw new InvalidOption(`${call} takes a system or the ref of a member, not ${inspect(ref, { depth: 0 })}`);
+}
+
+function membersOf({ members, successors }: Host): LocalMember[] {
+  return [...members.values(), ...successors.values()].filter(
+    (each) => each.settings.kind === 'replicated' && !isLeaving(each),
+  );
+}
+
+/** Why the node, or one of these members, takes no writes. */
+function obstaclesOf(host: Host, members: readonly LocalMember[]): string[] {
+  const { core } = host.incarnation;
+  if (!isRunning(host) || !core?.domain || core.membership.phase.kind !== 'member')
+    return ['this node is not in its domain'];
+  if (!core.quorate || !core.membership.complete || !isHeavy(core.domain, core.domain.nodes))
+    return ['this node waits for a quorum'];
+  const unable = members.filter((each) => !canWrite(each));
+  return [
+    ...host.refusals.values(),
+    ...unable.map((each) => `'${each.group}' ${isSettled(each) ? 'cannot write' : 'waits for its state'}`),
+  ];
 }
 
 /** False also if the process has just resumed from so long a stall that the others may have gone on without it. */
@@ -50,5 +132,5 @@ function canWrite(member: LocalMember): boolean {
   const { core } = host.incarnation;
   const status = core && coreOf(core, group).groups.get(group)?.status;
   if (!isSending(member) || !isSettled(member) || (status !== 'active' && status !== 'changing')) return false;
-  return outbox.last - outbox.accepted < queueLengthMax;
+  return outbox.last - outbox.accepted < queueLengthMax && shardedStatuses.get(member)?.isAccepted() !== false;
 }

@@ -403,6 +403,8 @@ export type NodeEvent =
       readonly token: TransferToken;
       readonly chunk: Uint8Array;
       readonly last: boolean;
+      /** True if the joiner is going to say when its actor has the state (T8). */
+      readonly awaitsRestore?: boolean;
     }
   /**
    * The node has a folder, and has taken over these votes of dead incarnations. `others` are the votes of living
@@ -434,7 +436,12 @@ export type NodeEvent =
   /** The wall clock was set. `wall` is what it shows when the core's time is zero. */
   | { readonly kind: 'clock'; readonly wall: WallTime }
   /** The joiner's actor has taken in a chunk of the state. */
-  | { readonly kind: 'state-taken'; readonly group: string; readonly token: TransferToken }
+  | {
+      readonly kind: 'state-taken';
+      readonly group: string;
+      readonly token: TransferToken;
+      readonly isRestored?: boolean;
+    }
   /** The operating system says that this node's process is dead, in answer to `confirm` or unasked. */
   | { readonly kind: 'death'; readonly who: NodeId }
   /**

@@ -4,6 +4,7 @@
  * The content is the state itself or the result of a user's `snapshot` function. That is either a value or an iterable,
  * whose values are encoded as they come and passed on at the other end as soon as their last byte is there.
  */
+import { depthMax } from '../../lib/limits.js';
 import { NotDecodable, NotEncodable } from '../types/errors.js';
 import { Content, headBytes, refusalMark, snapshotVersion } from './snapshot-format.js';
 import { SnapshotReader } from './snapshot-reader.js';
@@ -147,19 +148,22 @@ function located<T>(value: unknown, name: string, refs: RefCodec, write: () => T
   }
 }
 
-/** An estimate of the bytes that a value takes. Stops counting above `most`. */
-export function sizeOf(value: unknown, most: number): number {
+/** An estimate of the bytes that a value takes. Stops counting above `most`, and at a cycle. */
+export function sizeOf(value: unknown, most: number, depth = 0): number {
   if (typeof value === 'string') return 4 + value.length;
   if (typeof value !== 'object' || value === null) return 8;
   if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer) return 8 + value.byteLength;
+  if (depth > depthMax) return Infinity;
   let size = 8;
   if (Array.isArray(value) || value instanceof Set) {
-    for (const item of value as Iterable<unknown>) if ((size += sizeOf(item, most - size)) > most) break;
+    for (const item of value as Iterable<unknown>) if ((size += sizeOf(item, most - size, depth + 1)) > most) break;
   } else if (value instanceof Map) {
-    for (const [key, item] of value) if ((size += sizeOf(key, most - size) + sizeOf(item, most - size)) > most) break;
+    for (const [key, item] of value)
+      if ((size += sizeOf(key, most - size, depth + 1) + sizeOf(item, most - size, depth + 1)) > most) break;
   } else {
     for (const key in value)
-      if ((size += 4 + key.length + sizeOf((value as Record<string, unknown>)[key], most - size)) > most) break;
+      if ((size += 4 + key.length + sizeOf((value as Record<string, unknown>)[key], most - size, depth + 1)) > most)
+        break;
   }
   return size;
 }

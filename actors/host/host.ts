@@ -133,6 +133,8 @@ export interface Host {
   wall: number;
   /** The time when the node stops waiting for a graceful leave. */
   leaveBy: number;
+  /** Rises whenever this node encodes, sends or restores a part of a state. */
+  transferSteps: number;
   /** The time when the trace last recorded the sizes of the buffers. */
   gaugedAt: number;
   /** The times when a bug ended an incarnation of this node. The node gives up if there are too many. */
@@ -148,6 +150,8 @@ export interface Host {
   readonly routes: Map<string, ShardRoute>;
   /** The reasons why members of this node have stopped by themselves, by group. A new member of the group removes the entry. */
   readonly faults: Map<string, string>;
+  /** The same for spawns that were refused. */
+  readonly refusals: Map<string, string>;
   /**
    * The last error of each member that has left out a message because its function threw, by group. Only members without an `onCrash` do
    * that.

@@ -15,6 +15,8 @@ export interface ShardRoute {
   failure(maybeDone: boolean): Error | undefined;
   /** True if this node's member of the shard has the state that counts. */
   isOpen(): boolean;
+  /** Makes all replicas drop the keys whose states cannot be sent. False if they cannot. */
+  purge(): boolean;
   /** `read` for a keyed actor. */
   read(key: string, f: (state: unknown, at: ReadContext) => unknown, options?: ReadOptions): Promise<unknown>;
 }

@@ -22,6 +22,14 @@ export interface ShardedStatus {
   shard(number: number): { status: ShardStatus; waiting: string[]; table: ShownTable } | undefined;
   /** What is still going to happen by itself, in words. A lost shard is at rest, and so is a calm after a departure. */
   unrest(): string | undefined;
+  /** False until the node has compared its settings with those of the others. */
+  isAccepted(): boolean;
+  /** In words: the copies that a host waits for before it is ready, and the shards that are lost. */
+  shortages(): { readonly awaited: string[]; readonly others: string[] };
+  /** For a node that leaves: the groups of its shards that no host has that stays, and that one could take. */
+  lastCopies(): string[];
+  /** Rises with each report of a host. */
+  reports(): number;
 }
 
 /** By the node's member of the placement. */

@@ -23,6 +23,7 @@ import { advance } from './lifecycle.js';
 import { answerReads } from './reads.js';
 import { takeNotice } from './pace.js';
 import { applyRun, isRun } from './runs.js';
+import { watchState } from './state-checks.js';
 import { continueSnapshot, endSnapshot } from './transfer.js';
 import { noteMessagesOfUsers, tellOfWrites } from './written.js';
 import { logAndPut } from './durable/logging.js';
@@ -134,6 +135,7 @@ function endBatch(member: LocalMember): void {
   report(member);
   answerReads(member);
   if (isGone(member)) return;
+  watchState(member);
   if (member.membership.hidden) relay(member);
   if (member.membership.hidden || member.behavior.deadline) keepTime(member);
   if (member.actor.shutdownPeriod !== undefined && member.mailbox.isEmpty && !hasPending(member.membership.hidden))

@@ -76,6 +76,7 @@ function perform(member: LocalMember, effect: MemberEffect): void {
     case 'begin-membership':
       host.members.set(group, member);
       host.faults.delete(group);
+      host.refusals.delete(group);
       // comes first, because it reads messages that were encoded in the last stay
       carryAcrossJoin(member);
       return renewMembership(member);

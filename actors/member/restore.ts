@@ -7,6 +7,8 @@
  * runs far ahead.
  */
 import type { GroupItem, TransferToken } from '../../lib/events.js';
+import { hasState, isCurrent } from '../../lib/member/phase.js';
+import { isVolatile } from '../../lib/membership/roster.js';
 import { Feed } from '../codec/feed.js';
 import { isPage } from '../codec/page-mark.js';
 import { snapshotDecoder, StateRefused } from '../codec/snapshot.js';
@@ -25,7 +27,11 @@ type StateItem = Extract<GroupItem, { kind: 'state' }>;
 /** Takes a chunk of the state. Throws or rejects if the bytes are not a state, or if the user's `restore` does. */
 export function takeState(member: LocalMember, item: StateItem): Promise<void> | undefined {
   const pending = restoreChunk(member, item);
-  const taken = () => tell(member.host, { kind: 'state-taken', group: member.group, token: item.token });
+  const taken = (): void => {
+    const { host, group, settings } = member;
+    const isRestored = item.last && isVolatile(settings) && hasState(member) && isCurrent(member);
+    tell(host, { kind: 'state-taken', group, token: item.token, isRestored });
+  };
   if (pending) return pending.then(taken);
   taken();
   return undefined;
@@ -158,6 +164,7 @@ export function reportProgress(
   bytes: number,
   done: boolean,
 ): void {
+  member.host.transferSteps += 1;
   const { onTransfer } = member.behavior;
   if (!onTransfer) return;
   const failed = (error: unknown) => member.log.warn(`onTransfer of '${member.group}' threw: ${String(error)}`);

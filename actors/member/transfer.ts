@@ -17,6 +17,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { must } from '../../lib/assert.js';
 import type { TransferToken } from '../../lib/events.js';
 import { isGone } from '../../lib/member/phase.js';
+import { isVolatile } from '../../lib/membership/roster.js';
 import {
   refusalOf,
   type SnapshotChunk,
@@ -94,6 +95,7 @@ function refusing(member: LocalMember, encoder: SnapshotEncoder): SnapshotEncode
 
 /** The last chunk for a joiner that cannot get the state. It holds the reason. */
 function refuse(member: LocalMember, error: unknown): SnapshotChunk {
+  if (member.host.routes.get(member.group)?.purge()) return refusalOf('it first drops the keys that cannot be sent');
   const what = `the state of '${member.group}' cannot be sent, so nodes that want to join are turned away: ${String(error)}`;
   noteOf(member, 'error', 'snapshot', what);
   return refusalOf(String(error));
@@ -136,6 +138,7 @@ function copy(member: LocalMember, tokens: readonly TransferToken[]): Promise<vo
   const from = runtime.now();
   let isWhole = true;
   const encode = () => {
+    host.transferSteps += 1;
     const budget = new Budget(runtime.scheduler);
     try {
       do chunks.push(encoder.next());
@@ -240,6 +243,7 @@ function send(
 ): void {
   if (member.outgoing.get(keyOf(token)) !== outgoing) return;
   outgoing.bytes += chunk.length;
-  tell(member.host, { kind: 'snapshot', group: member.group, token, chunk, last });
+  const awaitsRestore = last && isVolatile(member.settings) && member.host.releases.areCurrent([{ id: token.joiner }]);
+  tell(member.host, { kind: 'snapshot', group: member.group, token, chunk, last, awaitsRestore });
   if (member.settings.kind === 'replicated') reportProgress(member, token, outgoing.bytes, last);
 }

@@ -33,7 +33,7 @@ export function tellOfWrites(member: LocalMember): void {
 }
 
 /** A state counts as written if the user's function cannot say. */
-function isEmpty(judge: LocalMember['behavior']['isEmpty'], state: unknown): boolean {
+export function isEmpty(judge: LocalMember['behavior']['isEmpty'], state: unknown): boolean {
   try {
     return judge?.(state) === true;
   } catch {

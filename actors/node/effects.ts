@@ -2,6 +2,8 @@
  * Carries out the effects that the core returns, in their order: it writes votes, sends packets, and fills mailboxes.
  */
 import { assertNever } from '../../lib/assert.js';
+import { groupsLeftMax } from '../../lib/limits.js';
+import { setRecent } from '../../lib/lists.js';
 import type { Effect } from '../../lib/events.js';
 import type { Config } from '../../lib/membership/configuration.js';
 import type { Transport } from '../../transport/transport.js';
@@ -173,5 +175,6 @@ function refuse(host: Host, group: string, why: string): void {
   if (!member) return;
   const error = new GroupRefused(group, why);
   host.log.error(error.message, { group });
+  setRecent(host.refusals, group, error.message, groupsLeftMax);
   finish(member, error);
 }

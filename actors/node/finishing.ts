@@ -1,17 +1,22 @@
 /**
  * The grace period of `leaveDomain`: the node works as usual while the toolkit's leaders, lock holders and jobs end,
- * and while targets confirm what its groups have sent.
+ * and while targets confirm what its groups have sent. Beyond it, the node stays only to hand over a last copy.
  */
 import type { Host } from '../host/host.js';
 import type { Timer } from '../host/runtime.js';
 import { untilConfirmed } from '../member/composing/draining.js';
-import { beginLeaveDomain } from './leave-domain.js';
+import type { Leftover } from '../types/domain.js';
+import { HandOvers, leftoversOf, logLeftovers } from './last-copies.js';
+import { beginLeaveDomain, leaveMillisMax } from './leave-domain.js';
 
 /** Tells work to end. Returns a promise while some is left. */
 type Finish = () => Promise<unknown> | undefined;
 
 /** The time that work gets by default, in milliseconds. It is part of the time to leave. */
 export const graceMillis = 5000;
+
+/** The time between two looks at the hand-overs, in milliseconds. */
+const lookMillis = 100;
 
 /** Work may begin other work as it ends, such as a job that takes a lock. So all are asked again, but not for ever. */
 const roundsMax = 3;
@@ -20,6 +25,7 @@ const sendRoundsMax = 8;
 
 const listeners = new WeakMap<Host, Set<Finish>>();
 const finishing = new WeakSet<Host>();
+const reports = new WeakMap<Host, Leftover[]>();
 
 /** Registers `finish` for a graceful leave. The returned function removes it. */
 export function onLeave(host: Host, finish: Finish): () => void {
@@ -33,32 +39,75 @@ export function isFinishing(host: Host): boolean {
   return finishing.has(host);
 }
 
-/** Leaves the domain when the work has ended, or after `grace` milliseconds. Without work it begins within this call. */
-export async function finishAndLeave(host: Host, grace: number): Promise<void> {
+/** What a node has taken along, once it has left. */
+export function reportOfLeave(host: Host): Leftover[] {
+  return reports.get(host) ?? [];
+}
+
+/**
+ * Leaves the domain when the work has ended, or after `grace` milliseconds. Without work it begins within this call.
+ * Last copies may hold it up until `timeout`.
+ */
+export async function finishAndLeave(host: Host, grace: number, timeout: number): Promise<void> {
   if (finishing.has(host)) return;
   finishing.add(host);
   const { runtime } = host;
   const since = runtime.now();
+  const handOvers = new HandOvers(host, since + grace, since + timeout);
   let timer: Timer | undefined;
   let late: Promise<'late'> | undefined;
   for (let round = 0; round < sendRoundsMax; round++) {
-    const work = [...(round < roundsMax ? askAll(host) : []), ...unconfirmedOf(host)];
+    const work = [...(round < roundsMax ? askAll(host) : []), ...unconfirmedOf(host, handOvers)];
     if (work.length === 0) break;
     late ??= new Promise((resolve) => (timer = runtime.after(Math.min(grace, 2 ** 31 - 1), () => resolve('late'))));
     if ((await Promise.race([Promise.allSettled(work), host.left.promise, late])) !== 'late') continue;
     host.log.warn(
       `this node leaves although a leader, the holder of a lock or a job has not ended within ${grace} ms, ` +
-        'or a target has not confirmed its sends; ' +
+        'or a target has not confirmed its sends, or shards are still moving; ' +
         'end such work when its signal aborts, or give leaveDomain a longer grace',
     );
     break;
   }
   runtime.cancel(timer);
+  for (let isTold = false, groups; (groups = handOvers.awaited()).length > 0;) {
+    // the process may be killed before it can say more
+    if (!isTold && (isTold = runtime.now() >= since + grace))
+      host.log.warn(`this node stays to hand over the last copy of '${groups.join("', '")}': do not kill it`);
+    await new Promise<void>((resolve) => runtime.after(lookMillis, resolve));
+  }
+  watchLeave(host, handOvers);
   beginLeaveDomain(host, Math.min(runtime.now() - since, graceMillis));
 }
 
-function unconfirmedOf({ members }: Host): Promise<unknown>[] {
-  return [...members.values()].flatMap((member) => untilConfirmed(member) ?? []);
+/** Gives joiners that come during the leave their time too, and makes the report at its end. */
+function watchLeave(host: Host, handOvers: HandOvers): void {
+  const {
+    runtime,
+    incarnation: { core },
+  } = host;
+  if (!core) return;
+  const members = [...host.members.values()];
+  const look = (): void => {
+    if (handOvers.awaited().length > 0)
+      host.leaveBy = Math.max(host.leaveBy, runtime.now() + leaveMillisMax - graceMillis);
+    timer = runtime.after(lookMillis, look, 'background');
+  };
+  let timer = runtime.after(lookMillis, look, 'background');
+  host.domain.subscribe({
+    complete() {
+      runtime.cancel(timer);
+      reports.set(host, leftoversOf(core, members));
+      logLeftovers(host, reportOfLeave(host));
+    },
+  });
+}
+
+function unconfirmedOf({ members }: Host, { sending }: HandOvers): Promise<unknown>[] {
+  return [...members.values()].flatMap((member) => {
+    const confirmed = untilConfirmed(member);
+    if (confirmed) sending.add(member);
+    return confirmed?.then(() => sending.delete(member)) ?? [];
+  });
 }
 
 function askAll(host: Host): Promise<unknown>[] {

@@ -87,6 +87,8 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       members: new Map(),
       successors: new Map(),
       faults: new Map(),
+      refusals: new Map(),
+      transferSteps: 0,
       skipped: new Map(),
       setAside: new Map(),
       refs: { isRef: () => false, pack: () => undefined, unpack: () => undefined },

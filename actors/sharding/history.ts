@@ -15,6 +15,8 @@ export interface History {
   readonly origin: string;
   /** Its last foundings, oldest first; never empty. */
   readonly points: readonly Point[];
+  /** Set from a purge until the next joiner (rule Z8). It is here because release 0.3.0 too drops it at a view. */
+  readonly isPurging?: true;
 }
 
 /** What the placement knows of a shard's history. */

@@ -14,6 +14,7 @@ import { onLeave } from '../node/finishing.js';
 import { InvalidOption } from '../types/errors.js';
 import type { GroupRef } from '../types/group-ref.js';
 import { checkedKey, shardOf } from './keys.js';
+import { watchKeys } from './node/key-checks.js';
 import { KeyMeter } from './node/key-meter.js';
 import { offerShards } from './node/operating.js';
 import { Reconciler } from './node/reconciling.js';
@@ -54,7 +55,12 @@ export function spawnSharded<State, Msg, Answer = unknown>(
   const settings = settingsOf(host, name, props);
   // the logs tell of durable shards, so their placement need not wait for a node that is cut off
   const waitForHolders = settings.waitsForHolders && !settings.isDurable;
-  const ref = spawnReplicated(parent, applyToPlacement, name, { ...placementProps, summary: tablesOf, waitForHolders });
+  const apply: typeof applyToPlacement = (state, message, ctx) => {
+    applyToPlacement(state, message, ctx);
+    if (message.kind === 'report') sharding.reports += 1;
+    return state;
+  };
+  const ref = spawnReplicated(parent, apply, name, { ...placementProps, summary: tablesOf, waitForHolders });
   const placement = memberOf(ref);
   warnOfText({ ...placement, behavior: { ...placement.behavior, f: f as LocalMember['behavior']['f'] } });
   const sharding = createSharding(placement, f as KeyedFunc<unknown, unknown>, settings);
@@ -78,13 +84,22 @@ function createSharding(placement: LocalMember, f: KeyedFunc<unknown, unknown>, 
   }));
   const sharding: Sharding = {
     ...{ host, settings, placement, shards },
-    f: traced(host, shardFunction(f, settings, new KeyMeter(() => sharding))),
+    f: traced(
+      host,
+      shardFunction(f, settings, (key, ctx) => {
+        meter.count(key, ctx);
+        if (ctx.rank === 0) noteChanged(key);
+      }),
+    ),
     props: shardProps(settings),
     rounds: new Subject(),
     wake: (millis) => reconciler.wake(millis),
     isLeaving: false,
+    reports: 0,
     end: undefined,
   };
+  const meter = new KeyMeter(() => sharding);
+  const noteChanged = watchKeys(sharding);
   const reconciler = new Reconciler(sharding);
   for (const shard of shards) host.routes.set(shard.group, new Route(sharding, shard));
   sharding.rounds.subscribe({ complete: onLeave(host, () => handOver(sharding)) });

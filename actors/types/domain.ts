@@ -132,3 +132,27 @@ export interface PendingSends {
   /** What holds them up, if this member knows. The oldest member transmits them, and knows most. */
   readonly why?: string;
 }
+
+/**
+ * A group of which a node has taken the last copy along when it left.
+ *
+ * @example
+ * ```ts
+ * const leftovers: Leftover[] = await leaveDomain(system, { report: true });
+ * for (const { group, why } of leftovers) console.error(`${group} was not handed over: ${why}`);
+ * ```
+ */
+export interface Leftover {
+  /** The group's name. That of a shard is like `carts+7of64`. */
+  readonly group: string;
+  /**
+   * - `no-taker`: no other process was there, or none could take the state.
+   * - `unfinished`: the state was still on its way.
+   * - `cut-off`: the node was out of touch with its domain, and cannot know who else has the state.
+   */
+  readonly why: 'no-taker' | 'unfinished' | 'cut-off';
+  /** True if the state stays in this node's directory. */
+  readonly isOnDisk: boolean;
+  /** The number of the group's sends that their targets have not confirmed. */
+  readonly sends: number;
+}

@@ -60,6 +60,7 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     replica: { kind: 'absent' },
     durability: isDurable(settings) ? createDurability(lastMessage) : null,
     giving: noEntries,
+    restoring: none,
     served: noEntries,
     repliesBytes: 0,
     contacts: noEntries,

@@ -37,6 +37,7 @@ function isDrained(node: Node, group: Group): boolean {
   // this member has sent nothing, and takes in no state any more with which it could send
   if (group.leaving === 'aborting' && group.replica.kind !== 'present') return !group.wedged;
   if (group.wedged || (group.giving.size > 0 && group.leaving !== 'aborting')) return false;
+  if (group.restoring.length > 0 && group.leaving !== 'aborting' && node.leavingDomain !== 'no') return false;
   return group.queue.length === 0 && group.stableMessage === group.lastMessage && group.undelivered === 0;
 }
 

@@ -27,6 +27,7 @@ import type { DonorTransfer, Group, HeldItem } from '../state/group.js';
 import type { AgreedView } from '../state/view.js';
 import { bootstrapItem } from '../durable/bootstrap.js';
 import { isPartitionable } from '../wire/capabilities.js';
+import { isVolatile } from '../membership/roster.js';
 import { grown, none } from '../lists.js';
 import { withEntry } from '../lazy-map.js';
 
@@ -91,6 +92,9 @@ export function beginTransfers(
     group.giving.delete(token.joiner);
     pass(node, group, { kind: 'snapshot-end', token });
   }
+  const isOpen = ({ joiner, view }: TransferToken): boolean =>
+    target.ranks.has(joiner) && !tokens.some((token) => token.joiner === joiner && token.view !== view);
+  if (group.restoring.length > 0) group.restoring = group.restoring.filter(isOpen);
   const given = tokens.filter((token) => token.donor === node.self && token.view === target.id);
   for (const token of given) group.giving = withEntry(group.giving, token.joiner, createGiving(group, token));
   return given;
@@ -184,8 +188,28 @@ export function takeChunk(node: Node, group: Group, token: TransferToken): void 
   sendState(node, token.donor, { kind: 'taken', group: group.name, view: token.view, chunks: replica.taken }, nothing);
 }
 
+/** At the donor, with the last chunk: the joiner does not count as a replica until it says so (T8). */
+export function awaitRestore(group: Group, token: TransferToken): void {
+  if (group.giving.get(token.joiner)?.token.view === token.view) group.restoring = [...group.restoring, token];
+}
+
+/** At the joiner: its actor has the state. */
+export function tellRestored(node: Node, group: Group, { donor, view }: Omit<TransferToken, 'joiner'>): void {
+  if (group.current?.view.ranks.has(donor))
+    sendState(node, donor, { kind: 'taken', group: group.name, view, chunks: 0 }, nothing);
+}
+
+/** The joiners to which this member still owes a state that they can use. */
+export function joinersOf({ giving, restoring }: Group): Set<NodeId> {
+  return new Set([...giving.keys(), ...restoring.map(({ joiner }) => joiner)]);
+}
+
 /** At the donor: the joiner's actor has taken in this many chunks. */
 function receiveTaken(node: Node, group: Group, from: NodeId, message: StateMessage & { kind: 'taken' }): void {
+  if (message.chunks === 0) {
+    group.restoring = group.restoring.filter(({ joiner, view }) => joiner !== from || view !== message.view);
+    node.dirty.add(group);
+  }
   const giving = group.giving.get(from);
   if (giving?.token.view !== message.view) return;
   giving.taken = Math.max(giving.taken, message.chunks);
@@ -218,6 +242,9 @@ export function receiveState(
     return true;
   }
   const { replica } = group;
+  // an earlier donor's last chunk has come after this member's report
+  if (replica.kind === 'present' && message.kind === 'state' && message.last && isVolatile(group.settings))
+    tellRestored(node, group, { donor: from, view: message.view });
   if (replica.kind !== 'transferring' || replica.token.view !== message.view || replica.token.donor !== from)
     return true;
   // with the state this member would send what waits in its queue, and it may be out of the group before that is stable

@@ -45,7 +45,7 @@ export const linkMessage = union({
   reply: struct({ number: uint(), silent: nullable(text(4096)) }),
   /** Bytes for the program that runs the other node. */
   remote: struct({}),
-  /** From a joiner to its donor: the joiner's actor has taken in this many chunks. */
+  /** From a joiner to its donor: the joiner's actor has taken in this many chunks. 0: it has restored the state. */
   taken: struct({ group: groupName, view: viewId, chunks: uint() }),
 });
 /** See {@link linkMessage}. */

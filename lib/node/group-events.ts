@@ -9,7 +9,7 @@ import { sendNotice } from '../group/notices.js';
 import { updateStatus } from '../group/replica.js';
 import { beginSettling } from '../group/user-flush.js';
 import type { Group } from '../state/group.js';
-import { giveChunk, takeChunk } from '../group/transfer.js';
+import { awaitRestore, giveChunk, takeChunk, tellRestored } from '../group/transfer.js';
 import { joinGroup as askToJoin } from '../membership/membership.js';
 import { refuseRequest, staySilent, takeReply } from '../requests/serving.js';
 import { carryOut } from './outputs.js';
@@ -63,9 +63,10 @@ export function stepGroup(node: Node, group: Group, event: GroupInput): void {
     case 'silent':
       return staySilent(node, group, event.request, event.why);
     case 'snapshot':
+      if (event.awaitsRestore) awaitRestore(group, event.token);
       return giveChunk(node, group, event.token, event.chunk, event.last);
     case 'state-taken':
-      return takeChunk(node, group, event.token);
+      return event.isRestored ? tellRestored(node, group, event.token) : takeChunk(node, group, event.token);
     case 'logs':
       return takeLogs(node, group, event.logs);
     case 'synced':

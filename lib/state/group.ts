@@ -316,6 +316,8 @@ export interface Group {
   readonly durability: Durability | null;
   /** Transfers of state from this member, by joiner. */
   giving: SparseMap<NodeId, DonorTransfer>;
+  /** The transfers whose last chunk is sent, and whose joiners have yet to say that they could restore it (T8). */
+  restoring: readonly TransferToken[];
   /**
    * What this member remembers of requests from outside the group, by client, and the bytes of the replies that it
    * keeps with them.

@@ -71,6 +71,10 @@ function spawnWhenDue(sharding: Sharding, shard: LocalShard, { phase }: Slot): v
     complete() {
       shard.member = shard.flushed = undefined;
       const hasFailed = member.phase.kind === 'gone' && (member.phase.fault ?? '') !== '';
+      // the holders may have dropped a key that kept the shard from being sent
+      const triesAgain = hasFailed && !shard.hasFailed && member.membership.view === undefined;
+      shard.hasFailed = hasFailed;
+      if (triesAgain) return sharding.wake();
       if (hasFailed || member.membership.view === undefined) shard.pausedUntil = host.runtime.now() + retryMillis;
       if (hasFailed) shard.avoidedUntil = host.runtime.now() + avoidMillis;
       sharding.wake();

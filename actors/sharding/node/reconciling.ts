@@ -18,11 +18,11 @@ import { isLost, type PlacementState, type Report, type Slot } from '../placemen
 import { ShardLogs } from './logs.js';
 import { follow } from './members.js';
 import { reportOf } from './reporting.js';
-import { currentPlacement, type LocalShard, type Sharding } from './sharding.js';
+import { currentPlacement, isOnDisk, type LocalShard, type Sharding } from './sharding.js';
 
 /** Calls to a lost shard wait this long before they fail: a node may be just about to report it. In milliseconds. */
 const graceMillis = 2000;
-/** The same after a restart of all, when the machines come up one by one. It ends before a call's own timeout. */
+/** The same for a shard on disk, whose machines may come up one by one. It ends before a call's own timeout. */
 const restartGraceMillis = 20_000;
 /** The pause after a report has failed, in milliseconds. */
 const retryMillis = 100;
@@ -32,6 +32,7 @@ export class Reconciler {
   readonly #logs: ShardLogs;
   #isDue = false;
   #isReporting = false;
+  #hosts = 0;
   #alarm: { readonly at: number; readonly timer: Timer } | undefined;
 
   constructor(private readonly sharding: Sharding) {
@@ -73,6 +74,10 @@ export class Reconciler {
     if (state && sharding.host.phase === 'running') {
       const why = disagreement(sharding, state);
       if (why !== undefined) return this.#refuse(why);
+      sharding.isAccepted = true;
+      // while hosts keep coming, the next may bring the disk
+      if (state.hosts.size > this.#hosts) for (const shard of sharding.shards) shard.lostSince = undefined;
+      this.#hosts = state.hosts.size;
       for (const [number, slot] of state.slots.entries())
         watchLoss(sharding, sharding.shards[number] as LocalShard, slot);
       if (sharding.settings.isHost && !this.#isReporting) this.#act(state);
@@ -105,6 +110,7 @@ export class Reconciler {
     const { host, placement, shards } = this.sharding;
     const error = new GroupRefused(placement.group, why);
     placement.log.error(error.message);
+    host.refusals.set(placement.group, error.message);
     this.#end(error);
     for (const shard of shards) {
       shard.isRefusing = true;
@@ -152,7 +158,7 @@ function watchLoss(sharding: Sharding, shard: LocalShard, slot: Slot): void {
     return;
   }
   // a placement that has seen no holder of the shard has begun after it
-  const grace = slot.last.length > 0 ? graceMillis : restartGraceMillis;
+  const grace = slot.last.length > 0 && !isOnDisk(sharding) ? graceMillis : restartGraceMillis;
   const left = (shard.lostSince ??= host.runtime.now()) + grace - host.runtime.now();
   if (left > 0) return sharding.wake(left);
   if (shard.isRefusing) return;

@@ -11,14 +11,17 @@ import { historyOf, type LocalShard, type Sharding } from './sharding.js';
 
 /** A member without a state is looked at this often, since nothing tells when it is stuck. In milliseconds. */
 const lookMillis = 250;
+/** While a host leaves, the others report this often that their transfers move. */
+const pulseMillis = 3000;
 
 /** The next report; undefined if there is nothing to tell. `logs` are the shards in this node's directory. */
 export function reportOf(sharding: Sharding, state: PlacementState, logs: readonly number[]): Report | undefined {
   const { host, isLeaving } = sharding;
   const node = host.incarnation.id;
   const known = state.hosts.get(node);
-  if (!known)
-    return isLeaving ? undefined : { kind: 'report', node, hello: helloOf(sharding), isLeaving, logs, shards: [] };
+  // a leaver that was excluded meanwhile comes back for the sake of its copies
+  if (!known && isLeaving && sharding.shards.every(({ member }) => !member)) return undefined;
+  if (!known) return { kind: 'report', node, hello: helloOf(sharding), isLeaving, logs, shards: [] };
   const shards = sharding.shards.flatMap((shard) => {
     const slot = state.slots[shard.number] as Slot;
     const news = newsOf(sharding, shard, slot);
@@ -26,8 +29,20 @@ export function reportOf(sharding: Sharding, state: PlacementState, logs: readon
     return news === undefined ? [] : [[shard.number, news] as const];
   });
   const hasOtherLogs = known.logs.join() !== logs.join();
-  if (shards.length === 0 && !hasOtherLogs && known.isLeaving === isLeaving) return undefined;
+  if (shards.length === 0 && !hasOtherLogs && known.isLeaving === isLeaving && !isPulseDue(sharding, state))
+    return undefined;
   return { kind: 'report', node, isLeaving, shards, ...(hasOtherLogs && { logs }) };
+}
+
+/** A leaver's shards may wait their turn behind transfers that it cannot see. An empty report tells it that those move. */
+function isPulseDue(sharding: Sharding, { hosts }: PlacementState): boolean {
+  if (sharding.isLeaving || ![...hosts.values()].some(({ isLeaving }) => isLeaving)) return false;
+  const { pulse, host } = sharding;
+  const at = host.runtime.now();
+  sharding.wake(pulseMillis);
+  if (pulse && at < pulse.at + pulseMillis) return false;
+  sharding.pulse = { at, steps: host.transferSteps };
+  return pulse !== undefined && pulse.steps !== host.transferSteps;
 }
 
 function helloOf({ host, settings, shards: all }: Sharding): NonNullable<Report['hello']> {

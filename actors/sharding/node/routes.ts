@@ -4,6 +4,7 @@ import type { ShardRoute } from '../../host/shard-route.js';
 import { readMember } from '../../members.js';
 import { ask } from '../../messages/asking.js';
 import { outsideOf, refToGroup } from '../../messages/references.js';
+import { send } from '../../messages/sending.js';
 import { GroupRefused, NotAMember, ShardLost } from '../../types/errors.js';
 import type { ReadContext, ReadOptions } from '../../types/reading.js';
 import { isInFounding } from '../history.js';
@@ -11,7 +12,7 @@ import { namesOf } from '../placement/describing.js';
 import { isLost } from '../placement/state.js';
 import { initialOf, type ReadReply } from '../shard/shard.js';
 import type { ShardCommand, ShardState } from '../shard/state.js';
-import { historyOf, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
+import { historyOf, isOnDisk, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
 
 type Reader = (state: unknown, at: ReadContext) => unknown;
 
@@ -41,7 +42,20 @@ export class Route implements ShardRoute {
     if (end instanceof GroupRefused) return end;
     const slot = knownPlacement(this.sharding)?.slots[this.shard.number];
     if (end || !slot || !isLost(slot)) return undefined;
-    return new ShardLost(settings.name, this.shard.number, namesOf(slot.last), maybeDone);
+    return new ShardLost(settings.name, this.shard.number, namesOf(slot.last), maybeDone, isOnDisk(this.sharding));
+  }
+
+  purge(): boolean {
+    const { member } = this.shard;
+    const members = member?.membership.viewInfo?.members ?? [];
+    if (!member || !member.host.releases.areCurrent(members)) return false;
+    try {
+      send(member, [null, 'purge'] satisfies ShardCommand, 'total', true);
+      return true;
+    } catch {
+      // it is wedged, full or leaving; the next transfer tries again
+      return false;
+    }
   }
 
   /** A state serves calls only in a founding that the placement has on record (rule Z6). */

@@ -25,9 +25,15 @@ export interface Sharding {
   readonly rounds: Subject<void>;
   /** Asks for a round, at once or after so many milliseconds. */
   wake(millis?: number): void;
+  /** True once the node has found that its settings fit the placement's. */
+  isAccepted?: true;
   /** True once the node hands its shards over. */
   isLeaving: boolean;
   leavingSince?: number;
+  /** The number of reports that this node's placement has taken. */
+  reports: number;
+  /** When this node has last looked whether its transfers move, and their steps then. */
+  pulse?: { readonly at: number; readonly steps: number };
   /** Why this node has no part any more. */
   end: Error | undefined;
 }
@@ -45,6 +51,8 @@ export interface LocalShard {
   pausedUntil: number;
   /** Until when the node asks not to get the shard, because its member has failed. */
   avoidedUntil: number;
+  /** True if its last member has failed. */
+  hasFailed?: boolean;
   /** True if the member's state did not count in the last round. */
   wasShut: boolean;
   /** Since when the placement says that the shard is lost, and whether calls fail for that. */
@@ -67,4 +75,9 @@ export function historyOf({ member }: LocalShard): History | undefined {
   return member && isSettled(member) && member.membership.view
     ? (member.membership.state as ShardState).history
     : undefined;
+}
+
+/** True if the shards are durable. A process that only calls need not say so itself. */
+export function isOnDisk(sharding: Sharding): boolean {
+  return knownPlacement(sharding)?.terms?.isDurable === true;
 }

@@ -4,6 +4,7 @@ import { endOf, isInFounding } from '../history.js';
 import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus, statusOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
 import { currentPlacement, historyOf, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
+import { lastCopiesOf } from './waiting.js';
 
 /** A sentence names so many shards or nodes, and so many lost shards get a sentence of their own. */
 const namedMax = 8;
@@ -36,7 +37,32 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
       };
     },
     unrest: () => unrestOf(sharding),
+    isAccepted: () => sharding.isAccepted === true,
+    shortages: () => shortagesOf(sharding),
+    lastCopies: () => lastCopiesOf(sharding),
+    reports: () => sharding.reports,
   };
+}
+
+/** A lost shard keeps no process from being ready: its disk may belong to one that starts only after that. */
+function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']> {
+  const {
+    host,
+    settings: { name, isHost },
+  } = sharding;
+  const state = currentPlacement(sharding);
+  if (!state || (isHost && !state.hosts.has(host.incarnation.id)))
+    return { awaited: [`'${name}': the placement does not know this node yet`], others: [] };
+  const active = new Set(activeHosts(state));
+  const wanted = Math.min(state.terms?.replicas ?? 0, active.size);
+  const linesOf = (fits: (slot: Slot) => boolean, what: string): string[] => {
+    const shards = state.slots.flatMap((slot, shard) => (fits(slot) ? [shard] : []));
+    return shards.length > 0 ? [`'${name}': ${shardsThat(shards, 'is', 'are')} ${what}`] : [];
+  };
+  const isShort = (slot: Slot): boolean =>
+    !isLost(slot) && slot.holders.filter((node) => active.has(node)).length < wanted;
+  const [short, lost] = [linesOf(isShort, 'short of a copy'), linesOf(isLost, 'lost')];
+  return isHost ? { awaited: short, others: lost } : { awaited: [], others: [...short, ...lost] };
 }
 
 function listed(items: readonly (string | number)[]): string {
@@ -65,7 +91,8 @@ function troublesOf(
   const lines = lost.slice(0, namedMax).map((shard) => {
     const last = namesOf((state.slots[shard] as Slot).last).sort();
     const where = last.length > 0 ? `; it was last on ${last.join(', ')}` : '';
-    return `shard ${shard} is lost${where}: bring back a node that has it, or run nact-groups shards give-up ${name} ${shard}`;
+    const how = state.terms?.isDurable ? 'with its directory' : `or run nact-groups shards give-up ${name} ${shard}`;
+    return `shard ${shard} is lost${where}: bring back a node that has it, ${how}`;
   });
   if (lost.length > namedMax) lines.push(`${shardsThat(lost.slice(namedMax), 'is', 'are')} lost too`);
   const remedyFor = (shards: readonly number[]): string => {

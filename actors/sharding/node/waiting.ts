@@ -1,7 +1,8 @@
 /** Waits for the placement to reach a state: for a node that leaves (rule Z4), and for an operator who gives a shard up. */
 import { inspect } from 'node:util';
 import { must } from '../../../lib/assert.js';
-import { incarnationOf, type NodeId } from '../../../lib/ids.js';
+import { incarnationOf, nameOf, type NodeId } from '../../../lib/ids.js';
+import { hasState } from '../../../lib/member/phase.js';
 import { mayHaveSuccessor } from '../../../lib/membership/last-copy.js';
 import { outside } from '../../host/nact-internals.js';
 import { multicast, read } from '../../members.js';
@@ -9,7 +10,7 @@ import { deleteGroup, storedGroups } from '../../operating/deleting.js';
 import { InvalidOption } from '../../types/errors.js';
 import { placementOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isLost, type PlacementMessage, type PlacementState } from '../placement/state.js';
-import { currentPlacement, type Sharding } from './sharding.js';
+import { currentPlacement, knownPlacement, type Sharding } from './sharding.js';
 
 /** A node that leaves looks this often at what no event tells: its open calls, and its quorum. In milliseconds. */
 const lookMillis = 10;
@@ -68,6 +69,25 @@ export function handOver(sharding: Sharding): Promise<void> | undefined {
   return isDone() ? undefined : until(sharding, isDone).catch(() => undefined);
 }
 
+/** See `ShardedStatus.lastCopies`. Until the placement knows that this node leaves, another leaver may count on it. */
+export function lastCopiesOf(sharding: Sharding): string[] {
+  const { id, core } = sharding.host.incarnation;
+  const state = knownPlacement(sharding);
+  if (!state || sharding.end) return [];
+  if (!sharding.isLeaving) sharding.wake();
+  sharding.isLeaving = true;
+  const isAnnounced = state.hosts.get(id)?.isLeaving !== false || !core?.quorate;
+  // the placement may still have this node's last incarnation
+  const others = activeHosts(state).filter((node) => nameOf(node as NodeId) !== nameOf(id));
+  const mayComeSoon = awaitsSuccessor(sharding, state, sharding.leavingSince ?? 0);
+  return sharding.shards.flatMap(({ number, group, member }) => {
+    const slot = state.slots[number];
+    if (!slot || !member || !(hasState(member) || member.former?.hadState) || slot.stuck.includes(id)) return [];
+    const isHeld = isAnnounced && others.some((node) => slot.holders.includes(node));
+    return !isHeld && (mayComeSoon || others.some((node) => !slot.stuck.includes(node))) ? [group] : [];
+  });
+}
+
 /** The last host of shards in memory waits a moment for a process that is just coming, as a last member does (rule J4). */
 function awaitsSuccessor({ host, settings, placement }: Sharding, state: PlacementState, since: number): boolean {
   const { core, id } = host.incarnation;
@@ -80,7 +100,7 @@ function awaitsSuccessor({ host, settings, placement }: Sharding, state: Placeme
     (core.membership.peers.get(incarnationOf(node as NodeId))?.watchedAt ?? 0) > now - newMillis;
   return (
     mayHaveSuccessor(core.membership, placement.group, now) ||
-    placement.membership.view?.members.some((member) => isNew(member.id)) === true ||
+    core.domain?.groups.get(placement.group)?.members.some(({ node }) => isNew(node)) === true ||
     host.transport?.look?.() === 'somebody'
   );
 }

@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import { must } from '../../../lib/assert.js';
 import { copyOfValue } from '../../codec/copying.js';
 import { isPromise } from '../../host/calls.js';
+import { nextRound } from '../../host/run-loop.js';
 import { cancelAll, hiddenOf } from '../../member/composing/effects.js';
 import { memberOfCall } from '../../member/context.js';
 import type { ReplicatedContext, ReplicatedFunc } from '../../types/composing.js';
@@ -14,6 +15,7 @@ import type { KeyedFunc } from '../types.js';
 import { KeyedCall } from './context.js';
 import { emptyShard, type KeyedMessage, type ShardCommand, type ShardState, snapshotOf } from './state.js';
 import { dropTimer } from './timers.js';
+import { setKeysAside, unsendableOf } from './unsendable-keys.js';
 
 /** A message of a shard's group. */
 export type ShardMessage = KeyedMessage | ShardCommand;
@@ -38,18 +40,20 @@ export function initialOf({ initialState, initialStateFunc, isImmutable }: Setti
 export function shardFunction(
   f: KeyedFunc<unknown, unknown>,
   settings: Settings,
-  meter?: { count(key: string, ctx: ReplicatedContext<ShardMessage>): void },
+  watch?: (key: string, ctx: ReplicatedContext<ShardMessage>) => void,
 ): ReplicatedFunc<ShardState, ShardMessage> {
   return (state, message, ctx) => {
-    if (!isKeyed(message)) return obey(state, message, ctx);
+    if (!isKeyed(message)) return obey(state, message, ctx, settings);
     const [key, given, timer] = message;
     if (timer !== undefined) dropTimer(state.timers, key, timer);
     state.isWritten = true;
-    meter?.count(key, ctx);
+    watch?.(key, ctx);
     let actor = state.actors.get(key);
     if (actor === undefined && !state.actors.has(key)) actor = initialOf(settings, key);
     const call = new KeyedCall(state, ctx, key);
     const result = f.call(call, actor, given, call);
+    if (state.history?.isPurging)
+      return commitLater(call, actor, result).then(() => purge(state, [[key, state.actors.get(key)]], ctx, settings));
     return isPromise(result) ? commitLater(call, actor, result) : commit(call, actor, result);
   };
 }
@@ -62,11 +66,38 @@ function commit(call: KeyedCall, before: unknown, result: unknown): ShardState {
   return KeyedCall.commit(call, result === undefined ? before : result);
 }
 
-async function commitLater(call: KeyedCall, before: unknown, result: Promise<unknown>): Promise<ShardState> {
+async function commitLater(call: KeyedCall, before: unknown, result: unknown): Promise<ShardState> {
   return commit(call, before, await result);
 }
 
-function obey(state: ShardState, command: ShardCommand, ctx: ReplicatedContext<ShardMessage>): ShardState {
+/** Removes those of these actors whose states cannot be sent. Each later message is checked too, until a joiner has come. */
+async function purge(
+  state: ShardState,
+  actors: Iterable<readonly [string, unknown]>,
+  ctx: ReplicatedContext<ShardMessage>,
+  settings: Settings,
+): Promise<ShardState> {
+  const member = memberOfCall(ctx);
+  const search = unsendableOf(actors, member.host.refs);
+  let step = search.next();
+  for (; !step.done; step = search.next()) await nextRound(member.host.runtime.scheduler);
+  if (step.value.size === 0) return state;
+  for (const key of step.value.keys()) {
+    const call = new KeyedCall(state, ctx, key);
+    call.remove();
+    KeyedCall.commit(call, undefined);
+  }
+  if (state.history && !state.history.isPurging) state.history = { ...state.history, isPurging: true };
+  if (!ctx.recovering) setKeysAside(member, step.value, settings);
+  return state;
+}
+
+function obey(
+  state: ShardState,
+  command: ShardCommand,
+  ctx: ReplicatedContext<ShardMessage>,
+  settings: Settings,
+): ShardState | Promise<ShardState> {
   const { actors } = state;
   const misfit = () => new InvalidOption(`a shard takes messages through .of(key), not ${inspect(command)}`);
   // anybody can send to the group by its name
@@ -86,6 +117,8 @@ function obey(state: ShardState, command: ShardCommand, ctx: ReplicatedContext<S
       state.timers.clear();
       actors.clear();
       break;
+    case 'purge':
+      return purge(state, actors, ctx, settings);
     default:
       throw misfit();
   }
@@ -104,10 +137,11 @@ export function shardProps(settings: Settings): ReplicatedProps<ShardState, Shar
   const { isDurable, snapshotEvery, isImmutable } = settings;
   return {
     initialStateFunc: emptyShard,
-    onView(state, _view, ctx) {
+    onView(state, { joined }, ctx) {
       const member = memberOfCall(ctx);
       const { id } = must(member.membership.viewInfo, 'the view of a call');
-      state.history = afterView(state.history, hiddenOf(member).founding, id);
+      const history = afterView(state.history, hiddenOf(member).founding, id);
+      state.history = state.history?.isPurging && joined.length === 0 ? { ...history, isPurging: true } : history;
       return state;
     },
     isEmpty: ({ isWritten }) => !isWritten,

@@ -24,7 +24,7 @@ export type KeyedMessage = readonly [key: string, message: unknown, timer?: Time
 export type ShardCommand =
   | readonly [null, 'read', key: string]
   | readonly [null, 'keys', after: string | null]
-  | readonly [null, 'count' | 'clear'];
+  | readonly [null, 'count' | 'clear' | 'purge'];
 
 /** The state with which a shard begins. */
 export function emptyShard(): ShardState {

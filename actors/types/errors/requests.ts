@@ -180,10 +180,13 @@ export class ShardLost extends Error {
     readonly holders: readonly string[],
     /** True if the shard may have applied the message before it was lost. */
     readonly maybeDone: boolean,
+    isOnDisk = false,
   ) {
     super(
       `shard ${shard} of '${group}' has no replica${holders.length > 0 ? `; it was last on ${holders.join(', ')}` : ''}. ` +
-        `Bring back a node that has it, or give up its keys: npx nact-groups shards give-up ${group} ${shard}`,
+        (isOnDisk
+          ? 'Its keys are on disk: start the nodes that held it, with their directories'
+          : `Bring back a node that has it, or give up its keys: npx nact-groups shards give-up ${group} ${shard}`),
     );
   }
 }

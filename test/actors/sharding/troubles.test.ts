@@ -10,7 +10,9 @@ import { first, keysUpTo, lists, loadsOf, placementOf, readAll, settled, started
 
 test('an outdated copy fires no timer and sends nothing', async (t) => {
   type Step = { readonly to: Ref<unknown>; readonly type: 'order' | 'pay' | 'expire' };
+  const taken: Step['type'][] = [];
   const act = ({ to, type }: Step, ctx: KeyedContext<unknown>): void => {
+    taken.push(type);
     if (type === 'order') ctx.after(20_000, { to, type: 'expire' }, { name: 'unpaid' });
     if (type === 'pay') ctx.cancel('unpaid');
     if (type === 'expire') ctx.send(to, 'expired');
@@ -30,6 +32,7 @@ test('an outdated copy fires no timer and sends nothing', async (t) => {
   await domain.advance(30_000);
   t.throws(() => multicast(actors.of('ann'), {}), { instanceOf: ShardLost });
   t.deepEqual(await domain.until(read(to, (got) => got)), []);
+  t.false(taken.includes('expire'));
   // now it counts, with its timer
   await domain.until(actors.giveUp(0));
   await domain.advance(1000);
@@ -37,11 +40,12 @@ test('an outdated copy fires no timer and sends nothing', async (t) => {
 });
 
 test('a shard that cannot be sent holds up no other move', async (t) => {
-  const spoil = (message: { unsendable?: unknown }): unknown =>
-    typeof message === 'object' && (message.unsendable = spoil);
-  const domain = await started(t, { nodes: 4, spawn: (system) => lists(system, { moves: 1 }, spoil) });
-  const { shard } = (await settled(domain)).shards.find(({ holders }) => holders.includes('d')) ?? t.fail();
-  await writeAll(domain, [keysUpTo(99).find((key) => first(domain).shardOf(key) === shard) ?? ''], {});
+  const domain = await started(t, { nodes: 4, spawn: (system) => lists(system, { moves: 1 }) });
+  const { shard, holders } = (await settled(domain)).shards.find((each) => each.holders.includes('d')) ?? t.fail();
+  for (const name of holders) {
+    const { state } = hostOf(domain.node(name).system).members.get(`lists+${shard}of8`)?.membership ?? t.fail();
+    Object.assign(state as object, { unsendable: lists });
+  }
   domain.crash('d');
   await domain.advance(5000);
   const short = placementOf(first(domain))?.shards.filter(({ status }) => status !== 'ok');

@@ -136,7 +136,7 @@ test.serial('close takes back a hold that is never released, and does not wait f
 test.serial('leaveDomain checks its options, and still works in map', async (t) => {
   const { a, b, c, now } = await trio(t, (system) => system);
   t.throws(() => leaveDomain(a, { grace: -1 }), { name: 'InvalidOption', message: /grace.*-1/ });
-  t.throws(() => leaveDomain(a, { timeout: 1 } as never), { name: 'InvalidOption', message: /no option 'timeout'/ });
+  t.throws(() => leaveDomain(a, { patience: 1 } as never), { name: 'InvalidOption', message: /no option 'patience'/ });
   await now(Promise.all([a, b, c].map(leaveDomain)));
   t.true(environment(a).isStopped());
 });

@@ -1,0 +1,87 @@
+/**
+ * Finds a state that cannot be sent soon after it arises, and not only when a deploy needs it. The oldest member encodes
+ * what has changed, in the background, and throws the bytes away.
+ */
+import { isSettled } from '../../lib/member/phase.js';
+import { messageOf } from '../../transport/errors.js';
+import { stateEncoder } from '../codec/snapshot.js';
+import type { Host, LocalMember } from '../host/host.js';
+
+/** A check begins so long after a change, and encodes one chunk at each step. In milliseconds. */
+const delayMillis = 1000;
+const stepMillis = 100;
+
+/** By node: when its checks may take their next step. */
+const turns = new WeakMap<Host, number>();
+
+/** Runs a check some time after each change. All checks of a node together take a few percent of its time. */
+export class BackgroundCheck {
+  #isDue = false;
+  #steps: Iterator<void> | undefined;
+  /** Listing the keys of a huge object holds the process up. So a long step makes the check much rarer. */
+  #restMillis = delayMillis;
+
+  constructor(
+    private readonly host: Host,
+    private readonly begin: () => Iterator<void>,
+  ) {}
+
+  /** Notes a change. */
+  request(): void {
+    if (!this.#isDue && !this.#steps) this.#stepAfter(this.#restMillis);
+    this.#isDue = true;
+  }
+
+  #stepAfter(millis: number): void {
+    this.host.runtime.after(millis, () => this.#step(), 'background');
+  }
+
+  #step(): void {
+    const { host } = this;
+    const from = host.runtime.now();
+    const wait = (turns.get(host) ?? 0) - from;
+    if (host.phase !== 'running') return;
+    if (wait >= 1) return this.#stepAfter(wait);
+    if (!this.#steps) {
+      this.#steps = this.begin();
+      this.#isDue = false;
+      this.#restMillis = delayMillis;
+    }
+    const { done } = this.#steps.next();
+    const took = host.runtime.now() - from;
+    turns.set(host, from + Math.max(0, wait) + Math.min(30 * took, delayMillis));
+    this.#restMillis = Math.min(Math.max(this.#restMillis, took ** 2), 3_600_000);
+    if (done) this.#steps = undefined;
+    if (!done || this.#isDue) this.#stepAfter(done ? this.#restMillis : stepMillis);
+  }
+}
+
+const checks = new WeakMap<LocalMember, BackgroundCheck>();
+/** The members of whose state the log has told. */
+const reported = new WeakSet<LocalMember>();
+
+/** Called after each batch. A `snapshot` of the user runs only for a joiner, and shards check each key by itself. */
+export function watchState(member: LocalMember): void {
+  const { host, behavior, settings, membership } = member;
+  if (membership.view?.rank !== 0 || behavior.snapshot || settings.kind === 'plain') return;
+  if (member.handOver || host.routes.has(member.group)) return;
+  let check = checks.get(member);
+  if (!check) checks.set(member, (check = new BackgroundCheck(host, () => checkState(member))));
+  check.request();
+}
+
+function* checkState(member: LocalMember): Generator<void, void> {
+  if (!isSettled(member)) return;
+  const encoder = stateEncoder(member.membership.state, member.host.refs);
+  try {
+    while (!encoder.next().last) yield;
+    reported.delete(member);
+  } catch (error) {
+    if (reported.has(member)) return;
+    reported.add(member);
+    member.log.error(
+      `nobody can join '${member.group}' now, so a deploy would lose it: ${messageOf(error)}. Give the actor a 'snapshot' ` +
+        `and a 'restore', or keep plain values`,
+    );
+  }
+}

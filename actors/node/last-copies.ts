@@ -1,0 +1,127 @@
+/** What a node that leaves has and no other process does: it waits while that moves, and reports the rest (rule T9). */
+import { joinersOf } from '../../lib/group/transfer.js';
+import { hasState, isSettled } from '../../lib/member/phase.js';
+import type { Group } from '../../lib/state/group.js';
+import { coreOf, type Node } from '../../lib/state/node.js';
+import { hasPending } from '../host/hidden-state.js';
+import type { Host, LocalMember } from '../host/host.js';
+import { shardedStatuses } from '../host/sharded-status.js';
+import { isEmpty } from '../member/written.js';
+import type { Leftover } from '../types/domain.js';
+
+/** A transfer counts as moving for so long after its last step, in milliseconds. */
+const movingMillis = 2000;
+/** The hand-overs may stand still for so long: less than the 30 s after which Kubernetes kills. */
+const patienceMillis = 20_000;
+
+/** Watches the hand-overs of a node that leaves. Times are in milliseconds. */
+export class HandOvers {
+  #steps = 0;
+  #steppedAt: number;
+  #leastSends = Infinity;
+  #giving: readonly LocalMember[] = [];
+  /** The members whose last sends the node waits for. */
+  readonly sending = new Set<LocalMember>();
+
+  /** Until `graceEnd` a hand-over need not move. At `end` all waiting ends. */
+  constructor(
+    private readonly host: Host,
+    private readonly graceEnd: number,
+    private readonly end: number,
+  ) {
+    this.#steppedAt = host.runtime.now();
+  }
+
+  /** The groups for which the node has to stay. */
+  awaited(): string[] {
+    const { host } = this;
+    const { core } = host.incarnation;
+    const now = host.runtime.now();
+    if (!core || now >= this.end) return [];
+    const members = [...host.members.values()];
+    if (this.#hasStepped(core, members)) this.#steppedAt = now;
+    if (now >= Math.max(this.#steppedAt + patienceMillis, this.graceEnd)) return [];
+    const isRunning = host.phase === 'running';
+    this.#giving = members.filter((member) => {
+      // its node was excluded meanwhile, and comes back with its copy
+      if (isRunning && !isSettled(member)) return this.#giving.includes(member);
+      const group = groupOf(core, member);
+      if (!group || joinersOf(group).size === 0 || !holdsData(member)) return false;
+      // the other replicas may be leaving too
+      return isOnlyReplica(group) || (!isRunning && now < this.#steppedAt + movingMillis);
+    });
+    const senders = [...this.sending].filter((member) => isRunning && isAlone(member) && sendsOf(member) > 0);
+    const shards = isRunning ? members.flatMap((member) => shardedStatuses.get(member)?.lastCopies() ?? []) : [];
+    return [...new Set([...[...this.#giving, ...senders].map(({ group }) => group), ...shards])];
+  }
+
+  #hasStepped(core: Node, members: readonly LocalMember[]): boolean {
+    let [steps, sends] = [this.host.transferSteps, 0];
+    for (const member of members) {
+      steps += shardedStatuses.get(member)?.reports() ?? 0;
+      sends += this.sending.has(member) ? sendsOf(member) : 0;
+      for (const { taken } of groupOf(core, member)?.giving.values() ?? []) steps += taken;
+    }
+    const hasStepped = steps !== this.#steps || sends < this.#leastSends;
+    this.#steps = steps;
+    this.#leastSends = Math.min(this.#leastSends, sends);
+    return hasStepped;
+  }
+}
+
+function groupOf(core: Node, { group }: LocalMember): Group | undefined {
+  return coreOf(core, group).groups.get(group);
+}
+
+function isOnlyReplica(group: Group): boolean {
+  return group.current?.size === joinersOf(group).size + 1;
+}
+
+function isAlone({ membership }: LocalMember): boolean {
+  return membership.view?.members.length === 1;
+}
+
+function sendsOf({ membership }: LocalMember): number {
+  return membership.hidden?.unconfirmed ?? 0;
+}
+
+/** True if the member has a state that is worth keeping, if only from before an exclusion. */
+function holdsData(member: LocalMember): boolean {
+  const { settings, behavior, membership, former } = member;
+  if (settings.kind !== 'replicated' || !(hasState(member) || former?.hadState)) return false;
+  return hasPending(membership.hidden) || !isEmpty(behavior.isEmpty, membership.state);
+}
+
+/** What has gone with a node. `core` and `members` are those with which it began to leave. */
+export function leftoversOf(core: Node, members: readonly LocalMember[]): Leftover[] {
+  return members.flatMap((member) => {
+    const isWritten = member.membership.position > 0 || core.membership.isWritten;
+    const why = isWritten && holdsData(member) ? whyLeft(core, member) : undefined;
+    return why ? [{ group: member.group, why, isOnDisk: member.isDurable, sends: sendsOf(member) }] : [];
+  });
+}
+
+function whyLeft(core: Node, member: LocalMember): Leftover['why'] | undefined {
+  const group = groupOf(core, member);
+  if (isAlone(member)) return 'no-taker';
+  if (group && isOnlyReplica(group)) return 'unfinished';
+  const isCutOff = !hasState(member) || member.stream.status === 'excluded' || (group && !core.quorate);
+  return isCutOff ? 'cut-off' : undefined;
+}
+
+const explanations: Record<Leftover['why'], string> = {
+  'no-taker': 'no other process has taken it; start the next process first, or say durable: true',
+  unfinished: 'its hand-over has not ended in time; see the log of the process that was getting it',
+  'cut-off': 'unless another process still has it, which this node cannot tell, as it is cut off',
+};
+
+/** Names in the log what is lost. A state on disk is not. */
+export function logLeftovers({ log }: Host, leftovers: readonly Leftover[]): void {
+  for (const [why, explanation] of Object.entries(explanations)) {
+    const names = leftovers
+      .filter((each) => each.why === why && !each.isOnDisk)
+      .map(({ group, sends }) => `'${group}'${sends > 0 ? ` (with ${sends} unconfirmed sends)` : ''}`);
+    const level = why === 'unfinished' ? 'error' : 'warn';
+    if (names.length > 0) log[level](`the last copy of ${names.join(', ')} ends with this node: ${explanation}`);
+  }
+}
