@@ -19,6 +19,8 @@ export interface Message {
   /** The hub answers to this ref of this key. */
   readonly replyTo?: readonly [key: string, ref: Ref<Message>];
   readonly removes?: true;
+  /** Gives the actor a state that cannot be sent. */
+  readonly spoils?: true;
 }
 
 /** The state of a keyed actor, and of the hub. */
@@ -56,7 +58,7 @@ export function spawnKeyed(system: Ref<never>, plan: Plan, replica: boolean, fau
       ctx.after(5, { id: 'timer:removed', hops: 0 });
       ctx.remove();
     }
-    return books;
+    return message.spoils ? Object.assign(books, { page: new URL('https://shop.example') }) : books;
   };
   const act = (books: Books, { hops }: Message, ctx: KeyedContext<Message>): void => {
     const history = historyOf(books, ctx);

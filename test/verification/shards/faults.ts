@@ -1,8 +1,9 @@
 /**
  * What goes wrong in a run. A *gentle* fault strikes a domain at rest, and leaves it a quorum and a replica of each
- * shard: only the calls of its victims may fail. *Rough* faults come in any number, and may fail any call.
+ * shard: only the calls of its victims may fail. *Rough* faults come in any number, and strike any node. outages.ts says
+ * which calls may fail then.
  */
-import { ready } from '../../../actors/index.js';
+import { isWritable, multicast, ready } from '../../../actors/index.js';
 import { nameOf } from '../../../lib/ids.js';
 import { between, chance, integer, pick, shuffled } from '../../../transport/simulation/random.js';
 import { hostNames } from './plan.js';
@@ -114,6 +115,50 @@ async function strike(world: World): Promise<void> {
   for (const each of dead) world.kill(each, pick(random, ['crash', 'losePower'] as const));
 }
 
+/** Restarts all hosts in turn, and waits no longer than until each takes writes. */
+async function deploy(world: World): Promise<void> {
+  const { domain, random } = world;
+  const grace = pick(random, [undefined, 1000]);
+  for (const node of shuffled(random, world.hosts)) {
+    // its open calls may outlast the grace
+    world.excuse([node]);
+    void world.leave(node, 'domain', grace);
+    if (!(await world.within(60_000, () => !world.running.includes(node)))) throw new Error(`${node} cannot leave`);
+    world.start(node);
+    const { system } = domain.node(node);
+    if (!(await world.within(60_000, () => isWritable(system)))) throw new Error(`${node} never takes writes`);
+  }
+}
+
+/** What happens on an ordinary day. It begins in a domain at rest. */
+const ordinary: Readonly<Record<string, Fault>> = {
+  async 'deploy with slow transfers'(world) {
+    const { rules } = world.domain.simulation.network;
+    const millis = pick(world.random, [30, 100]);
+    const far = () => ({ kind: 'delay', millis }) as const;
+    rules.add(far);
+    await deploy(world);
+    rules.delete(far);
+  },
+  async 'deploy with a state that cannot be sent'(world) {
+    const { domain, random } = world;
+    const ref = pick(random, domain.nodes).actors.keyed!.of(`spoilt${integer(random, 0, 99)}`);
+    await domain.until(multicast(ref, { id: 'spoil', hops: 0, spoils: true }).delivered);
+    await deploy(world);
+  },
+  async 'restart of all hosts, some of them late'(world) {
+    world.isRough = true;
+    world.excuse(world.running);
+    const hosts = shuffled(world.random, world.hosts);
+    for (const node of hosts) world.kill(node, 'crash');
+    await world.boot(hosts.slice(0, (world.roster.length >> 1) + 1));
+    for (let seconds = 0; seconds < 7; seconds++) {
+      await world.domain.advance(1000);
+      await world.burst();
+    }
+  },
+};
+
 const gentle: Readonly<Record<string, Fault>> = {
   crash: (world) => restart(world, victims(world)),
   partition: (world) => cutOff(world, victims(world)),
@@ -199,7 +244,7 @@ export async function storm(world: World): Promise<void> {
   for (let left = integer(random, 2, 4); left > 0; left--) {
     world.isRough = chance(random, 0.5);
     if (world.isRough) world.excuse(world.running);
-    if (!world.isRough) await inflict(world, gentle);
+    if (!world.isRough) await inflict(world, chance(random, 0.3) ? ordinary : gentle);
     else if (chance(random, 0.15)) await inflict(world, { 'loss of disks': loseDisks });
     else for (let faults = integer(random, 1, 3); faults > 0; faults--) await inflict(world, rough);
     await repair(world);

@@ -38,6 +38,14 @@ export class KeyOracle {
     return place < 0 ? undefined : `message ${place} is both ${String(got[place])} and ${String(this.#known[place])}`;
   }
 
+  /** The oracle for a key that has kept only these messages. */
+  keeping(kept: ReadonlySet<string>): KeyOracle {
+    const next = new KeyOracle();
+    next.confirmed.push(...this.confirmed.filter((id) => kept.has(id)));
+    next.#known = this.#known.filter((id) => kept.has(id));
+    return next;
+  }
+
   /** All that the key must still have. */
   get owed(): string[] {
     return [...this.confirmed, ...this.#known];

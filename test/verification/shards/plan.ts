@@ -45,7 +45,7 @@ export function planOf(random: SimulationRandom, hasVoters: boolean): Plan {
     snapshotEvery: pick(random, [7, 40, 100_000]),
     ballast: chance(random, 0.15) ? 40_000 : 0,
     // with neither, a domain that loses a majority waits for an operator
-    hasDisks: isDurable || !hasVoters,
+    hasDisks: isDurable || !hasVoters || chance(random, 0.7),
     hasVoters,
   };
 }

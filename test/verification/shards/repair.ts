@@ -3,11 +3,13 @@ import { basename } from 'node:path';
 import { inspect } from 'node:util';
 import { escapeName } from '../../../actors/disk/names.js';
 import { hostOf } from '../../../actors/host/registry.js';
+import { readiness } from '../../../actors/index.js';
 import { shardGroup } from '../../../lib/shard-names.js';
 import type { Placement } from '../../../actors/sharding/index.js';
 import { pick } from '../../../transport/simulation/random.js';
 import { loadsOf } from '../../actors/sharding/kit.js';
 import { name } from './actor.js';
+import { excuses } from './excuses.js';
 import { zoneOf } from './plan.js';
 import type { World } from './world.js';
 
@@ -36,11 +38,7 @@ export async function repair(world: World): Promise<void> {
     }
   }
   traffic.settleDispatches();
-  for (const shard of traffic.unjudged) {
-    world.count('shards that began anew with the placement');
-    world.broken.add(shard);
-    traffic.beginAnew(shard);
-  }
+  world.isPlacementLost = false;
   world.doomed.clear();
   world.isRough = false;
   for (const { actors } of domain.nodes) actors.isExcused = false;
@@ -48,13 +46,12 @@ export async function repair(world: World): Promise<void> {
 
 async function giveUp(world: World, shard: number): Promise<void> {
   const { domain, traffic } = world;
-  if (!world.doomed.has(shard) && !traffic.unjudged.has(shard))
-    throw new Error(`shard ${shard} stays lost, although its latest copy has survived`);
+  if (!world.doomed.has(shard)) throw new Error(`shard ${shard} stays lost, although its latest copy has survived`);
   const node = pick(world.random, domain.nodes);
   world.note(`${node.name} gives up shard ${shard}`);
   world.count('shards given up');
   world.broken.add(shard);
-  traffic.beginAnew(shard);
+  traffic.forgive(shard, excuses.givenUp);
   const given = node.actors.keyed!.giveUp(shard);
   await Promise.all([domain.until(given), world.burst()]);
 }
@@ -70,7 +67,10 @@ function unrestOf(world: World): string | undefined {
   }
   if ([...placement.nodes].sort().join() !== [...hosts].sort().join()) return `the hosts are ${placement.nodes.join()}`;
   const [call] = traffic.open;
-  return flawOf(world, placement) ?? domain.missing() ?? (call && `the call ${call.id} to ${call.key} never ends`);
+  const [reason] = domain.nodes.flatMap(({ system }) => readiness(system).reasons);
+  return (
+    flawOf(world, placement) ?? reason ?? domain.missing() ?? (call && `the call ${call.id} to ${call.key} never ends`)
+  );
 }
 
 /** What is wrong with a settled placement, or with the members and logs that the nodes really have. */

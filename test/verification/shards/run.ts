@@ -1,6 +1,8 @@
 /** Plays one seed: a random program of keyed actors, under faults. */
 import { inspect } from 'node:util';
 import { read } from '../../../actors/index.js';
+import { parseShardGroup } from '../../../lib/shard-names.js';
+import type { Traced } from '../../../lib/trace/format.js';
 import { between, createRandom, fork } from '../../../transport/simulation/random.js';
 import { type Books, hub, type Keyed, lastingKeys } from './actor.js';
 import { storm } from './faults.js';
@@ -35,12 +37,20 @@ async function judge(world: World): Promise<string | undefined> {
   const keyed = domain.nodes[0]!.actors.keyed!;
   const books = await booksAtRest(world, keyed);
   await domain.expectConverged();
-  const { antecedents } = domain.check();
+  const { antecedents, excused } = domain.check();
+  for (const {
+    sentence,
+    events: [fork],
+  } of excused.filter(({ property }) => property === 'KEY-KEPT')) {
+    const { g } = fork as Traced & { e: 'keyed' };
+    if (!broken.has(parseShardGroup(g)!.shard)) return `${g} has lost messages, although its latest copy has survived`;
+    world.count(`KEY-KEPT excuses a fork: ${sentence}`);
+  }
   for (const property of ['KEY-HISTORY', 'KEY-KEPT'] as const) world.count(property, antecedents[property]);
   const intact = new Map([...books].filter(([key]) => !broken.has(key === hub ? hub : keyed.shardOf(key))));
   world.count('actors whose sends were compared', intact.size);
   for (const key of lastingKeys(plan)) {
-    const oracle = traffic.oracleOf(keyed.shardOf(key), key)!;
+    const oracle = traffic.oracleOf(keyed.shardOf(key), key);
     const fault = oracle.faultInSafe(books.get(key)!.got, oracle.owed);
     if (fault !== undefined) return `in the end, at ${key} in shard ${keyed.shardOf(key)}: ${fault}`;
   }

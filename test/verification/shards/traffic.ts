@@ -2,6 +2,7 @@
 import { dispatch } from 'nact';
 import { ask, multicast, read } from '../../../actors/index.js';
 import { chance, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
+import type { Excused } from '../excusing/tally.js';
 import { type Keyed, lastingKeys, type Message } from './actor.js';
 import { KeyOracle } from './oracle.js';
 import type { Plan } from './plan.js';
@@ -12,18 +13,19 @@ export interface Caller {
   readonly id: string;
   /** Undefined while the process has left the actors. */
   keyed: Keyed | undefined;
-  /** True while faults may make its calls fail. */
+  /** True while faults may strike it. The calls of other processes never fail. */
   isExcused: boolean;
 }
 
 /** A call, while it is open. */
-interface Call {
+export interface Call {
   readonly caller: Caller;
   readonly keyed: Keyed;
   readonly key: string;
   readonly id: string;
-  /** Undefined if the shard may have lost its history. */
-  readonly oracle: KeyOracle | undefined;
+  /** When it began. */
+  readonly at: number;
+  readonly oracle: KeyOracle;
   /** The calls to the key that were confirmed when this one began. */
   readonly before: readonly string[];
 }
@@ -34,8 +36,7 @@ const timeout = 30_000;
 export class Traffic {
   readonly faults: string[] = [];
   readonly open = new Set<Call>();
-  /** The shards that may have lost their history. Nobody judges their calls until {@link Traffic.beginAnew}. */
-  readonly unjudged = new Set<number>();
+  readonly excused: Excused[] = [];
   /** The keys whose removal was confirmed. */
   readonly removed: string[] = [];
   readonly #oracles = new Map<number, Map<string, KeyOracle>>();
@@ -45,25 +46,33 @@ export class Traffic {
   constructor(
     private readonly plan: Plan,
     private readonly random: SimulationRandom,
-    private readonly count: (what: string) => void,
+    private readonly world: {
+      count(what: string): void;
+      readonly domain: { readonly now: number };
+      readonly outages: { excuseOf(call: Call, error?: Error): string | undefined };
+    },
   ) {}
 
-  oracleOf(shard: number, key: string): KeyOracle | undefined {
-    if (this.unjudged.has(shard)) return undefined;
+  oracleOf(shard: number, key: string): KeyOracle {
     const oracles = this.#oracles.get(shard) ?? new Map<string, KeyOracle>();
     this.#oracles.set(shard, oracles.set(key, oracles.get(key) ?? new KeyOracle()));
-    return oracles.get(key);
+    return oracles.get(key)!;
   }
 
-  /** Forgets what a shard has confirmed. */
-  beginAnew(shard: number): void {
-    this.#oracles.delete(shard);
-    this.unjudged.delete(shard);
+  /** Excuses the loss of what a shard has confirmed so far, except for the messages that are `kept`. */
+  forgive(shard: number, name: string, kept: ReadonlySet<string> = new Set()): void {
+    const oracles = this.#oracles.get(shard);
+    for (const [key, oracle] of oracles ?? []) {
+      const covers = oracle.owed.filter((id) => !kept.has(id)).map((id) => `${id} of ${key}`);
+      if (covers.length > 0) this.excused.push({ name, covers });
+      oracles?.set(key, oracle.keeping(kept));
+    }
   }
 
-  /** Call this when no call is open. A dispatch must have arrived unless its caller is excused. */
+  /** Call this when no call is open. A dispatch must have arrived unless it may have failed. */
   settleDispatches(): void {
-    for (const { caller, oracle, id } of this.#dispatched) if (!caller.isExcused) oracle?.confirmed.push(id);
+    for (const call of this.#dispatched)
+      if (!call.caller.isExcused || !this.world.outages.excuseOf(call)) call.oracle.confirmed.push(call.id);
     this.#dispatched = [];
   }
 
@@ -97,7 +106,8 @@ export class Traffic {
 
   #begin(caller: Caller, keyed: Keyed, key: string): Call {
     const oracle = this.oracleOf(keyed.shardOf(key), key);
-    return { caller, keyed, key, oracle, id: `${caller.id}:${++this.#calls}`, before: [...(oracle?.confirmed ?? [])] };
+    const at = this.world.domain.now;
+    return { caller, keyed, key, oracle, at, id: `${caller.id}:${++this.#calls}`, before: [...oracle.confirmed] };
   }
 
   #run(call: Call, kind: string, make: (call: Call) => Promise<string | undefined>): void {
@@ -105,15 +115,17 @@ export class Traffic {
     const shard = keyed.shardOf(key);
     const end = (outcome: string, fault: string | undefined): void => {
       this.open.delete(call);
-      this.count(`call: ${outcome}`);
+      this.world.count(`call: ${outcome}`);
       if (fault !== undefined) this.faults.push(`${kind} ${id} of ${key} in shard ${shard}: ${fault}`);
     };
     this.open.add(call);
     make(call).then(
-      (fault) => end(kind, oracle && oracle === this.oracleOf(shard, key) ? fault : undefined),
+      (fault) => end(kind, oracle === this.oracleOf(shard, key) ? fault : undefined),
       (error: Error) => {
         const isBug = error instanceof TypeError || error instanceof RangeError;
-        end(`fails with ${error.name}`, caller.isExcused && !isBug ? undefined : `it fails: ${String(error)}`);
+        const name = caller.isExcused && !isBug ? this.world.outages.excuseOf(call, error) : undefined;
+        if (name) this.excused.push({ name, covers: [`the ${kind} ${id}`] });
+        end(`fails with ${error.name}`, name ? undefined : `it fails: ${String(error)}`);
       },
     );
   }
@@ -127,22 +139,22 @@ export class Traffic {
     }
     if (kind === 'multicast') {
       await multicast(keyed.of(key), message).delivered;
-      return void oracle?.confirmed.push(id);
+      return void oracle.confirmed.push(id);
     }
     const got = await reply(call, message);
-    oracle?.confirmed.push(id);
-    return got.at(-1) === id ? oracle?.faultInSafe(got, before) : `the reply is that to ${String(got.at(-1))}`;
+    oracle.confirmed.push(id);
+    return got.at(-1) === id ? oracle.faultInSafe(got, before) : `the reply is that to ${String(got.at(-1))}`;
   }
 
   async #read(call: Call, lease: boolean, earlier: Promise<string | undefined>[]): Promise<string | undefined> {
     const { caller, keyed, key, oracle, before } = call;
     const options = lease ? pick(this.random, [{ lease }, { linearizable: true }]) : undefined;
     const [got, wedged] = await read(keyed.of(key), (books, at) => [books.got, at.wedged] as const, options);
-    if (wedged && !lease) return oracle?.faultIn(got, []);
+    if (wedged && !lease) return oracle.faultIn(got, []);
     const own = (await Promise.all(earlier)).filter((id) => id !== undefined);
     const owed = [...own, ...before.filter((id) => lease || id.startsWith(`${caller.id}:`))];
     // a replica applies a message before it is on all disks, so a power loss may undo what a read has seen
-    return oracle?.faultIn(got, owed) ?? (this.plan.isDurable && caller.isExcused ? undefined : oracle?.forkIn(got));
+    return oracle.faultIn(got, owed) ?? (this.plan.isDurable && caller.isExcused ? undefined : oracle.forkIn(got));
   }
 
   async #remove(call: Call): Promise<string | undefined> {

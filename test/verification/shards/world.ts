@@ -1,6 +1,9 @@
 /** The domain of one run, and what can happen to it. */
 import type { Ref } from 'nact';
-import { parseShardGroup } from '../../../lib/shard-names.js';
+import { hostOf } from '../../../actors/host/registry.js';
+import type { ShardState } from '../../../actors/sharding/shard/state.js';
+import type { Excused } from '../excusing/tally.js';
+import { parseShardGroup, shardGroup } from '../../../lib/shard-names.js';
 import { type GroupRef, leave, leaveDomain } from '../../../actors/index.js';
 import type { Placement } from '../../../actors/sharding/index.js';
 import { TestDomain, type TestDomainOptions } from '../../../actors/testkit/domain.js';
@@ -9,6 +12,8 @@ import { between, fork, integer, pick, type SimulationRandom } from '../../../tr
 import { placementOf } from '../../actors/sharding/kit.js';
 import { type Books, hub, type Message, name, spawnHub, spawnKeyed } from './actor.js';
 import { LatestCopies } from './copies.js';
+import { excuses } from './excuses.js';
+import { Outages } from './outages.js';
 import { type Plan, zoneOf } from './plan.js';
 import { type Caller, Traffic } from './traffic.js';
 
@@ -24,6 +29,7 @@ export class World {
   readonly story: string[] = [];
   readonly domain: TestDomain<Process>;
   readonly traffic: Traffic;
+  readonly outages: Outages;
   /** The hosts that run when all is well. */
   hosts: readonly string[];
   /** The shards whose last copy is gone since the last repair. */
@@ -32,6 +38,8 @@ export class World {
   readonly broken = new Set<number | typeof hub>();
   /** True while the faults may cost the quorum, or all replicas of a shard. */
   isRough = false;
+  /** True if the last copy of the placement is gone since the last repair. */
+  isPlacementLost = false;
   readonly #options: Record<string, unknown>;
   readonly #copies: LatestCopies;
   #processes = 0;
@@ -42,7 +50,7 @@ export class World {
     readonly random: SimulationRandom,
   ) {
     this.hosts = plan.hosts;
-    this.traffic = new Traffic(plan, fork(random), (what) => this.count(what));
+    this.traffic = new Traffic(plan, fork(random), this);
     this.#options = {
       ...(plan.hasDisks && { directory: 'data' }),
       ...(plan.hasVoters && { voters: this.roster.length }),
@@ -50,6 +58,11 @@ export class World {
     const groups = this.#options as TestDomainOptions<Process>['groups'];
     this.domain = new TestDomain({ seed, groups, spawn: (system, node) => this.#spawn(system, node) });
     this.#copies = new LatestCopies(this.domain.trace);
+    this.outages = new Outages(this);
+  }
+
+  get excused(): readonly Excused[] {
+    return this.traffic.excused;
   }
 
   #spawn(system: Ref<never>, node: string): Process {
@@ -84,7 +97,7 @@ export class World {
     this.story.push(`${this.domain.now.toFixed(3)} == ${what}`);
   }
 
-  /** From now on the calls of these nodes may fail. */
+  /** From now on faults may strike these nodes. */
   excuse(nodes: readonly string[]): void {
     for (const { name: node, actors } of this.domain.nodes) actors.isExcused ||= nodes.includes(node);
   }
@@ -170,14 +183,18 @@ export class World {
   }
 
   /** Lets a node leave the domain, or only the keyed actors. One that cannot is killed. Resolves when it has left. */
-  async leave(node: string, what: 'domain' | 'actors'): Promise<void> {
+  async leave(node: string, what: 'domain' | 'actors', grace?: number): Promise<void> {
     const { actors, system } = this.domain.node(node);
     this.note(`${node} leaves the ${what}`);
     actors.isLeaving = true;
-    await (what === 'domain' ? leaveDomain(system) : leave(actors.keyed!)).catch(() => undefined);
+    const report = what === 'domain' ? await leaveDomain(system, { grace, report: true }) : undefined;
+    if (!report) await leave(actors.keyed!).catch(() => undefined);
+    for (const { why } of report ?? []) this.count(`left behind: ${why}`);
+    if (report?.length && !this.isRough && !actors.isExcused)
+      this.traffic.faults.push(`${node} has left ${JSON.stringify(report)}`);
     actors.keyed = undefined;
     actors.isLeaving = what === 'domain';
-    // a node that is cut off, or whose grace is over, leaves without a handover
+    // a node that is cut off for long leaves without a handover
     if (this.isRough) this.#mourn(node, (group) => !this.plan.isDurable && (what === 'domain' || group !== hub));
   }
 
@@ -187,8 +204,22 @@ export class World {
       const shard = parseShardGroup(group)?.shard;
       if (shard !== undefined) this.doomed.add(shard);
       else if (group === hub) this.broken.add(hub);
-      // with the placement goes all knowledge of the shards in memory
-      else for (let each = 0; each < this.plan.shards; each++) this.traffic.unjudged.add(each);
+      else this.isPlacementLost = true;
     }
+    // only the placement knows that a shard in memory is lost
+    for (const shard of this.isPlacementLost ? this.doomed : []) {
+      this.broken.add(shard);
+      this.traffic.forgive(shard, excuses.allGone, this.#heldOf(shard, node));
+    }
+  }
+
+  /** The messages of a shard that are in the memory of any running process but this one. */
+  #heldOf(shard: number, gone: string): Set<string> {
+    const states = this.domain.nodes.flatMap(({ name: node, system }) => {
+      const member = hostOf(system).members.get(shardGroup(name, shard, this.plan.shards));
+      const state = node === gone ? undefined : (member?.membership.state as ShardState | undefined);
+      return [...(state?.actors.values() ?? [])] as Books[];
+    });
+    return new Set(states.flatMap(({ got }) => got));
   }
 }
