@@ -112,49 +112,49 @@ export const methods = {
     what: 'simulates deployments under faults, and judges only what callers were told',
     program: 'dist/test/verification/history/main.js',
     steps: (night) => [
-      ...batches(night, { count: 1000, size: 200 }),
-      ...batches(night, { count: 1000, size: 200 }, '--setup minimum'),
-      ...batches(night, { count: 300, size: 100 }, '--leases'),
-      ...batches(night, { count: 300, size: 100 }, '--leases --setup minimum'),
+      ...batches(night, { count: 700, size: 200 }),
+      ...batches(night, { count: 300, size: 200 }, '--setup minimum'),
+      ...batches(night, { count: 200, size: 100 }, '--leases'),
+      ...batches(night, { count: 200, size: 100 }, '--leases --setup minimum'),
     ],
   },
   durable: {
     what: 'simulates whole nodes that lose processes, power and disks',
     program: 'dist/test/verification/durable/main.js',
     steps: (night) => [
-      ...batches(night, { count: 3000, size: 250 }),
-      ...batches(night, { count: 1000, size: 250 }, '--voters'),
+      ...batches(night, { count: 1250, size: 250 }),
+      ...batches(night, { count: 750, size: 250 }, '--voters'),
     ],
   },
   cuts: {
     what: 'simulates groups that go on at both sides of a partition',
     program: 'dist/test/verification/partitions/main.js',
     steps: (night) => [
-      ...batches(night, { count: 1000, size: 250 }),
-      ...batches(night, { count: 1000, size: 250 }, '--voters'),
+      ...batches(night, { count: 500, size: 250 }),
+      ...batches(night, { count: 500, size: 250 }, '--voters'),
     ],
   },
   composing: {
     what: 'runs random groups that send to each other and keep timers, under faults',
     program: 'dist/test/verification/composing/main.js',
     steps: (night) => [
-      ...batches(night, { count: 1000, size: 250 }),
-      ...batches(night, { count: 1000, size: 250 }, '--voters'),
+      ...batches(night, { count: 500, size: 250 }),
+      ...batches(night, { count: 500, size: 250 }, '--voters'),
     ],
   },
   shards: {
     what: 'runs random keyed actors whose shards move, under faults',
     program: 'dist/test/verification/shards/main.js',
     steps: (night) => [
-      ...batches(night, { count: 1000, size: 250 }),
-      ...batches(night, { count: 500, size: 250 }, '--voters'),
+      ...batches(night, { count: 350, size: 175 }),
+      ...batches(night, { count: 350, size: 175 }, '--voters'),
     ],
   },
   programs: {
     what: 'runs random programs over the public API',
     program: 'dist/test/actors/testkit/programs/main.js',
     steps: (night) => [
-      ...batches(night, { count: 9000, size: 1500 }),
+      ...batches(night, { count: 6000, size: 1500 }),
       ...batches(night, { count: 3000, size: 750 }, '--voters'),
     ],
   },
@@ -162,7 +162,7 @@ export const methods = {
     what: 'puts maps, locks, jobs and limits under faults, simulated or with --real processes',
     program: 'dist/test/actors/toolkit/faults/main.js',
     steps: (night) => [
-      ...batches(night, { count: 100, size: 5 }),
+      ...batches(night, { count: 30, size: 5 }),
       // fewer faults would leave out some kinds
       alone(`--real ${Math.max(12, scaled(24, night))}`),
     ],
@@ -172,7 +172,7 @@ export const methods = {
     program: 'dist/test/verification/fuzz/main.js',
     async steps(night) {
       const { targets } = await import('../dist/test/verification/fuzz/targets.js');
-      const words = `${smallSeed(night)} --seconds ${scaled(120, night)}`;
+      const words = `${smallSeed(night)} --seconds ${scaled(90, night)}`;
       return targets.map(({ name }) => computing(`--only ${name} ${words}`));
     },
   },

@@ -1,4 +1,4 @@
 /** What `npm run release-check` runs: a share of the seeds of each simulator, and a sample of each other method. */
 import { runTier } from './runner.mjs';
 
-await runTier({ name: 'release-check', share: 0.04, isSampled: true, minutesMax: 60, stepMinutesMax: 20 });
+await runTier({ name: 'release-check', share: 0.05, isSampled: true, minutesMax: 60, stepMinutesMax: 20 });

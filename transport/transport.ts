@@ -133,7 +133,7 @@ export interface Transport {
  * @example
  * ```ts
  * const byStage: TransportFactory = process.env['STAGE'] === 'live' ? tcp({ dns: 'shop.internal:7000' }) : udpMulticast();
- * start(groups({ domain: 'shop', transport: byStage }));
+ * start(groups({ domain: 'shop', key, voters: 3, directory: '/var/lib/shop', transport: byStage }));
  * ```
  */
 export type TransportFactory = (

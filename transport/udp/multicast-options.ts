@@ -10,7 +10,7 @@ import { optionsFault } from '../options.js';
  * ```ts
  * // a network that loses packets: each datagram in one of them
  * const options: UdpMulticastOptions = { interface: 'eth0', datagramBytesMax: 1400 };
- * start(groups({ domain: 'shop', key, transport: udpMulticast(options) }));
+ * start(groups({ domain: 'shop', key, voters: 3, directory: '/var/lib/shop', transport: udpMulticast(options) }));
  * ```
  */
 export interface UdpMulticastOptions {

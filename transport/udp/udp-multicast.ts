@@ -54,7 +54,8 @@ const introductionMillis = 20;
  *
  * @example
  * ```ts
- * const system = start(groups({ domain: 'shop', key, transport: udpMulticast({ interface: 'eth0' }) }));
+ * const transport = udpMulticast({ interface: 'eth0' });
+ * const system = start(groups({ domain: 'shop', key, voters: 3, directory: '/var/lib/shop', transport }));
  * ```
  */
 export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactory {
