@@ -71,6 +71,7 @@ export function startCore(host: Host, former?: FormerNode): void {
       bootstraps: incarnation.forced === 'found',
       weight: options.weight,
       process: runtime.process,
+      isLocal: transport.isLocal,
       metadata: withTimes(former ? asReturning(options.metadata) : options.metadata, options),
       former,
       publicKey: rekeying?.keyPair.publicKey ?? '',

@@ -12,8 +12,8 @@ import { nameOf, type NodeId } from '../ids.js';
 import { flushRepeatMax, restartToldEvery } from '../limits.js';
 import { bootstrapperOf } from '../membership/domain-ids.js';
 import type { RecoveryWait } from '../membership/restart/presence.js';
-import { holdersOf, isVolatile } from '../membership/roster.js';
-import { succeeds, type Config, type Holder } from '../membership/configuration.js';
+import { holdersOf, isVolatile, unknownLast } from '../membership/roster.js';
+import { type Config, type Holder } from '../membership/configuration.js';
 import type { Group } from '../state/group.js';
 import { log, type Node } from '../state/node.js';
 import type { AgreedView } from '../state/view.js';
@@ -49,7 +49,7 @@ export function installFromCopies(
   if (reports.size < target.members.length) return null;
   const copies = target.members.map((member) => reports.get(member.node)?.copy);
   const best = copies.reduce((one, other) => (other && (!one || compare(domain, other, one) > 0) ? other : one));
-  const isBack = (holder: Holder) => domain.nodes.some((one) => succeeds(one, holder));
+  const isBack = (holder: Holder) => domain.nodes.some((one) => one.address === holder.address);
   if (holders.some((holder) => isBack(holder) || !best || !covers(domain, best, holder))) return null;
   if (best === undefined) return record;
   const bootstrapper = copies.indexOf(best);
@@ -73,7 +73,7 @@ function compare(domain: Config, a: MemoryCopy, b: MemoryCopy): number {
 
 /** True if a copy has every confirmed write that the holder has. */
 function covers(domain: Config, copy: MemoryCopy, holder: Holder): boolean {
-  return compareConfigs(domain, copy, holder) >= 0;
+  return holder.last !== unknownLast && compareConfigs(domain, copy, holder) >= 0;
 }
 
 /** The holders for which a member without a state has waited for a while; null if there are none. */
@@ -94,6 +94,6 @@ export function tellHolderWait(node: Node, group: Group): void {
   if (wait === null) return;
   node.holdersToldAt = node.now;
   const names = wait.who.map(nameOf).join(', ');
-  const line = `'${group.name}' waits for ${wait.what}: ${names}. Repair the network, or start them again, or run npx nact-groups force`;
+  const line = `'${group.name}' waits for ${wait.what}: ${names}. Repair the network, or start them again on their directories or addresses, or run npx nact-groups force`;
   log(node, 'warn', line, { group: group.name });
 }

@@ -16,8 +16,8 @@ import type { Config } from '../membership/configuration.js';
 import { type Node, log } from '../state/node.js';
 import { onAllDisks } from '../durable/confirming.js';
 import { diskWait } from '../durable/resuming.js';
-import { restartWait } from '../membership/restart/presence.js';
-import { hasPendingChanges } from '../membership/requesting.js';
+import { majorityWait, restartWait } from '../membership/restart/presence.js';
+import { hasPendingChanges, needsAllVoters } from '../membership/requesting.js';
 
 /**
  * One thing for which this node waits, and the nodes on which that depends. Nodes for which it has waited equally long
@@ -135,6 +135,12 @@ function waitsOf(node: Node, name: string): readonly NotedWait[] {
     const keys = who.map((id) => `${id} ${typeof mark === 'string' ? mark : mark(id)}`);
     if (who.length > 0) waits.push({ what, who, keys });
   };
+  // all other waits follow from this one
+  const forVoters = majorityWait(node.membership);
+  if (forVoters) {
+    add(forVoters.what, forVoters.who, 'voters');
+    return waits;
+  }
   explainDisks(node, group, add);
   explainDomain(node, group, add);
   explainFlush(group, add);
@@ -204,6 +210,11 @@ function explainIncomplete(m: Node['membership'], config: Config, self: NodeId, 
   if (nodes.length < minimumNodes) add(`more nodes: ${nodes.length} are in, ${minimumNodes} are needed`, [self]);
   const lacking = votersLacking(m, nodes);
   if (lacking > 0) add(`more nodes: a majority of the voters takes ${lacking} more`, [self]);
+  else if (config.roster?.voters && needsAllVoters(m, config))
+    add(
+      `all ${config.roster.voters} voters, since most have lost their votes; here`,
+      nodes.map(({ id }) => id),
+    );
   else if (config.roster?.voters) add('a moment, in case a voter that is missing has an earlier state', [self]);
   const weight = weightOf(nodes);
   if (weight <= rules.minimumWeight) {

@@ -15,7 +15,7 @@ import {
   configBytesMax,
 } from '../limits.js';
 import { reasonOf } from './authorizing.js';
-import { isMember, wake, type Control } from './control.js';
+import { isMember, signalsOf, wake, type Control } from './control.js';
 import { covers, hasJoined } from './config-change-log.js';
 import { domainTag } from './domain-ids.js';
 import { believedProposer } from './suspicion.js';
@@ -23,11 +23,13 @@ import { messageBytes, type ControlMessageOf } from './messages.js';
 import type { JoinOffer } from './peers.js';
 import { log, unicast, type Outputs, type Sender } from './outputs.js';
 import { versionFault } from './protocol.js';
+import { confirmsDeaths } from './quorum.js';
+import { holdersOf } from './roster.js';
 import { draw } from './random.js';
 import { metadataFault, turnAway } from './releases.js';
 import { runningSizeOf } from './precedence.js';
 import { hasPublicKeys, nodeByIncarnation, nodeOf, profileOf } from './configuration.js';
-import type { Change, ConfigChange, Config, NodeInfo } from './configuration.js';
+import type { Change, ConfigChange, Config, NodeInfo, Profile } from './configuration.js';
 import { mayMix, timesFault } from './timing.js';
 
 /** Another node looks for a domain. */
@@ -131,12 +133,17 @@ export function onOffer(m: Control, from: Sender, message: ControlMessageOf<'off
       lastAt: now,
     });
     if (!m.suspicion.quorate) log(out, 'warn', 'a node waits to be let in, which takes a quorum', { from: joiner.id });
+    if (isHolder(m.config, message) && namesakeOf(m.config, message))
+      log(out, 'warn', 'a node is back, and waits: a living node of this name exists. Stop or rename one of them', {
+        from: joiner.id,
+      });
   }
   if (proposer.id !== m.id) {
     unicast(proposer, message, out);
     return;
   }
-  const refusal = whyNot(m, m.config, message, known?.firstAt ?? now) ?? whyFull(m, m.config);
+  const refusal =
+    whyNot(m.config, message) ?? whyTaken(m, m.config, message, known?.firstAt ?? now) ?? whyFull(m, m.config);
   if (!isNew(m, m.config, message)) unicast(joiner, { kind: 'expired', domain: m.config.id }, out);
   else if (refusal !== null) unicast(joiner, { kind: 'refusal', domain: m.config.id, why: refusal }, out);
   else return from.incarnation === message.incarnation && known ? introduce(m, m.config, message, out) : undefined;
@@ -144,11 +151,11 @@ export function onOffer(m: Control, from: Sender, message: ControlMessageOf<'off
 }
 
 /**
- * Passes an offer on to the members that the joiner has to hear (E8) and does not. Over TCP it knows only its seeds and
+ * Passes an offer on to the members that the joiner has to hear (E8, J15) and does not. Over TCP it knows only its seeds and
  * the proposer, and the others do not know its address.
  */
 function introduce(m: Control, config: Config, offer: ControlMessageOf<'offer'>, out: Outputs): void {
-  if (!m.admission.excludedFrom.has(offer.address)) return;
+  if (!m.admission.excludedFrom.has(offer.address) && namesakeOf(config, offer) === undefined) return;
   for (const node of config.nodes) {
     const isUnheard = node.id !== m.id && !m.suspects.has(node.id) && !offer.hears.includes(node.incarnation);
     if (isUnheard) unicast(node, offer, out);
@@ -201,15 +208,10 @@ export function numberFor(
   return number;
 }
 
-/**
- * Why the domain cannot let a node in, or null if it can. If another node of the same name has been silent since the
- * offer came, the domain gets the time to exclude it: most likely the joiner is the same program, restarted.
- */
+/** Why the domain cannot let a node in, or null if it can. */
 function whyNot(
-  m: Control,
   config: Config,
-  { name, address, rules, least, version, publicKey, capabilities }: ControlMessageOf<'offer'>,
-  firstAt: Millis,
+  { rules, least, version, publicKey, capabilities }: ControlMessageOf<'offer'>,
 ): string | null {
   const fault = versionFault(config, { least, most: version });
   if (fault !== null) return fault;
@@ -225,14 +227,33 @@ function whyNot(
       ? 'the domain draws a new group key whenever a node goes, and this node takes no part in that: give it the option rekey: true'
       : 'the domain draws no group keys, as this node would: leave out its option rekey, or give it to all nodes';
   }
-  // a node of the same name and address is an earlier incarnation of the joiner
-  const holder = config.nodes.find((node) => node.name === name && node.address !== address);
-  if (holder === undefined) return null;
-  const heardAt = m.peers.get(holder.incarnation)?.heardAt ?? -Infinity;
-  // late packets of the dead do not count
+  return null;
+}
+
+/** The node that has a joiner's name. One that also has its address is an earlier incarnation of the joiner. */
+function namesakeOf(config: Config, { name, address }: Profile): NodeInfo | undefined {
+  return config.nodes.find((node) => node.name === name && node.address !== address);
+}
+
+/**
+ * J15: the reason to refuse a joiner for its name; null if there is none. Most likely the joiner is the same program,
+ * restarted. Packets of the dead may come at any time, so the namesake has to say that it hears the joiner. A holder
+ * that finds a replacement under its name waits, since it may have the last copy of a state.
+ */
+function whyTaken(m: Control, config: Config, joiner: Profile, firstAt: Millis): string | null {
+  const namesake = namesakeOf(config, joiner);
+  if (namesake === undefined || isHolder(config, joiner)) return null;
+  const why = `a living node of this name exists: ${namesake.id} at ${namesake.address}`;
+  if (namesake.id === m.id) return why;
+  const { heardAt, strangers } = signalsOf(m, namesake);
   const { heartbeat, timeout } = m.options;
-  if (holder.id !== m.id && heardAt <= firstAt + Math.max(2 * heartbeat, timeout / 2)) return null;
-  return `a living node of this name exists: ${holder.id} at ${holder.address}`;
+  // verified deaths assume that no packet is late
+  const hasOutlived = confirmsDeaths(config) || strangers.includes(joiner.incarnation);
+  return hasOutlived && heardAt > firstAt + Math.max(2 * heartbeat, timeout / 2) ? why : null;
+}
+
+function isHolder(config: Config, { address, capabilities }: Profile): boolean {
+  return capabilities.isReturning && holdersOf(config).some((holder) => holder.address === address);
 }
 
 /** The size of each configuration on the wire: every offer needs it. */
@@ -283,6 +304,9 @@ function roomForJoins(m: Control, now: Millis): number {
 function mayJoin(m: Control, config: Config, offer: JoinOffer, now: Millis): boolean {
   // another proposer may have refused this node for its keys, while this proposer still holds the offer
   if (hasPublicKeys(config) !== (offer.publicKey !== '') || !isRenewed(m, offer, now)) return false;
+  const namesake = namesakeOf(config, offer);
+  // it would only take the room of other joiners
+  if (namesake !== undefined && !m.suspects.has(namesake.id)) return false;
   return isNew(m, config, offer) && isHeardByAll(m, config, offer, now);
 }
 

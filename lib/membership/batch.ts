@@ -14,7 +14,7 @@ import { applyChange, draftOf } from './config-change.js';
 import { domainTag } from './domain-ids.js';
 import { exclusions } from './excluding.js';
 import { changeBytes } from './forms.js';
-import { isSurelyGone } from './suspicion.js';
+import { hasEnded } from './fates.js';
 import {
   inLeavingTurn,
   isOutdated,
@@ -73,7 +73,7 @@ export function gather(m: Control, config: Config, now: Millis): ConfigChange | 
       (id) => !going.has(id),
       (node) => isHeardInside(m, config, node, now),
     );
-    const crashed = departures.filter((change) => change.kind === 'exclude' && isSurelyGone(m, change.node));
+    const crashed = departures.filter((change) => change.kind === 'exclude' && hasEnded(m, change.node));
     const releases = crashed.map(({ node }) => releaseOf(node));
     const { configChange, nodes } = compose(config, [...departures, ...releases, ...joiners.slice(0, room), ...others]);
     const isAllowed = keepsQuorum(config, configChange) && keepsWeight(config, nodes);

@@ -26,6 +26,7 @@ import { jittered, multicast, wake, type Control } from './control.js';
 import { noteFirstOffer } from './detector.js';
 import { domainTag } from './domain-ids.js';
 import type { Found } from './found.js';
+import { endWithGoodbye } from './goodbye.js';
 import { believedProposer } from './suspicion.js';
 import { enter } from './learning.js';
 import { noteDomain } from './meeting.js';
@@ -330,7 +331,7 @@ function withdraw(m: Control, phase: Joining, since: Millis, now: Millis, out: O
   // after that time no proposer counts the offer any more
   const until = since + m.options.timeout;
   if (phase.offers === 0 || contact === null || now >= until) {
-    end(m, { kind: 'left' }, out);
+    endWithGoodbye(m, out);
     return;
   }
   if (now >= phase.offerAt) {
@@ -350,6 +351,7 @@ export function onReply(
 ): void {
   const { phase } = m;
   if (phase.kind !== 'joining' || phase.domain !== (reply.kind === 'welcome' ? reply.config.id : reply.domain)) return;
+  if (reply.kind === 'refusal' && m.leavingSince !== null) return endWithGoodbye(m, out);
   switch (reply.kind) {
     case 'challenge':
       if (phase.proof === reply.number) return;
@@ -357,7 +359,7 @@ export function onReply(
       phase.offerAt = now;
       return wake(m, now);
     case 'refusal':
-      return endOrLeave(m, { kind: 'refused', why: reply.why }, out);
+      return end(m, { kind: 'refused', why: reply.why }, out);
     case 'expired':
       return endOrLeave(m, { kind: 'restart', why: 'this incarnation may have been in the domain already' }, out);
     case 'welcome':

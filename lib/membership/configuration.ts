@@ -238,7 +238,7 @@ export function hasFolder({ capabilities }: Profile): boolean {
   return capabilities.hasFolder;
 }
 
-/** True if a node has the name or the address of an earlier one. That one has ended, or lives on as this node. */
+/** True if a node has the name or the address of an earlier one, and so takes its place. That proves no end (J14). */
 export function succeeds(node: Pick<NodeInfo, 'name' | 'address'>, { id, address }: Seat): boolean {
   return node.name === nameOf(id) || node.address === address;
 }

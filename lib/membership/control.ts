@@ -19,6 +19,7 @@ import type {
   BallotBackoff,
   Beats,
   Deaths,
+  Fates,
   LastCopy,
   Learner,
   Leasing,
@@ -77,6 +78,7 @@ export interface Control {
   readonly suspects: Set<NodeId>;
   readonly suspicion: Suspicion;
   readonly deaths: Deaths;
+  readonly fates: Fates;
   readonly probing: Probing;
   readonly beats: Beats;
   readonly relay: Relay;
@@ -137,6 +139,7 @@ export function createControl(options: ControlOptions, now: Millis): Control {
     suspects: new Set(),
     suspicion: { reports: new Map(), quorate: true },
     deaths: { confirmed: new Set(), confirmAt: now, lookAt: -Infinity, lastLook: null },
+    fates: { known: new Map(options.former?.fates), askAt: now, tellAt: now },
     probing: { livenessAddresses: [], probes: new Map() },
     beats: { lastMulticast: now, lastHeartbeat: now, toldLag: 0, news: false },
     relay: createRelay(now),

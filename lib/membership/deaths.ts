@@ -87,7 +87,7 @@ export function suspectedFrom(m: Control, config: Config, { id, process }: NodeI
 }
 
 /** The system says that a node's process is dead. So the node has crashed, whether or not its death counts. */
-export function noteDeath(m: Control, id: NodeId, now: Millis, out: Outputs): void {
+export function countDeath(m: Control, id: NodeId, now: Millis, out: Outputs): void {
   if (!isMember(m)) return;
   const node = nodeOf(m.config, id);
   const peer = node && m.peers.get(node.incarnation);

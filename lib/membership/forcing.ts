@@ -22,7 +22,7 @@ import { absentFrom } from './quorum.js';
 import { giveUp, holdersAtEnd } from './restart/ending.js';
 import type { RecoveredState } from './restart/recovered-state.js';
 import { allPresent } from './restart/presence.js';
-import type { Config, NodeInfo } from './configuration.js';
+import type { Config, NodeInfo, Seat } from './configuration.js';
 
 /** An operator says that these nodes, by name, go on by themselves. */
 export function force(m: Control, nodes: readonly string[], now: Millis, out: Outputs): void {
@@ -74,7 +74,10 @@ function carryOutOrder(
 ): void {
   const why = `an operator has forced ${nodes.join(', ')} on, without ${missing.join(', ')}`;
   log(out, 'error', why, { founding: config.id, number: config.number });
-  const sequel = { holders: holdersAtEnd(config).filter(({ id }) => nodes.includes(nameOf(id))), bootstraps: false };
+  const here = m.config?.nodes ?? [m.profile, ...[...(m.recovered?.present.values() ?? [])].map(({ who }) => who)];
+  const goesOn = ({ address }: Seat): boolean =>
+    here.some((one) => one.address === address && nodes.includes(one.name));
+  const sequel = { holders: holdersAtEnd(m, config).filter(goesOn), bootstraps: false };
   giveUp(m, config, { why, isFinal: true, forced, sequel }, out);
 }
 

@@ -2,7 +2,7 @@
  * The last copy of a state survives.
  *
  * Invariant: the domain does not let go of the last copy of a group's state while a process that may be alive has it,
- * and another node may want it. A confirmed crash or an operator overrides that, and the waits in 1 and 2 are bounded.
+ * and another node may want it. Only a known end (`fates.ts`) or an operator overrides that.
  *
  * A copy can get lost in three ways. One rule guards against each:
  *
@@ -23,13 +23,12 @@ import { isDurable } from '../wire/capabilities.js';
 import { isMember, lastResort, wake, type Control } from './control.js';
 import { changedSince } from './config-change-log.js';
 import { silentSince } from './detector.js';
-import { believedProposer, isSurelyGone } from './suspicion.js';
+import { isSurelyGone } from './suspicion.js';
 import type { ChangeRequest } from './peers.js';
-import type { Outputs } from './outputs.js';
 import { canGoOn, votersOf } from './quorum.js';
-import { membershipIn, succeeds } from './configuration.js';
+import { membershipIn } from './configuration.js';
 import type { Change, Config, Exclusion, GroupState, Holder } from './configuration.js';
-import { isUnattended } from './liveness-connections.js';
+import { hasEnded, isSuccessor } from './fates.js';
 
 // 1. Leaving ------------------------------------------------------------------------------------------------------
 
@@ -246,12 +245,10 @@ function hasStateOf(m: Control, group: GroupState, id: NodeId, silent: NodeId): 
 
 // 3. Beginning anew -----------------------------------------------------------------------------------------------
 
-/** H2: true if no group has to wait for a holder any more. Probes the holder's address. */
-export function isNeedless(m: Control, config: Config, holder: Holder, now: Millis, out: Outputs): boolean {
-  // this node brings whatever is left of the holder, once it is in its groups
-  if (succeeds(m.options, holder)) return m.pendingChanges.joins.size === 0;
-  if (believedProposer(m, config).id !== m.id || config.nodes.some((node) => succeeds(node, holder))) return false;
-  return isUnattended(m, holder, now, out);
+/** H2: true if no group has to wait for a holder any more. */
+export function isNeedless(m: Control, holder: Holder): boolean {
+  // a successor brings whatever is left of the holder, once it is in its groups
+  return hasEnded(m, holder.id) || (isSuccessor(m, holder) && m.pendingChanges.joins.size === 0);
 }
 
 /**

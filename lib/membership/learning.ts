@@ -13,10 +13,12 @@ import { append, tail } from './config-change-log.js';
 import { applyConfigChange, groupsTouchedBy } from './config-change.js';
 import { domainTag } from './domain-ids.js';
 import { followInExemptions } from './exemptions.js';
+import { followInFates } from './fates.js';
+import { endWithGoodbye } from './goodbye.js';
 import { heartbeatOf } from './heartbeat.js';
 import { noteNewVote } from './lease.js';
 import { log, unicast, type Outputs } from './outputs.js';
-import { becomeDeparting, becomeMember, endOrLeave } from './phase.js';
+import { becomeDeparting, becomeMember, end } from './phase.js';
 import { confirmsDeaths, isQuorum, votersOf } from './quorum.js';
 import { forgetReleases, reconsider } from './requesting.js';
 import { dropRound } from './restart/recovered-state.js';
@@ -65,6 +67,7 @@ export function learn(m: Control, configChange: ConfigChange, now: Millis, out: 
   const joiners = joinersOf(config);
   moveTo(m, config, joiners, now);
   followInAdmission(m, before, configChange, joiners.length, now);
+  followInFates(m, before, configChange, now);
   forgetTheGone(m, before, config);
   if (nodeOf(config, m.id) === undefined) {
     depart(m, config, configChange, now, out);
@@ -154,7 +157,8 @@ export function departWhenKnown(m: Control, now: Millis, out: Outputs): void {
     return;
   }
   const { cause, why } = m.phase;
-  endOrLeave(m, cause === 'left' ? { kind: 'left' } : { kind: 'restart', why }, out);
+  if (cause === 'left' || m.leavingSince !== null) endWithGoodbye(m, out);
+  else end(m, { kind: 'restart', why }, out);
 }
 
 /**

@@ -15,6 +15,8 @@
  * counts only after that, and only for the same incarnation of the newcomer. Among many nodes of one machine, a node
  * probes only its neighbours and the two oldest in this way.
  *
+ * A firewall or a proxy can fake all of this. So it leads to a suspicion, and never to the loss of a state (`fates.ts`).
+ *
  * This node may read the last packets of a dead one after the probe. So for a timeout no packet from the dead node
  * counts as a sign of life.
  */
@@ -231,18 +233,8 @@ function peersAt(m: Control, address: string): readonly Peer[] {
 /** The answer of a probe counts for so many timeouts. The next probe follows after one. */
 const timeoutsKnown = 3;
 
-/**
- * J14: true if the seat's machine has lately answered that nobody listens at its address. Silence never shows that a
- * node has ended. Probes the address when that is due. `isCountedOut`: others have all seats, so it is enough that a
- * broker knows no such subscriber.
- */
-export function isUnattended(
-  m: Control,
-  { id, address }: Seat,
-  now: Millis,
-  out: Outputs,
-  isCountedOut = false,
-): boolean {
+/** True if the seat's address has lately refused a connection. Probes the address when that is due. */
+export function isUnattended(m: Control, { id, address }: Seat, now: Millis, out: Outputs): boolean {
   // some living nodes can never be connected to (E4)
   const peer = m.peers.get(incarnationOf(id));
   if (address === m.options.address || (peer?.reached === false && peer.heardAt > -Infinity)) return false;
@@ -251,7 +243,7 @@ export function isUnattended(
   m.probing.probes.set(address, probe);
   if (now >= probe.dueAt) {
     probe.dueAt = now + timeout;
-    out.push({ kind: 'probe', to: address, isKnown: !isCountedOut });
+    out.push({ kind: 'probe', to: address, isKnown: true });
   }
   return now - probe.desertedAt <= timeoutsKnown * timeout;
 }
@@ -268,11 +260,14 @@ export function forgetProbes(m: Control, now: Millis): void {
     if (now - dueAt > m.options.timeout) m.probing.probes.delete(address);
 }
 
-/** True if another incarnation has the seat's address, and is no node of this lineage. */
+/** True if a later incarnation has the seat's address, and is no node of this lineage. */
 export function isReplaced(m: Control, config: Config, { id, address }: Seat, now: Millis): boolean {
   if (address === m.options.address) return id !== m.id;
   const tag = domainTag(config.id);
   const last = m.peers.get(incarnationOf(id))?.heardAt ?? -Infinity;
   const since = Math.max(last, now - m.options.timeout);
-  return [...m.peers.values()].some((peer) => peer.address === address && peer.tag !== tag && peer.heardAt > since);
+  return [...m.peers].some(
+    ([incarnation, peer]) =>
+      incarnation > incarnationOf(id) && peer.address === address && peer.tag !== tag && peer.heardAt > since,
+  );
 }

@@ -13,6 +13,7 @@
  * | agreeing on a change | `consensus.ts`, `proposing.ts`, `learning.ts`, `catching-up.ts` |
  * | what goes into a change | `requesting.ts`, `batch.ts`, `excluding.ts` |
  * | the last copy of a state survives | `last-copy.ts` |
+ * | a missing process has ended | `fates.ts`, `inquiring.ts`, `goodbye.ts` |
  * | a node knows that it is still in | `lease.ts` |
  * | failure detection | `detector.ts`, `suspicion.ts`, `heartbeat.ts`, `liveness-connections.ts`, `relaying.ts` |
  * | going on without a quorum | `restart/`, `forcing.ts`, `sole-survivor.ts` |
@@ -20,7 +21,7 @@
  * | nodes of other releases | `protocol.ts`, `releases.ts` |
  */
 import { assert, assertNever } from '../assert.js';
-import { incarnationOf, type ConfigNumber, type Millis } from '../ids.js';
+import { incarnationOf, type ConfigNumber, type Millis, type NodeId } from '../ids.js';
 import { addressBytesMax, nameBytesMax, smallDomainMax } from '../limits.js';
 import { encodeUtf8 } from '../wire/utf8.js';
 import { forgetWithdrawals, noteSought, onHello, onOffer } from './admitting.js';
@@ -28,9 +29,11 @@ import { takeRequest } from './batch.js';
 import { join, noteCandidate, noteContact, noteLocalProbe, onInvitation, onReply, discover } from './bootstrap.js';
 import { catchUp, noteNumber, onAsk, onConfigChanges, onForgotten } from './catching-up.js';
 import { createControl, lastResort, peerOf, wake, type Control } from './control.js';
-import { askForDeaths, noteStall } from './deaths.js';
+import { askForDeaths, countDeath, noteStall } from './deaths.js';
 import { awake, hear, muteFrom, noteBacklog, silentSince } from './detector.js';
 import { noteWanted } from './exemptions.js';
+import { forgetFates } from './fates.js';
+import { inquire, onDeath } from './inquiring.js';
 import { keepForcing, onForce } from './forcing.js';
 import type { Found } from './found.js';
 import { answerOtherLineage, beat, beatAlong, beatBack } from './heartbeat.js';
@@ -58,7 +61,6 @@ import { forgetProbes, isGone, noteDeserted, noteReach, probeDue } from './liven
 export { domainTag } from './domain-ids.js';
 export type { Control, ControlOptions };
 export type { Destination, ControlOutput } from './outputs.js';
-export { noteDeath } from './deaths.js';
 export { isQuorate, lackOf, missedBy } from './suspicion.js';
 export { controlMessage, isLasting, isWelcome } from './messages.js';
 export type { ControlMessage } from './messages.js';
@@ -238,6 +240,7 @@ export function tick(m: Control, now: Millis, out: Outputs, behind = false): voi
     wake(m, m.detector.judgeFrom);
   } else if (m.phase.kind === 'discovering') discover(m, m.phase, now, out);
   else if (m.phase.kind === 'joining') join(m, m.phase, now, out);
+  inquire(m, now, out);
   if (!behind) runRecoveryRound(m, now, out);
   probeDue(m, now, out);
   judge(m, now, out);
@@ -245,7 +248,7 @@ export function tick(m: Control, now: Millis, out: Outputs, behind = false): voi
   yieldToStronger(m, now, out);
   keepForcing(m, now, out);
   surviveAlone(m, now, out);
-  reviewHolders(m, now, out);
+  reviewHolders(m, now);
   request(m, now, out);
   propose(m, now, out);
   catchUp(m, now, out);
@@ -256,6 +259,12 @@ export function tick(m: Control, now: Millis, out: Outputs, behind = false): voi
   beat(m, now, out);
   answer(m, now, out);
   prune(m, now);
+}
+
+/** The system says that a node's process is dead. */
+export function noteDeath(m: Control, id: NodeId, now: Millis, out: Outputs): void {
+  onDeath(m, id, now);
+  countDeath(m, id, now, out);
 }
 
 /** Takes in the result of a probe. */
@@ -306,6 +315,7 @@ function prune(m: Control, now: Millis): void {
   if (m.phase.kind !== 'joining') forgetDiscoveredDomains(m, now);
   forgetWithdrawals(m, now);
   forgetProbes(m, now);
+  forgetFates(m);
   const holders = new Set(holdersOf(m.config).map(({ id }) => incarnationOf(id)));
   for (const [incarnation, peer] of m.peers) {
     if (now - silentSince(peer) < lastResort(m) || holders.has(incarnation)) continue;

@@ -206,6 +206,21 @@ const leasing = {
   'lease-grant': struct({ domain, askedAt: uint() }),
 } as const;
 
+/** One message tells of so many missing nodes. */
+export const fatesPerMessageMax = 64;
+
+/** The ends of processes. Nobody sends these to a node of release 0.3.0. */
+const ends = {
+  /** What I know of these missing nodes: see `fates.ts`. */
+  fates: struct({
+    domain,
+    who,
+    fates: list(struct({ id, process: profileFields.process, hasEnded: bool }), fatesPerMessageMax),
+  }),
+  /** To one node: my process ends, and these were its incarnations and its votes. See `goodbye.ts`. */
+  goodbye: restart.present,
+} as const;
+
 type Spoken<T extends Readonly<Record<string, WireCodec<unknown>>>> = {
   [K in keyof T]: { readonly kind: K } & Of<T[K]>;
 }[keyof T];
@@ -223,8 +238,8 @@ export type ControlMessage =
   | RelayedMessage
   | LeaseMessage;
 
-/** A message of a recovery round. */
-export type RestartMessage = Spoken<typeof restart>;
+/** A message of a recovery round, or about the end of a process. */
+export type RestartMessage = Spoken<typeof restart> | Spoken<typeof ends>;
 /** A message about signs of life among many nodes. */
 export type RelayedMessage = Spoken<typeof relayed>;
 /** A request for a lease, or a grant. */
@@ -237,9 +252,9 @@ export function isInward(message: ControlMessage): message is InwardMessage {
   return message.kind in inward || message.kind === 'offer';
 }
 
-/** True if a message belongs to a recovery round. */
+/** True if a message belongs to a recovery round, or tells of the end of a process. */
 export function isRestart(message: ControlMessage): message is RestartMessage {
-  return message.kind in restart;
+  return message.kind in restart || message.kind in ends;
 }
 
 /** True if a message is about signs of life among many nodes. */
@@ -260,6 +275,7 @@ export const controlMessage: WireCodec<ControlMessage> = union({
   ...restart,
   ...relayed,
   ...leasing,
+  ...ends,
 });
 
 /** True if a node can read the next message whatever the version of its packet. */

@@ -1,6 +1,7 @@
 /** The options of a node that the control plane reads. */
-import type { ConfigNumber, DomainId, Incarnation, Millis } from '../ids.js';
+import type { ConfigNumber, DomainId, Incarnation, Millis, NodeId } from '../ids.js';
 import type { Authorize } from './authorizing.js';
+import type { Fate } from './parts.js';
 import type { Sequel } from './phase.js';
 import type { Versions } from './protocol.js';
 import type { Votes } from './restart/votes-form.js';
@@ -12,6 +13,8 @@ export interface FormerIncarnation extends Sequel {
   readonly votes: Votes | null;
   /** True if the history that the process belongs to has confirmed writes. */
   readonly isWritten: boolean;
+  /** What it knows of missing processes. */
+  readonly fates: ReadonlyMap<NodeId, Fate>;
 }
 
 /** The identity of a node, and how long it waits for others. */
@@ -48,6 +51,8 @@ export interface ControlOptions {
    * process lives; '' if there is none.
    */
   readonly process: string;
+  /** True if the transport reaches only this machine. */
+  readonly isLocal?: boolean;
   /** What this node says of itself, for the `authorize` of the others. */
   readonly metadata: string;
   /**

@@ -115,6 +115,21 @@ export interface Probing {
   readonly probes: Map<string, { dueAt: Millis; desertedAt: Millis }>;
 }
 
+/** What a node knows of the process of a missing node. */
+export interface Fate {
+  /** The identity by which its machine's system knows it; '' if this node has not learned that. */
+  process: string;
+  hasEnded: boolean;
+}
+
+/** Which missing processes have ended: `fates.ts`. */
+export interface Fates {
+  readonly known: Map<NodeId, Fate>;
+  /** When this node next asks its system, and when it next tells the others. */
+  askAt: Millis;
+  tellAt: Millis;
+}
+
 /** When a heartbeat is due: `heartbeat.ts`. Whoever multicasts or has news notes that here. */
 export interface Beats {
   lastMulticast: Millis;

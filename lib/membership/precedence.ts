@@ -10,7 +10,8 @@
 import type { DomainId, Millis } from '../ids.js';
 import type { Control } from './control.js';
 import { bootstrapperOf, isComponent } from './domain-ids.js';
-import { isQuorate, isSurelyGone } from './suspicion.js';
+import { hasEnded } from './fates.js';
+import { isQuorate } from './suspicion.js';
 import type { Ranking } from './messages.js';
 import { scoreOf, type DiscoveredDomain, type Precedence } from './peers.js';
 import { isQuorum, votersOf } from './quorum.js';
@@ -38,7 +39,7 @@ export function rankingOf(m: Control, config: Config, now: Millis): Ranking {
 /** True if the nodes that may still run are a quorum. A process cannot vouch for a configuration from disk. */
 function mayLive(m: Control, config: Config, now: Millis): boolean {
   if (m.config === null && !m.profile.capabilities.isReturning) return false;
-  const ended = config.nodes.filter((node) => isSurelyGone(m, node.id) || isReplaced(m, config, node, now));
+  const ended = config.nodes.filter((node) => hasEnded(m, node.id) || isReplaced(m, config, node, now));
   return isQuorum(config, (id) => !ended.some((node) => node.id === id));
 }
 

@@ -20,15 +20,7 @@
  *   proves that any two such quorums intersect.
  */
 import { incarnationOf, type Incarnation, type NodeId } from '../ids.js';
-import {
-  hasFolder,
-  succeeds,
-  type ConfigChange,
-  type Config,
-  type NodeInfo,
-  type Profile,
-  type Seat,
-} from './configuration.js';
+import { type ConfigChange, type Config, type NodeInfo, type Profile, type Seat } from './configuration.js';
 
 /** Nodes by age, and the number of voters that is in force among them. */
 export type Electorate = Pick<Config, 'nodes' | 'roster'>;
@@ -84,7 +76,7 @@ export function votingIn(electorate: Electorate): readonly NodeInfo[] {
 }
 
 /** The seats that have a vote. */
-export function votingSeatsOf(config: Config): readonly Seat[] {
+function votingSeatsOf(config: Config): readonly Seat[] {
   return [...votingIn(config), ...(config.roster?.vacant ?? [])];
 }
 
@@ -121,7 +113,7 @@ export function isQuorum(electorate: Electorate, among: (id: NodeId) => boolean)
   return isHalfOrMore(votingIn(electorate), among, majorityOf(votersOf(electorate)));
 }
 
-function isHalfOrMore(nodes: readonly NodeInfo[], among: (id: NodeId) => boolean, least: number): boolean {
+function isHalfOrMore(nodes: readonly Seat[], among: (id: NodeId) => boolean, least: number): boolean {
   let count = 0;
   for (const node of nodes) if (among(node.id)) count += 1;
   if (count < least) return false;
@@ -206,48 +198,23 @@ export function absentFrom(config: Config, answers: readonly Voice[]): readonly 
   return votingSeatsOf(config).filter(({ id }) => !incarnations.has(incarnationOf(id)));
 }
 
-/** The number of seats for which these answers speak. */
-function seatsHeldBy(config: Config, answers: readonly Voice[]): number {
-  return votingSeatsOf(config).length - absentFrom(config, answers).length;
-}
-
-/** How many of these answers come from voters that can take a seat that nobody has had yet. */
-function newcomersAmong(config: Config, answers: readonly Voice[]): number {
-  const seats = votingSeatsOf(config);
-  const isNew = ({ who, incarnations }: Voice) =>
-    incarnations.length === 0 && isVoter(who) && !seats.some((seat) => succeeds(who, seat));
-  return Math.max(0, Math.min(votersOf(config) - seats.length, answers.filter(isNew).length));
+/** True if these answers come from a majority of the stated voters, with or without their votes. */
+export function areMostVoters(config: Config, answers: readonly Voice[]): boolean {
+  const voters = votersOf(config);
+  return voters > 0 && answers.filter(({ who }) => isVoter(who)).length >= majorityOf(voters);
 }
 
 /**
  * True if a phase of a recovery round is complete with these answers. Where deaths are confirmed, any one node may have
- * gone on alone, so every node has to be accounted for (P7). Vacant seats vote too, and a new disk votes for a seat
- * that nobody has had yet (Q2).
+ * gone on alone, so every node has to be accounted for (P7). Vacant seats vote too (Q2).
+ *
+ * A seat that nobody has had yet has no vote, since any number of newcomers could claim it. Until all seats are taken,
+ * D2 decides among those that are, and newcomers only make up the majority of the next configuration.
  */
 export function canRecover(config: Config, answers: readonly Voice[]): boolean {
   const absent = new Set(absentFrom(config, answers).map(({ id }) => id));
   if (confirmsDeaths(config)) return absent.size === 0;
-  const voters = votersOf(config);
-  if (votingIn(config).length >= voters) return isQuorum(config, (id) => !absent.has(id));
-  const folders = answers.filter(({ who }) => hasFolder(who));
-  return seatsHeldBy(config, answers) + newcomersAmong(config, folders) >= majorityOf(voters);
-}
-
-/**
- * Among stated voters: true if a majority has answered, and no quorum can have decided anything without it (Q5).
- * `ended` is null unless all absent seats have ended; then it counts those whose machines run no node. `idle` counts
- * the absent seats that are known to have decided nothing.
- */
-export function blocksAllQuorums(
-  config: Config,
-  answers: readonly Voice[],
-  ended: number | null,
-  idle: number,
-): boolean {
-  const voters = votersOf(config);
-  const here = answers.filter(({ who }) => isVoter(who)).length;
-  if (here < majorityOf(voters)) return false;
-  if (ended !== null && here + ended >= voters) return true;
-  const accounted = seatsHeldBy(config, answers) + idle + newcomersAmong(config, answers);
-  return Math.max(voters, votingIn(config).length) - accounted < majorityOf(voters);
+  const seats = votingSeatsOf(config);
+  const isMadeUp = seats.length < votersOf(config) && areMostVoters(config, answers);
+  return isHalfOrMore(seats, (id) => !absent.has(id), isMadeUp ? 1 : majorityOf(votersOf(config)));
 }

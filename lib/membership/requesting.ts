@@ -21,12 +21,13 @@ import { parseShardGroup } from '../shard-names.js';
 import { codecOf, durableMark, isPartitionable, isSharded, isDurable, shardedMark } from '../wire/capabilities.js';
 import { utf8Length } from '../wire/utf8.js';
 import { isMember, lastResort, mayTryEveryWay, wake, type Control } from './control.js';
+import { changedSince, covers } from './config-change-log.js';
 import { changeBytes } from './forms.js';
 import { believedProposer, isSurelyGone } from './suspicion.js';
 import { isIndispensable, isInMemory, isNeedless, isOutdated, stopsAfter } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
 import { log, unicast, type Outputs } from './outputs.js';
-import { end } from './phase.js';
+import { endWithGoodbye } from './goodbye.js';
 import { areTooLight, fillAllSeats, isHeavy, votersLacking, votersOf } from './quorum.js';
 import { whyNoRoom } from './capacity.js';
 import { holdersOf, releaseOf } from './roster.js';
@@ -86,7 +87,7 @@ export function prepareToLeave(m: Control): void {
 export function leaveDomain(m: Control, now: Millis, out: Outputs): void {
   if (m.leavingSince !== null || m.phase.kind === 'over') return;
   m.leavingSince = now;
-  if (m.phase.kind === 'discovering') end(m, { kind: 'left' }, out);
+  if (m.phase.kind === 'discovering') endWithGoodbye(m, out);
   else if (m.phase.kind === 'joining') {
     m.phase.offerAt = now;
     wake(m, now);
@@ -123,16 +124,24 @@ export function reconsider(m: Control, touched: Iterable<string> | null, now: Mi
 
 /**
  * True if groups may form. A bare majority of voters first listens for the others, since those may hold a history that
- * the majority has forgotten or missed (Q6). Only a lineage that a recovery round has just begun need not listen.
+ * the majority has forgotten or missed (Q6).
  */
 function hasMinimum(m: Control, config: Config, now: Millis): boolean {
   const { nodes } = config;
   if (nodes.length < m.options.minimumNodes || !isHeavy(config, nodes) || votersLacking(m, nodes) > 0) return false;
   if (fillAllSeats(nodes, m.profile.capabilities.voters)) return true;
-  if (!m.suspicion.quorate) return false;
+  if (!m.suspicion.quorate || needsAllVoters(m, config)) return false;
   const isOutranked = [...m.discoveredDomains.values()].some(({ strongerAt }) => now - strongerAt <= m.options.timeout);
-  const continues = m.options.former?.bootstraps === true && now - m.detector.bornAt < m.options.timeout;
-  return !isOutranked && (continues || now - m.learner.movedAt >= m.options.discoveryMax);
+  return !isOutranked && now - m.learner.movedAt >= m.options.discoveryMax;
+}
+
+/**
+ * Q6: true if a lineage continues a history in memory, and has had no group yet. Its nodes have given up their votes,
+ * so only the presence of all voters shows that no other lineage continues the same history.
+ */
+export function needsAllVoters({ isWritten, recovered, log }: Control, { number }: Config): boolean {
+  if (!isWritten || recovered?.isOnDisk) return false;
+  return covers(log, 1, number) && !changedSince(log, 1, ({ kind }) => kind === 'group-join');
 }
 
 /** Tells the node that can propose it which changes this node wants. */
@@ -181,7 +190,7 @@ function leaveAlone(m: Control, config: Config, since: Millis, now: Millis, out:
     const why = light ? 'the others weigh too little to go on' : 'no quorum answered';
     log(out, 'warn', `left without a decree: ${why}`, { number: config.number });
   }
-  end(m, { kind: 'left' }, out);
+  endWithGoodbye(m, out);
   return true;
 }
 
@@ -199,11 +208,10 @@ export function onGroupRefusal(
 }
 
 /** Asks to release the holders for which no group has to wait any more. */
-export function reviewHolders(m: Control, now: Millis, out: Outputs): void {
+export function reviewHolders(m: Control, now: Millis): void {
   if (!isMember(m)) return;
-  const { config } = m;
-  for (const holder of holdersOf(config)) {
-    if (!m.pendingChanges.releases.has(holder.id) && isNeedless(m, config, holder, now, out)) release(m, holder, now);
+  for (const holder of holdersOf(m.config)) {
+    if (!m.pendingChanges.releases.has(holder.id) && isNeedless(m, holder)) release(m, holder, now);
   }
 }
 

@@ -11,13 +11,16 @@
  * Votes on disk may name nodes of release 0.2.0, which knew no roster. A configuration has none while it, or the one
  * before it, names such a node.
  */
-import type { NodeId } from '../ids.js';
+import type { ConfigNumber, NodeId } from '../ids.js';
 import { nodesMax } from '../limits.js';
 import { hasTraits, isPartitionable, isDurable } from '../wire/capabilities.js';
 import { isComponent } from './domain-ids.js';
 import { isVoter, statedBy, votersOf } from './quorum.js';
 import { succeeds } from './configuration.js';
 import type { Config, Exclusion, GroupSettings, GroupState, Holder, NodeInfo, Roster, Seat } from './configuration.js';
+
+/** Stands for the last configuration of a holder that may have been in later ones than any present node knows (H4). */
+export const unknownLast: ConfigNumber = Number.MAX_SAFE_INTEGER;
 
 /** The holders that a configuration knows of. */
 export function holdersOf(config: Config | null): readonly Holder[] {
@@ -32,6 +35,11 @@ export function seatsOf({ nodes, roster }: Config): readonly Seat[] {
 /** True if all nodes of a domain can keep a roster. A component keeps none. */
 export function keepsRoster({ id, nodes }: Pick<Config, 'id' | 'nodes'>): boolean {
   return !isComponent(id) && nodes.every(hasTraits);
+}
+
+/** All whose ends may matter in a configuration. */
+export function namedIn(config: Config): readonly Seat[] {
+  return [...holdersOf(config), ...seatsOf(config)];
 }
 
 /** True if a group's state exists only in the memory of its members, and is never merged with another. */

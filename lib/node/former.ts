@@ -6,7 +6,7 @@ import { pass } from '../group/replica.js';
 import { bootstrapperOf } from '../membership/domain-ids.js';
 import { formerIncarnationOf } from '../membership/restart/votes.js';
 import { holdersOf, isVolatile, keepsRoster } from '../membership/roster.js';
-import { succeeds } from '../membership/configuration.js';
+import { isSuccessor } from '../membership/fates.js';
 import type { Config } from '../membership/configuration.js';
 import { noteServed, servedNumbers } from '../requests/serving.js';
 import type { Group, HeldItem, ViewState } from '../state/group.js';
@@ -63,7 +63,7 @@ function restOf(node: Node, group: Group, current: ViewState): readonly Deliveri
 export function judgeCopies(node: Node, config: Config): void {
   if (!keepsRoster(config)) return;
   const holders = holdersOf(config);
-  const isAwaited = holders.some((holder) => succeeds(node.options, holder));
+  const isAwaited = holders.some((holder) => isSuccessor(node.membership, holder));
   const bootstrappers = [bootstrapperOf(config.id), ...holders.map(({ bootstrapper }) => bootstrapper)];
   for (const [group, copy] of node.copies) {
     const isForeign = !bootstrappers.includes(copy.bootstrapper);

@@ -13,6 +13,8 @@ import { accept, promise } from '../consensus.js';
 import { replyTo, wake, type Control } from '../control.js';
 import { hasJoined } from '../config-change-log.js';
 import { isComponent } from '../domain-ids.js';
+import { onFates } from '../inquiring.js';
+import { onGoodbye } from '../goodbye.js';
 import { heartbeatOf } from '../heartbeat.js';
 import { isQuorate } from '../suspicion.js';
 import { enter } from '../learning.js';
@@ -48,6 +50,10 @@ export function receiveRestart(m: Control, from: Sender, message: RestartMessage
       return takeConfigSnapshot(m, message, now, out);
     case 'ended':
       return onEnded(m, message.domain, out);
+    case 'fates':
+      return onFates(m, message, now);
+    case 'goodbye':
+      return onGoodbye(m, message, now);
     default:
       return assertNever(message);
   }

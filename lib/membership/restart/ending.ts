@@ -1,26 +1,29 @@
 /**
  * The end of a lineage: when it has ended, and how a node abandons it.
  *
- * A lineage has ended if its recovery round cannot succeed and no part of it can be running (J14, Q5). A process that
- * has lost its memory never votes for its earlier incarnation, since it has forgotten what that one promised. The nodes
- * that are here bootstrap a new lineage instead, whose groups resume from the best copies.
+ * A process that has lost its memory never votes for its earlier incarnation, since it has forgotten what that one
+ * promised. So a lineage cannot recover once most of its votes are lost. It is over when every absent seat is known to
+ * have ended (`fates.ts`), and nobody is missing whom those may have admitted (Q5). The nodes that are here then
+ * bootstrap a new lineage, whose groups resume from the best copies.
  *
  * A node that abandons a lineage never votes in it again. That is always safe for durable groups, because a stricter
  * rule holds for their logs from then on (P9). Groups in memory are safe because the next lineage waits for the holders
  * (H4).
  */
-import { incarnationOf, type Millis } from '../../ids.js';
+import type { Millis } from '../../ids.js';
+import { nodesMax } from '../../limits.js';
 import type { Control } from '../control.js';
 import { domainTag, bootstrapperOf } from '../domain-ids.js';
 import type { Forced, Outputs } from '../outputs.js';
 import { end, endOrLeave, type Sequel } from '../phase.js';
-import { absentFrom, blocksAllQuorums, confirmsDeaths, fillAllSeats, votersOf, votingSeatsOf } from '../quorum.js';
-import { asHolder, holdersOf, keepsRoster } from '../roster.js';
+import { absentFrom, confirmsDeaths, fillAllSeats, votersOf } from '../quorum.js';
+import { asHolder, holdersOf, keepsRoster, unknownLast } from '../roster.js';
 import { hasFolder, nodeOf, succeeds, type Config, type Holder, type Seat } from '../configuration.js';
-import { isUnattended, isReplaced } from '../liveness-connections.js';
+import { hasEnded } from '../fates.js';
+import { isReplaced } from '../liveness-connections.js';
 import { createRecoveredState, type Presence } from './recovered-state.js';
 import { closeLedger, noteEnded } from './ledger.js';
-import { presenceOf } from './presence.js';
+import { unaccountedFor } from './presence.js';
 
 /** True if a voter's domain has never had a majority of the voters, and so has never had a group. */
 export function isForming(m: Control, config: Config): boolean {
@@ -28,38 +31,17 @@ export function isForming(m: Control, config: Config): boolean {
   return keepsRoster(config) && config.groups.size === 0 && m.ledger.groupRecords.size === 0;
 }
 
-/** True if the lineage has ended, given that these answers cannot bring it back. Probes the absent nodes. */
-export function hasEnded(m: Control, config: Config, answers: readonly Presence[], now: Millis, out: Outputs): boolean {
+/** True if the lineage is over, given that these answers cannot bring it back. */
+export function isOver(m: Control, config: Config, answers: readonly Presence[], now: Millis): boolean {
   const voters = votersOf(config);
-  const isCountedOut = fillAllSeats(
-    answers.map(({ who }) => who),
-    voters,
-  );
   const absent = absentFrom(config, answers);
-  // an incarnation that does not answer may be the same process, which has gone on in a later lineage
-  const replaced = absent.filter(
-    (seat) => answers.some(({ who }) => succeeds(who, seat)) || (voters === 0 && isReplaced(m, config, seat, now)),
-  );
-  const deserted = absent.filter((seat) => !replaced.includes(seat) && isUnattended(m, seat, now, out, isCountedOut));
-  if (isHeardElsewhere(m, config, answers, now) || absent.some((seat) => isDiskAwaited(m, config, seat, replaced)))
-    return false;
-  const haveAllEnded = replaced.length + deserted.length === absent.length;
-  if (voters === 0) return haveAllEnded && hasNoSuccessors(m, config);
-  // where restarted nodes come back at their addresses, an address at which nobody listens is a machine without a node
-  const areAddressesFixed = answers.some(({ who }) => replaced.some(({ address }) => address === who.address));
-  const unused = areAddressesFixed ? deserted.length : 0;
-  const seen = absent.filter((seat) => wasSeenCrashing(m, config, seat, replaced.includes(seat)));
-  const idle = hasCastingVote(m, config, [...replaced, ...deserted, ...seen]) ? seen.length : 0;
-  return blocksAllQuorums(config, answers, haveAllEnded ? unused : null, idle);
-}
-
-/**
- * True if all seats before this node's have ended. Only that one node may count the seats that it saw crash. Otherwise
- * a process could make a majority on one side of a partition, restart, and make another on the other side.
- */
-function hasCastingVote(m: Control, config: Config, ended: readonly Seat[]): boolean {
-  const first = votingSeatsOf(config).find((seat) => !ended.some(({ id }) => id === seat.id));
-  return first === undefined || presenceOf(m, config).incarnations.includes(incarnationOf(first.id));
+  // without stated voters, a process that has no votes answers no call
+  const mayLive = (seat: Seat): boolean => voters > 0 || !isReplaced(m, config, seat, now);
+  if (unaccountedFor(m, config, answers).some(mayLive) || isHeardElsewhere(m, config, answers, now)) return false;
+  if (absent.some((seat) => isDiskAwaited(m, config, seat, answers))) return false;
+  if (voters === 0) return hasNoSuccessors(m, config);
+  const present = answers.map(({ who }) => who);
+  return absent.length === 0 || fillAllSeats(present, voters);
 }
 
 /**
@@ -71,16 +53,12 @@ function hasNoSuccessors({ phase, recovered }: Control, config: Config): boolean
   return isAlone && (confirmsDeaths(config) || recovered?.isOnDisk === true);
 }
 
-/**
- * True if a node of the lineage runs that has not answered. It may know more than those that have. A voter that shows
- * no later configuration has only stopped hearing, and counts as a silent one.
- */
+/** True if a node of the lineage runs that has not answered. It may know more than those that have. */
 function isHeardElsewhere(m: Control, config: Config, answers: readonly Presence[], now: Millis): boolean {
   const tag = domainTag(config.id);
   return [...m.peers].some(
-    ([incarnation, { tag: shown, number, heardAt, goneAt }]) =>
+    ([incarnation, { tag: shown, heardAt, goneAt }]) =>
       shown === tag &&
-      (votersOf(config) === 0 || number > config.number) &&
       goneAt === null &&
       now - heardAt <= m.options.timeout &&
       !answers.some(({ who }) => who.incarnation === incarnation),
@@ -88,24 +66,12 @@ function isHeardElsewhere(m: Control, config: Config, answers: readonly Presence
 }
 
 /** True if an absent node may come back with its votes, or if only an operator may give up its logs. */
-function isDiskAwaited(m: Control, config: Config, seat: Seat, replaced: readonly Seat[]): boolean {
+function isDiskAwaited(m: Control, config: Config, seat: Seat, answers: readonly Presence[]): boolean {
   const node = nodeOf(config, seat.id);
   const mayHaveLogs = m.ledger.groupRecords.size > 0;
   if (node === undefined) return mayHaveLogs && config.nodes.some(hasFolder);
-  return hasFolder(node) && (mayHaveLogs || !replaced.includes(seat));
-}
-
-/**
- * True if this member was in touch with a node until that one crashed. The node has then decided nothing without this
- * member, and confirmed no write of this member's groups that this member lacks.
- */
-function wasSeenCrashing(m: Control, config: Config, { id }: Seat, isReplaced: boolean): boolean {
-  const peer = m.peers.get(incarnationOf(id));
-  if (m.phase.kind !== 'member' || peer === undefined || nodeOf(config, id) === undefined) return false;
-  const { timeout } = m.options;
-  const crashedAt = peer.goneAt ?? (isReplaced ? (peer.brokeAt ?? peer.claimedAt) : null) ?? Infinity;
-  const wasInTouch = peer.number <= config.number && m.suspicion.reports.get(id)?.has(m.id) !== true;
-  return wasInTouch && crashedAt - peer.heardAt <= timeout && m.detector.awakeSince + timeout <= peer.heardAt;
+  const isTaken = votersOf(config) > 0 || answers.some(({ who }) => succeeds(who, seat));
+  return hasFolder(node) && (mayHaveLogs || !isTaken);
 }
 
 /** How a node abandons its lineage. */
@@ -132,14 +98,17 @@ export function giveUp(m: Control, config: Config, { isFinal, sequel, ...ending 
 }
 
 /** The nodes of a lineage that may have states in memory: its holders, and the nodes of its last configuration. */
-export function holdersAtEnd(config: Config): readonly Holder[] {
+export function holdersAtEnd(m: Control, config: Config): readonly Holder[] {
   const end = { bootstrapper: bootstrapperOf(config.id), last: config.number };
-  return [...holdersOf(config), ...config.nodes.flatMap((node) => asHolder(node, config.groups, end))];
+  const all = [...holdersOf(config), ...config.nodes.flatMap((node) => asHolder(node, config.groups, end))];
+  return all.filter(({ id }) => !hasEnded(m, id)).slice(-nodesMax);
 }
 
 /** Abandons a lineage that cannot go on, for one that continues its history. `bootstraps`: this node begins it. */
 export function endLineage(m: Control, config: Config, why: string, bootstraps: boolean, out: Outputs): void {
-  giveUp(m, config, { why, isFinal: true, sequel: { holders: holdersAtEnd(config), bootstraps } }, out);
+  // the lost votes may have decided more, so no copy here is known to have all that a holder has
+  const holders = holdersAtEnd(m, config).map((holder) => ({ ...holder, last: unknownLast }));
+  giveUp(m, config, { why, isFinal: true, sequel: { holders, bootstraps } }, out);
 }
 
 /** Abandons a lineage for one of higher precedence. A lineage that never had groups has only passed a history on. */

@@ -3,11 +3,12 @@
  */
 import { incarnationOf, nodeId, type Incarnation, type NodeId } from '../../ids.js';
 import type { Control } from '../control.js';
+import { hasEnded } from '../fates.js';
 import { rulesOf } from '../options.js';
 import { isOutside } from '../phase.js';
-import { absentFrom, confirmsDeaths } from '../quorum.js';
+import { absentFrom, areMostVoters, canRecover, confirmsDeaths, votersOf } from '../quorum.js';
 import { seatsOf } from '../roster.js';
-import { hasPublicKeys, type Config, type Seat } from '../configuration.js';
+import { hasPublicKeys, nodeOf, type Config, type Profile, type Seat } from '../configuration.js';
 import { timesToCompare } from '../timing.js';
 import type { Caller, RecoveredState, Presence } from './recovered-state.js';
 
@@ -17,7 +18,7 @@ export function callerOf(m: Control): Caller {
 }
 
 /** The id and the address of a caller. */
-export function wayTo({ name, incarnation, address }: Caller): Seat {
+export function wayTo({ name, incarnation, address }: Profile): Seat {
   return { id: nodeId(name, incarnation), address };
 }
 
@@ -32,6 +33,13 @@ export function presenceOf(m: Control, config: Config): Presence {
 /** All answers, this node's own first. */
 export function allPresent(m: Control, recovered: RecoveredState, config: Config): readonly Presence[] {
   return [presenceOf(m, config), ...recovered.present.values()];
+}
+
+/** The absent seats whose processes may run elsewhere. A node that answers from a seat's address is its successor. */
+export function unaccountedFor(m: Control, config: Config, answers: readonly Presence[]): readonly Seat[] {
+  return absentFrom(config, answers).filter(
+    ({ id, address }) => !hasEnded(m, id) && !answers.some(({ who }) => who.address === address),
+  );
 }
 
 /** True if the caller's options allow it to be a node of this lineage. */
@@ -68,6 +76,28 @@ export interface RecoveryWait {
   readonly who: readonly NodeId[];
 }
 
+/** What a majority of the voters waits for that lacks the votes to go on (Q5). All its nodes say the same. */
+export function majorityWait(m: Control): RecoveryWait | null {
+  const { recovered } = m;
+  const config = m.config ?? recovered?.config;
+  if (!recovered?.isWaiting || !config || recovered.present.size === 0) return null;
+  const answers = allPresent(m, recovered, config);
+  if (!areMostVoters(config, answers) || canRecover(config, answers)) return null;
+  const members = answers.filter(({ who }) => nodeOf(config, wayTo(who).id) !== undefined);
+  const names = (members.length > 0 ? members : answers).map(({ who }) => `'${who.name}'`).sort();
+  const unknown = unaccountedFor(m, config, answers);
+  const awaited =
+    unknown.length > 0
+      ? 'voters that may go on elsewhere, or their successors on the same directory or address'
+      : `all ${votersOf(config)} voters with their directories, if they had any`;
+  return {
+    what:
+      `${awaited}, since too few here have kept their votes; forceOn([${names.join(', ')}]) would give up every ` +
+      'message that only the others hold; missing',
+    who: (unknown.length > 0 ? unknown : absentFrom(config, answers)).map(({ id }) => id),
+  };
+}
+
 /** What a node waits for that cannot bring its domain back yet; null if that is not its situation. */
 export function restartWait(m: Control): RecoveryWait | null {
   const { recovered } = m;
@@ -82,5 +112,5 @@ export function restartWait(m: Control): RecoveryWait | null {
       'only the missing folders hold; missing'
     : `the nodes of its domain, which may go on elsewhere; forceOn([${names}]) would give up every message that only ` +
       'they hold; missing';
-  return { what, who };
+  return majorityWait(m) ?? { what, who };
 }

@@ -24,7 +24,7 @@ import { absentFrom, canGoOn, canRecover, keepsWeight, votersOf } from '../quoru
 import { holdersOf, releaseOf, seatsOf } from '../roster.js';
 import { nodeOf, type Change, type ConfigChange, type Config, type Seat } from '../configuration.js';
 import { takeConfigSnapshot } from './answering.js';
-import { endLineage, giveWay, hasEnded, isForming } from './ending.js';
+import { endLineage, giveWay, isForming, isOver } from './ending.js';
 import { dropRound, type RecoveredState, type Presence } from './recovered-state.js';
 import { followInLedger } from './ledger.js';
 import { allPresent, callerOf, changedOptions, fits, presenceOf, restartWait, startThem, wayTo } from './presence.js';
@@ -216,7 +216,7 @@ function wait(m: Control, recovered: RecoveredState, config: Config, now: Millis
   // only a node that holds an incarnation of the configuration can propose
   const mayPropose = ({ who, incarnations }: Presence): boolean => incarnations.length > 0 && fits(config, who);
   const isHopeless = !canRecover(config, answers) || !answers.some(mayPropose);
-  recovered.overSince = isHopeless && hasEnded(m, config, answers, now, out) ? (recovered.overSince ?? now) : null;
+  recovered.overSince = isHopeless && isOver(m, config, answers, now) ? (recovered.overSince ?? now) : null;
   if (recovered.overSince !== null) return bootstrapAgain(m, recovered.overSince, config, answers, now, out);
   recovered.isWaiting = true;
   if (now < recovered.tellAt || !isOutside(m)) return;

@@ -4,9 +4,9 @@
  * second domain after an exclusion, and it still votes for its seat.
  */
 import { incarnationOf, type Incarnation, type Millis } from '../../ids.js';
-import { inheritedIncarnationsMax } from '../../limits.js';
+import { inheritedIncarnationsMax, nodesMax } from '../../limits.js';
 import { holdUntil } from '../backoff.js';
-import { compareBallots, createInstance, firstBallot } from '../consensus.js';
+import { compareBallots, createInstance, firstBallot, type Acceptor } from '../consensus.js';
 import { jittered, wake, type Control } from '../control.js';
 import { tail } from '../config-change-log.js';
 import { bootstrapperOf } from '../domain-ids.js';
@@ -15,9 +15,9 @@ import { noteNewVote } from '../lease.js';
 import type { FormerIncarnation } from '../options.js';
 import type { Outputs } from '../outputs.js';
 import { end, type Sequel } from '../phase.js';
-import { seatsOf } from '../roster.js';
+import { namedIn } from '../roster.js';
 import type { ConfigChange, Config } from '../configuration.js';
-import { createRecoveredState, dropRound, type RecoveredState } from './recovered-state.js';
+import { createRecoveredState, dropRound, type Presence, type RecoveredState } from './recovered-state.js';
 import { addUnknown, closeLedger, noteEnded, type Ledger } from './ledger.js';
 import type { Votes } from './votes-form.js';
 
@@ -107,6 +107,7 @@ export function formerIncarnationOf(m: Control): FormerIncarnation {
   return {
     votes: recovered?.isOnDisk ? null : votesOf(m, recovered ?? createRecoveredState(0)),
     isWritten,
+    fates: m.fates.known,
     ...sequelOf(m),
   };
 }
@@ -138,7 +139,6 @@ function listenFirst(m: Control, now: Millis): void {
 function merge(m: Control, recovered: RecoveredState, all: readonly Votes[], now: Millis): void {
   const newest = newestOf(all);
   if (newest !== undefined) moveOn(m, recovered, newest, now);
-  const { acceptor } = m.instance;
   const incarnations = new Set<Incarnation>();
   for (const { config, promised, accepted, ledger, incarnations: own } of all) {
     addUnknown(m.ledger, ledger);
@@ -149,19 +149,44 @@ function merge(m: Control, recovered: RecoveredState, all: readonly Votes[], now
       continue;
     }
     for (const incarnation of own) incarnations.add(incarnation);
-    if (config === null || config.number !== newest?.config.number) continue;
-    if (compareBallots(promised, acceptor.promised) > 0) acceptor.promised = promised;
-    if (accepted && compareBallots(accepted.ballot, acceptor.accepted?.ballot ?? firstBallot) >= 0)
-      acceptor.accepted = accepted;
+    if (config !== null && config.number === newest?.config.number) mergeAcceptor(m, { promised, accepted });
   }
-  m.instance.round = acceptor.promised.round;
   incarnations.delete(m.options.incarnation);
-  const seated = new Set((newest ? seatsOf(newest.config) : []).map(({ id }) => incarnationOf(id)));
-  recovered.incarnations = [...incarnations]
-    .sort((a, b) => a - b)
-    .filter((incarnation, i) => i >= incarnations.size - inheritedIncarnationsMax || seated.has(incarnation));
+  recovered.incarnations = bounded(incarnations, newest?.config);
   recovered.config = newest?.config ?? null;
   recovered.kept = null;
+}
+
+/** Q8: takes over the votes of a process that has ended in this configuration, or in an earlier one. */
+export function takeVotes(
+  m: Control,
+  recovered: RecoveredState,
+  config: Config,
+  votes: Presence & Pick<Config, 'number'>,
+  now: Millis,
+): void {
+  if (votes.number === config.number) mergeAcceptor(m, votes);
+  recovered.incarnations = bounded(new Set([...recovered.incarnations, ...votes.incarnations]), config);
+  recovered.kept = null;
+  // the promises for a ballot under way were counted without these votes
+  dropRound(recovered);
+  noteNewVote(m, now);
+}
+
+function mergeAcceptor({ instance }: Control, { promised, accepted }: Acceptor): void {
+  const { acceptor } = instance;
+  if (compareBallots(promised, acceptor.promised) > 0) acceptor.promised = promised;
+  if (accepted && compareBallots(accepted.ballot, acceptor.accepted?.ballot ?? firstBallot) >= 0)
+    acceptor.accepted = accepted;
+  instance.round = Math.max(instance.round, acceptor.promised.round);
+}
+
+/** The latest of these incarnations, and those that the configuration names; oldest first. */
+function bounded(incarnations: ReadonlySet<Incarnation>, config: Config | undefined): readonly Incarnation[] {
+  const named = new Set((config ? namedIn(config).slice(-nodesMax) : []).map(({ id }) => incarnationOf(id)));
+  return [...incarnations]
+    .sort((a, b) => a - b)
+    .filter((incarnation, i) => i >= incarnations.size - inheritedIncarnationsMax || named.has(incarnation));
 }
 
 /** A configuration, with what a node needs to go on from it. */

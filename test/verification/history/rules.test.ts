@@ -12,14 +12,6 @@ const both = [
   ['with disks', onDisk],
 ] as const;
 
-/** Machines that have confirmed the write `first`. */
-async function written(machines: string, options: Options): Promise<Site> {
-  const site = await Site.open(machines, options);
-  await site.write(machines.charAt(0), 'first');
-  await site.domain.advance(3000);
-  return site;
-}
-
 /** Restarts the machines in good order, one after the other. */
 async function groupRecord(site: Site, machines: string, options: Options): Promise<void> {
   for (const machine of machines) {
@@ -38,7 +30,7 @@ test('Q1: one of three voters confirms nothing before a second has come', async 
 });
 
 test('Q1: one of three voters confirms nothing after the domain has shrunk to two', async (t) => {
-  const site = await written('abc', inMemory);
+  const site = await Site.written('abc', inMemory);
   site.kill('c');
   await site.form('ab');
   site.split('a', 'b');
@@ -47,7 +39,7 @@ test('Q1: one of three voters confirms nothing after the domain has shrunk to tw
 });
 
 test('Q1: nodes without a vote take part, and make no majority', async (t) => {
-  const site = await written('abcxy', { ...inMemory, weights: { x: 0, y: 0 } });
+  const site = await Site.written('abcxy', { ...inMemory, weights: { x: 0, y: 0 } });
   await site.write('x', 'by x');
   site.split('axy', 'bc');
   await site.write('b', 'by b');
@@ -57,7 +49,7 @@ test('Q1: nodes without a vote take part, and make no majority', async (t) => {
 
 for (const [how, options] of both) {
   test(`Q2: ${how}, the majority writes on wherever a partition moves`, async (t) => {
-    const site = await written('abc', options);
+    const site = await Site.written('abc', options);
     for (const [majority, alone] of [
       ['ab', 'c'],
       ['bc', 'a'],
@@ -72,7 +64,7 @@ for (const [how, options] of both) {
   });
 
   test(`Q5: ${how}, two of three crash and restart, and need no operator`, async (t) => {
-    const site = await written('abc', options);
+    const site = await Site.written('abc', options);
     for (const pair of ['ab', 'bc']) {
       await site.restart(pair);
       await site.write(pair.charAt(0), pair);
@@ -82,17 +74,8 @@ for (const [how, options] of both) {
   });
 }
 
-test('Q2: a third machine that starts for the first time makes a majority with either of two', async (t) => {
-  const site = await written('ab', onDisk);
-  site.split('a', 'bc');
-  site.start('c');
-  await site.write('c', 'by c');
-  t.false(await site.confirms('a'));
-  t.deepEqual(await site.settle('a'), ['first', 'by c']);
-});
-
 test('Q2: an empty disk does not vote for the seat of a lost one', async (t) => {
-  const site = await written('abc', onDisk);
+  const site = await Site.written('abc', onDisk);
   site.split('ab', 'c');
   await site.form('ab');
   site.split('ac', 'b');
@@ -108,7 +91,7 @@ test('Q2: an empty disk does not vote for the seat of a lost one', async (t) => 
 });
 
 test('Q3: after a rolling restart with five voters, three go on and two do not', async (t) => {
-  const site = await written('abc', inMemory);
+  const site = await Site.written('abc', inMemory);
   site.start('de', { voters: 5 });
   await site.domain.expectConverged();
   await groupRecord(site, 'abc', { voters: 5 });
@@ -120,7 +103,7 @@ test('Q3: after a rolling restart with five voters, three go on and two do not',
 });
 
 test('Q3: after a rolling restart with three voters in place of five, two go on', async (t) => {
-  const site = await written('abcde', { voters: 5 });
+  const site = await Site.written('abcde', { voters: 5 });
   await groupRecord(site, 'abc', inMemory);
   await site.stop('de');
   site.split('ab', 'c');
@@ -129,7 +112,7 @@ test('Q3: after a rolling restart with three voters in place of five, two go on'
 });
 
 test('Q3: one node with a wrong number of voters changes nothing', async (t) => {
-  const site = await written('abc', inMemory);
+  const site = await Site.written('abc', inMemory);
   await groupRecord(site, 'a', { voters: 1 });
   // that makes it the oldest
   await groupRecord(site, 'bc', inMemory);
@@ -145,7 +128,7 @@ for (const [how, turns] of [
 ] as const) {
   test(`Q4: after an orderly stop of all ${how}, any two of three disks have every write`, async (t) => {
     for (const pair of ['ab', 'ac', 'bc']) {
-      const site = await written('abc', onDisk);
+      const site = await Site.written('abc', onDisk);
       for (const machines of turns) {
         await site.stop(machines);
         if (machines === 'a') await site.write('b', 'second');
@@ -169,18 +152,21 @@ test('Q4: two voters that stop at once while the third is busy can start without
   }
 });
 
-test('Q5: a node that saw another crash goes on with its next process, while the third is cut off', async (t) => {
-  const site = await written('abc', inMemory);
+test('Q5: a node and the next process on a folder go on, while the third is cut off', async (t) => {
+  const site = await Site.written('abc', onDisk);
+  site.spawn('abc', 'few');
+  await site.domain.expectConverged();
   site.split('ab', 'c');
   await site.form('ab');
-  await site.write('a', 'second');
+  await site.write('a', 'second', 'few');
   await site.restart('a');
-  await site.write('a', 'third');
-  t.deepEqual(await site.settle('c'), ['first', 'second', 'third']);
+  site.spawn('a', 'few');
+  await site.write('a', 'third', 'few');
+  t.deepEqual(await site.settle('c', 'few'), ['second', 'third']);
 });
 
 test('Q5: a process that has lost its memory makes no majority with a node that has missed writes', async (t) => {
-  const site = await written('abc', inMemory);
+  const site = await Site.written('abc', inMemory);
   site.split('ab', 'c');
   await site.write('a', 'second');
   site.split('a', 'b', 'c');
@@ -194,12 +180,11 @@ test('Q5: a process that has lost its memory makes no majority with a node that 
 
 for (const [first = '', second = ''] of ['ab', 'ba']) {
   test(`Q5: a voter that restarts beside ${first} and then beside ${second} makes no second history`, async (t) => {
-    const site = await written('abc', { voters: 3 });
+    const site = await Site.written('abc', { voters: 3 });
     await site.domain.advance(2000);
     site.split('ac', 'bc');
     site.kill('c');
     await site.domain.advance(100);
-    const confirmed: string[] = [];
     for (const [one = '', other = ''] of [
       [first, second],
       [second, first],
@@ -207,19 +192,18 @@ for (const [first = '', second = ''] of ['ab', 'ba']) {
       site.split(`${one}c`, other);
       site.start('c');
       await site.domain.advance(6000);
-      if (await site.confirms(one)) await site.write(one, one).then(() => confirmed.push(one));
+      t.false(await site.confirms(one));
       site.kill('c');
       await site.domain.advance(100);
     }
-    t.is(confirmed.length, 1);
     site.split();
     site.start('c');
-    t.deepEqual((await site.settle('a')).slice(-1), confirmed);
+    t.deepEqual(await site.settle('a'), ['first']);
   });
 }
 
 test('Q6: two restarted processes that hear the third a little late go on from its state', async (t) => {
-  const site = await written('abc', inMemory);
+  const site = await Site.written('abc', inMemory);
   site.split('a', 'bc');
   await site.restart('bc');
   const early = site.send('b', 'early').catch(() => undefined);
@@ -231,7 +215,7 @@ test('Q6: two restarted processes that hear the third a little late go on from i
 });
 
 test('J13: two excluded nodes that meet begin no second history', async (t) => {
-  const site = await written('abcde', { minimumNodes: 2 });
+  const site = await Site.written('abcde', { minimumNodes: 2 });
   const incarnations = () => ['d', 'e'].map((machine) => site.domain.node(machine).id);
   const before = incarnations();
   site.split('abc', 'd', 'e');
@@ -257,14 +241,14 @@ async function exclude(site: Site): Promise<void> {
 }
 
 test('J14: on one machine, an excluded node goes on with its state when all others have ended', async (t) => {
-  const site = await written('abc', { quorum: 'verified-deaths' });
+  const site = await Site.written('abc', { quorum: 'verified-deaths' });
   await exclude(site);
   site.kill('ab');
   t.deepEqual(await site.list('c'), ['first']);
 });
 
 test('J14: across machines, an excluded node waits although all nodes that it knew have ended', async (t) => {
-  const site = await written('abc', {});
+  const site = await Site.written('abc', {});
   await exclude(site);
   site.split('abd', 'c');
   site.start('d');
@@ -277,7 +261,7 @@ test('J14: across machines, an excluded node waits although all nodes that it kn
 
 /** Only c has the list `few`, and is cut off. Then a wants that list too. */
 async function withHolder(): Promise<Site> {
-  const site = await written('abc', inMemory);
+  const site = await Site.written('abc', inMemory);
   site.spawn('c', 'few');
   await site.write('c', 'held', 'few');
   site.split('ab', 'c');
@@ -302,14 +286,6 @@ test('H2: force ends the wait for a state, which then does not come back', async
   t.deepEqual(await site.settle('c', 'few'), ['anew']);
 });
 
-test('H2: a group begins anew when the process with its state has ended', async (t) => {
-  const site = await withHolder();
-  site.kill('c');
-  t.false(await site.confirms('a', 'few'));
-  site.split();
-  t.deepEqual(await site.list('a', 'few'), []);
-});
-
 test('H2: a group begins anew when the process with its state is back without it', async (t) => {
   const site = await withHolder();
   await site.restart('c');
@@ -317,7 +293,7 @@ test('H2: a group begins anew when the process with its state is back without it
 });
 
 test('H3: a group resumes from the member that was cut off last, whichever comes back first', async (t) => {
-  const site = await written('abcde', { voters: 5 });
+  const site = await Site.written('abcde', { voters: 5 });
   site.spawn('de', 'few');
   await site.domain.expectConverged();
   await site.write('e', 'by both', 'few');
@@ -332,7 +308,7 @@ test('H3: a group resumes from the member that was cut off last, whichever comes
 });
 
 test('H3: a confirmed write survives at the last member, although that had not delivered it', async (t) => {
-  const site = await written('abcxyz', { ...inMemory, weights: { x: 0, y: 0, z: 0 } });
+  const site = await Site.written('abcxyz', { ...inMemory, weights: { x: 0, y: 0, z: 0 } });
   for (const machine of 'xyz') {
     site.spawn(machine, 'few');
     await site.domain.expectConverged();
@@ -342,13 +318,12 @@ test('H3: a confirmed write survives at the last member, although that had not d
   await site.domain.until(site.send('y', 'last', 'few'));
   site.split('abcxy', 'z');
   await site.form('abcxy');
-  site.kill('xy');
-  await site.form('abc');
+  await site.restart('xy');
   t.deepEqual(await site.settle('z', 'few'), ['last']);
 });
 
 test('H5: a new lineage waits for the state of a process that it does not know as a holder', async (t) => {
-  const site = await written('abcde', { voters: 5 });
+  const site = await Site.written('abcde', { voters: 5 });
   site.split(...'abcde');
   site.kill('cde');
   site.start('cde');
@@ -356,10 +331,9 @@ test('H5: a new lineage waits for the state of a process that it does not know a
   site.split();
   // b gives up its votes for a lineage that a begins, and never gets into that
   await site.domain.until(() => /have founded/.test(site.complaints('b')));
-  site.split('a', 'bcde');
-  // three processes without memory begin a third one, and b joins it before its groups form
+  // four processes without memory begin a third one, and b joins it before its groups form
   site.domain.pause('b');
-  await site.restart('cde');
+  await site.restart('acde');
   await site.domain.advance(1800);
   site.domain.resume('b');
   await site.write('c', 'second');
@@ -367,11 +341,14 @@ test('H5: a new lineage waits for the state of a process that it does not know a
 });
 
 test('H4: a group still waits for its state after the domain was bootstrapped anew', async (t) => {
-  const site = await withHolder();
-  await site.domain.advance(3000);
-  await site.restart('b');
-  await site.write('b', 'second');
-  t.regex(site.complaints('a'), /founded anew/);
+  const site = await Site.written('abcx', { ...inMemory, weights: { x: 0 } });
+  site.spawn('x', 'few');
+  await site.write('x', 'held', 'few');
+  site.split('abc', 'x');
+  await site.form('abc');
+  await site.restart('bc');
+  await site.domain.until(() => /founded anew/.test(site.complaints('a')));
+  site.spawn('a', 'few');
   t.false(await site.confirms('a', 'few'));
   t.deepEqual(await site.settle('a', 'few'), ['held']);
 });
@@ -429,7 +406,7 @@ function logsOf(site: Site, machine: string): unknown {
 }
 
 test('P10: the directory of a second checkout is refused, and both histories stay', async (t) => {
-  const site = await written('x', { directory: 'data' });
+  const site = await Site.written('x', { directory: 'data' });
   await site.stop('x');
   const logs = logsOf(site, 'x');
   site.start('a');
@@ -441,7 +418,7 @@ test('P10: the directory of a second checkout is refused, and both histories sta
 });
 
 test('P10: a second checkout is refused by a domain that waits for its quorum, too', async (t) => {
-  const site = await written('x', { directory: 'data', voters: 1 });
+  const site = await Site.written('x', { directory: 'data', voters: 1 });
   await site.stop('x');
   site.start('abc', { voters: 3 });
   await site.form('abc');
@@ -453,7 +430,7 @@ test('P10: a second checkout is refused by a domain that waits for its quorum, t
 });
 
 test('P10: a directory that is ahead of nodes that run on old copies is refused', async (t) => {
-  const site = await written('abc', onDisk);
+  const site = await Site.written('abc', onDisk);
   const restore = ['a', 'b'].map((machine) => site.domain.disk(machine).backUp());
   await groupRecord(site, 'ab', {});
   await site.write('c', 'after the backup');
@@ -466,7 +443,7 @@ test('P10: a directory that is ahead of nodes that run on old copies is refused'
 });
 
 test('P10: directories stay out of a domain that an old copy has taken another way, however far', async (t) => {
-  const site = await written('abc', onDisk);
+  const site = await Site.written('abc', onDisk);
   const toOld = site.domain.disk('a').backUp();
   site.split('ab', 'c');
   await site.write('a', 'after the backup');
@@ -488,7 +465,7 @@ test('P10: directories stay out of a domain that an old copy has taken another w
 });
 
 test('P10: a node on an old copy of its directory catches up', async (t) => {
-  const site = await written('abc', onDisk);
+  const site = await Site.written('abc', onDisk);
   const restore = site.domain.disk('c').backUp();
   await groupRecord(site, 'c', {});
   await site.write('c', 'after the backup');
@@ -499,7 +476,7 @@ test('P10: a node on an old copy of its directory catches up', async (t) => {
 });
 
 test('P10: a disk that an operator has given up keeps its log, and does not replace the running state', async (t) => {
-  const site = await written('abc', { directory: 'data' });
+  const site = await Site.written('abc', { directory: 'data' });
   site.split('ab', 'c');
   await site.write('a', 'given up');
   site.kill('abc');
@@ -518,7 +495,7 @@ test('P10: a disk that an operator has given up keeps its log, and does not repl
 });
 
 test('H3: a request that is in the copy does not take effect again', async (t) => {
-  const site = await written('abcx', { ...inMemory, weights: { x: 0 } });
+  const site = await Site.written('abcx', { ...inMemory, weights: { x: 0 } });
   site.spawn('x', 'few');
   await site.domain.expectConverged();
   const few = groupRef(site.domain.node('a').system, 'few', { timeout: 60_000 });

@@ -1,6 +1,6 @@
 /** Machines in virtual time for the scenarios of `rules.test.ts`. Each process has a list, and some have a second one. */
 import type { Ref } from 'nact';
-import { domain as domainOf, leaveDomain, multicast, read, spawnReplicated } from '../../../actors/index.js';
+import { domain as domainOf, explain, leaveDomain, multicast, read, spawnReplicated } from '../../../actors/index.js';
 import type { GroupRef, ReplicatedProps } from '../../../actors/index.js';
 import { NotInTime, testDomain, type TestDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';
 
@@ -32,6 +32,8 @@ function programOf(system: Ref<unknown>): Program {
 
 /** Each machine is named by a letter, and `'ab'` names two. */
 export class Site {
+  #ports = 1;
+
   private constructor(
     readonly domain: TestDomain<Program>,
     /** For the processes that start from now on. */
@@ -48,6 +50,14 @@ export class Site {
     return site;
   }
 
+  /** Machines that have confirmed the write `first`. */
+  static async written(machines: string, options: Options): Promise<Site> {
+    const site = await Site.open(machines, options);
+    await site.write(machines.charAt(0), 'first');
+    await site.domain.advance(3000);
+    return site;
+  }
+
   /** Starts processes, and does not wait for them. Where deaths are verified, they share one machine. */
   start(machines: string, options: Options = {}): void {
     const usual = { ...this.options };
@@ -58,6 +68,12 @@ export class Site {
       this.spawn(machine, 'all');
     }
     for (const key of Object.keys(options)) Object.assign(this.options, { [key]: usual[key as keyof Options] });
+  }
+
+  /** Starts a process at a new port. With `isSameSystem` its system knows the earlier processes of the machine. */
+  startAtNewPort(machine: string, isSameSystem: boolean, name = machine): void {
+    this.domain.startApart(machine, name, { port: ++this.#ports, isSameSystem });
+    this.spawn(machine, 'all');
   }
 
   spawn(machines: string, group: string): void {
@@ -138,6 +154,12 @@ export class Site {
     this.split();
     await this.domain.expectConverged();
     return this.list(machine, group);
+  }
+
+  /** What `explain` names first among the waits of a machine, without the time. */
+  waits(machine: string, group = 'all'): string {
+    const { waiting } = explain(this.#ref(machine, group));
+    return (waiting[0] ?? '').replace(/, for [\d.]+ s$/, '');
   }
 
   /** The warnings and errors that a machine has logged. */

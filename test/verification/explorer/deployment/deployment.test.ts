@@ -1,6 +1,7 @@
 /** The search of deployments, with bounds that are small enough for a test, and courses that it has found. */
 import test from 'ava';
 import { playCourse, readCourse, writeCourse } from './course.js';
+import { excuses } from './excuses.js';
 import { readWords } from './plan.js';
 import { type Found, search } from './search.js';
 import type { Trial } from './trial.js';
@@ -28,9 +29,8 @@ for (const words of ['--faults 0', '--whole-boot --faults 1']) {
 
 const boot = 'start a +0; start b +0; start c';
 
-test('nodes without the marks of this release fork under a partition that moves', (t) => {
+test('a partition that moves after the boot makes no second history', (t) => {
   const course = `cut a|bc +0; ${boot}; cut b|ac`;
-  t.regex(play(course, '--minimum-nodes 2 --no-marks').violation?.property ?? '', /^ONE-(WRITER|QUORUM)$/);
   for (const words of ['--minimum-nodes 2', '--machines 3']) t.is(play(course, words).violation, null, words);
 });
 
@@ -53,8 +53,12 @@ for (const [title, course] of [
     'a voter that has missed a founding does not go on from its old copy',
     `cut a|bc +0; ${boot}; cut b|c; cut a|b|c; restart c; cut a|bc; heal`,
   ],
+  [
+    'a partition in the moment of a recovery loses no write',
+    `cut a|bc +0; ${boot}; cut b|c +2453; cut b|ac; cut a|b|c; restart c; cut a|bc; heal`,
+  ],
   ['a voter that nobody hears stops soon after its exclusion', `${boot}; cut a|b +956; cut b>ac`],
-  ['a voter that nobody hears counts on no newcomer', `${boot}; restart b +39; cut a>bc`],
+  ['a voter that nobody hears counts on no newcomer', `${boot}; restart b +39; cut a>bc; heal`],
 ] as const) {
   test(title, (t) => {
     const { violation, excuse, waitsBy, world } = play(course);
@@ -70,5 +74,5 @@ test('voters with folders give up a lineage that never had its majority', (t) =>
 
 test('a write that is lost by a known limit is excused by its name', (t) => {
   const { violation, excuse } = play(`${boot}; cut a|bc; restart b +0; restart c; heal`);
-  t.deepEqual([violation, excuse], [null, 'like a first boot']);
+  t.deepEqual([violation, excuse], [null, excuses.amnesia]);
 });

@@ -1,19 +1,20 @@
 /**
- * The known limits: courses in which no protocol, or not this one, can keep a write. The search counts them by name, and
- * goes no further there. A course without a crash has no excuse.
+ * The known limits: courses in which no protocol can keep a write, or go on safely. The search counts them by name, and
+ * goes no further after a loss. A loss has no excuse without a crash, nor with folders.
  */
-import { knownConfig } from '../../../../lib/membership/restart/votes.js';
-import { seatsOf } from '../../../../lib/membership/roster.js';
 import { majorityOf } from '../../../../lib/membership/quorum.js';
-import type { Fork } from './promises.js';
-import { type World, names, timeout } from './world.js';
+import { presenceOf } from '../../../../lib/membership/restart/presence.js';
+import { knownConfig } from '../../../../lib/membership/restart/votes.js';
+import { holdersOf, seatsOf } from '../../../../lib/membership/roster.js';
+import { excuses } from './excuses.js';
+import { type Fork, haveQuorum } from './promises.js';
+import { type Machine, type World, names, timeout } from './world.js';
 
 /** A world, and what its course has done to it. */
 export interface Past {
   readonly world: World;
   /** Processes that were killed. */
   kills: number;
-  hasKilledInCut: boolean;
   /** True if a fault has struck a world that was not calm. */
   wasHasty: boolean;
   /** For two machines, the last time at which they could not talk. */
@@ -25,9 +26,7 @@ const noticing = timeout;
 
 /** The name of the limit that excuses a fork; null if none does. */
 export function excuseFor(past: Past, fork: Fork): string | null {
-  if (past.kills === 0) return null;
-  if (isLikeFirstBoot(past, fork)) return 'like a first boot';
-  return null;
+  return past.kills > 0 && !past.world.options.hasFolders && isLikeFirstBoot(past, fork) ? excuses.amnesia : null;
 }
 
 /** Enough processes to begin have never had the history, and all that have had the write were out of their reach. */
@@ -39,15 +38,19 @@ function isLikeFirstBoot({ world, cutAt }: Past, { earlier, holders }: Fork): bo
   return fresh.length >= needed && holders.every(({ index }) => wasHidden(index));
 }
 
-/**
- * The name of the limit that lets a majority wait on a whole network; null if none does. A node that has crashed unseen
- * may have gone on with a voter that is down. If no running node has met that one, none knows where to look for it.
- */
-export function excuseForWait({ world, kills, wasHasty, hasKilledInCut }: Past): string | null {
-  const configs = world.machines.flatMap(({ process }) => (process && knownConfig(process.node.membership)) ?? []);
-  const known = configs.flatMap(seatsOf).map(({ address }) => address);
-  const isUnknown = world.machines.some(({ process, index }) => process === null && !known.includes(names[index]!));
-  return isUnknown && (hasKilledInCut || (kills > 0 && wasHasty))
-    ? 'an unseen crash, and a voter that nobody knows'
-    : null;
+/** The name of the limit that lets this majority wait; null if none does. All machines together never may. */
+export function excuseForWait({ world, kills, wasHasty }: Past, majority: readonly Machine[]): string | null {
+  const { voters, hasFolders } = world.options;
+  const nodes = majority.flatMap(({ process }) => process?.node.membership ?? []);
+  const [config] = nodes.flatMap((m) => knownConfig(m) ?? []).sort((a, b) => b.number - a.number);
+  if (majority.length === voters || config === undefined) return null;
+  const isAway = ({ address }: { address: string }): boolean => majority.every(({ index }) => names[index] !== address);
+  // a crash, or a fault in the middle of a change, may leave the latest state at one machine
+  if (haveQuorum(majority)) return (kills > 0 || wasHasty) && holdersOf(config).some(isAway) ? excuses.holders : null;
+  const seats = seatsOf(config);
+  const kept = nodes.filter((m) => presenceOf(m, config).incarnations.length > 0).length;
+  const isContinuing = nodes.some(({ isWritten, complete }) => isWritten && !complete);
+  if (kills > 0 && !hasFolders && (kept < majorityOf(voters) || isContinuing)) return excuses.votes;
+  const lacksHalf = 2 * kept < seats.length || (2 * kept === seats.length && isAway(seats[0]!));
+  return seats.length < voters && lacksHalf ? excuses.unseated : null;
 }

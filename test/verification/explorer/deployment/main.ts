@@ -13,8 +13,8 @@ import { type Setup, watching } from './world.js';
 const usage = `npm run verify -- explore --deployment [options]
   --machines N         2 to 5, all of them voters, default 3
   --minimum-nodes N    the nodes have this option instead of voters
-  --no-marks           with it: they behave as those of release 0.2.0
   --folders            each node keeps its votes in a folder
+  --rejects            cuts reset and refuse connections
   --faults N           in a course, after the cold boot, default 2
   --crashes N          of them crashes and restarts, default 2
   --hasty N            of them faults that do not wait for calm, default 0

@@ -6,8 +6,8 @@ import { type Setup, names } from './world.js';
 export const planOptions = {
   machines: { type: 'string', default: '3' },
   'minimum-nodes': { type: 'string' },
+  rejects: { type: 'boolean', default: false },
   folders: { type: 'boolean', default: false },
-  'no-marks': { type: 'boolean', default: false },
   faults: { type: 'string', default: '2' },
   crashes: { type: 'string', default: '2' },
   hasty: { type: 'string', default: '0' },
@@ -30,16 +30,14 @@ export function readPlan(values: Values): Plan {
   };
   const machines = count('machines', 2, names.length);
   const isStated = values['minimum-nodes'] === undefined;
-  const hasMarks = values['no-marks'] !== true;
-  if (isStated && !hasMarks) throw new Error('nodes without marks state no voters: give --minimum-nodes too');
   if (values['all-cuts'] === true && machines > 3) throw new Error('--all-cuts is for up to three machines');
   return {
     setup: {
       machines,
       voters: isStated ? machines : 0,
       minimumNodes: isStated ? 1 : count('minimum-nodes', 1, machines),
+      rejects: values.rejects === true,
       hasFolders: values['folders'] === true,
-      hasMarks,
     },
     bound: {
       faults: count('faults', 0, 99),

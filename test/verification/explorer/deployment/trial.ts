@@ -12,7 +12,7 @@ import {
   violationBy,
 } from './promises.js';
 import { sketch } from './summary.js';
-import { type Setup, type World, canTalk, createWorld, playRound, timeout, tryWrite } from './world.js';
+import { type Machine, type Setup, type World, canTalk, createWorld, playRound, timeout, tryWrite } from './world.js';
 
 /** A fault, and for how many milliseconds the world runs after it. Null: until it is calm. */
 export interface Step {
@@ -48,7 +48,6 @@ export function createTrial(setup: Setup): Trial {
   return {
     world,
     kills: 0,
-    hasKilledInCut: false,
     waitsBy: null,
     wasHasty: false,
     calmAt: 0,
@@ -64,7 +63,6 @@ export function begin(trial: Trial, fault: Fault): void {
   guarded(trial, () => {
     trial.wasHasty ||= trial.world.now !== trial.calmAt;
     if (kills(fault)) trial.kills += 1;
-    trial.hasKilledInCut ||= kills(fault) && trial.world.cut !== 0;
     trial.waitsBy = null;
     noteCuts(trial);
     strike(trial.world, fault);
@@ -148,31 +146,28 @@ function judgeWrites(trial: Trial): void {
 function judgeCalm(trial: Trial): void {
   const { world } = trial;
   const [since, until] = [world.writes.sent + 1, world.now + resumesWithin];
-  const excuse = world.cut === 0 ? excuseForWait(trial) : null;
+  let waits: readonly (string | null)[];
   do {
     tryWrites(world);
     run(trial, lookEvery);
     trial.violation ??= findMinority(world, since);
     if (trial.excuse === null) trial.violation ??= findTwoQuorums(world);
-  } while (trial.violation === null && excuse === null && findStuck(trial, since) !== null && world.now < until);
-  if (excuse === null) trial.violation ??= findStuck(trial, since);
-  else if (findStuck(trial, since) !== null) trial.waitsBy = excuse;
+    waits = findStuck(world, since).map((majority) => excuseForWait(trial, majority));
+  } while (trial.violation === null && waits.includes(null) && world.now < until);
+  if (waits.includes(null))
+    trial.violation ??= { property: 'RESUMES', detail: 'a majority can talk, and does not go on' };
+  else trial.waitsBy = waits[0] ?? null;
   trial.calmAt = world.now;
 }
 
 /**
- * RESUMES. On a whole network, all that run have to write. Beside a partition, a majority has to, with two exceptions.
- * After a crash it may lack the votes of a node that is cut off. And after a fault in the middle of a change, that node
- * may be the only holder of the group: then a quorum is enough.
+ * RESUMES: the majorities that wait. On a whole network, all that run have to write. Beside a partition, one majority
+ * has to. If one has the quorum, the others are not asked.
  */
-function findStuck({ world, kills: killed, wasHasty }: Trial, since: number): Violation | null {
-  const able = majorities(world);
-  const all = able.at(-1);
-  if (all === undefined) return null;
-  if (world.cut === 0)
-    return haveWritten(all, since) ? null : { property: 'RESUMES', detail: 'the network is whole, and not all write' };
-  if (killed > 0 || able.some((some) => haveWritten(some, since) || (wasHasty && haveQuorum(some)))) return null;
-  return { property: 'RESUMES', detail: 'a majority can talk, and does not go on' };
+function findStuck(world: World, since: number): readonly (readonly Machine[])[] {
+  const able = majorities(world).slice(world.cut === 0 ? -1 : 0);
+  if (able.some((some) => haveWritten(some, since))) return [];
+  return able.some(haveQuorum) ? able.filter(haveQuorum) : able;
 }
 
 /** A core that throws has a bug. */

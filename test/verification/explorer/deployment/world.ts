@@ -19,8 +19,8 @@ export interface Setup {
   readonly minimumNodes: number;
   /** True if each node keeps its votes in a folder. */
   readonly hasFolders: boolean;
-  /** False: the nodes bear no marks and pass nothing to their next incarnations, as those of an earlier release. */
-  readonly hasMarks: boolean;
+  /** True if a cut resets and refuses connections, as a firewall that rejects does. */
+  readonly rejects: boolean;
 }
 
 /** A running process. It outlasts the incarnations of its node. */
@@ -109,6 +109,10 @@ export function setCut(world: World, cut: number): void {
   const resumed = world.stalled.filter(({ from, to }) => canTalk(world, from, to));
   world.stalled = world.stalled.filter((one) => !resumed.includes(one));
   for (const one of resumed) world.travelling.push({ ...one, at: world.now + latency });
+  if (!world.options.rejects) return;
+  for (const { index: from } of world.machines)
+    for (const { index: to } of world.machines)
+      if (!canTalk(world, from, to)) tell(world, from, { kind: 'stream-down', to: names[to]!, wasUp: true });
 }
 
 /** Starts a process that knows nothing but its folder. */
@@ -188,9 +192,9 @@ function tell(world: World, to: number, event: NodeEvent, after = latency): void
 }
 
 function createIncarnation(world: World, machine: Machine, former: FormerNode | undefined): Node {
-  const { voters, minimumNodes, hasFolders, hasMarks } = world.options;
+  const { voters, minimumNodes, hasFolders } = world.options;
   const incarnation = (machine.incarnation = world.incarnations.push(machine.index) - 1);
-  const claims = `{}${hasMarks ? traitsMark({ voters, isReturning: false }) : ''}${hasFolders ? folderMark : laterMark}`;
+  const claims = `{}${traitsMark({ voters, isReturning: false })}${hasFolders ? folderMark : laterMark}`;
   const name = names[machine.index]!;
   const options = {
     ...defaults,
@@ -238,7 +242,7 @@ function beginAnew(
   process: Process,
   { isDisplaced }: Effect & { kind: 'restart' },
 ): NodeEvent[] {
-  const former = world.options.hasMarks ? formerNodeOf(process.node, isDisplaced === true) : undefined;
+  const former = formerNodeOf(process.node, isDisplaced === true);
   process.node = createIncarnation(world, machine, former);
   beginIncarnation(process.program);
   return firstEvents(world, machine);
@@ -269,8 +273,7 @@ function carryOut(world: World, machine: Machine, process: Process, effect: Effe
       return;
     case 'deliver':
       for (const item of effect.items) take(process.program, item, world.writes, inbox);
-      if (process.program.hasApplied && !process.node.membership.isWritten && world.options.hasMarks)
-        inbox.push({ kind: 'written' });
+      if (process.program.hasApplied && !process.node.membership.isWritten) inbox.push({ kind: 'written' });
       process.program.hasApplied = false;
       return;
     case 'log':
@@ -302,7 +305,9 @@ export const watching: { log?: (line: string) => void } = {};
 
 function probe(world: World, from: number, to: number): void {
   const address = names[to]!;
-  if (!canTalk(world, from, to)) return tell(world, from, { kind: 'probed', to: address, found: 'silence' }, patience);
-  const found = world.machines[to]!.process ? 'somebody' : 'nobody';
+  const isCut = !canTalk(world, from, to);
+  if (isCut && !world.options.rejects)
+    return tell(world, from, { kind: 'probed', to: address, found: 'silence' }, patience);
+  const found = !isCut && world.machines[to]!.process ? 'somebody' : 'nobody';
   tell(world, from, { kind: 'probed', to: address, found }, 2 * latency);
 }

@@ -1,0 +1,89 @@
+/**
+ * Inquiries: how a node finds out that a missing process has ended (`fates.ts`). Only a node of that process's machine,
+ * folder or address can tell, and it may have started later. So the nodes pass on the identities and the results.
+ */
+import type { Millis, NodeId } from '../ids.js';
+import type { Config, Profile, Seat } from './configuration.js';
+import { isMember, lastResort, wake, type Control } from './control.js';
+import { bareIdMark } from './deaths.js';
+import { isUnattended } from './liveness-connections.js';
+import { fatesPerMessageMax, type ControlMessageOf } from './messages.js';
+import { unicast, type Outputs } from './outputs.js';
+import { fateOf, hasEnded, isSuccessor, noteEnd, readsFates } from './fates.js';
+import { isOutside } from './phase.js';
+import { confirmsDeaths } from './quorum.js';
+import { callerOf, wayTo } from './restart/presence.js';
+import { knownConfig } from './restart/votes.js';
+import { holdersOf, namedIn, seatsOf } from './roster.js';
+import { believedProposer } from './suspicion.js';
+
+/** Finds out what it can about the holders and, without a quorum, about the seats. Tells those who lack that. */
+export function inquire(m: Control, now: Millis, out: Outputs): void {
+  const config = knownConfig(m);
+  if (config === null || m.options.lineage !== undefined || !(isMember(m) || isOutside(m))) return;
+  const { fates, options } = m;
+  const isRunning = isMember(m) && m.suspicion.quorate;
+  if (now >= fates.askAt) {
+    // a killed process closes its sockets a moment before it is dead
+    fates.askAt = now + (now - m.learner.movedAt < options.timeout ? options.heartbeat : options.timeout / 2);
+    for (const seat of isRunning ? holdersOf(config) : namedIn(config)) inquireAfter(m, config, seat, now, out);
+  }
+  if (now < fates.tellAt) return;
+  fates.tellAt = now + options.timeout / 2;
+  if (!isRunning) {
+    for (const { who } of m.recovered?.present.values() ?? []) tell(m, config, who, seatsOf(config), out);
+  } else if (believedProposer(m, config).id === m.id && now - m.learner.movedAt < lastResort(m)) {
+    for (const node of config.nodes) if (node.id !== m.id) tell(m, config, node, holdersOf(config), out);
+  }
+}
+
+function inquireAfter(m: Control, config: Config, seat: Seat, now: Millis, out: Outputs): void {
+  const { id } = seat;
+  const { process } = fateOf(m, config, id);
+  if (id === m.id || hasEnded(m, id)) return;
+  if (isSuccessor(m, seat)) return m.profile.capabilities.isReturning ? undefined : noteEnd(m, config, id, now);
+  if (isJudgedByPort(m, config, process) && isUnattended(m, seat, now, out)) noteEnd(m, config, id, now);
+  else if (process !== '' && !isBare(m, process)) out.push({ kind: 'confirm', who: id, process });
+}
+
+/**
+ * True if a closed port is the word of the node's own system. Verified deaths assume that. Otherwise the transport must
+ * be confined to this machine, and the table of processes must be unable to tell: the node was a part of this process,
+ * or has a bare pid, or ran beside this node's predecessor before a reboot.
+ */
+function isJudgedByPort(m: Control, config: Config, process: string): boolean {
+  if (confirmsDeaths(config)) return true;
+  if (m.options.isLocal !== true || process === '') return false;
+  if (process === m.options.process || isBare(m, process)) return true;
+  const isOfThatBoot = (other: string): boolean => other.split(' ')[0] === process.split(' ')[0];
+  const predecessors = config.nodes.filter((node) => isSuccessor(m, node));
+  return !isOfThatBoot(m.options.process) && predecessors.some((node) => isOfThatBoot(node.process));
+}
+
+/** True if this node's system could take the process for another, which has the same pid on another machine. */
+function isBare({ options }: Control, process: string): boolean {
+  return process.startsWith(bareIdMark) || options.process.startsWith(bareIdMark);
+}
+
+/** The system says that a node's process is dead. */
+export function onDeath(m: Control, id: NodeId, now: Millis): void {
+  const config = knownConfig(m);
+  if (config !== null && !isBare(m, fateOf(m, config, id).process)) noteEnd(m, config, id, now);
+}
+
+function tell(m: Control, config: Config, to: Profile, about: readonly Seat[], out: Outputs): void {
+  if (about.length === 0 || confirmsDeaths(config) || !readsFates(to)) return;
+  const fates = about.slice(-fatesPerMessageMax).map(({ id }) => ({ id, ...fateOf(m, config, id) }));
+  unicast(wayTo(to), { kind: 'fates', domain: config.id, who: callerOf(m), fates }, out);
+}
+
+/** Takes in what another node knows of missing ones. */
+export function onFates(m: Control, { domain, fates }: ControlMessageOf<'fates'>, now: Millis): void {
+  const config = knownConfig(m);
+  if (config?.id !== domain) return;
+  const named = new Set(namedIn(config).map(({ id }) => id));
+  for (const told of fates.filter(({ id }) => named.has(id))) {
+    fateOf(m, config, told.id).process ||= told.process;
+    if (told.hasEnded) noteEnd(m, config, told.id, now);
+  }
+}

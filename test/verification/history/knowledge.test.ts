@@ -1,0 +1,225 @@
+/** Only knowledge justifies forgetting: the scenarios of J14, Q2, Q5 and Q8 in docs/protocol.md, as callers see them. */
+import test from 'ava';
+import { domain as domainOf, DomainRefused, ready } from '../../../actors/index.js';
+import { keepLatePackets, rejectInCuts } from '../../harness/simulated-faults.js';
+import { Site, type Options } from './site.js';
+
+const inMemory = { voters: 3 };
+const onDisk = { voters: 3, directory: 'data' };
+const both = [
+  ['without disks', inMemory],
+  ['with disks', onDisk],
+] as const;
+
+/** Only c has the list `few`, which is in memory. */
+async function heldByC(options: Options): Promise<Site> {
+  const site = await Site.written('abc', options);
+  site.spawn('c', 'few');
+  await site.write('c', 'held', 'few');
+  return site;
+}
+
+for (const [how, options] of both) {
+  for (const resets of [false, true]) {
+    test(`J14: ${how}, a firewall that ${resets ? 'resets' : 'rejects'} ends no holder`, async (t) => {
+      const site = await heldByC(options);
+      rejectInCuts(site.domain, resets);
+      site.split('ab', 'c');
+      await site.form('ab');
+      site.spawn('a', 'few');
+      t.false(await site.confirms('a', 'few'));
+      t.deepEqual(await site.settle('a', 'few'), ['held']);
+    });
+  }
+
+  test(`J14: ${how}, a restart behind a firewall that rejects loses no write`, async (t) => {
+    const site = await Site.written('abc', options);
+    site.spawn('abc', 'few');
+    await site.domain.expectConverged();
+    rejectInCuts(site.domain);
+    site.split('ab', 'c');
+    await site.form('ab');
+    await site.write('a', 'paid', 'few');
+    site.split('a', 'bc');
+    await site.restart('b');
+    site.spawn('b', 'few');
+    t.false(await site.confirms('b', 'few'));
+    t.deepEqual(await site.settle('c', 'few'), ['paid']);
+  });
+
+  test(`J14: ${how}, a replacement with the same name ends no holder`, async (t) => {
+    const site = await heldByC(options);
+    site.split('abx', 'c');
+    await site.form('ab');
+    site.startAtNewPort('x', true, 'c');
+    site.spawn('x', 'few');
+    t.true(await site.confirms('x'));
+    t.false(await site.confirms('x', 'few'));
+  });
+
+  test(`J14: ${how}, a holder that finds its name taken keeps its state until the name is free`, async (t) => {
+    const site = await heldByC(options);
+    site.split('abx', 'c');
+    await site.form('ab');
+    site.startAtNewPort('x', true, 'c');
+    await site.write('x', 'second');
+    site.spawn('a', 'few');
+    site.split();
+    await site.domain.advance(15_000);
+    t.regex(site.complaints('a'), /a living node of this name/);
+    await site.stop('x');
+    t.deepEqual(await site.settle('a', 'few'), ['held']);
+  });
+
+  test(`Q2: ${how}, a third voter that nobody has seen makes a majority only with the older of two`, async (t) => {
+    const site = await Site.written('ab', options);
+    site.split('ac', 'bx');
+    site.start('c');
+    await site.write('c', 'by c');
+    site.kill('c');
+    site.start('x');
+    t.false(await site.confirms('x'));
+    site.kill('x');
+    site.start('c');
+    t.deepEqual(await site.settle('b'), ['first', 'by c']);
+  });
+}
+
+for (const [witness, options, isSameSystem] of [
+  ['the system of its machine', inMemory, true],
+  ['a successor on its folder', onDisk, false],
+] as const) {
+  test(`J14: ${witness} ends a holder, whatever the name and port`, async (t) => {
+    const site = await heldByC(options);
+    site.kill('c');
+    await site.form('ab');
+    site.spawn('a', 'few');
+    t.false(await site.confirms('a', 'few'));
+    site.startAtNewPort('c', isSameSystem, 'renamed');
+    t.deepEqual(await site.list('a', 'few'), []);
+  });
+}
+
+test('Q5: two voters that crash and restart at new ports go on, if their systems know of the ends', async (t) => {
+  const site = await Site.written('abc', inMemory);
+  site.kill('ab');
+  for (const machine of 'ab') site.startAtNewPort(machine, true, `new-${machine}`);
+  t.deepEqual(await site.list('a'), ['first']);
+});
+
+test('Q5: two replacements wait for an operator, and all three say the same', async (t) => {
+  const site = await Site.written('abc', inMemory);
+  site.split('ab', 'cxy');
+  await site.form('ab');
+  await site.write('a', 'second');
+  site.startAtNewPort('x', true, 'a');
+  site.startAtNewPort('y', true, 'b');
+  t.false(await site.confirms('x'));
+  const said = site.waits('c');
+  t.regex(said, /forceOn\(\['c'\]\).*missing: a#\d+, b#\d+/);
+  t.deepEqual([site.waits('x'), site.waits('y')], [said, said]);
+  site.kill('ab');
+  await site.domain.until(domainOf(site.domain.node('c').system).forceOn(['c']));
+  t.deepEqual(await site.list('x'), ['first']);
+});
+
+test('Q5: the ends of all voters that a node knew prove nothing while a voter is missing', async (t) => {
+  const site = await Site.written('abc', inMemory);
+  site.split('abx', 'c');
+  site.start('x');
+  await site.form('abx');
+  await site.write('x', 'second');
+  site.kill('ab');
+  site.split('x', 'abc');
+  site.start('a');
+  site.start('b', { weights: 0 });
+  t.false(await site.confirms('a'));
+  t.regex(site.waits('c'), /^all 3 voters with their directories/);
+});
+
+test('Q5: late packets of a crashed voter do not make the stale side go on', async (t) => {
+  const site = await Site.written('abc', inMemory);
+  const late = keepLatePackets(site.domain, 'c');
+  site.split('a', 'bc');
+  await site.form('bc');
+  await site.write('b', 'second');
+  site.kill('c');
+  site.split('ac', 'b');
+  late.deliver(10, 2);
+  await site.domain.advance(100);
+  site.start('c');
+  t.false(await site.confirms('c'));
+  t.deepEqual(await site.settle('a'), ['first', 'second']);
+});
+
+test('H4: a new lineage waits for a node without a vote, which may hold later writes', async (t) => {
+  const site = await Site.written('abcx', { ...inMemory, weights: { x: 0 } });
+  site.split('abx', 'c');
+  await site.form('abx');
+  await site.write('x', 'second');
+  site.split('abc', 'x');
+  await site.restart('ab');
+  t.false(await site.confirms('a'));
+  t.deepEqual(await site.settle('c'), ['first', 'second']);
+});
+
+test('Q6: a voter that has given up its lineage begins no other with a bare majority', async (t) => {
+  const site = await Site.written('abcde', { voters: 5 });
+  await site.restart('cde');
+  await site.domain.until(() => /have founded/.test(site.complaints('b')));
+  site.split('acd', 'be');
+  const isConfirmed = await site.confirms('a');
+  if (isConfirmed) await site.write('a', 'second');
+  site.split('ac', 'bde');
+  site.domain.pause('b');
+  await site.restart('de');
+  await site.domain.advance(1800);
+  site.domain.resume('b');
+  t.false(await site.confirms('d'));
+  t.deepEqual(await site.settle('b'), isConfirmed ? ['first', 'second'] : ['first']);
+});
+
+test('Q8: two voters without disks are replaced in turn while the third is away', async (t) => {
+  const site = await Site.written('abc', inMemory);
+  site.split('abxy', 'c');
+  await site.form('ab');
+  for (const [old = '', next = ''] of ['ax', 'by']) {
+    await site.stop(old);
+    site.start(next);
+    await site.write(next, `by ${next}`);
+  }
+  t.deepEqual(await site.settle('c'), ['first', 'by x', 'by y']);
+});
+
+test('Q8: a voter with a folder keeps its vote there', async (t) => {
+  const site = await Site.written('abc', onDisk);
+  await site.stop('c');
+  site.split('ax', 'bc');
+  site.start('cx');
+  await site.write('c', 'second');
+  t.false(await site.confirms('x'));
+});
+
+test('J15: a restarted node is not refused for the late packets of its dead self', async (t) => {
+  const site = await Site.written('abc', inMemory);
+  const late = keepLatePackets(site.domain, 'c');
+  site.split('a', 'bc');
+  await site.domain.advance(3000);
+  site.kill('c');
+  site.split('ac', 'b');
+  site.startAtNewPort('c', false);
+  const isIn = ready(site.domain.node('c').system).catch((error: unknown) => error);
+  await site.domain.advance(1000);
+  late.deliver(500, 5);
+  await site.domain.advance(3000);
+  site.split();
+  await site.domain.advance(5000);
+  t.false((await Promise.race([isIn, Promise.resolve()])) instanceof DomainRefused);
+});
+
+test('J15: a second living node of one name is refused', async (t) => {
+  const site = await Site.written('abc', inMemory);
+  site.startAtNewPort('x', false, 'c');
+  const isIn = site.domain.until(ready(site.domain.node('x').system));
+  await t.throwsAsync(isIn, { instanceOf: DomainRefused, message: /a living node of this name/ });
+});
