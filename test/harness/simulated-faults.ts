@@ -89,6 +89,8 @@ export interface LatePackets {
    * connections close. Where the partition lasts, they are lost.
    */
   deliver(millis?: number, count?: number): void;
+  /** Loses them all, and keeps no more. */
+  discard(): void;
 }
 
 /** Keeps what the present process of this machine sends into partitions from now on. */
@@ -110,6 +112,7 @@ export function keepLatePackets(domain: TestDomain<unknown>, name: string): Late
       if (receiver && !isStreamCut(simulation.network, from, to)) simulation.post(receiver, event);
     });
   return {
+    discard: remove,
     deliver(millis = 0, count = Infinity) {
       remove();
       for (const [to, all] of kept) {

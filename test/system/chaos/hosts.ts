@@ -32,6 +32,8 @@ export interface Network {
   readonly hosts: readonly Host[];
   /** From now on exactly this is lost. The next call throws if nothing was, unless the links `mayBeIdle`. */
   lose(losses: readonly Loss[], options?: { readonly mayBeIdle: boolean }): void;
+  /** From now on a host's firewall rejects all that comes from exactly these hosts. `resets`: it also breaks open connections. */
+  reject(host: Host, senders: readonly Host[], resets: boolean): void;
   /** Takes a host's link down, or up again, as an unplugged cable does. */
   plug(host: Host, isIn: boolean): void;
   /** Has a host's own kernel refuse to send (EPERM), or no more. */
@@ -129,6 +131,17 @@ export function openNetwork(stage: Stage, names: readonly string[]): Network {
       const chain = ['type filter hook forward priority 0; policy accept;', ...rules].join('\n');
       const table = `table bridge faults {\nchain forward {\n${chain}\n}\n}\n`;
       nft(['ip', 'netns', 'exec', bridge], `table bridge faults\ndelete table bridge faults\n${table}`);
+    },
+    reject(host, senders, resets) {
+      const verdicts = [...(resets ? ['ip protocol tcp reject with tcp reset'] : []), 'reject'];
+      const rules = senders.flatMap(({ address }) => verdicts.map((verdict) => `ip saddr ${address} ${verdict}`));
+      // the other firewalls' answers must get in
+      const answers = ['ip protocol icmp accept', 'tcp flags & rst == rst accept'];
+      const chain = ['type filter hook input priority 0; policy accept;', ...answers, ...rules].join('\n');
+      nft(
+        host.prefix,
+        `table ip rejects\ndelete table ip rejects\ntable ip rejects {\nchain input {\n${chain}\n}\n}\n`,
+      );
     },
     forbid(host, isForbidden) {
       const chain = 'type filter hook output priority 0; policy accept;\noifname "eth0" drop\n';

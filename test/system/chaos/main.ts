@@ -12,6 +12,8 @@ import path from 'node:path';
 import { openProgress } from '../../../actors/cli/progress.js';
 import { named, readCommandLine, understood } from '../../harness/command-line.js';
 import { openStage, root } from '../../harness/stage.js';
+import { Tally as ExcuseTally } from '../../verification/excusing/tally.js';
+import { excuses } from '../../verification/history/excuses.js';
 import { courses } from './black-box/courses.js';
 import { playSeeds, tallyTable, type Tally } from './black-box/series.js';
 import { corosyncVersion, killCorosync } from './corosync.js';
@@ -122,6 +124,7 @@ async function main(): Promise<number> {
       : { isLong: true, millis: (minutes * 60_000 * played * share) / shares, timesMax };
   const rows: Row[] = [];
   const tallies: Tally[] = [];
+  const excused = new ExcuseTally(excuses);
   let failed = 0;
   const progress = openProgress(chosen.length);
   const tell = (line: string): void => progress.say(line, options.json ? process.stderr : process.stdout);
@@ -134,7 +137,13 @@ async function main(): Promise<number> {
       continue;
     }
     if (!('members' in scenario)) {
-      const tally = await playSeeds(scenario, { seed, hasVoters: !options['no-voters'] }, lengthOf(scenario), tell);
+      const tally = await playSeeds(
+        scenario,
+        { seed, hasVoters: !options['no-voters'] },
+        lengthOf(scenario),
+        excused,
+        tell,
+      );
       tallies.push(tally);
       if (tally.violations.length > 0) failed += 1;
       continue;
@@ -144,6 +153,7 @@ async function main(): Promise<number> {
     if (row?.violations.length !== 0) failed += 1;
   }
   const peer = options.only ? null : await playCorosync(Math.min(timesMax, options.short ? 1 : 5), why, tell);
+  if (tallies.length > 0) for (const line of excused.summary()) tell(line);
   progress.close();
   const table = [tableOf(rows), ...(peer === null ? [] : [peer])].join('\n');
   const tables = [...(rows.length > 0 ? [table] : []), ...(tallies.length > 0 ? [tallyTable(tallies)] : [])];

@@ -4,7 +4,10 @@ import {
   ask,
   AskTimedOut,
   type Context,
+  domain,
   environment,
+  explain,
+  type Explanation,
   type GroupRef,
   groupRef,
   read,
@@ -12,7 +15,7 @@ import {
 } from '../../../actors/index.js';
 import { lock, sharedMap } from '../../../actors/toolkit/index.js';
 import { between, chance, pick } from '../../../transport/simulation/random.js';
-import { changeOf } from './facts.js';
+import { changeOf, writesIn } from './facts.js';
 import { Reader } from './reader.js';
 import type { Surroundings } from './surroundings.js';
 
@@ -24,6 +27,7 @@ const briefly = { timeout: 3000 };
 export class Caller {
   readonly reader: Reader;
   readonly #shown = new Map<string, ReadonlySet<string>>();
+  readonly #explainers = new Map<string, () => Explanation>();
   readonly #firstCall: number;
   #writes = 0;
 
@@ -40,6 +44,17 @@ export class Caller {
     this.#useLock('door', 1, [10, 500, 3 * around.plan.notice]);
     // a process keeps this lock between its holds
     this.#useLock('hatch', 4, [5, 40]);
+  }
+
+  /** Writes down what `explain` says of each group of which this process is a member. */
+  explain(): void {
+    const { process, tell } = this.around;
+    for (const [group, explainer] of this.#explainers)
+      tell('explained', { process, group, waiting: explainer().waiting });
+  }
+
+  #isDurable(group: string): boolean {
+    return this.around.plan.groups.some(({ name, isDurable }) => name === group && isDurable);
   }
 
   #sleep(millis: number): Promise<void> {
@@ -60,7 +75,11 @@ export class Caller {
     const now = new Set(writes);
     const change = changeOf(this.#shown.get(group) ?? new Set(), now);
     this.#shown.set(group, now);
-    if (change) this.around.tell('shows', { process: this.around.process, group, ...change });
+    if (!change) return;
+    const { process, tell, hasLogged } = this.around;
+    tell('shows', { process, group, ...change });
+    if (change.lost.length > 0 && hasLogged('setAside'))
+      tell('setAside', { process, group, writes: writesIn(domain(this.system).setAside) });
   }
 
   #newWrite(): string {
@@ -68,9 +87,10 @@ export class Caller {
   }
 
   #useMap(): void {
-    const { process, plan, random, tell } = this.around;
+    const { process, random, tell } = this.around;
     const group = 'map';
-    const map = sharedMap<number>(this.system, group, { durable: plan.hasDisks });
+    const map = sharedMap<number>(this.system, group, { durable: this.#isDurable(group) });
+    this.#explainers.set(group, () => map.explain());
     this.reader.addMap(group, map);
     const show = (): void => this.#show(group, map.keys());
     map.changes.subscribe({ next: show, error: () => undefined });
@@ -91,7 +111,7 @@ export class Caller {
       ctx.reply(next);
       return next;
     };
-    const props = { initialState: [] as Writes, durable: this.around.plan.hasDisks };
+    const props = { initialState: [] as Writes, durable: this.#isDurable(group) };
     return spawnReplicated(this.system, append, group, props);
   }
 
@@ -101,6 +121,7 @@ export class Caller {
     // a replica may get writes with a state, which the function does not see
     const look = (): void => void read(ref, (state) => this.#show(group, state)).catch(() => undefined);
     if (isMember) look();
+    if (isMember) this.#explainers.set(group, () => explain(ref));
     if (isMember) this.reader.addActor(group, ref);
     void this.#repeat(group, async (asked) => {
       if (isMember) look();

@@ -1,6 +1,7 @@
 /** Each property accepts a good history, and notices what breaks it. */
 import test from 'ava';
-import { violationsIn } from './checker.js';
+import { judge } from './checker.js';
+import { excuses } from './excuses.js';
 import type { Fact, Setup } from './facts.js';
 
 const machines = ['a', 'b', 'c'];
@@ -13,6 +14,7 @@ const plain: Setup = {
   bound: 1000,
 };
 const onDisk: Setup = { ...plain, hasDisks: true, groups: [{ name: 'g', isDurable: true }] };
+const withDirectory: Setup = { ...plain, hasDisks: true };
 const unstated: Setup = { ...plain, hasVoters: false };
 
 const start = (at: number, ...names: string[]): Fact[] =>
@@ -43,13 +45,16 @@ const hold = (at: number, until: number, process: string, fence: number): Fact[]
   { kind: 'granted', at, asked: at - 2, process, lock: 'door', fence },
   { kind: 'released', at: until, process, lock: 'door', fence },
 ];
+const heal = (at: number): Fact => ({ kind: 'network', at, cuts: [] });
 const finish = (at: number): Fact => ({ kind: 'finished', at });
 
 const good = [...start(0, 'a1', 'b1', 'c1'), ...write(10, 'x', 'a1', 'b1', 'c1')];
-const judged = (setup: Setup, facts: (Fact | Fact[])[]) => violationsIn([...good, ...facts.flat()], setup);
+const judged = (setup: Setup, facts: (Fact | Fact[])[]) => judge([...good, ...facts.flat()], setup);
 const broken = (setup: Setup, ...facts: (Fact | Fact[])[]): string[] => [
-  ...new Set(judged(setup, facts).map(({ property }) => property)),
+  ...new Set(judged(setup, facts).violations.map(({ property }) => property)),
 ];
+const excused = (setup: Setup, ...facts: (Fact | Fact[])[]): string[][] =>
+  judged(setup, facts).excused.map(({ name, covers }) => [name, ...covers]);
 
 test('ONE-WRITER: a confirmed write sees those that were confirmed before', (t) => {
   t.deepEqual(broken(plain, write(20, 'y', 'a1', 'b1'), write(30, 'z', 'b1')), []);
@@ -84,22 +89,67 @@ test('KEPT: a write stays while one process that showed it runs, even if that on
   const wiped = [kill(20, 'a1', 'b1'), show(30, ['c1'], [], ['x'])];
   t.deepEqual(broken(plain, ...wiped, read(40, 'c1', ['x'])), []);
   t.deepEqual(broken(plain, ...wiped, { kind: 'read', at: 40, asked: 38, process: 'c1', group: 'g' }), ['KEPT']);
-  t.deepEqual(broken(plain, ...wiped, { kind: 'forced', at: 25, machines: ['c'] }, read(40, 'c1', [])), []);
+});
+
+test('KEPT: an operator gives up only what the machines that go on lack', (t) => {
+  const forced: (Fact | Fact[])[] = [write(20, 'y', 'a1', 'b1'), { kind: 'forced', at: 25, machines: ['c'] }];
+  t.deepEqual(broken(plain, ...forced, read(40, 'c1', ['x'])), []);
+  t.deepEqual(excused(plain, ...forced, read(40, 'c1', ['x'])), [[excuses.forced, "y of 'g'"]]);
+  t.deepEqual(broken(plain, ...forced, read(40, 'c1', [])), ['KEPT']);
 });
 
 test('KEPT: a write may go with all its holders, but not while one of their disks is left', (t) => {
   const restarted = [kill(20, 'a1', 'b1', 'c1'), start(30, 'a2', 'b2', 'c2'), read(40, 'a2', [])];
   const wipes = machines.map((machine): Fact => ({ kind: 'wiped', at: 25, machine }));
   t.deepEqual(broken(plain, ...restarted), []);
+  t.deepEqual(excused(plain, ...restarted), [[excuses.allGone, "x of 'g'"]]);
   t.deepEqual(broken(onDisk, ...restarted, wipes.slice(1)), ['KEPT']);
   t.deepEqual(broken(onDisk, ...restarted, wipes), []);
 });
 
-test('a loss is marked if a majority without any memory could not reach the holder', (t) => {
-  const restarted = [kill(20, 'a1', 'b1'), start(30, 'a2', 'b2'), read(40, 'a2', [])];
-  const marks = (...facts: (Fact | Fact[])[]) => judged(plain, facts).map(({ isAfterAmnesia }) => isAfterAmnesia);
-  t.deepEqual(marks(...restarted), [false]);
-  t.deepEqual(marks(isolate(15, 'c'), ...restarted), [true]);
+const twoRestart = [...kill(20, 'a1', 'b1'), ...start(30, 'a2', 'b2')];
+const secondHistory = [isolate(15, 'c'), ...twoRestart, ...write(40, 'y', 'a2', 'b2')];
+const meeting = [
+  heal(50),
+  ...show(60, ['c1'], ['y'], ['x']),
+  ...write(70, 'p', 'a2', 'b2', 'c1'),
+  ...write(80, 'q', 'b2', 'a2', 'c1'),
+  ...write(90, 'r', 'c1', 'a2', 'b2'),
+];
+const aside: Fact = { kind: 'setAside', at: 60, process: 'c1', group: 'g', writes: ['x'] };
+
+test('KEPT: only a majority without any memory, which reaches no holder, may begin a second history', (t) => {
+  t.deepEqual(broken(plain, secondHistory), []);
+  t.deepEqual(excused(plain, secondHistory), [[excuses.amnesia, "x of 'g'"]]);
+  t.deepEqual(broken(plain, twoRestart, read(40, 'a2', [])), ['KEPT']);
+  t.deepEqual(broken(withDirectory, secondHistory), ['KEPT', 'ONE-WRITER']);
+  t.deepEqual(broken(plain, isolate(15, 'c'), kill(20, 'a1'), start(30, 'a2'), read(40, 'a2', [])), ['KEPT']);
+});
+
+test('KEPT: that excuse covers no loss within one history, and none of the winner after the two have met', (t) => {
+  t.deepEqual(broken(plain, secondHistory, write(44, 'z', 'a2'), read(48, 'b2', ['y'])), ['KEPT']);
+  t.deepEqual(broken(plain, secondHistory, meeting, aside, read(100, 'c1', ['y', 'p', 'q', 'r'])), []);
+  t.deepEqual(broken(plain, secondHistory, meeting, aside, read(100, 'c1', [])), ['KEPT']);
+});
+
+test('SET-ASIDE: the loser of two histories keeps its writes', (t) => {
+  t.deepEqual(broken(plain, secondHistory, meeting), ['SET-ASIDE']);
+  t.deepEqual(broken(plain, secondHistory, meeting, { ...aside, writes: [] }), ['SET-ASIDE']);
+});
+
+test('ONE-HOLDER: a second history excuses a second holder only until the two have met', (t) => {
+  const both = (at: number) => [...hold(at, at + 5, 'a2', 1), ...hold(at + 1, at + 5, 'c1', 1)];
+  t.deepEqual(broken({ ...plain, notice: 50 }, secondHistory, both(41), meeting, aside), []);
+  t.deepEqual(broken(plain, secondHistory, meeting, aside, both(200)), ['ONE-HOLDER']);
+});
+
+test('RESTARTS: a node is refused only for a namesake that runs', (t) => {
+  const refused: Fact[] = [
+    { kind: 'started', at: 30, process: 'x1', machine: 'x', name: 'c' },
+    { kind: 'ended', at: 40, process: 'x1', how: 'refused' },
+  ];
+  t.deepEqual(broken({ ...plain, spares: ['x'] }, refused), []);
+  t.deepEqual(broken({ ...plain, spares: ['x'] }, kill(20, 'c1'), refused), ['RESTARTS']);
 });
 
 test('ONE-HOLDER: only a holder that is cut off or frozen may be told late, and only a little', (t) => {
@@ -139,17 +189,43 @@ test('RESUMES: a majority may wait for the only holder, or if it has lost its me
   t.deepEqual(broken(plain, ...restarted, end), ['RESUMES']);
 });
 
-test('RESUMES: without a stated size, only the whole deployment owes writes, unless a majority has crashed', (t) => {
-  t.deepEqual(broken(unstated, finish(1500)), ['RESUMES']);
-  t.deepEqual(broken(unstated, isolate(20, 'c'), finish(1500)), []);
-  t.deepEqual(broken(unstated, kill(30, 'a1', 'b1'), start(40, 'a2', 'b2'), finish(1500)), []);
+test('RESUMES: a successor at the same address, in the same system or on the directory ends a wait', (t) => {
+  const restarted = (port: number, system: number): Fact[] => [
+    ...kill(30, 'a1', 'b1'),
+    ...start(40, 'a2', 'b2').map((fact) => ({ ...fact, port, system })),
+    finish(1500),
+  ];
+  t.deepEqual(excused(plain, restarted(1, 1)), [[excuses.votes, "the wait of 'g' from 0.040 s"]]);
+  t.deepEqual(broken(plain, restarted(0, 1)), ['RESUMES']);
+  t.deepEqual(broken(plain, restarted(1, 0)), ['RESUMES']);
+  t.deepEqual(broken(withDirectory, restarted(1, 1)), ['RESUMES']);
+  t.deepEqual(broken(plain, restarted(1, 1), { kind: 'forced', at: 50, machines }), ['RESUMES']);
 });
 
-test('RESUMES: a wait is marked if a wipe took the only copy', (t) => {
+test('RESUMES: without a stated size, more than half of the last nodes owe writes', (t) => {
+  t.deepEqual(broken(unstated, finish(1500)), ['RESUMES']);
+  t.deepEqual(broken(unstated, isolate(20, 'c'), finish(1500)), ['RESUMES']);
+  t.deepEqual(excused(unstated, twoRestart, finish(1500)), [[excuses.noVoters, "the wait of 'g' from 0.030 s"]]);
+});
+
+test('RESUMES: a durable group may wait if a wipe took the only copy', (t) => {
   const restarted = [write(15, 'y', 'c1'), kill(20, 'c1'), start(40, 'c2'), finish(1500)];
-  const marks = (...facts: (Fact | Fact[])[]) => judged(onDisk, facts).map(({ isAfterAmnesia }) => isAfterAmnesia);
-  t.deepEqual(marks(...restarted), [false]);
-  t.deepEqual(marks(...restarted, { kind: 'wiped', at: 30, machine: 'c' }), [true]);
+  t.deepEqual(broken(onDisk, ...restarted), ['RESUMES']);
+  t.deepEqual(broken(onDisk, ...restarted, { kind: 'wiped', at: 30, machine: 'c' }), []);
+});
+
+test('EXPLAINS: all members of a majority that waits give the same cause', (t) => {
+  const waiting = [isolate(20, 'c'), kill(30, 'b1'), start(40, 'b2'), finish(1500)];
+  const says = (process: string, ...causes: string[]): Fact => ({
+    kind: 'explained',
+    at: 1400,
+    process,
+    group: 'g',
+    waiting: causes,
+  });
+  t.deepEqual(broken(plain, ...waiting, says('a1', 'c, for 2 s'), says('b2', 'c, for 1 s')), []);
+  t.deepEqual(broken(plain, ...waiting, says('a1', 'c'), says('b2', 'a')), ['EXPLAINS']);
+  t.deepEqual(broken(plain, ...waiting, says('a1'), says('b2')), ['EXPLAINS']);
 });
 
 test('MINORITY: one of three confirms nothing once it could notice that it is alone', (t) => {

@@ -5,11 +5,17 @@ import { type Fact, only, type Setup } from './facts.js';
 export interface Incarnation {
   readonly process: string;
   readonly machine: string;
+  readonly name: string;
+  readonly port: number;
+  readonly system: number;
   readonly started: number;
   /** When it began to stop, or ended without that. */
   leaves: number;
   ended: number;
-  hasCrashed: boolean;
+  /** True if it has left in good order. */
+  hasStopped: boolean;
+  /** True if the domain has turned it away, and so has itself ended a holder. */
+  isRefused: boolean;
   /** When it first showed a write or had anything confirmed. */
   learnt: number;
 }
@@ -28,6 +34,10 @@ export class Conditions {
   readonly incarnations = new Map<string, Incarnation>();
   readonly stretches: Stretch[] = [];
   readonly majority: number;
+  /** Voters, spares and those without a vote. */
+  readonly machines: readonly string[];
+  readonly forcings: readonly Fact<'forced'>[];
+  readonly #forwarders: Fact<'forwarder'>[];
   readonly #wipes: Fact<'wiped'>[];
 
   /** `facts` are in the order of their times. */
@@ -36,6 +46,9 @@ export class Conditions {
     readonly setup: Setup,
   ) {
     this.majority = Math.floor(setup.machines.length / 2) + 1;
+    this.machines = [...setup.machines, ...(setup.spares ?? []), ...(setup.nonVoters ?? [])];
+    this.forcings = only(facts, 'forced');
+    this.#forwarders = only(facts, 'forwarder');
     this.#wipes = only(facts, 'wiped');
     const end = only(facts, 'finished')[0]?.at ?? facts.at(-1)?.at ?? 0;
     const deeds = only(facts, 'started', 'stopping', 'ended', 'frozen', 'thawed', 'network', 'wiped', 'forced');
@@ -57,15 +70,17 @@ export class Conditions {
   #follow(deed: Fact<'started' | 'stopping' | 'ended' | 'frozen' | 'thawed'>, awake: Map<string, Incarnation>): void {
     const { process, at } = deed;
     if (deed.kind === 'started') {
-      const never = { leaves: Infinity, ended: Infinity, learnt: Infinity };
-      this.incarnations.set(process, { process, machine: deed.machine, started: at, hasCrashed: false, ...never });
+      const never = { leaves: Infinity, ended: Infinity, learnt: Infinity, hasStopped: false, isRefused: false };
+      const { machine, name = machine, port = 0, system = 0 } = deed;
+      this.incarnations.set(process, { process, machine, name, port, system, started: at, ...never });
     }
     const incarnation = this.incarnationOf(process);
     if (deed.kind === 'started' || deed.kind === 'thawed') awake.set(incarnation.machine, incarnation);
     else if (deed.kind !== 'stopping' && awake.get(incarnation.machine) === incarnation)
       awake.delete(incarnation.machine);
     if (deed.kind === 'stopping' || deed.kind === 'ended') incarnation.leaves = Math.min(incarnation.leaves, at);
-    if (deed.kind === 'ended') Object.assign(incarnation, { ended: at, hasCrashed: deed.how === 'killed' });
+    if (deed.kind === 'ended')
+      Object.assign(incarnation, { ended: at, hasStopped: deed.how === 'stopped', isRefused: deed.how === 'refused' });
   }
 
   incarnationOf(process: string): Incarnation {
@@ -79,24 +94,53 @@ export class Conditions {
     return this.stretches.filter((stretch) => stretch.from <= to && stretch.to >= from);
   }
 
-  isAnyCut(at: number): boolean {
-    const { machines } = this.setup;
-    return this.during(at, at).some(({ carries }) =>
-      machines.some((from) => machines.some((to) => !carries(from, to))),
+  isVoter(machine: string): boolean {
+    return !this.setup.nonVoters?.includes(machine);
+  }
+
+  /** Each once. */
+  votersAmong(machines: readonly string[]): string[] {
+    return [...new Set(machines)].filter((machine) => this.isVoter(machine));
+  }
+
+  /** True if these machines ran and heard each other throughout this time. */
+  couldTalk(machines: readonly string[], from: number, to: number): boolean {
+    return this.stretches
+      .filter((stretch) => stretch.from < to && stretch.to > from)
+      .every(({ awake, carries }) =>
+        machines.every((one) => awake.has(one) && machines.every((other) => carries(one, other))),
+      );
+  }
+
+  /** True if all machines that remember anything run and can talk. */
+  isWhole({ from, to, awake }: Stretch): boolean {
+    return this.couldTalk(
+      this.machines.filter((machine) => awake.has(machine) || this.remembers(machine, from)),
+      from,
+      to,
     );
+  }
+
+  /** True if a forwarder refused the connections to this machine at some moment of this time. */
+  wasBarred(machine: string, from: number, to: number): boolean {
+    const changes = this.#forwarders.filter((each) => each.machine === machine);
+    return changes.some(({ refuses, at }, i) => refuses && at <= to && (changes[i + 1]?.at ?? Infinity) >= from);
   }
 
   wasWiped(machine: string, from: number, to: number): boolean {
     return this.#wipes.some((wipe) => wipe.machine === machine && wipe.at >= from && wipe.at <= to);
   }
 
+  /** True if the process still runs at `at`, or its directory is still there. */
+  isRemembered({ machine, ended }: Incarnation, at: number): boolean {
+    return ended > at || (this.setup.hasDisks && !this.wasWiped(machine, ended, at));
+  }
+
   /** True if the machine's process, or its disk, knows at `at` that there has been a domain. */
   remembers(machine: string, at: number): boolean {
     return [...this.incarnations.values()].some(
       (incarnation) =>
-        incarnation.machine === machine &&
-        incarnation.learnt <= at &&
-        (incarnation.ended > at || (this.setup.hasDisks && !this.wasWiped(machine, incarnation.learnt, at))),
+        incarnation.machine === machine && incarnation.learnt <= at && this.isRemembered(incarnation, at),
     );
   }
 
@@ -110,51 +154,18 @@ export class Conditions {
     }
     const isPart = (set: string[]): boolean =>
       sets.some((other) => other.length > set.length && set.every((machine) => other.includes(machine)));
-    return sets.filter((set) => set.length >= this.majority && !isPart(set));
+    return sets.filter((set) => this.votersAmong(set).length >= this.majority && !isPart(set));
   }
 
   /** The machines that `machine` could exchange anything with in this time, also through others or in one direction. */
   partOf(machine: string, from: number, to: number): string[] {
     const stretches = this.during(from, to);
-    const present = this.setup.machines.filter((each) => stretches.some(({ awake }) => awake.has(each)));
+    const present = this.machines.filter((each) => stretches.some(({ awake }) => awake.has(each)));
     const part = new Set([machine]);
     for (const one of part) {
       for (const other of present)
         if (stretches.some(({ carries }) => carries(one, other) || carries(other, one))) part.add(other);
     }
     return [...part].sort();
-  }
-
-  /**
-   * True if, in this time, one of the machines `away` was in a majority without any of the `witnesses`. It may then have
-   * confirmed writes that only it holds, and the witnesses cannot know whether it has.
-   */
-  mayHaveGoneOn(away: readonly string[], witnesses: readonly string[], from: number, to: number): boolean {
-    const isUnseen = (machine: string, { awake, carries }: Stretch): boolean => {
-      const part = [...awake.keys()].filter((other) => carries(machine, other) && carries(other, machine));
-      return awake.has(machine) && part.length >= this.majority && !part.some((other) => witnesses.includes(other));
-    };
-    return this.during(from, to).some((stretch) => away.some((machine) => isUnseen(machine, stretch)));
-  }
-
-  /**
-   * The first time at which a majority remembered nothing and could talk, while all who remembered were out of its
-   * reach. Such a majority cannot tell its situation from the first start of a deployment.
-   */
-  firstAmnesia(): number {
-    const found = this.stretches.find(({ from, to, awake, carries }) => {
-      const knowing = this.setup.machines.filter((machine) => this.remembers(machine, from));
-      // without a stated size, nodes do not listen for a while before they begin
-      const lately = this.setup.hasVoters ? [{ carries }] : this.during(from - this.setup.notice, from);
-      const isLinked = (one: string, other: string): boolean =>
-        lately.every((stretch) => stretch.carries(one, other) && stretch.carries(other, one));
-      const hearsOne = (machine: string): boolean =>
-        knowing.some((other) => awake.has(other) && isLinked(machine, other));
-      const blank = [...awake].filter(([machine]) => !knowing.includes(machine) && !hearsOne(machine));
-      return (
-        to > from && knowing.length > 0 && this.majorities({ from, to, awake: new Map(blank), carries }).length > 0
-      );
-    });
-    return found?.from ?? Infinity;
   }
 }

@@ -10,17 +10,23 @@
 export interface Fields {
   // What the test did
 
-  started: { process: string; machine: string };
+  /**
+   * `name` is the node's, by default the machine's. Processes of a machine with the same `port` have one address. Those with
+   * the same `system` have no reboot and no new container between them. By default they share both.
+   */
+  started: { process: string; machine: string; name?: string; port?: number; system?: number };
   /** The process was asked to leave in good order. `ended` follows. */
   stopping: { process: string };
-  /** `failed`: the node gave up by itself. A loss of power kills. */
-  ended: { process: string; how: 'killed' | 'stopped' | 'failed' };
+  /** `failed`: the node gave up by itself. `refused`: it was told that a living node has its name. A loss of power kills. */
+  ended: { process: string; how: 'killed' | 'stopped' | 'failed' | 'refused' };
   frozen: { process: string };
   thawed: { process: string };
   /** The machine's disk is empty from now on. */
   wiped: { machine: string };
   /** From now on exactly these directions carry nothing. */
   network: { cuts: readonly (readonly [from: string, to: string])[] };
+  /** From now on a forwarder refuses the connections to this machine, or no longer does. The machine's own ones pass. */
+  forwarder: { machine: string; refuses: boolean };
   /** An operator had these machines go on. */
   forced: { machines: readonly string[] };
   /** The run is over. Without this fact it ends with the last one. */
@@ -39,6 +45,10 @@ export interface Fields {
   read: { process: string; group: string; asked: number; saw?: readonly string[] };
   /** A read under a lease. `about`: it looked for this write alone, as `map.latest` does. */
   leased: { process: string; group: string; asked: number; saw: readonly string[]; about?: string };
+  /** The process has logged an error, and has these writes in `domain(system).setAside`. */
+  setAside: { process: string; group: string; writes: readonly string[] };
+  /** What `explain` says at a member of a group that has had no write within the bound. */
+  explained: { process: string; group: string; waiting: readonly string[] };
   /** An exclusive lock is granted, and its `lost` has not aborted. */
   granted: { process: string; lock: string; fence: number; asked: number };
   /** The holder is about to release, or its `lost` has aborted. */
@@ -60,7 +70,12 @@ export interface GroupSetup {
 
 /** How the deployment is set up, and how patient the checker is. */
 export interface Setup {
+  /** One for each voter. */
   readonly machines: readonly string[];
+  /** Further machines, on which a voter's replacement may run. */
+  readonly spares?: readonly string[];
+  /** Further machines, whose nodes have no vote. */
+  readonly nonVoters?: readonly string[];
   /** True if the nodes are told the number of machines. */
   readonly hasVoters: boolean;
   /** True if each node has a `directory`. */
@@ -75,6 +90,16 @@ export interface Setup {
 /** The facts of some kinds. */
 export function only<Kind extends keyof Fields>(facts: readonly Fact[], ...kinds: Kind[]): Fact<Kind>[] {
   return facts.filter(({ kind }) => (kinds as string[]).includes(kind)) as Fact<Kind>[];
+}
+
+/** How a process has ended whose node gave up after it logged these errors. */
+export function failureBy(errors: readonly string[]): 'failed' | 'refused' {
+  return errors.at(-1)?.includes('a living node of this name') ? 'refused' : 'failed';
+}
+
+/** The writes in the states that a node has set aside: the items of lists, and the keys of maps. */
+export function writesIn(setAside: ReadonlyMap<string, unknown>): string[] {
+  return [...setAside.values()].flatMap((state) => (state instanceof Map ? [...state.keys()] : state) as string[]);
 }
 
 /** The lists for a `shows` fact, or undefined if nothing has changed. */

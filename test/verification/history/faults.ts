@@ -11,11 +11,11 @@ const spans = [5, 100, 1000, 2000, 2000, 4000, 4000, 8000];
 const contactMax = 4000;
 
 const linger = (world: World): Promise<void> => world.wait(pick(world.random, spans) * between(world.random, 0.5, 1.5));
-const anyOrder = ({ random, plan }: World): string[] => shuffled(random, plan.machines);
-const anyOne = ({ random, plan }: World): string => pick(random, plan.machines);
-const anyMajority = (world: World): string[] => anyOrder(world).slice(0, world.majority);
+const anyOrder = ({ random, machines }: World): string[] => shuffled(random, machines);
+const anyOne = ({ random, machines }: World): string => pick(random, machines);
+const anyMajority = (world: World): string[] => shuffled(world.random, world.voters).slice(0, world.majority);
 
-function cutsWhere({ plan: { machines } }: World, isCut: (from: string, to: string) => boolean): Cuts {
+function cutsWhere({ machines }: World, isCut: (from: string, to: string) => boolean): Cuts {
   return machines.flatMap((from) =>
     machines.flatMap((to) => (from !== to && isCut(from, to) ? [[from, to] as const] : [])),
   );
@@ -73,10 +73,53 @@ async function shrink(world: World): Promise<void> {
   const out: string[] = [];
   for (const machine of anyOrder(world).filter((each) => each !== last)) {
     out.push(machine);
-    const isAlone = chance(world.random, 0.5) && out.length < world.plan.machines.length - 1;
+    const isAlone = chance(world.random, 0.5) && out.length < world.machines.length - 1;
     world.setCuts(isAlone ? cutsWhere(world, (...link) => link.some((end) => out.includes(end))) : around(world, out));
     await world.wait(between(world.random, 1000, 4000));
   }
+}
+
+/** Cuts a minority off and lets the others write. Returns that minority. A node without a vote is among the others. */
+async function leaveBehind(world: World, writer: string): Promise<string[]> {
+  const others = shuffled(world.random, world.voters).filter((machine) => machine !== writer);
+  const stale = others.slice(0, world.majority - 1);
+  world.setCuts(around(world, stale));
+  await (chance(world.random, 0.8) ? world.dwell() : linger(world));
+  return stale;
+}
+
+/** A voter goes on with one side of a partition, crashes, and comes back on the other side. */
+async function restartInMovingCut(world: World): Promise<void> {
+  const machine = pick(world.random, world.voters);
+  const stale = await leaveBehind(world, machine);
+  world.kill(machine);
+  await world.wait(pick(world.random, [0, 200, 1500]));
+  world.setCuts(around(world, [...stale, machine]));
+  await world.wait(pick(world.random, [0, 0, 500]));
+  world.start(machine);
+  await world.dwell();
+}
+
+/** A scheduler takes a cut-off voter for dead, and starts it anew on another machine. Later it removes one of the two. */
+async function replace(world: World): Promise<void> {
+  const { random, machines, plan } = world;
+  const [old, spare] = machines.includes(plan.twins[0]) ? plan.twins : [plan.twins[1], plan.twins[0]];
+  const side = chance(random, 0.5) ? await leaveBehind(world, old) : machines.filter((each) => each !== old);
+  world.note(`${spare} replaces ${old}`);
+  world.machines = [...machines, spare];
+  world.setCuts(around(world, [...side, spare]));
+  await linger(world);
+  world.start(spare);
+  await world.dwell();
+  await linger(world);
+  if (chance(random, 0.5)) {
+    world.setCuts([]);
+    await linger(world);
+  }
+  const removed = pick(random, [old, old, spare]);
+  if (chance(random, 0.5)) await world.stop([removed]);
+  world.wipe(removed);
+  world.machines = world.machines.filter((machine) => machine !== removed);
 }
 
 /** The faults by name. */
@@ -131,6 +174,22 @@ export const faults: Readonly<Record<string, Fault>> = {
     await linger(world);
     await restart(world, [anyOne(world)]);
   },
+  'restart-in-moving-cut': restartInMovingCut,
+  replace,
+  /** Until the next repair, connections tell nothing about the processes of some machines. */
+  async forwarder(world) {
+    const does = pick(world.random, ['accepts', 'refuses'] as const);
+    for (const machine of some(world.random, anyOrder(world), 0.7)) world.setForwarder(machine, does);
+    await (chance(world.random, 0.5) ? restartInMovingCut(world) : restart(world, anyMajority(world)));
+  },
+  async 'rolling-restart'(world) {
+    for (const machine of anyOrder(world)) {
+      await world.stop([machine]);
+      await world.wait(pick(world.random, [0, 100, 2000]));
+      world.start(machine);
+      if (!(await world.dwell())) return;
+    }
+  },
   kill: async (world) => world.kill(anyOne(world)),
   'restart-one': (world) => restart(world, [anyOne(world)]),
   'restart-majority': (world) => restart(world, anyMajority(world)),
@@ -172,7 +231,6 @@ async function reject(world: World): Promise<void> {
   if (others.length === 0) return;
   world.note(`connections to ${machine} are rejected`);
   world.setCuts(chance(random, 0.7) ? around(world, [machine]) : cutsWhere(world, (_, to) => to === machine));
-  world.rejectedAt = Math.min(world.rejectedAt, world.domain.now);
   const allow = rejectConnections(world.domain, others, machine);
   await world.wait(between(random, 50, 900));
   allow();
@@ -212,14 +270,17 @@ export function faultsWith(hasLeases = false): Readonly<Record<string, Fault>> {
 /** The names that a run draws from. With leases, about half of the faults are aimed at them. */
 export function faultNames(hasLeases = false): string[] {
   const aimed = [...Object.keys(leaseFaults), 'freeze'];
-  return [...Object.keys(faults), ...(hasLeases ? [aimed, aimed, aimed].flat() : [])];
+  return [...Object.keys(faults), 'restart-in-moving-cut', ...(hasLeases ? [aimed, aimed, aimed].flat() : [])];
 }
 
-/** Ends all partitions and starts all machines, in either order, and waits for writes. */
+/** Ends all partitions and starts all machines, in either order, and waits for writes. If voters still wait, an operator forces. */
 async function repair(world: World): Promise<void> {
   if (chance(world.random, 0.5)) world.setCuts([]);
   await boot(world, anyOrder(world));
   world.setCuts([]);
+  for (const machine of world.machines) world.setForwarder(machine);
+  if ((await world.dwell()) || !world.plan.hasVoters || world.running.size < world.machines.length) return;
+  await world.force();
   await world.dwell();
 }
 

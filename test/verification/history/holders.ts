@@ -35,10 +35,10 @@ export class Holders {
     return this.ever(write, at).filter(({ leaves }) => leaves > at);
   }
 
-  /** Those of them that still run at this time, or whose disk has it. */
+  /** Those of them that still run at this time, or whose disk has it. The domain cannot get rid of one by refusing it. */
   left(wrote: Fact<'wrote'>, at: number): Incarnation[] {
     return this.ever(wrote.write, at).filter(
-      (incarnation) => incarnation.leaves > at || this.#isOnDisk(wrote, incarnation, at),
+      (incarnation) => incarnation.leaves > at || incarnation.isRefused || this.#isOnDisk(wrote, incarnation, at),
     );
   }
 

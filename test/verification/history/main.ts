@@ -1,21 +1,26 @@
 /** `npm run verify -- history`: plays deployments on several machines under faults, and checks that each has one history. */
 import { openProgress } from '../../../actors/cli/progress.js';
 import { readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
+import { Tally } from '../excusing/tally.js';
+import { excuses } from './excuses.js';
 import { faults, faultsWith, leaseFaults } from './faults.js';
-import { type Choices, describe } from './plan.js';
+import { type Choices, describe, firewallKinds, restartKinds } from './plan.js';
 import { play } from './run.js';
-import { firstOfEach, timelineOf, titleOf } from './timeline.js';
+import { firstOfEach, timelineOf } from './timeline.js';
 
 const usage = `npm run verify -- history [options]
   --setup voters|minimum  states the number of voters (the default), or only sets minimumNodes
   --seeds N               how many seeds, default 200 (1 with --seed)
   --seed S                the first seed, default 1
-  --machines N            from 2 to 9; by default the seed chooses, as for the next three
-  --disks yes|no          a directory and durable groups
+  --machines N            from 2 to 9; by default the seed chooses, as for the next seven
+  --disks yes|no          a directory for each node
+  --durable yes|no        with disks: whether the groups are durable
+  --restarts KIND         ${restartKinds.join(', ')}: a process has the last one's address, a new port, or a new container
+  --firewall KIND         ${firewallKinds.join(', ')}: what a cut does to connections
+  --non-voter yes|no      one more machine holds replicas without a vote
   --names fixed|new       whether a machine's processes all have one name
   --faults A,B            some of: ${Object.keys(faults).join(', ')}
   --leases                the processes also read under leases; adds the faults ${Object.keys(leaseFaults).join(', ')}
-  --excuse-amnesia        only counts what follows when machines without any memory cannot reach the others
   --timelines N           prints the timelines of the first N seeds that fail, default 1
   --verbose               prints every fact, failed call and line of the logs
   --stop                  ends at the first violation
@@ -27,10 +32,13 @@ const { values } = readCommandLine(usage, {
   seed: { type: 'string' },
   machines: { type: 'string' },
   disks: { type: 'string' },
+  durable: { type: 'string' },
+  restarts: { type: 'string' },
+  firewall: { type: 'string' },
+  'non-voter': { type: 'string' },
   names: { type: 'string' },
   faults: { type: 'string' },
   leases: { type: 'boolean', default: false },
-  'excuse-amnesia': { type: 'boolean', default: false },
   timelines: { type: 'string', default: '1' },
   verbose: { type: 'boolean', default: false },
   stop: { type: 'boolean', default: false },
@@ -42,12 +50,21 @@ function oneOf<const Word extends string>(name: string, text: string, words: rea
   return word;
 }
 
+function isChosen(name: 'disks' | 'durable' | 'non-voter'): boolean | undefined {
+  const text = values[name];
+  return text === undefined ? undefined : oneOf(name, text, ['yes', 'no']) === 'yes';
+}
+
 function readChoices(): Choices {
-  const { setup, machines, disks, names, leases } = values;
+  const { setup, machines, restarts, firewall, names, leases } = values;
   return {
     setup: oneOf('setup', setup, ['voters', 'minimum']),
     machines: machines === undefined ? undefined : Number(oneOf('machines', machines, [...'23456789'])),
-    disks: disks === undefined ? undefined : oneOf('disks', disks, ['yes', 'no']) === 'yes',
+    disks: isChosen('disks'),
+    durable: isChosen('durable'),
+    nonVoter: isChosen('non-voter'),
+    restarts: restarts === undefined ? undefined : oneOf('restarts', restarts, restartKinds),
+    firewall: firewall === undefined ? undefined : oneOf('firewall', firewall, firewallKinds),
     fixedNames: names === undefined ? undefined : oneOf('names', names, ['fixed', 'new']) === 'fixed',
     faults: values.faults?.split(',').map((name) => oneOf('faults', name, Object.keys(faultsWith(leases)))),
     leases,
@@ -55,10 +72,10 @@ function readChoices(): Choices {
 }
 
 function replayOf(seed: number): string {
-  const fixed = (['setup', 'machines', 'disks', 'names', 'faults'] as const).flatMap((name) =>
-    values[name] === undefined ? [] : `--${name} ${values[name]}`,
-  );
-  const flags = (['leases', 'excuse-amnesia'] as const).flatMap((name) => (values[name] ? `--${name}` : []));
+  const fixed = (
+    ['setup', 'machines', 'disks', 'durable', 'restarts', 'firewall', 'non-voter', 'names', 'faults'] as const
+  ).flatMap((name) => (values[name] === undefined ? [] : `--${name} ${values[name]}`));
+  const flags = values.leases ? ['--leases'] : [];
   return `replay: npm run verify -- history ${[...fixed, ...flags].join(' ')} --seed ${seed}   (--verbose adds the full logs)`;
 }
 
@@ -71,11 +88,13 @@ const { choices, first, seeds, timelines } = understood(usage, () => ({
 
 const progress = openProgress(seeds);
 const seedsByTitle = new Map<string, number[]>();
+const tally = new Tally(excuses);
 const totals = { seeds: 0, failed: 0, writes: 0, grants: 0, reads: 0, quietReads: 0 };
 for (let seed = first; seed < first + seeds && !(values.stop && totals.failed > 0); seed++) {
-  const { world, problems: all, quietReads } = await play(seed, choices);
-  const problems = all.filter(({ isAfterAmnesia }) => !(isAfterAmnesia && values['excuse-amnesia']));
-  for (const title of new Set(all.map(titleOf))) seedsByTitle.set(title, [...(seedsByTitle.get(title) ?? []), seed]);
+  const { world, problems, excused, quietReads } = await play(seed, choices);
+  tally.add(`seed ${seed}`, excused);
+  for (const title of new Set(problems.map(({ property }) => property)))
+    seedsByTitle.set(title, [...(seedsByTitle.get(title) ?? []), seed]);
   totals.seeds += 1;
   totals.writes += world.facts.filter(({ kind }) => kind === 'wrote').length;
   totals.grants += world.facts.filter(({ kind }) => kind === 'granted').length;
@@ -87,7 +106,7 @@ for (let seed = first; seed < first + seeds && !(values.stop && totals.failed > 
   const lines = [
     `seed ${seed}: ${describe(world.plan)}`,
     ...(isTold ? timelineOf({ world, problems }, values.verbose) : []),
-    ...firstOfEach(problems).map((each) => `  ${titleOf(each)} at ${(each.at / 1000).toFixed(3)} s: ${each.detail}`),
+    ...firstOfEach(problems).map((each) => `  ${each.property} at ${(each.at / 1000).toFixed(3)} s: ${each.detail}`),
     replayOf(seed),
   ];
   if (hasFailed || isTold) progress.say(`${lines.join('\n')}\n`, process.stdout);
@@ -96,6 +115,7 @@ for (let seed = first; seed < first + seeds && !(values.stop && totals.failed > 
 progress.close();
 for (const [title, list] of [...seedsByTitle].sort())
   console.log(`${String(list.length).padStart(6)}  ${title}: ${list.slice(0, 20).join(' ')}`);
+for (const line of tally.summary()) console.log(line);
 console.log(`${totals.seeds} seeds, ${totals.writes} confirmed writes, ${totals.grants} grants of the lock`);
 if (values.leases) console.log(`${totals.reads} reads with a lease, ${totals.quietReads} of them without a message`);
 console.log(totals.failed === 0 ? 'no violation' : `${totals.failed} seeds with violations`);

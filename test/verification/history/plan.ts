@@ -3,6 +3,11 @@ import type { NetworkConditions } from '../../../actors/testkit/index.js';
 import { chance, integer, pick, type SimulationRandom, shuffled } from '../../../transport/simulation/random.js';
 import type { Setup } from './facts.js';
 
+/** Where a machine's next process runs: at the same address, at a new port, or at a new address in a new container. */
+export const restartKinds = ['address', 'port', 'container'] as const;
+/** What a partition does to connections: nothing gets an answer, new ones are refused, or open ones are reset too. */
+export const firewallKinds = ['drops', 'rejects', 'resets'] as const;
+
 /** What the command line can fix. The seed chooses what is left out. */
 export interface Choices {
   /** `voters` states the number of machines. `minimum` only asks for a majority of them with `minimumNodes`. */
@@ -10,6 +15,12 @@ export interface Choices {
   readonly machines?: number | undefined;
   readonly disks?: boolean | undefined;
   readonly fixedNames?: boolean | undefined;
+  /** With disks: whether all groups are durable, or none. */
+  readonly durable?: boolean | undefined;
+  readonly restarts?: Plan['restarts'] | undefined;
+  readonly firewall?: Plan['firewall'] | undefined;
+  /** With voters: whether one more machine holds replicas without a vote. */
+  readonly nonVoter?: boolean | undefined;
   /** The names of the faults to choose from. */
   readonly faults?: readonly string[] | undefined;
   /** The processes also read under leases, and there are more kinds of faults. */
@@ -20,6 +31,12 @@ export interface Choices {
 export interface Plan extends Setup {
   /** False if each process has a new name, as by default. */
   readonly hasFixedNames: boolean;
+  readonly restarts: (typeof restartKinds)[number];
+  readonly firewall: (typeof firewallKinds)[number];
+  /** True if what a process has sent into a partition may arrive after its death. */
+  readonly hasLatePackets: boolean;
+  /** A voter's machine and the spare. Each can replace the other, with the same program, and the same name if that is fixed. */
+  readonly twins: readonly [string, string];
   /** The machines that hold the group `few`. */
   readonly few: readonly string[];
   readonly network: Partial<NetworkConditions>;
@@ -39,20 +56,31 @@ export function planOf(random: SimulationRandom, choices: Choices): Plan {
     machines: pick(random, [3, 3, 3, 3, 5, 5, 2, 4]),
     disks: chance(random, 0.5),
     fixedNames: chance(random, 0.7),
+    durable: pick<string[]>(random, [['map', 'all', 'few'], ['map', 'all', 'few'], ['map'], [], []]),
+    restarts: pick(random, ['address', 'address', ...restartKinds, 'port'] as const),
+    firewall: pick(random, ['drops', ...firewallKinds] as const),
+    nonVoter: chance(random, 0.25),
   };
   const machines = [...'abcdefghi'].slice(0, choices.machines ?? drawn.machines);
   const hasDisks = choices.disks ?? drawn.disks;
-  const few = shuffled(random, machines)
+  const isDurable = (group: string): boolean => hasDisks && (choices.durable ?? drawn.durable.includes(group));
+  const nonVoters = choices.setup === 'voters' && (choices.nonVoter ?? drawn.nonVoter) ? ['n'] : [];
+  const twins = [pick(random, machines), 'x'] as const;
+  const few = [...nonVoters, ...shuffled(random, machines)]
     .slice(0, integer(random, 1, Math.ceil(machines.length / 2)))
+    .flatMap((machine) => (machine === twins[0] ? twins : machine))
     .sort();
   return {
     machines,
+    spares: [twins[1]],
+    nonVoters,
+    twins,
     hasVoters: choices.setup === 'voters',
     hasDisks,
     groups: [
-      { name: 'map', isDurable: hasDisks },
-      { name: 'all', isDurable: hasDisks },
-      { name: 'few', isDurable: hasDisks, members: few },
+      { name: 'map', isDurable: isDurable('map') },
+      { name: 'all', isDurable: isDurable('all') },
+      { name: 'few', isDurable: isDurable('few'), members: few },
     ],
     notice,
     bound,
@@ -60,15 +88,24 @@ export function planOf(random: SimulationRandom, choices: Choices): Plan {
     few,
     network: { loss: pick(random, [0, 0, 0.01]), delay: [0.1, pick(random, [1, 1, 10])] },
     idleMax: pick(random, [0, 0, 5000]),
+    restarts: choices.restarts ?? drawn.restarts,
+    firewall: choices.firewall ?? drawn.firewall,
+    hasLatePackets: chance(random, 0.6),
     hasLeases: choices.leases ?? false,
   };
 }
 
 /** The plan in one line. */
-export function describe({ machines, hasVoters, hasDisks, hasFixedNames, few, network, idleMax }: Plan): string {
+export function describe(plan: Plan): string {
+  const { machines, nonVoters = [], hasVoters, hasDisks, hasFixedNames, few, network, idleMax } = plan;
+  const durable = plan.groups.flatMap(({ name, isDurable }) => (isDurable ? name : []));
   return [
     `${machines.length} machines with ${hasVoters ? 'voters' : 'minimumNodes'}`,
-    hasDisks ? 'disks' : 'no disks',
+    ...nonVoters.map((machine) => `${machine} without a vote`),
+    hasDisks ? `disks (durable: ${durable.join(' ') || 'none'})` : 'no disks',
+    plan.restarts === 'address' ? 'fixed addresses' : `a new ${plan.restarts} for each process`,
+    `a firewall that ${plan.firewall}`,
+    ...(plan.hasLatePackets ? ['late packets'] : []),
     hasFixedNames ? 'fixed names' : 'a new name for each process',
     `'few' on ${few.join(' ')}`,
     `first calls within ${idleMax} ms`,

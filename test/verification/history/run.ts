@@ -2,9 +2,11 @@
 import { inspect } from 'node:util';
 import { lease } from '../../../lib/trace/properties/lease.js';
 import { createRandom, fork } from '../../../transport/simulation/random.js';
-import { type Violation, violationsIn } from './checker.js';
+import type { Excused } from '../excusing/tally.js';
+import { judge } from './checker.js';
 import { only } from './facts.js';
 import { faultNames, storm } from './faults.js';
+import type { Violation } from './findings.js';
 import { type Choices, planOf } from './plan.js';
 import { World } from './world.js';
 
@@ -19,6 +21,7 @@ export interface Played {
   readonly world: World;
   /** In the order of their times. */
   readonly problems: readonly Problem[];
+  readonly excused: readonly Excused[];
   /** The reads that were answered under a lease, and so without a message. */
   readonly quietReads: number;
 }
@@ -33,27 +36,18 @@ export async function play(
   const world = await World.open(seed, planOf(fork(random), choices), random);
   const { domain, facts, plan } = world;
   const problems: Problem[] = [];
-  const broke = (at: number, detail: string) => problems.push({ property: 'RUNS', at, detail, isAfterAmnesia: false });
+  const broke = (at: number, detail: string) => problems.push({ property: 'RUNS', at, detail });
   await course(world).catch((error: unknown) => broke(domain.now, inspect(error)));
   world.tell('finished', {});
-  problems.push(...excusing(world.rejectedAt, violationsIn(facts, plan)));
+  const { violations, excused } = judge(facts, plan);
+  problems.push(...violations);
   for (const { process, how, at } of only(facts, 'ended')) if (how === 'failed') broke(at, `${process} ends by itself`);
   for (const line of domain.log) if (line.includes('a bug in the protocol:')) broke(parseFloat(line), line);
   for (const { sentence: detail, events } of lease(domain.trace, true).violations)
-    problems.push({ property: 'LEASE', at: (events.at(-1)?.t ?? 0) / 1e6, detail, isAfterAmnesia: false });
+    problems.push({ property: 'LEASE', at: (events.at(-1)?.t ?? 0) / 1e6, detail });
   const quietReads = domain.trace.filter((record) => record.e === 'leased' && record.pos !== undefined).length;
   // frees the memory
   world.running.clear();
   for (const node of domain.nodes) domain.crash(node);
-  return { world, quietReads, problems: problems.sort((one, other) => one.at - other.at) };
-}
-
-/**
- * A rejected connection passes for the end of a process, and so may cost confirmed writes: that is a known limit. Reads
- * under a lease have to stay right as long as none is lost.
- */
-function excusing(rejectedAt: number, violations: readonly Violation[]): Violation[] {
-  const isLost = violations.some(({ property }) => property === 'KEPT');
-  const isExcused = ({ property, at }: Violation) => at >= rejectedAt && (isLost || property !== 'LATEST');
-  return violations.map((violation) => (isExcused(violation) ? { ...violation, isAfterAmnesia: true } : violation));
+  return { world, quietReads, excused, problems: problems.sort((one, other) => one.at - other.at) };
 }

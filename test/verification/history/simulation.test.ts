@@ -11,6 +11,9 @@ import type { Cuts, World } from './world.js';
 const links = (...pairs: string[]): Cuts =>
   pairs.flatMap(([one = '', other = '']) => [[one, other] as const, [other, one] as const]);
 
+/** What the courses below assume. */
+const plain = { machines: 3, disks: false, restarts: 'address', firewall: 'drops', nonVoter: false } as const;
+
 async function begin(world: World): Promise<void> {
   for (const machine of world.plan.machines) {
     world.start(machine);
@@ -77,7 +80,7 @@ function expectOneHistory(t: ExecutionContext, played: Played): void {
 for (const setup of ['minimum', 'voters'] as const) {
   for (const [title, course] of Object.entries(courses)) {
     test.serial(`one history with ${setup}: ${title}`, async (t) => {
-      expectOneHistory(t, await play(2, { setup, machines: 3, disks: false, fixedNames: true }, course));
+      expectOneHistory(t, await play(2, { ...plain, setup, fixedNames: true }, course));
     });
   }
 }
@@ -92,7 +95,7 @@ for (const [seed, disks] of [
 }
 
 test.serial('reads under a lease stay right through a rejection and a sleep', async (t) => {
-  const played = await play(2, { setup: 'minimum', machines: 3, disks: false, leases: true }, async (world) => {
+  const played = await play(2, { ...plain, setup: 'minimum', leases: true }, async (world) => {
     for (const machine of world.plan.machines) world.start(machine);
     await world.dwell();
     for (const name of ['reject', 'sleep']) {
@@ -105,7 +108,7 @@ test.serial('reads under a lease stay right through a rejection and a sleep', as
 });
 
 test.serial('a voter leaves a domain that still listens for the third', async (t) => {
-  const played = await play(2, { setup: 'voters', machines: 3, disks: false }, async (world) => {
+  const played = await play(2, { ...plain, setup: 'voters' }, async (world) => {
     for (const machine of ['a', 'b']) world.start(machine);
     await world.wait(5000, () => [...world.running.values()].every(({ size }) => size === 2));
     await world.stop(['a', 'b']);

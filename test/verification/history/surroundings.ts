@@ -11,6 +11,8 @@ export interface Surroundings {
   readonly random: SimulationRandom;
   readonly now: () => number;
   readonly tell: <Kind extends keyof Fields>(kind: Kind, fields: Fields[Kind]) => void;
+  /** True if the process has logged an error with this word. */
+  readonly hasLogged: (word: string) => boolean;
   /** Takes the error of a call that failed. */
   readonly fail: (group: string, error: unknown) => void;
 }

@@ -10,11 +10,6 @@ export function firstOfEach(problems: readonly Problem[]): Problem[] {
   return problems.filter((problem) => problems.find(({ property }) => property === problem.property) === problem);
 }
 
-/** The name of a problem's property, with its mark. */
-export function titleOf({ property, isAfterAmnesia }: Problem): string {
-  return isAfterAmnesia ? `${property} after amnesia` : property;
-}
-
 function networkText(cuts: Fact<'network'>['cuts']): string {
   const links = cuts.flatMap(([from, to]) => {
     if (!cuts.some(([one, other]) => one === to && other === from)) return `${from}>${to}`;
@@ -27,6 +22,8 @@ function textOf(fact: Fact): string {
   switch (fact.kind) {
     case 'network':
       return networkText(fact.cuts);
+    case 'forwarder':
+      return `connections to ${fact.machine} are ${fact.refuses ? 'refused' : 'accepted'}`;
     case 'wiped':
       return `the disk of ${fact.machine} is wiped`;
     case 'forced':
@@ -43,6 +40,10 @@ function textOf(fact: Fact): string {
       return `${fact.process} read '${fact.group}'`;
     case 'leased':
       return `${fact.process} read ${fact.about ?? 'all'} of '${fact.group}' under a lease, and saw ${fact.saw.length}`;
+    case 'setAside':
+      return `${fact.process} has set ${fact.writes.length} writes aside`;
+    case 'explained':
+      return `${fact.process} explains '${fact.group}': ${fact.waiting.join('; ')}`;
     case 'granted':
     case 'released':
       return `${fact.process} ${fact.kind} '${fact.lock}' ${fact.fence}`;
@@ -77,7 +78,7 @@ const seconds = (at: number): string => (at / 1000).toFixed(3);
 
 /** What happened, in seconds. The short form has the nodes' warnings, and ends with the first problem. */
 export function timelineOf(
-  { world: { facts, notes, domain }, problems }: Omit<Played, 'quietReads'>,
+  { world: { facts, notes, domain }, problems }: Pick<Played, 'world' | 'problems'>,
   isFull: boolean,
 ): string[] {
   const logged = domain.log
@@ -91,7 +92,7 @@ export function timelineOf(
     ...notes.filter(({ isDetail }) => isFull || !isDetail),
     ...(isFull ? facts.map((fact) => ({ at: fact.at, text: textOf(fact) })) : briefly(facts)),
     ...logged,
-    ...firstOfEach(problems).map((problem) => ({ at: problem.at, text: `!! ${titleOf(problem)}: ${problem.detail}` })),
+    ...firstOfEach(problems).map((problem) => ({ at: problem.at, text: `!! ${problem.property}: ${problem.detail}` })),
   ]
     .filter(({ at }) => at <= end)
     .sort((one, other) => one.at - other.at)

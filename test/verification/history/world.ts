@@ -1,14 +1,14 @@
 /** The machines of one run, their network and their supervisors. Each deed to them is written down as a fact. */
 import { domain as domainOf, leaveDomain } from '../../../actors/index.js';
 import { testDomain, type TestDomain, type TestNode } from '../../../actors/testkit/index.js';
-import { fork, integer, type SimulationRandom } from '../../../transport/simulation/random.js';
-import { haveSlept } from '../../harness/simulated-faults.js';
+import { schedule } from '../../../transport/simulation/event-queue.js';
+import { chance, fork, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
+import { forward, haveSlept, keepLatePackets, type LatePackets, rejectInCuts } from '../../harness/simulated-faults.js';
 import { Caller } from './caller.js';
 import type { Surroundings } from './surroundings.js';
 import { Conditions } from './conditions.js';
-import type { Fact, Fields } from './facts.js';
+import { type Fact, failureBy, type Fields } from './facts.js';
 import type { Plan } from './plan.js';
-import type { Reader } from './reader.js';
 
 /** Directions that carry nothing. */
 export type Cuts = Fields['network']['cuts'];
@@ -16,6 +16,9 @@ export type Cuts = Fields['network']['cuts'];
 /** A process that runs. */
 export interface Running {
   readonly process: string;
+  /** The name of its node. */
+  readonly name: string;
+  readonly started: number;
   readonly node: TestNode<void>;
   /** The number of nodes in its latest view of the domain, and the number of views that it has seen. */
   size: number;
@@ -23,7 +26,9 @@ export interface Running {
   isStopping: boolean;
   /** By group: when its latest confirmed write began. */
   readonly wrote: Map<string, number>;
-  reader?: Reader;
+  caller?: Caller;
+  /** What it has sent into the present partition. */
+  late?: LatePackets;
 }
 
 /** A supervisor kills a process that has not stopped after so many milliseconds. */
@@ -37,31 +42,47 @@ export class World {
   /** By machine. */
   readonly running = new Map<string, Running>();
   cuts: Cuts = [];
-  /** When a firewall first rejected the connections to a living node. */
-  rejectedAt = Infinity;
+  /** The machines in service, with or without a vote. */
+  machines: readonly string[];
   domain!: TestDomain<void>;
   /** The writes of which any process has learned, and the latest of them in each group. */
   readonly #known = new Set<string>();
   readonly #latest = new Map<string, string>();
   readonly #starts = new Map<string, number>();
+  /** By machine: the number of the first process since its last reboot. */
+  readonly #systems = new Map<string, number>();
+  /** By machine: removes its forwarder. */
+  readonly #forwarders = new Map<string, () => void>();
+  /** What dead processes have sent into the present partition. */
+  readonly #late: LatePackets[] = [];
+  /** The options of the process that starts next. */
+  readonly #options: { weights?: number | undefined } = {};
 
   private constructor(
     readonly plan: Plan,
     readonly random: SimulationRandom,
-  ) {}
+  ) {
+    this.machines = [...plan.machines, ...(plan.nonVoters ?? [])];
+  }
 
   /** A world in which nothing runs yet. */
   static async open(seed: number, plan: Plan, random: SimulationRandom): Promise<World> {
     const world = new World(plan, random);
     const size = plan.hasVoters ? { voters: plan.machines.length } : { minimumNodes: world.majority };
-    const groups = { ...size, ...(plan.hasDisks && { directory: 'data' }) };
+    const groups = Object.assign(world.#options, size, plan.hasDisks && { directory: 'data' });
     world.domain = await testDomain<void>({ seed, nodes: [], network: plan.network, groups, spawn: () => undefined });
     world.domain.simulation.preemption = 1 / 16;
+    if (plan.firewall !== 'drops') rejectInCuts(world.domain, plan.firewall === 'resets');
     return world;
   }
 
   get majority(): number {
     return Math.floor(this.plan.machines.length / 2) + 1;
+  }
+
+  /** The machines in service that vote. */
+  get voters(): string[] {
+    return this.machines.filter((machine) => !this.plan.nonVoters?.includes(machine));
   }
 
   tell<Kind extends keyof Fields>(kind: Kind, fields: Fields[Kind]): void {
@@ -75,15 +96,36 @@ export class World {
   /** Starts a process, unless the machine has one. */
   start(machine: string): void {
     if (this.running.has(machine)) return;
+    // a node that has given up may still be closing
+    if (this.domain.nodes.some(({ name }) => name === machine)) this.domain.crash(machine);
     const number = (this.#starts.get(machine) ?? 0) + 1;
     this.#starts.set(machine, number);
     const process = `${machine}${number}`;
-    const name = this.plan.hasFixedNames ? machine : `${machine}-${integer(this.random, 10, 99)}${number}`;
-    this.tell('started', { process, machine });
-    const node = this.domain.startApart(machine, name);
-    const one: Running = { process, node, size: 0, views: 0, isStopping: false, wrote: new Map() };
+    const { hasFixedNames, twins, restarts, nonVoters } = this.plan;
+    const role = machine === twins[1] ? twins[0] : machine;
+    const name = hasFixedNames ? role : `${machine}-${integer(this.random, 10, 99)}${number}`;
+    const isContained = restarts === 'container' || (restarts === 'address' && chance(this.random, 0.5));
+    const system = isContained ? number : (this.#systems.get(machine) ?? number);
+    const port = restarts === 'address' ? {} : { port: number };
+    this.#systems.set(machine, system);
+    this.#options.weights = nonVoters?.includes(machine) ? 0 : undefined;
+    this.tell('started', { process, machine, name, system, ...port });
+    const node = this.domain.startApart(machine, name, { ...port, isSameSystem: system < number });
+    const one: Running = {
+      process,
+      name,
+      node,
+      started: this.domain.now,
+      size: 0,
+      views: 0,
+      isStopping: false,
+      wrote: new Map(),
+    };
     this.running.set(machine, one);
-    const end = (): void => void (one.isStopping || this.#end(machine, one, 'failed'));
+    const end = (): void => {
+      if (one.isStopping || this.running.get(machine) !== one) return;
+      this.#end(machine, one, failureBy(this.#errorsOf(machine, one)));
+    };
     let seen = '';
     domainOf(node.system).views.subscribe({
       next: ({ nodes }) => {
@@ -96,7 +138,11 @@ export class World {
       error: end,
       complete: end,
     });
-    one.reader = new Caller(node.system, this.#surroundings(machine, one)).reader;
+    one.caller = new Caller(node.system, this.#surroundings(machine, one));
+  }
+
+  #errorsOf(machine: string, { started }: Running): string[] {
+    return this.domain.log.filter((line) => line.includes(` ${machine} error `) && parseFloat(line) >= started);
   }
 
   /** A process that has ended is told nothing. */
@@ -114,13 +160,14 @@ export class World {
         if ('write' in fields) one.wrote.set(fields.group, fields.asked);
         if (runs() && this.plan.hasLeases) this.#aimReads(fields);
       },
+      hasLogged: (word) => this.#errorsOf(machine, one).some((line) => line.includes(word)),
       fail: (group, error) => void (runs() && this.note(`${process} fails at '${group}': ${String(error)}`, true)),
     };
   }
 
   /** All processes read a write when the first replica shows it, when the first read has seen it, and at its confirmation. */
   #aimReads(fields: Fields[keyof Fields]): void {
-    if (!('group' in fields)) return;
+    if (!('group' in fields) || 'writes' in fields || 'waiting' in fields) return;
     const { group } = fields;
     const [occasion, write] =
       'write' in fields
@@ -131,12 +178,13 @@ export class World {
     if (write === undefined || this.#known.has(`${occasion} ${write}`)) return;
     this.#known.add(`${occasion} ${write}`);
     if (occasion === 'wrote') this.#latest.set(group, write);
-    for (const { node, reader } of this.running.values()) if (!node.isPaused) reader?.readSoon(group, write);
+    for (const { node, caller } of this.running.values()) if (!node.isPaused) caller?.reader.readSoon(group, write);
   }
 
   #end(machine: string, one: Running, how: Fields['ended']['how']): void {
     if (this.running.get(machine) !== one) return;
     this.running.delete(machine);
+    if (one.late) this.#late.push(one.late);
     this.tell('ended', { process: one.process, how });
   }
 
@@ -151,6 +199,7 @@ export class World {
     this.kill(machine);
     if (!this.#starts.has(machine)) return;
     this.note(`${machine} loses power`);
+    this.#systems.delete(machine);
     this.domain.losePower(machine);
   }
 
@@ -189,7 +238,7 @@ export class World {
     this.tell('thawed', { process: one.process });
     haveSlept(this.domain, machine, slept);
     // these reads come before the node has run a timer or read a packet
-    for (const [group, write] of this.#latest) one.reader?.read(group, write);
+    for (const [group, write] of this.#latest) one.caller?.reader.read(group, write);
     this.domain.resume(machine);
   }
 
@@ -199,6 +248,42 @@ export class World {
     this.domain.simulation.cutOnly(cuts);
     this.cuts = cuts;
     this.tell('network', { cuts });
+    if (this.plan.hasLatePackets) this.#retransmit();
+  }
+
+  /** The systems of dead processes try again, after their back-off, to send what the last partition has stopped. */
+  #retransmit(): void {
+    const { domain, random } = this;
+    for (const late of this.#late.splice(0)) {
+      const [delay, spread] = [pick(random, [0, 200, 800, 1500]), pick(random, [0, 0, 300, 2000])];
+      const count = pick(random, [1, 5, Infinity]);
+      this.note(`late packets come in ${delay} ms, for ${spread} ms`);
+      schedule(domain.simulation.agenda, domain.simulation.now + delay, () => late.deliver(spread, count));
+    }
+    for (const [machine, one] of this.running) {
+      one.late?.discard();
+      one.late = keepLatePackets(domain, machine);
+    }
+  }
+
+  /** Puts a forwarder before the machine, or takes it away. */
+  setForwarder(machine: string, does?: 'accepts' | 'refuses'): void {
+    this.#forwarders.get(machine)?.();
+    if (this.#forwarders.delete(machine) || does) this.tell('forwarder', { machine, refuses: does === 'refuses' });
+    if (does === undefined) return;
+    this.#forwarders.set(machine, forward(this.domain, machine, does));
+  }
+
+  /** An operator has the running nodes go on. */
+  async force(): Promise<void> {
+    const nodes = [...this.running.values()];
+    this.tell('forced', { machines: [...this.running.keys()] });
+    let isOver = false;
+    void domainOf(pick(this.random, nodes).node.system)
+      .forceOn(nodes.map(({ name }) => name))
+      .catch((error: unknown) => this.note(`forceOn fails: ${String(error)}`))
+      .finally(() => (isOver = true));
+    await this.wait(this.plan.bound, () => isOver);
   }
 
   /** Lets so many milliseconds pass, or fewer if the condition comes true. */
@@ -210,8 +295,8 @@ export class World {
     await domain.simulation.settle();
   }
 
-  /** If a majority runs and can talk, waits until its members have written to each group, or the bound is over. */
-  async dwell(): Promise<void> {
+  /** If a majority runs and can talk, waits until its members have written to each group, or the bound is over. False if it is. */
+  async dwell(): Promise<boolean> {
     const { plan, running } = this;
     const conditions = new Conditions(this.facts, plan);
     const present = conditions.stretches.at(-1);
@@ -219,9 +304,13 @@ export class World {
     const since = this.domain.now;
     const writes = (machine: string): boolean =>
       plan.groups.every(
-        ({ name, members = plan.machines }) =>
+        ({ name, members = conditions.machines }) =>
           !members.includes(machine) || (running.get(machine)?.wrote.get(name) ?? -1) > since,
       );
-    if (majorities.length > 0) await this.wait(plan.bound + 1, () => majorities.some((each) => each.every(writes)));
+    const isOver = (): boolean => majorities.length === 0 || majorities.some((each) => each.every(writes));
+    await this.wait(plan.bound + 1, isOver);
+    if (isOver()) return true;
+    for (const { node, caller } of running.values()) if (!node.isPaused) caller?.explain();
+    return false;
   }
 }

@@ -5,7 +5,7 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { start } from 'nact';
-import { domain, groups, leaveDomain, tcp } from 'nact-groups';
+import { domain, groups, leaveDomain, tcp, udpMulticast } from 'nact-groups';
 import { lock, sharedMap } from 'nact-groups/toolkit';
 import winston from 'winston';
 import {
@@ -17,24 +17,24 @@ import {
   type SimulationRandom,
 } from '../../../../transport/simulation/random.js';
 import { monotonic } from '../../../harness/waiting.js';
-import { changeOf } from '../../../verification/history/facts.js';
+import { changeOf, failureBy, writesIn } from '../../../verification/history/facts.js';
 import { group, type Settings, type Told } from './told.js';
 
 /** A busy machine that keeps this process waiting for so many milliseconds has frozen it. */
 const stallMin = 600;
 const briefly = { timeout: 2000 };
 
-const { process: me, seed, began, listen, seeds, options } = JSON.parse(process.argv[2] ?? '') as Settings;
+const { process: me, seed, began, mesh, durable, options } = JSON.parse(process.argv[2] ?? '') as Settings;
 const now = (): number => monotonic() - began;
 /** The id of the node when it was told to halt in its next incarnation. */
 let haltsAfter: string | undefined;
+const errors: string[] = [];
 const logger = winston.createLogger({
   format: winston.format.printf(logLine),
   transports: [new winston.transports.Stream({ stream: process.stderr })],
 });
 tell('loaded', {});
-const system = start(groups({ ...options, logger, transport: tcp({ listen, seeds }) }));
-const durable = options.directory !== undefined;
+const system = start(groups({ ...options, logger, transport: mesh ? tcp(mesh) : udpMulticast({ interface: 'eth0' }) }));
 const map = sharedMap<number>(system, group, { durable });
 const counts = sharedMap<number>(system, 'counts', { durable });
 const door = lock(system, 'door');
@@ -51,6 +51,7 @@ function tell<Kind extends keyof Told>(event: Kind, fields: Omit<Told[Kind], 'pr
  * That moment is too short for a partition from outside, so the process can wait there.
  */
 function logLine({ level, message, ...fields }: winston.Logform.TransformableInfo): string {
+  if (level === 'error') errors.push(String(message));
   if (haltsAfter !== undefined && domain(system).self !== haltsAfter) {
     haltsAfter = undefined;
     tell('halts', {});
@@ -73,6 +74,8 @@ function show(): void {
   const change = changeOf(shown, keys);
   shown = keys;
   if (change) tell('shows', { group, ...change });
+  if (change?.lost.length && errors.some((line) => line.includes('setAside')))
+    tell('setAside', { group, writes: writesIn(domain(system).setAside) });
 }
 
 async function useMap(asked: number, random: SimulationRandom): Promise<void> {
@@ -112,14 +115,21 @@ process.once('SIGTERM', () => {
   isStopping = true;
   void leaveDomain(system).then(() => process.exit(0));
 });
-const fail = (): void => void (isStopping || process.exit(1));
+function fail(): void {
+  if (isStopping) return;
+  tell('fails', { how: failureBy(errors) });
+  process.exit(1);
+}
 domain(system).views.subscribe({
   next: ({ nodes }) => tell('oldest', { address: nodes[0]?.address ?? '' }),
   error: fail,
   complete: fail,
 });
 createInterface({ input: process.stdin })
-  .on('line', (line) => (haltsAfter = line === 'halt' ? domain(system).self : undefined))
+  .on('line', (line) => {
+    if (line === 'explain') tell('explained', { group, waiting: map.explain().waiting });
+    else haltsAfter = line === 'halt' ? domain(system).self : undefined;
+  })
   .on('close', () => process.exit(1));
 
 map.changes.subscribe({ next: show, error: () => undefined });

@@ -6,21 +6,18 @@ import type { Told } from './told.js';
 export type Count = Told['counted'] & { readonly at: number };
 
 /**
- * The first increment that contradicts an earlier one. Without disks a counter may begin anew, so an increment binds
- * the later ones only while its process runs.
+ * The increments that contradict earlier ones, each with these. A counter in memory may begin anew, so there an increment
+ * binds the later ones only while its process runs.
  */
-export function miscountIn(
-  given: readonly Count[],
-  conditions: Conditions,
-): { at: number; detail: string } | undefined {
+export function miscountsIn(given: readonly Count[], conditions: Conditions): (Count & { rivals: Count[] })[] {
   const counts = given.toSorted((one, other) => one.at - other.at);
   const binds = ({ process }: Count, at: number): boolean =>
-    conditions.setup.hasDisks || conditions.incarnationOf(process).leaves > at;
-  for (const [i, { process, count, asked, at }] of counts.entries()) {
-    const rival = counts
+    conditions.setup.groups.some(({ isDurable }) => isDurable) || conditions.incarnationOf(process).leaves > at;
+  return counts.flatMap((later, i) => {
+    const { count, asked, at } = later;
+    const rivals = counts
       .slice(0, i)
-      .find((other) => (other.count === count || (other.count > count && other.at < asked)) && binds(other, at));
-    if (rival) return { at, detail: `${process} counts ${count}, after ${rival.process} has counted ${rival.count}` };
-  }
-  return undefined;
+      .filter((other) => (other.count === count || (other.count > count && other.at < asked)) && binds(other, at));
+    return rivals.length > 0 ? { ...later, rivals } : [];
+  });
 }

@@ -3,7 +3,7 @@
  * the run mends them afterwards.
  */
 import { between, chance, integer, pick, shuffled } from '../../../../transport/simulation/random.js';
-import type { Cuts, Deployment } from './deployment.js';
+import type { Cuts, Deployment, Layout } from './deployment.js';
 
 /** A scenario for the black box. */
 export interface Course {
@@ -12,6 +12,8 @@ export interface Course {
   readonly did: string;
   /** True if it begins with no process running. Otherwise all machines run and write. */
   readonly isCold?: true;
+  /** By default the seed chooses between UDP and TCP. */
+  readonly transport?: Layout['transport'];
   play(d: Deployment): Promise<void>;
 }
 
@@ -136,6 +138,71 @@ const restartInCut: Course = {
   },
 };
 
+/**
+ * A minority is cut off, and the others write. One of those crashes, and comes back on the minority's side, where the
+ * last bytes of its dead process may still arrive.
+ */
+async function changeSides(d: Deployment): Promise<void> {
+  const oldest = d.oldest ?? 'a';
+  const rest = others(d, [oldest]);
+  const [machine = '', ...stale] = rest.toSpliced(pick(d.random, [0, 1, 1]), 0, oldest).slice(0, d.majority);
+  cutAround(d, stale);
+  await Promise.all([d.dwell(), d.wait(between(d.random, 1800, 2600))]);
+  await d.kill(machine);
+  // the new process hears nobody while it loads
+  cutWhere(d, (from, to) => [from, to].includes(machine) || stale.includes(from) !== stale.includes(to));
+  await d.start(machine);
+  cutAround(d, [...stale, machine]);
+  await d.dwell();
+}
+
+const restartInMovingCut: Course = {
+  name: 'history-changing-sides',
+  did: 'a voter writes on one side of a cut, crashes, and restarts on the other side',
+  async play(d) {
+    await linger(d);
+    await changeSides(d);
+  },
+};
+
+const rejecting: Course = {
+  name: 'history-reject',
+  did: 'the same behind firewalls that refuse or reset connections',
+  async play(d) {
+    d.firewall = pick(d.random, ['rejects', 'rejects', 'resets'] as const);
+    await changeSides(d);
+  },
+};
+
+const forwarded: Course = {
+  name: 'history-forwarder',
+  did: 'a majority restarts behind forwarded ports; then forwarders die before living nodes, and a voter changes sides',
+  transport: 'TCP through forwarders',
+  async play(d) {
+    await restart(d, anyOrder(d).slice(0, d.majority));
+    await d.dwell();
+    for (const machine of anyOrder(d).slice(0, 2)) {
+      await d.killForwarder(machine);
+      await d.wait(between(d.random, 500, 3000));
+      await d.startForwarder(machine);
+      await d.dwell();
+    }
+    await changeSides(d);
+  },
+};
+
+const rolling: Course = {
+  name: 'history-rolling',
+  did: 'each process stops in good order and starts again, when the one before it writes',
+  async play(d) {
+    for (const machine of anyOrder(d)) {
+      await d.stop(machine);
+      await d.start(machine);
+      await d.dwell();
+    }
+  },
+};
+
 const outage: Course = {
   name: 'history-outage',
   did: 'the switch fails, a minority restarts meanwhile, and the ports come back one by one',
@@ -197,7 +264,7 @@ export const cutAndKill: Course = {
   },
 };
 
-const warm = [movingCut, oneWay, contact, restartInCut, outage, kills, stops];
+const warm = [movingCut, oneWay, contact, restartInCut, restartInMovingCut, rejecting, outage, kills, stops, rolling];
 
 const storm: Course = {
   name: 'history-storm',
@@ -211,4 +278,4 @@ const storm: Course = {
 };
 
 /** All courses, in the order of the table. */
-export const courses: readonly Course[] = [bootInCut, ...warm, cutAndKill, storm];
+export const courses: readonly Course[] = [bootInCut, ...warm, forwarded, cutAndKill, storm];

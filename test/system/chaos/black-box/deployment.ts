@@ -1,8 +1,8 @@
 /**
- * Machines as the manual sets them up: each has a network namespace, a host name, the key, the seeds and a supervisor.
+ * Machines as the manual sets them up: each has a network namespace, a host name, a boot id, the key, the seeds and a supervisor.
  * What is done to them, and what their processes are told, is written down as facts for the checker.
  */
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,12 +13,16 @@ import type { Stage } from '../../../harness/stage.js';
 import { freshDomain, monotonic } from '../../../harness/waiting.js';
 import { Conditions } from '../../../verification/history/conditions.js';
 import type { Fact, Fields, Setup } from '../../../verification/history/facts.js';
+import type { Plan } from '../../../verification/history/plan.js';
 import { tcpPort } from '../ground.js';
 import { type Host, type Network, openNetwork } from '../hosts.js';
 import type { Count } from './counts.js';
 import type { Settings } from './told.js';
 
 const program = fileURLToPath(new URL('./caller.js', import.meta.url));
+const forwarder = fileURLToPath(new URL('./forwarder.js', import.meta.url));
+/** Where a node listens behind its forwarder. */
+const innerPort = tcpPort + 1;
 /** A supervisor kills a process that has not stopped after so many milliseconds. */
 const stopWithin = 15_000;
 /** A process that has halted goes on within so many milliseconds after the contact. */
@@ -33,6 +37,7 @@ export type Cuts = Fields['network']['cuts'];
 export interface Layout extends Setup {
   /** False if the nodes have their default names, which differ for each process. */
   readonly hasFixedNames: boolean;
+  readonly transport: 'UDP' | 'TCP' | 'TCP through forwarders';
 }
 
 /** One process. `end`: why it will end, and for a kill, when. */
@@ -44,6 +49,8 @@ interface Incarnation {
 /** See the head of this file. */
 export class Deployment {
   cuts: Cuts = [];
+  /** What the next cuts do to connections. */
+  firewall: Plan['firewall'] = 'drops';
   /** When the run began. The times of all facts count from there. */
   readonly began = monotonic();
   readonly #deeds: Fact[] = [];
@@ -51,6 +58,7 @@ export class Deployment {
   /** By machine. */
   readonly #running = new Map<string, Incarnation>();
   readonly #waking = new Map<string, NodeJS.Timeout>();
+  readonly #forwarders = new Map<string, EventProcess>();
   readonly #network: Network;
   readonly #domain = freshDomain();
   readonly #keyFile: string;
@@ -66,6 +74,12 @@ export class Deployment {
     this.#seeds = fork(random);
     this.#keyFile = path.join(stage.folder, 'keys');
     writeFileSync(this.#keyFile, randomBytes(32).toString('hex'), { mode: 0o600 });
+    for (const machine of layout.machines) writeFileSync(this.#bootIdOf(machine), `${randomUUID()}\n`);
+  }
+
+  /** The file that the machine takes for its boot id. With a common one, each would know of the deaths on all others. */
+  #bootIdOf(machine: string): string {
+    return path.join(this.stage.folder, `boot-${machine}`);
   }
 
   get now(): number {
@@ -97,7 +111,7 @@ export class Deployment {
   }
 
   #settings(machine: string, process: string): Settings {
-    const { machines, hasVoters, hasDisks, hasFixedNames } = this.layout;
+    const { machines, hasVoters, hasDisks, hasFixedNames, transport, groups } = this.layout;
     const addressOf = (each: string): string => `${this.#host(each).address}:${tcpPort}`;
     const options = {
       domain: this.#domain,
@@ -107,12 +121,13 @@ export class Deployment {
       ...(hasDisks && { directory: path.join(this.stage.folder, `disk-${machine}`) }),
     };
     const { began } = this;
+    const listen = `${this.#host(machine).address}:${transport === 'TCP' ? tcpPort : innerPort}`;
     return {
       process,
       began,
       seed: draw(this.#seeds),
-      listen: addressOf(machine),
-      seeds: machines.map(addressOf),
+      ...(transport !== 'UDP' && { mesh: { listen, advertise: addressOf(machine), seeds: machines.map(addressOf) } }),
+      durable: groups.some(({ isDurable }) => isDurable),
       options,
     };
   }
@@ -124,7 +139,9 @@ export class Deployment {
 
   async #start(machine: string): Promise<void> {
     const name = `${machine}${this.#incarnations.filter((incarnation) => incarnation.process.name.startsWith(machine)).length + 1}`;
-    const named = ['unshare', '--uts', 'sh', '-c', 'hostname "$0" && exec "$@"', `host-${machine}`];
+    if (this.layout.transport === 'TCP through forwarders') await this.startForwarder(machine);
+    const script = 'hostname "$0" && mount --bind "$1" /proc/sys/kernel/random/boot_id && shift && exec "$@"';
+    const named = ['unshare', '--uts', '--mount', 'sh', '-c', script, `host-${machine}`, this.#bootIdOf(machine)];
     const node = [process.execPath, program, JSON.stringify(this.#settings(machine, name))];
     const [command = '', ...args] = [...this.#host(machine).prefix, ...named, ...node];
     const incarnation: Incarnation = { process: startEventProcess(this.stage, name, command, args) };
@@ -133,16 +150,38 @@ export class Deployment {
     // unlike 'exit', this comes after the last line
     incarnation.process.child.once('close', () => this.#ended(machine, incarnation));
     const { time } = await incarnation.process.event(({ event }) => event === 'loaded', 'start');
-    this.#do('started', { process: name, machine }, Number(time));
+    const port = this.layout.transport === 'UDP' ? this.#incarnations.indexOf(incarnation) : tcpPort;
+    this.#do('started', { process: name, machine, port }, Number(time));
+  }
+
+  /** Starts the machine's forwarder, unless it runs. It outlives the machine's processes. */
+  async startForwarder(machine: string): Promise<void> {
+    if (this.#forwarders.has(machine)) return;
+    const { prefix, address } = this.#host(machine);
+    const [command = '', ...args] = [...prefix, process.execPath, forwarder, address, `${tcpPort}`, `${innerPort}`];
+    const started = startEventProcess(this.stage, `forwarder-${machine}`, command, args);
+    this.#forwarders.set(machine, started);
+    await started.event(({ event }) => event === 'listens', 'listen');
+    this.#do('forwarder', { machine, refuses: false });
+  }
+
+  /** Kills the machine's forwarder. To those who connect, its node then looks crashed. */
+  async killForwarder(machine: string): Promise<void> {
+    const running = this.#forwarders.get(machine);
+    this.#forwarders.delete(machine);
+    this.#do('forwarder', { machine, refuses: true });
+    running?.child.kill('SIGKILL');
+    await running?.exited;
   }
 
   #ended(machine: string, { process, end }: Incarnation): void {
     this.#running.delete(machine);
     // a process may say something between the signal and its death
     const last = Number(process.events.at(-1)?.['time'] ?? 0);
+    const isRefused = process.events.some(({ event, how }) => event === 'fails' && how === 'refused');
     this.#do(
       'ended',
-      { process: process.name, how: end?.how ?? 'failed' },
+      { process: process.name, how: end?.how ?? (isRefused ? 'refused' : 'failed') },
       Math.max(end?.at ?? this.now, last + 0.001),
     );
   }
@@ -178,8 +217,18 @@ export class Deployment {
     this.#do('network', { cuts: cuts.filter((cut) => before.has(String(cut))) });
     const losses = cuts.map(([from, to]) => ({ what: '', from: this.#host(from), to: this.#host(to) }));
     this.#network.lose(losses, { mayBeIdle: true });
+    if (this.firewall !== 'drops') this.#reject(losses);
     this.#do('network', { cuts });
     this.cuts = cuts;
+  }
+
+  /** Has the machines' firewalls take over the cuts from the bridge. */
+  #reject(cuts: readonly { from: Host; to: Host }[]): void {
+    for (const host of this.#network.hosts) {
+      const senders = cuts.flatMap(({ from, to }) => (to === host ? from : []));
+      this.#network.reject(host, senders, this.firewall === 'resets');
+    }
+    this.#network.lose([]);
   }
 
   /** Mends the links between two machines until the first's node learns that it is out, for so long at most. */
@@ -205,7 +254,7 @@ export class Deployment {
   }
 
   /** True if the machine's process has printed a line of this kind, about something that began after that time. */
-  has(machine: string, kind: 'wrote' | 'granted' | 'halts', since: number): boolean {
+  has(machine: string, kind: 'wrote' | 'granted' | 'halts' | 'explained', since: number): boolean {
     const last = this.#running.get(machine)?.process.events.findLast(({ event }) => event === kind);
     return last !== undefined && Number(last['asked'] ?? last['time']) > since;
   }
@@ -217,7 +266,11 @@ export class Deployment {
     const majorities = present ? conditions.majorities(present) : [];
     const since = this.now;
     const writes = (machines: readonly string[]) => machines.every((machine) => this.has(machine, 'wrote', since));
-    if (majorities.length > 0) await this.wait(this.layout.bound + 100, () => majorities.some(writes));
+    const isOver = (): boolean => majorities.length === 0 || majorities.some(writes);
+    await this.wait(this.layout.bound + 100, isOver);
+    if (isOver()) return;
+    for (const { process } of this.#running.values()) process.child.stdin?.write('explain\n');
+    await this.wait(this.layout.notice, () => this.running.every((machine) => this.has(machine, 'explained', since)));
   }
 
   /** Ends the run, and returns what was done and told in it. */
@@ -228,7 +281,9 @@ export class Deployment {
     const told = this.#incarnations.flatMap(({ process }) =>
       process.events.map(({ event, time, ...fields }) => ({ ...fields, kind: event, at: Number(time) })),
     );
-    const facts = told.filter(({ kind }) => !['counted', 'loaded', 'oldest', 'halts'].includes(kind)) as Fact[];
+    const facts = told.filter(
+      ({ kind }) => !['counted', 'loaded', 'oldest', 'halts', 'fails'].includes(kind),
+    ) as Fact[];
     return {
       facts: inOrder([...this.#deeds, ...facts]).filter(({ at }) => at <= end),
       counts: told.filter(({ kind, at }) => kind === 'counted' && at <= end) as unknown as Count[],

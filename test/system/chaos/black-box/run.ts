@@ -4,10 +4,12 @@ import path from 'node:path';
 import { chance, createRandom } from '../../../../transport/simulation/random.js';
 import type { Stage } from '../../../harness/stage.js';
 import { patience } from '../../../harness/waiting.js';
-import { violationsIn } from '../../../verification/history/checker.js';
+import type { Excused } from '../../../verification/excusing/tally.js';
+import { judge } from '../../../verification/history/checker.js';
 import { Conditions } from '../../../verification/history/conditions.js';
+import { excuses } from '../../../verification/history/excuses.js';
 import { type Fact, only } from '../../../verification/history/facts.js';
-import { miscountIn } from './counts.js';
+import { miscountsIn } from './counts.js';
 import type { Course } from './courses.js';
 import { Deployment, type Layout } from './deployment.js';
 import { group } from './told.js';
@@ -17,7 +19,7 @@ const notice = 3500;
 /** Covers a call that times out, a search for the domain and several timeouts of the detector. */
 const bound = 15_000;
 
-/** So many seeds in a row play three and five machines, each with and without disks. */
+/** So many seeds in a row play three and five machines, each with and without disks, and both transports. */
 export const layouts = 4;
 
 /** What came of a run. */
@@ -26,8 +28,7 @@ export interface Verdict {
   readonly layout: string;
   /** The first violation of each property, with the number of further ones. */
   readonly violations: readonly string[];
-  /** What a deployment without disks cannot avoid, once a majority has lost its memory. */
-  readonly excused: readonly string[];
+  readonly excused: readonly Excused[];
   readonly writes: number;
   readonly grants: number;
 }
@@ -36,7 +37,6 @@ interface Problem {
   readonly property: string;
   readonly at: number;
   readonly detail: string;
-  readonly isAfterAmnesia?: boolean;
 }
 
 /**
@@ -48,7 +48,8 @@ export async function playCourse(stage: Stage, course: Course, seed: number, has
   const hasDisks = seed % 2 === 1;
   const layout: Layout = {
     machines: [...(seed % layouts < 2 ? 'abc' : 'abcde')],
-    groups: [{ name: group, isDurable: hasDisks }],
+    groups: [{ name: group, isDurable: hasDisks && chance(random, 0.5) }],
+    transport: course.transport ?? ([1, 2, 4, 7].includes(seed % (2 * layouts)) ? 'UDP' : 'TCP'),
     hasFixedNames: chance(random, 0.5),
     ...{ hasVoters, hasDisks, notice, bound },
   };
@@ -60,17 +61,26 @@ export async function playCourse(stage: Stage, course: Course, seed: number, has
     problems.push(...(await repair(d)));
   }
   const { facts, counts } = await d.finish();
-  const conditions = new Conditions(facts, layout);
-  const miscount = miscountIn(counts, conditions);
-  if (miscount)
-    problems.push({ property: 'ONE-COUNT', ...miscount, isAfterAmnesia: miscount.at >= conditions.firstAmnesia() });
-  problems.push(...violationsIn(facts, { ...layout, hasVoters: true }), ...failuresIn(facts));
+  const judgement = judge(facts, { ...layout, hasVoters: true });
+  const excused = [...judgement.excused];
+  problems.push(...judgement.violations, ...failuresIn(facts));
+  for (const { process, count, at, rivals } of miscountsIn(counts, new Conditions(facts, layout))) {
+    const rival = rivals.find(({ asked }) => !judgement.mayBeTwo(asked, at));
+    const what = `${process} counts ${count}`;
+    if (rival)
+      problems.push({
+        property: 'ONE-COUNT',
+        at,
+        detail: `${what}, after ${rival.process} has counted ${rival.count}`,
+      });
+    else excused.push({ name: excuses.amnesia, covers: [what] });
+  }
   const lines = [{ kind: 'began', date: new Date(Date.now() - d.now), seed, layout }, ...facts];
   writeFileSync(path.join(stage.folder, 'facts.txt'), lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
   return {
     layout: inWords(layout),
-    violations: firstOfEach(problems.filter(({ isAfterAmnesia }) => !isAfterAmnesia)),
-    excused: firstOfEach(problems.filter(({ isAfterAmnesia }) => isAfterAmnesia)),
+    violations: firstOfEach(problems),
+    excused,
     writes: only(facts, 'wrote').length + counts.length,
     grants: only(facts, 'granted').length,
   };
@@ -111,7 +121,8 @@ function firstOfEach(problems: readonly Problem[]): string[] {
   });
 }
 
-function inWords({ machines, hasVoters, hasDisks, hasFixedNames }: Layout): string {
+function inWords({ machines, hasVoters, hasDisks, hasFixedNames, groups, transport }: Layout): string {
   const size = `${machines.length} machines with ${hasVoters ? 'voters' : 'minimumNodes'}`;
-  return [size, hasDisks ? 'disks' : 'no disks', hasFixedNames ? 'fixed names' : 'default names'].join(', ');
+  const disks = groups.some(({ isDurable }) => isDurable) ? 'durable groups' : 'directories';
+  return [size, transport, hasDisks ? disks : 'no disks', hasFixedNames ? 'fixed names' : 'default names'].join(', ');
 }

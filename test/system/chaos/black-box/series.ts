@@ -1,6 +1,7 @@
 /** Plays a course with one seed after the other, for `npm run verify -- chaos`. */
 import { openStage } from '../../../harness/stage.js';
 import { monotonic } from '../../../harness/waiting.js';
+import type { Tally as ExcuseTally } from '../../../verification/excusing/tally.js';
 import type { Length } from '../play.js';
 import type { Course } from './courses.js';
 import { layouts, playCourse } from './run.js';
@@ -26,6 +27,7 @@ export async function playSeeds(
   course: Course,
   { seed: first, hasVoters }: Choices,
   { millis, timesMax }: Length,
+  excuses: ExcuseTally,
   tell: (line: string) => void,
 ): Promise<Tally> {
   const { name, did } = course;
@@ -46,7 +48,7 @@ export async function playSeeds(
     const isWell = violations.length === 0;
     tell(`${isWell ? '✔' : '✘'} ${name}, seed ${seed} (${layout}): ${writes} writes, ${grants} grants`);
     for (const violation of violations) tell(`    ${violation}`);
-    for (const each of excused) tell(`    excused, since a majority had lost its memory: ${each}`);
+    excuses.add(`${name}, seed ${seed}`, excused);
     if (!isWell) {
       tell(`    facts and logs: ${stage.folder}`);
       tell(`    npm run verify -- chaos --only ${name} --seed ${seed} --times 1${hasVoters ? '' : ' --no-voters'}`);

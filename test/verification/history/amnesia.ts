@@ -1,0 +1,81 @@
+/**
+ * A majority that remembers nothing, and reaches nobody who does, cannot tell its situation from a first start. So it
+ * begins a second history. This file finds the times in which two may exist, and tells to which a result belongs.
+ */
+import type { Conditions, Stretch } from './conditions.js';
+import type { Fact } from './facts.js';
+import type { Group } from './findings.js';
+
+/** What a caller was told about a group's state. */
+export type Result = Fact<'wrote' | 'read' | 'leased'>;
+
+/** It begins with such a majority, and ends when all members write to one history again. */
+interface Episode {
+  readonly from: number;
+  readonly to: number;
+  /** The origin of that history. */
+  readonly winner?: string | undefined;
+}
+
+function isAmnesic({ from, to, awake, carries }: Stretch, conditions: Conditions): boolean {
+  const { hasVoters, notice } = conditions.setup;
+  const knowing = conditions.machines.filter((machine) => conditions.remembers(machine, from));
+  // without a stated size, nodes do not listen for a while before they begin
+  const lately = hasVoters ? [{ carries }] : conditions.during(from - notice, from);
+  const isLinked = (one: string, other: string): boolean =>
+    lately.every((stretch) => stretch.carries(one, other) && stretch.carries(other, one));
+  const hearsOne = (machine: string): boolean => knowing.some((other) => awake.has(other) && isLinked(machine, other));
+  const blank = new Map([...awake].filter(([machine]) => !knowing.includes(machine) && !hearsOne(machine)));
+  return to > from && knowing.length > 0 && conditions.majorities({ from, to, awake: blank, carries }).length > 0;
+}
+
+/** The second histories of one group. */
+export class Amnesia {
+  readonly #episodes: readonly Episode[];
+  /** The *origin* of a result is the first write of its state. All states of one history have the same. */
+  readonly #origins = new Map<Result, string | undefined>();
+
+  constructor(
+    private readonly group: Group,
+    private readonly conditions: Conditions,
+  ) {
+    const firsts = new Map<string, string | undefined>();
+    for (const fact of group.facts) {
+      const first = firsts.get(fact.process);
+      if (fact.kind === 'shows' && (first === undefined || fact.lost.includes(first)))
+        firsts.set(fact.process, fact.gained[0]);
+      if ('asked' in fact) this.#origins.set(fact, fact.saw && !('about' in fact) ? fact.saw[0] : first);
+    }
+    this.#episodes = conditions.stretches
+      .filter((stretch) => isAmnesic(stretch, conditions))
+      .map(({ from, to }) => ({ from, ...this.#meetingAfter(to) }));
+  }
+
+  #meetingAfter(since: number): Omit<Episode, 'from'> {
+    const { conditions, group } = this;
+    for (const stretch of conditions.stretches.filter((each) => each.from >= since && conditions.isWhole(each))) {
+      const members = [...stretch.awake.values()].filter(({ machine }) => group.members?.includes(machine) ?? true);
+      const latest = new Map<string, string | undefined>();
+      for (const wrote of group.writes.filter(({ asked, at }) => asked >= stretch.from && at <= stretch.to)) {
+        const winner = this.#origins.get(wrote);
+        latest.set(wrote.process, winner);
+        if (members.every(({ process }) => latest.get(process) === winner)) return { to: wrote.at, winner };
+      }
+    }
+    return { to: Infinity };
+  }
+
+  /** True if two histories may have existed at some moment of this time. */
+  touches(from: number, to: number): boolean {
+    return this.#episodes.some((episode) => episode.from <= to && episode.to >= from);
+  }
+
+  /** True if the two results belong to different histories, which have not met yet, or of which the earlier has lost. */
+  separates(earlier: Result, later: Result): boolean {
+    const origin = this.#origins.get(earlier);
+    if (origin === this.#origins.get(later)) return false;
+    return this.#episodes.some(
+      ({ from, to, winner }) => from <= later.at && earlier.asked <= to && (later.asked <= to || origin !== winner),
+    );
+  }
+}

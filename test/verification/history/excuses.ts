@@ -1,0 +1,16 @@
+/** All that excuses a lost write or a wait in a history, simulated or real. */
+import type { Excuses } from '../excusing/tally.js';
+
+/** `losses.ts` grants the first three, and `waits.ts` the others. */
+export const excuses = {
+  allGone: 'Every process that held them has ended',
+  forced: 'An operator forces the domain on',
+  amnesia: 'A majority of the voters starts without memory',
+  votes: 'A voter has restarted without a directory',
+  holders: "All nodes that have a group's state are silent",
+  wiped: 'The disks of a durable group',
+  noVoters: 'Without voters: half of the present nodes',
+} as const satisfies Excuses;
+
+/** The name of one of them. */
+export type Excuse = (typeof excuses)[keyof typeof excuses];

@@ -1,0 +1,154 @@
+/**
+ * When a majority that runs and can talk may wait: only while it cannot know that it has the latest state. It learns of
+ * the end of a process from its goodbye, from a successor on its directory or at its address, or from its system.
+ */
+import type { Conditions, Incarnation, Stretch } from './conditions.js';
+import { type Excuse, excuses } from './excuses.js';
+import type { Group } from './findings.js';
+
+/** What some machines that run and can talk are able to know at one time. */
+export class Majority {
+  /** Their processes, and the earlier ones whose directories these have. */
+  readonly #memories: readonly Incarnation[];
+  /** The other processes since an operator last forced, living or not. */
+  readonly #others: readonly Incarnation[];
+
+  constructor(
+    private readonly machines: readonly string[],
+    private readonly at: number,
+    private readonly conditions: Conditions,
+    private readonly groups: readonly Group[],
+  ) {
+    const all = [...conditions.incarnations.values()].filter(({ started }) => started <= at);
+    const forced = conditions.forcings.findLast((forcing) => forcing.at <= at)?.at ?? -Infinity;
+    this.#memories = all.filter((one) => this.#isHere(one) && conditions.isRemembered(one, at));
+    this.#others = all.filter((one) => !this.#memories.includes(one) && one.ended > forced);
+  }
+
+  /** Why the group may have had no write since this time; undefined if the machines owe one. */
+  excuseFor(group: Group, since: number): Excuse | undefined {
+    const { hasVoters, hasDisks } = this.conditions.setup;
+    // a write to another group shows that the domain itself does not wait
+    if (
+      this.#lastWrite((holders) => holders.some((one) => this.#isHere(one))) <=
+      since + this.conditions.setup.notice
+    ) {
+      if (!hasVoters && this.#mayBeOutvoted()) return excuses.noVoters;
+      if (hasVoters && this.#lacksVotes()) return hasDisks ? excuses.wiped : excuses.votes;
+    }
+    if (this.#lacksHolder(group)) return excuses.holders;
+    return group.isDurable && this.#lacksLog(group) ? excuses.wiped : undefined;
+  }
+
+  #isHere({ machine }: Incarnation): boolean {
+    return this.machines.includes(machine);
+  }
+
+  /** When the last write began, among those to groups on all machines whose holders pass the test. */
+  #lastWrite(test: (holders: Incarnation[]) => boolean): number {
+    const times = this.groups
+      .filter(({ members }) => members === undefined)
+      .flatMap(
+        ({ writes, holders }) =>
+          writes.findLast(({ write, at }) => at <= this.at && test(holders.ever(write, at)))?.asked ?? [],
+      );
+    return Math.max(...times);
+  }
+
+  /** True if the process left in good order, and one of these machines remembers having heard that. */
+  #hasSaidGoodbye({ hasStopped, machine, learnt, leaves, ended }: Incarnation): boolean {
+    const hasHeard = (one: Incarnation): boolean =>
+      one.learnt <= leaves &&
+      one.leaves > this.at &&
+      this.conditions.couldTalk(
+        [machine, one.machine],
+        Math.max(one.learnt, learnt, leaves - this.conditions.setup.notice),
+        ended,
+      );
+    return hasStopped && learnt <= leaves && ended <= this.at && this.#memories.some(hasHeard);
+  }
+
+  #isKnownEnded(one: Incarnation): boolean {
+    const succeeds = (next: Incarnation): boolean =>
+      next.machine === one.machine &&
+      next.started >= one.ended &&
+      (next.port === one.port || next.system === one.system || this.conditions.isRemembered(one, next.started));
+    const hasMet = (next: Incarnation): boolean =>
+      (this.#isHere(next) && next.ended > this.at) ||
+      this.#lastWrite((holders) => holders.includes(next) && holders.some((each) => this.#memories.includes(each))) >
+        -Infinity;
+    return (
+      this.#hasSaidGoodbye(one) || [...this.#memories, ...this.#others].some((next) => succeeds(next) && hasMet(next))
+    );
+  }
+
+  /** True if too few of these voters have their votes, and the others are not all accounted for. */
+  #lacksVotes(): boolean {
+    const { conditions, at } = this;
+    const stated = conditions.setup.machines.length;
+    const voters = conditions.votersAmong(this.machines);
+    if (voters.filter((machine) => conditions.remembers(machine, at)).length >= conditions.majority) return false;
+    const since = this.#lastWrite(
+      (holders) => conditions.votersAmong(holders.map(({ machine }) => machine)).length >= stated,
+    );
+    const absent = this.#others.filter(({ machine, ended }) => conditions.isVoter(machine) && ended >= since);
+    // only an operator gives up the votes on a disk that may have logs
+    const needsAll = voters.length < stated || this.groups.some(({ isDurable }) => isDurable);
+    return absent.some((one) => needsAll || !this.#isKnownEnded(one));
+  }
+
+  /** Without voters: true if the nodes that are missing may be half of what the domain has shrunk to. */
+  #mayBeOutvoted(): boolean {
+    const { conditions, at } = this;
+    const since = this.#lastWrite(() => true);
+    const missing = this.#others.filter((one) => one.ended >= since && !this.#hasSaidGoodbye(one));
+    const members = this.#memories.filter((one) => this.#lastWrite((holders) => holders.includes(one)) === since);
+    const staying = members.filter(({ learnt }) => learnt <= at).map(({ machine }) => machine);
+    const isSteady = conditions.couldTalk(staying, since, at);
+    return missing.length > 0 && !(isSteady && staying.length > missing.length);
+  }
+
+  /** True if a process that may be alive, or a disk that is away, may have writes that these machines lack. */
+  #lacksHolder(group: Group): boolean {
+    const { conditions, at } = this;
+    const { members = conditions.machines, holders, isDurable } = group;
+    if (!this.machines.some((machine) => members.includes(machine))) return true;
+    const absent = this.#others.filter(
+      (one) => members.includes(one.machine) && (isDurable ? !this.#isHere(one) : !this.#isKnownEnded(one)),
+    );
+    const held = group.writes.findLast(
+      (wrote) => wrote.at <= at && holders.left(wrote, at).some((one) => this.#isHere(one)),
+    );
+    if (held === undefined) return absent.length > 0;
+    const witnesses = holders.left(held, at).filter((one) => this.#isHere(one));
+    const hasLater = (one: Incarnation): boolean =>
+      group.writes.some((wrote) => wrote.at > held.at && wrote.at <= at && holders.ever(wrote.write, at).includes(one));
+    const mayHaveOutlasted = ({ ended }: Incarnation): boolean =>
+      ended >= held.asked &&
+      witnesses.every((witness) =>
+        conditions
+          .during(held.asked, Math.min(ended, at))
+          .some((stretch) => this.#mayBeLeftOut(witness, stretch, group)),
+      );
+    return absent.some((one) => hasLater(one) || mayHaveOutlasted(one));
+  }
+
+  /** True if the group may have had a view without this member in that time. */
+  #mayBeLeftOut({ machine, leaves }: Incarnation, stretch: Stretch, { members }: Group): boolean {
+    // a group on some machines has no majority in each view, so no log here tells of its later views
+    if (members !== undefined && leaves <= stretch.from) return true;
+    return this.conditions.majorities(stretch).some((machines) => !machines.includes(machine));
+  }
+
+  /** True if a wipe may have taken the longest log. A wiped disk looks like a wrong directory. */
+  #lacksLog({ members, writes, holders }: Group): boolean {
+    const { conditions, at } = this;
+    const last = writes.findLast((wrote) => wrote.at <= at);
+    const since = Math.max(
+      last?.asked ?? -Infinity,
+      conditions.forcings.findLast((each) => each.at <= at)?.at ?? -Infinity,
+    );
+    const isWiped = (members ?? conditions.machines).some((machine) => conditions.wasWiped(machine, since, at));
+    return isWiped && (!last || members !== undefined || holders.left(last, at).length === 0);
+  }
+}
