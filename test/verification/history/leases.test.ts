@@ -7,7 +7,7 @@ import test, { type ExecutionContext } from 'ava';
 import { environment, flush, leave, leaveDomain, multicast, read, spawnReplicated } from '../../../actors/index.js';
 import { testDomain, type TestDomain } from '../../../actors/testkit/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
-import { leaseMillis, metadataBytesMax } from '../../../lib/limits.js';
+import { leaseMillis } from '../../../lib/limits.js';
 import { haveLagged, haveSlept, holdBack, rejectConnections } from '../../harness/simulated-faults.js';
 import type { Options } from './site.js';
 
@@ -15,8 +15,6 @@ type Domain = TestDomain<unknown>;
 
 /** The messages by which a node learns a configuration. */
 const news = ['accept', 'decided', 'config-changes'] as const;
-/** A node whose metadata leaves no room for its traits counts as one of release 0.2.0. */
-const asEarlier = { metadata: { note: 'x'.repeat(metadataBytesMax - 14) } };
 
 const hasLease = (domain: Domain, name = 'c'): boolean => environment(domain.node(name).system).hasLease();
 
@@ -261,27 +259,6 @@ test('newcomer: it waits for the lease of a node that does not know of it', asyn
   reject(domain, 'de');
   await untilOut(domain, leaseMillis + 50);
   await expectNoLease(t, domain);
-});
-
-test('earlier release: all leases have ended when it is admitted', async (t) => {
-  const options = {};
-  const domain = await leased(t, options);
-  holdBack(domain, { to: 'c', kinds: news });
-  Object.assign(options, asEarlier);
-  domain.startApart('o', 'o');
-  await domain.until(hasConfig(domain, (names) => names.includes('o')));
-  await expectNoLease(t, domain);
-});
-
-test('earlier release: who proposes its admission has no lease, as another may decide that', async (t) => {
-  const options = {};
-  const domain = await leased(t, options);
-  await domain.until(() => hasLease(domain, 'a'));
-  const votes = holdBack(domain, { to: 'a', kinds: ['accepted'] });
-  Object.assign(options, asEarlier);
-  domain.startApart('o', 'o');
-  await domain.until(() => votes.packets.length > 0);
-  await expectNoLease(t, domain, 'a');
 });
 
 test('recovery round: restarted voters wait for the leases that they may have granted', async (t) => {
