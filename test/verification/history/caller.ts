@@ -46,11 +46,9 @@ export class Caller {
     this.#useLock('hatch', 4, [5, 40]);
   }
 
-  /** Writes down what `explain` says of each group of which this process is a member. */
-  explain(): void {
-    const { process, tell } = this.around;
-    for (const [group, explainer] of this.#explainers)
-      tell('explained', { process, group, waiting: explainer().waiting });
+  /** What `explain` says of each group of which this process is a member. */
+  explain(): { group: string; waiting: readonly string[] }[] {
+    return [...this.#explainers].map(([group, explainer]) => ({ group, waiting: explainer().waiting }));
   }
 
   #isDurable(group: string): boolean {

@@ -120,6 +120,9 @@ export class Majority {
       (wrote) => wrote.at <= at && holders.left(wrote, at).some((one) => this.#isHere(one)),
     );
     if (held === undefined) return absent.length > 0;
+    // a domain that has begun anew cannot tell what the old one has decided last, and with whom
+    const knowing = this.#memories.filter(({ learnt }) => learnt <= held.at).map(({ machine }) => machine);
+    if (conditions.votersAmong(knowing).length < conditions.majority) return absent.length > 0;
     const witnesses = holders.left(held, at).filter((one) => this.#isHere(one));
     const hasLater = (one: Incarnation): boolean =>
       group.writes.some((wrote) => wrote.at > held.at && wrote.at <= at && holders.ever(wrote.write, at).includes(one));

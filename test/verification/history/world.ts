@@ -1,8 +1,8 @@
 /** The machines of one run, their network and their supervisors. Each deed to them is written down as a fact. */
-import { domain as domainOf, leaveDomain } from '../../../actors/index.js';
+import { CannotForce, domain as domainOf, leaveDomain } from '../../../actors/index.js';
 import { testDomain, type TestDomain, type TestNode } from '../../../actors/testkit/index.js';
 import { schedule } from '../../../transport/simulation/event-queue.js';
-import { chance, fork, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
+import { chance, fork, integer, pick, shuffled, type SimulationRandom } from '../../../transport/simulation/random.js';
 import { forward, haveSlept, keepLatePackets, type LatePackets, rejectInCuts } from '../../harness/simulated-faults.js';
 import { Caller } from './caller.js';
 import type { Surroundings } from './surroundings.js';
@@ -274,16 +274,18 @@ export class World {
     this.#forwarders.set(machine, forward(this.domain, machine, does));
   }
 
-  /** An operator has the running nodes go on. */
+  /** An operator makes the call of `forceOn` that `explain` names, at one node after the other until one takes it. */
   async force(): Promise<void> {
-    const nodes = [...this.running.values()];
     this.tell('forced', { machines: [...this.running.keys()] });
-    let isOver = false;
-    void domainOf(pick(this.random, nodes).node.system)
-      .forceOn(nodes.map(({ name }) => name))
-      .catch((error: unknown) => this.note(`forceOn fails: ${String(error)}`))
-      .finally(() => (isOver = true));
-    await this.wait(this.plan.bound, () => isOver);
+    for (const { node, caller } of shuffled(this.random, [...this.running.values()])) {
+      const advice = /forceOn\(\['(.*?)'\]\)/.exec(JSON.stringify(caller?.explain()))?.[1];
+      if (advice === undefined) continue;
+      try {
+        return await this.domain.until(domainOf(node.system).forceOn(advice.split("', '")));
+      } catch (error) {
+        if (!(error instanceof CannotForce)) throw error;
+      }
+    }
   }
 
   /** Lets so many milliseconds pass, or fewer if the condition comes true. */
@@ -310,7 +312,8 @@ export class World {
     const isOver = (): boolean => majorities.length === 0 || majorities.some((each) => each.every(writes));
     await this.wait(plan.bound + 1, isOver);
     if (isOver()) return true;
-    for (const { node, caller } of running.values()) if (!node.isPaused) caller?.explain();
+    for (const { process, node, caller } of running.values())
+      if (!node.isPaused) for (const said of caller?.explain() ?? []) this.tell('explained', { process, ...said });
     return false;
   }
 }
