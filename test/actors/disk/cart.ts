@@ -13,6 +13,8 @@ export interface ToCart {
   readonly name?: string;
   readonly cancel?: string;
   readonly removes?: true;
+  /** Leaves a state that cannot be sent. */
+  readonly spoils?: true;
 }
 
 /** An actor's first state. */
@@ -26,5 +28,5 @@ export function apply(texts: readonly string[], message: ToCart, ctx: KeyedConte
   if (after !== undefined) ctx.after(after, { text: `${text} is due` }, name === undefined ? {} : { name });
   if (cancel !== undefined) ctx.cancel(cancel);
   if (message.removes) ctx.remove();
-  return [...texts, text];
+  return message.spoils ? Object.assign([text], { apply }) : [...texts, text];
 }

@@ -1,6 +1,6 @@
 /** Durable shards for a kept directory: `node dist/test/actors/disk/kept/main.js shards-2`. */
 import type { Ref } from 'nact';
-import { multicast } from '../../../../actors/index.js';
+import { groupRef, multicast } from '../../../../actors/index.js';
 import { type Sharded, spawnSharded } from '../../../../actors/sharding/index.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { apply, initialStateFunc, type ToCart } from '../cart.js';
@@ -29,6 +29,7 @@ export async function writeShards(folder: string): Promise<void> {
   const domain = await testDomain({ groups: { directory: 'shards' }, spawn: spawnCarts });
   const carts = domain.node('a').actors;
   const put = (key: string, message: ToCart) => domain.until(multicast(carts.of(key), message).delivered);
+  const spoiltElsewhere = [...'uvwxyz'].find((key) => carts.shardOf(key) !== carts.shardOf('spoilt'))!;
   await domain.advance(2000);
   await put('cleared', { text: 'gone', after: 1e6 });
   await domain.until(carts.clear());
@@ -41,6 +42,11 @@ export async function writeShards(folder: string): Promise<void> {
     await put('ann', { text: `${when} passed`, to: carts.of('bob') });
     await put(`${when} removed`, { text: 'gone', after: 900_000 });
     await put(`${when} removed`, { text: 'gone', removes: true });
+    // a purge removes the early one; the late one of its shard goes at once, and the other by a purge in the log
+    for (const key of when === 'early' ? ['spoilt'] : ['spoilt', spoiltElsewhere])
+      await put(key, { text: 'gone', after: 900_000, spoils: true });
+    const shard = `Carts+${carts.shardOf(when === 'early' ? 'spoilt' : spoiltElsewhere)}of3`;
+    await domain.until(multicast(groupRef(domain.node('a').system, shard), [null, 'purge']).delivered);
     await domain.advance(100);
     // each count is a message to each shard
     for (let i = 0; i < (when === 'early' ? snapshotEvery : 1); i++) await domain.until(carts.count());
