@@ -13,7 +13,7 @@ import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { start } from 'nact';
-import { explain, groups, isWritable, leaveDomain, multicast, read, spawnReplicated, status, tcp } from 'nact-groups';
+import { explain, groups, leaveDomain, multicast, read, readiness, spawnReplicated, status, tcp } from 'nact-groups';
 import type { GroupStatus } from 'nact-groups';
 
 const { DOMAIN = 'cache', NAME, PORT = '8080', VOTERS, DIRECTORY, MINIMUM_NODES = '1' } = process.env;
@@ -74,7 +74,7 @@ async function write(key: string, value: Uint8Array | null): Promise<Answer> {
 async function answer(request: IncomingMessage): Promise<Answer> {
   const { method, url = '/' } = request;
   const key = url.slice(1);
-  if (key === 'healthz') return [isWritable(system) ? 200 : 503, `${standing}\n`];
+  if (key === 'healthz') return [readiness(system).isReady ? 200 : 503, `${standing}\n`];
   // a write would wait too, and take effect after the client has given up
   if (standing === 'joining' || standing === 'transferring') return [503, `${standing}\n`];
   if (method === 'PUT') return write(key, await buffer(request));
