@@ -41,6 +41,8 @@ export interface LeaveDomainOptions {
   readonly grace?: number | undefined;
   /** After so many milliseconds the node waits for nothing any more, not even to hand over a last copy. Default: no limit. */
   readonly timeout?: number | undefined;
+  /** If true, the call resolves with what the node could not hand over. Default false. */
+  readonly report?: boolean | undefined;
 }
 
 /** Leaves the domain gracefully, and resolves with the groups whose last copy it could not hand over. */
@@ -68,10 +70,7 @@ export function leaveDomain(system: Ref<never>, options: LeaveDomainOptions): Pr
  * ```
  */
 export function leaveDomain(system: Ref<never>): Promise<void>;
-export function leaveDomain(
-  system: Ref<never>,
-  options?: LeaveDomainOptions & { readonly report?: boolean },
-): Promise<unknown> {
+export function leaveDomain(system: Ref<never>, options?: LeaveDomainOptions): Promise<unknown> {
   const host = hostOf(system);
   // `systems.map(leaveDomain)` passes a number
   const {

@@ -118,7 +118,7 @@ async function strike(world: World): Promise<void> {
 /** Restarts all hosts in turn, and waits no longer than until each takes writes. */
 async function deploy(world: World): Promise<void> {
   const { domain, random } = world;
-  const grace = pick(random, [undefined, 1000]);
+  const grace = pick(random, [undefined, 100]);
   for (const node of shuffled(random, world.hosts)) {
     // its open calls may outlast the grace
     world.excuse([node]);
