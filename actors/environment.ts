@@ -3,6 +3,7 @@ import type { Ref } from 'nact';
 import { isOnlyDelayed } from '../lib/membership/sole-survivor.js';
 import { restoreLead } from '../lib/group/clock.js';
 import { defaultCodec } from './codec/codec.js';
+import { applyingMember } from './host/calls.js';
 import { followClock, leadIn, withGroup } from './host/clock.js';
 import type { Host } from './host/host.js';
 import { hasLease, readIndexFor } from './host/lease.js';
@@ -95,6 +96,8 @@ export interface Environment {
   readonly onLeave: (finish: () => Promise<unknown> | undefined) => () => void;
   /** True from the call of {@link leaveDomain} on. Begin no new work then. */
   readonly isLeaving: () => boolean;
+  /** True inside the function of a replicated actor. What throws there at one replica only makes the replicas differ. */
+  readonly isApplying: () => boolean;
 }
 
 /** The longest delay of a timer in Node.js, in milliseconds. */
@@ -145,6 +148,7 @@ function create(host: Host, ref: Ref<never>): Environment {
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),
     onStop: (run) => onStop(host, line, run),
     onLeave: (finish) => onLeave(host, finish),
+    isApplying: () => applyingMember()?.settings.kind === 'replicated',
     isLeaving: () => isFinishing(host),
   };
 }

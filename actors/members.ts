@@ -20,6 +20,7 @@ import { lend } from './member/mutation-guard.js';
 import { beginFlush } from './member/flushes.js';
 import { requestLeave } from './member/lifecycle.js';
 import { answerReads, traceLeasedRead } from './member/reads.js';
+import { hold, holdMulticast, mustWait, ownCaller, ownHeld, whyHeld } from './messages/backpressure.js';
 import { keyedBehind, type KeyedRef, outsideOf } from './messages/references.js';
 import { multicastFromOutside, type OutsideGroup } from './messages/requesting.js';
 import { send, sendMarker } from './messages/sending.js';
@@ -57,6 +58,7 @@ export function multicast<Msg>(ref: GroupRef<Msg>, message: NoInfer<Msg>, option
   warnIfRepeated(member.group);
   const order = options?.order ?? member.order;
   const uniform = options?.uniform ?? false;
+  if (mustWait(member)) return holdMulticast(member, message, order, uniform);
   const number = send(member, message, order, uniform);
   return receiptFor(member.outbox, number, classOf(order, uniform));
 }
@@ -154,6 +156,7 @@ export function readMember<State, Result>(
     };
     const waiter: Waiter = {
       mark: markSent(outbox),
+      isHeld: ownHeld(member) > 0,
       outbox,
       marker,
       enqueued: member.mailbox.enqueued,
@@ -162,6 +165,13 @@ export function readMember<State, Result>(
       run,
       reject,
     };
+    if (waiter.isHeld) {
+      const release = (): void => {
+        waiter.isHeld = false;
+        waiter.mark = markSent(waiter.outbox);
+      };
+      hold(member, ownCaller, { bytes: 0, run: release, fail: reject });
+    }
     member.waiters = grown(member.waiters, waiter);
     if (member.batch !== 'running') answerReads(member);
   });
@@ -215,12 +225,16 @@ export function flush(ref: GroupRef<never>): Promise<void> {
   const done = unwatched();
   const refused = guard(host, group, 'a flush', done.reject) ?? endOf(member);
   if (refused) return Promise.reject(refused);
-  const token = beginFlush(member, done);
-  if (token === undefined) return done.promise;
-  const event = { kind: 'flush', group, token } as const;
-  // a member that is not in its group yet holds events back: the flush keeps its place behind them
-  if (isSending(member) || isLeaving(member)) tell(host, event);
-  else member.held.push(event);
+  const run = (): void => {
+    const token = beginFlush(member, done);
+    if (token === undefined) return;
+    const event = { kind: 'flush', group, token } as const;
+    // a member that is not in its group yet holds events back: the flush keeps its place behind them
+    if (isSending(member) || isLeaving(member)) tell(host, event);
+    else member.held.push(event);
+  };
+  if (ownHeld(member) > 0) hold(member, ownCaller, { bytes: 0, run, fail: done.reject });
+  else run();
   return done.promise;
 }
 
@@ -279,6 +293,12 @@ function explainMember(member: LocalMember): Explanation {
     waiting.push(`${received} multicasts, which all members have received, wait for this member's own function`);
   waiting.push(...(shardedStatuses.get(member)?.waiting() ?? []));
   const pending = pendingOf(member);
+  const held = [...(member.gate?.lanes.values() ?? [])].reduce((sum, { length }) => sum + length, 0);
+  if (held > 0) waiting.push(`${held} calls are held back: ${whyHeld(member) ?? 'earlier ones come first'}`);
+  if (pending.failed?.count)
+    waiting.push(
+      `${pending.failed.count} failed messages wait for an operator: see nact-groups failed list ${member.group}`,
+    );
   for (const { target, count, why } of pending.sends ?? [])
     if (why) waiting.push(`${count} sends wait for '${target}': ${why}`);
   return {

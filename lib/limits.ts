@@ -628,3 +628,11 @@ export const effectBytesMax = 4 * 1024 * 1024;
 export const timerNameLengthMax = 1024;
 /** A target remembers this many foundings of a source. A source transmits only the oldest that it still has. */
 export const foundingsKept = 8;
+/** For each founding it remembers this many views of the source in which sends came. */
+export const spansKept = 32;
+/** From so many unconfirmed sends, or bytes of them, a group holds back its outside callers. */
+export const backlogHigh = sendsMax / 16;
+export const backlogBytesHigh = sendsBytesMax / 16;
+/** The failed messages that a group keeps, and their bytes. */
+export const failedMax = 100_000;
+export const failedBytesMax = 128 * 1024 * 1024;

@@ -33,6 +33,7 @@ const count = (least: number) => wholeNumber(least, Number.MAX_SAFE_INTEGER);
 const maps = () => import('./map-commands.js');
 const mapFiles = () => import('./map-files.js');
 const jobs = () => import('./job-commands.js');
+const failed = () => import('./failed-commands.js');
 const locks = () => import('./lock-commands.js');
 const groups = () => import('./group-commands.js');
 const shards = () => import('./shard-commands.js');
@@ -70,6 +71,7 @@ export function addOperatorCommands(cli: Command): void {
   act(tools, async (context) => (await groups()).listTools(context));
   addMap(cli.command('map').description('read, change, export and import the entries of a shared map'));
   addJobs(cli.command('jobs').description('list, retry and remove the jobs of a queue, or pause it'));
+  addFailed(cli.command('failed').description('list, retry and remove the messages that BacklogFull has stopped'));
   addLock(cli.command('lock').description('list locks and leaders, or release one'));
   addGroup(cli.command('group').description('list groups, or delete one with its files'));
   addShards(cli.command('shards').description('list the shards of sharded actors, or give up a lost one'));
@@ -183,6 +185,21 @@ function addJobs(parent: Command): void {
   act(command('resume', 'let jobs begin again'), async (context, [queue]) =>
     (await jobs()).pauseQueue(context, queue, false),
   );
+}
+
+function addFailed(parent: Command): void {
+  const command = (name: string, description: string): Command =>
+    parent.command(name).description(description).argument('<name>', 'name of the group or of the sharded actors');
+  act(command('list', 'list failed messages'), async (context, [name]) => (await failed()).listFailed(context, name));
+  const steps = { retry: "give failed messages to the group's function again", remove: 'remove failed messages' };
+  for (const step of ['retry', 'remove'] as const) {
+    const made = command(step, steps[step]).argument('[id...]', 'ids of messages').option('--all', 'all of them');
+    prepared(made, (_, { all = false }) => {
+      const ids = made.args.slice(1);
+      if (ids.length > 0 === all) made.error('error: give either ids of messages or --all');
+      return async (context, [name]) => (await failed()).changeFailed(context, name, step, ids);
+    });
+  }
 }
 
 function addLock(parent: Command): void {

@@ -15,7 +15,7 @@ export const kindDigest = 3;
 /** Messages that a member left out: see member/comparing/omissions.ts. */
 export const kindVerdict = 4;
 /** A user's message whose first byte is the marker. */
-const kindMessage = 2;
+export const kindMessage = 2;
 /** A user's message with its trace: see trace-context.ts. */
 export const kindTraced = 5;
 /** The states that a member brings back from its component: see member/merging/. */
@@ -32,6 +32,8 @@ export const kindClose = 10;
 export const kindRelayed = 11;
 /** A request with a batch of sends. It is never multicast as it is. */
 export const kindBatch = 12;
+/** A request that asks whether a group's sends pile up: see member/composing/probing.ts. It is never multicast. */
+export const kindProbe = 13;
 
 /** A payload for members. */
 export function internal(kind: number, body: Uint8Array): Uint8Array {

@@ -31,7 +31,16 @@ export interface BatchHeader {
   /** The number of the first send. */
   readonly first: number;
   readonly count: number;
+  /**
+   * The source's view in which the batch leaves, or the successor of an ended founding; and the last send that was made
+   * before that. Release 0.3.0 gives neither. See member/composing/forks.ts.
+   */
+  readonly origin?: number | string;
+  readonly inherited?: number;
 }
+
+/** A contact answers a probe by refusing it with one of these reasons. */
+export const probeAnswers = { backlogged: 'its sends pile up', free: 'its sends flow' } as const;
 
 /** A batch that has been read. */
 export interface SendBatch {
@@ -52,19 +61,23 @@ export function writeLength(bytes: Uint8Array, at: number, length: number): void
 }
 
 /** Encodes a header. */
-export function packHeader({ source, founding, isDurable, floor, first, count }: BatchHeader): Uint8Array {
-  return encode([source, founding, isDurable, floor, first, count], noRefs);
+export function packHeader(header: BatchHeader): Uint8Array {
+  const { source, founding, isDurable, floor, first, count, origin, inherited } = header;
+  return encode([source, founding, isDurable, floor, first, count, origin, inherited], noRefs);
 }
 
 /** No name of a group or a founding is longer. */
 const nameLengthMax = 2048;
 
 /** Decodes a header. Throws {@link NotDecodable}. */
-export function unpackHeader(bytes: Uint8Array): BatchHeader {
+export function unpackHeader(bytes: Uint8Array): Required<BatchHeader> {
   const said = decode(bytes, noRefs);
-  const [source, founding, isDurable, floor, first, count] = Array.isArray(said) ? (said as unknown[]) : [];
-  if (isName(source) && isName(founding) && typeof isDurable === 'boolean') {
-    if (isCount(floor) && isCount(first) && isCount(count)) return { source, founding, isDurable, floor, first, count };
+  const [source, founding, isDurable, floor, first, count, origin = 0, inherited = 0] = Array.isArray(said)
+    ? (said as unknown[])
+    : [];
+  if (isName(source) && isName(founding) && typeof isDurable === 'boolean' && (isCount(origin) || isName(origin))) {
+    if (isCount(floor) && isCount(first) && isCount(count) && isCount(inherited))
+      return { source, founding, isDurable, floor, first, count, origin, inherited };
   }
   throw new NotDecodable('malformed header of sends');
 }

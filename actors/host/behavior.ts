@@ -24,7 +24,7 @@ export interface Behavior {
   readonly immutable: boolean | undefined;
   /** True if the user has given an `onCrash`. */
   readonly isSupervised: boolean;
-  /** False if the function certainly cannot reply to a question: see messages/unanswered.ts. */
+  /** False if the function has no parameter for the context: see messages/unanswered.ts. */
   readonly mayReply: boolean;
   /** True if `undefined` is a valid state: see member/returned.ts. */
   readonly mayBeUndefined: boolean;

@@ -161,6 +161,12 @@ export function isRepeating(member: LocalMember): boolean {
 /** `expectDeterministic` listens here in its own processes, because it cannot wrap an export of an ES module. */
 export const spies: { multicast: (() => void) | undefined } = { multicast: undefined };
 
+/** The member whose function the caller is in, if any. */
+export function applyingMember(): LocalMember | undefined {
+  const open = callsOpen > 0 ? calls.getStore() : undefined;
+  return trusted ?? (open?.open ? open.member : undefined);
+}
+
 /** The members that have been warned of {@link warnIfRepeated}. */
 const warned = new WeakSet<LocalMember>();
 
@@ -169,8 +175,7 @@ const warned = new WeakSet<LocalMember>();
  * `ctx.mine` is false: then all replicas do.
  */
 export function warnIfRepeated(target: string): void {
-  const open = callsOpen > 0 ? calls.getStore() : undefined;
-  const member = trusted ?? (open?.open ? open.member : undefined);
+  const member = applyingMember();
   if (!member || member.membership.call?.mine !== false || member.group === target) return;
   if (member.settings.kind !== 'replicated' || warned.has(member)) return;
   warned.add(member);

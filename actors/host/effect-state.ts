@@ -2,6 +2,8 @@
  * What one member keeps for `ctx.send` and `ctx.after` during a stay: the effects of its open call, its work as the
  * relay, and its alarm. None of it is replicated, so a successor begins without it. hidden-state.ts has the rest.
  */
+import type { Queue } from '../../lib/queue.js';
+import type { Outbox, ReadMark } from '../queues/receipts.js';
 import type { SendLog } from '../queues/send-log.js';
 
 /** Where a call of the user's function stands in the order. */
@@ -23,6 +25,8 @@ export interface Staged {
   sendsWeight: number;
   timers: number;
   timersWeight: number;
+  /** What was full, if the call has got `BacklogFull`. */
+  overflow?: string;
 }
 
 /** What the oldest member knows about transmitting one log. It is no part of the replicated state. */
@@ -34,6 +38,11 @@ export interface RelayLink {
   /** The number of the last send that was transmitted, and of the last one that the target has confirmed. */
   sent: number;
   confirmed: number;
+  /** False while the target may have other sends under this log's numbers; up to `displaced` it is known to. */
+  isCompared: boolean;
+  displaced: number;
+  /** The group whose sends pile up, by the target's last reply. */
+  reported: string | undefined;
   /** The number of batches under way. */
   underway: number;
   /** Counts how often the relay has gone back to `confirmed`. Answers to earlier batches then change nothing. */
@@ -69,6 +78,9 @@ export interface Relay {
   isSweeping: boolean;
   /** The sources that the next marker tells the group to forget. */
   vanished: readonly string[];
+  /** The group that the relay probes, and the same once it has said that its sends pile up. */
+  suspect?: string | undefined;
+  heldBy?: string | undefined;
 }
 
 /** A member's wait for its group's next deadline: see member/composing/alarm.ts. */
@@ -78,4 +90,29 @@ export interface Alarm {
   timer: object | undefined;
   /** The number of the last multicast that the alarm has sent. */
   sent: number;
+  /** How often in a row the function has thrown at the message of `deadline`, and the group's time of the next attempt. */
+  failures: number;
+  retryAt: number;
+  /** The number of the last multicast with such a message, until it fails. */
+  attempt: number;
+}
+
+/** A call that waits for a slow target. */
+export interface HeldCall {
+  readonly bytes: number;
+  /** The client's number, if it is a request. */
+  readonly number?: number;
+  readonly run: () => void;
+  readonly fail: (error: Error) => void;
+}
+
+/** The calls that a member holds back: see messages/backpressure.ts. They outlast a stay. */
+export interface Gate {
+  /** By caller. */
+  readonly lanes: Map<string, Queue<HeldCall>>;
+  ownBytes: number;
+  /** So many calls go next, once the multicasts of `outbox` before `mark` are applied. */
+  window: number;
+  outbox: Outbox;
+  mark: ReadMark;
 }

@@ -6,6 +6,7 @@
  * A group has none until it first uses one of these calls, or gets a send.
  */
 import type { ViewInfo } from '../../lib/events.js';
+import { backlogBytesHigh, backlogHigh } from '../../lib/limits.js';
 import type { SendLog } from '../queues/send-log.js';
 import { Timers } from '../queues/timers.js';
 
@@ -48,7 +49,12 @@ export interface Counter {
   last: number;
   /** The group's time at the last batch. */
   time: number;
+  /** Where the sends came from, oldest first. Release 0.3.0 keeps none, so digests leave them out. */
+  readonly spans: Span[];
 }
+
+/** The sends from `first` on came with this origin in their header. See member/composing/forks.ts. */
+export type Span = readonly [origin: number | string, first: number, checksums: number[]];
 
 /** Gives the multicasts of a batch the numbers of their sends. */
 export interface BatchCursor {
@@ -57,6 +63,42 @@ export interface BatchCursor {
   readonly offset: number;
   /** The number of the multicast that closes the batch. */
   readonly closing: number;
+  /** As in the batch's header. */
+  readonly origin: number | string;
+  readonly inherited: number;
+}
+
+/** A message that `BacklogFull` has stopped, with the payload that retries it. */
+export type FailedMessage = readonly [id: string, time: number, why: string, wasAsked: boolean, payload: Uint8Array];
+
+/** A group's failed messages. They travel with the hidden state, but a group may have them without one. */
+export interface FailedMessages {
+  /** By id, the oldest first. */
+  readonly messages: Map<string, FailedMessage>;
+  bytes: number;
+  /** The number of those for which there was no room. */
+  dropped: number;
+}
+
+/** An empty list. */
+export function createFailed(): FailedMessages {
+  return { messages: new Map(), bytes: 0, dropped: 0 };
+}
+
+/** Adds a message to the list. */
+export function addFailed(failed: FailedMessages, message: FailedMessage): void {
+  failed.messages.set(message[0], message);
+  failed.bytes += message[4].length;
+}
+
+/** True if the group has used `ctx.send` in this founding, or has sends left of an earlier one. */
+export function isSource(hidden: HiddenState | undefined): boolean {
+  return hidden !== undefined && hidden.numbers.size + hidden.unconfirmed > 0;
+}
+
+/** True if so many sends are unconfirmed that callers should wait. */
+export function isBacklogged(hidden: HiddenState | undefined): boolean {
+  return hidden !== undefined && (hidden.unconfirmed >= backlogHigh || hidden.unconfirmedWeight >= backlogBytesHigh);
 }
 
 /** A hidden state that begins in this view. */
@@ -90,6 +132,7 @@ export function followView(hidden: HiddenState, { domain, groupId, id, members, 
   if (isSameGroup && (id === last.id || joined.length < members.length)) return;
   hidden.founding = foundingAt(hidden.view);
   hidden.numbers.clear();
+  for (const log of [...hidden.outboxes.values()].flat()) log.end ??= { view: last.id, successor: hidden.founding };
 }
 
 /** Notes that others may have gone on without this state. With its next view a founding begins, also at joiners. */

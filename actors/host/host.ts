@@ -24,7 +24,8 @@ import type { Mailbox } from '../queues/mailbox.js';
 import type { Outbox } from '../queues/receipts.js';
 import type { Codec, Earlier } from '../types/props.js';
 import type { Behavior } from './behavior.js';
-import type { HiddenState } from './hidden-state.js';
+import type { Gate } from './effect-state.js';
+import type { FailedMessages, HiddenState } from './hidden-state.js';
 import type { HeldKeys } from './keys.js';
 import type { IncarnationState } from './incarnation-state.js';
 import type { LimitedLog } from './log-limit.js';
@@ -181,6 +182,7 @@ export interface Host {
 export interface FormerState extends Earlier<unknown, unknown> {
   readonly hadState: boolean;
   readonly hidden: HiddenState | undefined;
+  readonly failed: FailedMessages | undefined;
   readonly forced: boolean;
   /** True if the state belongs to a history that has lost against another. */
   readonly isDisplaced: boolean;
@@ -198,6 +200,8 @@ export interface Waiter {
    * sends these multicasts again.
    */
   mark: readonly number[];
+  /** True while earlier calls wait for a slow target, and so have no numbers. */
+  isHeld: boolean;
   outbox: Outbox;
   /** The number of the multicast that marks the place of the read in the order; 0 if the read needs none, or it has arrived. */
   marker: number;
@@ -260,6 +264,8 @@ export interface RequestItem extends Extract<GroupItem, { kind: 'request' }> {
 
 /** The requests from other nodes to this member. It lets them in or refuses them one at a time: see messages/admission.ts. */
 export interface RequestAdmission {
+  /** True once the member passes on its last sends. It then takes only the requests of its own node. */
+  isClosed?: true;
   readonly waiting: Queue<RequestItem>;
   /** The bytes of the waiting requests. */
   waitingBytes: number;
@@ -327,6 +333,8 @@ export interface LocalMember {
   waiters: readonly Waiter[];
   /** Set with the first request from outside the group. */
   admission: RequestAdmission | undefined;
+  /** Set while calls wait for a slow target. */
+  gate: Gate | undefined;
   /** The user's calls of `flush` that have not ended, by token. */
   flushes: SparseMap<number, Deferred>;
   /** Transfers of the state to new members, by `view/joiner`; undefined for one that ended before it began. */

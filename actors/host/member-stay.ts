@@ -11,7 +11,7 @@ import type { SnapshotDecoder } from '../codec/snapshot.js';
 import { createTable, type StructureTable } from '../codec/structures.js';
 import type { Member as ViewMember, View } from '../types/views.js';
 import type { Alarm, OpenCall, Relay, Staged } from './effect-state.js';
-import type { HiddenState } from './hidden-state.js';
+import type { FailedMessages, HiddenState } from './hidden-state.js';
 import type { Ancestry } from './merging.js';
 import { LazyMap, noEntries, type SparseMap } from '../../lib/lazy-map.js';
 
@@ -21,6 +21,13 @@ export interface MemberStay {
   state: unknown;
   /** The replicated timers, outbox and counters; undefined until the group needs them. */
   hidden: HiddenState | undefined;
+  failed: FailedMessages | undefined;
+  /** The message of the timer that has fired last. */
+  fired: string | undefined;
+  /** The number of the last send before this view, by target. */
+  inherited: ReadonlyMap<string, number> | undefined;
+  /** The group further down a chain whose sends pile up, by this view's last marker. */
+  heldBy: string | undefined;
   /** The context of the call of the user's function that has not ended yet. */
   call: (OpenCall & { readonly mine: boolean }) | undefined;
   /** What that call has asked for with `ctx.send`, `ctx.after` and `ctx.cancel`. */
@@ -30,7 +37,7 @@ export interface MemberStay {
   /** The position of the last marker, and the counts of timers and sends there: see member/composing/warnings.ts. */
   atMarker: readonly [position: number, counts: string] | undefined;
   /** Set from the first chunk of a transfer or snapshot until the chunk with which the user's state begins. */
-  pages: { readonly hidden: HiddenState | undefined; push(chunk: Uint8Array): void } | undefined;
+  pages: (Pick<MemberStay, 'hidden' | 'failed'> & { push(chunk: Uint8Array): void }) | undefined;
   /** True if the group's state began as the initial state of this member. */
   bootstrapper: boolean;
   /** True while the actor applies its log again. */
@@ -121,6 +128,10 @@ export function newStay(hasCodec: boolean, state?: unknown): MemberStay {
   return {
     state,
     hidden: undefined,
+    failed: undefined,
+    fired: undefined,
+    inherited: undefined,
+    heldBy: undefined,
     call: undefined,
     staged: undefined,
     relay: undefined,

@@ -29,7 +29,7 @@ export function registerMember(member: LocalMember): void {
 /** The host behind the ref of a system or of one of its actors. Throws {@link NotInDomain}, {@link NotLocal}. */
 export function hostOf(ref: object): Host {
   if (inside(ref).type === remoteType) throw new NotLocal(String(inside(ref).path));
-  const host = hostsByRef.get(ref) ?? hosts.get(inside(ref).system.name);
+  const host = hostsByRef.get(ref) ?? membersByRef.get(ref)?.host ?? hosts.get(inside(ref).system.name);
   if (!host) {
     throw new NotInDomain(
       otherCopy(inside(ref).system.name) ??

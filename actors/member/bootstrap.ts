@@ -39,13 +39,13 @@ export function bootstrapState(member: LocalMember, resumes: boolean): Promise<v
     member.log[isSoleSurvivor ? 'warn' : 'error'](
       `'${group}' goes on with the state of ${member.host.incarnation.id}: ${why}`,
     );
-    const resume = ({ state, hidden }: Pick<MemberStay, 'state' | 'hidden'>): undefined => {
+    const resume = ({ state, hidden, failed }: Pick<MemberStay, 'state' | 'hidden' | 'failed'>): undefined => {
       if (hidden) noteBreak(hidden);
-      member.membership.hidden = hidden;
+      Object.assign(member.membership, { hidden, failed });
       installState(member, state);
     };
     if (resumes && former.stay) return withRest(member, former.stay).then(resume);
-    return resume({ state: former.previous, hidden: former.hidden });
+    return resume({ state: former.previous, hidden: former.hidden, failed: former.failed });
   }
   if (former?.hadState) {
     noteBegunAnew(member);
@@ -90,6 +90,7 @@ export function rememberFormer(member: LocalMember, undelivered: Undelivered): v
     // if the last incarnation never got a state, the state from the incarnation before it still counts
     previous: isUsable ? state : former?.previous,
     hidden: isUsable ? membership.hidden : former?.hidden,
+    failed: isUsable ? membership.failed : former?.failed,
     hadState: isUsable || former?.hadState === true,
     unsent: [...(former?.unsent ?? []), ...unsent],
     uncertain: [...(former?.uncertain ?? []), ...uncertain],

@@ -13,6 +13,7 @@ import { hasPending } from '../host/hidden-state.js';
 import { type LocalMember, tell } from '../host/host.js';
 import type { Budget } from '../host/run-loop.js';
 import { takeRequest } from '../messages/admission.js';
+import { admitHeld } from '../messages/backpressure.js';
 import type { Item, Undelivered } from '../queues/mailbox.js';
 import { noteAccepted } from '../queues/receipts.js';
 import { keepTime } from './composing/alarm.js';
@@ -133,14 +134,18 @@ function endBatch(member: LocalMember): void {
   tellOfWrites(member);
   if (member.mutationGuard) handOver(member);
   report(member);
+  if (member.gate) admitHeld(member, member.gate);
   answerReads(member);
   if (isGone(member)) return;
   watchState(member);
   if (member.membership.hidden) relay(member);
   if (member.membership.hidden || member.behavior.deadline) keepTime(member);
-  if (member.actor.shutdownPeriod !== undefined && member.mailbox.isEmpty && !hasPending(member.membership.hidden))
-    member.actor.setTimeout();
+  if (member.actor.shutdownPeriod !== undefined && isIdle(member)) member.actor.setTimeout();
   schedule(member);
+}
+
+function isIdle({ mailbox, gate, membership: { hidden, failed } }: LocalMember): boolean {
+  return mailbox.isEmpty && !gate && !hasPending(hidden) && !failed?.messages.size;
 }
 
 /**

@@ -19,7 +19,9 @@ import { failRest, noteStable, noteDurable } from '../queues/receipts.js';
 import { noteEnd, sendDispatched } from './carrying.js';
 import { endDigestsOf, takeDigest } from './comparing/digests.js';
 import { endVerdictsOf, noteLeftOut, noteViewThrown, takeVerdicts, tellVerdicts } from './comparing/omissions.js';
+import { delayDeadline } from './composing/alarm.js';
 import { abortCall } from './composing/effects.js';
+import { keepIfStopped } from './composing/failed.js';
 import { answerBatch, isIndirect, noMessage } from './composing/receiving.js';
 import { markerApplied, noteSynced } from './composing/relay.js';
 import { applyInternal, messageIn } from './replaying.js';
@@ -108,14 +110,16 @@ function handleInternal(member: LocalMember, item: Delivery): void {
 
 /** Hands an error to the supervisor. Resolves when that has decided. */
 export function crash(member: LocalMember, item: Taken, message: unknown, error: unknown): Promise<void> {
+  const kept = item.kind === 'delivery' && keepIfStopped(member, item) ? '; the message is kept as failed' : '';
   abortCall(member);
-  const threw = `its function threw: ${error instanceof Error ? error.message : textOf(error)}`;
+  const threw = `its function threw: ${error instanceof Error ? error.message : textOf(error)}${kept}`;
   if (item.kind === 'delivery' || item.kind === 'view') noteThrown(member, item.kind === 'view' ? item.view : item);
   // with an `onCrash`, that function may still answer the query
   const refuse = item.kind === 'delivery' && !member.behavior.isSupervised ? querierOf(member, item) : undefined;
   if (item.kind === 'delivery') {
     account(member, item);
     excuse(member, item, threw);
+    delayDeadline(member, item);
   }
   const decided = faulted(member, item, message, error, () => waiting(member)).then(() => {
     refuse?.(threw);
@@ -154,6 +158,7 @@ export function leaveOutUnreadable(
   account(member, item);
   noteThrown(member, item);
   excuse(member, item, 'it cannot read the message');
+  delayDeadline(member, item);
   noteLeftOut(member, item, 'unreadable');
 }
 
@@ -190,7 +195,7 @@ export function apply(
       clearOmissions(comparing, 0);
       if (structures) bootstrapTable(structures);
       // a transfer that broke off may have brought that of another state
-      member.membership.hidden = undefined;
+      member.membership.hidden = member.membership.failed = undefined;
       if (member.settings.kind === 'plain') return undefined;
       member.membership.bootstrapper = true;
       // a transfer that broke off may have brought the ancestry of another state

@@ -14,6 +14,7 @@ import { type LocalMember, tell } from '../host/host.js';
 import { newStay } from '../host/member-stay.js';
 import type { NactParent } from '../host/nact-internals.js';
 import { emitStatus, endStream } from '../host/observables.js';
+import { endHolding, returnRequests } from '../messages/backpressure.js';
 import { closeUnsent, failRest, failUnconfirmed } from '../queues/receipts.js';
 import { NotAMember } from '../types/errors.js';
 import { carryAcrossJoin, giveUp } from './carrying.js';
@@ -37,6 +38,7 @@ export function join(member: LocalMember): void {
 
 /** Leaves the group and joins it again, to get the group's state anew. Multicasts wait meanwhile. */
 export function beginRejoin(member: LocalMember): void {
+  if (member.gate) returnRequests(member);
   advance(member, { kind: 'refetch' });
 }
 
@@ -46,6 +48,7 @@ export function beginRejoin(member: LocalMember): void {
  */
 export function beginLeave(member: LocalMember, fault?: string, isWithNode = false): void {
   const { outbox, membership } = member;
+  if (member.gate) endHolding(member, fault === undefined);
   // it needs its state to send what it has accepted
   const dropsTransfer = membership.incoming !== undefined && outbox.last <= outbox.accepted;
   advance(member, { kind: 'leave', fault, dropsTransfer, isWithNode });
@@ -166,6 +169,7 @@ function detach({ actor }: LocalMember): void {
 function cleanUp(member: LocalMember, why: Error, status: 'left' | 'excluded'): void {
   const { actor, host, stream, group } = member;
   if (member.merging) abandonComponent(member, member.merging);
+  if (member.gate) endHolding(member, false);
   warnOfLost(member);
   const fault = faultOf(member);
   if (fault !== undefined) setRecent(host.faults, group, fault, groupsLeftMax);

@@ -7,6 +7,7 @@ import { isRepeating, warnIfRepeated } from '../host/calls.js';
 import type { LocalMember } from '../host/host.js';
 import { type NactActor, type NactParent, slim } from '../host/nact-internals.js';
 import { memberOf } from '../host/registry.js';
+import { holdMessage, mustWait } from '../messages/backpressure.js';
 import { send } from '../messages/sending.js';
 import { GroupFull, GroupWedged } from '../types/errors.js';
 import { noteDrop } from './flushes.js';
@@ -61,13 +62,23 @@ function dispatch(this: NactActor, message: unknown, sender: unknown): void {
   if (isRepeating(member)) return;
   warnIfRepeated(member.group);
   try {
-    const number = send(member, message, member.order, false, true);
-    if (sender !== undefined && !(sender instanceof Nobody))
-      member.outbox.senders = withEntry(member.outbox.senders, number, sender);
+    if (mustWait(member)) holdDispatch(member, message, sender);
+    else sendDispatch(member, message, sender);
   } catch (error) {
     if (!(error instanceof GroupFull) && !(error instanceof GroupWedged)) throw error;
     noteDropped(member, error);
   }
+}
+
+function sendDispatch(member: LocalMember, message: unknown, sender: unknown): void {
+  const number = send(member, message, member.order, false, true);
+  if (sender !== undefined && !(sender instanceof Nobody))
+    member.outbox.senders = withEntry(member.outbox.senders, number, sender);
+}
+
+function holdDispatch(member: LocalMember, message: unknown, sender: unknown): void {
+  const go = (copy: unknown) => sendDispatch(member, copy, sender);
+  holdMessage(member, message, { order: member.order, isDispatch: true }, go, (error) => noteDropped(member, error));
 }
 
 function noteDropped(member: LocalMember, { message }: Error): void {

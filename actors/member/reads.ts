@@ -17,7 +17,7 @@ export function answerReads(member: LocalMember): void {
   member.waiters = none;
   for (const waiter of waiters) {
     if (waiter.index?.held) place(member, waiter, waiter.index);
-    const isThere = sentBefore(waiter.outbox, waiter.mark) || (waiter.isLocal && isWedged(member));
+    const isThere = (!waiter.isHeld && sentBefore(waiter.outbox, waiter.mark)) || (waiter.isLocal && isWedged(member));
     if (member.mailbox.applied >= waiter.enqueued && isThere && isAtIndex(member, waiter)) waiter.run();
     else member.waiters = grown(member.waiters, waiter);
   }

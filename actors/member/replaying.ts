@@ -6,6 +6,7 @@ import type { LocalMember } from '../host/host.js';
 import { decodePayload, isInternal, takeInternal } from '../messages/payload.js';
 import { kindOf } from '../codec/internal.js';
 import { endCall, enterView } from './composing/effects.js';
+import { keepIfStopped, noteRetried } from './composing/failed.js';
 import { isIndirect, noMessage, takeBookkeeping, takeIndirect } from './composing/receiving.js';
 import { contextOf } from './context.js';
 import { stateWithout } from './returned.js';
@@ -34,11 +35,21 @@ export function applyMessage(member: LocalMember, item: Delivery): Promise<void>
   const message = messageIn(member, item);
   if (message === noMessage) return undefined;
   const ctx = contextOf(member, item, must(view?.members[item.fromRank], 'the sender'), false, undefined);
-  return adopt(member, call(member, member.behavior.f, state, message, ctx), () => stateWithout(member, item, message));
+  const fail = (error: unknown): never => {
+    keepIfStopped(member, item);
+    throw error;
+  };
+  try {
+    const result = call(member, member.behavior.f, state, message, ctx);
+    return adopt(member, result, () => stateWithout(member, item, message))?.catch(fail);
+  } catch (error) {
+    return fail(error);
+  }
 }
 
 /** The message that a multicast brings the actor's function, or `noMessage`. Call it once. Throws {@link NotDecodable}. */
 export function messageIn(member: LocalMember, item: Delivery): unknown {
+  if (member.membership.failed) noteRetried(member, member.membership.failed, item);
   return isIndirect(item) ? takeIndirect(member, item) : decodePayload(member, item);
 }
 

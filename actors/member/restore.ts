@@ -54,6 +54,7 @@ export function restoreChunk(member: LocalMember, item: StateItem): Promise<void
   }
   membership.pages = undefined;
   membership.hidden = pages.hidden;
+  membership.failed = pages.failed;
   traceLoaded(member, pages);
   const chunk = takeHead(member, item.chunk);
   if (member.settings.kind === 'plain') return undefined;

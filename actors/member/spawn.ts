@@ -23,7 +23,6 @@ import { DuplicateMember, InvalidOption, NotAMember } from '../types/errors.js';
 import type { ReplicatedFunc } from '../types/composing.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { CommonProps, Earlier, GroupFunc, MemberProps, ReplicatedProps } from '../types/props.js';
-import { warnOfText } from './composing/warnings.js';
 import { initialState } from './initial-state.js';
 import { join } from './lifecycle.js';
 import { patchActor, wrapAncestors } from './nact-actor.js';
@@ -205,7 +204,6 @@ function spawnGroup(
   patchActor(actor);
   wrapAncestors(member);
   watchPace(member);
-  warnOfText(member);
   host.skipped.delete(group);
   if (earlier) host.successors.set(group, member);
   else join(member);
@@ -315,6 +313,7 @@ function createMember(
     dropped: 0,
     waiters: none,
     admission: undefined,
+    gate: undefined,
     flushes: noEntries,
     outgoing: noEntries,
     restoring: undefined,

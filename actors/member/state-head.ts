@@ -21,8 +21,9 @@ const lengthBytes = 4;
 
 /** Puts the hidden state and the head before the chunks of an encoder. Both are those of this moment. */
 export function withHeads(member: LocalMember, encoder: SnapshotEncoder): SnapshotEncoder {
-  const { hidden } = member.membership;
-  return behind(headOf(member), encoder, hidden && traceSaved(member, hidden, pagesOf(hidden)));
+  const { hidden, failed } = member.membership;
+  const pages = pagesOf(hidden, failed);
+  return behind(headOf(member), encoder, hidden ? traceSaved(member, hidden, pages) : pages);
 }
 
 /** Puts whole chunks before those of an encoder, and a head before its first one. */

@@ -18,15 +18,25 @@ import { GroupFull, GroupWedged, MessageTooLarge, NotAMember } from '../types/er
 import { noteOf } from '../host/registry.js';
 import { tell, type RequestAdmission, type LocalMember, type RequestItem } from '../host/host.js';
 import { isShut } from '../host/shard-route.js';
-import { kindBatch, kindOf } from '../codec/internal.js';
+import { kindBatch, kindOf, kindProbe } from '../codec/internal.js';
+import { probeAnswers } from '../codec/send-batch.js';
+import { isBacklogged, isSource } from '../host/hidden-state.js';
+import { hold, mustWait, returnRequests } from './backpressure.js';
 import { AdmittedBatch, judgeBatch, passOnBatch } from './batch-admission.js';
 import { textOf } from '../host/logging.js';
 import { decodeRequest } from './payload.js';
-import { passOn } from './sending.js';
+import { checkLength, passOn } from './sending.js';
 import { LazyMap } from '../../lib/lazy-map.js';
 
 function admissionOf(member: LocalMember): RequestAdmission {
   return (member.admission ??= { waiting: new Queue(), waitingBytes: 0, busy: false, handled: new LazyMap() });
+}
+
+/** Lets a source that is about to leave turn other nodes away. Under load its outbox would never be empty. */
+export function closeAdmission(member: LocalMember): void {
+  if (!isSource(member.membership.hidden)) return;
+  admissionOf(member).isClosed = true;
+  returnRequests(member);
 }
 
 /** Queues a request that has arrived, or refuses it for now if too many wait. */
@@ -86,10 +96,12 @@ function judge(member: LocalMember, { previous, request, payload, incarnation }:
   if (incarnation !== host.incarnation || !isJoined(member)) return new Later(contactLeft);
   if (isShut(member)) return new Later('its contact does not hold the shard');
   const { client } = request;
+  if (admissionOf(member).isClosed && client !== incarnation.id) return new Later(contactLeft);
   if (previous > (admissionOf(member).handled.get(client) ?? 0))
     return new Later('an earlier request has to be let in first');
-  // clients must not send internal messages
   const kind = kindOf(payload);
+  if (kind === kindProbe) return probeAnswers[isBacklogged(member.membership.hidden) ? 'backlogged' : 'free'];
+  // clients must not send internal messages
   if (payload.length === 0 || (kind !== 0 && kind !== kindBatch)) return 'it is not a message';
   const objection = objectionTo(host, member.group, client);
   if (objection !== null) return objection;
@@ -133,8 +145,9 @@ function settle(member: LocalMember, item: RequestItem, verdict: unknown): void 
     return;
   }
   try {
-    if (verdict === true) passOn(member, request, payload);
-    else passOnBatch(member, request, verdict);
+    if (verdict !== true) passOnBatch(member, request, verdict);
+    else if (mustWait(member) && !mayPass(member, item)) holdRequest(member, item);
+    else passOn(member, request, payload);
     noteHandled(member, item);
   } catch (error) {
     const isFinal = error instanceof MessageTooLarge;
@@ -143,6 +156,33 @@ function settle(member: LocalMember, item: RequestItem, verdict: unknown): void 
     if (isFinal) noteHandled(member, item);
     refuse(member, item, error.message, !isFinal);
   }
+}
+
+/** A command to a shard, such as a read, sends nothing. So it waits only behind its client's other calls. */
+function mayPass(member: LocalMember, { request, payload }: RequestItem): boolean {
+  if (!member.host.routes.has(member.group) || member.gate?.lanes.has(request.client)) return false;
+  try {
+    return (decodeRequest(member, payload) as readonly unknown[])[0] === null;
+  } catch {
+    return false;
+  }
+}
+
+/** Lets a request wait for a slow target. Drops those that its client has given up, so the client's limits bound the rest. */
+function holdRequest(member: LocalMember, item: RequestItem): void {
+  const { request, payload, incarnation } = item;
+  const { client, number } = request;
+  checkLength(member, payload);
+  const lowest = incarnation.core?.groups.get(member.group)?.contacts.get(`${client}:${number}`)?.lowest ?? 0;
+  const lane = member.gate?.lanes.get(client);
+  while ((lane?.first?.number ?? lowest) < lowest) lane?.shift()?.fail(new Error('its time is up'));
+  const run = () => void (incarnation === member.host.incarnation && passOn(member, request, payload));
+  const fail = (error: Error): void => {
+    const isForNow = error instanceof NotAMember;
+    if (isForNow) admissionOf(member).handled.delete(client);
+    refuse(member, item, error.message, isForNow);
+  };
+  hold(member, client, { bytes: payload.length, number, run, fail });
 }
 
 /** Remembers that a request was let in or refused for good. Forgets the least recent client if there are too many. */

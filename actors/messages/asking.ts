@@ -8,11 +8,13 @@ import { assertNever } from '../../lib/assert.js';
 import type { Wanted } from '../../lib/events.js';
 import { nameOf, type NodeId } from '../../lib/ids.js';
 import { isSending } from '../../lib/member/phase.js';
+import type { Order } from '../../lib/membership/configuration.js';
 import { guard } from '../host/calls.js';
 import { AskFailed, AskTimedOut, cannotReply, InvalidOption, notYet, RequestRefused } from '../types/errors.js';
 import { memberOf } from '../host/registry.js';
 import type { LocalMember, SendSpan } from '../host/host.js';
 import { checkKeys } from '../host/options.js';
+import { holdMessage, mustWait, whyHeld } from './backpressure.js';
 import { memberMaker, outsideOf } from './references.js';
 import { readReply } from './replies.js';
 import {
@@ -46,7 +48,7 @@ const timeoutMax = 2 ** 31 - 1;
  * stands in `missing`.
  *
  * The promise rejects with:
- * - {@link AskTimedOut} when the time is up, or at once if no member's function takes a context to reply with.
+ * - {@link AskTimedOut} when the time is up, or after a second if no member's function takes a context to reply with.
  * - {@link AskFailed} if no member that could reply did so, or if this node cannot wait any longer.
  * - {@link RequestRefused} if the group's `accept` refuses the message.
  * - {@link WouldDeadlock} inside the group's own function, which would wait for itself.
@@ -84,10 +86,14 @@ function askAsMember(member: LocalMember, message: unknown, options: AskOptions)
   return begin({ host, group, codec }, options, viewMember, (asking, replies, timeout) => {
     const { order = member.order, uniform = false } = options;
     const until = host.runtime.now() + timeout;
-    sendAsk(member, message, order, uniform, { replies, until, renewal: renewalOf(options) }, asking.span?.context);
-    const number = openRequest(host.incarnation.requests, asking);
-    asking.span?.sent(`${host.incarnation.id}:${number}`);
-    if (!isSending(member) || !host.incarnation.core) asking.watch(number, true);
+    const go = (question: unknown): void => {
+      sendAsk(member, question, order, uniform, { replies, until, renewal: renewalOf(options) }, asking.span?.context);
+      const number = openRequest(host.incarnation.requests, asking);
+      asking.span?.sent(`${host.incarnation.id}:${number}`);
+      if (!isSending(member) || !host.incarnation.core) asking.watch(number, true);
+    };
+    if (mustWait(member)) asking.hold(member, message, order, go);
+    else go(message);
   });
 }
 
@@ -191,6 +197,18 @@ class RunningAsk implements PendingRequest {
         return;
       endRequest(incarnation.requests, number, { outcome: 'timeout', missing: [], maybeDone, why: 'its time is up' });
     });
+  }
+
+  /** Lets the question wait for a slow target. If the time is up first, it is never sent. */
+  hold(member: LocalMember, message: unknown, order: Order, go: (question: unknown) => void): void {
+    const { runtime } = member.host;
+    const release = (question: unknown): void => {
+      if (!this.result) go(question);
+      runtime.cancel(timer);
+    };
+    holdMessage(member, message, { order }, release, (error) => this.fail(error));
+    const expire = () => this.fail(new AskTimedOut(member.group, this.timeout, [], [], false, whyHeld(member)));
+    const timer = (this.timer = runtime.after(Math.min(this.timeout, timeoutMax), expire));
   }
 
   begin(): void {}

@@ -23,7 +23,7 @@ import {
 } from '../types/errors.js';
 import { tell, type Host, type SendSpan } from '../host/host.js';
 import type { ShardRoute } from '../host/shard-route.js';
-import { guarded } from '../codec/internal.js';
+import { guarded, kindOf } from '../codec/internal.js';
 import { renewedRequest } from './payload.js';
 import { printedReceipt, notDurable } from '../queues/own-receipt.js';
 import {
@@ -109,7 +109,8 @@ export function sendRequest(
   }
   const refusal = route?.refusal();
   if (refusal) throw refusal;
-  checkRoom(outside, payload.length);
+  // a relay has its own window, and must get past the requests that wait for its sends
+  if (kindOf(payload) === 0) checkRoom(outside, payload.length);
   pending.route = route;
   if (route) route.begun += 1;
   const number = openRequest(host.incarnation.requests, pending);

@@ -182,7 +182,7 @@ export function sendMarker(member: LocalMember): number {
 }
 
 /** Throws if the member cannot send a multicast of this order now. */
-function checkReady(member: LocalMember, order: Order, isDispatch = false): void {
+export function checkReady(member: LocalMember, order: Order, isDispatch = false): void {
   const { outbox, group, phase, host } = member;
   if (phase.kind === 'gone') throw phase.error;
   if (phase.kind === 'leaving')
@@ -209,7 +209,8 @@ function encoded(member: LocalMember, message: unknown, order: Order, context: U
   return context === undefined ? payload : contextIfFits(context, payload, member.host.options.messageBytesMax);
 }
 
-function checkLength({ host }: LocalMember, { length }: Uint8Array): void {
+/** Throws {@link MessageTooLarge} if no multicast can hold these bytes. */
+export function checkLength({ host }: LocalMember, { length }: Uint8Array): void {
   const { messageBytesMax } = host.options;
   if (length > messageBytesMax) throw new MessageTooLarge(length, messageBytesMax);
 }

@@ -1,8 +1,8 @@
 /**
- * Tells the asker at once that a member will not reply, so that the asker need not wait until its time is up.
+ * Tells the asker that a member will not reply, so that the asker need not wait until its time is up.
  *
  * A function may keep its context and reply long after it has returned. So a missing reply proves nothing, unless the function takes no
- * context at all. The function's parameters show that.
+ * context at all.
  */
 import type { Delivery } from '../../lib/events.js';
 import { AskFailed, notYet } from '../types/errors.js';
@@ -10,21 +10,12 @@ import { tell, type LocalMember } from '../host/host.js';
 import type { NactRef } from '../host/nact-internals.js';
 import { sendFailure } from './replies.js';
 
-/** An arrow or an ordinary function with plain parameters, without defaults and patterns. Its `length` then counts a third parameter. */
-const plainArrow = /^(?:async\s*)?(?:\(([^()=]*)\)|[\w$]+)\s*=>/;
-const plainFunction = /^(?:async\s+)?function\b[^(]*\(([^()=]*)\)/;
-/**
- * Words with which an ordinary function can reach its third argument without a name for it. `native code` is the text of functions that
- * `bind` made: what they do is unknown.
- */
-const unnamed = /\b(?:arguments|this|eval|native code)\b/;
+/** A function may reach its context in a way that its `length` does not show. It gets this long, in milliseconds. */
+const lateReplyMillis = 1000;
 
-/** False if a member's function certainly cannot reply. True if it can, or if that is unclear. */
+/** False for a function of state and message alone. An ordinary function also has the context as `this`. */
 export function mayReply(f: (...all: never[]) => unknown): boolean {
-  if (f.length > 2) return true;
-  const text = Function.prototype.toString.call(f);
-  const head = plainArrow.exec(text) ?? (unnamed.test(text) ? null : plainFunction.exec(text));
-  return head === null || head[0].includes('...');
+  return f.length !== 2 || Object.hasOwn(f, 'prototype');
 }
 
 /** Tells the asker that this member will not reply, and why. Has no effect if the member has replied already. */
@@ -33,9 +24,15 @@ export function excuse(member: LocalMember, { request }: Delivery, why: string):
 }
 
 /** Tells the asker that this member's function has returned and cannot reply. Other members may still reply. */
-export function noteUnreplied({ host, group, membership }: LocalMember, { request }: Delivery): void {
-  if (!request?.wantsReply || membership.me?.id !== host.incarnation.id) return;
-  tell(host, { kind: 'silent', group, request: { client: request.client, number: request.number }, why: notYet });
+export function noteUnreplied({ host, group, membership: { me } }: LocalMember, { request }: Delivery): void {
+  if (!request?.wantsReply) return;
+  const event = {
+    kind: 'silent',
+    group,
+    request: { client: request.client, number: request.number },
+    why: notYet,
+  } as const;
+  host.runtime.after(lateReplyMillis, () => me?.id === host.incarnation.id && tell(host, event), 'background');
 }
 
 /** If a `query` on this node waits for the answer to this message, returns a function that rejects it. */

@@ -5,6 +5,7 @@
 import type { Host } from '../host/host.js';
 import type { Timer } from '../host/runtime.js';
 import { untilConfirmed } from '../member/composing/draining.js';
+import { closeAdmission } from '../messages/admission.js';
 import type { Leftover } from '../types/domain.js';
 import { HandOvers, leftoversOf, logLeftovers } from './last-copies.js';
 import { beginLeaveDomain, leaveMillisMax } from './leave-domain.js';
@@ -69,11 +70,17 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
     break;
   }
   runtime.cancel(timer);
-  for (let isTold = false, groups; (groups = handOvers.awaited()).length > 0;) {
-    // the process may be killed before it can say more
-    if (!isTold && (isTold = runtime.now() >= since + grace))
-      host.log.warn(`this node stays to hand over the last copy of '${groups.join("', '")}': do not kill it`);
-    await new Promise<void>((resolve) => runtime.after(lookMillis, resolve));
+  let isTold = false;
+  // the members have taken more messages meanwhile, so their sends come last
+  for (let round = 0; round <= sendRoundsMax; round++) {
+    if (round > 0 && unconfirmedOf(host, handOvers).length === 0) break;
+    for (const member of handOvers.sending) closeAdmission(member);
+    for (let groups; (groups = handOvers.awaited()).length > 0;) {
+      // the process may be killed before it can say more
+      if (!isTold && (isTold = runtime.now() >= since + grace))
+        host.log.warn(`this node stays to hand over the last copy of '${groups.join("', '")}': do not kill it`);
+      await new Promise<void>((resolve) => runtime.after(lookMillis, resolve));
+    }
   }
   watchLeave(host, handOvers);
   beginLeaveDomain(host, Math.min(runtime.now() - since, graceMillis));
@@ -102,9 +109,9 @@ function watchLeave(host: Host, handOvers: HandOvers): void {
   });
 }
 
-function unconfirmedOf({ members }: Host, { sending }: HandOvers): Promise<unknown>[] {
-  return [...members.values()].flatMap((member) => {
-    const confirmed = untilConfirmed(member);
+function unconfirmedOf(host: Host, { sending }: HandOvers): Promise<unknown>[] {
+  return [...host.members.values()].flatMap((member) => {
+    const confirmed = untilConfirmed(member, () => (host.transferSteps += 1));
     if (confirmed) sending.add(member);
     return confirmed?.then(() => sending.delete(member)) ?? [];
   });

@@ -3,7 +3,7 @@ import { joinersOf } from '../../lib/group/transfer.js';
 import { hasState, isSettled } from '../../lib/member/phase.js';
 import type { Group } from '../../lib/state/group.js';
 import { coreOf, type Node } from '../../lib/state/node.js';
-import { hasPending } from '../host/hidden-state.js';
+import { hasPending, isSource } from '../host/hidden-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { shardedStatuses } from '../host/sharded-status.js';
 import { isEmpty } from '../member/written.js';
@@ -18,7 +18,6 @@ const patienceMillis = 20_000;
 export class HandOvers {
   #steps = 0;
   #steppedAt: number;
-  #leastSends = Infinity;
   #giving: readonly LocalMember[] = [];
   /** The members whose last sends the node waits for. */
   readonly sending = new Set<LocalMember>();
@@ -50,21 +49,24 @@ export class HandOvers {
       // the other replicas may be leaving too
       return isOnlyReplica(group) || (!isRunning && now < this.#steppedAt + movingMillis);
     });
-    const senders = [...this.sending].filter((member) => isRunning && isAlone(member) && sendsOf(member) > 0);
+    const senders = [...this.sending].filter((member) => {
+      const { hidden, view } = member.membership;
+      if (!isRunning || !isSource(hidden)) return false;
+      // here too the other replicas may be leaving, so the oldest goes last
+      return isAlone(member) || (view?.rank === 0 && now < this.#steppedAt + movingMillis);
+    });
     const shards = isRunning ? members.flatMap((member) => shardedStatuses.get(member)?.lastCopies() ?? []) : [];
     return [...new Set([...[...this.#giving, ...senders].map(({ group }) => group), ...shards])];
   }
 
   #hasStepped(core: Node, members: readonly LocalMember[]): boolean {
-    let [steps, sends] = [this.host.transferSteps, 0];
+    let steps = this.host.transferSteps;
     for (const member of members) {
       steps += shardedStatuses.get(member)?.reports() ?? 0;
-      sends += this.sending.has(member) ? sendsOf(member) : 0;
       for (const { taken } of groupOf(core, member)?.giving.values() ?? []) steps += taken;
     }
-    const hasStepped = steps !== this.#steps || sends < this.#leastSends;
+    const hasStepped = steps !== this.#steps;
     this.#steps = steps;
-    this.#leastSends = Math.min(this.#leastSends, sends);
     return hasStepped;
   }
 }
@@ -89,7 +91,11 @@ function sendsOf({ membership }: LocalMember): number {
 function holdsData(member: LocalMember): boolean {
   const { settings, behavior, membership, former } = member;
   if (settings.kind !== 'replicated' || !(hasState(member) || former?.hadState)) return false;
-  return hasPending(membership.hidden) || !isEmpty(behavior.isEmpty, membership.state);
+  return (
+    hasPending(membership.hidden) ||
+    Boolean(membership.failed?.messages.size) ||
+    !isEmpty(behavior.isEmpty, membership.state)
+  );
 }
 
 /** What has gone with a node. `core` and `members` are those with which it began to leave. */

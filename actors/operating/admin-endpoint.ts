@@ -13,6 +13,7 @@ import { AdminServer } from './admin-server.js';
 import { Operator } from './operator.js';
 import { RequestFailed } from './requests.js';
 import { type NodeAction, serve } from './serving.js';
+import { listFailed, settleFailed } from './failed-messages.js';
 
 /** A request may hold a value as large as a message, and this much around it. */
 const envelopeBytes = 2 * 1024 * 1024;
@@ -79,6 +80,14 @@ function adminServerOf(host: Host): AdminServer {
       'group.delete',
       (group) => ({ changes: () => `deletes the group '${String(group)}'`, run: () => deleteGroup(host, group ?? '') }),
     ],
+    ['failed.list', (group) => ({ run: ({ offset }) => listFailed(host, group, offset) })],
+    ...(['retry', 'remove'] as const).map((step): [string, NodeAction] => [
+      `failed.${step}`,
+      (group) => ({
+        changes: ({ id }) => `asks to ${step} the failed message ${String(id)}`,
+        run: ({ id }) => settleFailed(host, group, id, step),
+      }),
+    ]),
     ['group.confirm', (group) => ({ run: () => confirmDeletion(host, group ?? '') })],
   ]);
   const adminServer = new AdminServer({

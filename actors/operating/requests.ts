@@ -56,6 +56,15 @@ export interface ShardRow extends Readonly<Record<'holders' | 'incoming' | 'outg
   readonly status: ShardStatus;
 }
 
+/** A message that `BacklogFull` has stopped. `wasAsked`: its caller has got that error, unless it had a reply before. */
+export interface FailedRow {
+  readonly id: string;
+  readonly time: number;
+  readonly why: string;
+  readonly wasAsked: boolean;
+  readonly message: EncodedValue;
+}
+
 /** The arguments and the answer of each action. */
 export interface AdminActions {
   /** The durable groups that a node knows of, also those without members. It needs no group. */
@@ -130,6 +139,14 @@ export interface AdminActions {
   'jobs.pause': { args: null; answer: null };
   'jobs.resume': { args: null; answer: null };
 
+  'failed.list': {
+    args: { readonly offset: number };
+    answer: { readonly rows: readonly FailedRow[]; readonly count: number; readonly dropped: number };
+  };
+  /** `busy`: nothing has changed, since the group holds back its callers. */
+  'failed.retry': { args: { readonly id: string }; answer: 'done' | 'unknown' | 'busy' };
+  'failed.remove': AdminActions['failed.retry'];
+
   'locks.list': { args: null; answer: AdminRead & { readonly locks: readonly LockRow[] } };
   /** Answers with the names of the nodes that held it. */
   'locks.release': { args: { readonly title: string }; answer: readonly string[] };
@@ -168,6 +185,7 @@ export const reads: ReadonlySet<string> = new Set<Action>([
   'jobs.describe',
   'jobs.list',
   'jobs.get',
+  'failed.list',
   'locks.list',
   'shards.names',
   'shards.list',

@@ -30,6 +30,8 @@ export class SendLog {
   last: number;
   /** The sum of {@link weightOf} over the messages. */
   weight = 0;
+  /** Set once the founding has ended: its last view in this state, and the founding that follows. */
+  end: { readonly view: number; readonly successor: string } | undefined;
   #bytes = new Uint8Array(0);
   #start = 0;
   #end = 0;

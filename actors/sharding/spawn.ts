@@ -6,7 +6,6 @@ import { outside } from '../host/nact-internals.js';
 import { hostOf, memberOf } from '../host/registry.js';
 import { shardGroup } from '../../lib/shard-names.js';
 import { shardedStatuses } from '../host/sharded-status.js';
-import { warnOfText } from '../member/composing/warnings.js';
 import { spawnReplicated } from '../member/spawn.js';
 import { multicast } from '../members.js';
 import { KeyedRef, refToGroup } from '../messages/references.js';
@@ -62,7 +61,6 @@ export function spawnSharded<State, Msg, Answer = unknown>(
   };
   const ref = spawnReplicated(parent, apply, name, { ...placementProps, summary: tablesOf, waitForHolders });
   const placement = memberOf(ref);
-  warnOfText({ ...placement, behavior: { ...placement.behavior, f: f as LocalMember['behavior']['f'] } });
   const sharding = createSharding(placement, f as KeyedFunc<unknown, unknown>, settings);
   const properties = Object.entries(handleOf(sharding)).map(([key, value]) => [key, { value }] as const);
   return Object.defineProperties<object>(ref, Object.fromEntries(properties)) as Sharded<Msg, State, Answer>;

@@ -91,6 +91,8 @@ export interface Explanation {
   readonly timers?: PendingTimers;
   /** The targets that have not confirmed all of `ctx.send`, if there are any. The longest backlog comes first. */
   readonly sends?: readonly PendingSends[];
+  /** The messages that `BacklogFull` has stopped: those that the group keeps, and the number that it had no room for. */
+  readonly failed?: { readonly count: number; readonly bytes: number; readonly dropped: number };
   /** The tables of the prop `summary`, if the member has that prop. */
   readonly summary?: readonly ShownTable[];
 }

@@ -28,8 +28,8 @@ export interface Copies {
   readonly all: readonly Copy[];
   /** True if no member of a view lacks a trace. */
   readonly isComplete: boolean;
-  /** The groups that may have lost a part of their history: they began anew, went on from a former state, or were forced. */
-  readonly broken: ReadonlySet<string>;
+  /** By group: the views in which it began, went on from a former state, or was forced. None if it has only begun once. */
+  readonly breaks: ReadonlyMap<string, readonly { readonly dom: string; readonly k: number }[]>;
   /** The groups in which a replica has found that it differs, so that its function is not deterministic. */
   readonly diverged: ReadonlySet<string>;
   /** The groups that have a member at the end of a quiesced run. */
@@ -56,7 +56,7 @@ export function copiesIn(history: History, records: readonly Traced[], isComplet
     const last = copy.steps.sort((one, other) => one.i - other.i).at(-1);
     copy.isFinal = last !== undefined && !last.replayed && lastViews.has(keyOf(last.p, last.g, last.dom, last.v));
   }
-  return { all, isComplete, diverged, broken: brokenIn(history), living: new Set(ends.map(({ g }) => g)) };
+  return { all, isComplete, diverged, breaks: breaksIn(history), living: new Set(ends.map(({ g }) => g)) };
 }
 
 const stepKinds = new Set<Traced['e']>(['posted', 'taken', 'timer', 'outbox', 'entered', 'keyed']);
@@ -70,14 +70,21 @@ export function keyOf(...parts: readonly (string | number)[]): string {
   return parts.join('\0');
 }
 
-function brokenIn({ groups }: History): Set<string> {
-  const broken = new Set<string>();
-  for (const { name, lineages } of groups.values()) {
-    const starts = [...lineages.values()].flatMap(({ epochs }) => epochs.map(([first]) => first?.resumed));
-    const beginnings = starts.filter((resumed) => !resumed?.from).length;
-    if (beginnings > 1 || starts.some((resumed) => resumed?.forced)) broken.add(name);
-  }
-  return broken;
+function breaksIn({ groups }: History): Copies['breaks'] {
+  const entries = [...groups.values()].map(({ name, lineages }) => {
+    const starts = [...lineages].flatMap(([dom, { epochs }]) => epochs.map(([first]) => ({ ...first!, dom })));
+    const isAnew = starts.filter(({ resumed }) => !resumed?.from).length > 1;
+    return [name, starts.filter(({ resumed }) => resumed?.forced === true || (isAnew && !resumed?.from))] as const;
+  });
+  return new Map(entries);
+}
+
+/** True if a group may have lost a step: it has had a break after it, and before `later`. Lineages have no order. */
+export function mayBeLost({ breaks }: Copies, step: Step, later?: Step): boolean {
+  return (breaks.get(step.g) ?? []).some(({ dom, k }) => {
+    if (dom !== step.dom && later?.dom === step.dom) return false;
+    return (dom !== step.dom || k > Number(step.v)) && (dom !== later?.dom || k <= Number(later.v));
+  });
 }
 
 /** Follows what a state has been through. */

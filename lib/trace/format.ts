@@ -292,3 +292,9 @@ export type TraceRecord = {
  * ```
  */
 export type Traced = TraceRecord & { readonly t: number; readonly p: string };
+
+/** The source of the sends by which an operator retries failed messages. No group can have this name. */
+export const retrySource = '#failed';
+
+/** A send whose number a lost history has used travels under its founding, this mark, and the next founding. */
+export const forkMark = ' then ';

@@ -368,12 +368,12 @@ test.serial('a member that cannot reply leaves the reply to one that can', async
 test("the library tells from a function's parameters whether it can reply", (t) => {
   const plain = (state: number, { n }: { n: number }) => state + n;
   const old = eval('(function (state, message) { return state + message; })') as typeof plain;
-  for (const f of [plain, old, async (state: number) => Promise.resolve(state), () => 1])
+  for (const f of [plain, async (state: number, n: number) => Promise.resolve(state + n)])
     t.false(mayReply(f), String(f));
   const able = [
     (state: number, _message: number, _ctx: unknown) => state,
     (...all: unknown[]) => all[0],
-    (state: number, _message: number, ...rest: unknown[]) => [state, rest],
+    old,
     (state = 0, _message = 1, _ctx = 2) => state,
     eval('(function (state, message) { this.reply(state); return state; })') as () => void,
     eval('(function (state, message) { return arguments[2].reply(state); })') as () => void,
@@ -381,6 +381,15 @@ test("the library tells from a function's parameters whether it can reply", (t) 
     eval('({ apply(state) { return state; } }).apply') as () => void,
   ];
   for (const f of able) t.true(mayReply(f), String(f));
+});
+
+test.serial('a function that reaches its context by a rest parameter may reply after it has returned', async (t) => {
+  const late = (state: number, n: number, ...[ctx]: [Context<number, string>]) => {
+    setImmediate(() => ctx.reply('late'));
+    return state + n;
+  };
+  const [a] = (await sums(t, memoryHub(), ['a'], late)) as [Sum];
+  t.deepEqual(valuesIn(await ask(a, 1, { replies: 'one' })), ['late']);
 });
 
 test.serial('pending asks end with the node', async (t) => {

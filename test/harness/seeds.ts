@@ -1,23 +1,29 @@
 /** The command line of a simulation of whole nodes: plays seeds one by one, and ends with what went on in them. */
 import { openProgress } from '../../actors/cli/progress.js';
 import { readCommandLine, understood, wholeNumber } from './command-line.js';
+import { type Excused, type Excuses, Tally } from '../verification/excusing/tally.js';
 
 /** Plays the seeds that `npm run verify -- METHOD` asks for, and sets the exit code. */
-export async function playSeeds<World extends { readonly counts: ReadonlyMap<string, number> }>(
+export async function playSeeds<
+  World extends { readonly counts: ReadonlyMap<string, number>; readonly excused?: readonly Excused[] },
+>(
   method: 'durable' | 'cuts' | 'composing' | 'shards',
   play: (
     seed: number,
     hasVoters: boolean,
   ) => Promise<{ readonly world: World; readonly violation: string | undefined }>,
   storyOf: (world: World) => string[],
+  excuses: Excuses = {},
 ): Promise<void> {
   const { values, first, seeds } = readOptions(method);
   const progress = openProgress(seeds);
   const counts = new Map<string, number>();
+  const tally = new Tally(excuses);
   const broken: number[] = [];
   for (let seed = first; seed < first + seeds && !(values.stop && broken.length > 0); seed++) {
     const { world, violation } = await play(seed, values.voters);
     for (const [what, count] of world.counts) counts.set(what, (counts.get(what) ?? 0) + count);
+    tally.add(`seed ${seed}`, world.excused ?? []);
     if (values.verbose) progress.say(storyOf(world).join('\n'), process.stdout);
     if (violation !== undefined) {
       broken.push(seed);
@@ -28,6 +34,7 @@ export async function playSeeds<World extends { readonly counts: ReadonlyMap<str
   }
   progress.close();
   for (const what of [...counts.keys()].sort()) console.log(`${String(counts.get(what)).padStart(8)}  ${what}`);
+  for (const line of tally.summary()) console.log(line);
   console.log(broken.length === 0 ? 'no violation' : `${broken.length} seeds with violations: ${broken.join(' ')}`);
   process.exitCode = broken.length === 0 ? 0 : 1;
 }

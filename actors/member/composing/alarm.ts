@@ -5,6 +5,7 @@
  * The alarm only makes messages. The replicas decide from the time of a message what is due, so a message too many or
  * too early does no harm, and a successor needs nothing from the last oldest member.
  */
+import type { Delivery } from '../../../lib/events.js';
 import { hasState, isSending, isSettled } from '../../../lib/member/phase.js';
 import { messageOf } from '../../../transport/errors.js';
 import { internal, kindFire } from '../../codec/internal.js';
@@ -24,6 +25,8 @@ const lookMillis = 500;
 /** The least wait for a time that is still to come, and the wait after a full queue, in milliseconds. */
 const waitMillisMin = 2;
 const retryMillis = 20;
+/** The longest pause before a `deadline` at which the function has thrown comes again, in milliseconds. */
+const backOffMillisMax = 10_000;
 /** So many timers fire in one step. The next step begins when they have. */
 const firesMax = 1000;
 
@@ -32,10 +35,17 @@ export function keepTime(member: LocalMember): void {
   const { membership, outbox } = member;
   if (!hasState(member) || membership.view?.rank !== 0) return;
   // most batches bring no earlier deadline, so that comes first
-  const own = deadlineOf(member)?.at ?? Infinity;
+  const own = dueOf(member, deadlineOf(member));
   const at = membership.hidden ? Math.min(nextTimerOf(member), own) : own;
   if (at >= (membership.alarm?.at ?? Infinity) || !isSettled(member) || !isSending(member)) return;
-  const alarm = (membership.alarm ??= { at: Infinity, timer: undefined, sent: 0 });
+  const alarm = (membership.alarm ??= {
+    at: Infinity,
+    timer: undefined,
+    sent: 0,
+    failures: 0,
+    retryAt: -Infinity,
+    attempt: 0,
+  });
   if (alarm.sent > (outbox.deliveredByClass[classOf('total', true)] ?? 0)) return;
   setAlarm(member, alarm, at, at <= membership.time ? 0 : Math.max(waitMillisMin, at - groupTimeOf(member)));
 }
@@ -51,6 +61,23 @@ function nextTimerOf(member: LocalMember): number {
   const { hidden, view } = member.membership;
   const at = view?.rank === 0 ? hidden?.timers.first?.at : undefined;
   return at === undefined || isShut(member) ? Infinity : at;
+}
+
+function dueOf({ membership }: LocalMember, own: Deadline<unknown> | undefined): number {
+  return Math.max(own?.at ?? Infinity, membership.alarm?.retryAt ?? -Infinity);
+}
+
+/** Called when a message is left out. If it is this member's for a `deadline`, the next attempt backs off. */
+export function delayDeadline(member: LocalMember, { from, message }: Delivery): void {
+  const { alarm } = member.membership;
+  if (alarm?.attempt !== message || from.id !== member.outbox.node) return;
+  alarm.attempt = 0;
+  alarm.retryAt = groupTimeOf(member) + Math.min(backOffMillisMax, retryMillis * 2 ** alarm.failures++);
+}
+
+function sendDeadline(member: LocalMember, alarm: Alarm, { message }: Deadline<unknown>): void {
+  if (alarm.attempt > 0) alarm.failures = 0;
+  alarm.sent = alarm.attempt = send(member, message, 'total', true);
 }
 
 /** The state's own deadline. */
@@ -78,10 +105,10 @@ function ring(member: LocalMember, alarm: Alarm): void {
   if (member.batch === 'running' || !isSettled(member) || !isSending(member)) return;
   const now = groupTimeOf(member);
   const own = deadlineOf(member);
-  const at = Math.min(nextTimerOf(member), own?.at ?? Infinity);
+  const at = Math.min(nextTimerOf(member), dueOf(member, own));
   try {
     if (nextTimerOf(member) <= now) return fireDue(member, alarm, now);
-    if (own && at <= now) return void (alarm.sent = send(member, own.message, 'total', true));
+    if (own && at <= now) return sendDeadline(member, alarm, own);
   } catch (error) {
     if (error instanceof GroupFull || error instanceof GroupWedged)
       return setAlarm(member, alarm, -Infinity, retryMillis);

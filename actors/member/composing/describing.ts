@@ -9,10 +9,16 @@ import { absenceOf } from './transmitting.js';
 const slowMillis = 1000;
 
 /** The group's timers and sends, as far as it has any. */
-export function pendingOf(member: LocalMember): Pick<Explanation, 'timers' | 'sends'> {
+export function pendingOf(member: LocalMember): Pick<Explanation, 'timers' | 'sends' | 'failed'> {
   const timers = timersOf(member);
   const sends = sendsOf(member);
-  return { ...(timers && { timers }), ...(sends.length > 0 && { sends }) };
+  const { messages, bytes = 0, dropped = 0 } = member.membership.failed ?? {};
+  const failed = { count: messages?.size ?? 0, bytes, dropped };
+  return {
+    ...(timers && { timers }),
+    ...(sends.length > 0 && { sends }),
+    ...(failed.count + dropped > 0 && { failed }),
+  };
 }
 
 /** The same for observers. Undefined if the group has never had a timer or a send. */

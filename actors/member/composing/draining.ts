@@ -1,9 +1,9 @@
-/** Lets a node that leaves its domain wait for the sends of its groups in memory: it may have their last replica. */
-import { isSettled } from '../../../lib/member/phase.js';
+/** Lets a node that leaves its domain wait for the sends of its groups: it may have their last replica. */
+import { isJoined, isSettled } from '../../../lib/member/phase.js';
 import { hasPending } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
+import { hold, ownCaller, ownHeld } from '../../messages/backpressure.js';
 import { markSent, sentBefore } from '../../queues/receipts.js';
-import type { SendLog } from '../../queues/send-log.js';
 import { absenceOf } from './transmitting.js';
 
 /** The wait looks this often, in milliseconds. */
@@ -11,21 +11,20 @@ const lookMillis = 5;
 
 /**
  * Resolves when the member has applied what it has now, and the targets that exist have confirmed the sends of that.
- * Undefined if there is nothing to wait for.
+ * Undefined if there is nothing to wait for. Calls `stepped` whenever the end has come closer.
  */
-export function untilConfirmed(member: LocalMember): Promise<void> | undefined {
-  const { membership, host, outbox, mailbox } = member;
-  if (member.isDurable || !maySend(member)) return undefined;
-  const [mark, enqueued] = [markSent(outbox), mailbox.enqueued];
-  let ends: { readonly target: string; readonly log: SendLog; readonly last: number }[] | undefined;
+export function untilConfirmed(member: LocalMember, stepped: () => void): Promise<void> | undefined {
+  const { membership, host, settings, order, merging } = member;
+  if (settings.kind === 'plain' || order !== 'total' || merging) return undefined;
+  const stages = remaining(member);
+  let last: number | undefined;
   const isDone = (): boolean => {
-    if (member.membership !== membership || !isSettled(member) || host.phase !== 'running') return true;
+    if (member.membership !== membership || !isJoined(member) || host.phase !== 'running') return true;
     if (host.incarnation.core?.quorate !== true) return true;
-    if (!sentBefore(outbox, mark) || mailbox.applied < enqueued) return false;
-    ends ??= [...(membership.hidden?.outboxes ?? [])].flatMap(([target, logs]) =>
-      logs.map((log) => ({ target, log, last: log.last })),
-    );
-    return ends.every(({ target, log, last }) => log.confirmed >= last || absenceOf(member, target) !== undefined);
+    const { done = false, value } = stages.next();
+    if (last !== undefined && (value ?? 0) < last) stepped();
+    last = value;
+    return done;
   };
   if (isDone()) return undefined;
   return new Promise((resolve) => {
@@ -34,15 +33,33 @@ export function untilConfirmed(member: LocalMember): Promise<void> | undefined {
   });
 }
 
-/** Before a group's first send, only the text of its function can tell. Other groups leave without a wait. */
-function maySend({ membership, settings, behavior }: LocalMember): boolean {
-  if (settings.kind === 'plain') return false;
-  return membership.hidden !== undefined || /\bsend\b/.test(Function.prototype.toString.call(behavior.f));
+/** Yields how much is left: of the calls that are held back, then of the messages to apply, then of their sends. */
+function* remaining(member: LocalMember): Generator<number, undefined> {
+  const { membership, outbox, mailbox } = member;
+  const calls = { areHeld: ownHeld(member) > 0 };
+  const release = () => (calls.areHeld = false);
+  if (calls.areHeld) hold(member, ownCaller, { bytes: 0, run: release, fail: release });
+  while (calls.areHeld) yield ownHeld(member) + (membership.hidden?.unconfirmed ?? 0);
+  const [mark, enqueued] = [markSent(outbox), isSettled(member) ? mailbox.enqueued : 0];
+  while (!sentBefore(outbox, mark) || mailbox.applied < enqueued) yield -membership.position;
+  const ends = [...(membership.hidden?.outboxes ?? [])].flatMap(([target, logs]) =>
+    logs.map((log) => ({ target, log, last: log.last })),
+  );
+  while (isSettled(member)) {
+    const open = ends.filter(
+      ({ target, log, last }) => log.confirmed < last && absenceOf(member, target) === undefined,
+    );
+    if (open.length === 0) return;
+    yield open.reduce((sum, { log, last }) => sum + last - log.confirmed, 0);
+  }
 }
 
 /** Called when a member ends. Logs what is lost with the last replica of a group in memory. */
-export function warnOfLost({ membership: { hidden, view }, isDurable, group, log }: LocalMember): void {
-  if (!hidden || !hasPending(hidden) || isDurable || view?.members.length !== 1) return;
+export function warnOfLost({ membership: { hidden, failed, view }, isDurable, group, log }: LocalMember): void {
+  if (isDurable || view?.members.length !== 1) return;
+  if (failed?.messages.size)
+    log.error(`the last member of '${group}' leaves with ${failed.messages.size} failed messages`);
+  if (!hidden || !hasPending(hidden)) return;
   const targets = hidden.unconfirmed > 0 ? ` (to ${[...hidden.outboxes.keys()].slice(0, 5).join(', ')})` : '';
   log.warn(
     `the last member of '${group}' leaves with ${hidden.timers.size} pending timers and ${hidden.unconfirmed} ` +

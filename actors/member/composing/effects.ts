@@ -66,6 +66,9 @@ export function hiddenOf({ membership, host, group, isDurable }: LocalMember): H
 export function enterView(member: LocalMember, info: ViewInfo): void {
   if (!member.membership.hidden) return;
   followView(member.membership.hidden, info);
+  member.membership.inherited = new Map(member.membership.hidden.numbers);
+  // the relay of this view says it anew
+  member.membership.heldBy = undefined;
   traceEntered(member, info);
 }
 
@@ -92,7 +95,7 @@ export function stageSend(member: LocalMember, staged: Staged, to: unknown, give
   const count = (membership.hidden?.unconfirmed ?? 0) + staged.sends;
   const weight = (membership.hidden?.unconfirmedWeight ?? 0) + staged.sendsWeight;
   if (count >= sendsMax || weight + message.length > sendsBytesMax)
-    throw new BacklogFull(group, 'sends', count, weight, slowestTarget(membership.hidden) ?? target);
+    throw noted(staged, new BacklogFull(group, 'sends', count, weight, slowestTarget(membership.hidden) ?? target));
   checkTarget(member, staged, target, message.length);
   staged.sends += 1;
   staged.sendsWeight += message.length;
@@ -107,7 +110,13 @@ function checkTarget({ group, membership }: LocalMember, staged: Staged, target:
     weight += log.weight;
   }
   if (2 * count >= sendsMax || 2 * (weight + bytes) > sendsBytesMax)
-    throw new BacklogFull(group, 'sends', count, weight, target);
+    throw noted(staged, new BacklogFull(group, 'sends', count, weight, target));
+}
+
+/** The function may wrap the error in one of its own, so the call itself remembers it. */
+function noted(staged: Staged, error: BacklogFull): BacklogFull {
+  staged.overflow = error.target === undefined ? 'too many timers' : `too many sends to '${error.target}'`;
+  return error;
 }
 
 function isSendTarget(to: unknown): to is SendTarget<unknown> {
@@ -162,7 +171,7 @@ export function stageTimer(
     weightOfTimer(name, bytes.length) - weightOfTimer(replaced?.name, replaced?.message.length ?? 0),
   );
   if ((count >= timersMax && !replaced) || weight + added > timersBytesMax)
-    throw new BacklogFull(group, 'timers', count, weight);
+    throw noted(staged, new BacklogFull(group, 'timers', count, weight));
   staged.timers += replaced ? 0 : 1;
   staged.timersWeight += added;
   const delay = Math.max(0, Math.ceil(millis));

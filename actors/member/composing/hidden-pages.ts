@@ -2,54 +2,81 @@
  * The hidden state in a transfer or a snapshot. It goes in chunks of its own, *pages*, before the first chunk of the
  * user's state. A chunk begins with four bytes that no head of a state has (../state-head.ts). The next byte is 1 if the
  * page goes on in the next chunk. A page is the CBOR of `[kind, rows]`; docs/disk-format.md lists the rows.
+ *
+ * Release 0.3.0 refuses a kind that it does not know, but ignores further cells. So a page of a later kind stands behind
+ * an empty page: `[1, [], kind, rows]`.
  */
 import { decode } from '../../codec/decoder.js';
 import { encode } from '../../codec/encoder.js';
 import { pageMark as mark } from '../../codec/page-mark.js';
 import { blocksOf, isCount, lengthAt, lengthBytes, prefixBytes } from '../../codec/send-batch.js';
 import { noRefs } from '../../codec/wire-format.js';
-import { createHidden, type HiddenState } from '../../host/hidden-state.js';
+import {
+  addFailed,
+  createFailed,
+  createHidden,
+  type FailedMessage,
+  type FailedMessages,
+  type HiddenState,
+  type Span,
+} from '../../host/hidden-state.js';
 import { SendLog, weightOf } from '../../queues/send-log.js';
 import { PendingTimer } from '../../queues/timers.js';
 import { NotDecodable } from '../../types/errors.js';
+import { areSpans } from './forks.js';
 
-const Page = { start: 0, numbers: 1, counters: 2, cursors: 3, sends: 4, timers: 5 } as const;
+const Page = { start: 0, numbers: 1, counters: 2, cursors: 3, sends: 4, timers: 5, failed: 6, dropped: 7 } as const;
 /** A page is full at about this size. One row may be larger, and then takes several chunks. */
 const pageBytes = 128 * 1024;
 
 type Row = readonly unknown[];
+type Table = readonly [kind: number, rows: Iterable<Row>];
 
 /** The chunks for the hidden state as of this call. The group may go on while they are read. */
-export function pagesOf(hidden: HiddenState): Iterable<Uint8Array> {
+export function pagesOf(hidden: HiddenState | undefined, failed?: FailedMessages): Iterable<Uint8Array> {
+  return chunksOf([
+    ...(hidden ? tablesOf(hidden) : []),
+    [Page.failed, [...(failed?.messages.values() ?? [])]],
+    [Page.dropped, failed?.dropped ? [[failed.dropped]] : []],
+  ]);
+}
+
+function tablesOf(hidden: HiddenState): Table[] {
   const { view, founding, timers } = hidden;
   const counters = [...hidden.counters.values()].flat();
   const logs = [...hidden.outboxes].flatMap(([target, all]) =>
-    all.map((log) => [target, log.founding, log.confirmed, log.entries] as const),
+    all.map((log) => [target, log.founding, log.confirmed, log.entries, log.end] as const),
   );
-  return chunksOf([
+  const spansOf = ({ spans }: { spans: Span[] }) => spans.map(([origin, first, sums]) => [origin, first, [...sums]]);
+  return [
     [Page.start, [[view.domain, view.groupId, view.id, founding, timers.made]]],
     [Page.numbers, [...hidden.numbers]],
-    [Page.counters, counters.map((each) => [each.source, each.founding, each.isDurable, each.last, each.time])],
+    [
+      Page.counters,
+      counters.map((each) => [each.source, each.founding, each.isDurable, each.last, each.time, spansOf(each)]),
+    ],
     [
       Page.cursors,
-      [...hidden.cursors].map(([id, { counter, offset, closing }]) => [
+      [...hidden.cursors].map(([id, { counter, offset, closing, origin, inherited }]) => [
         id,
         counter.source,
         counter.founding,
         offset,
         closing,
+        origin,
+        inherited,
       ]),
     ],
     [Page.sends, rowsOfSends(logs)],
     [Page.timers, rowsOfTimers(timers.all())],
-  ]);
+  ];
 }
 
-function* rowsOfSends(logs: readonly (readonly [string, string, number, Uint8Array])[]): Iterable<Row> {
-  for (const [target, founding, confirmed, entries] of logs) {
+function* rowsOfSends(logs: readonly (readonly [string, string, number, Uint8Array, SendLog['end']])[]): Iterable<Row> {
+  for (const [target, founding, confirmed, entries, end] of logs) {
     for (let from = 0, to = 0; from < entries.length; from = to) {
       while (to < entries.length && to - from < pageBytes) to += lengthBytes + lengthAt(entries, to);
-      yield [target, founding, confirmed, entries.subarray(from, to)];
+      yield [target, founding, confirmed, entries.subarray(from, to), end?.view, end?.successor];
     }
   }
 }
@@ -58,7 +85,7 @@ function* rowsOfTimers(timers: readonly PendingTimer[]): Iterable<Row> {
   for (const { at, number, name, message } of timers) yield [at, number, name, message];
 }
 
-function* chunksOf(tables: readonly (readonly [kind: number, rows: Iterable<Row>])[]): Iterable<Uint8Array> {
+function* chunksOf(tables: readonly Table[]): Iterable<Uint8Array> {
   for (const [kind, rows] of tables) {
     let page: Row[] = [];
     let bytes = 0;
@@ -66,18 +93,19 @@ function* chunksOf(tables: readonly (readonly [kind: number, rows: Iterable<Row>
       page.push(row);
       for (const cell of row) bytes += typeof cell === 'string' || cell instanceof Uint8Array ? 4 + cell.length : 8;
       if (bytes < pageBytes) continue;
-      yield* partsOf(encode([kind, page], noRefs));
+      yield* partsOf(kind, page);
       page = [];
       bytes = 0;
     }
-    if (page.length > 0) yield* partsOf(encode([kind, page], noRefs));
+    if (page.length > 0) yield* partsOf(kind, page);
   }
 }
 
 /** A chunk has at most this many bytes of a page. */
 const partBytes = 256 * 1024;
 
-function* partsOf(page: Uint8Array): Iterable<Uint8Array> {
+function* partsOf(kind: number, rows: readonly Row[]): Iterable<Uint8Array> {
+  const page = encode(kind > Page.timers ? [Page.numbers, [], kind, rows] : [kind, rows], noRefs);
   for (let at = 0; at < page.length; at += partBytes) {
     const part = page.subarray(at, at + partBytes);
     const chunk = new Uint8Array(mark.length + 1 + part.length);
@@ -90,6 +118,7 @@ function* partsOf(page: Uint8Array): Iterable<Uint8Array> {
 /** Builds a hidden state from its chunks. */
 export class PageReader {
   hidden: HiddenState | undefined;
+  failed: FailedMessages | undefined;
   #parts: Uint8Array[] = [];
 
   /** Takes the next chunk for which `isPage` holds. Throws {@link NotDecodable}. */
@@ -97,11 +126,13 @@ export class PageReader {
     this.#parts.push(chunk.subarray(mark.length + 1));
     if (chunk[mark.length] === 1) return;
     const page = decode(Buffer.concat(this.#parts.splice(0)), noRefs);
-    const [kind, rows] = Array.isArray(page) ? (page as unknown[]) : [];
+    const [kind, rows] = Array.isArray(page) ? (page as unknown[]).slice(-2) : [];
     const tests = typeof kind === 'number' ? cellTests[kind] : undefined;
     if (!tests || !Array.isArray(rows) || !rows.every((row) => fits(row, tests))) throw malformed();
     for (const row of rows as never[]) {
       if (kind === Page.start) this.hidden = startOf(row);
+      else if (kind === Page.failed) addFailed((this.failed ??= createFailed()), row as FailedMessage);
+      else if (kind === Page.dropped) (this.failed ??= createFailed()).dropped = row[0];
       else if (this.hidden) loaders[kind as keyof typeof loaders](this.hidden, row);
       else throw malformed();
     }
@@ -115,16 +146,24 @@ function malformed(): NotDecodable {
 type CellTest = (cell: unknown) => boolean;
 
 const isText: CellTest = (cell) => typeof cell === 'string';
+const isFlag: CellTest = (cell) => typeof cell === 'boolean';
+const isBytes: CellTest = (cell) => cell instanceof Uint8Array && cell.length > 0;
+const optional =
+  (test: CellTest): CellTest =>
+  (cell) =>
+    cell === undefined || test(cell);
 const { isInteger, isFinite } = Number;
 
 /** What the cells of a row must be, by the kind of page. */
 const cellTests: readonly (readonly CellTest[])[] = [
   [isText, isFinite, isFinite, isText, isCount],
   [isText, isCount],
-  [isText, isText, (cell) => typeof cell === 'boolean', isInteger, isFinite],
-  [isText, isText, isText, isInteger, isInteger],
-  [isText, isText, isCount, (cell) => cell instanceof Uint8Array && cell.length > 0],
-  [isFinite, isCount, (cell) => cell === undefined || isText(cell), isText],
+  [isText, isText, isFlag, isInteger, isFinite, optional(areSpans)],
+  [isText, isText, isText, isInteger, isInteger, optional((cell) => isCount(cell) || isText(cell)), optional(isCount)],
+  [isText, isText, isCount, isBytes, optional(isFinite), optional(isText)],
+  [isFinite, isCount, optional(isText), isText],
+  [isText, isFinite, isText, isFlag, isBytes],
+  [isCount],
 ];
 
 function fits(row: unknown, tests: readonly CellTest[]): boolean {
@@ -144,24 +183,33 @@ const loaders = {
   },
   [Page.counters](
     { counters }: HiddenState,
-    [source, founding, isDurable, last, time]: [string, string, boolean, number, number],
+    [source, founding, isDurable, last, time, spans = []]: [string, string, boolean, number, number, Span[]?],
   ): void {
-    counters.set(source, [...(counters.get(source) ?? []), { source, founding, isDurable, last, time }]);
+    counters.set(source, [...(counters.get(source) ?? []), { source, founding, isDurable, last, time, spans }]);
   },
   [Page.cursors](
     { counters, cursors }: HiddenState,
-    [id, source, founding, offset, closing]: [string, string, string, number, number],
+    [id, source, founding, offset, closing, origin = 0, inherited = 0]: [
+      string,
+      string,
+      string,
+      number,
+      number,
+      Span[0]?,
+      number?,
+    ],
   ): void {
     const counter = counters.get(source)?.find((each) => each.founding === founding);
     if (!counter) throw malformed();
-    cursors.set(id, { counter, offset, closing });
+    cursors.set(id, { counter, offset, closing, origin, inherited });
   },
   [Page.sends](
     hidden: HiddenState,
-    [target, founding, confirmed, entries]: [string, string, number, Uint8Array],
+    [target, founding, confirmed, entries, view = 0, successor]: [string, string, number, Uint8Array, number?, string?],
   ): void {
     const logs = hidden.outboxes.get(target) ?? [];
     if (logs.at(-1)?.founding !== founding) logs.push(new SendLog(founding, confirmed));
+    if (successor !== undefined) (logs.at(-1) as SendLog).end = { view, successor };
     hidden.outboxes.set(target, logs);
     for (const payload of blocksOf(entries)) {
       const message = payload.subarray(prefixBytes);

@@ -14,12 +14,13 @@ import { isCount, prefixBytes, unpackHeader } from '../../codec/send-batch.js';
 import { messageAt } from '../../codec/trace-context.js';
 import { decodePart } from '../../codec/values.js';
 import { Marker, noRefs } from '../../codec/wire-format.js';
-import type { BatchCursor, HiddenState } from '../../host/hidden-state.js';
+import { type BatchCursor, type HiddenState, isBacklogged } from '../../host/hidden-state.js';
 import { type LocalMember, tell } from '../../host/host.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { PendingTimer, type Timers } from '../../queues/timers.js';
 import { NotDecodable } from '../../types/errors.js';
 import { hiddenOf, replaysLegacy } from './effects.js';
+import { noteOrigin, spansFrom } from './forks.js';
 import { traceOutbox, traceReceived, traceTimer } from './tracing.js';
 import { isSilent } from './vanished.js';
 
@@ -48,6 +49,7 @@ function takeSent(member: LocalMember, hidden: HiddenState, item: Delivery): unk
   const cursor = cursorAt(hidden, item);
   // anything but the next number is a repetition, or follows a batch that was lost
   if (!cursor || item.message + cursor.offset !== cursor.counter.last + 1) return noMessage;
+  noteOrigin(cursor, item);
   cursor.counter.last += 1;
   traceReceived(member, cursor.counter, item);
   const { among, start, end } = item;
@@ -71,6 +73,7 @@ function fire(member: LocalMember, timers: Timers, item: Delivery): unknown {
   if (!first || first.at > item.time) return noMessage;
   timers.remove(first);
   traceTimer(member, 'fire', first, item);
+  member.membership.fired = first.message;
   return member.codec.decode(new Uint8Array(Buffer.from(first.message, 'latin1')));
 }
 
@@ -85,39 +88,45 @@ export function takeBookkeeping(member: LocalMember, kind: number, item: Deliver
 }
 
 function openBatch({ counters, cursors }: HiddenState, { payload, from, message, view, time }: Delivery): void {
-  const { source, founding, isDurable, floor, first, count } = unpackHeader(bodyOf(payload));
+  const { source, founding, isDurable, floor, first, count, origin, inherited } = unpackHeader(bodyOf(payload));
   const known = counters.get(source) ?? [];
   let counter = known.find((each) => each.founding === founding);
   if (!counter) {
-    counter = { source, founding, isDurable, last: 0, time };
+    counter = { source, founding, isDurable, last: 0, time, spans: [] };
     counters.set(source, [...known, counter].slice(-foundingsKept));
     for (const [id, cursor] of cursors)
       if (!counters.get(cursor.counter.source)?.includes(cursor.counter)) cursors.delete(id);
   }
+  const cursor = { counter, offset: first - message - 1, closing: message + count + 1, origin, inherited };
+  if (floor > Math.max(counter.last, inherited)) noteOrigin(cursor);
   // this state lacks the sends below the floor if the group has begun anew since it confirmed them
   counter.last = Math.max(counter.last, floor);
   counter.time = time;
-  cursors.set(from.id, { counter, offset: first - message - 1, closing: message + count + 1 });
+  cursors.set(from.id, cursor);
   if (cursors.size > view.members.length)
     for (const id of cursors.keys()) if (!view.members.some((member) => member.id === id)) cursors.delete(id);
 }
 
 /** Tells the source's relay how far the group has its sends. The core holds the reply until that is on all disks. */
-export function answerBatch({ host, group, membership: { hidden, me } }: LocalMember, item: Delivery): void {
+export function answerBatch({ host, group, membership: { hidden, me, heldBy } }: LocalMember, item: Delivery): void {
   const { request } = item;
   if (!request || me?.id !== host.incarnation.id) return;
-  const last = (hidden && cursorAt(hidden, item)?.counter.last) ?? 0;
+  const cursor = hidden && cursorAt(hidden, item);
+  const last = cursor?.counter.last ?? 0;
+  const spans =
+    typeof cursor?.origin === 'string' ? spansFrom(cursor.counter.spans, cursor.closing + cursor.offset) : [];
+  const report = [last, isBacklogged(hidden) ? group : heldBy, spans];
   tell(host, {
     kind: 'reply',
     group,
     request: { client: request.client, number: request.number },
-    payload: encode(last, noRefs),
+    payload: encode(host.releases.areCurrent([{ id: request.client }]) ? report : last, noRefs),
   });
 }
 
 /**
  * What a marker says: up to which number targets have confirmed a founding, and which sources are gone for good. The
- * relay's counts follow, which change no state: see `compareAtMarker` in warnings.ts.
+ * relay's counts (warnings.ts) and the result of its probes (probing.ts) follow, which change no state.
  */
 export type MarkerBody = readonly [
   confirmed: readonly (readonly [target: string, founding: string, number: number])[],

@@ -19,6 +19,7 @@ import { isShut } from '../../host/shard-route.js';
 import { sendForStay } from '../../messages/sending.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { GroupFull, MessageTooLarge } from '../../types/errors.js';
+import { probe } from './probing.js';
 import type { MarkerBody } from './receiving.js';
 import { transmit } from './transmitting.js';
 import { compareAtMarker } from './warnings.js';
@@ -46,7 +47,7 @@ export function relay(member: LocalMember, isDelayOver = false): void {
   const { membership } = member;
   const { hidden } = membership;
   if (!hidden || !isOldest(member)) return;
-  const state = (membership.relay ??= {
+  const state: Relay = (membership.relay ??= {
     links: new Map(),
     marker: 0,
     unsynced: [],
@@ -57,7 +58,7 @@ export function relay(member: LocalMember, isDelayOver = false): void {
   });
   release(member, state);
   if (hidden.counters.size > 0 && !state.isSweeping) sweepLater(member, hidden, state);
-  let need: Need = state.vanished.length > 0 ? Need.now : Need.none;
+  let need: Need = state.vanished.length > 0 || state.heldBy !== membership.heldBy ? Need.now : Need.none;
   for (const [target, [log]] of hidden.outboxes) if (log) need = Math.max(need, serve(member, state, target, log));
   askMarker(member, state, isDelayOver && need === Need.soon ? Need.now : need);
 }
@@ -69,6 +70,11 @@ type Need = number;
 function serve(member: LocalMember, state: Relay, target: string, log: SendLog): Need {
   const link = linkOf(member, state, log);
   transmit(member, target, log, link, resume);
+  if (link.reported !== undefined && link.reported !== member.group && state.suspect === undefined) {
+    state.suspect = link.reported;
+    probe(member, state, () => relay(member));
+  }
+  link.reported = undefined;
   // a target that is held up needs no more sends, and so no marker
   if (log.last > link.marked && link.sent >= link.released) return Need.now;
   return link.confirmed > log.confirmed ? Need.soon : Need.none;
@@ -94,6 +100,9 @@ function linkOf({ host }: LocalMember, { links }: Relay, log: SendLog): RelayLin
   const progress = { marked: confirmed, released: confirmed, sent: confirmed, confirmed };
   link = {
     ...progress,
+    isCompared: log.end === undefined,
+    displaced: 0,
+    reported: undefined,
     underway: 0,
     round: 0,
     failures: 0,
@@ -135,7 +144,10 @@ function sendMarker(member: LocalMember, { outboxes }: HiddenState, state: Relay
   }
   const body: MarkerBody = [confirmed, state.vanished];
   try {
-    state.marker = sendForStay(member, internal(kindRelayed, encode([...body, member.membership.atMarker], noRefs)));
+    state.marker = sendForStay(
+      member,
+      internal(kindRelayed, encode([...body, member.membership.atMarker, state.heldBy], noRefs)),
+    );
     state.vanished = [];
   } catch (error) {
     if (!(error instanceof GroupFull) && !(error instanceof MessageTooLarge)) throw error;
@@ -147,7 +159,9 @@ function sendMarker(member: LocalMember, { outboxes }: HiddenState, state: Relay
 /** Called when the member has applied a marker. If it is its own, the sends before it may leave. */
 export function markerApplied(member: LocalMember, { from, message, position, payload }: Delivery): void {
   const said = decode(bodyOf(payload), noRefs);
-  compareAtMarker(member, position, Array.isArray(said) ? said[2] : undefined);
+  const [, , counts, heldBy] = Array.isArray(said) ? (said as unknown[]) : [];
+  compareAtMarker(member, position, counts);
+  member.membership.heldBy = typeof heldBy === 'string' ? heldBy : undefined;
   const { relay: state, hidden, me } = member.membership;
   if (!state || !hidden || from.id !== me?.id || message !== state.marker) return;
   state.marker = 0;

@@ -4,17 +4,21 @@
  * The target replies with the number up to which it has applied the sends. Requests are uniform, and a durable target
  * replies only when its disks have them, so one reply is enough.
  */
+import { requestsMax } from '../../../lib/limits.js';
+import { forkMark } from '../../../lib/trace/format.js';
 import { codecOf } from '../../codec/codec.js';
 import { decode } from '../../codec/decoder.js';
-import { isCount, packBatch } from '../../codec/send-batch.js';
+import { type BatchHeader, isCount, packBatch } from '../../codec/send-batch.js';
 import { noRefs } from '../../codec/wire-format.js';
 import { messageOf } from '../../../transport/errors.js';
 import type { RelayLink } from '../../host/effect-state.js';
-import type { LocalMember } from '../../host/host.js';
+import { isBacklogged } from '../../host/hidden-state.js';
+import { type LocalMember, tell } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { sendRequest } from '../../messages/requesting.js';
 import type { PendingRequest, RequestEnd } from '../../queues/requests.js';
 import type { SendLog } from '../../queues/send-log.js';
+import { areSpans, compare } from './forks.js';
 import { traceOutbox } from './tracing.js';
 
 /** The bytes of a batch, and the batches of one log that may be under way. */
@@ -49,8 +53,10 @@ export function transmit(member: LocalMember, target: string, log: SendLog, link
 }
 
 /** The batches that may be under way. Half of the room for the node's requests stays for those of its program. */
-function windowOf({ host }: LocalMember, { failures }: RelayLink): number {
-  return failures > 0 || 2 * host.incarnation.requests.bytes > host.options.queueBytesMax ? 1 : windowBatches;
+function windowOf({ host }: LocalMember, { failures, isCompared }: RelayLink): number {
+  return failures > 0 || !isCompared || 2 * host.incarnation.requests.bytes > host.options.queueBytesMax
+    ? 1
+    : windowBatches;
 }
 
 type Wake = (member: LocalMember, target: string, log: SendLog) => void;
@@ -70,15 +76,18 @@ function sendBatch(channel: Channel): void {
   const { host, group, isDurable } = member;
   const { messageBytesMax, queueBytesMax } = host.options;
   const bytesMax = Math.min(batchBytes, messageBytesMax / 2, queueBytesMax / (2 * windowBatches));
+  // during a comparison only displaced sends leave, and an empty batch asks about the next ones
+  const end = link.isCompared ? link.released : Math.min(link.released, link.displaced);
   // after a failure one send finds out how far the target is: it may only be slow
-  const { bytes, count } = log.after(link.sent, link.released, link.failures > 0 ? 0 : bytesMax);
+  const { bytes, count } = log.after(link.sent, end, link.failures > 0 ? 0 : bytesMax);
   const header = {
     source: group,
-    founding: log.founding,
+    founding: link.isCompared || count === 0 ? log.founding : `${log.founding}${forkMark}${String(log.end?.successor)}`,
     isDurable,
     floor: link.confirmed,
     first: link.sent + 1,
     count,
+    ...originOf(channel),
   };
   const payload = packBatch(header, bytes);
   if (payload.length > messageBytesMax)
@@ -87,43 +96,83 @@ function sendBatch(channel: Channel): void {
     );
   const { round } = link;
   const last = link.sent + count;
-  let answer: number | undefined;
-  const pending: PendingRequest = {
-    bytes: payload.length,
-    phase: 'waiting',
-    begin: () => undefined,
-    answer: (_from, reply) => (answer ??= numberIn(reply)),
-    end: (ended) => link.round === round && batchEnded(channel, last, answer, ended),
-  };
-  const outside = { host, group: target, codec: codecOf(undefined, host.refs), timeout, renewal: undefined };
-  sendRequest(outside, pending, payload, 1, outside);
-  // a later incarnation of this node must not send it: its member gets the outbox with the state
-  pending.event = undefined;
+  relayRequest(
+    member,
+    target,
+    payload,
+    (ended, reply) => link.round === round && batchEnded(channel, header, reply, ended),
+  );
   link.sent = last;
   link.underway += 1;
 }
 
-function numberIn(reply: Uint8Array): number | undefined {
+/** See forks.ts. A view's last multicasts may be applied when others are already out of it, so the domain's word counts. */
+function originOf({ member, stay, target, log }: Channel): Pick<BatchHeader, 'origin' | 'inherited'> {
+  if (log.end) return { origin: log.end.successor, inherited: log.last };
+  const applied = stay.viewInfo?.id ?? 0;
+  const origin = member.host.incarnation.core?.domain?.groups.get(member.group)?.view ?? applied;
+  return { origin, inherited: origin === applied ? (stay.inherited?.get(target) ?? 0) : log.last };
+}
+
+/** Sends a request of the relay. `end` gets the cells of the first reply, or none. */
+export function relayRequest(
+  { host }: LocalMember,
+  group: string,
+  payload: Uint8Array,
+  end: (ended: RequestEnd, reply: readonly unknown[]) => void,
+): void {
+  let cells: readonly unknown[] | undefined;
+  const pending: PendingRequest = {
+    bytes: payload.length,
+    phase: 'waiting',
+    begin: () => undefined,
+    answer: (_from, reply) => (cells ??= cellsIn(reply)),
+    end: (ended) => end(ended, cells ?? []),
+  };
+  const outside = { host, group, codec: codecOf(undefined, host.refs), timeout, renewal: undefined };
+  sendRequest(outside, pending, payload, 1, outside);
+  // a later incarnation of this node must not send it: its member gets the outbox with the state
+  pending.event = undefined;
+}
+
+/** A member of release 0.3.0 replies with the first cell alone. */
+function cellsIn(reply: Uint8Array): readonly unknown[] | undefined {
   try {
-    const said = decode(reply, noRefs);
-    return isCount(said) ? said : undefined;
+    return [decode(reply, noRefs)].flat();
   } catch {
     return undefined;
   }
 }
 
-function batchEnded(channel: Channel, last: number, answer: number | undefined, { why }: RequestEnd): void {
+function batchEnded(channel: Channel, header: BatchHeader, reply: readonly unknown[], ended: RequestEnd): void {
+  const { why, outcome, maybeDone } = ended;
   const { member, stay, target, log, link, wake } = channel;
   if (member.membership !== stay) return;
   link.underway -= 1;
+  if (outcome === 'timeout' && !maybeDone) clearWay(member, target);
+  const [taken, reported, spans] = reply;
+  if (typeof reported === 'string') link.reported = reported;
   // the target has more than this relay has sent if its predecessor came further
-  const confirmed = Math.min(answer ?? 0, log.last);
+  let confirmed = isCount(taken) ? Math.min(taken, log.last) : 0;
+  if (isCount(taken) && header.count === 0) confirmed = compare(log, link, taken, areSpans(spans) ? spans : []);
   const hasMoved = confirmed > link.confirmed;
   if (hasMoved && link.failures > 0) traceOutbox(member, 'moving', target, log);
   if (hasMoved) Object.assign(link, { confirmed, failures: 0, why: undefined, since: member.host.runtime.now() });
   link.sent = Math.max(link.sent, link.confirmed);
-  if (link.confirmed < last) goBack(channel, hasMoved ? undefined : why || 'it has not taken the last batch');
+  if (header.count === 0 ? !isCount(taken) : link.confirmed < header.first + header.count - 1)
+    goBack(channel, hasMoved ? undefined : why || 'it has not taken the last batch');
   wake(member, target, log);
+}
+
+/**
+ * A node's requests to one group may be only `requestsMax` numbers apart. If that stops a batch, the old requests may be
+ * waiting for these very sends. So their callers get an error.
+ */
+function clearWay({ host, group, membership }: LocalMember, target: string): void {
+  const { core, requests } = host.incarnation;
+  const [lowest = Infinity] = core?.asks.numbers.get(target) ?? [];
+  if (isBacklogged(membership.hidden) && requests.last - lowest >= requestsMax)
+    tell(host, { kind: 'abandon', group: target, why: `too many calls wait ahead of the sends of '${group}'` });
 }
 
 /** Gives up the batches under way. With a reason, the next attempt waits. */

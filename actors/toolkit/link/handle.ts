@@ -8,7 +8,7 @@ import { ToolFull } from '../base/errors.js';
 import type { Tool, ToolOptions, ToolStatus, WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler } from '../base/waiting.js';
 import type { Mode } from './calls.js';
-import type { ToolLink } from './link.js';
+import { ToolLink } from './link.js';
 import type { ToolListener } from './listener.js';
 import type { Full, Machine } from './machine.js';
 import { groupFor, type OpenedLink, openLink, type OwnLink } from './registry.js';
@@ -35,6 +35,18 @@ export function checkedEnvironment(noun: string, parent: Ref<never>, name: strin
   }
   checkName(`the name of the ${noun}`, name);
   return environment(parent);
+}
+
+/** Refuses all calls. A replica that is leaving opens tools with it, since it must name the same targets as the others. */
+class EndedLink<M extends Machine> extends ToolLink<M> {
+  protected readonly member = undefined;
+  protected readonly transmit = ignore;
+  protected readonly viewed = ignore;
+
+  constructor(env: Environment, group: string, why: Error) {
+    super(env, group);
+    this.abandon(why);
+  }
 }
 
 /** A user's tool object. If its group is shared, nothing refers to it while it is idle, so it need not be closed. */
@@ -70,7 +82,12 @@ export class Handle<M extends Machine> implements Tool {
     this.hasReplica = replica;
     this.mode = whileWedged ?? 'patient';
     const groupName = group ?? groupFor(noun, name);
-    if (this.env.isStopped()) throw new NotAMember(groupName, `the parent of ${this.title} has stopped`);
+    if (this.env.isStopped()) {
+      const why = new NotAMember(groupName, `the parent of ${this.title} has stopped`);
+      if (!this.env.isApplying()) throw why;
+      this.link = new EndedLink(this.env, groupName, why);
+      return;
+    }
     const opened = openLink(this.env, groupName, replica ? create : undefined, durable, own);
     this.link = opened.link;
     if (replica) serve?.(this.link);

@@ -3,9 +3,16 @@
  * of one founding of a source to one target.
  */
 import { entryOf } from '../../lists.js';
-import { Agreement, type Copies, type Copy, follow, keyOf, type Step } from '../copies.js';
-import { finding, violate, type Finding } from '../finding.js';
+import { Agreement, type Copies, type Copy, follow, keyOf, mayBeLost, type Step } from '../copies.js';
+import { finding, violate, type Finding, type Violation } from '../finding.js';
+import { forkMark, retrySource } from '../format.js';
 import type { Of } from '../history.js';
+
+/** What a group may lack after it has lost a part of its history, in the words of docs/guarantees.md. */
+export const sendExcuses = {
+  lostCause: 'Its targets keep the sends of the lost steps',
+  lostAtTarget: 'It lacks the sends that it had confirmed',
+} as const;
 
 type Posted = Of<'posted'>;
 type Taken = Of<'taken'>;
@@ -13,13 +20,11 @@ type Taken = Of<'taken'>;
 /** What all replicas of source and target have done with a stream. */
 interface Stream {
   readonly source: string;
-  /** By number, one for each content. Replicas that die may have posted something else than the others. */
+  /** By number, one for each content and view. Replicas that die may have posted something else than the others. */
   readonly posted: Map<number, Posted[]>;
   readonly taken: Map<number, Taken[]>;
   /** The lowest number that was posted while the traces ran. They show what became of all from there on. */
   first: number;
-  /** The taken send with the highest number. */
-  last: Taken | null;
   /** The source's last send to the target before this stream. */
   after: Posted | null;
 }
@@ -36,8 +41,8 @@ interface Mail {
   /** The first send of each stream under whose number the target has taken another. */
   readonly displaced: Map<Stream, Posted>;
   last: Taken | null;
-  /** Its last step, for the view. */
-  step: Step | null;
+  /** The last displaced send that it has taken, by source and founding. Such numbers may have gaps. */
+  readonly retaken: Map<string, Taken>;
 }
 
 interface Judging {
@@ -46,6 +51,7 @@ interface Judging {
   readonly streams: Map<string, Stream>;
   /** The streams whose relay waits at the end. */
   readonly held: Set<Stream>;
+  readonly excused: Map<Step, Violation>;
 }
 
 /**
@@ -53,10 +59,11 @@ interface Judging {
  * position in all replicas. The source keeps the cause of a send that was taken, and forgets no send that was not. At
  * the end of a quiesced run a send waits only if its target is absent or holds it up.
  *
- * A group that has lost a part of its history may lack causes, and sends that it once took.
+ * A group that has lost a part of its history may lack causes, and sends that it once took. Only those from before
+ * the loss are excused, and the finding names each.
  */
 export function send(copies: Copies): Finding {
-  const judging: Judging = { found: finding('SEND'), copies, streams: new Map(), held: new Set() };
+  const judging: Judging = { found: finding('SEND'), copies, streams: new Map(), held: new Set(), excused: new Map() };
   const { found } = judging;
   for (const copy of copies.all) for (const step of copy.steps) gatherStep(judging, copy, step);
   // a pass of its own, because a target may be followed before its source
@@ -79,26 +86,25 @@ export function send(copies: Copies): Finding {
     begin,
     clone,
     step(mail, step) {
-      // what a replica has posted alone, just before a break, is part of what its group gives up
-      if (mail.step && isBreak(mail.step, step) && copies.broken.has(step.g)) mail.displaced.clear();
-      mail.step = step;
       if (step.e === 'entered' && mail.isKnown) agreement.meet(step, 'entry', mail.last);
       else if (step.e === 'posted') post(judging, mail, step);
       else if (step.e === 'outbox' && step.op === 'confirmed') forget(judging, mail, step);
       else if (step.e === 'taken') {
         agreement.place(step);
-        take(judging, mail, step);
+        if (step.f.includes(forkMark)) retake(found, mail, step);
+        else if (step.from !== retrySource) take(judging, mail, step);
+        mail.last = step;
       }
     },
-    end(mail, { group, steps }) {
+    end(mail, { steps }) {
       if (mail.isKnown) agreement.meet(steps.at(-1)!, 'end', mail.last);
-      checkCausesKept(judging, mail, group);
+      checkCausesKept(judging, mail, steps.at(-1)!);
       checkNothingWaits(judging, mail);
     },
   });
   for (const stream of judging.streams.values())
     for (const taken of [...stream.taken.values()].flat()) checkContent(judging, stream, taken);
-  return found;
+  return { ...found, excused: [...judging.excused.values()] };
 }
 
 function begin(isKnown: boolean): Mail {
@@ -110,7 +116,7 @@ function begin(isKnown: boolean): Mail {
     closed: new Map(),
     displaced: new Map(),
     last: null,
-    step: null,
+    retaken: new Map(),
   };
 }
 
@@ -123,13 +129,14 @@ function clone(mail: Mail): Mail {
     taken: new Map(taken),
     closed: new Map(closed),
     displaced: new Map(displaced),
+    retaken: new Map(mail.retaken),
   };
 }
 
 function streamOf({ streams }: Judging, step: Posted | Taken | Of<'outbox'>): Stream {
   const [source, target] = step.e === 'taken' ? [step.from, step.g] : [step.g, step.to];
-  return entryOf(streams, keyOf(source, target, step.f), () => {
-    return { source, posted: new Map(), taken: new Map(), first: Infinity, last: null, after: null };
+  return entryOf(streams, keyOf(source, target, step.f.split(forkMark)[0]!), () => {
+    return { source, posted: new Map(), taken: new Map(), first: Infinity, after: null };
   });
 }
 
@@ -143,20 +150,30 @@ function gatherStep(judging: Judging, { isFinal }: Copy, step: Step): void {
   if (step.e === 'posted') {
     addVariant(stream.posted, step);
     if (!step.replayed) stream.first = Math.min(stream.first, step.n);
-  } else if (step.e === 'taken') {
-    addVariant(stream.taken, step);
-    if (step.n > (stream.last?.n ?? 0)) stream.last = step;
-  } else if (isFinal && step.op === 'held') judging.held.add(stream);
+  } else if (step.e === 'taken') addVariant(stream.taken, step);
+  else if (isFinal && step.op === 'held') judging.held.add(stream);
   else if (isFinal && step.op === 'moving') judging.held.delete(stream);
 }
 
 function addVariant<Send extends Posted | Taken>(byNumber: Map<number, Send[]>, step: Send): void {
   const variants = entryOf(byNumber, step.n, () => []);
-  if (!variants.some(({ h }) => h === step.h)) variants.push(step);
+  if (!variants.some(({ h, dom, v }) => h === step.h && dom === step.dom && v === step.v)) variants.push(step);
 }
 
-function isBreak(before: Step, step: Step): boolean {
-  return step.e === 'entered' && (step.dom !== before.dom || step.prev !== before.v);
+/** True if one of these steps with a send may be lost by the time of `later`. Then it notes the excuse. */
+function isExcused({ excused, copies }: Judging, steps: readonly (Posted | Taken)[] = [], later?: Step): boolean {
+  const lost = steps.find((step) => mayBeLost(copies, step, later));
+  if (!lost) return false;
+  const name = lost.e === 'posted' ? sendExcuses.lostCause : sendExcuses.lostAtTarget;
+  excused.set(lost, { property: 'SEND', sentence: name, events: [lost] });
+  return true;
+}
+
+function retake(found: Finding, { retaken }: Mail, step: Taken): void {
+  const before = retaken.get(keyOf(step.from, step.f));
+  found.held += 1;
+  if (before && step.n <= before.n) violate(found, `${nameOf(step)} is taken after send ${before.n}`, before, step);
+  retaken.set(keyOf(step.from, step.f), step);
 }
 
 /** True if the traces would show it if anybody had taken this send, and they do not. */
@@ -187,7 +204,7 @@ function forget(judging: Judging, mail: Mail, step: Of<'outbox'>): void {
 }
 
 function take(judging: Judging, mail: Mail, step: Taken): void {
-  const { found, copies } = judging;
+  const { found } = judging;
   const stream = streamOf(judging, step);
   const before = mail.taken.get(stream);
   const last = before?.n ?? 0;
@@ -198,19 +215,21 @@ function take(judging: Judging, mail: Mail, step: Taken): void {
     violate(found, `${nameOf(step)} is taken, and send ${step.n - 1} is left out`, before, step);
   const later = mail.closed.get(stream);
   // a source that has gone back in its history may repeat an earlier founding
-  if (later && !copies.broken.has(stream.source))
+  if (later && !isExcused(judging, streamOf(judging, later).posted.get(later.n)))
     violate(found, `${nameOf(step)} is taken after a send of a later founding`, later, step);
   if (stream.after && !before) mail.closed.set(streamOf(judging, stream.after), step);
   if (step.n > last) mail.taken.set(stream, step);
-  mail.last = step;
 }
 
 /** A state may lack sends that another state of the target has confirmed. */
-function isGapExcused(judging: Judging, mail: Mail, stream: Stream, { g, dom, v, n }: Taken): boolean {
+function isGapExcused(judging: Judging, mail: Mail, stream: Stream, step: Taken): boolean {
+  const { dom, v, n } = step;
   const before = mail.taken.get(stream);
   if ((before?.v === v && before.dom === dom) || isUntaken(judging, stream, n - 1)) return false;
   const isShown = judging.copies.isComplete && n > stream.first && (before !== undefined || mail.isKnown);
-  return !isShown || judging.copies.broken.has(g);
+  for (let missing = Math.max(stream.first, (before?.n ?? 0) + 1); isShown && missing < n; missing++)
+    if (!isExcused(judging, stream.taken.get(missing), step)) return false;
+  return true;
 }
 
 function checkContent({ found, copies }: Judging, stream: Stream, taken: Taken): void {
@@ -221,14 +240,17 @@ function checkContent({ found, copies }: Judging, stream: Stream, taken: Taken):
     violate(found, `${nameOf(taken)} is taken with other content than was posted`, variants[0], taken);
 }
 
-function checkCausesKept({ found, copies, streams }: Judging, mail: Mail, group: string): void {
-  if (!mail.isKnown || copies.broken.has(group) || copies.diverged.has(group)) return;
+function checkCausesKept(judging: Judging, mail: Mail, end: Step): void {
+  const { found, copies, streams } = judging;
+  if (!mail.isKnown || copies.diverged.has(end.g)) return;
   for (const stream of streams.values()) {
-    const { source, last, first } = stream;
-    if (source !== group || !last || last.n < first) continue;
     const posted = mail.posted.get(stream);
-    if (!posted || posted.n < last.n || (posted.n === last.n && last.h !== '' && posted.h !== last.h))
-      violate(found, `${nameOf(last)} is taken, and its source has lost the cause`, posted, last);
+    for (const taken of stream.source === end.g ? [...stream.taken.values()].flat() : []) {
+      const { n, h } = taken;
+      if (n < stream.first || (posted && (n < posted.n || (n === posted.n && (h === '' || h === posted.h))))) continue;
+      if (!isExcused(judging, stream.posted.get(n), end))
+        violate(found, `${nameOf(taken)} is taken, and its source has lost the cause`, posted, taken);
+    }
   }
 }
 

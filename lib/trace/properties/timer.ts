@@ -1,5 +1,5 @@
 /** Checks the timers of `ctx.after`, along the history of each replica's state (../copies.ts). */
-import { Agreement, type Copies, follow } from '../copies.js';
+import { Agreement, type Copies, follow, type Step } from '../copies.js';
 import { finding, omits, violate, type Finding } from '../finding.js';
 import type { Of } from '../history.js';
 
@@ -18,7 +18,7 @@ interface Clock {
 
 /**
  * TIMER: a timer fires at most once, not after a cancel, and not before its deadline. Timers fire by deadline, then by
- * creation, and at the same positions in all replicas.
+ * creation, and at the same positions in all replicas. At the end of a quiesced run none is long overdue.
  */
 export function timer(copies: Copies): Finding {
   const found = finding('TIMER');
@@ -44,9 +44,22 @@ export function timer(copies: Copies): Finding {
     end(clock, { steps }) {
       if (clock.isKnown) agreement.meet(steps.at(-1)!, 'end', clock.fired);
       for (const { set } of clock.pending.values()) checkTurn(found, clock, set);
+      checkOverdue(found, clock, steps);
     },
   });
   return found;
+}
+
+/** A group that works fires a due timer within this time, in milliseconds. */
+const patienceMillis = 10_000;
+
+/** Only a view's own messages show that the group has worked, and a fire shows that it is catching up. */
+function checkOverdue(found: Finding, { pending, fired }: Clock, steps: readonly Step[]): void {
+  const end = steps.at(-1)!;
+  const since = steps.findLast(({ time }) => time <= end.time - patienceMillis);
+  if (since?.v !== end.v || since.e === 'entered' || (fired && fired.time >= since.time)) return;
+  for (const { set } of pending.values())
+    if (set.at >= 0 && set.at < since.time) violate(found, `timer ${set.n} of ${set.g} never fires`, set, end);
 }
 
 function checkFire(found: Finding, copies: Copies, clock: Clock, fire: Timer): void {

@@ -175,30 +175,11 @@ test('a dispatch to another group at every replica gets one warning; one behind 
   t.deepEqual(warnings.sort(), ['outside', 'plain']);
 });
 
-test('a function with a setTimeout gets a warning, unless it waits for the timer', async (t) => {
-  const domain = await started(t, {
-    nodes: 1,
-    spawn: (system) => {
-      spawnReplicated(system, (n: number) => (setTimeout(() => undefined, 5), n), 'hasty', { initialState: 0 });
-      spawnReplicated(system, (n: number) => new Promise<number>((done) => setTimeout(done, 5, n)), 'slow', {
-        initialState: 0,
-      });
-    },
-  });
-  t.deepEqual(
-    domain.log.flatMap((line) => /the function of '(\w+)' sets a timer.*Use ctx\.after/.exec(line)?.[1] ?? []),
-    ['hasty'],
-  );
-});
-
 test('calls that only one replica makes get an error in the log', async (t) => {
   const domain = await started(t, {
     nodes: 2,
     spawn: (system) => {
       const target = recorder(system, 'target');
-      spawnReplicated(system, (n: number, _: unknown, ctx) => (ctx.mine && ctx.send(target, n), n), 'plainly', {
-        initialState: 0,
-      });
       return ['hidden', 'right'].map((name) =>
         recorder(system, name, (n, ctx) => (name === 'right' || ctx.rank === 0) && ctx.send(target, n)),
       );
@@ -207,7 +188,6 @@ test('calls that only one replica makes get an error in the log', async (t) => {
   for (const ref of domain.node('a').actors) dispatch(ref, 1);
   await domain.advance(100);
   const named = (pattern: RegExp) => domain.log.flatMap((line) => pattern.exec(line)?.[1] ?? []);
-  t.deepEqual(named(/the function of '(\w+)' calls ctx.send only if ctx.mine/), ['plainly', 'plainly']);
   t.deepEqual(named(/this replica of '(\w+)' has other timers or sends than the oldest/), ['hidden']);
 });
 

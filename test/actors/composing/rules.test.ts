@@ -404,3 +404,15 @@ test('M9: the sends of an earlier founding come first', async (t) => {
   await drained(domain, source('a'));
   t.deepEqual(await got('b'), upTo(3));
 });
+
+test('M3: a deadline at which the function throws comes again ever more slowly, until it works', async (t) => {
+  const times: number[] = [];
+  const sweep = (_message: unknown, ctx: Ctx): void => {
+    if (times.push(ctx.time) <= 12) throw new Error('a bug');
+  };
+  const deadline = (got: Got[]) => (got.length < 2 ? { at: 0, message: 'sweep' } : undefined);
+  const domain = await started(t, { nodes: 1, spawn: (system) => recorder(system, 'it', sweep, { deadline }) });
+  await domain.advance(60_000);
+  const pauses = times.slice(1).map((time, i) => Math.round((time - times[i]!) / 1000));
+  t.deepEqual(pauses, [0, 0, 0, 0, 0, 1, 1, 3, 5, 10, 10, 10, 0]);
+});

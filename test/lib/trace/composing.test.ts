@@ -196,7 +196,7 @@ for (const when of ['before', 'after']) {
     excluded.outbox('confirmed', 1);
   };
   if (when === 'before')
-    test('a source goes on from an excluded replica, and gives up what that did alone', holds, story);
+    test('a source goes on from an excluded replica, and gives up what that did alone', breaks, /repetition/, story);
   else test('a source goes on from an excluded replica, and uses a number again', breaks, /repetition/, story);
 }
 
@@ -272,3 +272,32 @@ test('a timer again after a restart that has lost its firing', holds, (at) => {
   clock(at).save('s').timer('fire', 3, 5);
   at('b', 'clock').load('s').view(2).enter().timer('fire', 3, 5, 9);
 });
+
+for (const times of [1, 2]) {
+  const story: Story = (at) => {
+    at('a', 'source').view(1, ['a', 'c']).view(2, ['a'], '1').post(1, 'agreed');
+    const target = at('b', 'target').view(1).take(1, 1, 'agreed');
+    at('c', 'source').view(1, ['a', 'c']).post(1, 'alone').exclude().view(4).enter().outbox('confirmed', 1);
+    for (let i = 0; i < times; i++) target.take(1, 2 + i, 'alone', 'f then g');
+  };
+  if (times === 1) test('a displaced send arrives under another name', holds, story);
+  else test('a displaced send twice', breaks, /taken after send 1/, story);
+}
+
+test('an excuse names its sends', (t) => {
+  const records = recordsOf((at) => {
+    pair(at).target.take(1);
+    at('c', 'target').view(2).take(2);
+  });
+  t.like(check(records).excused, [{ events: [{ e: 'taken', n: 1 }] }]);
+});
+
+test('a loss of history excuses no later gap', breaks, /send 2 is left out/, (at) => {
+  pair(at).target.resume(1, null).save('r');
+  at('c', 'target').load('r').resume(2, 'b', true).view(2).enter().take(1).save('s').take(2);
+  at('d', 'target').load('s').resume(3, 'c').view(3).enter().take(3, 7);
+});
+
+test('an overdue timer', breaks, /timer 1 .* never fires/, (at) => clock(at).set(4, 1e6, 20).set(5, 1e6, 20_000), [
+  'a',
+]);

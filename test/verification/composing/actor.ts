@@ -35,11 +35,8 @@ interface Pending {
 export interface Books {
   /** A hash of all that the state has been through. */
   history: string;
-  /** Names the first view, and the last one. */
+  /** Names the first view. */
   life: string | undefined;
-  view: string | undefined;
-  /** The ids of the sends since the last view. */
-  recent: string[];
   /** The ids of the sends by target, and the sends that have come by source. */
   readonly sent: Record<string, string[]>;
   readonly got: Record<string, Pick<Message, 'id' | 'previous'>[]>;
@@ -52,11 +49,12 @@ export interface Books {
 
 /** What any replica of a group has seen, also one that has died. */
 export interface Witness {
-  readonly lives: Set<string>;
-  /** The source of each send, by its id. */
-  readonly arrivals: Map<string, string>;
-  /** The sends of a state's last view before a break. Others may have gone on from that view without them. */
-  readonly doubtful: Set<string>;
+  readonly now: () => number;
+  /** When each state has begun, by its first view. */
+  readonly lives: Map<string, number>;
+  /** By the id of a send: when it was first made, and when it last arrived. */
+  readonly made: Map<string, number>;
+  readonly arrivals: Map<string, { readonly from: string; readonly at: number }>;
 }
 
 /** The ref of such an actor. */
@@ -74,17 +72,13 @@ export function spawnActor(system: Ref<never>, plan: GroupPlan, witness: Witness
   const targets = plan.targets.map((name) => ({ name, ref: groupRef<Message>(system, name) }));
   const take = (books: Books, message: Message, ctx: ReplicatedContext<Message>): Books => {
     noteArrival(books, message, ctx.time, witness);
-    return act(books, message, ctx, targets);
+    return act(books, message, ctx, { targets, witness });
   };
   const onView = (books: Books, view: View, ctx: ReplicatedContext<Message>): Books => {
     const id = `${view.id} ${view.members.map((member) => member.id).join()}`;
-    const isJoiner = view.joined.some((member) => member.id === ctx.me.id) && view.joined.length < view.members.length;
-    const isCarriedOn = isJoiner || view.previous === books.view;
-    for (const sent of isCarriedOn ? [] : books.recent) witness.doubtful.add(sent);
-    books.view = view.id;
-    books.recent = [];
-    witness.lives.add((books.life ??= id));
-    return act(books, { id, hops: 1 }, ctx, targets, true);
+    books.life ??= id;
+    if (!witness.lives.has(books.life)) witness.lives.set(books.life, witness.now());
+    return act(books, { id, hops: 1 }, ctx, { targets, witness }, true);
   };
   const slowly =
     <Input>(f: (books: Books, input: Input, ctx: ReplicatedContext<Message>) => Books) =>
@@ -101,10 +95,9 @@ export function spawnActor(system: Ref<never>, plan: GroupPlan, witness: Witness
 }
 
 function emptyBooks({ name, ballast }: GroupPlan): Books {
-  const views = { life: undefined, view: undefined, recent: [] };
   return {
     history: name,
-    ...views,
+    life: undefined,
     sent: {},
     got: {},
     pending: [],
@@ -123,7 +116,7 @@ function noteArrival(
   if (isVoid) return void books.faults.push(`${id} comes from a call that threw`);
   if (from !== undefined) {
     (books.got[from] ??= []).push({ id, previous });
-    witness.arrivals.set(id, from);
+    witness.arrivals.set(id, { from, at: witness.now() });
   }
   if (!isTimer) return;
   const own = books.pending.find((timer) => timer.id === id);
@@ -140,7 +133,7 @@ function act(
   books: Books,
   { id, hops }: Message,
   ctx: ReplicatedContext<Message>,
-  targets: readonly { readonly name: string; readonly ref: Ref<Message> }[],
+  { targets, witness }: { targets: readonly { readonly name: string; readonly ref: Ref<Message> }[]; witness: Witness },
   isOfView = false,
 ): Books {
   books.history = createHash('sha1').update(`${books.history} ${id} ${ctx.time}`).digest('hex').slice(0, 12);
@@ -155,7 +148,8 @@ function act(
       // a few of these fill a batch
       const padding = chance(random, 0.03) ? 'x'.repeat(30_000) : '';
       ctx.send(target.ref, { ...message, from: ctx.name, previous: sent.at(-1), padding });
-      for (const list of isVoid ? [] : [sent, books.recent]) list.push(message.id);
+      if (!isVoid) sent.push(message.id);
+      if (!witness.made.has(message.id)) witness.made.set(message.id, witness.now());
       continue;
     }
     const delay = name !== undefined && chance(random, 0.3) ? undefined : pick(random, delays);

@@ -73,6 +73,21 @@ const faults: Readonly<Record<string, Fault>> = {
     const donor = await world.nextTo('saved');
     if (donor !== undefined) await restart(world, [donor], 'crash');
   },
+  /** One replica is cut off, the others go on and die, and the group is left with the one. */
+  async 'return of an older replica'(world) {
+    const { domain, random } = world;
+    const { name, homes } = pick(random, world.plan.groups);
+    const [alone, ...others] = shuffled(random, homes).filter((node) => world.running.includes(node));
+    if (alone === undefined) return;
+    await world.burst(name);
+    world.note(`cut off: ${alone}`);
+    domain.partition([alone]);
+    await world.burst(name);
+    await domain.advance(4000);
+    await world.burst(name);
+    await restart(world, others, 'crash');
+    domain.heal();
+  },
   async 'packet loss'({ domain, random }) {
     Object.assign(domain.network, { loss: pick(random, [0, 0.03, 0.15]), duplication: pick(random, [0, 0.1]) });
   },
@@ -109,13 +124,15 @@ async function force(world: World): Promise<void> {
   for (const node of dead) domain.crash(node);
   domain.heal();
   await domain.advance(4000);
-  if (await world.force()) {
+  const isForced = await world.force();
+  if (isForced) {
     world.count('forced on');
     for (const node of plan.hasDisks ? dead : []) domain.disk(node).wipe();
   }
   await world.linger();
   // a power loss before the groups have resumed would need the operator again
   await repair(world);
+  if (isForced) world.forcedAt = domain.now;
 }
 
 /** Ends all faults, and waits until the nodes form one domain. */

@@ -1,42 +1,49 @@
 /** Judges a run by the actors' own books, without the trace. */
+import type { Excused } from '../excusing/tally.js';
 import type { Books, Witness } from './actor.js';
+import { excuses } from './excuses.js';
 
 /** A group at the end of a run, when nothing waits any more. */
 export interface Outcome {
   readonly name: string;
   readonly books: Books;
-  readonly witness: Witness;
-  /** True if the group cannot have lost anything that it has confirmed. */
-  readonly isIntact: boolean;
+  readonly witness: Pick<Witness, 'made' | 'arrivals'>;
+  /** When the group last began anew or went on from an older state; -Infinity if never. Nothing later is excused. */
+  readonly lostAt: number;
 }
 
-/** What is wrong, in sentences. */
-export function faultsIn(groups: readonly Outcome[]): string[] {
+/** What is wrong, in sentences. Adds what is missing by right to `excused`. */
+export function faultsIn(groups: readonly Outcome[], excused: Excused[]): string[] {
   return groups.flatMap((source) => [
     ...source.books.faults.map((fault) => `${source.name}: ${fault}`),
     ...groups.flatMap((target) =>
-      faultsBetween(source, target).map((fault) => `${source.name} to ${target.name}: ${fault}`),
+      faultsBetween(source, target, excused).map((fault) => `${source.name} to ${target.name}: ${fault}`),
     ),
   ]);
 }
 
-function faultsBetween(source: Outcome, target: Outcome): string[] {
+function faultsBetween(source: Outcome, target: Outcome, excused: Excused[]): string[] {
   const sent = new Set(source.books.sent[target.name]);
   const got = target.books.got[source.name] ?? [];
   const places = new Map(got.map(({ id }, place) => [id, place]));
+  const { arrivals } = target.witness;
   const faults: string[] = [];
-  const isGivenUp = (id = ''): boolean => !source.isIntact && source.witness.doubtful.has(id);
+  const excuse = (name: string, id: string) => excused.push({ name, covers: [`${id} of '${source.name}'`] });
   for (const [place, { id, previous }] of got.entries()) {
-    const before = previous === undefined ? -1 : places.get(previous);
     if (places.get(id) !== place) faults.push(`${id} has come twice`);
-    else if (before === undefined ? target.isIntact && !isGivenUp(previous) : before > place)
-      faults.push(`${id} has come before ${String(previous)}`);
+    else if (previous !== undefined && (!arrivals.has(previous) || (places.get(previous) ?? -1) > place))
+      faults.push(`${id} has come before ${previous}`);
   }
-  for (const id of [...sent].filter((each) => !isGivenUp(each))) {
-    if (!target.witness.arrivals.has(id)) faults.push(`${id} has never come`);
-    else if (target.isIntact && !places.has(id)) faults.push(`the target has lost ${id}`);
+  for (const id of sent) if (!arrivals.has(id)) faults.push(`${id} has never come`);
+  for (const [id, { from, at }] of arrivals) {
+    if (from !== source.name) continue;
+    if (!places.has(id)) {
+      if (at <= target.lostAt) excuse(excuses.lostAtTarget, id);
+      else faults.push(`the target has lost ${id}`);
+    }
+    if (sent.has(id)) continue;
+    if ((source.witness.made.get(id) ?? Infinity) <= source.lostAt) excuse(excuses.lostCause, id);
+    else faults.push(`${id} has come, and the source has lost its cause`);
   }
-  for (const [id, from] of source.isIntact ? target.witness.arrivals : [])
-    if (from === source.name && !sent.has(id)) faults.push(`${id} has come, and the source has lost its cause`);
   return faults;
 }

@@ -8,6 +8,8 @@ import { storm } from './faults.js';
 import { faultsIn, type Outcome } from './oracle.js';
 import { type GroupPlan, planOf } from './plan.js';
 import { World } from './world.js';
+import { departureOf, playDeparture } from './departure.js';
+import { pipelineOf, playPipeline } from './pipeline.js';
 
 /** Plays a seed, and judges it by the trace checker and by the oracle. */
 export async function play(seed: number, hasVoters = false): Promise<{ world: World; violation: string | undefined }> {
@@ -21,7 +23,16 @@ export async function play(seed: number, hasVoters = false): Promise<{ world: Wo
     violation = error instanceof Error ? error.message : inspect(error);
   }
   for (const node of world.running) world.domain.crash(node);
-  return { world, violation };
+  return { world, violation: violation ?? (await ordinaryDay(seed, world)) };
+}
+
+/** Each seed also plays a day without a crash. A pipeline takes the longest, so only each fifth seed has one. */
+async function ordinaryDay(seed: number, world: World): Promise<string | undefined> {
+  const random = fork(createRandom(seed));
+  const plan = seed % 5 === 0 ? pipelineOf(random) : departureOf(random);
+  world.count('stages' in plan ? 'pipelines with a slow end' : 'departures of a source');
+  const fault = await ('stages' in plan ? playPipeline(seed, plan) : playDeparture(seed, plan)).catch(String);
+  return fault && `${fault}, in ${JSON.stringify(plan)}`;
 }
 
 async function judge(world: World): Promise<string | undefined> {
@@ -40,7 +51,9 @@ async function judge(world: World): Promise<string | undefined> {
   await domain.expectConverged().catch((error: unknown) => {
     if (!(error instanceof MembersStopped) || !error.members.every(({ why }) => why.includes(planned))) throw error;
   });
-  const { SEND, TIMER } = domain.check().antecedents;
+  const { antecedents, excused } = domain.check();
+  const { SEND, TIMER } = antecedents;
+  for (const { sentence } of excused) world.count(`sends that the checker excuses by '${sentence}'`);
   world.count('SEND', SEND);
   world.count('TIMER', TIMER);
   const outcomes: Outcome[] = [];
@@ -51,16 +64,20 @@ async function judge(world: World): Promise<string | undefined> {
   const complaint = domain.log.find((line) =>
     /a bug|EffectRefused|cannot be understood|cannot be decoded|differs? at|fetches the whole state/.test(line),
   );
-  return faultsIn(outcomes)[0] ?? (stuck && `${stuck.name} has other timers than it has set`) ?? complaint;
+  return (
+    faultsIn(outcomes, world.excused)[0] ?? (stuck && `${stuck.name} has other timers than it has set`) ?? complaint
+  );
 }
 
 async function outcomeOf(world: World, { name, isDurable }: GroupPlan): Promise<Outcome> {
   const books = await world.domain.until(read(world.membersOf(name)[0]!, (state) => structuredClone(state)));
   const witness = world.witnesses.get(name)!;
-  const hasGoneBack = world.domain.log.some((line) => line.includes(`'${name}' goes on with the state of`));
-  const isIntact = !world.isForced && (isDurable || (witness.lives.size === 1 && !hasGoneBack));
-  world.count(isIntact ? 'groups that are intact' : 'groups that may have lost a part');
-  return { name, books, witness, isIntact };
+  const returns = world.domain.log.filter((line) => line.includes(`'${name}' goes on with the state of`));
+  // the log rounds its times
+  const losses = [...[...witness.lives.values()].slice(1), ...returns.map((line) => parseFloat(line) + 0.001)];
+  const lostAt = Math.max(...(isDurable ? [world.forcedAt] : losses));
+  world.count(lostAt < 0 ? 'groups that are intact' : 'groups that may have lost a part');
+  return { name, books, witness, lostAt };
 }
 
 /** The plan, and the faults among the lines of the log. */

@@ -7,7 +7,7 @@ import { play } from './run.js';
 for (const [seed, hasVoters] of [
   [1, true],
   [2, true],
-  [3, false],
+  [5, false],
 ] as const) {
   test.serial(`npm run verify -- composing${hasVoters ? ' --voters' : ''} --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed, hasVoters);
@@ -17,23 +17,28 @@ for (const [seed, hasVoters] of [
 }
 
 /** The faults if a source has sent `x` and `y`, and the target's state has these. */
-function faultsWith(ids: string, isIntact = true, seen = ids): string[] {
+function faultsWith(ids: string, lostAt = -Infinity, seen = ids): string[] {
   const outcome = (name: string, books: Partial<Books>, arrived = ''): Outcome => ({
     name,
     books: { sent: {}, got: {}, faults: [], ...books } as Books,
-    witness: { lives: new Set(), doubtful: new Set(), arrivals: new Map([...arrived].map((id) => [id, 's'])) },
-    isIntact,
+    witness: {
+      made: new Map([...'xyz'].map((id) => [id, 5])),
+      arrivals: new Map([...arrived].map((id) => [id, { from: 's', at: 5 }])),
+    },
+    lostAt,
   });
   const got = [...ids].map((id) => ({ id, previous: id === 'y' ? 'x' : undefined }));
-  return faultsIn([outcome('s', { sent: { t: ['x', 'y'] } }), outcome('t', { got: { s: got } }, seen)]);
+  return faultsIn([outcome('s', { sent: { t: ['x', 'y'] } }), outcome('t', { got: { s: got } }, seen)], []);
 }
 
 test('the oracle sees a loss, a repetition, another order, and a send without a cause', (t) => {
   t.deepEqual(faultsWith('xy'), []);
   t.deepEqual(faultsWith('x'), ['s to t: y has never come']);
-  t.deepEqual(faultsWith('x', true, 'xy'), ['s to t: the target has lost y']);
+  t.deepEqual(faultsWith('x', -Infinity, 'xy'), ['s to t: the target has lost y']);
   t.deepEqual(faultsWith('xyy'), ['s to t: y has come twice']);
   t.deepEqual(faultsWith('yx'), ['s to t: y has come before x']);
   t.deepEqual(faultsWith('xyz'), ['s to t: z has come, and the source has lost its cause']);
-  t.deepEqual(faultsWith('yz', false, 'xyz'), [], 'groups that have begun anew');
+  t.is(faultsWith('yz', 4, 'xyz').length, 2, 'a loss of history excuses nothing after it');
+  t.deepEqual(faultsWith('x', 6), ['s to t: y has never come']);
+  t.deepEqual(faultsWith('yz', 6, 'xyz'), [], 'groups that have begun anew');
 });

@@ -6,6 +6,7 @@ import type { Traced } from '../../../lib/trace/format.js';
 import { between, chance, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
 import { type Actor, spawnActor, type Witness } from './actor.js';
 import type { GroupPlan, Plan } from './plan.js';
+import type { Excused } from '../excusing/tally.js';
 
 /** A node's members by group. */
 type Members = Map<string, Actor>;
@@ -14,7 +15,9 @@ type Members = Map<string, Actor>;
 export class World {
   readonly counts = new Map<string, number>();
   readonly story: string[] = [];
-  isForced = false;
+  readonly excused: Excused[] = [];
+  /** When the groups had resumed after the last `forceOn`. */
+  forcedAt = -Infinity;
   #messages = 0;
 
   private constructor(
@@ -26,8 +29,9 @@ export class World {
 
   /** Starts all nodes. */
   static async open(seed: number, plan: Plan, random: SimulationRandom): Promise<World> {
+    const now = (): number => world.domain.now;
     const witnesses = new Map<string, Witness>(
-      plan.groups.map(({ name }) => [name, { lives: new Set(), arrivals: new Map(), doubtful: new Set() }]),
+      plan.groups.map(({ name }) => [name, { now, lives: new Map(), made: new Map(), arrivals: new Map() }]),
     );
     const spawn = (system: Ref<never>, node: string): Members => {
       const here = plan.groups.filter(({ homes }) => homes.includes(node));
@@ -64,10 +68,10 @@ export class World {
   }
 
   /** Multicasts a few messages in quick succession, so that the next fault meets them on their way. */
-  async burst(): Promise<void> {
+  async burst(group?: string): Promise<void> {
     const { random, plan } = this;
     for (let left = integer(random, 1, 8); left > 0; left--) {
-      const members = this.membersOf(pick(random, plan.groups).name);
+      const members = this.membersOf(group ?? pick(random, plan.groups).name);
       const member = members.length > 0 ? pick(random, members) : undefined;
       const message = { id: `m${++this.#messages}`, hops: integer(random, 1, 4) };
       if (member && explain(member).status === 'active') this.#offer(member, message);
@@ -133,7 +137,6 @@ export class World {
   /** Forces the running nodes on. False if they refuse. */
   async force(): Promise<boolean> {
     const { running } = this;
-    this.isForced = true;
     try {
       await this.domain.until(domainOf(this.domain.node(running[0]!).system).forceOn(running));
       return true;

@@ -4,7 +4,7 @@ import { encode } from '../../../actors/codec/encoder.js';
 import { pageMark } from '../../../actors/codec/page-mark.js';
 import { packBatch, unpackBatch } from '../../../actors/codec/send-batch.js';
 import { noRefs } from '../../../actors/codec/wire-format.js';
-import { createHidden, type HiddenState, outlineOf } from '../../../actors/host/hidden-state.js';
+import { type Span, createHidden, type HiddenState, outlineOf } from '../../../actors/host/hidden-state.js';
 import { PageReader, pagesOf } from '../../../actors/member/composing/hidden-pages.js';
 import { applyMarker } from '../../../actors/member/composing/receiving.js';
 import { SendLog } from '../../../actors/queues/send-log.js';
@@ -32,13 +32,13 @@ function logOf(founding: string, confirmed: number): SendLog {
 function fullState(): HiddenState {
   const hidden = createHidden({ domain: 'd', groupId: 1, id: 2 });
   const logs = [logOf('e', 4), logOf(hidden.founding, 0)];
-  const counter = { source: 's', founding: 'f', isDurable: true, last: 3, time: 9 };
+  const counter = { source: 's', founding: 'f', isDurable: true, last: 3, time: 9, spans: [[1, 1, [7]] as Span] };
   hidden.outboxes.set('t', logs);
   hidden.numbers.set('t', 3);
   hidden.unconfirmed = 6;
   hidden.unconfirmedWeight = logs.reduce((sum, { weight }) => sum + weight, 0);
   hidden.counters.set('s', [counter]);
-  hidden.cursors.set('a#1', { counter, offset: -2, closing: 6 });
+  hidden.cursors.set('a#1', { counter, offset: -2, closing: 6, origin: 1, inherited: 1 });
   hidden.timers.add(new PendingTimer(50, ++hidden.timers.made, 'x', 'a'));
   hidden.timers.add(new PendingTimer(-8, ++hidden.timers.made, undefined, 'b'));
   return hidden;

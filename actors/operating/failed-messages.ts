@@ -1,0 +1,68 @@
+/** Lets an operator see, retry and remove failed messages (member/composing/failed.ts). */
+import { isSettled } from '../../lib/member/phase.js';
+import { retrySource } from '../../lib/trace/format.js';
+import { bodyOf, internal, kindOf, kindOpen, kindSent } from '../codec/internal.js';
+import { packHeader, prefixBytes } from '../codec/send-batch.js';
+import { messageAt } from '../codec/trace-context.js';
+import { encodeValue } from '../codec/values.js';
+import type { FailedMessage } from '../host/hidden-state.js';
+import type { Host, LocalMember } from '../host/host.js';
+import { isShut } from '../host/shard-route.js';
+import { whyHeld } from '../messages/backpressure.js';
+import { checkLength, checkReady, sendForStay } from '../messages/sending.js';
+import { OwnReceipt } from '../queues/own-receipt.js';
+import { type AdminActions, type FailedRow, RequestFailed } from './requests.js';
+
+/** A page of the list is full at about this size. */
+const pageBytes = 256 * 1024;
+
+/** The stay that has sent each retry. */
+const underway = new WeakMap<FailedMessage, object>();
+
+/** Only the oldest member serves, so that two operators cannot retry one message twice. */
+function oldestOf(host: Host, group: string | null): LocalMember {
+  const member = host.members.get(group ?? '');
+  if (member?.membership.view?.rank === 0 && isSettled(member) && !isShut(member)) return member;
+  throw new RequestFailed('missing', `the oldest member of '${String(group)}' is not ready, or runs release 0.3.0`);
+}
+
+/** One page of a group's failed messages, the oldest first. */
+export function listFailed(host: Host, group: string | null, offset: number): AdminActions['failed.list']['answer'] {
+  const { messages, dropped = 0 } = oldestOf(host, group).membership.failed ?? {};
+  const rows: FailedRow[] = [];
+  let bytes = 0;
+  for (const [id, time, why, wasAsked, payload] of [...(messages?.values() ?? [])].slice(offset)) {
+    if ((bytes += payload.length + why.length) > pageBytes && rows.length > 0) break;
+    const start = messageAt(payload, prefixBytes, payload.length);
+    // the operator lacks a group's own codec, and gets its bytes
+    const message = kindOf(payload) === kindSent ? payload.subarray(start) : encodeValue(bodyOf(payload));
+    rows.push({ id, time, why, wasAsked, message });
+  }
+  return { rows, count: messages?.size ?? 0, dropped };
+}
+
+/** Gives a failed message to the group's function again, or removes it. Resolves when the group cannot lose that. */
+export async function settleFailed(
+  host: Host,
+  group: string | null,
+  id: string,
+  step: 'retry' | 'remove',
+): Promise<AdminActions['failed.retry']['answer']> {
+  const member = oldestOf(host, group);
+  const { membership, outbox } = member;
+  const failed = membership.failed?.messages.get(id);
+  if (!failed || underway.get(failed) === membership) return 'unknown';
+  const payload = step === 'retry' ? failed[4] : internal(kindSent, new Uint8Array(0));
+  checkReady(member, 'total');
+  checkLength(member, payload);
+  // the header must not go without its message
+  if (outbox.last - outbox.accepted + 2 > host.options.queueLengthMax) return 'busy';
+  if (step === 'retry' && whyHeld(member) !== undefined) return 'busy';
+  underway.set(failed, membership);
+  const header = { source: retrySource, founding: id, isDurable: false, floor: 0, first: 1, count: 1 };
+  sendForStay(member, internal(kindOpen, packHeader(header)));
+  const receipt = new OwnReceipt(outbox, sendForStay(member, payload));
+  outbox.receipts.add(receipt.number, receipt);
+  await (member.isDurable ? receipt.durable : receipt.delivered);
+  return 'done';
+}

@@ -1,0 +1,6 @@
+/** What a run of `composing` may lose. oracle.ts grants these to single sends from before a loss of history. */
+import { sendExcuses } from '../../../lib/trace/properties/send.js';
+import type { Excuses } from '../excusing/tally.js';
+
+/** See ../excusing/tally.ts. */
+export const excuses = sendExcuses satisfies Excuses;
