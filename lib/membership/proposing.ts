@@ -28,7 +28,7 @@ import { joinersOf, learn } from './learning.js';
 import { noteProposal } from './lease.js';
 import type { ControlMessageOf } from './messages.js';
 import { unicast, type Outputs, type Sender } from './outputs.js';
-import { canDecide } from './quorum.js';
+import { areTooLight, canDecide, canDoWithout, weightOf } from './quorum.js';
 import { refusesFirst } from './releases.js';
 import { isBlank } from './restart/ledger.js';
 import { ageRank, nodeByIncarnation, type ConfigChange, type Config } from './configuration.js';
@@ -40,9 +40,18 @@ export function propose(m: Control, now: Millis, out: Outputs): void {
     const number = m.config.number;
     if (m.instance.proposer.kind !== 'idle') repeat(m, m.config, now, out);
     else if (now < m.backoff.quietUntil) wake(m, m.backoff.quietUntil);
-    else if (mayPropose(m, m.config, now) && isQuorate(m)) begin(m, m.config, now, out);
+    else if (mayPropose(m, m.config, now) && (isQuorate(m) || gainsWeight(m, m.config, now)))
+      begin(m, m.config, now, out);
     if (m.config.number === number) return;
   }
+}
+
+/** True if this node's quorum lacks only weight, and can admit nodes that make up for it (D17). */
+function gainsWeight(m: Control, config: Config, now: Millis): boolean {
+  const heard = config.nodes.filter(({ id }) => !m.suspects.has(id));
+  if (!areTooLight(config, heard) || !canDoWithout(m, config, m.suspects)) return false;
+  if (weightOf([...heard, ...m.admission.offers.values()]) <= config.rules.minimumWeight) return false;
+  return gather(m, config, now)?.changes.some(({ kind }) => kind === 'join') === true;
 }
 
 function begin(m: Control, config: Config, now: Millis, out: Outputs): void {

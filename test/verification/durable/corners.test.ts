@@ -113,6 +113,19 @@ scenario('P4: with damaged votes, no group begins from nothing', { nodes: 'a' },
   await cluster.bringUp();
 });
 
+scenario(
+  'P4: a node learns of durable groups from the votes of a living neighbour',
+  { nodes: 'a' },
+  async (t, cluster) => {
+    cluster.domain.pause('a');
+    cluster.start('a2');
+    await cluster.domain.advance(500);
+    t.true(cluster.host('a2').incarnation.core?.membership.ledger.groupRecords.has('g'));
+    cluster.domain.resume('a');
+    await cluster.bringUp();
+  },
+);
+
 test('P4: a force does not cover members that went after it, in whichever ledger', (t) => {
   const forcedAtAfter = (last: number) => {
     const [ledger, other] = [createLedger(), createLedger()];

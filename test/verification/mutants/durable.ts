@@ -111,7 +111,7 @@ export const durableMutants: readonly Mutant[] = [
     find: 'closeLedger(ledger, config, false);',
     replace: 'hit() && ledger.groupRecords.clear();',
     foundBy: 'verification/durable/corners',
-    title: 'P4: beside an old',
+    title: 'P4: a node learns of',
   },
   {
     name: 'survivors do not answer a recovery round',

@@ -10,7 +10,7 @@
  * missed later has died. Had one who went sooner stayed, the living would know its state: it counts as known to them.
  *
  * Where nodes have weights, a state that weighs more than the minimum is not left for one that does not, and without such a state
- * there are no groups.
+ * there are no groups. The living that are outside count too, since a quorum admits them.
  */
 import { nameOf } from '../../../lib/ids.js';
 
@@ -112,7 +112,7 @@ export function canGoOn(chains: Chains, alive: ReadonlySet<string>): boolean {
   for (const state of chains.early) if (from.has(state.dom)) raise(state);
   if (from.size === 0) return true;
   return [...from].some(([dom, least]) =>
-    [...chainOf(chains, dom).values()].every((state) => state.k < least || canLeave(chains, state, alive)),
+    [...chainOf(chains, dom).values()].every((state) => state.k < least || isQuorumOf(state, alive)),
   );
 }
 
@@ -121,6 +121,6 @@ export function canGoOn(chains: Chains, alive: ReadonlySet<string>): boolean {
  * quorum lost by design: whoever lets somebody in has to reckon with it.
  */
 export function waitsForNewcomers(chains: Chains, alive: ReadonlySet<string>): boolean {
-  const states = lastStates(chains).filter(({ m }) => m.some((id) => alive.has(id)) && !canLeave(chains, { m }, alive));
+  const states = lastStates(chains).filter(({ m }) => m.some((id) => alive.has(id)) && !isQuorumOf({ m }, alive));
   return states.some(({ m }) => m.every((id) => alive.has(id) || !chains.known.has(id)));
 }

@@ -7,6 +7,8 @@ import { Worker } from 'node:worker_threads';
 import { openProgress, type Progress } from '../../../actors/cli/progress.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
+import { Tally } from '../excusing/tally.js';
+import { excuses } from './excuses.js';
 import { libraryChecker, libraryCore } from './library.js';
 import { type RunResult, type Violation, run } from './run.js';
 import { summarize } from './statistics.js';
@@ -154,7 +156,9 @@ async function playMany(options: Options): Promise<boolean> {
     console.log(JSON.stringify({ seeds: results.length, hits, violations, complaints }));
     return broken.length === 0;
   }
-  console.log(`\n${lines.join('\n')}`);
+  const tally = new Tally(excuses);
+  for (const { seed, excused } of results) tally.add(`seed ${seed}`, excused);
+  console.log(`\n${[...lines, ...tally.summary()].join('\n')}`);
   const seconds = (performance.now() - from) / 1000;
   console.log(`${results.length} seeds in ${seconds.toFixed(1)} s, ${(millis / results.length).toFixed(0)} ms a seed`);
   for (const complaint of complaints) console.log(`too little happens: ${complaint}`);

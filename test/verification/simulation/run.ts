@@ -3,10 +3,12 @@
  * over the whole trace, the traces of the dead included, liveness within a bounded simulated time.
  */
 import type { Traced } from '../../../lib/trace/format.js';
+import type { Excused } from '../excusing/tally.js';
+import { excuses } from './excuses.js';
 import { watchAudiences } from './audiences.js';
 import type { Core } from './core.js';
 import { heal, replaceHolders, startFaults, supervise } from './faults.js';
-import { canGoOn, waitsForNewcomers } from './chains.js';
+import { canGoOn, isHeavy, waitsForNewcomers } from './chains.js';
 import { type Faults, createFaults, idsOf, living } from './fault-state.js';
 import { nextProcess } from './membership-faults.js';
 import { missingKey } from './group-keys.js';
@@ -54,6 +56,7 @@ export interface RunResult extends Verdict {
   readonly marks: Readonly<Record<string, number>>;
   /** The domain lost its quorum for good, by design: no liveness was to be checked. */
   readonly wedged: boolean;
+  readonly excused: readonly Excused[];
   readonly records: number;
   readonly packets: number;
   /** Simulated milliseconds. */
@@ -64,6 +67,8 @@ export interface RunResult extends Verdict {
 
 /** Liveness is to come within so many simulated milliseconds after the world healed. */
 const livenessBound = 30_000;
+/** What is still missing so long after the healing counts as a wait. */
+const waitsAfter = 5000;
 /** How often it is looked for. */
 const lookEvery = 50;
 /** Repetitions whose acknowledgement was lost may go on for so long. */
@@ -101,7 +106,8 @@ export function run(
   heal(faults);
   sending = false;
   const healedAt = world.now;
-  const converged = world.failures.length === 0 && converge(world, faults, fork(random));
+  const excused: Excused[] = [];
+  const converged = world.failures.length === 0 && converge(world, faults, fork(random), excused);
   const verdict = world.failures.some((failure) => failure.property === 'CORE')
     ? { violations: [], antecedents: {} }
     : check(world.trace, {
@@ -126,6 +132,7 @@ export function run(
       byKind: Object.fromEntries(faults.byKind),
       marks: Object.fromEntries(marks.counts),
       wedged: world.failures.length === 0 && !converged,
+      excused,
       records: world.trace.length,
       packets: world.counters.packets,
       simulated: world.now,
@@ -155,7 +162,7 @@ function populate(world: World, faults: Faults, plan: Plan): void {
 }
 
 /** Waits for each of these to come about, in turn; false if the domain is wedged by design. */
-function converge(world: World, faults: Faults, random: ReturnType<typeof createRandom>): boolean {
+function converge(world: World, faults: Faults, random: ReturnType<typeof createRandom>, excused: Excused[]): boolean {
   const deadline = world.now + livenessBound;
   const reach = (property: string, missing: (world: World) => string | undefined): boolean => {
     while (world.failures.length === 0) {
@@ -167,13 +174,16 @@ function converge(world: World, faults: Faults, random: ReturnType<typeof create
         return false;
       }
       runUntil(world, world.now + lookEvery);
-      // stated voters never wait by design
-      if (faults.plan.voters > 0) continue;
-      if (world.now > deadline - livenessBound + 5000) replaceHolders(world);
-      if (world.now > deadline - livenessBound + 5000 && !canGoOn(world.chains, idsOf(living(world)))) {
-        if (waitsForNewcomers(world.chains, idsOf(living(world)))) fail(world, property, `${what}: it was never there`);
-        return false;
-      }
+      // with stated voters all processes run again, so nothing may wait
+      if (faults.plan.voters > 0 || world.now <= deadline - livenessBound + waitsAfter) continue;
+      const covers = replaceHolders(world);
+      if (covers.length > 0) excused.push({ name: excuses.holder, covers });
+      const alive = idsOf(living(world));
+      if (canGoOn(world.chains, alive) || missingViews(world) === undefined) continue;
+      if (waitsForNewcomers(world.chains, alive)) fail(world, property, `${what}: it was never there`);
+      else
+        excused.push({ name: isHeavy(world.chains.weighing, alive) ? excuses.quorum : excuses.weight, covers: [what] });
+      return false;
     }
     return false;
   };

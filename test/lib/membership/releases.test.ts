@@ -1,0 +1,145 @@
+/** V4 to V7: a node runs beside release 0.3.0, and never beside an earlier one. */
+import test from 'ava';
+import { nodeId, type DomainId } from '../../../lib/ids.js';
+import { metadataBytesMax } from '../../../lib/limits.js';
+import type { Change } from '../../../lib/membership/configuration.js';
+import { heard, domainTag, receive, type ControlMessage } from '../../../lib/membership/membership.js';
+import { callerOf } from '../../../lib/membership/restart/presence.js';
+import { defaults } from '../../../lib/state/options.js';
+import { capabilitiesOf, laterMark, traitsMark } from '../../../lib/wire/capabilities.js';
+import { plain, World, type Process } from './world.js';
+
+const traits = { voters: 0, isReturning: false };
+const metadataOf = {
+  '0.1.0': '',
+  '0.2.0': '{} ',
+  '0.3.0': `{}${traitsMark(traits, 3)}${laterMark}`,
+  full: JSON.stringify({ a: 'x'.repeat(metadataBytesMax - 8) }) + traitsMark(traits) + laterMark,
+};
+const remedy = /upgrade all nodes to release 0\.3\.0/;
+const old = { name: 'old', incarnation: 7, address: 'at-old', metadata: '{} ', capabilities: capabilitiesOf('{} ') };
+
+/** A domain of a and b, with the errors that its nodes log and the kinds of messages that b sends. */
+function two() {
+  const w = new World(1);
+  const [a, b] = [w.start('a'), w.start('b')];
+  w.until('two', () => w.settled(), 3000);
+  const errors: string[] = [];
+  const sent: string[] = [];
+  w.watch = (process, output) => {
+    if (output.kind === 'log' && output.level === 'error') errors.push(output.message);
+    if (output.kind === 'send' && process === b) sent.push(output.message.kind);
+  };
+  const config = a.membership.config!;
+  const join: Change = { kind: 'join', ...a.membership.profile, ...old };
+  return { w, a, b, errors, sent, domain: config.id, number: config.number + 1, join };
+}
+
+function startAs(w: World, name: string, kind: keyof typeof metadataOf): Process {
+  Object.assign(w.settings, { metadata: metadataOf[kind] });
+  const process = w.start(name);
+  Object.assign(w.settings, { metadata: defaults.metadata });
+  w.run(2000);
+  return process;
+}
+
+function refusalOf({ outputs }: Process): string {
+  return outputs.flatMap((output) => (output.kind === 'refused' ? output.why : [])).join();
+}
+
+function hearOld(w: World, process: Process, message: ControlMessage): void {
+  w.step(process, (out) => receive(process.membership, old, message, w.now, out));
+}
+
+for (const release of ['0.1.0', '0.2.0'] as const) {
+  test(`V4: a joiner of release ${release} is refused, and the domain stays as it is`, (t) => {
+    const { w, a, errors, number } = two();
+    t.regex(refusalOf(startAs(w, 'old', release)), remedy);
+    t.regex(errors.join(), /'old' runs release/);
+    t.is(a.membership.config?.number, number - 1);
+  });
+}
+
+test('V4: a node refuses an outdated joiner before it votes for its admission', (t) => {
+  const { w, a, b, sent, domain, number, join } = two();
+  const proposal = { ballot: { round: 1, rank: 0 }, configChange: { number, changes: [join] }, previous: null };
+  const propose = () =>
+    w.step(b, (out) =>
+      receive(b.membership, a.membership.profile, { kind: 'accept', domain, number, ...proposal }, w.now, out),
+    );
+  propose();
+  t.deepEqual(sent, ['refusal']);
+  w.run(500);
+  propose();
+  t.is(sent.at(-1), 'accepted');
+});
+
+test('V4: an outdated node gets no answer in a recovery round', (t) => {
+  const { w, b, sent, errors, domain, number } = two();
+  w.crash('a');
+  w.run(5000);
+  const who = { ...callerOf(b.membership), ...old };
+  hearOld(w, b, { kind: 'call', domain, number: number - 1, who, attempt: null });
+  t.false(sent.includes('present'));
+  t.regex(errors.join(), remedy);
+});
+
+test('V5: a domain outlasts an outdated node that was admitted and never shows up', (t) => {
+  const { w, a, b, domain, number, join } = two();
+  for (const one of [a, b]) hearOld(w, one, { kind: 'decided', domain, configChange: { number, changes: [join] } });
+  t.is(b.membership.config?.nodes.length, 3);
+  w.until('two again', () => w.settled(), 5000);
+  t.true(a.alive && b.alive);
+});
+
+test('V5: a node steps out before an outdated node is in a group', (t) => {
+  const { w, b, errors, domain, number, join } = two();
+  const entry: Change = { kind: 'group-join', group: 'g', node: nodeId(old.name, old.incarnation), settings: plain };
+  b.outputs.length = 0;
+  hearOld(w, b, { kind: 'decided', domain, configChange: { number, changes: [join, entry] } });
+  t.deepEqual(
+    b.outputs.map(({ kind }) => kind),
+    ['restart'],
+  );
+  t.regex(errors.join(), remedy);
+});
+
+test('V5: a node steps out when an outdated node runs in its domain', (t) => {
+  const { w, b, domain, number, join } = two();
+  hearOld(w, b, { kind: 'decided', domain, configChange: { number, changes: [join] } });
+  w.step(b, (out) => heard(b.membership, old, { tag: domainTag(domain), number, isToAll: true }, w.now, out));
+  w.run(100);
+  t.is(b.outputs.at(-1)?.kind, 'restart');
+});
+
+const said = { domain: 'old#7' as DomainId, number: 9, size: 5, suspected: [], lag: 0, strangers: [] };
+
+test('V6: a new node that finds an outdated domain is refused', (t) => {
+  const w = new World(1);
+  const a = w.start('a');
+  hearOld(w, a, { kind: 'heartbeat', ...said });
+  w.run(3000);
+  t.regex(refusalOf(a), remedy);
+});
+
+test('V6: a domain does not give way to a larger outdated one, and says so once', (t) => {
+  const { w, a, errors } = two();
+  for (let i = 0; i < 30; i++) {
+    hearOld(w, a, { kind: 'heartbeat', ...said, isEstablished: true });
+    w.run(100);
+  }
+  t.true(a.alive);
+  t.is(errors.filter((error) => remedy.test(error)).length, 1);
+});
+
+for (const [first, second] of [
+  ['full', '0.3.0'],
+  ['0.3.0', 'full'],
+] as const) {
+  test(`V7: a domain takes full metadata or release 0.3.0, whichever comes first: ${first}`, (t) => {
+    const { w } = two();
+    startAs(w, 'c', first);
+    t.true(w.settled(['a', 'b', 'c']));
+    t.regex(refusalOf(startAs(w, 'd', second)), /is too long: .* within 500 bytes/);
+  });
+}

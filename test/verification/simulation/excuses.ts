@@ -1,0 +1,10 @@
+/** The waits that `sim` accepts after the world has healed. */
+import type { Excuses } from '../excusing/tally.js';
+
+export const excuses = {
+  /** Ends when the run starts a successor at the holder's address. */
+  holder: "All nodes that have a group's state are silent",
+  /** Both last, since the dead do not come back: see `chains.ts`. */
+  quorum: 'half of the present nodes have crashed',
+  weight: 'waits while its running nodes weigh too little',
+} as const satisfies Excuses;
