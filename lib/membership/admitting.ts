@@ -288,6 +288,7 @@ export function ripeJoins(m: Control, config: Config, now: Millis): readonly Cha
   const room = roomForJoins(m, now);
   return [...m.admission.offers.values()]
     .filter((offer) => mayJoin(m, config, offer, now))
+    .sort((a, b) => (config.rules.minimumWeight > 0 ? b.weight - a.weight : 0))
     .slice(0, room)
     .filter((_, i, all) => mayMix(config, all.slice(0, i + 1)))
     .map((offer) => ({ kind: 'join', ...profileOf(offer) }));

@@ -24,8 +24,13 @@ for (const [who, name] of [
   test(`${who} makes up for the weight of a dead joiner`, (t) => {
     const w = restingOnDeadJoiner();
     const a = w.get('a');
+    // these offers come first, and must not take the room
+    Object.assign(w.settings, { weight: 0 });
+    w.startAll(['x', 'y']);
+    w.run(1000);
+    Object.assign(w.settings, { weight: 1 });
     w.start(name);
-    w.until('three again', () => w.settled(), 5000);
+    w.until('all', () => w.settled(), 5000);
     t.true(isQuorate(a.membership));
   });
 }

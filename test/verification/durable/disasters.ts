@@ -3,6 +3,7 @@ import { CannotForce } from '../../../actors/index.js';
 import type { TestDisk } from '../../../actors/testkit/index.js';
 import { between, chance, integer, pick, some } from '../../../transport/simulation/random.js';
 import { isKeeper } from './cluster.js';
+import { excuses } from './excuses.js';
 import { storm } from './faults.js';
 import type { World } from './world.js';
 
@@ -62,17 +63,39 @@ async function spoil(world: World, victim: string): Promise<void> {
 /** One machine stays away after a storm, and an operator does without it. It comes back later. */
 async function abandon(world: World, victim: string): Promise<void> {
   const { cluster } = world;
+  for (const oracle of cluster.oracles.values()) oracle.noteEverywhere();
   await storm(world);
   world.repair();
   world.note('a machine stays away', victim);
   cluster.domain.losePower();
   await cluster.domain.advance(1);
   world.restart(world.places.filter((name) => name[0] !== victim[0]));
-  await operate(world, () => cluster.oracles.forEach((oracle) => oracle.forget()));
+  await operate(world, () => cluster.oracles.forEach((oracle) => oracle.doubt()));
   await cluster.bringUp();
-  if (chance(world.random, 0.5)) return;
+  const covers = [...cluster.oracles.values()].flatMap(({ givenUp }) => givenUp);
+  if (covers.length > 0) world.excused.push({ name: excuses.forced, covers });
+  if (chance(world.random, 0.5)) await turnUp(world, victim);
+}
+
+/** All restart, also a machine that was given up. If it goes on alone, the remedy has to bring everything back. */
+async function turnUp(world: World, victim: string): Promise<void> {
+  const { cluster } = world;
+  const { domain } = cluster;
   world.note('its old logs are there at the next restart');
-  cluster.domain.losePower();
+  domain.losePower();
+  const from = domain.log.length;
+  if (chance(world.random, 0.5)) {
+    world.restart(world.vacant.filter((name) => name[0] === victim[0]));
+    await domain.advance(4000);
+  }
+  world.restart(world.vacant);
+  await cluster.within(12_000, () => world.vacant.length > 0 || domain.missing() === undefined);
+  if (!domain.log.slice(from).some((line) => line.includes('from a log that forceOn has given up'))) return;
+  world.excused.push({ name: excuses.givenUpDisk, covers: [`the stop of ${world.vacant.join(' ')}`] });
+  domain.losePower();
+  domain.disk(victim).wipe();
+  world.restart(world.vacant);
+  await operate(world);
 }
 
 /** After a storm, one process for each machine has to bring everything back. */
@@ -108,6 +131,7 @@ async function operate(world: World, onForce = (): void => undefined): Promise<v
     const isLost = members.some((name) => !cluster.host(name).incarnation.core?.quorate);
     const name = pick(random, isLost ? members : cluster.names.filter(isKeeper));
     world.note('forceOn', name);
+    if (tries === 0) world.excuseWait(excuses.disks);
     onForce();
     await cluster.force(name).catch((error: unknown) => {
       if (!(error instanceof CannotForce)) throw error;
@@ -146,6 +170,6 @@ export async function ruin(world: World): Promise<void> {
     cluster.start(...some(random, machines, 0.7));
     world.note('some machines start', cluster.names);
     for (const name of cluster.names) for (const group of cluster.groups) void cluster.send(name, group);
-    await cluster.within(3500, () => cluster.domain.missing() === undefined);
+    if (!(await cluster.within(3500, () => cluster.domain.missing() === undefined))) world.excuseWait(excuses.disks);
   }
 }

@@ -10,6 +10,10 @@ export class Oracle {
   readonly confirmed: string[] = [];
   /** The longest state that is known to be durable. */
   #history: Lines = [];
+  #everywhere = { confirmations: 0, history: this.#history };
+  readonly #doubted: string[] = [];
+  /** The confirmed messages that an operator's force has cost. */
+  readonly givenUp: string[] = [];
 
   /** `lines`: the sender's state with the message, if it is a member. `before`: the confirmations before the send. */
   confirm(id: string, lines: Lines | undefined, before: number): void {
@@ -21,7 +25,20 @@ export class Oracle {
 
   /** Checks a state that has to hold everything that was confirmed so far. */
   check(lines: Lines, whose: string): void {
+    for (const id of this.#doubted.splice(0))
+      (lines.some((line) => line.startsWith(`${id} `)) ? this.confirmed : this.givenUp).push(id);
     this.#compare(lines, this.confirmed.length, whose);
+  }
+
+  /** All disks have what is confirmed so far. */
+  noteEverywhere(): void {
+    this.#everywhere = { confirmations: this.confirmed.length, history: this.#history };
+  }
+
+  /** An operator gives up a disk. The next checked state may lack what was confirmed since {@link noteEverywhere}. */
+  doubt(): void {
+    this.#doubted.push(...this.confirmed.splice(this.#everywhere.confirmations));
+    this.#history = this.#everywhere.history;
   }
 
   /** An operator has given up what the missing disks hold. */

@@ -9,6 +9,8 @@ import {
   shuffled,
   type SimulationRandom,
 } from '../../../transport/simulation/random.js';
+import type { Excused } from '../excusing/tally.js';
+import { excuses } from './excuses.js';
 import { Cluster, isKeeper } from './cluster.js';
 
 /** The machine of each node. */
@@ -28,6 +30,7 @@ export class World {
   readonly counts = new Map<string, number>();
   /** Ends the faults that last. */
   readonly repairs: (() => void)[] = [];
+  readonly excused: Excused[] = [];
   #names = 0;
 
   constructor(
@@ -59,6 +62,12 @@ export class World {
   note(what: string, detail: string | readonly string[] = ''): void {
     this.counts.set(what, (this.counts.get(what) ?? 0) + 1);
     this.story.push(`${this.cluster.domain.now.toFixed(3)} >>> ${what} ${String(detail)}`);
+  }
+
+  /** Accepts that the running nodes wait now. */
+  excuseWait(name: string): void {
+    const { names, domain } = this.cluster;
+    this.excused.push({ name, covers: [`the wait of ${names.join(' ')} at ${domain.now.toFixed()} ms`] });
   }
 
   /** The places in which no node runs. */
@@ -108,6 +117,7 @@ export class World {
       // stated voters all have folders
       if (this.hasVoters || !cluster.names.some((name) => this.#missesClients(name))) break;
       this.note('a quorum is lost with nodes that had no folders');
+      this.excuseWait(excuses.quorum);
       cluster.crash(...cluster.names);
     }
     assert(this.vacant.length === 0, `${this.vacant.join(' ')} stops again and again`);

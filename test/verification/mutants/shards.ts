@@ -240,8 +240,8 @@ export const shardMutants: readonly Mutant[] = [
     file: 'p2p/past.js',
     find: 'return durability.obstacle !== null;',
     replace: 'return durability.obstacle !== null && !hit();',
-    foundBy: 'actors/sharding/moving',
-    title: 'on disk: a node that waits',
+    foundBy: 'verification/durable/stranded',
+    title: 'L6: a node whose member waits for a log',
   },
   {
     name: 'a contact that does not hold the shard yet refuses for good',

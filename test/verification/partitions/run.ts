@@ -4,6 +4,7 @@ import { hostOf } from '../../../actors/host/registry.js';
 import { domain as domainOf, explain } from '../../../actors/index.js';
 import { NotInTime } from '../../../actors/testkit/index.js';
 import { chance, pick } from '../../../transport/simulation/random.js';
+import { excuses } from './excuses.js';
 import { heal, partition, storm } from './faults.js';
 import { look, send } from './traffic.js';
 import { type Seat, timeout, World } from './world.js';
@@ -81,6 +82,8 @@ async function recover(world: World): Promise<void> {
 
 /** Does what an operator has to do if a quorum has ended with its nodes. */
 function forceIfBereft(world: World): void {
+  // a supervisor has restarted all stated voters, so they need no operator
+  if (world.hasVoters) return;
   const { nodes } = world.domain;
   const bereft = nodes.flatMap(({ name, system }) => {
     const { core, domain } = hostOf(system).incarnation;
@@ -90,6 +93,7 @@ function forceIfBereft(world: World): void {
   if (bereft.length === 0) return;
   const { name, system, living } = pick(world.random, bereft);
   world.note('a quorum is lost for good', name);
+  world.excused.push({ name: excuses.quorum, covers: [`the wait of ${living.map(({ id }) => id).join(' ')}`] });
   world.expect(name, 'forceOn', domainOf(system).forceOn(living.map((one) => one.name)));
 }
 

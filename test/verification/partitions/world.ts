@@ -4,6 +4,7 @@ import { hostOf } from '../../../actors/host/registry.js';
 import { type GroupRef, spawnReplicated, type View, views } from '../../../actors/index.js';
 import { TestDomain } from '../../../actors/testkit/domain.js';
 import { chance, createRandom, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
+import type { Excused } from '../excusing/tally.js';
 
 /** Its shape recurs, so that the members define a structure for it. */
 export interface Message {
@@ -63,6 +64,7 @@ export class World {
   readonly counts = new Map<string, number>();
   /** Ends the faults that last. */
   readonly repairs: (() => void)[] = [];
+  readonly excused: Excused[] = [];
   readonly waits = new Set<Wait>();
   readonly complaints: string[] = [];
   /** The nodes that were told to leave. */

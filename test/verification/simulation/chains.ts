@@ -87,6 +87,14 @@ export function canLeave({ weighing }: Chains, { m }: Pick<DomainRecord, 'm'>, a
   );
 }
 
+/** Whether the living of a state keep its weight, if each admits one of the heaviest that are outside (D17, J1). */
+function canKeepWeight({ weighing }: Chains, { m }: DomainRecord, alive: ReadonlySet<string>): boolean {
+  const weightOf = (id: string): number => weighing?.weights[nameOf(id)] ?? 1;
+  const inside = m.filter((id) => alive.has(id));
+  const outside = [...alive].filter((id) => !m.includes(id)).sort((a, b) => weightOf(b) - weightOf(a));
+  return !isHeavy(weighing, m) || isHeavy(weighing, [...inside, ...outside.slice(0, inside.length)]);
+}
+
 /** Whether nodes weigh enough for groups. */
 export function isHeavy(weighing: Weighing | null, ids: Iterable<string>): boolean {
   if (weighing === null) return true;
@@ -112,7 +120,9 @@ export function canGoOn(chains: Chains, alive: ReadonlySet<string>): boolean {
   for (const state of chains.early) if (from.has(state.dom)) raise(state);
   if (from.size === 0) return true;
   return [...from].some(([dom, least]) =>
-    [...chainOf(chains, dom).values()].every((state) => state.k < least || isQuorumOf(state, alive)),
+    [...chainOf(chains, dom).values()].every(
+      (state) => state.k < least || (isQuorumOf(state, alive) && canKeepWeight(chains, state, alive)),
+    ),
   );
 }
 

@@ -2,13 +2,14 @@
  * One run: a seed's plan is played in a world of its own, then the world heals, and what was promised is checked: safety
  * over the whole trace, the traces of the dead included, liveness within a bounded simulated time.
  */
+import { holdersOf } from '../../../lib/membership/roster.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import type { Excused } from '../excusing/tally.js';
 import { excuses } from './excuses.js';
 import { watchAudiences } from './audiences.js';
 import type { Core } from './core.js';
 import { heal, replaceHolders, startFaults, supervise } from './faults.js';
-import { canGoOn, isHeavy, waitsForNewcomers } from './chains.js';
+import { canGoOn, waitsForNewcomers } from './chains.js';
 import { type Faults, createFaults, idsOf, living } from './fault-state.js';
 import { nextProcess } from './membership-faults.js';
 import { missingKey } from './group-keys.js';
@@ -180,9 +181,9 @@ function converge(world: World, faults: Faults, random: ReturnType<typeof create
       if (covers.length > 0) excused.push({ name: excuses.holder, covers });
       const alive = idsOf(living(world));
       if (canGoOn(world.chains, alive) || missingViews(world) === undefined) continue;
+      const hasQuorum = canGoOn({ ...world.chains, weighing: null }, alive);
       if (waitsForNewcomers(world.chains, alive)) fail(world, property, `${what}: it was never there`);
-      else
-        excused.push({ name: isHeavy(world.chains.weighing, alive) ? excuses.quorum : excuses.weight, covers: [what] });
+      else excused.push({ name: hasQuorum ? excuses.weight : excuses.quorum, covers: [what] });
       return false;
     }
     return false;
@@ -222,7 +223,9 @@ function traceGauges(world: World): void {
 
 /** QUIET: after a while of nothing to do there is nothing on the wire but heartbeats, or the polls that replace them. */
 function listen(world: World): void {
-  runUntil(world, world.now + calmBeforeSilence);
+  // for ten timeouts after a change, the proposer tells the others which holders to ask their systems about
+  const hasHolders = living(world).some(({ node }) => holdersOf(node?.domain ?? null).length > 0);
+  runUntil(world, world.now + calmBeforeSilence + (hasHolders ? 10 * world.options.node.timeout : 0));
   const heard = new Map<string, number>();
   const listener = (_process: unknown, bytes: Uint8Array): void => {
     for (const kind of world.core.describePacket(bytes)) heard.set(kind, (heard.get(kind) ?? 0) + 1);

@@ -95,6 +95,8 @@ export interface Process {
   channels: readonly number[];
   /** It died with its machine, which says nothing any more. */
   machineGone: boolean;
+  /** The ids of all incarnations since the process began. */
+  ids: readonly NodeId[];
   /** Its own monotonic clock: starts anywhere, and is a little fast or slow. */
   clockOffset: number;
   clockRate: number;
@@ -265,6 +267,7 @@ export function addProcess(world: World, name: string): Process {
     livenessConnections: [],
     channels: [],
     machineGone: false,
+    ids: [],
     clockOffset: 0,
     clockRate: 1,
     clockSkew: 0,
@@ -330,6 +333,7 @@ export function start(world: World, process: Process, bootstraps = false, config
   if (process.node !== null) return;
   world.incarnations += 1;
   process.id = nodeId(process.name, world.incarnations);
+  process.ids = [...(configSnapshot ? process.ids : []), process.id];
   process.incarnation += 1;
   process.hasLeft = false;
   process.departingSince = Infinity;
@@ -669,7 +673,7 @@ function planKeyTick(world: World, process: Process, keys: KeyedIncarnation): vo
 
 /** The system of the machine, which all processes share, says who is dead, and of the living nothing. */
 function confirmDeath(world: World, process: Process, who: NodeId): void {
-  if (world.processes.some(({ id, node }) => id === who && node !== null)) return;
+  if (world.processes.some(({ ids, node }) => ids.includes(who) && node !== null)) return;
   const { incarnation } = process;
   after(world, between(world.random, 0, 1), () => {
     if (process.incarnation === incarnation) post(world, process, { kind: 'death', who });

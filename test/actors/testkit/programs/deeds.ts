@@ -44,7 +44,7 @@ function playerOf({ incarnations, newcomers }: Stage, part: Part): Incarnation |
 
 function perform(stage: Stage, deed: Deed, incarnation: Incarnation | undefined): void {
   if (incarnation?.phase !== 'up' || incarnation.isStill) return;
-  stage.ledger.look(stage.domain.now);
+  stage.ledger.look();
   const { log } = incarnation;
   switch (deed.do) {
     case 'crash':
@@ -104,10 +104,9 @@ function crash(stage: Stage, incarnation: Incarnation): void {
 }
 
 function standStill(stage: Stage, incarnation: Incarnation, millis: number, says: boolean): void {
-  const { domain, ledger, alarms, lastDeathAt, program } = stage;
+  const { domain, alarms, lastDeathAt, program } = stage;
   if (!mayStandStill(lastDeathAt, program, domain.now)) return;
   incarnation.isStill = true;
-  if (millis >= shortStall) ledger.interrupt(incarnation);
   domain.pause(incarnation.node);
   alarms.add({
     at: domain.now + millis,
@@ -139,11 +138,16 @@ function goAway(stage: Stage, incarnation: Incarnation): void {
   const successors = successorsOf(stage, incarnation);
   incarnation.phase = 'leaving';
   leaving.set(incarnation, domain.now + leaveWithin);
+  const [cuts, logged] = [stage.cuts, domain.log.length];
   void leaveDomain(incarnation.node.system).then(() => {
     incarnation.phase = 'left';
     incarnation.endedAt = domain.now;
     leaving.delete(incarnation);
-    ledger.bequeath(incarnation, successors(), domain.now);
+    const wasCut = cuts.length > 0 || stage.cuts !== cuts;
+    // a node that is cut off cannot pass its dispatches on, and says so
+    const warning = new RegExp(` ${incarnation.name} warn .*(without the consent|failed: left the domain)`);
+    if (wasCut && domain.log.slice(logged).some((line) => warning.test(line))) ledger.interrupt(incarnation);
+    else ledger.bequeath(incarnation, successors(), domain.now);
   });
 }
 
@@ -174,7 +178,7 @@ function say(stage: Stage, incarnation: Incarnation, how: Saying): void {
   const said = stage.ledger.say(`${incarnation.label}.${incarnation.count}`, how, incarnation);
   if (how === 'dispatch') return dispatch(log, said.id);
   acknowledgement(incarnation, log, said).then(
-    () => stage.ledger.acknowledge(said, stage.domain.now),
+    () => stage.ledger.acknowledge(said),
     () => (said.isRefused = true),
   );
 }

@@ -47,6 +47,11 @@ export function hasInState({ node }: Incarnation, id: string): boolean {
   return member?.phase.replica === 'usable' && (member.membership.state as readonly string[]).includes(id);
 }
 
+/** True if its process has set a state with this message aside. */
+export function hasSetAside({ node }: Incarnation, id: string): boolean {
+  return (hostOf(node.system).setAside.get('log') as readonly string[] | undefined)?.includes(id) === true;
+}
+
 /** True if it is in a view of the group, with or without a state. */
 export function isInView({ node }: Incarnation): boolean {
   return hostOf(node.system).members.get('log')?.stream.view !== undefined;

@@ -2,12 +2,14 @@
  * The messages of a program, and those among them that must be in the state at the end:
  *
  * - Messages that a receipt or a reply has acknowledged, as long as they have a *keeper*. A keeper is an incarnation that
- *   has the message in its state and continues without a pause, or one that was in the group's view when a keeper left
+ *   has the acknowledged message in its state and continues, or one that was in the group's view when a keeper left
  *   gracefully.
  * - Messages that an incarnation has dispatched, if that incarnation is still up or has left gracefully. After a
  *   graceful leave the members that were in the view are the keepers.
  */
-import { hasInState, isInDomain, type Incarnation } from './incarnation.js';
+import type { Excused } from '../../../verification/excusing/tally.js';
+import { excuses } from './excuses.js';
+import { hasInState, hasSetAside, isInDomain, type Incarnation } from './incarnation.js';
 import type { Saying } from './program.js';
 
 /** A message of a program. */
@@ -24,11 +26,13 @@ export interface Said {
   isBequeathed: boolean;
   /** Another process than the sender had the message, so it was not lost on its way. */
   wasHeard: boolean;
+  /** Set if the message was said before two histories had met. It covers the message only if that is set aside. */
+  excuse: string | undefined;
   readonly keepers: Set<Incarnation>;
 }
 
 /**
- * For this time after a pause, in milliseconds, an incarnation does not count as a keeper: it may have been excluded
+ * For this time after a pause, in milliseconds, an incarnation does not count as a successor: it may have been excluded
  * without knowing it yet.
  */
 const calmMillis = 5000;
@@ -37,7 +41,6 @@ const calmMillis = 5000;
 export class Ledger {
   readonly #said: Said[] = [];
   readonly #incarnations: readonly Incarnation[];
-  #isWaived = false;
 
   constructor(incarnations: readonly Incarnation[]) {
     this.#incarnations = incarnations;
@@ -47,37 +50,38 @@ export class Ledger {
     const said: Said = {
       ...{ id, how, by, as: by.node.id },
       ...{ isAcknowledged: false, isRefused: false, isBequeathed: false, wasHeard: false },
+      excuse: undefined,
       keepers: new Set(),
     };
     this.#said.push(said);
     return said;
   }
 
-  acknowledge(said: Said, now: number): void {
+  acknowledge(said: Said): void {
     said.isAcknowledged = true;
-    this.look(now);
+    this.look();
   }
 
   /** Notes which incarnations have which messages. Call this before anything happens to an incarnation. */
-  look(now: number): void {
+  look(): void {
     const there = this.#incarnations.filter(({ phase }) => phase === 'up');
     for (const said of this.#said) {
       for (const incarnation of there) {
         if (!hasInState(incarnation, said.id)) continue;
         said.wasHeard ||= incarnation !== said.by;
-        if (isSteady(incarnation, now)) said.keepers.add(incarnation);
+        if (incarnation.log !== undefined) said.keepers.add(incarnation);
       }
     }
   }
 
-  /** Notes that an incarnation has ended without a leave, or pauses for so long that it may be excluded. */
+  /** Notes that an incarnation has ended without a leave. */
   interrupt(incarnation: Incarnation): void {
     for (const { keepers } of this.#said) keepers.delete(incarnation);
   }
 
-  /** Notes that the domain may lose any message. */
-  waive(): void {
-    this.#isWaived = true;
+  /** Notes that there may be two histories now. */
+  doubtHistory(excuse: string): void {
+    for (const said of this.#said) said.excuse = excuse;
   }
 
   /** Notes that any incarnation may be excluded, so that what it has dispatched so far may fail. */
@@ -96,18 +100,29 @@ export class Ledger {
   }
 
   /** The messages that are missing in the common state at the end, although they must be there. */
-  lost(state: readonly string[], now: number): string[] {
-    if (this.#isWaived) return [];
-    this.look(now);
+  lost(state: readonly string[]): string[] {
+    this.look();
     return this.#said
-      .filter(({ id }) => !state.includes(id))
+      .filter((said) => !state.includes(said.id) && this.#excuseFor(said) === undefined)
       .flatMap(({ id, how, by, isAcknowledged, isRefused, isBequeathed, wasHeard, keepers }) => {
         const who = [...keepers].map(({ label }) => label).join(', ');
-        if (isAcknowledged && keepers.size > 0)
-          return [`${id} (${how}) was acknowledged and is lost, though ${who} went on`];
+        if (isAcknowledged) return [`${id} (${how}) was acknowledged and is lost, though ${who} went on`];
         const isOwed = how === 'dispatch' && by.phase === 'up' && !isRefused && !isBequeathed && !wasHeard;
         return isOwed ? [`${id} was dispatched by ${by.label}, which lives, and is lost`] : [];
       });
+  }
+
+  /** The messages that are missing in that state, and may be. */
+  excused(state: readonly string[]): Excused[] {
+    return this.#said.flatMap((said) => {
+      const name = state.includes(said.id) ? undefined : this.#excuseFor(said);
+      return name === undefined ? [] : [{ name, covers: [said.id] }];
+    });
+  }
+
+  #excuseFor({ id, excuse, isAcknowledged, keepers }: Said): string | undefined {
+    if (excuse && this.#incarnations.some((incarnation) => hasSetAside(incarnation, id))) return excuse;
+    return isAcknowledged && keepers.size === 0 ? excuses.allGone : undefined;
   }
 }
 

@@ -4,6 +4,9 @@
  */
 import { openProgress } from '../../../../actors/cli/progress.js';
 import { readCommandLine, understood, wholeNumber } from '../../../harness/command-line.js';
+import { Tally } from '../../../verification/excusing/tally.js';
+import { excuses } from './excuses.js';
+import { play } from './play.js';
 import type { Program } from './program.js';
 import { describe, programOf, shrink, tryProgram } from './shrink.js';
 
@@ -34,15 +37,19 @@ async function playOne(program: Program): Promise<boolean> {
 async function playMany(first: number, count: number, tries: number): Promise<boolean> {
   const progress = openProgress(count);
   const failed: number[] = [];
+  const tally = new Tally(excuses);
   for (let seed = first; seed < first + count; seed += 1) {
-    const failure = await tryProgram(programOf(seed, values.voters));
+    const program = programOf(seed, values.voters);
+    const { problems, excused, log } = await play(program);
+    tally.add(`seed ${seed}`, excused);
     progress.to(seed - first + 1, `${failed.length} fail`);
-    if (failure === undefined) continue;
+    if (problems.length === 0) continue;
     failed.push(seed);
-    progress.say(`\nseed ${seed} fails:\n${describe(await shrink(failure, tries))}`, process.stdout);
+    progress.say(`\nseed ${seed} fails:\n${describe(await shrink({ program, problems, log }, tries))}`, process.stdout);
     if (values.stop) break;
   }
   progress.close();
+  console.log(tally.summary().join('\n'));
   console.log(
     failed.length === 0 ? `${count} seeds, nothing is wrong` : `${failed.length} seeds fail: ${failed.join(' ')}`,
   );

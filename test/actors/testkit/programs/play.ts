@@ -8,6 +8,8 @@
  * - LEAVE: a `leaveDomain` ends within `leaveWithin`.
  */
 import { read } from 'nact-groups';
+import type { Excused } from '../../../verification/excusing/tally.js';
+import { excuses } from './excuses.js';
 import { doStep, endStalls, heal } from './deeds.js';
 import type { Program } from './program.js';
 import { isInView } from './incarnation.js';
@@ -27,6 +29,7 @@ export interface Problem {
 /** Plays a program. Returns the problems, if there are any, and the log of the nodes. */
 export async function play(program: Program): Promise<{
   readonly problems: readonly Problem[];
+  readonly excused: readonly Excused[];
   readonly log: readonly string[];
 }> {
   const stage = await openStage(program);
@@ -35,33 +38,33 @@ export async function play(program: Program): Promise<{
   await reach(stage, () => domain.missing() === undefined, program.begin < fewestOf(program) ? 0 : beginWithin);
   // all machines may be taken now, and then no later start would leave the other parts to these processes
   if (program.voters !== undefined) stage.newcomers = stage.newcomers.slice(-1);
+  let mayBeTwo = false;
   for (const step of program.steps) {
     await doStep(stage, step);
     await domain.advance(0);
-    noteAmnesia(stage);
+    mayBeTwo ||= mayBeginAnew(stage);
+    if (mayBeTwo) stage.ledger.doubtHistory(excuses.amnesia);
+    mayBeTwo &&= domain.missing() !== undefined;
   }
-  const problems = await conclude(stage);
+  const excused: Excused[] = [];
+  const problems = await conclude(stage, excused);
   // free the memory; the trace was checked before
   for (const node of domain.nodes) domain.crash(node);
-  return { problems, log: domain.log };
+  return { problems, excused, log: domain.log };
 }
 
-/**
- * A majority of new processes that cannot reach the others takes itself for the first start of the deployment. So
- * nothing is owed after that.
- */
-function noteAmnesia({ program, incarnations, cuts, ledger }: Stage): void {
+/** True if a majority of new processes may not reach the others, and so take itself for the deployment's first start. */
+function mayBeginAnew({ program, incarnations, cuts }: Stage): boolean {
   if (
     program.voters === undefined ||
     (cuts.length === 0 && !incarnations.some((incarnation) => incarnation.isStill && isThere(incarnation)))
   )
-    return;
+    return false;
   const blank = incarnations.filter((incarnation) => incarnation.phase === 'up' && !isInView(incarnation));
-  if (
+  return (
     blank.length >= fewestOf(program) &&
     incarnations.some((incarnation) => isThere(incarnation) && isInView(incarnation))
-  )
-    ledger.waive();
+  );
 }
 
 /** The number of processes that a domain needs to begin. */
@@ -69,7 +72,7 @@ function fewestOf({ voters, minimumNodes }: Program): number {
   return voters === undefined ? minimumNodes : Math.floor(voters / 2) + 1;
 }
 
-async function conclude(stage: Stage): Promise<Problem[]> {
+async function conclude(stage: Stage, excused: Excused[]): Promise<Problem[]> {
   const { domain, leaving, program } = stage;
   endStalls(stage);
   heal(stage);
@@ -85,16 +88,17 @@ async function conclude(stage: Stage): Promise<Problem[]> {
   } catch (error) {
     return [{ property: 'CONVERGE', detail: error instanceof Error ? error.message : String(error) }];
   }
-  return judgeState(stage);
+  return judgeState(stage, excused);
 }
 
-async function judgeState({ domain, ledger, incarnations }: Stage): Promise<Problem[]> {
+async function judgeState({ domain, ledger, incarnations }: Stage, excused: Excused[]): Promise<Problem[]> {
   const one = incarnations.find(({ phase, log }) => phase === 'up' && log !== undefined);
   if (one?.log === undefined) return [];
   const state = await domain.until(read(one.log, (list) => list));
+  excused.push(...ledger.excused(state));
   const twice = state.filter((id, i) => state.indexOf(id) !== i);
   return [
-    ...ledger.lost(state, domain.now).map((detail) => ({ property: 'KEPT' as const, detail })),
+    ...ledger.lost(state).map((detail) => ({ property: 'KEPT' as const, detail })),
     ...twice.map((id) => ({ property: 'ONCE' as const, detail: `${id} is in the state twice` })),
   ];
 }

@@ -1,0 +1,30 @@
+/** L6: a member that waits for a log or a holder keeps no message from its node's other groups. */
+import test from 'ava';
+import { ask, explain, groupRef, read, spawnReplicated, type Context } from '../../../actors/index.js';
+import { testDomain } from '../../../actors/testkit/index.js';
+
+function add(sum: number, n: number, ctx: Context<number, number>): number {
+  ctx.reply(sum + n);
+  return sum + n;
+}
+
+for (const durable of [true, false]) {
+  test(`L6: a node whose member waits for a ${durable ? 'log' : 'holder'} serves a caller that has used that group`, async (t) => {
+    const domain = await testDomain({ groups: { voters: 3, directory: 'data' }, spawn: () => undefined });
+    t.teardown(() => domain.losePower());
+    const spawn = (node: string, group: string) =>
+      spawnReplicated(domain.node(node).system, add, group, { initialState: 0, durable });
+    const call = (group: string) =>
+      domain.until(ask(groupRef<number>(domain.node('a').system, group), 1, { replies: 'one' }));
+    for (const member of [spawn('c', 'lost'), spawn('b', 'other')]) await domain.until(read(member, (sum) => sum));
+    // the reply puts the group into the caller's causal past
+    await call('lost');
+    domain.partition(['c']);
+    const stranded = spawn('b', 'lost');
+    await domain.advance(15_000);
+    t.not(explain(stranded).status, 'active');
+    await t.notThrowsAsync(call('other'));
+    domain.heal();
+    t.is(await domain.until(read(stranded, (sum) => sum)), 1);
+  });
+}

@@ -1,0 +1,6 @@
+/** The waits that `cuts` accepts. Each ends when the run forces the domain on. */
+import type { Excuses } from '../excusing/tally.js';
+
+export const excuses = {
+  quorum: 'half of the present nodes have crashed',
+} as const satisfies Excuses;
