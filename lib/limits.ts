@@ -202,7 +202,7 @@ export const echoRepeat = 200;
 export const echoEvery = 1000;
 /** The round trip is the least of this many samples. */
 export const echoSamples = 4;
-/** After this many questions without an echo, a node stops asking: the other may be of release 0.1.0. */
+/** After this many questions without an echo, a node stops asking: unicasts may not get through. */
 export const echoesInVainMax = 8;
 /** The longest round trip that timers reckon with: more than two hops by satellite. */
 export const roundTripMax = 2000;

@@ -175,10 +175,11 @@ function converge(world: World, faults: Faults, random: ReturnType<typeof create
         return false;
       }
       runUntil(world, world.now + lookEvery);
-      // with stated voters all processes run again, so nothing may wait
-      if (faults.plan.voters > 0 || world.now <= deadline - livenessBound + waitsAfter) continue;
+      if (world.now <= deadline - livenessBound + waitsAfter) continue;
       const covers = replaceHolders(world);
       if (covers.length > 0) excused.push({ name: excuses.holder, covers });
+      // all stated voters run again, so their domain must not wait
+      if (faults.plan.voters > 0) continue;
       const alive = idsOf(living(world));
       if (canGoOn(world.chains, alive) || missingViews(world) === undefined) continue;
       const hasQuorum = canGoOn({ ...world.chains, weighing: null }, alive);
