@@ -33,6 +33,12 @@ import { diverged } from './diverged.js';
 import { dropGone, openPoll, resultOf, say } from './polls.js';
 import type { LazyMap } from '../../../lib/lazy-map.js';
 
+/** The id of a verdict by which a member abstains from all open polls about views before the verdict's. */
+const allEarlier = '*';
+
+/** The view that each poll is about. */
+const viewsOfPolls = new WeakMap<object, number>();
+
 function idOf({ from, message }: Delivery): string {
   return `${from.id}:${message}`;
 }
@@ -142,10 +148,16 @@ export function takeVerdicts(member: LocalMember, item: Delivery): void {
     const [id, view, verdict, isFifo] = Array.isArray(each) ? (each as unknown[]) : [];
     if (typeof id !== 'string' || typeof view !== 'number' || !isVerdict(verdict) || typeof isFifo !== 'boolean')
       throw new NotDecodable('malformed verdict');
-    takeVerdict(member, item, id, { view, verdict, isFifo });
+    if (id === allEarlier) abstain(member, item, view);
+    else takeVerdict(member, item, id, { view, verdict, isFifo });
   }
   if (item.from.id === member.outbox.node) omissions.isTelling = false;
   tellVerdicts(member);
+}
+
+function abstain(member: LocalMember, { from }: Delivery, since: number): void {
+  for (const [id, poll] of omissionsOf(member.membership).polls)
+    if ((viewsOfPolls.get(poll) ?? since) < since && say(poll, from, 'not there')) conclude(member, id, poll);
 }
 
 function isVerdict(said: unknown): said is OmissionVerdict {
@@ -164,6 +176,7 @@ function takeVerdict(member: LocalMember, { from, view: now }: Delivery, id: str
       return;
     }
     poll = openPoll(now);
+    viewsOfPolls.set(poll, view);
     omissions.polls.set(id, poll);
     forgetOldest(member, omissions.polls);
     if (isFifo && isYetToCome(member, id, view)) {
@@ -194,7 +207,19 @@ function isYetToCome({ membership }: LocalMember, id: string, view: number): boo
  * that are gone.
  */
 export function endVerdictsOf(member: LocalMember, view: ViewInfo): void {
-  const { omissions } = member.membership.comparing;
+  const { viewInfo, comparing } = member.membership;
+  // a joiner whose transfer began anew has missed the polls that wait for it, and they would hold up the sends for ever
+  if (
+    !viewInfo &&
+    member.settings.kind === 'replicated' &&
+    (view.members[view.rank]?.joined ?? view.id) < comparing.since
+  )
+    omissionsOf(member.membership).toTell.set(allEarlier, {
+      view: comparing.since,
+      verdict: 'not there',
+      isFifo: false,
+    });
+  const { omissions } = comparing;
   if (!omissions) return;
   const { polls, awaited, toTell } = omissions;
   omissions.fifoDone = [];

@@ -179,3 +179,35 @@ test('a relay whose queue is full sends its marker later', async (t) => {
   t.deepEqual(await messagesOf(domain, target), [1]);
   t.false(domain.log.join().includes('ProtocolBug'));
 });
+
+test('a joiner whose donor dies holds up no send after a throw', async (t) => {
+  const donors: string[] = [];
+  const domain = await started(t, {
+    nodes: 4,
+    spawn: (system, node) => {
+      if ('cd'.includes(node)) return recorder(system, 'target');
+      const pass = (n: number, ctx: Ctx): void => {
+        if (n === 0) throw new Error('as told');
+        ctx.send(groupRef(system, 'target'), n);
+      };
+      const snapshot = async function* (got: Got[]) {
+        if (donors.push(node) === 2) await new Promise(() => undefined);
+        yield got;
+      };
+      const restore = async (pages: AsyncIterable<unknown>): Promise<Got[]> => {
+        const all: Got[] = [];
+        for await (const page of pages) all.push(...(page as Got[]));
+        return all;
+      };
+      return recorder(system, 'source', pass, { snapshot: (got) => snapshot([...got]), restore });
+    },
+  });
+  domain.start('e');
+  await domain.until(() => donors.length === 2);
+  const { actors } = domain.node(donors[1] === 'a' ? 'b' : 'a');
+  for (const n of [0, 1]) dispatch(actors, n);
+  await domain.advance(100);
+  domain.crash(donors[1]!);
+  await domain.advance(10_000);
+  t.deepEqual(await messagesOf(domain, domain.node('c').actors), [1]);
+});
