@@ -26,6 +26,7 @@ function faultsBetween(source: Outcome, target: Outcome, excused: Excused[]): st
   const sent = new Set(source.books.sent[target.name]);
   const got = target.books.got[source.name] ?? [];
   const places = new Map(got.map(({ id }, place) => [id, place]));
+  const followed = new Set(got.map(({ previous }) => previous));
   const { arrivals } = target.witness;
   const faults: string[] = [];
   const excuse = (name: string, id: string) => excused.push({ name, covers: [`${id} of '${source.name}'`] });
@@ -37,7 +38,8 @@ function faultsBetween(source: Outcome, target: Outcome, excused: Excused[]): st
   for (const id of sent) if (!arrivals.has(id)) faults.push(`${id} has never come`);
   for (const [id, { from, at }] of arrivals) {
     if (from !== source.name) continue;
-    if (!places.has(id)) {
+    // a power loss may undo a target's last sends before it confirms them, and only their source can repeat them
+    if (!places.has(id) && (sent.has(id) || followed.has(id))) {
       if (at <= target.lostAt) excuse(excuses.lostAtTarget, id);
       else faults.push(`the target has lost ${id}`);
     }

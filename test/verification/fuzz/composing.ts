@@ -4,7 +4,7 @@ import { encode } from '../../../actors/codec/encoder.js';
 import { pageMark } from '../../../actors/codec/page-mark.js';
 import { packBatch, unpackBatch } from '../../../actors/codec/send-batch.js';
 import { noRefs } from '../../../actors/codec/wire-format.js';
-import { type Span, createHidden, type HiddenState, outlineOf } from '../../../actors/host/hidden-state.js';
+import { createHidden, type HiddenState, type Span, outlineOf } from '../../../actors/host/hidden-state.js';
 import { PageReader, pagesOf } from '../../../actors/member/composing/hidden-pages.js';
 import { applyMarker } from '../../../actors/member/composing/receiving.js';
 import { SendLog } from '../../../actors/queues/send-log.js';
@@ -122,12 +122,14 @@ const pages: Target = {
   seeds() {
     const good = [...pagesOf(fullState())];
     const { entries } = logOf('f', 0);
-    // damage rarely leads to these: a counter, two logs and a timer that have the right types, and make no sense
+    // damage rarely leads to these: a counter, two logs and a timer that have the right types, and make no sense;
+    // and a failed message
     const senseless = [
       [2, [['s', 'g', true, 0.5, 0]]],
       [4, [['u', 'f', 0.5, entries]]],
       [4, [['u', 'f', 0, entries.subarray(0, 0)]]],
       [5, [[NaN, 3, undefined, 'c']]],
+      [1, [], 6, [['7-1', 7, 'too many timers', false, entries]]],
     ].map((page) => [Uint8Array.of(...pageMark, 0, ...encode(page, noRefs))]);
     return [[], ...senseless].map((more) => new Uint8Array(Buffer.concat([...good, ...more])));
   },
