@@ -36,8 +36,9 @@ const actorName = 'nact-groups';
  * @example
  * ```ts
  * const system = start(groups({ domain: 'shop' }));
- * const transport = tcp({ listen: '0.0.0.0:7000', seeds: ['10.0.0.1:7000', '10.0.0.2:7000'] });
- * const elsewhere = start({ name: 'eu' }, groups({ domain: 'shop', key: { file: '/etc/shop/keys' }, transport }));
+ * const transport = tcp({ listen: '0.0.0.0:7000', seeds: ['10.0.0.1:7000', '10.0.0.2:7000', '10.0.0.3:7000'] });
+ * const machines = { transport, key: { file: '/etc/shop/keys' }, voters: 3, directory: '/var/lib/shop' };
+ * const elsewhere = start({ name: 'eu' }, groups({ domain: 'shop', ...machines }));
  * ```
  */
 export function groups(options: GroupsOptions): Plugin {
