@@ -336,6 +336,8 @@ export type NodeEvent =
       readonly settings: GroupSettings;
       readonly after?: number;
       readonly waitsForHolders?: boolean;
+      /** True for a shard of keyed actors. */
+      readonly isShard?: boolean;
     }
   /** The user leaves a group. `abort`: the actor is gone or cannot give its state, so nobody waits for its state. */
   | { readonly kind: 'leave-group'; readonly group: string; readonly abort?: boolean }

@@ -1,9 +1,10 @@
 /** Shards for `nact-groups disk`: which of them a directory has, and how a keyed actor's function applies their logs. */
+import { storedShard } from '../../lib/membership/shards.js';
 import { parseShardGroup } from '../../lib/shard-names.js';
 import type { Settings } from '../sharding/settings.js';
 import { shardFunction, shardProps } from '../sharding/shard/shard.js';
 import type { Apply, Functions } from './disk-functions.js';
-import type { Survey } from './disk-survey.js';
+import { lastVotes, type Survey } from './disk-survey.js';
 
 /** Sharded actors, and the numbers of their shards with a state in the directory. */
 export interface FoundShards {
@@ -21,10 +22,16 @@ export function shardsIn({ logs }: Survey): FoundShards[] {
   });
 }
 
-/** The functions of a group. For a shard, the module has the function of its keyed actors. */
+/** True if a group is a shard. A log that comes without votes has only its name to tell. */
+export function isShardIn(found: Survey, group: string): boolean {
+  const stored = lastVotes(found)?.ledger.groupRecords;
+  return (stored ? storedShard((name) => stored.has(name), group) : parseShardGroup(group)) !== undefined;
+}
+
+/** The functions of a shard, from a module with the function of its keyed actors. */
 export function functionsOf(group: string, functions: Functions): Functions {
   const { apply, initial } = functions;
-  if (!apply || !parseShardGroup(group)) return functions;
+  if (!apply) return functions;
   if (!initial)
     throw new Error(`'${group}' is a shard, so let the module export its actors' initialState or initialStateFunc`);
   const settings = initial as Settings;

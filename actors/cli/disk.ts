@@ -3,7 +3,7 @@ import { relative } from 'node:path';
 import { nameOf } from '../../lib/ids.js';
 import { ownerOfGroup, shardGroup } from '../../lib/shard-names.js';
 import { type Functions, loadFunctions } from './disk-functions.js';
-import { functionsOf, shardsIn } from './disk-shards.js';
+import { functionsOf, isShardIn, shardsIn } from './disk-shards.js';
 import { printState } from './disk-state.js';
 import { lastVotes, newestLog, setAsideIn, survey, type Survey, type WholeLog } from './disk-survey.js';
 import { print, printEvent } from './output.js';
@@ -40,7 +40,8 @@ export async function runDisk(directory: string, options: DiskOptions): Promise<
 async function printGroup(found: Survey, name: string, functions: Functions, showsMessages: boolean): Promise<void> {
   const sharded = newestLog(found, name) ? undefined : shardsIn(found).find((each) => each.name === name);
   for (const group of sharded?.here.map((shard) => shardGroup(name, shard, sharded.shards)) ?? [name]) {
-    const [log, own] = [logOf(found, group), showsMessages ? functions : functionsOf(group, functions)];
+    const isKeyed = !showsMessages && (sharded !== undefined || isShardIn(found, group));
+    const [log, own] = [logOf(found, group), isKeyed ? functionsOf(group, functions) : functions];
     if (sharded) await print(`${JSON.stringify({ event: 'shard', group })}\n`);
     await printState(log, own, showsMessages);
   }

@@ -7,6 +7,7 @@ import type { GroupState } from '../../lib/membership/configuration.js';
 import { foldedName } from '../host/sharded-status.js';
 import { valueIn } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
+import { placedShard, storedShard } from '../../lib/membership/shards.js';
 import { ownerOfGroup } from '../../lib/shard-names.js';
 import { RequestFailed } from '../operating/requests.js';
 import { whyUnconfirmed } from './confirming.js';
@@ -32,7 +33,7 @@ const byGroup = (one: { group: string }, other: { group: string }): number => (o
 export async function listTools(context: CommandContext): Promise<void> {
   const rows = [];
   const onDisk = [...context.config.groups.values()].filter(({ settings }) => isDurable(settings));
-  const durableOwners = new Set(onDisk.map(({ name }) => ownerOfGroup(name)));
+  const durableOwners = new Set(onDisk.map(({ name }) => placedShard(context.config.groups, name)?.name ?? name));
   for (const group of context.config.groups.values()) {
     const tool = toolOfGroup(group.name);
     if (!tool) continue;
@@ -83,10 +84,18 @@ async function groupsOf({ config, ask }: CommandContext): Promise<ReturnType<typ
   return [...[...config.groups.values()].map(rowOf), ...closed].sort(byGroup);
 }
 
+/** For a shard the name of its actors, and for any other group its own. Without a placement no shard has members. */
+function ownersOf({ config }: CommandContext, all: readonly { readonly group: string }[]): (group: string) => string {
+  const closed = new Set(all.flatMap(({ group }) => (config.groups.has(group) ? [] : group)));
+  return (group) =>
+    (placedShard(config.groups, group) ?? storedShard((name) => closed.has(name), group))?.name ?? group;
+}
+
 /** Prints all groups. The table has one row for all shards of the same actors. */
 export async function listGroups(context: CommandContext): Promise<void> {
   const groups = await groupsOf(context);
-  const folded = [...listsBy(groups, ({ group }) => foldedName(group))].map(([group, all]) => ({
+  const ownerOf = ownersOf(context, groups);
+  const folded = [...listsBy(groups, ({ group }) => foldedName(group, ownerOf(group)))].map(([group, all]) => ({
     group,
     durable: all.some(({ durable }) => durable),
     nodes: [...new Set(all.flatMap(({ nodes }) => nodes))],
@@ -99,12 +108,18 @@ export async function listGroups(context: CommandContext): Promise<void> {
   );
 }
 
-/** Deletes a group with its files, after a confirmation. Sharded actors take their shards along. */
+/**
+ * Deletes a group with its files, after a confirmation. Sharded actors take their shards along. `NAME+*` stands for all
+ * groups with the names of such shards, as those that an interrupted deletion has left.
+ */
 export async function deleteGroup(context: CommandContext, group: string, yes = false): Promise<void> {
   const { domain } = context.flags;
   const all = await groupsOf(context);
   const named = all.find((each) => each.group === group);
-  const shards = all.filter((each) => each !== named && ownerOfGroup(each.group) === group);
+  const ownerOf = ownersOf(context, all);
+  const isMeant = (name: string) =>
+    ownerOf(name) === group || (!named && foldedName(name, ownerOfGroup(name)) === group);
+  const shards = all.filter((each) => each !== named && isMeant(each.group));
   const found =
     shards.length > 0 ? { nodes: named?.nodes ?? [], durable: shards.some(({ durable }) => durable) } : named;
   if (!found) throw new Error(`domain '${domain}' has no group '${group}': nact-groups group list shows its groups`);

@@ -1,6 +1,6 @@
 /** `nact-groups shards`: where the shards of sharded actors are, and how an operator gives up a lost one. */
 import { nodeOf } from '../../lib/membership/configuration.js';
-import { parseShardGroup } from '../../lib/shard-names.js';
+import { placedShard } from '../../lib/membership/shards.js';
 import type { ShardCounts } from '../host/sharded-status.js';
 import { type AdminActions, RequestFailed, type ShardRow } from '../operating/requests.js';
 import { whyUnconfirmed } from './confirming.js';
@@ -15,7 +15,7 @@ async function namesIn({ config, operator, flags }: CommandContext): Promise<str
   const answered = new Set<string>();
   const request = { group: null, action: 'shards.names', args: null };
   for (const { name, members } of config.groups.values()) {
-    if (parseShardGroup(name) || members.some(({ node }) => answered.has(node))) continue;
+    if (placedShard(config.groups, name) || members.some(({ node }) => answered.has(node))) continue;
     const nodes = members.flatMap(({ node }) => nodeOf(config, node) ?? []);
     for (const node of nodes) {
       try {

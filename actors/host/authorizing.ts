@@ -6,12 +6,15 @@
  */
 import type { Authorize } from '../../lib/membership/authorizing.js';
 import { markedBy } from '../../lib/membership/restart/ledger.js';
+import { unplaced } from '../../lib/membership/shards.js';
+import { ownerOfGroup } from '../../lib/shard-names.js';
+import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 import type { ObserverIdentity } from '../../lib/state/options.js';
 import type { AuthorizeRequest } from '../types/options.js';
 import { type Claims, claimsFrom } from './claims.js';
 import type { Host } from './host.js';
 import { textOf } from './logging.js';
-import { ownerOfGroup } from '../../lib/shard-names.js';
+import { lastOwnerAt, ownerAt } from './shard-owners.js';
 
 /** Returns the function with which the core asks whether a node may join the domain or enter a group. */
 export function authorizeFor(host: Host): Authorize {
@@ -25,10 +28,24 @@ export function authorizeFor(host: Host): Authorize {
     if (host.options.authorize === undefined && claims.groups === undefined) unlimited = claim.metadata;
     const node = { name, id, address, ...claims };
     if (claim.kind === 'join') return decide(host, { kind: 'join', node, ...(claim.force && { force: true }) });
-    const group = nameFor(claims, markedBy(claim.group) ?? claim.group);
-    if (claims.groups?.includes(group) === false) return `it said that it enters only ${claims.groups.join(', ')}`;
-    return decide(host, { kind: 'group', node, group });
+    const { group } = claim;
+    const marked = markedBy(group);
+    if (marked !== undefined) return objectionToEntry(host, node, nameFor(claims, marked, lastOwnerAt(host, marked)));
+    // a shard may ask before its placement does, and at a node of 0.3.0 it would not ask again
+    const owner = capabilitiesOf(claim.metadata).release < 4 ? ownerOfGroup(group) : ownerAt(host, group);
+    const why = objectionToEntry(host, node, nameFor(claims, group, owner));
+    return why === null || owner === ownerOfGroup(group) ? why : unplaced + why;
   };
+}
+
+function objectionToEntry(
+  host: Host,
+  node: AuthorizeRequest['node'],
+  group: string,
+  about?: Pick<AuthorizeRequest, 'operation'>,
+): string | null {
+  if (node.groups?.includes(group) === false) return `it said that it enters only ${node.groups.join(', ')}`;
+  return decide(host, { kind: 'group', node, group, ...about });
 }
 
 /** The reason to refuse a request from a node that is not a member of the group; null to let it in. */
@@ -41,17 +58,15 @@ export function objectionTo(host: Host, group: string, client: string): string |
   if (found === undefined) return 'its node is not in the domain';
   const { name, id, address } = found;
   const claims = claimsFrom(found.metadata) ?? { metadata: {}, groups: undefined };
-  return decide(host, { kind: 'request', node: { name, id, address, ...claims }, group: nameFor(claims, group) });
+  const node = { name, id, address, ...claims };
+  return decide(host, { kind: 'request', node, group: nameFor(claims, group, ownerAt(host, group)) });
 }
 
 /** True if an observer would be let into a group. A refusal is not logged, since the observer has not tried to enter. */
-export function mayEnter(
-  { options: { authorize } }: Host,
-  { metadata, ...observerIdentity }: ObserverIdentity,
-  name: string,
-): boolean {
+export function mayEnter(host: Host, { metadata, ...observerIdentity }: ObserverIdentity, name: string): boolean {
   const claims = claimsFrom(metadata);
-  const group = nameFor(claims, name);
+  const { authorize } = host.options;
+  const group = nameFor(claims, name, ownerAt(host, name));
   if (claims === null || claims.groups?.includes(group) === false) return false;
   try {
     return (
@@ -77,14 +92,12 @@ export function objectionToOperator(
   const node = { ...operator, ...claims };
   const why = decide(host, { kind: 'join', node, ...about });
   if (why !== null || name === undefined) return why;
-  const group = nameFor(claims, name);
-  if (claims.groups?.includes(group) === false) return `it said that it enters only ${claims.groups.join(', ')}`;
-  return decide(host, { kind: 'group', node, group, ...about });
+  return objectionToEntry(host, node, nameFor(claims, name, lastOwnerAt(host, name)), about);
 }
 
-/** A shard goes by the name of its actors. A group whose name only looks like a shard's keeps it, if a node lists that. */
-function nameFor(claims: Claims | null, group: string): string {
-  return claims?.groups?.includes(group) ? group : ownerOfGroup(group);
+/** A shard goes by the name of its owner, unless the node lists the shard itself. */
+function nameFor(claims: Claims | null, group: string, owner: string): string {
+  return claims?.groups?.includes(group) ? group : owner;
 }
 
 /** Asks the user's `authorize`. Returns the reason for a refusal, or null. */

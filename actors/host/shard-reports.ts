@@ -1,14 +1,15 @@
 /** Adds up the timers and sends of shards, so that a node's report to an observer does not grow with their number. */
 import { listsBy } from '../../lib/lists.js';
 import { type PendingReport, targetsMax } from './pending-report.js';
-import { foldedName } from './sharded-status.js';
+import type { Host } from './host.js';
+import { foldedAt } from './shard-owners.js';
 
-/** One report for several. Shards count as one target, too. */
-export function sumOfReports(reports: readonly PendingReport[]): PendingReport {
+/** One report for several. The node that has the reports also counts shards as one target. */
+export function sumOfReports(reports: readonly PendingReport[], host?: Host): PendingReport {
   const timers = reports.flatMap((each) => each.timers ?? []);
   const byTarget = listsBy(
     reports.flatMap((each) => each.sends),
-    ({ target }) => foldedName(target),
+    ({ target }) => (host ? foldedAt(host, target) : target),
   );
   const sends = Array.from(byTarget, ([target, all]) => {
     const { why } = all.find((each) => each.why !== undefined) ?? {};

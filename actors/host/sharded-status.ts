@@ -1,7 +1,6 @@
 /** How sharded actors tell `explain`, the metrics and the test kit about themselves. These load nothing of sharding/. */
 import type { ShownTable } from '../types/summary.js';
 import type { Host, LocalMember } from './host.js';
-import { parseShardGroup } from '../../lib/shard-names.js';
 
 /** The statuses of a shard, the worst first. */
 export const shardStatuses = ['lost', 'starting', 'short', 'moving', 'ok'] as const;
@@ -51,8 +50,7 @@ export function isAllShards(name: string): boolean {
   return name.endsWith(allShardsOf(''));
 }
 
-/** The name under which a group is counted: shards are counted together. */
-export function foldedName(group: string): string {
-  const shard = parseShardGroup(group);
-  return shard ? allShardsOf(shard.name) : group;
+/** The name under which a group is counted: the shards of one owner are counted together. */
+export function foldedName(group: string, owner: string): string {
+  return owner === group ? group : allShardsOf(owner);
 }

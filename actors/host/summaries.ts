@@ -16,7 +16,7 @@ import type { Host, LocalMember } from './host.js';
 import { textOf } from './logging.js';
 import { type PendingReport, readPendingReport } from './pending-report.js';
 import { sumOfReports } from './shard-reports.js';
-import { ownerOfGroup, parseShardGroup } from '../../lib/shard-names.js';
+import { ownerOfGroup } from '../../lib/shard-names.js';
 import { allShardsOf, shardedStatuses } from './sharded-status.js';
 
 const tablesMax = 4;
@@ -77,7 +77,7 @@ function* reportsFor(
   for (const [group, member] of host.members) {
     if (member.behavior.summary === undefined && !member.membership.hidden) continue;
     const rank = member.membership.view?.rank ?? Infinity;
-    if (parseShardGroup(group)) {
+    if (host.routes.has(group)) {
       if (rank === 0) shards.push(member);
     } else if (mayEnter(host, observerIdentity, group)) {
       const isSilent = shardedStatuses.has(member) && rank >= tellersMax && member.stream.status !== 'wedged';
@@ -86,7 +86,16 @@ function* reportsFor(
   }
   for (const [name, members] of listsBy(shards, ({ group }) => ownerOfGroup(group))) {
     if (!mayEnter(host, observerIdentity, name)) continue;
-    yield [allShardsOf(name), { tables: [], pending: sumOfReports(members.flatMap((each) => reportOf(each) ?? [])) }];
+    yield [
+      allShardsOf(name),
+      {
+        tables: [],
+        pending: sumOfReports(
+          members.flatMap((each) => reportOf(each) ?? []),
+          host,
+        ),
+      },
+    ];
   }
 }
 

@@ -1,7 +1,7 @@
 /** Folds the groups of shards under the name of their actors, so that thousands of them take one row. */
 import { listsBy } from '../../lib/lists.js';
 import type { GroupState } from '../../lib/membership/configuration.js';
-import { ownerOfGroup, parseShardGroup } from '../../lib/shard-names.js';
+import { placedShard } from '../../lib/membership/shards.js';
 import type { MemberWaits, WaitSeen } from './format.js';
 
 /** A member's folded waits have so many causes at most. */
@@ -17,18 +17,25 @@ export interface Folded {
 export function foldGroups(all: ReadonlyMap<string, GroupState>): Folded {
   const shards = new Map<string, number>();
   const groups = [...all.values()].filter(({ name }) => {
-    const shard = parseShardGroup(name);
-    if (!shard || !all.has(shard.name)) return true;
+    const shard = placedShard(all, name);
+    if (!shard) return true;
     shards.set(shard.name, shard.shards);
     return false;
   });
   return { groups, shards };
 }
 
+type OwnerOf = (group: string) => string;
+
+/** For a shard among these groups the name of its actors, and for any other group its own. */
+export function ownersIn(all: ReadonlyMap<string, GroupState> | undefined): OwnerOf {
+  return (group) => placedShard(all, group)?.name ?? group;
+}
+
 /** Makes one entry of the shards that wait at a node. The group `looked` keeps its own. */
-export function foldWaits(waits: readonly MemberWaits[], looked: string | null): MemberWaits[] {
+export function foldWaits(waits: readonly MemberWaits[], looked: string | null, ownerOf: OwnerOf): MemberWaits[] {
   const alike = listsBy(waits, ({ group, node }) => {
-    const owner = ownerOfGroup(group);
+    const owner = ownerOf(group);
     return JSON.stringify(group === looked || owner === group ? [node, group] : [node, owner, 'shards']);
   });
   return [...alike.values()].flatMap((all) => {
@@ -42,14 +49,17 @@ export function foldWaits(waits: readonly MemberWaits[], looked: string | null):
       const millis = same.reduce((most, each) => Math.max(most, each.millis), 0);
       return { what, who: [...new Set(same.flatMap(({ who }) => who))].sort(), millis };
     }).sort((a, b) => b.millis - a.millis);
-    return [{ ...first, group: ownerOfGroup(first.group), shards: all.length, waiting: waiting.slice(0, waitsMax) }];
+    return [{ ...first, group: ownerOf(first.group), shards: all.length, waiting: waiting.slice(0, waitsMax) }];
   });
 }
 
 /** The rates by group. Those of shards also count for the name of their actors. */
-export function foldRates(rates: readonly (readonly [group: string, rate: number])[]): Record<string, number> {
+export function foldRates(
+  rates: readonly (readonly [group: string, rate: number])[],
+  ownerOf: OwnerOf,
+): Record<string, number> {
   const all = new Map<string, number>();
   for (const [group, rate] of rates)
-    for (const name of new Set([group, ownerOfGroup(group)])) all.set(name, (all.get(name) ?? 0) + rate);
+    for (const name of new Set([group, ownerOf(group)])) all.set(name, (all.get(name) ?? 0) + rate);
   return Object.fromEntries(all);
 }

@@ -7,7 +7,7 @@
 import type { Deliveries, GroupItem } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import type { Config } from '../../lib/membership/configuration.js';
-import { parseShardGroup } from '../../lib/shard-names.js';
+import { placedShard } from '../../lib/membership/shards.js';
 import { clock } from './clock.js';
 import { followDomain, createPacketTap, hear, multicastKey, type PacketTap } from './packet-tap.js';
 import type { Seen, ViewSeen } from './format.js';
@@ -105,8 +105,8 @@ function tune({ packetTap, from, domain }: Monitor): void {
 export function currentViews({ from, domain }: Monitor, t: number): Seen[] {
   const own = from.installed.map((view) => viewRecord(from, view, t));
   const all = [...(domain?.groups.values() ?? [])];
-  const shards = all.filter(({ name }) => parseShardGroup(name)).slice(0, shardsMax);
-  const groups = [...all.filter(({ name }) => !parseShardGroup(name)).slice(0, groupsMax), ...shards];
+  const shards = all.filter(({ name }) => placedShard(domain?.groups, name)).slice(0, shardsMax);
+  const groups = [...all.filter(({ name }) => !placedShard(domain?.groups, name)).slice(0, groupsMax), ...shards];
   const others = groups.filter(({ name }) => from.own(name) === null);
   return [...own, ...others.map((group) => agreedRecord(from, (domain as Config).id, group))];
 }
@@ -133,9 +133,10 @@ function seeDomain(monitor: Monitor, config: Config): void {
 
 function keepView(monitor: Monitor, group: string, view: ViewSeen): void {
   monitor.counts.views += 1;
-  const [all, sizeMax, lengthMax] = parseShardGroup(group)
-    ? [monitor.shardViews, shardsMax, shardViewsMax]
-    : [monitor.views, groupsMax, viewsMax];
+  const [all, sizeMax, lengthMax] =
+    monitor.shardViews.has(group) || placedShard(monitor.domain?.groups, group)
+      ? [monitor.shardViews, shardsMax, shardViewsMax]
+      : [monitor.views, groupsMax, viewsMax];
   const views = all.get(group);
   if (views || all.size < sizeMax) all.set(group, [view, ...(views ?? [])].slice(0, lengthMax));
 }

@@ -1,5 +1,5 @@
 /** The activity of a domain: rates and latencies since the last call. */
-import { foldRates } from './folding.js';
+import { foldRates, ownersIn } from './folding.js';
 import type { Percentiles, Rates } from './format.js';
 import { noCounts, type Monitor } from './monitor.js';
 
@@ -19,7 +19,10 @@ export function activityOf(monitor: Monitor, now: number): Activity | null {
     at: Date.now(),
     multicasts: busy.reduce((sum, { multicasts }) => sum + multicasts / seconds, 0),
     bytes: busy.reduce((sum, { bytes }) => sum + bytes, 0) / seconds,
-    byGroup: foldRates(busy.flatMap(({ name, multicasts: n }) => (n > 0 ? [[name, n / seconds] as const] : []))),
+    byGroup: foldRates(
+      busy.flatMap(({ name, multicasts: n }) => (n > 0 ? [[name, n / seconds] as const] : [])),
+      ownersIn(monitor.domain?.groups),
+    ),
     deliveries: counts.deliveries / seconds,
     packets: packetTap.packets / seconds,
     views: counts.views,

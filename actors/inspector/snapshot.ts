@@ -1,10 +1,10 @@
 /** Builds snapshots for pages and terminals: a domain's nodes, groups and waits, as a monitor knows them now. */
 import type { GroupState } from '../../lib/membership/configuration.js';
 import { claimsFrom } from '../host/claims.js';
-import { parseShardGroup } from '../../lib/shard-names.js';
+import { placedShard } from '../../lib/membership/shards.js';
 import { allShardsOf } from '../host/sharded-status.js';
 import type { StateReport } from '../host/summaries.js';
-import { foldGroups, foldWaits } from './folding.js';
+import { foldGroups, foldWaits, ownersIn } from './folding.js';
 import { heardView } from './packet-tap.js';
 import type { GroupSeen, MatrixSeen, NodeSeen, DomainSnapshot } from './format.js';
 import { groupsMax, type Monitor } from './monitor.js';
@@ -32,6 +32,7 @@ export function snapshotOf(monitor: Monitor, monitors: readonly Monitor[], group
     waits: foldWaits(
       from.waits.filter(({ waiting }) => waiting.length > 0),
       group,
+      ownersIn(domain?.groups),
     ),
     groups: shown.map((each, i) => groupOf(monitor, each, states[i] as StateReport, shards.get(each.name))),
     groupsOmitted: groups.length - listed.length,
@@ -45,7 +46,7 @@ function selectedShard(
   shards: ReadonlyMap<string, number>,
   group: string | null,
 ): GroupState | undefined {
-  const parts = parseShardGroup(group ?? '');
+  const parts = placedShard(all, group ?? '');
   const placement = parts && all.get(parts.name);
   if (group === null || !placement || parts.shard >= parts.shards) return undefined;
   if ((shards.get(parts.name) ?? parts.shards) !== parts.shards) return undefined;
@@ -80,12 +81,12 @@ function nodesOf({ from, domain }: Monitor): NodeSeen[] {
 }
 
 function groupOf(
-  { from, views, shardViews }: Monitor,
+  { from, views, shardViews, domain }: Monitor,
   { name, settings, view, members }: GroupState,
   { tables, pending }: StateReport,
   shards: number | undefined,
 ): GroupSeen {
-  const shard = parseShardGroup(name);
+  const shard = placedShard(domain?.groups, name);
   return {
     name,
     kind: settings.kind,

@@ -11,7 +11,8 @@ import { coreOf } from '../../lib/state/node.js';
 import { InvalidOption } from '../types/errors.js';
 import type { Host, Watcher } from '../host/host.js';
 import { sumOfReports } from '../host/shard-reports.js';
-import { foldedName, isAllShards } from '../host/sharded-status.js';
+import { foldedAt } from '../host/shard-owners.js';
+import { isAllShards } from '../host/sharded-status.js';
 import { type StateReport, summaryOf } from '../host/summaries.js';
 import { reportOf } from '../member/composing/describing.js';
 import type { Operator } from '../operating/operator.js';
@@ -116,11 +117,18 @@ export function vantageOf(host: Host): Vantage {
   };
 }
 
-function stateOf({ members }: Host, group: string): StateReport {
+function stateOf(host: Host, group: string): StateReport {
+  const { members } = host;
   const own = members.get(group);
   if (own || !isAllShards(group)) return { tables: own ? summaryOf(own) : [], pending: own && reportOf(own) };
-  const shards = [...members.values()].filter((each) => foldedName(each.group) === group);
-  return { tables: [], pending: sumOfReports(shards.flatMap((each) => reportOf(each) ?? [])) };
+  const shards = [...members.values()].filter((each) => foldedAt(host, each.group) === group);
+  return {
+    tables: [],
+    pending: sumOfReports(
+      shards.flatMap((each) => reportOf(each) ?? []),
+      host,
+    ),
+  };
 }
 
 function waitsOf(host: Host, core: Parameters<typeof explain>[0], group: string): MemberWaits {

@@ -113,7 +113,7 @@ function joinGroup(member: LocalMember): void {
   const { host, group, settings, waitsForHolders, outbox, held } = member;
   const after = outbox.last - held.filter(({ kind }) => kind === 'multicast').length;
   closeUnsent(outbox);
-  tell(host, { kind: 'join-group', group, settings, after, waitsForHolders });
+  tell(host, { kind: 'join-group', group, settings, after, waitsForHolders, isShard: host.routes.has(group) });
   if (isSending(member)) for (const event of held.splice(0)) tell(host, event);
 }
 

@@ -13,7 +13,6 @@ import { inside, type NactActor, type NactParent, type NactRef, outside } from '
 import { groupStream } from '../host/observables.js';
 import { checkKeys } from '../host/options.js';
 import { hostOf, logFieldsOf, registerMember } from '../host/registry.js';
-import { ownerOfGroup } from '../../lib/shard-names.js';
 import { asPlacement } from '../host/shard-route.js';
 import { outboxOf } from '../messages/sending.js';
 import { mayReply } from '../messages/unanswered.js';
@@ -178,7 +177,7 @@ function spawnGroup(
   if (props.summary !== undefined && typeof props.summary !== 'function')
     throw new InvalidOption(`summary must be a function that returns tables, not ${inspect(props.summary)}`);
   const claimed = host.options.groups;
-  if (claimed?.includes(group) === false && !claimed.includes(ownerOfGroup(group)))
+  if (claimed?.includes(group) === false && !host.routes.has(group))
     throw new InvalidOption(`groups({ groups }) says that this node enters only ${claimed.join(', ')}: add '${group}'`);
   if (host.phase === 'leaving' || host.phase === 'left' || host.phase === 'refused') {
     throw host.diskFailure ?? new NotAMember(group, 'the system has left its domain');

@@ -6,7 +6,8 @@ import { entryOf, listsBy } from '../../lib/lists.js';
 import { holding, lack } from '../../lib/inspection/inspect.js';
 import { statisticsOf } from '../domain.js';
 import type { Host, LocalMember } from '../host/host.js';
-import { allShardsOf, foldedName, shardedStatuses } from '../host/sharded-status.js';
+import { foldedAt } from '../host/shard-owners.js';
+import { allShardsOf, shardedStatuses } from '../host/sharded-status.js';
 import { pendingOf } from '../member/composing/describing.js';
 import { queuedBytes } from '../queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
@@ -82,14 +83,14 @@ export class Readings {
   /** The present values of all counters and gauges. */
   now(): Reading[] {
     const { members, faults } = this.host;
-    const byName = listsBy([...members.values()], ({ group }) => foldedName(group));
+    const byName = listsBy([...members.values()], ({ group }) => foldedAt(this.host, group));
     const groups = [...this.#tally.groups].flatMap(([name, counted]) => this.#ofGroup(counted, byName.get(name) ?? []));
     const own = [...byName].flatMap(([name, all]) =>
       all.flatMap((member) => [...this.#ofMember(member, name), ...this.#ofPending(member, name)]),
     );
     // report 0 for members that have stopped: no alert notices a series that ends. Another node takes over a shard
     const stopped = [...faults.keys()]
-      .filter((group) => foldedName(group) === group)
+      .filter((group) => foldedAt(this.host, group) === group)
       .map((group): Reading => ({ metric: metrics.members, value: 0, attributes: attributesOf(this.host, group) }));
     const shards = [...members.values()].flatMap((member) =>
       this.#ofShards(member, byName.get(allShardsOf(member.group))?.length ?? 0),
@@ -186,7 +187,7 @@ export class Readings {
       { metric: metrics.timersOverdue, value: Math.max(0, -(timers?.nextIn ?? 0)) / 1000, attributes: ofGroup },
       ...[...quiet, ...byTarget.keys()].flatMap((target) => {
         const { count = 0, bytes = 0, why } = byTarget.get(target) ?? {};
-        const attributes = { ...ofGroup, 'nact_groups.target': foldedName(target) };
+        const attributes = { ...ofGroup, 'nact_groups.target': foldedAt(this.host, target) };
         return [
           { metric: metrics.sends, value: count, attributes },
           { metric: metrics.sendsSize, value: bytes, attributes },

@@ -8,7 +8,8 @@
 import type { GroupItem } from '../../lib/events.js';
 import { groupsLeftMax } from '../../lib/limits.js';
 import type { Host, LocalMember, Meter } from '../host/host.js';
-import { allShardsOf, foldedName } from '../host/sharded-status.js';
+import { foldedAt } from '../host/shard-owners.js';
+import { allShardsOf } from '../host/sharded-status.js';
 import type { Outbox } from '../queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
 
@@ -92,7 +93,7 @@ export class Tally implements Meter {
   #of(member: LocalMember): Followed {
     let followed = this.#followed.get(member);
     if (!followed) {
-      followed = { counted: this.#countedOf(foldedName(member.group)), sample: undefined };
+      followed = { counted: this.#countedOf(foldedAt(member.host, member.group)), sample: undefined };
       this.#followed.set(member, followed);
     }
     return followed;

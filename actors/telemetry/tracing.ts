@@ -25,7 +25,7 @@ import { inspect } from 'node:util';
 import type { Delivery } from '../../lib/events.js';
 import { isPromise } from '../host/calls.js';
 import type { Host, LocalMember, SendSpan, Tracing } from '../host/host.js';
-import { foldedName } from '../host/sharded-status.js';
+import { foldedAt } from '../host/shard-owners.js';
 import { contextBytes } from '../codec/trace-context.js';
 import { scope } from './open-telemetry.js';
 
@@ -37,7 +37,7 @@ export function traceMessages(host: Host, provider: TracerProvider | undefined):
       const active = trace.getActiveSpan();
       if (!active?.isRecording()) return undefined;
       const attributes = { ...common(host, group), ...operationOf(operation, 'send') };
-      const span = tracer.startSpan(`${operation} ${foldedName(group)}`, { kind: SpanKind.PRODUCER, attributes });
+      const span = tracer.startSpan(`${operation} ${foldedAt(host, group)}`, { kind: SpanKind.PRODUCER, attributes });
       return {
         context: packed(span.spanContext()),
         sent: (id) => void span.setAttribute('messaging.message.id', id),
@@ -49,7 +49,7 @@ export function traceMessages(host: Host, provider: TracerProvider | undefined):
       if (!isSpanContextValid(sender)) return run();
       const parent = trace.setSpanContext(ROOT_CONTEXT, sender);
       const options = { kind: SpanKind.CONSUMER, attributes: attributesOf(member, item) };
-      const span = tracer.startSpan(`process ${foldedName(member.group)}`, options, parent);
+      const span = tracer.startSpan(`process ${foldedAt(host, member.group)}`, options, parent);
       return runIn(span, () => contexts.with(trace.setSpan(parent, span), run));
     },
     apart: (run) => contexts.with(ROOT_CONTEXT, run),

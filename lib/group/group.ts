@@ -33,7 +33,6 @@ import { confirm } from '../durable/confirming.js';
 import { askForLogs } from '../durable/resuming.js';
 import { noEntries } from '../lazy-map.js';
 import { isPaused } from './ack-vectors.js';
-import { parseShardGroup } from '../shard-names.js';
 import { none } from '../lists.js';
 
 /** A group that this node wants to be in; `lastMessage` continues the numbers of an earlier membership. */
@@ -54,7 +53,7 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     lead: 0,
     isLeadOwn: false,
     waitsForHolders: true,
-    isShard: parseShardGroup(name) !== undefined,
+    isShard: false,
     unorderedTime: 0,
     unorderedAt: 0,
     replica: { kind: 'absent' },

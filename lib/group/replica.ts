@@ -14,6 +14,7 @@ import { serve } from '../requests/serving.js';
 import type { Group } from '../state/group.js';
 import { noteUnsynced } from '../durable/confirming.js';
 import { diskWait, spellWait } from '../durable/resuming.js';
+import { parseShardGroup } from '../shard-names.js';
 import { isPartitionable } from '../wire/capabilities.js';
 import { holderWait } from './copies.js';
 import { grown } from '../lists.js';
@@ -57,6 +58,7 @@ function traceView(node: Node, group: Group, view: ViewInfo): void {
     left: view.left.map(({ member, cause }) => [member.id, cause]),
     dom: view.domain,
     ...(isPartitionable(group.settings) ? { divisible: true } : {}),
+    ...(parseShardGroup(group.name) && { shard: group.isShard }),
   });
 }
 

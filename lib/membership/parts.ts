@@ -56,6 +56,7 @@ export interface Want {
    * end first.
    */
   readonly after: ConfigNumber;
+  readonly isShard: boolean;
 }
 
 /** The nodes that want to join: `admitting.ts`. */

@@ -17,7 +17,7 @@ import {
   configChangeBytesMax,
   groupNameBytesMax,
 } from '../limits.js';
-import { parseShardGroup } from '../shard-names.js';
+import { storedShard, unplaced } from './shards.js';
 import { codecOf, durableMark, isPartitionable, isSharded, isDurable, shardedMark } from '../wire/capabilities.js';
 import { utf8Length } from '../wire/utf8.js';
 import { isMember, lastResort, mayTryEveryWay, wake, type Control } from './control.js';
@@ -45,6 +45,7 @@ export function joinGroup(
   now: Millis,
   out: Outputs,
   after: ConfigNumber = 0,
+  isShard = false,
 ): void {
   if (utf8Length(group) > groupNameBytesMax || utf8Length(settings.codec) > groupNameBytesMax) {
     out.push({
@@ -56,7 +57,7 @@ export function joinGroup(
   }
   if (m.pendingChanges.wanted.has(group)) return;
   const held = membershipIn(m.config?.groups.get(group), m.id);
-  m.pendingChanges.wanted.set(group, { settings, after: Math.max(after, held?.joined ?? 0) });
+  m.pendingChanges.wanted.set(group, { settings, after: Math.max(after, held?.joined ?? 0), isShard });
   m.pendingChanges.left.delete(group);
   reconsider(m, [group], now, out);
 }
@@ -202,6 +203,7 @@ export function onGroupRefusal(
   out: Outputs,
 ): void {
   if (!m.pendingChanges.wanted.has(group) || membershipIn(m.config?.groups.get(group), m.id) !== undefined) return;
+  if (m.pendingChanges.wanted.get(group)?.isShard && why.startsWith(unplaced)) return;
   m.pendingChanges.wanted.delete(group);
   out.push({ kind: 'group-refused', group, why });
   reconsider(m, [group], now, out);
@@ -312,7 +314,7 @@ function refuseDifferentSettings(m: Control, config: Config, group: string, out:
 function keptShards({ ledger }: Control, group: string, wanted: GroupSettings): GroupSettings | undefined {
   if (isSharded(wanted)) return undefined;
   for (const name of ledger.groupRecords.keys()) {
-    if (name.startsWith(group) && parseShardGroup(name)?.name === group)
+    if (name.startsWith(`${group}+0of`) && storedShard((each) => ledger.groupRecords.has(each), name)?.name === group)
       return { kind: 'replicated', order: 'total', codec: codecOf(wanted) + shardedMark };
   }
   return undefined;

@@ -25,17 +25,18 @@ export function joinGroup(node: Node, event: NodeEvent & { kind: 'join-group' })
   const last = Math.max(event.after ?? 0, existing?.lastMessage ?? node.lastMessages.get(event.group) ?? 0);
   const group = createGroup(event.group, event.settings, last);
   group.waitsForHolders = event.waitsForHolders ?? true;
+  group.isShard = event.isShard ?? false;
   node.groups.set(event.group, group);
   updateStatus(node, group);
   if (group.durability === null) requestJoin(node, group);
 }
 
 /** Asks the domain to let a member in. */
-function requestJoin(node: Node, { name, settings }: Group): void {
+function requestJoin(node: Node, { name, settings, isShard }: Group): void {
   // an earlier member left before the change that let it in, so the state sent for it is lost
   const lost = node.lostStates.get(name) ?? 0;
   node.lostStates.delete(name);
-  askToJoin(node.membership, name, settings, node.now, node.outputs, lost);
+  askToJoin(node.membership, name, settings, node.now, node.outputs, lost, isShard);
   carryOut(node);
 }
 

@@ -13,7 +13,7 @@ import { departuresMax, requestsMax } from '../limits.js';
 import { postP2pMessage } from '../p2p/sending.js';
 import { isOnlyDelayed } from '../membership/sole-survivor.js';
 import type { ConfigChange, GroupMember } from '../membership/configuration.js';
-import { parseShardGroup } from '../shard-names.js';
+import { placedShard } from '../membership/shards.js';
 import type { Node } from '../state/node.js';
 import { tagOf } from '../wire/packet.js';
 import { dropContact, endAsk, isSame, openAsk, settle } from './answers.js';
@@ -78,7 +78,7 @@ function contactOf(node: Node, group: string): Contact {
   }
   const members = node.domain?.groups.get(group)?.members ?? [];
   if (members.length === 0) return contact;
-  const isShard = parseShardGroup(group) !== undefined;
+  const isShard = placedShard(node.domain?.groups, group) !== undefined;
   const first = contact.tries === 0 && !isShard ? members.find((member) => member.node === self) : undefined;
   const next = members[(isShard ? contact.refusals : tagOf(self) + contact.tries) % members.length];
   // if a member still has requests in hand, they would arrive after what another member is given now. And a request

@@ -307,7 +307,7 @@ export interface Group {
   /** False if the group would rather begin anew than wait for a node that is cut off with its state (H1). */
   waitsForHolders: boolean;
   /** True for a shard of keyed actors. Point-to-point messages name only its view, and only to its members (L7). */
-  readonly isShard: boolean;
+  isShard: boolean;
   /** The latest time of a multicast that was delivered without a position, and when it was reached. */
   unorderedTime: WallTime;
   unorderedAt: Millis;

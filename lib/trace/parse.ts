@@ -122,6 +122,7 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, FieldType>>
     wmin: 'number?',
     dom: 'string?',
     divisible: 'boolean?',
+    shard: 'boolean?',
   },
   posted: { ...callPlace, to: 'string', f: 'string', n: 'number', h: 'string' },
   taken: { ...callPlace, from: 'string', f: 'string', n: 'number', h: 'string' },

@@ -284,7 +284,7 @@ function hear(walk: PastWalk, walker: Walker, p2pMessage: TracedP2pMessage, tell
   let isEarly = false;
   for (let i = walker.heard.get(writer) ?? 0; i < upTo; i++) {
     const said = writer.said[i]!;
-    const isShard = parseShardGroup(said.view.lineage.group.name) !== undefined;
+    const isShard = said.view.stays.some(({ record }) => record.shard ?? parseShardGroup(record.g));
     // L7: of a shard, a message follows only the view, and only at a member of that view
     if (isShard && !said.view.members.includes(walker.process.id)) continue;
     const past = isShard ? { view: said.view, causes: new Int32Array(said.causes.length) } : said;

@@ -36,16 +36,22 @@ test('the waits and the rates of shards add up', (t) => {
   const waitOf = (group: string, who: string, millis: number) =>
     ({ group, node: 'a#1', status: 'changing', waiting: [{ what: 'votes', who: [who], millis }] }) as const;
   const waits = [waitOf('c', 'b', 1), waitOf('c+0of4', 'b', 5), waitOf('c+1of4', 'd', 9), waitOf('c+2of4', 'e', 1)];
-  t.deepEqual(foldWaits(waits, 'c+2of4'), [
-    waits[0],
-    {
-      group: 'c',
-      node: 'a#1',
-      status: 'changing',
-      shards: 2,
-      waiting: [{ what: 'votes', who: ['b', 'd'], millis: 9 }],
-    },
-    waits[3],
-  ]);
-  t.deepEqual(foldRates(Object.entries({ c: 1, 'c+0of4': 2, 'c+1of4': 4 })), { c: 7, 'c+0of4': 2, 'c+1of4': 4 });
+  t.deepEqual(
+    foldWaits(waits, 'c+2of4', () => 'c'),
+    [
+      waits[0],
+      {
+        group: 'c',
+        node: 'a#1',
+        status: 'changing',
+        shards: 2,
+        waiting: [{ what: 'votes', who: ['b', 'd'], millis: 9 }],
+      },
+      waits[3],
+    ],
+  );
+  t.deepEqual(
+    foldRates(Object.entries({ c: 1, 'c+0of4': 2, 'c+1of4': 4 }), () => 'c'),
+    { c: 7, 'c+0of4': 2, 'c+1of4': 4 },
+  );
 });

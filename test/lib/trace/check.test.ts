@@ -180,6 +180,14 @@ test('the causes of a point-to-point message come first, also if a node without 
   ]);
 });
 
+test('only a shard is exempt from that, and in a trace of 0.3.0 each group with such a name', (t) => {
+  const violationsWith = (mark: object) => {
+    const records = p2pMessageByThird([a]).map((each) => ('g' in each ? { ...each, ...mark, g: 'x+1of4' } : each));
+    return check(records).violations.length;
+  };
+  t.deepEqual([{ shard: false }, { shard: true }, {}].map(violationsWith), [2, 0, 0]);
+});
+
 test('a point-to-point message may depend on messages that were lost with a dead process', (t) => {
   const w = writing();
   install(w, { g: 'chat', k: 1, m: [a, b, c], prev: null });
