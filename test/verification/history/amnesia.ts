@@ -2,7 +2,7 @@
  * A majority that remembers nothing, and reaches nobody who does, cannot tell its situation from a first start. So it
  * begins a second history. This file finds the times in which two may exist, and tells to which a result belongs.
  */
-import type { Conditions, Stretch } from './conditions.js';
+import type { Conditions, Incarnation, Stretch } from './conditions.js';
 import type { Fact } from './facts.js';
 import type { Group } from './findings.js';
 
@@ -68,6 +68,29 @@ export class Amnesia {
   /** True if two histories may have existed at some moment of this time. */
   touches(from: number, to: number): boolean {
     return this.#episodes.some((episode) => episode.from <= to && episode.to >= from);
+  }
+
+  /**
+   * True if all voters have met in this time, most of them without memory, and the rest had never heard of these holders.
+   * They then go on from the state of the rest.
+   */
+  hides(holders: readonly Incarnation[], from: number, to: number): boolean {
+    const { conditions, group } = this;
+    const knows = (machine: string, at: number): boolean =>
+      holders.some((holder) => holder.machine === machine) ||
+      group.writes.some(
+        ({ write, asked }) =>
+          holders.some(({ learnt }) => learnt < asked) &&
+          group.holders.ever(write, at).some((one) => one.machine === machine && conditions.isRemembered(one, at)),
+      );
+    return conditions.during(from, to).some((stretch) =>
+      conditions.majorities(stretch).some((machines) => {
+        const voters = conditions.votersAmong(machines);
+        const blank = voters.filter((machine) => !conditions.remembers(machine, stretch.from));
+        const areAllThere = voters.length >= conditions.setup.machines.length && blank.length < voters.length;
+        return areAllThere && blank.length >= conditions.majority && !machines.some((one) => knows(one, stretch.from));
+      }),
+    );
   }
 
   /** True if the two results belong to different histories, which have not met yet, or of which the earlier has lost. */

@@ -143,6 +143,14 @@ test('ONE-HOLDER: a second history excuses a second holder only until the two ha
   t.deepEqual(broken(plain, secondHistory, meeting, aside, both(200)), ['ONE-HOLDER']);
 });
 
+test('RUNS: only a node whose logs have lost against a second history may stop', (t) => {
+  const wipes = ['a', 'b'].map((machine): Fact => ({ kind: 'wiped', at: 25, machine }));
+  const stops: Fact = { kind: 'ended', at: 60, process: 'c1', how: 'displaced' };
+  t.deepEqual(broken(onDisk, secondHistory, wipes, heal(50), stops), []);
+  t.deepEqual(broken(onDisk, secondHistory, wipes, heal(50), { ...stops, how: 'failed' }), ['RUNS']);
+  t.deepEqual(broken(onDisk, stops), ['RUNS']);
+});
+
 test('RESTARTS: a node is refused only for a namesake that runs', (t) => {
   const refused: Fact[] = [
     { kind: 'started', at: 30, process: 'x1', machine: 'x', name: 'c' },

@@ -10,6 +10,7 @@
  * - `RESUMES`: a majority of the machines that runs and can talk confirms writes within the bound.
  * - `EXPLAINS`: where such a majority of stated voters waits, `explain` gives the same cause at each of its members.
  * - `RESTARTS`: a node is refused for its name only while another process has that name.
+ * - `RUNS`: no node ends by itself for another reason.
  * - `MINORITY`: with a stated number of voters, a part without a majority confirms nothing, once it could notice.
  *
  * `excuses.ts` lists the exceptions.
@@ -51,6 +52,7 @@ export function judge(given: readonly Fact[], setup: Setup): Judgement {
     ...groups.flatMap((group) => [...lossesOf(group, conditions), ...resumes(group, groups, conditions)]),
     ...oneHolder(facts, conditions, mayBeTwo),
     ...restarts(facts, conditions),
+    ...runs(facts, setup, mayBeTwo),
     ...minority(facts, conditions),
   ];
   return {
@@ -201,6 +203,18 @@ function* restarts(facts: readonly Fact[], conditions: Conditions): Iterable<Fin
     );
     if (!hasNamesake)
       yield { property: 'RESTARTS', at, detail: `${process} is refused for a name that no other process has` };
+  }
+}
+
+// RUNS ------------------------------------------------------------------------------------------------------------
+
+/** The loser of two histories keeps its durable groups by stopping. */
+function* runs(facts: readonly Fact[], { groups }: Setup, mayBeTwo: Judgement['mayBeTwo']): Iterable<Finding> {
+  for (const { process, how, at } of only(facts, 'ended')) {
+    if (how === 'displaced' && groups.some(({ isDurable }) => isDurable) && mayBeTwo(at, at))
+      yield { name: excuses.amnesia, covers: [`the stop of ${process}`] };
+    else if (how === 'displaced' || how === 'failed')
+      yield { property: 'RUNS', at, detail: `${process} ends by itself` };
   }
 }
 

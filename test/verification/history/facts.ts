@@ -6,6 +6,9 @@
  * name that no other write has, such as the key that it adds to a map. Nothing deletes a write.
  */
 
+/** Why a node gave up by itself. `refused`: a living node has its name. `displaced`: its logs are of another history. */
+export type Failure = 'refused' | 'displaced' | 'failed';
+
 /** The fields of each kind of fact. Times are milliseconds of one clock. */
 export interface Fields {
   // What the test did
@@ -17,8 +20,8 @@ export interface Fields {
   started: { process: string; machine: string; name?: string; port?: number; system?: number };
   /** The process was asked to leave in good order. `ended` follows. */
   stopping: { process: string };
-  /** `failed`: the node gave up by itself. `refused`: it was told that a living node has its name. A loss of power kills. */
-  ended: { process: string; how: 'killed' | 'stopped' | 'failed' | 'refused' };
+  /** A loss of power kills. */
+  ended: { process: string; how: 'killed' | 'stopped' | Failure };
   frozen: { process: string };
   thawed: { process: string };
   /** The machine's disk is empty from now on. */
@@ -93,7 +96,9 @@ export function only<Kind extends keyof Fields>(facts: readonly Fact[], ...kinds
 }
 
 /** How a process has ended whose node gave up after it logged these errors. */
-export function failureBy(errors: readonly string[]): 'failed' | 'refused' {
+export function failureBy(errors: readonly string[]): Failure {
+  if (errors.some((line) => /holds another history|the running members have begun .* anew/.test(line)))
+    return 'displaced';
   return errors.at(-1)?.includes('a living node of this name') ? 'refused' : 'failed';
 }
 

@@ -193,6 +193,14 @@ export const faults: Readonly<Record<string, Fault>> = {
   kill: async (world) => world.kill(anyOne(world)),
   'restart-one': (world) => restart(world, [anyOne(world)]),
   'restart-majority': (world) => restart(world, anyMajority(world)),
+  /** A majority loses all its memory behind a cut. */
+  async amnesia(world) {
+    const machines = anyMajority(world);
+    world.setCuts(around(world, machines));
+    await linger(world);
+    if (world.plan.hasDisks) for (const machine of machines) world.wipe(machine);
+    await restart(world, machines);
+  },
   'restart-all': (world) => restart(world, anyOrder(world)),
   async 'stop-one'(world) {
     const machine = anyOne(world);

@@ -14,6 +14,7 @@ export interface Violation {
     | 'RESUMES'
     | 'EXPLAINS'
     | 'RESTARTS'
+    | 'RUNS'
     | 'MINORITY';
   readonly at: number;
   readonly detail: string;

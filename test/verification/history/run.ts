@@ -4,17 +4,13 @@ import { lease } from '../../../lib/trace/properties/lease.js';
 import { createRandom, fork } from '../../../transport/simulation/random.js';
 import type { Excused } from '../excusing/tally.js';
 import { judge } from './checker.js';
-import { only } from './facts.js';
 import { faultNames, storm } from './faults.js';
 import type { Violation } from './findings.js';
 import { type Choices, planOf } from './plan.js';
 import { World } from './world.js';
 
-/**
- * A broken property of the checker, or the trace checker's `LEASE`, or `RUNS`: no node ends by itself, meets a bug, or
- * throws into the test.
- */
-export type Problem = Omit<Violation, 'property'> & { readonly property: Violation['property'] | 'LEASE' | 'RUNS' };
+/** A broken property of the checker, or the trace checker's `LEASE`. A node that meets a bug or throws breaks `RUNS`. */
+export type Problem = Omit<Violation, 'property'> & { readonly property: Violation['property'] | 'LEASE' };
 
 /** A run that is over. */
 export interface Played {
@@ -41,7 +37,6 @@ export async function play(
   world.tell('finished', {});
   const { violations, excused } = judge(facts, plan);
   problems.push(...violations);
-  for (const { process, how, at } of only(facts, 'ended')) if (how === 'failed') broke(at, `${process} ends by itself`);
   for (const line of domain.log) if (line.includes('a bug in the protocol:')) broke(parseFloat(line), line);
   for (const { sentence: detail, events } of lease(domain.trace, true).violations)
     problems.push({ property: 'LEASE', at: (events.at(-1)?.t ?? 0) / 1e6, detail });

@@ -1,5 +1,6 @@
 /** The short form of `npm run verify -- history`, and two courses that chance finds only now and then. */
 import test, { type ExecutionContext } from 'ava';
+import { excuses } from './excuses.js';
 import { only } from './facts.js';
 import { leaseFaults } from './faults.js';
 import type { Choices } from './plan.js';
@@ -105,6 +106,23 @@ test.serial('reads under a lease stay right through a rejection and a sleep', as
   });
   expectOneHistory(t, played);
   t.true(played.quietReads > 100, `${played.quietReads} reads without a message`);
+});
+
+test.serial('a holder that only a majority without memory knew sets its writes aside', async (t) => {
+  const played = await play(2, { ...plain, setup: 'voters', nonVoter: true }, async (world) => {
+    await begin(world);
+    world.setCuts(links('ac', 'bc', 'nc'));
+    await world.wait(2000);
+    world.start('n');
+    await world.dwell();
+    for (const machine of 'ab') world.kill(machine);
+    world.setCuts(links('an', 'bn', 'cn'));
+    for (const machine of 'ab') world.start(machine);
+    await world.dwell();
+    await heal(world);
+  });
+  expectOneHistory(t, played);
+  t.true(played.excused.some(({ name }) => name === excuses.amnesia));
 });
 
 test.serial('a voter leaves a domain that still listens for the third', async (t) => {

@@ -2,6 +2,7 @@
  * When a majority that runs and can talk may wait: only while it cannot know that it has the latest state. It learns of
  * the end of a process from its goodbye, from a successor on its directory or at its address, or from its system.
  */
+import { Amnesia } from './amnesia.js';
 import type { Conditions, Incarnation, Stretch } from './conditions.js';
 import { type Excuse, excuses } from './excuses.js';
 import type { Group } from './findings.js';
@@ -27,14 +28,14 @@ export class Majority {
 
   /** Why the group may have had no write since this time; undefined if the machines owe one. */
   excuseFor(group: Group, since: number): Excuse | undefined {
-    const { hasVoters, hasDisks } = this.conditions.setup;
+    const { hasVoters } = this.conditions.setup;
     // a write to another group shows that the domain itself does not wait
     if (
       this.#lastWrite((holders) => holders.some((one) => this.#isHere(one))) <=
       since + this.conditions.setup.notice
     ) {
-      if (!hasVoters && this.#mayBeOutvoted()) return excuses.noVoters;
-      if (hasVoters && this.#lacksVotes()) return hasDisks ? excuses.wiped : excuses.votes;
+      if (!hasVoters && this.#mayBeOutvoted(group)) return excuses.noVoters;
+      if (hasVoters && this.#lacksVotes()) return this.#whyNoVotes();
     }
     if (this.#lacksHolder(group)) return excuses.holders;
     return group.isDurable && this.#lacksLog(group) ? excuses.wiped : undefined;
@@ -97,12 +98,26 @@ export class Majority {
     return absent.some((one) => needsAll || !this.#isKnownEnded(one));
   }
 
-  /** Without voters: true if the nodes that are missing may be half of what the domain has shrunk to. */
-  #mayBeOutvoted(): boolean {
+  #whyNoVotes(): Excuse {
     const { conditions, at } = this;
-    const since = this.#lastWrite(() => true);
+    const voters = this.#others.filter(({ machine }) => conditions.isVoter(machine));
+    if (voters.every((one) => conditions.isRemembered(one, at))) return excuses.unseated;
+    return conditions.setup.hasDisks ? excuses.wiped : excuses.votes;
+  }
+
+  /** Without voters: true if the nodes that are missing may be half of what the domain has shrunk to. */
+  #mayBeOutvoted(group: Group): boolean {
+    const { conditions, at } = this;
+    const lastWriteOf = (one: Incarnation): number => this.#lastWrite((holders) => holders.includes(one));
+    // of two histories, the one that has been without a quorum for longer may win
+    const times = this.#memories.map(lastWriteOf).filter((time) => time > -Infinity);
+    const areTwo = new Amnesia(group, conditions).touches(at, at);
+    const since = Math.min(
+      this.#lastWrite(() => true),
+      ...(areTwo ? times : []),
+    );
     const missing = this.#others.filter((one) => one.ended >= since && !this.#hasSaidGoodbye(one));
-    const members = this.#memories.filter((one) => this.#lastWrite((holders) => holders.includes(one)) === since);
+    const members = this.#memories.filter((one) => lastWriteOf(one) === since);
     const staying = members.filter(({ learnt }) => learnt <= at).map(({ machine }) => machine);
     const isSteady = conditions.couldTalk(staying, since, at);
     return missing.length > 0 && !(isSteady && staying.length > missing.length);

@@ -7,7 +7,7 @@ import { forward, haveSlept, keepLatePackets, type LatePackets, rejectInCuts } f
 import { Caller } from './caller.js';
 import type { Surroundings } from './surroundings.js';
 import { Conditions } from './conditions.js';
-import { type Fact, failureBy, type Fields } from './facts.js';
+import { type Fact, failureBy, type Fields, only } from './facts.js';
 import type { Plan } from './plan.js';
 
 /** Directions that carry nothing. */
@@ -98,6 +98,10 @@ export class World {
     if (this.running.has(machine)) return;
     // a node that has given up may still be closing
     if (this.domain.nodes.some(({ name }) => name === machine)) this.domain.crash(machine);
+    const last = `${machine}${this.#starts.get(machine) ?? 0}`;
+    // its error has told the operator to move the directory away
+    if (only(this.facts, 'ended').some(({ process, how }) => process === last && how === 'displaced'))
+      this.wipe(machine);
     const number = (this.#starts.get(machine) ?? 0) + 1;
     this.#starts.set(machine, number);
     const process = `${machine}${number}`;

@@ -12,7 +12,7 @@ import { type EventProcess, startEventProcess } from '../../../harness/event-pro
 import type { Stage } from '../../../harness/stage.js';
 import { freshDomain, monotonic } from '../../../harness/waiting.js';
 import { Conditions } from '../../../verification/history/conditions.js';
-import type { Fact, Fields, Setup } from '../../../verification/history/facts.js';
+import type { Fact, Failure, Fields, Setup } from '../../../verification/history/facts.js';
 import type { Plan } from '../../../verification/history/plan.js';
 import { tcpPort } from '../ground.js';
 import { type Host, type Network, openNetwork } from '../hosts.js';
@@ -178,10 +178,10 @@ export class Deployment {
     this.#running.delete(machine);
     // a process may say something between the signal and its death
     const last = Number(process.events.at(-1)?.['time'] ?? 0);
-    const isRefused = process.events.some(({ event, how }) => event === 'fails' && how === 'refused');
+    const failure = process.events.find(({ event }) => event === 'fails')?.['how'] as Failure | undefined;
     this.#do(
       'ended',
-      { process: process.name, how: end?.how ?? (isRefused ? 'refused' : 'failed') },
+      { process: process.name, how: end?.how ?? failure ?? 'failed' },
       Math.max(end?.at ?? this.now, last + 0.001),
     );
   }

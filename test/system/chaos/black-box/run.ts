@@ -8,7 +8,7 @@ import type { Excused } from '../../../verification/excusing/tally.js';
 import { judge } from '../../../verification/history/checker.js';
 import { Conditions } from '../../../verification/history/conditions.js';
 import { excuses } from '../../../verification/history/excuses.js';
-import { type Fact, only } from '../../../verification/history/facts.js';
+import { only } from '../../../verification/history/facts.js';
 import { miscountsIn } from './counts.js';
 import type { Course } from './courses.js';
 import { Deployment, type Layout } from './deployment.js';
@@ -63,7 +63,7 @@ export async function playCourse(stage: Stage, course: Course, seed: number, has
   const { facts, counts } = await d.finish();
   const judgement = judge(facts, { ...layout, hasVoters: true });
   const excused = [...judgement.excused];
-  problems.push(...judgement.violations, ...failuresIn(facts));
+  problems.push(...judgement.violations);
   for (const { process, count, at, rivals } of miscountsIn(counts, new Conditions(facts, layout))) {
     const rival = rivals.find(({ asked }) => !judgement.mayBeTwo(asked, at));
     const what = `${process} counts ${count}`;
@@ -104,12 +104,6 @@ async function repair(d: Deployment): Promise<Problem[]> {
   return [
     { property: 'RESUMES', at: d.now, detail: `${what} for ${patience / 1000} s, with all machines up and no cut` },
   ];
-}
-
-function failuresIn(facts: readonly Fact[]): Problem[] {
-  return only(facts, 'ended')
-    .filter(({ how }) => how === 'failed')
-    .map(({ process, at }) => ({ property: 'RUNS', at, detail: `${process} ends by itself` }));
 }
 
 function firstOfEach(problems: readonly Problem[]): string[] {

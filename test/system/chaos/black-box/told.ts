@@ -1,5 +1,5 @@
 /** What passes between a run and the program on each of its machines. */
-import type { Fields } from '../../../verification/history/facts.js';
+import type { Failure, Fields } from '../../../verification/history/facts.js';
 
 /** How a process is set up. It gets this as JSON, in its only argument. */
 export interface Settings {
@@ -34,7 +34,7 @@ export interface Told extends Pick<
   /** The program is loaded, which takes seconds on a busy machine, and starts its node now. */
   loaded: { process: string };
   /** The node has given up, and its process ends now. */
-  fails: { process: string; how: 'failed' | 'refused' };
+  fails: { process: string; how: Failure };
   /** The address of the oldest node of the domain. */
   oldest: { process: string; address: string };
   /** The node has begun a new incarnation while a line 'halt' on its input held, and its process now stops itself. */
