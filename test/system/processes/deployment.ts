@@ -70,11 +70,11 @@ export class Deployment {
     return started;
   }
 
-  /** Starts processes that write, and waits until all that run have written. If all run, the shards must be at rest too. */
+  /** Starts processes that write, and waits until all that run have written. If all run, the new ones must allow the next restart. */
   async start(version: Version, ...names: readonly string[]): Promise<void> {
     for (const name of names) this.launch(name, version).child.stdin?.write('write\n');
     await this.expectWrites();
-    if (this.running.size === machines.length) await this.command('settle');
+    if (this.running.size === machines.length) await this.command('settle', names);
   }
 
   /** Ends processes: with SIGKILL, or in good order. */
@@ -115,10 +115,11 @@ export class Deployment {
     await Promise.all([...this.running.values()].map((each) => next(each).then(() => next(each))));
   }
 
-  /** Gives all processes a command, and waits for their answers. */
-  command(command: 'write' | 'rest' | 'settle' | 'show'): Promise<Event[]> {
+  /** Gives the running processes a command, and waits for their answers. */
+  command(command: 'write' | 'rest' | 'settle' | 'show', names: readonly string[] = machines): Promise<Event[]> {
+    const chosen = names.flatMap((name) => this.running.get(name) ?? []);
     return Promise.all(
-      [...this.running.values()].map((each) => {
+      chosen.map((each) => {
         each.child.stdin?.write(`${command}\n`);
         return each.event(({ event }) => event === command, command, each.events.length);
       }),

@@ -101,6 +101,12 @@ async function show(): Promise<Shown> {
   };
 }
 
+/** Whether the next process may restart, by the manual of this release. */
+function isSafe(): boolean {
+  if (Object.hasOwn(core, 'readiness')) return core.readiness(system).isSafe;
+  return placement?.isSettled === true && placement.nodes.length === seeds.length;
+}
+
 let isWriting = false;
 let writing = Promise.resolve();
 let writes = 0;
@@ -123,7 +129,7 @@ const commands: Record<string, () => Promise<object | void>> = {
     await writing;
   },
   async settle() {
-    while (!placement?.isSettled || placement.nodes.length < seeds.length) await sleep(20);
+    while (!isSafe()) await sleep(20);
   },
   show: async () => ({ state: await show() }),
   async leave() {
