@@ -47,7 +47,10 @@ function obstacleTo(member: LocalMember, ctx: object, isDirect: boolean): string
   if (member.merging) return "with whenCut: 'both' each side of a partition would do it again; remove that prop";
   if (isDirect) return 'onDirect runs at one replica only; multicast a message, and make the call in the function';
   if (member.membership.call !== ctx) return 'the call that got this context has ended; make it before you return';
-  return replaysLegacy(member) ? 'it replays a message that it first applied under release 0.2.0' : undefined;
+  // the words of the first time, which the function may have kept in its state
+  return replaysLegacy(member)
+    ? 'a member runs release 0.2.0 or an earlier one; upgrade all its members first'
+    : undefined;
 }
 
 /** True while the member replays a part of its log in which release 0.2.0 ruled out sends and timers. */
