@@ -46,7 +46,7 @@ for (const durable of [false, true]) {
     c.child.kill('SIGKILL');
     await c.exited;
     const { message } = await t.throwsAsync(async () => multicast(ref, 'lost').delivered, { instanceOf: ShardLost });
-    t.true(message.endsWith(giveUp.slice(0, 4).join(' ')));
+    t.is(message.endsWith(giveUp.slice(0, 4).join(' ')), !durable, 'a disk may return');
     const watch = startEventProcess(stage, 'watch', process.execPath, [
       cli,
       'watch',
