@@ -26,7 +26,7 @@ test('T9: a hasty rolling restart of distant hosts keeps a map with shards', asy
   const domain = await testDomain({
     groups,
     network: far,
-    spawn: (system) => sharedMap<number>(system, 'stock', { shards: 16 }),
+    spawn: (system) => sharedMap<number>(system, 'stock', { shards: 16, replicas: 1 }),
   });
   t.teardown(() => domain.stop());
   await domain.until(Promise.all(keys.map((key) => domain.node('a').actors.set(key, 1))));
@@ -60,7 +60,10 @@ test('T9: two hosts that leave together both stay, although only one is the dono
 });
 
 test('T9: hosts that leave without a grace do not count on each other', async (t) => {
-  const domain = await started(t, { spawn: (system) => lists(system, { shards: 3, replicas: 2 }) });
+  const domain = await started(t, {
+    network: far,
+    spawn: (system) => lists(system, { shards: 9, replicas: 2, moves: 1 }),
+  });
   await writeAll(domain, keys, 1);
   const leaves = ['a', 'b'].map((name) => leaveDomain(domain.node(name).system, { ...report, grace: 0 }));
   t.deepEqual(await domain.until(Promise.all(leaves)), [[], []]);

@@ -1,4 +1,4 @@
-/** The mutants of keyed actors, and of requests to many groups: see Z1 to Z7 and R1 to R6 in docs/protocol.md. */
+/** The mutants of keyed actors, and of requests to many groups: see Z1 to Z8, T8, T9 and R1 to R6 in docs/protocol.md. */
 import type { Mutant } from './list.js';
 
 /** `npm run verify -- mutants sharding/ requests-apart` tries them. */
@@ -432,5 +432,65 @@ export const shardMutants: readonly Mutant[] = [
     replace: '!hit() ?',
     foundBy: 'lib/requests-apart',
     title: 'a node stops waiting',
+  },
+  {
+    name: 'a leaver does not wait for its joiner to restore the state',
+    rule: 'T8',
+    why: 'A state that the next version cannot read is lost without a word.',
+    file: '../actors/member/transfer.js',
+    find: 'awaitsRestore = last &&',
+    replace: 'awaitsRestore = last && !hit() &&',
+    foundBy: 'actors/handing-over',
+    title: 'T8: a joiner',
+  },
+  {
+    name: 'a leaver does not notice that its hand-over moves',
+    rule: 'T9',
+    why: 'A large state is lost.',
+    file: '../actors/node/last-copies.js',
+    find: 'return hasStepped;',
+    replace: 'return hasStepped && !hit();',
+    foundBy: 'actors/handing-over',
+    title: 'T9: the last replica stays',
+  },
+  {
+    name: 'a host leaves with the last copy when its grace is over',
+    rule: 'T9',
+    why: 'A rolling restart loses shards.',
+    file: '../actors/sharding/node/waiting.js',
+    find: 'return !isHeld &&',
+    replace: 'return !isHeld && !hit() &&',
+    foundBy: 'actors/sharding/deploying',
+    title: 'T9: a hasty',
+  },
+  {
+    name: 'a leaver counts on others before they know that it leaves',
+    rule: 'T9',
+    why: 'Two leavers count on each other.',
+    file: '../actors/sharding/node/waiting.js',
+    find: 'isHeld = isAnnounced &&',
+    replace: 'isHeld = (isAnnounced || hit()) &&',
+    foundBy: 'actors/sharding/deploying',
+    title: 'T9: hosts that leave without',
+  },
+  {
+    name: 'no host reports that its transfers move',
+    rule: 'T9',
+    why: 'A leaver gives up while its shard waits its turn.',
+    file: '../actors/sharding/node/reporting.js',
+    find: 'pulse.steps !== host.transferSteps',
+    replace: 'pulse.steps !== host.transferSteps && !hit()',
+    foundBy: 'actors/sharding/deploying',
+    title: 'T9: two hosts',
+  },
+  {
+    name: 'a shard checks no message after a purge',
+    rule: 'Z8',
+    why: 'New keys that cannot be sent keep it from moving.',
+    file: '../actors/sharding/shard/shard.js',
+    find: 'if (state.history?.isPurging)',
+    replace: 'if (state.history?.isPurging && !hit())',
+    foundBy: 'actors/sharding/deploying',
+    title: 'Z8: a state',
   },
 ];
