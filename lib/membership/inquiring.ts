@@ -4,7 +4,7 @@
  */
 import type { Millis, NodeId } from '../ids.js';
 import type { Config, Profile, Seat } from './configuration.js';
-import { isMember, lastResort, wake, type Control } from './control.js';
+import { isMember, lastResort, type Control } from './control.js';
 import { bareIdMark } from './deaths.js';
 import { isUnattended } from './liveness-connections.js';
 import { fatesPerMessageMax, type ControlMessageOf } from './messages.js';

@@ -23,7 +23,7 @@ import { hasEnded } from '../fates.js';
 import { isReplaced } from '../liveness-connections.js';
 import { createRecoveredState, type Presence } from './recovered-state.js';
 import { closeLedger, noteEnded } from './ledger.js';
-import { unaccountedFor } from './presence.js';
+import { presenceOf, unaccountedFor } from './presence.js';
 
 /** True if a voter's domain has never had a majority of the voters, and so has never had a group. */
 export function isForming(m: Control, config: Config): boolean {
@@ -114,8 +114,10 @@ export function endLineage(m: Control, config: Config, why: string, bootstraps: 
 /** Abandons a lineage for one of higher precedence. A lineage that never had groups has only passed a history on. */
 export function giveWay(m: Control, config: Config, why: string, out: Outputs): void {
   const isDisplaced = m.isWritten && (m.complete || m.config === null);
+  // a newcomer that has only fetched the configuration takes no vote away
+  const hasVotes = presenceOf(m, config).incarnations.length > 0;
   // a lineage without writes may have some elsewhere by now, so nobody else is told to give it up
-  const isFinal = isDisplaced || !keepsRoster(config) || m.ledger.groupRecords.size > 0;
+  const isFinal = isDisplaced || (hasVotes && (!keepsRoster(config) || m.ledger.groupRecords.size > 0));
   m.isWritten &&= !isDisplaced;
   const sequel = { holders: m.isWritten ? holdersOf(config) : [], bootstraps: false };
   giveUp(m, config, { why, isFinal, sequel, ...(isDisplaced ? { isDisplaced } : {}) }, out);

@@ -130,7 +130,7 @@ async function force(world: World): Promise<void> {
     for (const node of plan.hasDisks ? dead : []) domain.disk(node).wipe();
   }
   await world.linger();
-  // a power loss before the groups have resumed would need the operator again
+  // the force's excuse ends when the groups have resumed
   await repair(world);
   if (isForced) world.forcedAt = domain.now;
 }

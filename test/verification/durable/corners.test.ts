@@ -126,6 +126,20 @@ scenario(
   },
 );
 
+scenario(
+  'P10: newcomers that give way do not end a lineage in which they have no vote',
+  { nodes: 'b d' },
+  async (t, cluster) => {
+    const lineage = () => cluster.host('b').incarnation.domain?.id;
+    const before = lineage();
+    cluster.domain.losePower();
+    cluster.start('a');
+    await cluster.domain.advance(1000);
+    await cluster.bringUp('b', 'c', 'd', 'e');
+    t.is(lineage(), before);
+  },
+);
+
 test('P4: a force does not cover members that went after it, in whichever ledger', (t) => {
   const forcedAtAfter = (last: number) => {
     const [ledger, other] = [createLedger(), createLedger()];

@@ -104,6 +104,16 @@ export const durableMutants: readonly Mutant[] = [
     title: 'P4: with damaged',
   },
   {
+    name: 'a newcomer without a vote ends a lineage',
+    rule: 'P10',
+    why: 'The next lineage needs all logs, and an operator has to force again.',
+    file: 'membership/restart/ending.js',
+    find: 'presenceOf(m, config).incarnations.length > 0',
+    replace: 'hit()',
+    foundBy: 'verification/durable/corners',
+    title: 'P10: newcomers that give way',
+  },
+  {
     name: "a neighbour's ledger does not count",
     rule: 'P4',
     why: 'A group that had a state begins from nothing.',
