@@ -22,11 +22,14 @@ import { absentFrom } from './quorum.js';
 import { giveUp, holdersAtEnd } from './restart/ending.js';
 import type { RecoveredState } from './restart/recovered-state.js';
 import { allPresent } from './restart/presence.js';
-import type { Config, NodeInfo, Seat } from './configuration.js';
+import type { Config, NodeInfo, Profile, Seat } from './configuration.js';
 
 /** An operator says that these nodes, by name, go on by themselves. */
-export function force(m: Control, nodes: readonly string[], now: Millis, out: Outputs): void {
-  if (m.recovered?.config && isOutside(m)) return forceRestart(m, m.recovered, m.recovered.config, nodes, out);
+export function force(m: Control, named: readonly string[], now: Millis, out: Outputs): void {
+  if (m.recovered?.config && isOutside(m)) return forceRestart(m, m.recovered, m.recovered.config, named, out);
+  // nodes that wait outside join the new lineage, whether the operator names them or not
+  const outsiders = outsidersOf(m).map(({ name }) => name);
+  const nodes = named.filter((name) => membersHeard(m).includes(name) || !outsiders.includes(name));
   const why = whyNot(m, nodes);
   if (why !== null || !isMember(m)) {
     out.push({ kind: 'force-refused', why: why ?? '' });
@@ -37,6 +40,17 @@ export function force(m: Control, nodes: readonly string[], now: Millis, out: Ou
   m.phase.forcing = { nodes, bootstrapper, at: now, until: now + 5 * m.options.timeout };
   if (bootstrapper.id === m.id) begin(m, m.config, nodes, out);
   else wake(m, now);
+}
+
+/** The names of the configuration's nodes that this one does not suspect. */
+function membersHeard({ config, suspects }: Control): readonly string[] {
+  return (config?.nodes ?? []).filter(({ id }) => !suspects.has(id)).map(({ name }) => name);
+}
+
+/** The nodes that have lately answered a recovery round, or asked to join. */
+function outsidersOf({ recovered, admission, detector, options }: Control): readonly Profile[] {
+  const offers = [...admission.offers.values()].filter(({ lastAt }) => detector.awakeAt - lastAt <= options.timeout);
+  return [...offers, ...[...(recovered?.present.values() ?? [])].map(({ who }) => who)];
 }
 
 /** Ends a restart's wait for missing folders. This node bootstraps the domain anew, and the other callers follow it. */
@@ -63,7 +77,7 @@ function forceRestart(
   carryOutOrder(m, config, nodes, absent, 'found', out);
 }
 
-/** Gives the lineage up. The next one waits only for the states of the nodes that the operator has named. */
+/** Gives the lineage up. The next one waits only for the states of the processes that are in reach. */
 function carryOutOrder(
   m: Control,
   config: Config,
@@ -74,9 +88,8 @@ function carryOutOrder(
 ): void {
   const why = `an operator has forced ${nodes.join(', ')} on, without ${missing.join(', ')}`;
   log(out, 'error', why, { founding: config.id, number: config.number });
-  const here = m.config?.nodes ?? [m.profile, ...[...(m.recovered?.present.values() ?? [])].map(({ who }) => who)];
-  const goesOn = ({ address }: Seat): boolean =>
-    here.some((one) => one.address === address && nodes.includes(one.name));
+  const here = [m.profile, ...(m.config?.nodes ?? []).filter(({ name }) => nodes.includes(name)), ...outsidersOf(m)];
+  const goesOn = ({ address }: Seat): boolean => here.some((one) => one.address === address);
   const sequel = { holders: holdersAtEnd(m, config).filter(goesOn), bootstraps: false };
   giveUp(m, config, { why, isFinal: true, forced, sequel }, out);
 }
@@ -86,8 +99,7 @@ function whyNot(m: Control, nodes: readonly string[]): string | null {
   if (!isMember(m)) return 'this node is in no domain';
   if (isQuorate(m))
     return 'the domain goes on by itself: there is nothing to force; for a group that waits, ask one of its members';
-  const heard = m.config.nodes.filter(({ id }) => !m.suspects.has(id)).map(({ name }) => name);
-  return misnamed(nodes, heard);
+  return misnamed(nodes, membersHeard(m));
 }
 
 /** What is wrong with the names that an operator gives; null if they are exactly those of the nodes that are heard. */

@@ -51,7 +51,7 @@ import { onBallot, onVote, propose } from './proposing.js';
 import { alarm, answer, onAlarm, onAnswer, onPoll, poll } from './relaying.js';
 import { avoidOutdated } from './releases.js';
 import { onGroupRefusal, request, reviewHolders } from './requesting.js';
-import { fetchSuccessor, receiveRestart, tellSurvivor } from './restart/answering.js';
+import { receiveRestart, tellSurvivor } from './restart/answering.js';
 import { runRecoveryRound } from './restart/recovery-round.js';
 import { hasForked, takeFormerIncarnation, takeWritten } from './restart/votes.js';
 import { holdersOf } from './roster.js';
@@ -211,7 +211,6 @@ function onHeartbeat(
     const isOfMember = (m.peers.get(from.incarnation)?.tag ?? 0) !== 0;
     if (own && own.id !== message.domain && discoveredDomain?.precedence && isOfMember)
       answerOtherLineage(m, own, from, now, out);
-    if (discoveredDomain) fetchSuccessor(m, from, message.domain, discoveredDomain, out);
     return false;
   }
   if (!m.isWritten && message.precedence?.isWritten) takeWritten(m);

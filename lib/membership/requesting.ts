@@ -138,10 +138,10 @@ function hasMinimum(m: Control, config: Config, now: Millis): boolean {
 
 /**
  * Q6: true if a lineage continues a history in memory, and has had no group yet. Its nodes have given up their votes,
- * so only the presence of all voters shows that no other lineage continues the same history.
+ * so only the presence of all voters shows that no other lineage continues the same history. Logs have P9 for that.
  */
-export function needsAllVoters({ isWritten, recovered, log }: Control, { number }: Config): boolean {
-  if (!isWritten || recovered?.isOnDisk) return false;
+export function needsAllVoters({ isWritten, ledger, log }: Control, { number }: Config): boolean {
+  if (!isWritten || ledger.groupRecords.size > 0) return false;
   return covers(log, 1, number) && !changedSince(log, 1, ({ kind }) => kind === 'group-join');
 }
 

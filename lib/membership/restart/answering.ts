@@ -20,7 +20,6 @@ import { isQuorate } from '../suspicion.js';
 import { enter } from '../learning.js';
 import { refuseDirectory } from '../meeting.js';
 import type { ControlMessageOf, RestartMessage } from '../messages.js';
-import type { DiscoveredDomain } from '../peers.js';
 import { log, unicast, type Outputs, type Sender } from '../outputs.js';
 import { end, isOutside, noteDomainHeard } from '../phase.js';
 import { turnAway } from '../releases.js';
@@ -79,22 +78,6 @@ export function tellSurvivor(
   const senderHasQuorum = size > 0;
   if (senderHasQuorum || m.config === null || domain === m.config.id || !m.ledger.ended.includes(domain)) return;
   unicast(replyTo(m, from), { kind: 'ended', domain }, out);
-}
-
-/**
- * A voter whose history has confirmed writes, and that knows no configuration, asks for that of a domain with such writes
- * as soon as it hears one. It may never get in, and must not bootstrap a domain on its old copies then (J13).
- */
-export function fetchSuccessor(
-  m: Control,
-  from: Sender,
-  domain: DomainId,
-  { precedence }: DiscoveredDomain,
-  out: Outputs,
-): void {
-  if (!m.isWritten || !m.profile.capabilities.voters || knownConfig(m) !== null) return;
-  if (!precedence?.isWritten || !precedence.isComplete || m.ledger.ended.includes(domain)) return;
-  unicast(replyTo(m, from), { kind: 'fetch', domain, who: callerOf(m), proof: 0 }, out);
 }
 
 function isAllowed(m: Control, from: Sender, who: Caller): boolean {

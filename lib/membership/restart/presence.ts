@@ -86,16 +86,13 @@ export function majorityWait(m: Control): RecoveryWait | null {
   const members = answers.filter(({ who }) => nodeOf(config, wayTo(who).id) !== undefined);
   const names = (members.length > 0 ? members : answers).map(({ who }) => `'${who.name}'`).sort();
   const unknown = unaccountedFor(m, config, answers);
-  const awaited =
-    unknown.length > 0
-      ? 'voters that may go on elsewhere, or their successors on the same directory or address'
-      : `all ${votersOf(config)} voters with their directories, if they had any`;
-  return {
-    what:
-      `${awaited}, since too few here have kept their votes; forceOn([${names.join(', ')}]) would give up every ` +
-      'message that only the others hold; missing',
-    who: (unknown.length > 0 ? unknown : absentFrom(config, answers)).map(({ id }) => id),
-  };
+  const cost = `too few here have kept their votes; forceOn([${names.join(', ')}]) would give up every message that only the others hold`;
+  if (unknown.length === 0) {
+    const what = `all ${votersOf(config)} voters with their directories, if they had any, since ${cost}; here`;
+    return { what, who: answers.map(({ who }) => wayTo(who).id).sort() };
+  }
+  const what = `voters that may go on elsewhere, or their successors on the same directory or address, since ${cost}; missing`;
+  return { what, who: unknown.map(({ id }) => id) };
 }
 
 /** What a node waits for that cannot bring its domain back yet; null if that is not its situation. */

@@ -1,7 +1,7 @@
 /** Only knowledge justifies forgetting: the scenarios of J14, Q2, Q5 and Q8 in docs/protocol.md, as callers see them. */
 import test from 'ava';
 import { domain as domainOf, DomainRefused, ready } from '../../../actors/index.js';
-import { keepLatePackets, rejectInCuts } from '../../harness/simulated-faults.js';
+import { holdBack, keepLatePackets, rejectInCuts } from '../../harness/simulated-faults.js';
 import { Site, type Options } from './site.js';
 
 const inMemory = { voters: 3 };
@@ -167,17 +167,39 @@ test('Q6: a voter that has given up its lineage begins no other with a bare majo
   const site = await Site.written('abcde', { voters: 5 });
   await site.restart('cde');
   await site.domain.until(() => /have founded/.test(site.complaints('b')));
-  site.split('acd', 'be');
-  const isConfirmed = await site.confirms('a');
-  if (isConfirmed) await site.write('a', 'second');
+  // the new lineage admits b, which never learns of that
+  const welcomes = holdBack(site.domain, { to: 'b', kinds: ['welcome', 'config-snapshot', 'config-changes'] });
+  await site.domain.until(() => site.domain.node('a').actors.nodes === 'abcde' && welcomes.packets.length > 0);
+  await site.domain.advance(1000);
+  site.split('acde', 'b');
+  await site.domain.advance(5000);
+  await site.domain.until(domainOf(site.domain.node('a').system).forceOn([...'acde']));
+  await site.write('a', 'second');
+  welcomes.release();
+  site.kill('de');
   site.split('ac', 'bde');
-  site.domain.pause('b');
-  await site.restart('de');
-  await site.domain.advance(1800);
-  site.domain.resume('b');
+  site.start('de');
+  await site.form('bde');
   t.false(await site.confirms('d'));
-  t.deepEqual(await site.settle('b'), isConfirmed ? ['first', 'second'] : ['first']);
+  t.regex(site.waits('d'), /^all 5 voters/);
+  t.deepEqual(await site.settle('b'), ['first', 'second']);
 });
+
+for (const names of ['d', 'de']) {
+  test(`H4: forcing ${names} on keeps the state of an excluded node that is in reach`, async (t) => {
+    const site = await Site.written('abcde', { voters: 5 });
+    site.spawn('e', 'few');
+    await site.write('e', 'held', 'few');
+    site.split('abcd', 'e');
+    await site.form('abcd');
+    site.kill('abc');
+    site.split();
+    await site.domain.advance(8000);
+    site.spawn('d', 'few');
+    await site.domain.until(domainOf(site.domain.node('d').system).forceOn([...names]));
+    t.deepEqual(await site.list('d', 'few'), ['held']);
+  });
+}
 
 test('Q8: two voters without disks are replaced in turn while the third is away', async (t) => {
   const site = await Site.written('abc', inMemory);
