@@ -115,4 +115,6 @@ export interface Gate {
   window: number;
   outbox: Outbox;
   mark: ReadMark;
+  /** Set once a group further down a chain has held the calls back. */
+  pace?: 'ready' | 'pausing';
 }

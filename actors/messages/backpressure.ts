@@ -24,6 +24,10 @@ import { checkLength, checkReady, send } from './sending.js';
 /** The caller that uses the member's own ref. */
 export const ownCaller = '';
 
+/** A report from down a chain takes time. After one, windows are so many milliseconds apart, and grow by this factor. */
+const paceMillis = 25;
+const pacedGrowth = 1.2;
+
 /** Why the group's callers have to wait; undefined if they need not. */
 export function whyHeld({ membership: { hidden, failed, heldBy }, host }: LocalMember): string | undefined {
   if (heldBy !== undefined) return `the sends of '${heldBy}', further down the chain, pile up`;
@@ -50,6 +54,7 @@ export function mustWait(member: LocalMember): boolean {
 export function hold(member: LocalMember, caller: string, call: HeldCall): void {
   const { outbox } = member;
   const gate: Gate = (member.gate ??= { lanes: new Map(), ownBytes: 0, window: 1, outbox, mark: markSent(outbox) });
+  if (member.membership.heldBy !== undefined) gate.pace ??= 'ready';
   const lane = gate.lanes.get(caller) ?? new Queue();
   lane.push(call);
   gate.lanes.set(caller, lane);
@@ -99,14 +104,15 @@ export function ownHeld({ gate }: LocalMember): number {
 
 /**
  * Lets held calls go, from each caller in turn. Called after each batch. Nobody knows what a call will send, so this
- * is a slow start: the window doubles each time the member has applied the last one without a backlog.
+ * is a slow start: the window grows each time the member has applied the last one without a backlog.
  */
 export function admitHeld(member: LocalMember, gate: Gate): void {
   if (!isSettled(member) || !isSending(member) || member.host.incarnation.core?.quorate === false) return;
   if (isShut(member)) return returnRequests(member);
+  if (member.membership.heldBy !== undefined) gate.pace ??= 'ready';
   if (whyHeld(member) !== undefined) return void (gate.window = 1);
   const { outbox } = member;
-  if (gate.outbox === outbox && !sentBefore(outbox, gate.mark)) return;
+  if (gate.pace === 'pausing' || (gate.outbox === outbox && !sentBefore(outbox, gate.mark))) return;
   const end = outbox.last + gate.window;
   for (const [caller, lane] of gate.lanes) {
     if (outbox.last >= end || queuedBytes(outbox) >= backlogBytesHigh || !runFirst(gate, caller, lane)) break;
@@ -114,8 +120,21 @@ export function admitHeld(member: LocalMember, gate: Gate): void {
     gate.lanes.delete(caller);
     if (lane.length > 0) gate.lanes.set(caller, lane);
   }
-  Object.assign(gate, { outbox, mark: markSent(outbox), window: Math.min(2 * gate.window, member.queueLengthMax) });
+  const window = Math.min((gate.pace ? pacedGrowth : 2) * gate.window, member.queueLengthMax);
+  Object.assign(gate, { outbox, mark: markSent(outbox), window });
   if (gate.lanes.size === 0) member.gate = undefined;
+  else if (gate.pace) pause(member, gate);
+}
+
+function pause(member: LocalMember, gate: Gate): void {
+  gate.pace = 'pausing';
+  member.host.runtime.after(paceMillis, () => {
+    gate.pace = 'ready';
+    // the end of a batch goes on, and also answers the reads that were held
+    if (member.batch !== 'none') return;
+    member.batch = 'runnable';
+    member.host.loop.enqueue(member);
+  });
 }
 
 /** Sends the first call of a lane. False if it stays there, because the queue of multicasts is full. */

@@ -5,7 +5,7 @@ import { listsBy } from '../../lib/lists.js';
 import { hasState, isJoined } from '../../lib/member/phase.js';
 import type { Node } from '../../lib/node/node.js';
 import { digestWith } from '../codec/digest.js';
-import { outlineOf } from '../host/hidden-state.js';
+import { isBacklogged, outlineOf } from '../host/hidden-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { shardedStatuses } from '../host/sharded-status.js';
 import { sendsOf } from '../member/composing/describing.js';
@@ -74,9 +74,15 @@ export function missingNode({ incarnation, phase }: Host, hosts: readonly Host[]
 /** Why a member of a node in the domain is not at rest; undefined if it is. */
 export function unrestOf(member: LocalMember, hosts: readonly Host[]): string | undefined {
   const core = member.host.incarnation.core as Node;
+  // calls that wait for an absent target never end, but those in a slow start do
+  if (member.gate && !isHeldForGood(member, hosts)) return `'${member.group}' still holds calls back`;
   const what = missingMember(member, hosts) ?? undelivered(core, member.group) ?? unwritten(core, member);
   // a member of a lost shard waits for a holder, which only the test can bring back
   return what !== undefined && lossOf(member.host, member.group) ? undefined : what;
+}
+
+function isHeldForGood({ group, membership: { heldBy = group } }: LocalMember, hosts: readonly Host[]): boolean {
+  return hosts.some(({ members }) => isBacklogged(members.get(heldBy)?.membership.hidden));
 }
 
 /** The sends that a target has not confirmed although it exists, in words; undefined if there are none. */

@@ -7,7 +7,7 @@ import { play } from './run.js';
 for (const [seed, hasVoters] of [
   [1, true],
   [2, true],
-  [5, false],
+  [10, false],
 ] as const) {
   test.serial(`npm run verify -- composing${hasVoters ? ' --voters' : ''} --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed, hasVoters);
