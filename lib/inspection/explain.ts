@@ -138,7 +138,7 @@ function waitsOf(node: Node, name: string): readonly NotedWait[] {
   // all other waits follow from this one
   const forVoters = majorityWait(node.membership);
   if (forVoters) {
-    add(forVoters.what, forVoters.who, 'voters');
+    add(forVoters.what, forVoters.who, `voters ${forVoters.who.join()}`);
     return waits;
   }
   explainDisks(node, group, add);
@@ -175,7 +175,8 @@ function nodesOf(members: readonly { readonly node: NodeId }[]): NodeId[] {
 function explainDisks(node: Node, group: Group, add: AddWait): void {
   const { durability, current, position } = group;
   const wait = diskWait(node, durability) ?? holderWait(node, group);
-  if (wait) return add(wait.what, wait.who, 'folder');
+  // with one age for all that are missing, they share one entry at every node
+  if (wait) return add(wait.what, wait.who, `folder ${wait.who.join()}`);
   if (!durability) return;
   if (durability.logs === null && node.domain) add('its own logs to be read', [node.self]);
   const behind = current?.view.members.filter((_, rank) => (durability.synced[rank] as number) <= position) ?? [];
