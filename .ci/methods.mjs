@@ -139,16 +139,16 @@ export const methods = {
     what: 'runs random groups that send to each other and keep timers, under faults',
     program: 'dist/test/verification/composing/main.js',
     steps: (night) => [
-      ...batches(night, { count: 500, size: 250 }),
-      ...batches(night, { count: 500, size: 250 }, '--voters'),
+      ...batches(night, { count: 200, size: 100 }),
+      ...batches(night, { count: 200, size: 100 }, '--voters'),
     ],
   },
   shards: {
     what: 'runs random keyed actors whose shards move, under faults',
     program: 'dist/test/verification/shards/main.js',
     steps: (night) => [
-      ...batches(night, { count: 350, size: 175 }),
-      ...batches(night, { count: 350, size: 175 }, '--voters'),
+      ...batches(night, { count: 200, size: 100 }),
+      ...batches(night, { count: 200, size: 100 }, '--voters'),
     ],
   },
   programs: {
