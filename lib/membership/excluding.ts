@@ -82,7 +82,7 @@ export function exclusions(m: Control, config: Config, now: Millis): readonly Ex
     ...outvoted.map((node): Exclusion => ({
       kind: 'exclude',
       node: node.id,
-      cause: causeOf(m, node, now),
+      cause: causeOf(m, config, node, now),
       dead: false,
     })),
     ...unlucky.map(({ id }): Exclusion => ({ kind: 'exclude', node: id, cause: 'excluded', dead: false })),
@@ -106,8 +106,10 @@ function hearsMost(m: Control, config: Config, now: Millis): boolean {
  * it. `failed`: the node has fallen silent here too or has broken its connection, and this node merely does not suspect
  * it yet.
  */
-function causeOf(m: Control, node: NodeInfo, now: Millis): 'failed' | 'excluded' {
-  if ((m.peers.get(node.incarnation)?.probes ?? 0) > 0) return 'failed';
+function causeOf(m: Control, config: Config, node: NodeInfo, now: Millis): 'failed' | 'excluded' {
+  // the connections of a deaf voter break again and again, and J8 would wait for ever for its silence
+  const isDeafVoter = votersOf(config) > 0 && isDeaf(m, config, node);
+  if (!isDeafVoter && (m.peers.get(node.incarnation)?.probes ?? 0) > 0) return 'failed';
   return now - silentSince(signalsOf(m, node)) > 2 * m.options.heartbeat ? 'failed' : 'excluded';
 }
 
