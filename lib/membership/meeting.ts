@@ -52,8 +52,10 @@ export function noteDomain(
   if (!isBare && (size > 0 || !isRunning(m, discoveredDomain, now))) discoveredDomain.precedence = precedence ?? null;
   const config = knownConfig(m);
   if (config === null) return discoveredDomain;
+  // a heartbeat counts by its own word, not by what its domain said while it had a quorum (J11)
+  const asSaid = precedence ? { ...discoveredDomain, precedence } : discoveredDomain;
   const isStronger =
-    goesOnInstead(m, config, domain, discoveredDomain, now) && (size > 0 || discoveredDomain.precedence !== null);
+    goesOnInstead(m, config, domain, asSaid, now) && (size > 0 || discoveredDomain.precedence !== null);
   if (isStronger) noteStronger(m, discoveredDomain, now);
   else if (size > 0) discoveredDomain.strongerSince = null;
   // a domain with a quorum needs no recovery round, and none is held beside a history that this one may have to respect

@@ -302,8 +302,7 @@ test('two stray heartbeats of a dead domain dissolve no living one, however far 
 test('a domain does not give way to one that has lost its quorum since they met', (t) => {
   const { w, a, hearOfIt } = besideAnotherDomain();
   hearOfIt(4);
-  // the word of a node with a quorum holds for one timeout, to the millisecond
-  afterEach(w, Array<number>(50).fill(101), () => hearOfIt(0));
+  afterEach(w, Array<number>(50).fill(100), () => hearOfIt(0));
   t.true(a.alive && w.settled());
 });
 
