@@ -57,7 +57,7 @@ for (const [title, course] of [
     'a partition in the moment of a recovery loses no write',
     `cut a|bc +0; ${boot}; cut b|c +2453; cut b|ac; cut a|b|c; restart c; cut a|bc; heal`,
   ],
-  ['a majority without the state goes past a deaf proposer', `${boot} +522; cut a|bc; cut ab>c`],
+  ['a majority without the state goes past a deaf proposer', `${boot} +522; cut a|bc; cut ab>c; heal`],
   ['a voter that nobody hears stops soon after its exclusion', `${boot}; cut a|b +956; cut b>ac`],
   ['a voter that nobody hears counts on no newcomer', `${boot}; restart b +39; cut a>bc; heal`],
 ] as const) {
