@@ -72,7 +72,7 @@ export interface Report {
   /** True if there is no violation. */
   readonly ok: boolean;
   readonly violations: readonly Violation[];
-  /** The losses of shards that the guarantees allow. Each has the reason, and the two messages at which the history forks. */
+  /** The losses of shards and sends that the guarantees allow. Each has the reason, and the records that it covers. */
   readonly excused: readonly Violation[];
   /** How many violations of each property the report leaves out. It keeps the first twenty. */
   readonly omitted: Readonly<Record<Property, number>>;

@@ -13,7 +13,7 @@ export interface Departure {
   readonly hosts: 'a' | 'ab';
   readonly leavers: 'a' | 'ab';
   readonly target: 'actor' | 'topic' | 'jobs';
-  /** The messages that a dispatches just before it leaves, and those that c dispatches from then on. */
+  /** The messages that a dispatches just before it leaves, and the most that c dispatches during the leave. */
   readonly own: number;
   readonly foreign: number;
   readonly hasSweep: boolean;
@@ -26,7 +26,7 @@ export function departureOf(random: SimulationRandom): Departure {
     leavers: pick(random, ['a', 'ab'] as const),
     target: pick(random, ['actor', 'topic', 'jobs'] as const),
     own: integer(random, 1, 5),
-    foreign: pick(random, [0, 300]),
+    foreign: pick(random, [0, 3000]),
     hasSweep: chance(random, 0.3),
   };
 }
@@ -55,18 +55,19 @@ export async function playDeparture(seed: number, plan: Departure): Promise<stri
       deadline: () => (plan.hasSweep && sweeps <= 100 ? { at: 0, message: 'sweep' } : undefined),
     });
   };
-  const domain = await testDomain({ seed, spawn });
+  // with this delay some messages are under way at any moment
+  const domain = await testDomain({ seed, spawn, network: { delay: [2, 5] } });
   try {
     await domain.advance(3000);
     if (sweeps > 100) return 'a deadline at which the function throws spins';
     for (let n = 0; n < plan.own; n++) dispatch(domain.node('a').actors, `a${n}`);
     const left = Promise.all([...plan.leavers].map((node) => leaveDomain(domain.node(node).system)));
-    for (let n = 0; n < plan.foreign; n++) {
+    for (let n = 0; n < plan.foreign && domain.nodes.some(({ name }) => plan.leavers.includes(name)); n++) {
       dispatch(domain.node('c').actors, `c${n}`);
       await domain.advance(1);
     }
     await domain.until(left);
-    await domain.advance(5000);
+    for (let before = -1; before < arrived.length; await domain.advance(3000)) before = arrived.length;
     const omission = domain.log.find((line) => line.includes('is left out') && !line.includes('sweep'));
     const isWhole = applied.size >= plan.own && [...applied].sort().join() === arrived.sort().join();
     return omission ?? (isWhole ? undefined : `${arrived.length} sends of ${applied.size} have arrived`);

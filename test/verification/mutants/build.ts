@@ -66,6 +66,7 @@ export function prepare(mutant: Mutant | undefined): string {
     'actors',
     'transport',
     'actors/toolkit',
+    'verification/composing',
     'verification/durable',
     'verification/partitions',
     'verification/stalls',
