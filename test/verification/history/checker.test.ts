@@ -156,8 +156,8 @@ test('RESTARTS: a node is refused only for a namesake that runs', (t) => {
     { kind: 'started', at: 30, process: 'x1', machine: 'x', name: 'c' },
     { kind: 'ended', at: 40, process: 'x1', how: 'refused' },
   ];
-  t.deepEqual(broken({ ...plain, spares: ['x'] }, refused), []);
-  t.deepEqual(broken({ ...plain, spares: ['x'] }, kill(20, 'c1'), refused), ['RESTARTS']);
+  t.deepEqual(broken({ ...plain, twins: ['c', 'x'] }, refused), []);
+  t.deepEqual(broken({ ...plain, twins: ['c', 'x'] }, kill(20, 'c1'), refused), ['RESTARTS']);
 });
 
 test('ONE-HOLDER: only a holder that is cut off or frozen may be told late, and only a little', (t) => {
@@ -220,6 +220,15 @@ test('RESUMES: a durable group may wait if a wipe took the only copy', (t) => {
   const restarted = [write(15, 'y', 'c1'), kill(20, 'c1'), start(40, 'c2'), finish(1500)];
   t.deepEqual(broken(onDisk, ...restarted), ['RESUMES']);
   t.deepEqual(broken(onDisk, ...restarted, { kind: 'wiped', at: 30, machine: 'c' }), []);
+});
+
+test('RESUMES: a voter loses its vote only to a replacement that has been in the domain', (t) => {
+  const setup: Setup = { ...withDirectory, twins: ['c', 'x'] };
+  const course = [start(20, 'x1'), kill(40, 'b1', 'x1'), finish(1500)];
+  t.deepEqual(broken(setup, ...course), ['RESUMES']);
+  t.deepEqual(excused(setup, ...course, write(30, 'y', 'a1', 'b1', 'x1')), [
+    [excuses.replaced, "the wait of 'g' from 0.040 s"],
+  ]);
 });
 
 test('EXPLAINS: all members of a majority that waits give the same cause', (t) => {

@@ -34,7 +34,7 @@ export class Conditions {
   readonly incarnations = new Map<string, Incarnation>();
   readonly stretches: Stretch[] = [];
   readonly majority: number;
-  /** Voters, spares and those without a vote. */
+  /** Voters, the spare and those without a vote. */
   readonly machines: readonly string[];
   readonly forcings: readonly Fact<'forced'>[];
   readonly #forwarders: Fact<'forwarder'>[];
@@ -46,7 +46,7 @@ export class Conditions {
     readonly setup: Setup,
   ) {
     this.majority = Math.floor(setup.machines.length / 2) + 1;
-    this.machines = [...setup.machines, ...(setup.spares ?? []), ...(setup.nonVoters ?? [])];
+    this.machines = [...setup.machines, ...(setup.twins?.slice(1) ?? []), ...(setup.nonVoters ?? [])];
     this.forcings = only(facts, 'forced');
     this.#forwarders = only(facts, 'forwarder');
     this.#wipes = only(facts, 'wiped');

@@ -8,6 +8,7 @@ export const excuses = {
   amnesia: 'A majority of the voters starts without memory',
   votes: 'A voter has restarted without a directory',
   unseated: 'A voter has never been in the domain',
+  replaced: "A replacement has taken a voter's seat",
   holders: "All nodes that have a group's state are silent",
   wiped: 'The disks of a durable group',
   noVoters: 'Without voters: half of the present nodes',

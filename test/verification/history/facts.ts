@@ -75,8 +75,8 @@ export interface GroupSetup {
 export interface Setup {
   /** One for each voter. */
   readonly machines: readonly string[];
-  /** Further machines, on which a voter's replacement may run. */
-  readonly spares?: readonly string[];
+  /** A voter's machine and a spare one. Each can replace the other. */
+  readonly twins?: readonly [string, string];
   /** Further machines, whose nodes have no vote. */
   readonly nonVoters?: readonly string[];
   /** True if the nodes are told the number of machines. */

@@ -35,7 +35,7 @@ export interface Plan extends Setup {
   readonly firewall: (typeof firewallKinds)[number];
   /** True if what a process has sent into a partition may arrive after its death. */
   readonly hasLatePackets: boolean;
-  /** A voter's machine and the spare. Each can replace the other, with the same program, and the same name if that is fixed. */
+  /** They run the same program, with the same name if that is fixed. */
   readonly twins: readonly [string, string];
   /** The machines that hold the group `few`. */
   readonly few: readonly string[];
@@ -72,7 +72,6 @@ export function planOf(random: SimulationRandom, choices: Choices): Plan {
     .sort();
   return {
     machines,
-    spares: [twins[1]],
     nonVoters,
     twins,
     hasVoters: choices.setup === 'voters',

@@ -36,6 +36,7 @@ export class Majority {
     ) {
       if (!hasVoters && this.#mayBeOutvoted(group)) return excuses.noVoters;
       if (hasVoters && this.#lacksVotes()) return this.#whyNoVotes();
+      if (hasVoters && this.#lacksVotes(this.#replaced())) return excuses.replaced;
     }
     if (this.#lacksHolder(group)) return excuses.holders;
     return group.isDurable && this.#lacksLog(group) ? excuses.wiped : undefined;
@@ -84,11 +85,15 @@ export class Majority {
   }
 
   /** True if too few of these voters have their votes, and the others are not all accounted for. */
-  #lacksVotes(): boolean {
+  #lacksVotes(replaced?: string): boolean {
     const { conditions, at } = this;
     const stated = conditions.setup.machines.length;
     const voters = conditions.votersAmong(this.machines);
-    if (voters.filter((machine) => conditions.remembers(machine, at)).length >= conditions.majority) return false;
+    if (
+      voters.filter((machine) => machine !== replaced && conditions.remembers(machine, at)).length >=
+      conditions.majority
+    )
+      return false;
     const since = this.#lastWrite(
       (holders) => conditions.votersAmong(holders.map(({ machine }) => machine)).length >= stated,
     );
@@ -96,6 +101,16 @@ export class Majority {
     // only an operator gives up the votes on a disk that may have logs
     const needsAll = voters.length < stated || this.groups.some(({ isDurable }) => isDurable);
     return absent.some((one) => needsAll || !this.#isKnownEnded(one));
+  }
+
+  /** The machine here whose twin is away, and has been in the domain at least as lately. */
+  #replaced(): string | undefined {
+    const twins: readonly string[] = this.conditions.setup.twins ?? [];
+    const here = twins.find((machine) => this.machines.includes(machine));
+    const away = twins.find((machine) => !this.machines.includes(machine));
+    const lastAt = (twin?: string): number =>
+      this.#lastWrite((holders) => holders.some(({ machine }) => machine === twin));
+    return lastAt(away) > -Infinity && lastAt(away) >= lastAt(here) ? here : undefined;
   }
 
   #whyNoVotes(): Excuse {
