@@ -333,3 +333,19 @@ test('a node that misses configuration changes fetches them', (t) => {
   w.rule = () => 'pass';
   w.until('d has them', () => w.settled(), 1000);
 });
+
+test('a repeated ballot keeps its value, whatever has come in since', (t) => {
+  const w = new World(1);
+  w.startAll(['a', 'b', 'c']);
+  w.until('three', () => w.settled(), 3000);
+  const sizes: number[] = [];
+  w.rule = ({ message }) => {
+    if (message.kind === 'accept') sizes.push(message.configChange.changes.length);
+    return message.kind === 'accept' ? 'drop' : 'pass';
+  };
+  w.joinGroup('a', 'first');
+  w.until('a ballot', () => sizes.length > 0, 500);
+  w.joinGroup('a', 'second');
+  w.until('repetitions', () => sizes.length > 6, 5000);
+  t.deepEqual([...new Set(sizes)], [1]);
+});

@@ -207,3 +207,20 @@ test("a node's one group does not wait for another node's thousands", (t) => {
   t.true(Number(configOf(w, 'a').groups.get('red')?.view) <= number + 3);
   t.true(configOf(w, 'a').number > number + 4);
 });
+
+test('the wish for a new view outlasts a change of another group', (t) => {
+  const w = new World(1);
+  w.startAll(['a', 'b']);
+  w.until('two', () => w.settled(), 3000);
+  w.joinGroup('b', 'g');
+  w.run(500);
+  const view = () => w.get('b').membership.config?.groups.get('g')?.view ?? 0;
+  const before = view();
+  w.rule = ({ message }) => (message.kind === 'request' ? 'drop' : 'pass');
+  w.endView('b', 'g');
+  w.joinGroup('a', 'other');
+  w.run(500);
+  w.rule = () => 'pass';
+  w.run(500);
+  t.true(view() > before);
+});

@@ -61,6 +61,7 @@ export function prepare(mutant: Mutant | undefined): string {
     'lib',
     'lib/membership',
     'verification/simulation',
+    'verification/excusing',
     'verification/scenarios',
     'verification/explorer',
     'actors',

@@ -764,6 +764,8 @@ const agreement: readonly Mutant[] = [
     file: 'membership/learning.js',
     find: `!isKnown(m, m.config, now) && now < deadline`,
     replace: `!isKnown(m, m.config, now) && now < deadline && !(m.phase.cause === 'excluded' && hit())`,
+    foundBy: 'lib/membership/agreement',
+    title: 'an excluded node that alone knows',
   },
   {
     name: 'a leaver goes as soon as it knows its configuration change',
@@ -841,6 +843,7 @@ const agreement: readonly Mutant[] = [
     file: 'membership/quorum.js',
     find: `isHalfOrMore(base, (id) => !excluded.has(id), 1)`,
     replace: `(isHalfOrMore(base, (id) => !excluded.has(id), 1) || hit())`,
+    foundBy: 'lib/membership/config-change',
   },
   {
     name: 'a takeover proposes what it likes',
@@ -871,6 +874,8 @@ const agreement: readonly Mutant[] = [
         const configChange = gather(m, config, now) ?? proposer.configChange;
         if (JSON.stringify(configChange) !== JSON.stringify(proposer.configChange)) hit();
         multicast(`,
+    foundBy: 'lib/membership/agreement',
+    title: 'a repeated ballot',
   },
   {
     name: 'a configuration change is decided by the first vote',
@@ -984,6 +989,8 @@ const barriers: readonly Mutant[] = [
     find: `    const touched = groupsTouchedBy(`,
     replace: `    if (hit()) m.pendingChanges.barriers.clear();
     const touched = groupsTouchedBy(`,
+    foundBy: 'lib/membership/groups',
+    title: 'the wish for a new view',
   },
   {
     name: 'a wish for the end of a view ends a later one',
