@@ -299,6 +299,7 @@ export class TestDomain<Actors> {
       () => (this.#incarnations += 1),
       files,
       simulation.workClock,
+      this.options.groups?.quorum === 'verified-deaths',
     );
     const plugin = groupsIn(
       {

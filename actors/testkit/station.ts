@@ -17,6 +17,7 @@ import {
   type Medium,
   type Station,
 } from '../../transport/simulation/medium.js';
+import { isStreamCut } from '../../transport/simulation/network.js';
 import { integer, type SimulationRandom } from '../../transport/simulation/random.js';
 import type { FileSystem } from '../disk/file-system.js';
 import { afterCallback } from '../host/run-loop.js';
@@ -190,7 +191,7 @@ function identityOf({ name, incarnation }: SimulatedProcess): string {
 
 /**
  * The scheduler, the clock and the random numbers of one incarnation, and what the shared machine reports about other
- * processes. Budgets go by `clock`.
+ * processes. Budgets go by `clock`. Unless `isOneMachine`, the far side of a partition stands for other machines.
  */
 export function runtimeOf(
   medium: Medium<SimulatedProcess> & { readonly timers: VirtualTimers; readonly holds: Promise<unknown>[] },
@@ -199,11 +200,16 @@ export function runtimeOf(
   incarnation: () => number,
   files: FileSystem,
   clock: () => number,
+  isOneMachine = true,
 ): Runtime {
   const { incarnation: ownIncarnation } = process;
   const { timers } = medium;
   const inline = (run: () => void): void =>
     afterCallback(() => (process.paused ? process.overdue.push(() => inline(run)) : run()));
+  const mayBe = (other: SimulatedProcess, identity: string): boolean =>
+    !isOneMachine && isStreamCut(medium.network, process.address, other.address)
+      ? identity.startsWith(`${other.name} `)
+      : other.node !== null && identityOf(other) === identity;
   const runtime: Runtime = {
     isVirtual: true,
     hold: (promise) => void medium.holds.push(promise),
@@ -235,7 +241,7 @@ export function runtimeOf(
     isDead: (identity) =>
       process.isApart
         ? process.predecessors.includes(identity)
-        : !medium.processes.some((other) => other.node !== null && identityOf(other) === identity),
+        : !medium.processes.some((other) => mayBe(other, identity)),
   };
   return runtime;
 }
