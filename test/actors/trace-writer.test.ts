@@ -69,7 +69,10 @@ test('a node goes on without its trace if it cannot write to the file any more',
   const limited = ['-c', 'ulimit -f 8 && exec "$0" --input-type=module -e "$1" "$2"', process.execPath, script, file];
   const { stdout, stderr } = await promisify(execFile)('sh', limited);
   t.is(stdout, '200\n');
-  t.regex(stderr, /^\S+ error the trace ends here: \S+a\.jsonl: EFBIG: [^\n]* domain=d node=a#\d+\n$/);
+  t.regex(
+    stderr,
+    /^\S+ error the trace ends here: \S+a\.jsonl: EFBIG: [^\n]* domain=d node=a#\d+\n\S+ warn the last copy of 'g' .*\n$/,
+  );
   t.like(parseTrace(file, readFileSync(file, 'utf8')), { ok: true, torn: true });
 });
 

@@ -265,8 +265,10 @@ test.serial('a side with too little weight does not go on, and forms no group', 
   world.split(['s1', 'w1', 'w2'], ['s2', 's3']);
   const wedged = ({ ref }: Node) => first(status(ref), (value) => value === 'wedged');
   await Promise.all([...world.nodes.values()].map(wedged));
+  // the side may exclude the server that it suspects first, since the other still makes up the weight
   await eventually(
-    () => /can be heard weigh 1, not more than 1.5: s2#\d+, s3#\d+ missing/.test(explain(at(world, 's1').ref).why),
+    () =>
+      /can be heard weigh 1, not more than 1.5: s[23]#\d+(, s3#\d+)? missing/.test(explain(at(world, 's1').ref).why),
     () => explain(at(world, 's1').ref).why,
   );
   world.split(['s1', 's2', 's3'], ['w1', 'w2']);

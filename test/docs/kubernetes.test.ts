@@ -27,6 +27,7 @@ interface Resource {
     readonly publishNotReadyAddresses?: boolean;
     readonly ports: readonly { readonly name: string; readonly port: number; readonly targetPort?: string }[];
     readonly serviceName: string;
+    readonly volumeClaimTemplates: readonly { readonly metadata: { readonly name: string } }[];
     readonly replicas: number;
     readonly podManagementPolicy: string;
     readonly template: {
@@ -68,9 +69,10 @@ test('the manifest is YAML, and its parts name each other', (t) => {
   t.is(nodes?.ports[0]?.port, cache?.ports.find(({ name }) => name === 'nodes')?.containerPort ?? NaN);
   t.true(cache?.ports.some(({ name }) => name === find('Service', 'cache')?.spec.ports[0]?.targetPort));
   t.true(cache?.ports.some(({ name }) => name === cache.readinessProbe.httpGet.port));
-  const volumes = pod?.volumes.map(({ name }) => name);
+  const claims = set?.volumeClaimTemplates.map(({ metadata }) => metadata) ?? [];
+  const volumes = [...(pod?.volumes ?? []), ...claims].map(({ name }) => name);
   for (const { volumeMounts } of [...(pod?.initContainers ?? []), ...(pod?.containers ?? [])]) {
-    for (const { name } of volumeMounts) t.true(volumes?.includes(name));
+    for (const { name } of volumeMounts) t.true(volumes.includes(name));
   }
   // the first pod would not get ready alone, and the second would not be started
   t.is(set?.podManagementPolicy, 'Parallel');
