@@ -75,6 +75,14 @@ export function enterView(member: LocalMember, info: ViewInfo): void {
   traceEntered(member, info);
 }
 
+/** Removes a timer at once, even if the open call then throws. */
+export function cancelTimer(member: LocalMember, name: string): void {
+  const timer = member.membership.hidden?.timers.named(name);
+  if (!timer) return;
+  hiddenOf(member).timers.remove(timer);
+  traceTimer(member, 'cancel', timer);
+}
+
 /** Removes all pending timers. */
 export function cancelAll(member: LocalMember): void {
   const timers = member.membership.hidden?.timers;
@@ -211,11 +219,7 @@ export function abortCall({ membership }: LocalMember): void {
 
 function commit(member: LocalMember, effect: StagedEffect): void {
   if (effect.kind === 'send') return commitSend(member, hiddenOf(member), effect.target, effect.message);
-  const earlier = effect.name === undefined ? undefined : member.membership.hidden?.timers.named(effect.name);
-  if (earlier) {
-    hiddenOf(member).timers.remove(earlier);
-    traceTimer(member, 'cancel', earlier);
-  }
+  if (effect.name !== undefined) cancelTimer(member, effect.name);
   if (effect.kind === 'cancel') return;
   const { timers } = hiddenOf(member);
   const timer = new PendingTimer(effect.at, ++timers.made, effect.name, effect.message);

@@ -4,7 +4,7 @@ import { must } from '../../../lib/assert.js';
 import { copyOfValue } from '../../codec/copying.js';
 import { isPromise } from '../../host/calls.js';
 import { nextRound } from '../../host/run-loop.js';
-import { cancelAll, hiddenOf } from '../../member/composing/effects.js';
+import { cancelAll, cancelTimer, hiddenOf } from '../../member/composing/effects.js';
 import { memberOfCall } from '../../member/context.js';
 import type { ReplicatedContext, ReplicatedFunc } from '../../types/composing.js';
 import { InvalidOption } from '../../types/errors.js';
@@ -14,7 +14,7 @@ import type { Settings } from '../settings.js';
 import type { KeyedFunc } from '../types.js';
 import { KeyedCall } from './context.js';
 import { emptyShard, type KeyedMessage, type ShardCommand, type ShardState, snapshotOf } from './state.js';
-import { dropTimer } from './timers.js';
+import { dropTimer, nameInShard, timersOf } from './timers.js';
 import { setKeysAside, unsendableOf } from './unsendable-keys.js';
 
 /** A message of a shard's group. */
@@ -51,9 +51,14 @@ export function shardFunction(
     let actor = state.actors.get(key);
     if (actor === undefined && !state.actors.has(key)) actor = initialOf(settings, key);
     const call = new KeyedCall(state, ctx, key);
+    if (state.history?.isPurging) {
+      const called = new Promise((resolve) => resolve(f.call(call, actor, given, call)));
+      // a function that throws may have changed the state in place
+      return commitLater(call, actor, called).finally(() =>
+        purge(state, [[key, state.actors.get(key)]], ctx, settings),
+      );
+    }
     const result = f.call(call, actor, given, call);
-    if (state.history?.isPurging)
-      return commitLater(call, actor, result).then(() => purge(state, [[key, state.actors.get(key)]], ctx, settings));
     return isPromise(result) ? commitLater(call, actor, result) : commit(call, actor, result);
   };
 }
@@ -83,6 +88,7 @@ async function purge(
   for (; !step.done; step = search.next()) await nextRound(member.host.runtime.scheduler);
   if (step.value.size === 0) return state;
   for (const key of step.value.keys()) {
+    for (const name of timersOf(state.timers, key)) cancelTimer(member, nameInShard(key, name));
     const call = new KeyedCall(state, ctx, key);
     call.remove();
     KeyedCall.commit(call, undefined);

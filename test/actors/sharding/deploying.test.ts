@@ -10,7 +10,7 @@ import {
   readiness,
   ShardLost,
 } from '../../../actors/index.js';
-import type { KeyedContext } from '../../../actors/sharding/index.js';
+import { type KeyedContext, spawnSharded } from '../../../actors/sharding/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
 import { throttle } from '../../harness/throttle.js';
@@ -153,6 +153,42 @@ for (const durable of [false, true]) {
     }
     await domain.advance(61_000);
     t.deepEqual(await readAll(domain, [...keys, 'ann']), [...ones, []]);
+  });
+}
+
+for (const durable of [false, true]) {
+  test(`Z8: a key that spoils its state and then throws is dropped too, with durable: ${durable}`, async (t) => {
+    const keep = (got: unknown[], message: unknown, ctx: KeyedContext<unknown, number>): unknown[] => {
+      if (message === 'begin') ctx.after(10_000, 'timer');
+      got.push(message === 'spoil' ? new URL('https://shop.example') : message);
+      if (message === 'spoil') throw new Error('spoilt');
+      ctx.reply(got.length);
+      return got;
+    };
+    const spawn = (system: Ref<never>) => spawnSharded(system, keep, 'lists', { initialState: [], shards: 1, durable });
+    const domain = await started(t, { groups, spawn });
+    await writeAll(domain, keys, 1);
+    await domain.leave('c');
+    const { system } = domain.start('c');
+    const spoilt: string[] = [];
+    while (spoilt.length < 500 && !readiness(system).isSafe) {
+      const key = `more${spoilt.length}`;
+      spoilt.push(key);
+      for (const message of ['begin', 'spoil']) dispatch(first(domain).of(key), message);
+      await domain.advance(4);
+    }
+    t.true(readiness(system).isSafe);
+    const dropped = [...(domainOf(domain.node('a').system).setAside.get('lists+0of1') as Map<string, unknown>).keys()];
+    await writeAll(domain, ['last'], 1);
+    const count = await domain.until(first(domain).count());
+    t.is(count, keys.length + 1 + spoilt.length - dropped.length);
+    if (durable) {
+      domain.losePower();
+      for (const name of 'abc') domain.start(name);
+      await settled(domain);
+    }
+    await domain.advance(11_000);
+    t.deepEqual(await readAll(domain, [...keys, ...dropped]), [...ones, ...dropped.map(() => [])]);
   });
 }
 
