@@ -103,6 +103,7 @@ interface AllowedLoss {
   readonly why: 'it was given up' | 'it was forced on' | 'its placement was lost too';
   readonly dom: string;
   readonly k: number;
+  readonly t: number;
 }
 
 /** Finds the forks of a key or a shard, each with the loss that excuses it. */
@@ -139,10 +140,12 @@ class Forks {
     }
   }
 
-  /** True if the shard began again between two messages, and the loss came after the first. Lineages have no order. */
-  #parts({ dom, k }: AllowedLoss, one: Keyed, other: Keyed): boolean {
-    if (one.dom !== other.dom) return true;
-    const epochs = this.history.groups.get(one.g)?.lineages.get(one.dom)?.epochs ?? [];
+  /** True if the shard began again between two messages, and the loss came after the first. */
+  #parts({ dom, k, t }: AllowedLoss, one: Keyed, other: Keyed): boolean {
+    const epochs = this.history.groups.get(one.g)?.lineages.get(other.dom)?.epochs ?? [];
+    // only the clocks order lineages. Two may run side by side, and then the loss may come before both messages
+    if (one.dom !== other.dom)
+      return t <= other.t && (dom === other.dom || t >= one.t || epochs.flat().some((view) => timeOf(view) <= t));
     const epochOf = ({ v }: Keyed) => epochs.find((views) => views.some(({ id }) => id === v));
     return dom === one.dom && k > Number(one.v) && epochOf(one) !== epochOf(other);
   }
@@ -158,6 +161,10 @@ function agreementIn({ resumptions }: History, copies: readonly Copy[]): (step: 
   const steps = copies.flatMap((copy) => copy.steps.filter((step) => step.e === 'keyed'));
   const delivered = new Set(steps.filter(({ replayed }) => !replayed).map(nameOf));
   return (step) => !step.replayed || durable.has(step.g) || delivered.has(nameOf(step));
+}
+
+function timeOf({ stays }: TracedView): number {
+  return Math.min(...stays.map(({ record }) => record.t));
 }
 
 function placeOf({ g, dom, v, pos }: Pick<Keyed, 'g' | 'dom' | 'v' | 'pos'>): string {
@@ -202,21 +209,26 @@ function lossesIn(
 ): Map<string, AllowedLoss[]> {
   const ordered = new Map<string, Map<string, AllowedLoss>>();
   const views = new Map<string, Of<'view'>>();
+  const note = ({ g, t }: Of<'given-up' | 'resumed'>, name: string, loss: Omit<AllowedLoss, 't'>): void => {
+    const losses = entryOf(ordered, g, () => new Map<string, AllowedLoss>());
+    losses.set(name, { ...loss, t: Math.min(t, losses.get(name)?.t ?? t) });
+  };
   for (const record of records) {
     if (record.e === 'view') views.set(keyOf(record.p, record.g), record);
     else if (record.e === 'given-up') {
       const { dom = '', k = 0 } = views.get(keyOf(record.p, record.g)) ?? {};
-      entryOf(ordered, record.g, () => new Map()).set(record.f, { why: 'it was given up', dom, k });
+      note(record, record.f, { why: 'it was given up', dom, k });
     } else if (record.e === 'resumed' && record.forced) {
-      const { g, dom, v } = record;
-      entryOf(ordered, g, () => new Map()).set(keyOf(dom, v), { why: 'it was forced on', dom, k: Number(v) });
+      const { dom, v } = record;
+      note(record, keyOf(dom, v), { why: 'it was forced on', dom, k: Number(v) });
     }
   }
   const durable = new Set(history.resumptions.map(({ g }) => g));
-  const withPlacement = ({ lineage: { dom }, k }: TracedView): AllowedLoss => ({
+  const withPlacement = (view: TracedView): AllowedLoss => ({
     why: 'its placement was lost too',
-    dom,
-    k,
+    dom: view.lineage.dom,
+    k: view.k,
+    t: timeOf(view),
   });
   const lossesOf = (group: string): AllowedLoss[] => [
     ...(ordered.get(group)?.values() ?? []),

@@ -109,6 +109,21 @@ test('an excuse names its messages, and covers none that come after its cause', 
   ]);
 });
 
+test('across lineages too, a loss excuses only a fork that it can have caused', (t) => {
+  const faultsOf = ({ records }: Run) => {
+    const run = new Run();
+    for (const record of records) run.add(record.p, record.p === 'b#1' ? { ...record, dom: 'e' } : record);
+    return run.faults;
+  };
+  const givenUp = { e: 'given-up', f: 'f' };
+  const early = new Run().found('a#1', 1).add('a#1', givenUp).serve('a#1', 1, 'ann');
+  t.deepEqual(faultsOf(early.found('b#1', 1).serve('b#1', 1, 'bob')), [lost]);
+  t.deepEqual(faultsOf(begun().found('b#1', 1).serve('b#1', 1, 'bob').add('b#1', givenUp)), [lost]);
+  t.deepEqual(faultsOf(begun().found('b#1', 1).add('b#1', givenUp).serve('b#1', 1, 'bob')), []);
+  const beside = new Run().found('a#1', 1).found('b#1', 1).add('b#1', givenUp).serve('b#1', 1, 'bob');
+  t.deepEqual(faultsOf(beside.serve('a#1', 1, 'ann')), []);
+});
+
 test('a key is in one shard', (t) => {
   for (const other of ['carts+1of2', 'carts+0of3'])
     t.deepEqual(begun().found('b#1', 2, other).serve('b#1', 1, 'ann').faults, [
