@@ -10,7 +10,7 @@ import { hasLease, readIndexFor } from './host/lease.js';
 import { inside, type NactParent, outside } from './host/nact-internals.js';
 import { hostOf } from './host/registry.js';
 import { stopListenersOf } from './host/stop-listeners.js';
-import { isFinishing, onLeave } from './node/finishing.js';
+import { onLeave } from './node/finishing.js';
 import { isLegacy } from './member/views.js';
 import type { Codec } from './types/props.js';
 import type { View } from './types/views.js';
@@ -149,7 +149,7 @@ function create(host: Host, ref: Ref<never>): Environment {
     onStop: (run) => onStop(host, line, run),
     onLeave: (finish) => onLeave(host, finish),
     isApplying: () => applyingMember()?.settings.kind === 'replicated',
-    isLeaving: () => isFinishing(host),
+    isLeaving: () => host.isFinishing === true,
   };
 }
 

@@ -7,7 +7,7 @@ import { coreOf } from '../lib/state/node.js';
 import type { Host, LocalMember } from './host/host.js';
 import { hostOf, memberBehind } from './host/registry.js';
 import { shardedStatuses } from './host/sharded-status.js';
-import { isFinishing } from './node/finishing.js';
+import { unsendableStates } from './member/state-checks.js';
 import { InvalidOption } from './types/errors.js';
 
 /**
@@ -51,7 +51,10 @@ export interface Readiness {
    * true when another process goes later, or one crash would take all processes out of their load balancer.
    */
   readonly isReady: boolean;
-  /** For a script: the process is ready, and right now no shard is lost or lacks a copy that a host could hold. */
+  /**
+   * For a script: the process is ready, it knows of no state that cannot be sent, and right now no shard is lost or lacks
+   * a copy that a host could hold.
+   */
   readonly isSafe: boolean;
   /** Why `isSafe` is false, in words. */
   readonly reasons: readonly string[];
@@ -79,7 +82,7 @@ export function readiness(system: Ref<never>): Readiness {
   const host = hostOf(checkedRef('readiness', system));
   // calls to a shard need no replica here
   const members = membersOf(host).filter(({ group }) => !host.routes.has(group));
-  const obstacles = isFinishing(host) ? ['this node leaves'] : obstaclesOf(host, members);
+  const obstacles = host.isFinishing ? ['this node leaves'] : obstaclesOf(host, members);
   const risks: string[] = [];
   const faults = [...host.faults, ...[...host.members].map(([group, member]) => [group, faultOf(member)] as const)];
   for (const [group, fault] of faults) {
@@ -90,6 +93,8 @@ export function readiness(system: Ref<never>): Readiness {
     const { awaited = [], others = [] } = shardedStatuses.get(member)?.shortages() ?? {};
     (supplied.has(member) ? risks : obstacles).push(...awaited);
     risks.push(...others);
+    const unsendable = unsendableStates.get(member.membership);
+    if (unsendable !== undefined) risks.push(unsendable);
   }
   if (obstacles.length === 0) for (const each of [host, ...members]) supplied.add(each);
   const reasons = [...obstacles, ...risks];

@@ -32,7 +32,7 @@ export const kindClose = 10;
 export const kindRelayed = 11;
 /** A request with a batch of sends. It is never multicast as it is. */
 export const kindBatch = 12;
-/** A request that asks whether a group's sends pile up: see member/composing/probing.ts. It is never multicast. */
+/** A request that a member answers outside its mailbox: see `ProbeQuestion` in send-batch.ts. It is never multicast. */
 export const kindProbe = 13;
 
 /** A payload for members. */

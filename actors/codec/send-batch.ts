@@ -40,7 +40,13 @@ export interface BatchHeader {
 }
 
 /** A contact answers a probe by refusing it with one of these reasons. */
-export const probeAnswers = { backlogged: 'its sends pile up', free: 'its sends flow' } as const;
+export const probeAnswers = { backlogged: 'its sends pile up', free: 'its sends flow', stays: 'it stays' } as const;
+
+/**
+ * The first byte of a leaving node's probe: does a replica stay, or how many sends has the target applied? The latter goes
+ * on with the source's name and founding, as text. A probe without a body asks whether sends pile up.
+ */
+export const ProbeQuestion = { stays: 1, applied: 2 } as const;
 
 /** A batch that has been read. */
 export interface SendBatch {

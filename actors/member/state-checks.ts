@@ -57,8 +57,8 @@ export class BackgroundCheck {
 }
 
 const checks = new WeakMap<LocalMember, BackgroundCheck>();
-/** The members of whose state the log has told. */
-const reported = new WeakSet<LocalMember>();
+/** What the last check has found wrong with a member's state. */
+export const unsendableStates = new WeakMap<LocalMember['membership'], string>();
 
 /** Called after each batch. A `snapshot` of the user runs only for a joiner, and shards check each key by itself. */
 export function watchState(member: LocalMember): void {
@@ -72,16 +72,15 @@ export function watchState(member: LocalMember): void {
 
 function* checkState(member: LocalMember): Generator<void, void> {
   if (!isSettled(member)) return;
-  const encoder = stateEncoder(member.membership.state, member.host.refs);
+  const { membership, group, host, log } = member;
+  const encoder = stateEncoder(membership.state, host.refs);
   try {
     while (!encoder.next().last) yield;
-    reported.delete(member);
+    unsendableStates.delete(membership);
   } catch (error) {
-    if (reported.has(member)) return;
-    reported.add(member);
-    member.log.error(
-      `nobody can join '${member.group}' now, so a deploy would lose it: ${messageOf(error)}. Give the actor a 'snapshot' ` +
-        `and a 'restore', or keep plain values`,
-    );
+    const why = `nobody can join '${group}' now, so a deploy would lose it: ${messageOf(error)}`;
+    if (!unsendableStates.has(membership))
+      log.error(`${why}. Give the actor a 'snapshot' and a 'restore', or keep plain values`);
+    unsendableStates.set(membership, why);
   }
 }

@@ -9,7 +9,7 @@
 import { clientsMax } from '../../lib/limits.js';
 import type { GroupItem } from '../../lib/events.js';
 import { nameOf } from '../../lib/ids.js';
-import { isJoined } from '../../lib/member/phase.js';
+import { isJoined, isSettled } from '../../lib/member/phase.js';
 import { Queue } from '../../lib/queue.js';
 import { messageOf } from '../../transport/errors.js';
 import { objectionTo } from '../host/authorizing.js';
@@ -18,8 +18,8 @@ import { GroupFull, GroupWedged, MessageTooLarge, NotAMember } from '../types/er
 import { noteOf } from '../host/registry.js';
 import { tell, type RequestAdmission, type LocalMember, type RequestItem } from '../host/host.js';
 import { isShut } from '../host/shard-route.js';
-import { kindBatch, kindOf, kindProbe } from '../codec/internal.js';
-import { probeAnswers } from '../codec/send-batch.js';
+import { bodyOf, kindBatch, kindOf, kindProbe } from '../codec/internal.js';
+import { probeAnswers, ProbeQuestion } from '../codec/send-batch.js';
 import { isBacklogged, isSource } from '../host/hidden-state.js';
 import { hold, mustWait, returnRequests } from './backpressure.js';
 import { AdmittedBatch, judgeBatch, passOnBatch } from './batch-admission.js';
@@ -100,7 +100,7 @@ function judge(member: LocalMember, { previous, request, payload, incarnation }:
   if (previous > (admissionOf(member).handled.get(client) ?? 0))
     return new Later('an earlier request has to be let in first');
   const kind = kindOf(payload);
-  if (kind === kindProbe) return probeAnswers[isBacklogged(member.membership.hidden) ? 'backlogged' : 'free'];
+  if (kind === kindProbe) return answerProbe(member, client, bodyOf(payload));
   // clients must not send internal messages
   if (payload.length === 0 || (kind !== 0 && kind !== kindBatch)) return 'it is not a message';
   const objection = objectionTo(host, member.group, client);
@@ -119,6 +119,21 @@ function judge(member: LocalMember, { previous, request, payload, incarnation }:
   } catch (error) {
     return thrown(member, error);
   }
+}
+
+function answerProbe(member: LocalMember, client: RequestItem['request']['client'], body: Uint8Array): string | Later {
+  const {
+    host,
+    group,
+    membership: { hidden },
+  } = member;
+  if (body.length === 0) return probeAnswers[isBacklogged(hidden) ? 'backlogged' : 'free'];
+  if (body[0] === ProbeQuestion.stays)
+    return isSettled(member) && !host.isFinishing ? probeAnswers.stays : new Later(contactLeft);
+  const text = Buffer.from(body).toString('utf8', 1);
+  const gap = text.lastIndexOf('\n');
+  const counter = hidden?.counters.get(text.slice(0, gap))?.find(({ founding }) => founding === text.slice(gap + 1));
+  return objectionTo(host, group, client) ?? String(counter?.last ?? 0);
 }
 
 function thrown(member: LocalMember, error: unknown): string {

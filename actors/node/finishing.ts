@@ -2,6 +2,7 @@
  * The grace period of `leaveDomain`: the node works as usual while the toolkit's leaders, lock holders and jobs end,
  * and while targets confirm what its groups have sent. Beyond it, the node stays only to hand over a last copy.
  */
+import { isSource } from '../host/hidden-state.js';
 import type { Host } from '../host/host.js';
 import type { Timer } from '../host/runtime.js';
 import { untilConfirmed } from '../member/composing/draining.js';
@@ -18,6 +19,8 @@ export const graceMillis = 5000;
 
 /** The time between two looks at the hand-overs, in milliseconds. */
 const lookMillis = 100;
+/** The log waits so long for another replica to say that it stays, in milliseconds. */
+const answerMillis = 500;
 
 /** Work may begin other work as it ends, such as a job that takes a lock. So all are asked again, but not for ever. */
 const roundsMax = 3;
@@ -25,7 +28,6 @@ const roundsMax = 3;
 const sendRoundsMax = 8;
 
 const listeners = new WeakMap<Host, Set<Finish>>();
-const finishing = new WeakSet<Host>();
 const reports = new WeakMap<Host, Leftover[]>();
 
 /** Registers `finish` for a graceful leave. The returned function removes it. */
@@ -33,11 +35,6 @@ export function onLeave(host: Host, finish: Finish): () => void {
   const all = listeners.get(host) ?? new Set();
   listeners.set(host, all.add(finish));
   return () => void all.delete(finish);
-}
-
-/** True once a graceful leave has begun. */
-export function isFinishing(host: Host): boolean {
-  return finishing.has(host);
 }
 
 /** What a node has taken along, once it has left. */
@@ -50,8 +47,8 @@ export function reportOfLeave(host: Host): Leftover[] {
  * Last copies may hold it up until `timeout`.
  */
 export async function finishAndLeave(host: Host, grace: number, timeout: number): Promise<void> {
-  if (finishing.has(host)) return;
-  finishing.add(host);
+  if (host.isFinishing) return;
+  host.isFinishing = true;
   const { runtime } = host;
   const since = runtime.now();
   const handOvers = new HandOvers(host, since + grace, since + timeout);
@@ -74,10 +71,14 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
   // the members have taken more messages meanwhile, so their sends come last
   for (let round = 0; round <= sendRoundsMax; round++) {
     if (round > 0 && unconfirmedOf(host, handOvers).length === 0) break;
-    for (const member of handOvers.sending) closeAdmission(member);
+    for (const member of handOvers.sending.keys()) {
+      closeAdmission(member);
+      // it goes on taking requests, so its mailbox may never be empty
+      if (round > 0 && !isSource(member.membership.hidden)) handOvers.sending.delete(member);
+    }
     for (let groups; (groups = handOvers.awaited()).length > 0;) {
       // the process may be killed before it can say more
-      if (!isTold && (isTold = runtime.now() >= since + grace))
+      if (!isTold && (isTold = runtime.now() >= since + grace + answerMillis))
         host.log.warn(`this node stays to hand over the last copy of '${groups.join("', '")}': do not kill it`);
       await new Promise<void>((resolve) => runtime.after(lookMillis, resolve));
     }
@@ -94,6 +95,7 @@ function watchLeave(host: Host, handOvers: HandOvers): void {
   } = host;
   if (!core) return;
   const members = [...host.members.values()];
+  const sending = new Set(handOvers.sending.keys());
   const look = (): void => {
     if (handOvers.awaited().length > 0)
       host.leaveBy = Math.max(host.leaveBy, runtime.now() + leaveMillisMax - graceMillis);
@@ -103,7 +105,7 @@ function watchLeave(host: Host, handOvers: HandOvers): void {
   host.domain.subscribe({
     complete() {
       runtime.cancel(timer);
-      reports.set(host, leftoversOf(core, members));
+      reports.set(host, leftoversOf(core, members, sending));
       logLeftovers(host, reportOfLeave(host));
     },
   });
@@ -111,8 +113,11 @@ function watchLeave(host: Host, handOvers: HandOvers): void {
 
 function unconfirmedOf(host: Host, { sending }: HandOvers): Promise<unknown>[] {
   return [...host.members.values()].flatMap((member) => {
-    const confirmed = untilConfirmed(member, () => (host.transferSteps += 1));
-    if (confirmed) sending.add(member);
+    const confirmed = untilConfirmed(member, () => {
+      host.transferSteps += 1;
+      if (sending.has(member)) sending.set(member, host.runtime.now());
+    });
+    if (confirmed) sending.set(member, host.runtime.now());
     return confirmed?.then(() => sending.delete(member)) ?? [];
   });
 }

@@ -6,6 +6,7 @@ import { coreOf, type Node } from '../../lib/state/node.js';
 import { hasPending, isSource } from '../host/hidden-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { shardedStatuses } from '../host/sharded-status.js';
+import { hasStayer } from '../member/composing/draining.js';
 import { isEmpty } from '../member/written.js';
 import type { Leftover } from '../types/domain.js';
 
@@ -19,8 +20,8 @@ export class HandOvers {
   #steps = 0;
   #steppedAt: number;
   #giving: readonly LocalMember[] = [];
-  /** The members whose last sends the node waits for. */
-  readonly sending = new Set<LocalMember>();
+  /** The members whose last sends the node waits for, each with the time of its last step. */
+  readonly sending = new Map<LocalMember, number>();
 
   /** Until `graceEnd` a hand-over need not move. At `end` all waiting ends. */
   constructor(
@@ -49,14 +50,15 @@ export class HandOvers {
       // the other replicas may be leaving too
       return isOnlyReplica(group) || (!isRunning && now < this.#steppedAt + movingMillis);
     });
-    const senders = [...this.sending].filter((member) => {
-      const { hidden, view } = member.membership;
-      if (!isRunning || !isSource(hidden)) return false;
-      // here too the other replicas may be leaving, so the oldest goes last
-      return isAlone(member) || (view?.rank === 0 && now < this.#steppedAt + movingMillis);
+    const senders = [...this.sending].filter(([member, steppedAt]) => {
+      // a group that has never sent may yet do so, but only while its function returns
+      if (!isRunning || (!isSource(member.membership.hidden) && now >= steppedAt + movingMillis)) return false;
+      return isAlone(member) || now < this.graceEnd || !hasStayer(member);
     });
     const shards = isRunning ? members.flatMap((member) => shardedStatuses.get(member)?.lastCopies() ?? []) : [];
-    return [...new Set([...[...this.#giving, ...senders].map(({ group }) => group), ...shards])];
+    return [
+      ...new Set([...[...this.#giving, ...senders.map(([member]) => member)].map(({ group }) => group), ...shards]),
+    ];
   }
 
   #hasStepped(core: Node, members: readonly LocalMember[]): boolean {
@@ -98,18 +100,22 @@ function holdsData(member: LocalMember): boolean {
   );
 }
 
-/** What has gone with a node. `core` and `members` are those with which it began to leave. */
-export function leftoversOf(core: Node, members: readonly LocalMember[]): Leftover[] {
+/** What has gone with a node. `core` and `members` are those with which it began to leave, and it gave up on `sending`. */
+export function leftoversOf(
+  core: Node,
+  members: readonly LocalMember[],
+  sending: ReadonlySet<LocalMember>,
+): Leftover[] {
   return members.flatMap((member) => {
     const isWritten = member.membership.position > 0 || core.membership.isWritten;
-    const why = isWritten && holdsData(member) ? whyLeft(core, member) : undefined;
+    const why = isWritten && holdsData(member) ? whyLeft(core, member, sending.has(member)) : undefined;
     return why ? [{ group: member.group, why, isOnDisk: member.isDurable, sends: sendsOf(member) }] : [];
   });
 }
 
-function whyLeft(core: Node, member: LocalMember): Leftover['why'] | undefined {
+function whyLeft(core: Node, member: LocalMember, isSending: boolean): Leftover['why'] | undefined {
   const group = groupOf(core, member);
-  if (isAlone(member)) return 'no-taker';
+  if (isAlone(member)) return isSending && sendsOf(member) > 0 ? 'unfinished' : 'no-taker';
   if (group && isOnlyReplica(group)) return 'unfinished';
   const isCutOff = !hasState(member) || member.stream.status === 'excluded' || (group && !core.quorate);
   return isCutOff ? 'cut-off' : undefined;
@@ -117,7 +123,7 @@ function whyLeft(core: Node, member: LocalMember): Leftover['why'] | undefined {
 
 const explanations: Record<Leftover['why'], string> = {
   'no-taker': 'no other process has taken it; start the next process first, or say durable: true',
-  unfinished: 'its hand-over has not ended in time; see the log of the process that was getting it',
+  unfinished: 'its hand-over has not ended in time; see the log of the process that was getting it or its sends',
   'cut-off': 'unless another process still has it, which this node cannot tell, as it is cut off',
 };
 

@@ -149,7 +149,7 @@ export interface Leftover {
   readonly group: string;
   /**
    * - `no-taker`: no other process was there, or none could take the state.
-   * - `unfinished`: the state was still on its way.
+   * - `unfinished`: the state or its sends were still on their way.
    * - `cut-off`: the node was out of touch with its domain, and cannot know who else has the state.
    */
   readonly why: 'no-taker' | 'unfinished' | 'cut-off';

@@ -121,13 +121,18 @@ test('a node that is cut off cannot tell, and of nodes that leave together one r
 });
 
 test('a state that cannot be sent is reported soon, once, and with its path', async (t) => {
-  const { domain, b } = await pair(t, 'spoil');
+  const { domain, a, b } = await pair(t, 'spoil');
   const lines = () => domain.log.filter((line) => /error .*'last'.*state.page cannot be sent/.test(line)).length;
   await domain.advance(1100);
   t.is(lines(), 1);
   dispatch(groupRef(b, 'last'), 'spoil');
   await domain.advance(3000);
   t.is(lines(), 1);
+  t.like(readiness(a), { isReady: true, isSafe: false });
+  t.regex(readiness(a).reasons.join(), /'last'.*state.page cannot be sent/);
+  dispatch(groupRef(b, 'last'), 1);
+  await domain.advance(1200);
+  t.true(readiness(a).isSafe);
 });
 
 test('a process is neither writable nor ready from a refused spawn until one succeeds', async (t) => {

@@ -1,13 +1,43 @@
 /** Lets a node that leaves its domain wait for the sends of its groups: it may have their last replica. */
 import { isJoined, isSettled } from '../../../lib/member/phase.js';
+import { internal, kindProbe } from '../../codec/internal.js';
+import { probeAnswers, ProbeQuestion } from '../../codec/send-batch.js';
 import { hasPending } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { hold, ownCaller, ownHeld } from '../../messages/backpressure.js';
 import { markSent, sentBefore } from '../../queues/receipts.js';
-import { absenceOf } from './transmitting.js';
+import type { SendLog } from '../../queues/send-log.js';
+import { absenceOf, relayRequest } from './transmitting.js';
 
 /** The wait looks this often, in milliseconds. */
 const lookMillis = 5;
+/** The time between two probes of a target, in milliseconds. */
+const probeMillis = 1000;
+
+/** By log: how far its target has said that it is, and when to ask again. */
+const probes = new WeakMap<SendLog, { applied: number; at: number }>();
+/** By view: true once another replica has said that it stays. */
+const stayers = new WeakMap<object, boolean>();
+
+/** True once a replica has answered whose node had not begun to leave. So two nodes never count on each other. */
+export function hasStayer(member: LocalMember): boolean {
+  const { view } = member.membership;
+  if (!view) return false;
+  if (!stayers.has(view)) {
+    stayers.set(view, false);
+    ask(member, member.group, [ProbeQuestion.stays], (answer) => stayers.set(view, answer === probeAnswers.stays));
+  }
+  return stayers.get(view) === true;
+}
+
+function ask(member: LocalMember, group: string, body: readonly number[], take: (answer: string) => void): void {
+  try {
+    relayRequest(member, group, internal(kindProbe, Uint8Array.from(body)), ({ why }) => take(why));
+  } catch {
+    // the node has no room for a request
+    take('');
+  }
+}
 
 /**
  * Resolves when the member has applied what it has now, and the targets that exist have confirmed the sends of that.
@@ -39,19 +69,41 @@ function* remaining(member: LocalMember): Generator<number, undefined> {
   const calls = { areHeld: ownHeld(member) > 0 };
   const release = () => (calls.areHeld = false);
   if (calls.areHeld) hold(member, ownCaller, { bytes: 0, run: release, fail: release });
-  while (calls.areHeld) yield ownHeld(member) + (membership.hidden?.unconfirmed ?? 0);
+  while (calls.areHeld) yield ownHeld(member) + unapplied(member, endsOf(member));
   const [mark, enqueued] = [markSent(outbox), isSettled(member) ? mailbox.enqueued : 0];
   while (!sentBefore(outbox, mark) || mailbox.applied < enqueued) yield -membership.position;
-  const ends = [...(membership.hidden?.outboxes ?? [])].flatMap(([target, logs]) =>
-    logs.map((log) => ({ target, log, last: log.last })),
-  );
+  const ends = endsOf(member);
   while (isSettled(member)) {
     const open = ends.filter(
       ({ target, log, last }) => log.confirmed < last && absenceOf(member, target) === undefined,
     );
     if (open.length === 0) return;
-    yield open.reduce((sum, { log, last }) => sum + last - log.confirmed, 0);
+    yield unapplied(member, open);
   }
+}
+
+function endsOf({ membership: { hidden } }: LocalMember): { target: string; log: SendLog; last: number }[] {
+  return [...(hidden?.outboxes ?? [])].flatMap(([target, logs]) =>
+    logs.map((log) => ({ target, log, last: log.last })),
+  );
+}
+
+/** The sends that their targets have yet to apply. It asks them, since a confirmation may wait behind minutes of work. */
+function unapplied(member: LocalMember, ends: ReturnType<typeof endsOf>): number {
+  const { runtime } = member.host;
+  let sum = 0;
+  for (const { target, log, last } of ends) {
+    const probe = probes.get(log) ?? { applied: 0, at: runtime.now() + probeMillis };
+    probes.set(log, probe);
+    sum += Math.max(0, last - Math.max(log.confirmed, probe.applied));
+    if (runtime.now() < probe.at) continue;
+    probe.at = Infinity;
+    ask(member, target, [ProbeQuestion.applied, ...Buffer.from(`${member.group}\n${log.founding}`)], (answer) => {
+      probe.applied = Math.max(probe.applied, Number(answer) || 0);
+      probe.at = runtime.now() + probeMillis;
+    });
+  }
+  return sum;
 }
 
 /** Called when a member ends. Logs what is lost with the last replica of a group in memory. */

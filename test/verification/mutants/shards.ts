@@ -484,6 +484,16 @@ export const shardMutants: readonly Mutant[] = [
     title: 'T9: two hosts',
   },
   {
+    name: 'a replica that leaves says that it stays',
+    rule: 'T9',
+    why: 'Two leavers count on each other, and their sends are lost.',
+    file: '../actors/messages/admission.js',
+    find: '!host.isFinishing',
+    replace: '(!host.isFinishing || hit())',
+    foundBy: 'actors/composing/draining',
+    title: 'replicas that leave 0',
+  },
+  {
     name: 'a shard checks no message after a purge',
     rule: 'Z8',
     why: 'New keys that cannot be sent keep it from moving.',
