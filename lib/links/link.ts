@@ -47,6 +47,10 @@ const breaksMax = 8;
 /** After an acknowledgement seems to have been lost, this many go by every route. */
 const acksEveryWay = 64;
 
+/** A stream gets the time to carry its next packet, of up to so many bytes, at so many bytes a millisecond. */
+const slowPacketBytesMax = 384 * 1024;
+const slowRate = 64;
+
 const ways = ['stream', 'datagram', 'multicast'] as const;
 /** The route by which a link sends its messages at present. */
 export type LinkRoute = (typeof ways)[number];
@@ -63,6 +67,8 @@ export interface Link {
   sent: number;
   /** When this node sends again what is not acknowledged. */
   repeatAt: Millis;
+  /** True while a missing acknowledgement may only mean that the stream is slow. */
+  mayBeSlow: boolean;
   way: LinkRoute;
   /** How often this node has retransmitted, and how often the stream broke, since anything was acknowledged. */
   repeats: number;
@@ -90,6 +96,7 @@ export function createLink(peer: NodeId, address: string, roundTrip: Millis = 0)
     bytes: 0,
     sent: 0,
     repeatAt: Infinity,
+    mayBeSlow: true,
     way: 'stream',
     repeats: 0,
     breaks: 0,
@@ -146,8 +153,8 @@ function write(out: PacketOutbox, link: Link, number: number, message: Uint8Arra
   w.varint(number);
   w.raw(message);
   endSection(w, section);
-  // the peer acknowledges only whole packets, and a long path may be slow
-  if (link.roundTrip > 0 && w.length > linkDatagramsBytesMax) finish(out, packer);
+  // the peer acknowledges only whole packets, and a path may be slow
+  if (w.length > linkDatagramsBytesMax) finish(out, packer);
 }
 
 function packerOf(out: PacketOutbox, { way, peer, address }: Link): Packer {
@@ -192,6 +199,7 @@ export function takeLinkAck(link: Link, r: Reader, now: Millis): void {
   // the peer hears this node, even if it has no room for the next message
   link.repeats = 0;
   link.breaks = 0;
+  link.mayBeSlow = received >= (link.unacknowledged.first?.number ?? 0);
   for (
     let oldest = link.unacknowledged.first;
     oldest && oldest.number <= received;
@@ -219,6 +227,7 @@ export function linkBroke(link: Link, now: Millis): void {
 export function serveLink(out: PacketOutbox, link: Link, now: Millis): void {
   if (link.owesAck) acknowledge(out, link);
   if (link.way !== 'stream' && now >= link.streamAt) beginAnew(link, 'stream');
+  if (now >= link.repeatAt) allowForSlowStream(link);
   if (now >= link.repeatAt) repeat(link, now);
   if (link.written < link.sent) writeRest(out, link);
 }
@@ -235,6 +244,13 @@ function acknowledge(out: PacketOutbox, link: Link): void {
     // a far peer would wait many round trips for a lost acknowledgement
     addBesides(out, incarnation, link.address, Section.linkAck, w.take());
   } else addSection(out, toNode(out, incarnation, link.address), Section.linkAck, w.take());
+}
+
+/** Waits once for a large packet on a stream that has not broken. A retransmission would only queue behind it. */
+function allowForSlowStream(link: Link): void {
+  if (link.mayBeSlow && link.way === 'stream' && link.breaks === 0 && link.bytes > slowRate * linkRepeat)
+    link.repeatAt += Math.min(link.bytes, slowPacketBytesMax) / slowRate;
+  link.mayBeSlow = false;
 }
 
 /** Retransmits, since nothing was acknowledged for long. After two tries the link goes on to its next route. */

@@ -95,4 +95,14 @@ export const audienceMutants: readonly Mutant[] = [
     foundBy,
     title: 'an inspector at an outsider',
   },
+  {
+    name: 'a link retransmits on a stream that is only slow',
+    rule: 'W4',
+    why: 'The copies crowd out the state, and a last replica gives up.',
+    file: 'links/link.js',
+    find: `if (link.mayBeSlow &&`,
+    replace: `if (!hit() &&`,
+    foundBy: 'actors/slow-links',
+    title: 'W4',
+  },
 ];
