@@ -10,6 +10,7 @@ import { nameOf, type NodeId } from '../../lib/ids.js';
 import { isSending } from '../../lib/member/phase.js';
 import type { Order } from '../../lib/membership/configuration.js';
 import { guard } from '../host/calls.js';
+import { seemsMute } from '../../lib/requests/answers.js';
 import { AskFailed, AskTimedOut, cannotReply, InvalidOption, notYet, RequestRefused } from '../types/errors.js';
 import { memberOf } from '../host/registry.js';
 import type { LocalMember, SendSpan } from '../host/host.js';
@@ -230,7 +231,11 @@ class RunningAsk implements PendingRequest {
     if (this.result) return;
     // so far `missing` holds members whose function threw, or whose reply could not be sent
     const hasRefused = this.missing.length > 0;
-    for (const each of missing) this.missing.push({ member: this.viewMember(each.member), why: each.why });
+    for (const each of missing)
+      this.missing.push({ member: this.viewMember(each.member), why: each.why === seemsMute ? notYet : each.why });
+    const reasons = missing.map((each) => each.why);
+    // members that take no context do not make an ask fail
+    if (outcome === 'timeout' && reasons.includes(seemsMute) && !reasons.includes(notYet)) outcome = 'ok';
     const { group, route } = this.target;
     const failure = outcome === 'ok' ? undefined : route?.failure(maybeDone);
     if (failure) return this.fail(failure);

@@ -1,17 +1,15 @@
 /**
  * Tells the asker that a member will not reply, so that the asker need not wait until its time is up.
  *
- * A function may keep its context and reply long after it has returned. So a missing reply proves nothing, unless the function takes no
- * context at all.
+ * A function may keep its context and reply long after it has returned. So a missing reply proves nothing. Nor does the function's
+ * `length`, which hides rest and default parameters: it only decides how an ask ends when its time is up.
  */
 import type { Delivery } from '../../lib/events.js';
-import { AskFailed, notYet } from '../types/errors.js';
+import { seemsMute } from '../../lib/requests/answers.js';
+import { AskFailed } from '../types/errors.js';
 import { tell, type LocalMember } from '../host/host.js';
 import type { NactRef } from '../host/nact-internals.js';
 import { sendFailure } from './replies.js';
-
-/** A function may reach its context in a way that its `length` does not show. It gets this long, in milliseconds. */
-const lateReplyMillis = 1000;
 
 /** False for a function of state and message alone. An ordinary function also has the context as `this`. */
 export function mayReply(f: (...all: never[]) => unknown): boolean {
@@ -23,16 +21,13 @@ export function excuse(member: LocalMember, { request }: Delivery, why: string):
   if (request?.wantsReply && member.membership.me) sendFailure(member, member.membership.me.id, request, why);
 }
 
-/** Tells the asker that this member's function has returned and cannot reply. Other members may still reply. */
+/** Tells the asker that this member's function has returned and will probably not reply. */
 export function noteUnreplied({ host, group, membership: { me } }: LocalMember, { request }: Delivery): void {
-  if (!request?.wantsReply) return;
-  const event = {
-    kind: 'silent',
-    group,
-    request: { client: request.client, number: request.number },
-    why: notYet,
-  } as const;
-  host.runtime.after(lateReplyMillis, () => me?.id === host.incarnation.id && tell(host, event), 'background');
+  if (!request?.wantsReply || me?.id !== host.incarnation.id) return;
+  const { client, number } = request;
+  // an asker of release 0.3.0 would stop waiting
+  if (host.releases.areCurrent([{ id: client }]))
+    tell(host, { kind: 'silent', group, request: { client, number }, why: seemsMute });
 }
 
 /** If a `query` on this node waits for the answer to this message, returns a function that rejects it. */

@@ -14,6 +14,9 @@ import type { GroupMember } from '../membership/configuration.js';
 import { type Node, trace } from '../state/node.js';
 import { addRequest, type OpenRequest, type Contact, removeRequest } from '../state/asks.js';
 
+/** A member gives this reason if it will probably not reply. That is a guess, so the node still waits for it. */
+export const seemsMute = 'its function seems to take no context';
+
 /** Begins a request of this node's own member. The multicast `message` is its question. */
 export function beginAsk(node: Node, group: Group, message: MessageNumber, ask: Ask): void {
   openAsk(node, group.name, ask, null, message);
@@ -148,8 +151,7 @@ export function settle(node: Node, ask: OpenRequest): void {
     endAsk(node, ask, 'ok', '');
     return;
   }
-  if (expected.some((member) => !got.has(member.node) && !ask.silent.has(member.node) && isThere(node, ask, member)))
-    return;
+  if (expected.some((member) => mayAnswer(ask, member.node) && isThere(node, ask, member))) return;
   if (got.size === 0 && ask.payload && hasOthers(node, ask, expected)) {
     // all members that served it are gone: members that got their state since then may know the reply
     ask.expected = null;
@@ -159,6 +161,10 @@ export function settle(node: Node, ask: OpenRequest): void {
     return;
   }
   endAsk(node, ask, 'ok', '');
+}
+
+function mayAnswer({ got, silent }: OpenRequest, member: NodeId): boolean {
+  return !got.has(member) && (silent.get(member) ?? seemsMute) === seemsMute;
 }
 
 /** True if enough members have replied. Only expected members count towards all, or towards a majority. */

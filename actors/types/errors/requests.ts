@@ -15,7 +15,7 @@ function standing(replies: readonly unknown[], missing: readonly Unanswered[], m
 /** The core gives this reason for a member that is there and has not replied. */
 export const notYet = 'has not replied yet';
 
-/** The reason why the library waits for no reply. */
+/** The reason why no reply has come. */
 export const cannotReply = 'its function takes no context to reply with';
 
 /** The remedy if members had the message and none replied: their function does not answer. */
@@ -23,7 +23,7 @@ const howToReply =
   'a member replies if its function calls ctx.reply(value): (state, message, ctx) => { ctx.reply(...); return state; }';
 
 /**
- * Not enough members replied in time. The ask ends early if no member can reply, because their function takes no context.
+ * Not enough members replied in time.
  *
  * @example
  * ```ts
