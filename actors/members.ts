@@ -20,7 +20,7 @@ import { lend } from './member/mutation-guard.js';
 import { beginFlush } from './member/flushes.js';
 import { requestLeave } from './member/lifecycle.js';
 import { answerReads, traceLeasedRead } from './member/reads.js';
-import { hold, holdMulticast, mustWait, ownCaller, ownHeld, whyHeld } from './messages/backpressure.js';
+import { hold, holdMulticast, isBehindHeld, mustWait, ownCaller, whyHeld } from './messages/backpressure.js';
 import { keyedBehind, type KeyedRef, outsideOf } from './messages/references.js';
 import { multicastFromOutside, type OutsideGroup } from './messages/requesting.js';
 import { send, sendMarker } from './messages/sending.js';
@@ -156,7 +156,7 @@ export function readMember<State, Result>(
     };
     const waiter: Waiter = {
       mark: markSent(outbox),
-      isHeld: ownHeld(member) > 0,
+      isHeld: isBehindHeld(member),
       outbox,
       marker,
       enqueued: member.mailbox.enqueued,
@@ -170,7 +170,12 @@ export function readMember<State, Result>(
         waiter.isHeld = false;
         waiter.mark = markSent(waiter.outbox);
       };
-      hold(member, ownCaller, { bytes: 0, run: release, fail: reject });
+      const fail = (error: Error): void => {
+        // all held reads fail together
+        member.waiters = member.waiters.filter(({ isHeld }) => !isHeld);
+        reject(error);
+      };
+      hold(member, ownCaller, { bytes: 0, run: release, fail, expire: fail });
     }
     member.waiters = grown(member.waiters, waiter);
     if (member.batch !== 'running') answerReads(member);
@@ -225,15 +230,20 @@ export function flush(ref: GroupRef<never>): Promise<void> {
   const done = unwatched();
   const refused = guard(host, group, 'a flush', done.reject) ?? endOf(member);
   if (refused) return Promise.reject(refused);
+  let hasFailed = false;
+  const fail = (error: Error): void => {
+    hasFailed = true;
+    done.reject(error);
+  };
   const run = (): void => {
-    const token = beginFlush(member, done);
+    const token = hasFailed ? undefined : beginFlush(member, done);
     if (token === undefined) return;
     const event = { kind: 'flush', group, token } as const;
     // a member that is not in its group yet holds events back: the flush keeps its place behind them
     if (isSending(member) || isLeaving(member)) tell(host, event);
     else member.held.push(event);
   };
-  if (ownHeld(member) > 0) hold(member, ownCaller, { bytes: 0, run, fail: done.reject });
+  if (isBehindHeld(member)) hold(member, ownCaller, { bytes: 0, run, fail, expire: fail });
   else run();
   return done.promise;
 }

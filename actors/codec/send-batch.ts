@@ -46,7 +46,12 @@ export const probeAnswers = { backlogged: 'its sends pile up', free: 'its sends 
  * The first byte of a leaving node's probe: does a replica stay, or how many sends has the target applied? The latter goes
  * on with the source's name and founding, as text. A probe without a body asks whether sends pile up.
  */
-export const ProbeQuestion = { stays: 1, applied: 2 } as const;
+export const ProbeQuestion = {
+  stays: 1,
+  applied: 2,
+  /** Admit my requests up to the number that follows, in decimal. */
+  urgent: 3,
+} as const;
 
 /** A batch that has been read. */
 export interface SendBatch {

@@ -102,6 +102,9 @@ export interface HeldCall {
   readonly bytes: number;
   /** The client's number, if it is a request. */
   readonly number?: number;
+  readonly isDispatch?: boolean | undefined;
+  /** Ends the wait of a caller that has no timeout. The call keeps its place. */
+  readonly expire?: ((error: Error) => void) | undefined;
   readonly run: () => void;
   readonly fail: (error: Error) => void;
 }
@@ -111,6 +114,10 @@ export interface Gate {
   /** By caller. */
   readonly lanes: Map<string, Queue<HeldCall>>;
   ownBytes: number;
+  /** The number of calls through the member's own ref that have gone out. */
+  admitted: number;
+  /** True while a timer watches that number. */
+  isWatched?: boolean;
   /** So many calls go next, once the multicasts of `outbox` before `mark` are applied. */
   window: number;
   outbox: Outbox;

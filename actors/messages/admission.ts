@@ -20,8 +20,8 @@ import { tell, type RequestAdmission, type LocalMember, type RequestItem } from 
 import { isShut } from '../host/shard-route.js';
 import { bodyOf, kindBatch, kindOf, kindProbe } from '../codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../codec/send-batch.js';
-import { isBacklogged, isSource } from '../host/hidden-state.js';
-import { hold, mustWait, returnRequests } from './backpressure.js';
+import { isSource } from '../host/hidden-state.js';
+import { admitUrgent, hold, isCongested, mustWait, returnRequests } from './backpressure.js';
 import { AdmittedBatch, judgeBatch, passOnBatch } from './batch-admission.js';
 import { textOf } from '../host/logging.js';
 import { decodeRequest } from './payload.js';
@@ -127,10 +127,14 @@ function answerProbe(member: LocalMember, client: RequestItem['request']['client
     group,
     membership: { hidden },
   } = member;
-  if (body.length === 0) return probeAnswers[isBacklogged(hidden) ? 'backlogged' : 'free'];
+  if (body.length === 0) return probeAnswers[isCongested(member) ? 'backlogged' : 'free'];
   if (body[0] === ProbeQuestion.stays)
     return isSettled(member) && !host.isFinishing ? probeAnswers.stays : new Later(contactLeft);
   const text = Buffer.from(body).toString('utf8', 1);
+  if (body[0] === ProbeQuestion.urgent) {
+    admitUrgent(member, client, Number(text));
+    return 'noted';
+  }
   const gap = text.lastIndexOf('\n');
   const counter = hidden?.counters.get(text.slice(0, gap))?.find(({ founding }) => founding === text.slice(gap + 1));
   return objectionTo(host, group, client) ?? String(counter?.last ?? 0);

@@ -9,7 +9,7 @@ import { backlogBytesHigh, backlogHigh } from '../../lib/limits.js';
 import { isSending, isSettled } from '../../lib/member/phase.js';
 import { Queue } from '../../lib/queue.js';
 import { copyOf } from '../codec/pool.js';
-import { applyingMember } from '../host/calls.js';
+import { applyingMember, isInTarget } from '../host/calls.js';
 import type { Gate, HeldCall } from '../host/effect-state.js';
 import { isBacklogged, isSource } from '../host/hidden-state.js';
 import type { LocalMember } from '../host/host.js';
@@ -28,18 +28,27 @@ export const ownCaller = '';
 const paceMillis = 25;
 const pacedGrowth = 1.2;
 
+/** Callers without a timeout are told if their queue stands still for this long, in milliseconds. */
+const stallMillis = 60_000;
+
 /** Why the group's callers have to wait; undefined if they need not. */
-export function whyHeld({ membership: { hidden, failed, heldBy }, host }: LocalMember): string | undefined {
+export function whyHeld(member: LocalMember): string | undefined {
+  const { heldBy } = member.membership;
   if (heldBy !== undefined) return `the sends of '${heldBy}', further down the chain, pile up`;
-  if (!hidden || !isBacklogged(hidden)) return undefined;
+  return isCongested(member) ? 'its targets have not confirmed its sends' : undefined;
+}
+
+/** True if the group's own sends hold back callers, here and up the chain. */
+export function isCongested({ membership: { hidden, failed }, host }: LocalMember): boolean {
+  if (!hidden || !isBacklogged(hidden)) return false;
   let [count, bytes] = [0, 0];
   for (const [target, logs] of hidden.outboxes) {
     // the callers may be the ones who spawn the target later, so they go on until a message fails
     if (logs[0]?.confirmed === 0 && !host.domain.value?.groups.has(target) && !failed?.messages.size) continue;
     for (const log of logs) [count, bytes] = [count + log.count, bytes + log.weight];
-    if (count >= backlogHigh || bytes >= backlogBytesHigh) return 'its targets have not confirmed its sends';
+    if (count >= backlogHigh || bytes >= backlogBytesHigh) return true;
   }
-  return undefined;
+  return false;
 }
 
 /** True if a new call has to wait. So has the rest of a large burst: the queue of multicasts could not stop it. */
@@ -47,25 +56,64 @@ export function mustWait(member: LocalMember): boolean {
   const { gate, membership, outbox } = member;
   if (!gate && !isSource(membership.hidden)) return false;
   const isBusy = gate !== undefined || queuedBytes(outbox) >= backlogBytesHigh || whyHeld(member) !== undefined;
-  return isBusy && applyingMember() !== member;
+  return isBusy && applyingMember() !== member && !isInTarget();
+}
+
+/** True if a read or flush has to wait for the held calls of its process. */
+export function isBehindHeld(member: LocalMember): boolean {
+  return ownHeld(member) > 0 && !isInTarget();
 }
 
 /** Puts a call behind those of its caller. */
 export function hold(member: LocalMember, caller: string, call: HeldCall): void {
   const { outbox } = member;
-  const gate: Gate = (member.gate ??= { lanes: new Map(), ownBytes: 0, window: 1, outbox, mark: markSent(outbox) });
+  const gate: Gate = (member.gate ??= {
+    lanes: new Map(),
+    ownBytes: 0,
+    admitted: 0,
+    window: 1,
+    outbox,
+    mark: markSent(outbox),
+  });
   if (member.membership.heldBy !== undefined) gate.pace ??= 'ready';
   const lane = gate.lanes.get(caller) ?? new Queue();
   lane.push(call);
   gate.lanes.set(caller, lane);
   if (caller === ownCaller) gate.ownBytes += call.bytes;
+  if (call.expire && !gate.isWatched) watchStall(member, gate);
+}
+
+/** A target may wait for a held caller in a way that the library cannot see, such as through another actor. */
+function watchStall(member: LocalMember, gate: Gate): void {
+  const lane = gate.lanes.get(ownCaller);
+  gate.isWatched = lane !== undefined;
+  if (!lane) return;
+  const { admitted } = gate;
+  const look = (): void => {
+    if (member.gate !== gate) return;
+    if (gate.admitted === admitted) {
+      const error = new GroupFull(member.group, lane.length, gate.ownBytes);
+      error.message = `'${member.group}' has held its callers back for ${stallMillis} ms: ${whyHeld(member) ?? 'it cannot send'}; see explain(ref)`;
+      for (const call of lane) call.expire?.(error);
+    }
+    watchStall(member, gate);
+  };
+  member.host.runtime.after(stallMillis, look, 'background');
+}
+
+/** Lets a client's requests go up to this number, because the function of a target waits for that one. */
+export function admitUrgent({ gate }: LocalMember, client: string, number: number): void {
+  const lane = gate?.lanes.get(client);
+  if (!gate || !lane) return;
+  while (lane.length > 0 && (lane.first?.number ?? 0) <= number) if (!runFirst(gate, client, lane)) break;
+  if (lane.length === 0) gate.lanes.delete(client);
 }
 
 /** Holds a copy of a message of the member's own caller. Throws as {@link send} does. */
 export function holdMessage(
   member: LocalMember,
   message: unknown,
-  { order, isDispatch }: { readonly order: Order; readonly isDispatch?: boolean },
+  { order, isDispatch, expire }: { readonly order: Order } & Pick<HeldCall, 'isDispatch' | 'expire'>,
   go: (copy: unknown) => void,
   fail: HeldCall['fail'],
 ): void {
@@ -81,7 +129,13 @@ export function holdMessage(
   const renewed = () => (member.membership.structures ? renewedRequest(host, bytes, node) : bytes);
   const run = () => go(codec.decode(renewed()));
   // the message stays in its caller's trace
-  hold(member, ownCaller, { bytes: bytes.length, run: host.tracing ? AsyncResource.bind(run) : run, fail });
+  hold(member, ownCaller, {
+    bytes: bytes.length,
+    run: host.tracing ? AsyncResource.bind(run) : run,
+    fail,
+    isDispatch,
+    expire,
+  });
 }
 
 /** `multicast` for a caller that has to wait. Until it is sent, its receipt has a number that no multicast reaches. */
@@ -91,7 +145,8 @@ export function holdMulticast(member: LocalMember, message: unknown, order: Orde
     receipt.move(member.outbox, send(member, copy, order, uniform));
     member.outbox.receipts.add(receipt.number, receipt);
   };
-  holdMessage(member, message, { order }, go, (error) => receipt.fail(new Failure(false, error.message)));
+  const expire = (error: Error) => receipt.fail(new Failure(true, error.message));
+  holdMessage(member, message, { order, expire }, go, (error) => receipt.fail(new Failure(false, error.message)));
   return receipt;
 }
 
@@ -147,7 +202,9 @@ function runFirst(gate: Gate, caller: string, lane: Queue<HeldCall>): boolean {
     call?.fail(error as Error);
   }
   lane.shift();
-  if (caller === ownCaller) gate.ownBytes -= call?.bytes ?? 0;
+  if (caller !== ownCaller) return true;
+  gate.ownBytes -= call?.bytes ?? 0;
+  gate.admitted += 1;
   return true;
 }
 
@@ -162,15 +219,21 @@ export function returnRequests(member: LocalMember): void {
   if (member.gate?.lanes.size === 0) member.gate = undefined;
 }
 
-/** Called before a member leaves or ends. Its own held calls go out if the group's state outlives it, and else fail. */
+/**
+ * Called before a member leaves or ends. Its own held calls go out. If a backlog of sends ends with this member, only
+ * dispatches do: the other calls fail, because a confirmation would promise their sends.
+ */
 export function endHolding(member: LocalMember, maySend: boolean): void {
   returnRequests(member);
   const { gate, isDurable, membership, group } = member;
   const lane = gate?.lanes.get(ownCaller);
   if (!gate || !lane) return;
   member.gate = undefined;
-  if (maySend && (isDurable || membership.view?.members.length !== 1))
-    while (lane.length > 0) if (!runFirst(gate, ownCaller, lane)) break;
+  const losesSends = !isDurable && membership.view?.members.length === 1 && whyHeld(member) !== undefined;
   const error = new NotAMember(group, 'it has left while a slow target held the call back');
+  while (maySend && lane.length > 0) {
+    if (losesSends && !lane.first?.isDispatch) lane.shift()?.fail(error);
+    else if (!runFirst(gate, ownCaller, lane)) break;
+  }
   for (const call of lane) call.fail(error);
 }

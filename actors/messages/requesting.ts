@@ -9,7 +9,7 @@ import type { OpenRequests } from '../../lib/state/asks.js';
 import type { Wanted } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { parseShardGroup } from '../../lib/shard-names.js';
-import { guard, warnIfRepeated } from '../host/calls.js';
+import { guard, isInTarget, warnIfRepeated } from '../host/calls.js';
 import { deferred, type Deferred } from '../queues/deferred.js';
 import {
   GroupFull,
@@ -23,7 +23,8 @@ import {
 } from '../types/errors.js';
 import { tell, type Host, type SendSpan } from '../host/host.js';
 import type { ShardRoute } from '../host/shard-route.js';
-import { guarded, kindOf } from '../codec/internal.js';
+import { guarded, internal, kindOf, kindProbe } from '../codec/internal.js';
+import { ProbeQuestion } from '../codec/send-batch.js';
 import { renewedRequest } from './payload.js';
 import { printedReceipt, notDurable } from '../queues/own-receipt.js';
 import {
@@ -41,6 +42,9 @@ import { codecOf, isSharded } from '../../lib/wire/capabilities.js';
 
 /** The greatest number of groups that an error message names. */
 const namedMax = 10;
+/** The first and the longest pause of {@link urge}, in milliseconds. */
+const urgeMillisMin = 20;
+const urgeMillisMax = 1000;
 
 /** A group and its codec, as a node of this process addresses it. */
 export interface RequestTarget {
@@ -117,7 +121,29 @@ export function sendRequest(
   pending.codec = outside.codec.name;
   pending.event = { kind: 'request', group, number, payload, replies, until: host.runtime.now() + timeout, renewal };
   tell(host, pending.event);
+  const isAwaited = replies !== 0 || pending instanceof RequestReceipt;
+  if (isAwaited && kindOf(payload) === 0 && isInTarget()) urge(outside, pending, urgeMillisMin);
   return number;
+}
+
+/** Tells the contact not to hold a request back, by probes that name it, until the group has it (rule M11). */
+function urge(outside: OutsideGroup, pending: PendingRequest, pause: number): void {
+  const { host, route } = outside;
+  const look = (): void => {
+    if (pending.phase === 'over' || !pending.event || host.phase !== 'running' || route?.refusal()) return;
+    const { number } = pending.event;
+    const { core, requests } = host.incarnation;
+    if (core?.asks.open.get(number)?.expected) return;
+    const end = () => urge(outside, pending, Math.min(2 * pause, urgeMillisMax));
+    // in a burst, probes would take the room of the program's requests
+    if (2 * requests.open.size > host.options.queueLengthMax && pause < urgeMillisMax) return end();
+    const probe: PendingRequest = { bytes: 0, phase: 'waiting', begin: () => undefined, answer: () => undefined, end };
+    const body = Uint8Array.of(ProbeQuestion.urgent, ...Buffer.from(String(number)));
+    sendRequest(outside, probe, internal(kindProbe, body), 0, outside);
+    // the number holds in this incarnation only
+    probe.event = undefined;
+  };
+  host.runtime.after(pause, look, 'background');
 }
 
 /**

@@ -14,7 +14,8 @@ import { isCount, prefixBytes, unpackHeader } from '../../codec/send-batch.js';
 import { messageAt } from '../../codec/trace-context.js';
 import { decodePart } from '../../codec/values.js';
 import { Marker, noRefs } from '../../codec/wire-format.js';
-import { type BatchCursor, type HiddenState, isBacklogged } from '../../host/hidden-state.js';
+import type { BatchCursor, HiddenState } from '../../host/hidden-state.js';
+import { isCongested } from '../../messages/backpressure.js';
 import { type LocalMember, tell } from '../../host/host.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { PendingTimer, type Timers } from '../../queues/timers.js';
@@ -108,14 +109,16 @@ function openBatch({ counters, cursors }: HiddenState, { payload, from, message,
 }
 
 /** Tells the source's relay how far the group has its sends. The core holds the reply until that is on all disks. */
-export function answerBatch({ host, group, membership: { hidden, me, heldBy } }: LocalMember, item: Delivery): void {
+export function answerBatch(member: LocalMember, item: Delivery): void {
+  const { host, group } = member;
+  const { hidden, me, heldBy } = member.membership;
   const { request } = item;
   if (!request || me?.id !== host.incarnation.id) return;
   const cursor = hidden && cursorAt(hidden, item);
   const last = cursor?.counter.last ?? 0;
   const spans =
     typeof cursor?.origin === 'string' ? spansFrom(cursor.counter.spans, cursor.closing + cursor.offset) : [];
-  const report = [last, isBacklogged(hidden) ? group : heldBy, spans];
+  const report = [last, isCongested(member) ? group : heldBy, spans];
   tell(host, {
     kind: 'reply',
     group,

@@ -1,12 +1,22 @@
 /** Rule M11: a slow target holds back the outside callers of its sources. */
 import test, { type ExecutionContext } from 'ava';
-import { dispatch } from 'nact';
-import { ask, environment, explain, flush, groupRef, leave, multicast, read } from '../../../actors/index.js';
+import { dispatch, stop } from 'nact';
+import {
+  ask,
+  environment,
+  explain,
+  flush,
+  groupRef,
+  leave,
+  leaveDomain,
+  multicast,
+  read,
+} from '../../../actors/index.js';
 import { hostOf } from '../../../actors/host/registry.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import type { TestDomainOptions } from '../../../actors/testkit/index.js';
 import { requestsMax } from '../../../lib/limits.js';
-import { type Ctx, drained, messagesOf, recorder, started, upTo } from './kit.js';
+import { type Ctx, drained, messagesOf, type Recorder, recorder, started, upTo } from './kit.js';
 
 const large = new Uint8Array(3_000_000);
 
@@ -129,4 +139,89 @@ test('M11: keyed calls wait for a target that has gone, and reads do not', async
   t.is(await domain.until(read(domain.node('c').actors, (sum) => sum)), 4);
   recorder(system, 'end');
   await domain.until(delivered);
+});
+
+const callbacks = {
+  reads: (source: Recorder) => read(source, () => 0),
+  flushes: flush,
+  'multicasts to': (source: Recorder) => multicast(source, 'ack').delivered,
+  asks: (source: Recorder) => ask(source, 'ack', { replies: 'one' }),
+};
+
+for (const [how, home] of [
+  ['reads', 'a'],
+  ['flushes', 'a'],
+  ['multicasts to', 'a'],
+  ['asks', 'a'],
+  ['multicasts to', 'b'],
+  ['asks', 'b'],
+] as const) {
+  test(`M11: a target at ${home} ${how} its source at a`, async (t) => {
+    let got = 0;
+    const domain = await started(t, {
+      nodes: 2,
+      spawn(system, node) {
+        const pass = (n: unknown, ctx: Ctx) => (n === 'ack' ? ctx.reply(0) : ctx.send(groupRef(system, 'end'), large));
+        const source: Recorder = node === 'a' ? recorder(system, 'source', pass) : groupRef(system, 'source');
+        const callBack = async () => {
+          await new Promise<void>((resolve) => environment(system).after(200, resolve));
+          await callbacks[how](source);
+          got += 1;
+        };
+        if (node === home) recorder(system, 'end', callBack);
+        return source;
+      },
+    });
+    for (const n of upTo(5)) {
+      dispatch(domain.node('a').actors, n);
+      await domain.advance(20);
+    }
+    t.regex(explain(domain.node('a').actors).waiting.join(), /2 calls are held back/);
+    await domain.advance(4000);
+    t.is(got, 5);
+  });
+}
+
+test('M11: nobody waits for ever behind a target that stands still, and no message is dropped', async (t) => {
+  const { domain, end, first, numbers } = await jammed(t);
+  dispatch(first('b'), 1);
+  const calls = [multicast(first('b'), 2).delivered, read(first('b'), () => t.fail()), flush(first('b'))];
+  const errors: unknown[] = [];
+  for (const call of calls) call.catch((error: unknown) => errors.push(error));
+  await domain.advance(61_000);
+  end.isSlow = false;
+  t.like(errors, [{ mayHaveBeenDelivered: true }, { name: 'GroupFull' }, { name: 'GroupFull' }]);
+  t.deepEqual(await numbers('b'), [1, 2]);
+});
+
+for (const [how, end] of Object.entries({ leave, stop, leaveDomain })) {
+  test(`M11: the last member applies its held dispatches at ${how}`, async (t) => {
+    let applied = 0;
+    const domain = await started(t, { nodes: 1, spawn: (system) => recorder(system, 'end') });
+    const { system, actors } = domain.node('a');
+    const source = recorder(system, 'source', (_, ctx) => ctx.send(actors, ++applied));
+    await domain.until(multicast(source, 0).delivered);
+    for (const _ of upTo(6)) dispatch(source, large);
+    void end(source);
+    await domain.advance(2000);
+    t.is(applied, 7);
+  });
+}
+
+test('M11: a chain goes on while its end has not been spawned', async (t) => {
+  const domain = await started(t, {
+    nodes: 1,
+    spawn(system) {
+      const second = recorder(system, 'second', (_, ctx) => ctx.send(groupRef(system, 'end'), large));
+      return recorder(system, 'first', (n, ctx) => ctx.send(second, n));
+    },
+  });
+  const { system, actors } = domain.node('a');
+  for (const n of upTo(6)) {
+    await domain.until(multicast(actors, n).delivered);
+    await domain.advance(100);
+  }
+  const end = recorder(system, 'end');
+  await domain.advance(2000);
+  t.is((await messagesOf(domain, end)).length, 6);
 });
