@@ -30,9 +30,14 @@ export function leaveGroup(node: Node, group: Group, abort: boolean): void {
   node.dirty.add(group);
 }
 
+/** True if a member gets no state until a missing disk or node is back. A leave does not wait for that. */
+export function waitsForAbsent(node: Node, group: Group): boolean {
+  return Boolean(group.durability?.obstacle ?? restartWait(node.membership) ?? holderWait(node, group));
+}
+
 /** True if a leaving member has sent everything and no joiner waits for its state. */
 function isDrained(node: Node, group: Group): boolean {
-  if (group.durability?.obstacle || restartWait(node.membership) || holderWait(node, group)) return true;
+  if (waitsForAbsent(node, group)) return true;
   if (!group.current) return group.queue.length === 0 || group.leaving === 'aborting' || !mayGetIn(node);
   // this member has sent nothing, and takes in no state any more with which it could send
   if (group.leaving === 'aborting' && group.replica.kind !== 'present') return !group.wedged;

@@ -1,4 +1,5 @@
 /** Lets a node that leaves its domain wait for the sends of its groups: it may have their last replica. */
+import { waitsForAbsent } from '../../../lib/group/leaving.js';
 import { isJoined, isSettled } from '../../../lib/member/phase.js';
 import { internal, kindProbe } from '../../codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../../codec/send-batch.js';
@@ -50,7 +51,9 @@ export function untilConfirmed(member: LocalMember, stepped: () => void): Promis
   let last: number | undefined;
   const isDone = (): boolean => {
     if (member.membership !== membership || !isJoined(member) || host.phase !== 'running') return true;
-    if (host.incarnation.core?.quorate !== true) return true;
+    const { core } = host.incarnation;
+    const group = core?.groups.get(member.group);
+    if (core?.quorate !== true || (group && waitsForAbsent(core, group))) return true;
     const { done = false, value } = stages.next();
     if (last !== undefined && (value ?? 0) < last) stepped();
     last = value;
