@@ -43,14 +43,18 @@ export function excuseForWait({ world, kills, wasHasty }: Past, majority: readon
   const { voters, hasFolders } = world.options;
   const nodes = majority.flatMap(({ process }) => process?.node.membership ?? []);
   const [config] = nodes.flatMap((m) => knownConfig(m) ?? []).sort((a, b) => b.number - a.number);
-  if (majority.length === voters || config === undefined) return null;
+  if (majority.length === voters) return null;
+  const mayLackVotes = kills > 0 && !hasFolders;
+  // none has a vote left, and they hear a node that they cannot ask
+  if (config === undefined)
+    return mayLackVotes && nodes.every((m) => m.discoveredDomains.size > 0) ? excuses.votes : null;
   const isAway = ({ address }: { address: string }): boolean => majority.every(({ index }) => names[index] !== address);
   // a crash, or a fault in the middle of a change, may leave the latest state at one machine
   if (haveQuorum(majority)) return (kills > 0 || wasHasty) && holdersOf(config).some(isAway) ? excuses.holders : null;
   const seats = seatsOf(config);
   const kept = nodes.filter((m) => presenceOf(m, config).incarnations.length > 0).length;
   const isContinuing = nodes.some(({ isWritten, complete }) => isWritten && !complete);
-  if (kills > 0 && !hasFolders && (kept < majorityOf(voters) || isContinuing)) return excuses.votes;
+  if (mayLackVotes && (kept < majorityOf(voters) || isContinuing)) return excuses.votes;
   const lacksHalf = 2 * kept < seats.length || (2 * kept === seats.length && isAway(seats[0]!));
   return seats.length < voters && lacksHalf ? excuses.unseated : null;
 }
