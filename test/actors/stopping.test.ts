@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import test from 'ava';
 import { dispatch, spawn, stop, type Ref } from 'nact';
+import { lastValueFrom } from 'rxjs';
 import {
   leave,
   leaveDomain,
@@ -151,7 +152,7 @@ test.serial('an excluded node with rejoin: false stays out, and says so', async 
   await Promise.all(refs.map((ref) => viewOf(ref, 3)));
   isolated = 'memory:3';
   await viewOf(refs[0] as GroupRef<number>, 2);
-  const ends = first(status(refs[2] as GroupRef<number>), (value) => value === 'excluded');
+  const ends = lastValueFrom(status(refs[2] as GroupRef<number>));
   isolated = '';
   t.is(await ends, 'excluded');
   await t.throwsAsync(read(refs[2] as GroupRef<never>, (state) => state));

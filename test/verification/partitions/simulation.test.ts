@@ -1,9 +1,12 @@
 /** A short form of `npm run verify -- cuts`. */
+import { readFileSync } from 'node:fs';
+import { brotliDecompressSync } from 'node:zlib';
 import test from 'ava';
 import { check } from '../../../lib/trace/check.js';
+import type { Traced } from '../../../lib/trace/format.js';
 import { play, storyOf } from './run.js';
 
-for (const seed of [14, 6020]) {
+for (const seed of [14, 6020, 20161573]) {
   test.serial(`npm run verify -- cuts --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed);
     t.is(violation, undefined);
@@ -15,10 +18,11 @@ test.serial('a seed of partitions gives the same run again', async (t) => {
   t.deepEqual(storyOf((await play(22)).world), storyOf((await play(22)).world));
 });
 
-test.serial('a request that was repeated in one component may be answered at another, but at none twice', async (t) => {
-  const { world, violation } = await play(20161573);
-  t.is(violation, undefined);
-  const { trace } = world.domain;
+test.serial('a request that was repeated in one component may be answered at another, but at none twice', (t) => {
+  // a rare moment: the trace of seed 20161573 in release 0.3.0
+  const file = new URL('../../../../test/verification/partitions/answered-at-two-sides.json.br', import.meta.url);
+  const trace = JSON.parse(brotliDecompressSync(readFileSync(file)).toString()) as Traced[];
+  t.deepEqual(check(trace).violations, []);
   t.true(trace.some((one) => one.e === 'deliver' && one.repeated === true && one.side !== undefined));
   const answers = trace.filter((one) => one.e === 'answered' && one.p === 'f#6' && one.r === 'e#5:1');
   t.is(new Set(answers.map(({ side: component }) => component)).size, 2);
