@@ -300,6 +300,8 @@ export function asAdvised(random: SimulationRandom, plan: Plan): Plan {
       ...some(random, ['crash of all but one'] as const, 0.2),
     ],
     isCutAtBoot: chance(random, 0.3),
+    // a bare majority listens before its groups form, and faults that always come sooner would meet no view
+    calm: plan.calm + (chance(random, 0.7) ? 4 * world.node.timeout : 0),
     duration: 2 * plan.duration,
     forced: null,
   };
