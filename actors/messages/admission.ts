@@ -96,10 +96,10 @@ function judge(member: LocalMember, { previous, request, payload, incarnation }:
   if (incarnation !== host.incarnation || !isJoined(member)) return new Later(contactLeft);
   if (isShut(member)) return new Later('its contact does not hold the shard');
   const { client } = request;
-  if (admissionOf(member).isClosed && client !== incarnation.id) return new Later(contactLeft);
+  const kind = kindOf(payload);
+  if (admissionOf(member).isClosed && client !== incarnation.id && kind !== kindProbe) return new Later(contactLeft);
   if (previous > (admissionOf(member).handled.get(client) ?? 0))
     return new Later('an earlier request has to be let in first');
-  const kind = kindOf(payload);
   if (kind === kindProbe) return answerProbe(member, client, bodyOf(payload));
   // clients must not send internal messages
   if (payload.length === 0 || (kind !== 0 && kind !== kindBatch)) return 'it is not a message';
@@ -128,8 +128,11 @@ function answerProbe(member: LocalMember, client: RequestItem['request']['client
     membership: { hidden },
   } = member;
   if (body.length === 0) return probeAnswers[isCongested(member) ? 'backlogged' : 'free'];
-  if (body[0] === ProbeQuestion.stays)
-    return isSettled(member) && !host.isFinishing ? probeAnswers.stays : new Later(contactLeft);
+  if (body[0] === ProbeQuestion.stays) {
+    if (isSettled(member) && !host.isFinishing) return probeAnswers.stays;
+    // the asker tries another contact than itself; a probe that all put off would hold up its later requests
+    return client === host.incarnation.id ? new Later(contactLeft) : contactLeft;
+  }
   const text = Buffer.from(body).toString('utf8', 1);
   if (body[0] === ProbeQuestion.urgent) {
     admitUrgent(member, client, Number(text));

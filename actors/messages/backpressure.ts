@@ -102,9 +102,10 @@ function watchStall(member: LocalMember, gate: Gate): void {
 }
 
 /** Lets a client's requests go up to this number, because the function of a target waits for that one. */
-export function admitUrgent({ gate }: LocalMember, client: string, number: number): void {
+export function admitUrgent(member: LocalMember, client: string, number: number): void {
+  const { gate } = member;
   const lane = gate?.lanes.get(client);
-  if (!gate || !lane) return;
+  if (!gate || !lane || !canAdmit(member)) return;
   while (lane.length > 0 && (lane.first?.number ?? 0) <= number) if (!runFirst(gate, client, lane)) break;
   if (lane.length === 0) gate.lanes.delete(client);
 }
@@ -162,7 +163,7 @@ export function ownHeld({ gate }: LocalMember): number {
  * is a slow start: the window grows each time the member has applied the last one without a backlog.
  */
 export function admitHeld(member: LocalMember, gate: Gate): void {
-  if (!isSettled(member) || !isSending(member) || member.host.incarnation.core?.quorate === false) return;
+  if (!canAdmit(member)) return;
   if (isShut(member)) return returnRequests(member);
   if (member.membership.heldBy !== undefined) gate.pace ??= 'ready';
   if (whyHeld(member) !== undefined) return void (gate.window = 1);
@@ -179,6 +180,11 @@ export function admitHeld(member: LocalMember, gate: Gate): void {
   Object.assign(gate, { outbox, mark: markSent(outbox), window });
   if (gate.lanes.size === 0) member.gate = undefined;
   else if (gate.pace) pause(member, gate);
+}
+
+/** False while a held call would fail for a reason that passes. */
+function canAdmit(member: LocalMember): boolean {
+  return isSettled(member) && isSending(member) && member.host.incarnation.core?.quorate !== false;
 }
 
 function pause(member: LocalMember, gate: Gate): void {
