@@ -224,7 +224,9 @@ export function join(m: Control, phase: Joining, now: Millis, out: Outputs): voi
     end(m, { kind: 'restart', why: `the domain that this node was joining fell silent` }, out);
     return;
   }
-  if (phase.offers > 0 && now >= m.detector.offeredAt + 2 * m.options.timeout && hearsOnlyForming(m)) {
+  const isInVain = phase.offers > 0 && now >= m.detector.offeredAt + 2 * m.options.timeout;
+  // the next incarnation of a node that knows the configuration would wait for the same domain (J13)
+  if (isInVain && !m.recovered?.config && hearsOnlyForming(m)) {
     end(m, { kind: 'restart', why: 'the domain that this node was joining has no majority, and does not answer' }, out);
     return;
   }

@@ -133,6 +133,10 @@ function onPresent(m: Control, message: ControlMessageOf<'present'>, now: Millis
   if (!recovered || config?.id !== message.domain || isQuorate(m) || fetchIfBehind(m, message, now, out)) return;
   if (message.number !== config.number || recovered.present.size > nodesMax) return;
   if (message.accepted !== null && message.accepted.configChange.number !== message.number + 1) return;
+  // two incarnations of one process are one voter
+  for (const [id, { who }] of recovered.present)
+    if (who.address === message.who.address && who.incarnation !== message.who.incarnation)
+      recovered.present.delete(id);
   recovered.present.set(wayTo(message.who).id, { ...message, at: now });
   m.instance.round = Math.max(m.instance.round, message.promised.round);
   wake(m, now);

@@ -143,3 +143,7 @@ test.serial('a seed of the simulation of one history gives the same facts each t
   t.deepEqual(one.world.facts, other.world.facts);
   t.true(only(one.world.facts, 'ended').length > 0);
 });
+
+test('voters that wait for a domain without groups keep their incarnations, and say the same', async (t) => {
+  t.deepEqual((await play(17_985_139_670_034, { setup: 'voters' })).problems, []);
+});
