@@ -34,7 +34,7 @@ export class Majority {
       this.#lastWrite((holders) => holders.some((one) => this.#isHere(one))) <=
       since + this.conditions.setup.notice
     ) {
-      if (!hasVoters && this.#mayBeOutvoted(group)) return excuses.noVoters;
+      if (!hasVoters && this.#mayBeOutvoted()) return excuses.noVoters;
       if (hasVoters && this.#lacksVotes()) return this.#whyNoVotes();
       if (hasVoters && this.#lacksVotes(this.#replaced())) return excuses.replaced;
     }
@@ -121,12 +121,12 @@ export class Majority {
   }
 
   /** Without voters: true if the nodes that are missing may be half of what the domain has shrunk to. */
-  #mayBeOutvoted(group: Group): boolean {
+  #mayBeOutvoted(): boolean {
     const { conditions, at } = this;
     const lastWriteOf = (one: Incarnation): number => this.#lastWrite((holders) => holders.includes(one));
     // of two histories, the one that has been without a quorum for longer may win
     const times = this.#memories.map(lastWriteOf).filter((time) => time > -Infinity);
-    const areTwo = new Amnesia(group, conditions).touches(at, at);
+    const areTwo = this.groups.some((group) => new Amnesia(group, conditions).touches(at, at));
     const since = Math.min(
       this.#lastWrite(() => true),
       ...(areTwo ? times : []),
