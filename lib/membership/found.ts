@@ -6,7 +6,7 @@
  *
  * @example
  * ```ts
- * // Only a machine that answers for it says that a node is gone: silence may be a cut cable.
+ * // A refusal hints that a node is gone, though a firewall may send one too. Silence may be a cut cable.
  * const isGone = async (transport: Transport, address: string) => {
  *   const found: Found = await transport.probe(address);
  *   return found === 'nobody';

@@ -73,8 +73,11 @@ export function onDeath(m: Control, id: NodeId, now: Millis): void {
 
 function tell(m: Control, config: Config, to: Profile, about: readonly Seat[], out: Outputs): void {
   if (about.length === 0 || confirmsDeaths(config) || !readsFates(to)) return;
-  const fates = about.slice(-fatesPerMessageMax).map(({ id }) => ({ id, ...fateOf(m, config, id) }));
-  unicast(wayTo(to), { kind: 'fates', domain: config.id, who: callerOf(m), fates }, out);
+  const fates = about
+    .map(({ id }) => ({ id, ...fateOf(m, config, id) }))
+    .filter((fate) => fate.hasEnded || fate.process !== '')
+    .slice(-fatesPerMessageMax);
+  if (fates.length > 0) unicast(wayTo(to), { kind: 'fates', domain: config.id, who: callerOf(m), fates }, out);
 }
 
 /** Takes in what another node knows of missing ones. */

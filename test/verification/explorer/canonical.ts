@@ -73,6 +73,8 @@ const ignored: ReadonlySet<string> = new Set([
     'awakeAt',
     'judgeFrom',
     'confirmAt',
+    // no process has a successor here, and a confirmed death is in the table of peers too
+    'fates',
     'stillAt',
     'lostAfter',
     'soughtAt',

@@ -2,7 +2,6 @@
  * One run: a seed's plan is played in a world of its own, then the world heals, and what was promised is checked: safety
  * over the whole trace, the traces of the dead included, liveness within a bounded simulated time.
  */
-import { holdersOf } from '../../../lib/membership/roster.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import type { Excused } from '../excusing/tally.js';
 import { excuses } from './excuses.js';
@@ -224,9 +223,7 @@ function traceGauges(world: World): void {
 
 /** QUIET: after a while of nothing to do there is nothing on the wire but heartbeats, or the polls that replace them. */
 function listen(world: World): void {
-  // for ten timeouts after a change, the proposer tells the others which holders to ask their systems about
-  const hasHolders = living(world).some(({ node }) => holdersOf(node?.domain ?? null).length > 0);
-  runUntil(world, world.now + calmBeforeSilence + (hasHolders ? 10 * world.options.node.timeout : 0));
+  runUntil(world, world.now + calmBeforeSilence);
   const heard = new Map<string, number>();
   const listener = (_process: unknown, bytes: Uint8Array): void => {
     for (const kind of world.core.describePacket(bytes)) heard.set(kind, (heard.get(kind) ?? 0) + 1);
