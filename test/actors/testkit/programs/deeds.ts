@@ -145,7 +145,7 @@ function goAway(stage: Stage, incarnation: Incarnation): void {
     leaving.delete(incarnation);
     const wasCut = cuts.length > 0 || stage.cuts !== cuts;
     // a node that is cut off cannot pass its dispatches on, and says so
-    const warning = new RegExp(` ${incarnation.name} warn .*(without the consent|failed: left the domain)`);
+    const warning = new RegExp(` ${incarnation.name} warn .*(without the consent|multicasts .* failed: )`);
     if (wasCut && domain.log.slice(logged).some((line) => warning.test(line))) ledger.interrupt(incarnation);
     else ledger.bequeath(incarnation, successors(), domain.now);
   });
