@@ -544,8 +544,10 @@ const summaries: Target = {
   words: wordsOf('null', '[]', '{}', '1e999', '"__proto__"', '"toString":', '-1', '""'),
   seeds: () => [text.encode('[["g",[{"title":"T","columns":["a","b"],"rows":[["x",1]],"total":3}]]]')],
   run(input) {
-    const written = JSON.stringify([...readSummaries(untext.decode(input))]);
-    deepStrictEqual(JSON.stringify([...readSummaries(written)]), written);
+    const rewrite = (json: string): string =>
+      JSON.stringify([...readSummaries(json)].map(([group, { tables, pending }]) => [group, tables, pending]));
+    const written = rewrite(untext.decode(input));
+    deepStrictEqual(rewrite(written), written);
   },
 };
 
