@@ -24,7 +24,7 @@ function search(words: string, checker: Checker): { start: Start; task: Task; fo
 }
 
 for (const [words, states] of [
-  ['--joins 0 --multicasts total', 50],
+  ['--joins 0 --members 3 --multicasts total', 500],
   ['--nodes 2 --joins 0 --multicasts total,fifo --kind plain', 200],
   ['--joins 0 --multicasts fifo --crashes 1', 1000],
   ['--nodes 2 --members 1 --joins 1 --multicasts causal --crashes 1', 500],
