@@ -254,7 +254,8 @@ test('J14: across machines, an excluded node waits although all nodes that it kn
   site.start('d');
   await site.write('d', 'second');
   await site.stop('ab');
-  site.split('abc', 'ad');
+  site.split('abc', 'd');
+  site.start('ab');
   t.false(await site.confirms('c'));
   t.deepEqual(await site.settle('c'), ['first', 'second']);
 });

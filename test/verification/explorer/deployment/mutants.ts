@@ -12,7 +12,7 @@ export const sought: Readonly<Record<string, string>> = {
   'groups form before a majority of the voters is there': '--faults 0',
   'a quorum need not be a majority of the stated number': '--faults 1',
   'restarted voters never found anew': '--whole-boot --faults 2',
-  'any majority that is here bootstraps anew': '--whole-boot --faults 4 --crashes 1',
+  'any majority that is here recovers the domain': '--whole-boot --faults 4 --crashes 1',
   'a new incarnation forgets the votes of the last': '--whole-boot --faults 2 --crashes 0',
   'a group does not wait for its holders': '--whole-boot --faults 1 --hasty 1',
   'a group resumes from the earliest copy': '--whole-boot --faults 3',
