@@ -187,9 +187,9 @@ function check() {
 function checkSources() {
   const clone = path.join(project, 'clone');
   must('git clone', 'git', ['clone', '--quiet', root, clone]);
-  // `npm run` passes on this repository's .npmrc, and a user's project has npm's default
-  const asUser = '--ignore-scripts=false';
-  const install = ['install', '--prefer-offline', '--install-links', '--no-audit', '--no-fund', asUser];
+  // `npm run` passes on this repository's .npmrc, and a user's project has npm's defaults
+  const asUser = ['--ignore-scripts=false', '--loglevel=error'];
+  const install = ['install', '--prefer-offline', '--install-links', '--no-audit', '--no-fund', ...asUser];
   const bare = run('npm', [...install, clone]);
   if (bare.ok || !/npm ci && npm run build/.test(bare.text))
     throw new Error(`a folder that was not built:\n${bare.text}`);
