@@ -29,13 +29,17 @@ export function sizeOf(value: object): number {
   return ArrayBuffer.isView(value) ? value.byteLength / 64 : 0;
 }
 
-/** Undefined for values that are not examined, such as refs. */
+/** Undefined for values that are not examined, such as refs and objects with a getter that throws. */
 export function contentsOf(value: object): Contents | undefined {
   const isFrozen = Object.isFrozen(value);
-  if (Array.isArray(value)) return { keys: undefined, values: value.slice() as unknown[], isFrozen };
-  if (isPlain(value)) {
-    const keys = Object.keys(value);
-    return { keys, values: keys.map((key) => value[key]), isFrozen };
+  try {
+    if (Array.isArray(value)) return { keys: undefined, values: value.slice() as unknown[], isFrozen };
+    if (isPlain(value)) {
+      const keys = Object.keys(value);
+      return { keys, values: keys.map((key) => value[key]), isFrozen };
+    }
+  } catch {
+    return undefined;
   }
   if (types.isMap(value)) return { keys: [...value.keys()], values: [...value.values()], isFrozen: false };
   if (types.isSet(value)) return { keys: undefined, values: [...value], isFrozen: false };

@@ -144,26 +144,30 @@ function located<T>(value: unknown, name: string, refs: RefCodec, write: () => T
   try {
     return write();
   } catch (error) {
-    throw error instanceof NotEncodable ? unsendable(value, name, refs) : error;
+    throw unsendable(value, name, refs, error instanceof NotEncodable ? undefined : String(error));
   }
 }
 
-/** An estimate of the bytes that a value takes. Stops counting above `most`, and at a cycle. */
+/** An estimate of the bytes that a value takes. Stops counting above `most`, at a cycle and at a getter that throws. */
 export function sizeOf(value: unknown, most: number, depth = 0): number {
   if (typeof value === 'string') return 4 + value.length;
   if (typeof value !== 'object' || value === null) return 8;
   if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer) return 8 + value.byteLength;
   if (depth > depthMax) return Infinity;
   let size = 8;
-  if (Array.isArray(value) || value instanceof Set) {
-    for (const item of value as Iterable<unknown>) if ((size += sizeOf(item, most - size, depth + 1)) > most) break;
-  } else if (value instanceof Map) {
-    for (const [key, item] of value)
-      if ((size += sizeOf(key, most - size, depth + 1) + sizeOf(item, most - size, depth + 1)) > most) break;
-  } else {
-    for (const key in value)
-      if ((size += 4 + key.length + sizeOf((value as Record<string, unknown>)[key], most - size, depth + 1)) > most)
-        break;
+  try {
+    if (Array.isArray(value) || value instanceof Set) {
+      for (const item of value as Iterable<unknown>) if ((size += sizeOf(item, most - size, depth + 1)) > most) break;
+    } else if (value instanceof Map) {
+      for (const [key, item] of value)
+        if ((size += sizeOf(key, most - size, depth + 1) + sizeOf(item, most - size, depth + 1)) > most) break;
+    } else {
+      for (const key in value)
+        if ((size += 4 + key.length + sizeOf((value as Record<string, unknown>)[key], most - size, depth + 1)) > most)
+          break;
+    }
+  } catch {
+    return Infinity;
   }
   return size;
 }

@@ -16,13 +16,13 @@ interface ValueWalk {
   items: number;
 }
 
-/** The error for a value that was refused. */
-export function unsendable(value: unknown, path: string, refs: RefCodec): NotEncodable {
+/** The error for a value that was refused. `otherwise` is the reason if no part of it is to blame. */
+export function unsendable(value: unknown, path: string, refs: RefCodec, otherwise?: string): NotEncodable {
   const walk: ValueWalk = { refs, items: 0 };
   const found = find(value, path, [], walk);
   if (found) return found;
   if (walk.items > itemsMax) return new NotEncodable(path, `it has more than ${itemsMax} items`);
-  return new NotEncodable(path, 'it changes while it is encoded');
+  return new NotEncodable(path, otherwise ?? 'it changes while it is encoded');
 }
 
 function find(value: unknown, path: string, above: readonly unknown[], walk: ValueWalk): NotEncodable | undefined {
@@ -105,8 +105,12 @@ function findInPlain(
     const name = keyed(path, key);
     if (key === '__proto__' || !isWellFormed(key)) return new NotEncodable(name, 'a key that cannot be sent');
     if (!Object.prototype.propertyIsEnumerable.call(value, key)) return new NotEncodable(name, 'it is not enumerable');
-    const found = find(value[key], name, inside, walk);
-    if (found) return found;
+    try {
+      const found = find(value[key], name, inside, walk);
+      if (found) return found;
+    } catch (error) {
+      return new NotEncodable(name, `reading it throws ${String(error)}`);
+    }
   }
   return findSymbol(value, path);
 }
