@@ -227,7 +227,9 @@ export function join(m: Control, phase: Joining, now: Millis, out: Outputs): voi
   const isInVain = phase.offers > 0 && now >= m.detector.offeredAt + 2 * m.options.timeout;
   // the next incarnation of a node that knows the configuration would wait for the same domain (J13)
   if (isInVain && !m.recovered?.config && hearsOnlyForming(m)) {
-    end(m, { kind: 'restart', why: 'the domain that this node was joining has no majority, and does not answer' }, out);
+    const hint = isOversize(m.profile.metadata) ? `; ${shortenMetadata}` : '';
+    const why = `the domain that this node was joining has no majority, and does not answer${hint}`;
+    end(m, { kind: 'restart', why }, out);
     return;
   }
   lookAtContact(m, phase, discoveredDomain, now, out);
