@@ -1,20 +1,33 @@
 /** What the runtime knows of sharded actors. The rest is in sharding/, which only their users load. */
+import { ownerOfGroup } from '../../lib/shard-names.js';
 import type { ReadContext, ReadOptions } from '../types/reading.js';
 
 /** The prop that marks a group as a placement, so that no other actor of its name can join it. */
 export const asPlacement = Symbol('placement');
+
+/** Why a donor turns a joiner away for a moment (rule Z8). */
+export const purgesFirst = 'it first drops the keys that cannot be sent';
+
+/** The reason and the remedy if a shard and another group have the same name (rule Z1). */
+export function nameClash(group: string): string {
+  return `'${group}' names both a group and a shard of the sharded actors '${ownerOfGroup(group)}': give one of them another name`;
+}
 
 /** A shard, as the calls of this node and the requests of others meet it. */
 export interface ShardRoute {
   /** The requests that this node has made to the shard, and those of them that have ended. */
   begun: number;
   ended: number;
+  /** The function of the shard's members; undefined once this node's part in it has ended. */
+  readonly f: unknown;
   /** The error for a new call, if the shard cannot serve it. */
   refusal(): Error | undefined;
   /** The error for a call that has failed, if the shard is the cause. */
   failure(maybeDone: boolean): Error | undefined;
   /** True if this node's member of the shard has the state that counts. */
   isOpen(): boolean;
+  /** True if the placement knows of a state of the shard, so that no initial state can replace it. */
+  isRecorded(): boolean;
   /** Makes all replicas drop the keys whose states cannot be sent. False if they cannot. */
   purge(): boolean;
   /** `read` for a keyed actor. */

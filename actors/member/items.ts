@@ -202,7 +202,7 @@ export function apply(
       member.membership.ancestry = undefined;
       sendDispatched(member);
       if (member.merging?.carried.length) return bootstrapWith(member, member.merging);
-      if (item.loud && !member.former?.hadState) {
+      if (item.loud && !member.former?.hadState && !member.host.routes.get(member.group)?.isRecorded()) {
         member.log.error(
           `no member with the state of '${member.group}' is left, if there ever was one; it starts from the initial state`,
         );

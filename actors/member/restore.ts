@@ -9,17 +9,20 @@
 import type { GroupItem, TransferToken } from '../../lib/events.js';
 import { hasState, isCurrent } from '../../lib/member/phase.js';
 import { isVolatile } from '../../lib/membership/roster.js';
+import { parseShardGroup } from '../../lib/shard-names.js';
 import { Feed } from '../codec/feed.js';
 import { isPage } from '../codec/page-mark.js';
 import { snapshotDecoder, StateRefused } from '../codec/snapshot.js';
 import { type LocalMember, tell } from '../host/host.js';
 import type { IncomingTransfer } from '../host/member-stay.js';
-import { NotDecodable, TransferInterrupted } from '../types/errors.js';
+import { nameClash } from '../host/shard-route.js';
+import { GroupRefused, NotDecodable, TransferInterrupted } from '../types/errors.js';
 import type { Earlier } from '../types/props.js';
 import { installState, noteReplica } from './stepping.js';
 import { setAside } from './written.js';
 import { PageReader } from './composing/hidden-pages.js';
 import { traceLoaded, tracePage } from './composing/tracing.js';
+import { watchSnapshot } from './state-checks.js';
 import { takeHead } from './state-head.js';
 
 type StateItem = Extract<GroupItem, { kind: 'state' }>;
@@ -80,6 +83,7 @@ function takeChunk(member: LocalMember, chunk: Uint8Array, last: boolean): Promi
     const values = decoder.push(chunk);
     if (last) decoder.finish();
     if (!member.membership.isRecovering) reportProgress(member, incoming.token, decoder.bytes, last);
+    if (decoder.iterable || last) checkKind(member, incoming.values[0] ?? values[0]);
     if (decoder.iterable) return feed(member, incoming, values, last);
     incoming.values.push(...values);
   } catch (error) {
@@ -89,6 +93,13 @@ function takeChunk(member: LocalMember, chunk: Uint8Array, last: boolean): Promi
     throw error instanceof StateRefused ? new TransferInterrupted(member.group, why) : error;
   }
   return last ? restoreValue(member, incoming.values[0]) : undefined;
+}
+
+/** A shard's settings are those of any group, so only the state shows that two processes mean different things. */
+function checkKind({ host, group, membership }: LocalMember, state: unknown): void {
+  if (membership.isRecovering || !parseShardGroup(group)) return;
+  const isShard = ['history', 'actors', 'timers', 'lastTimer'].every((key) => key in Object(state));
+  if (isShard !== host.routes.has(group)) throw new GroupRefused(group, nameClash(group));
 }
 
 function restoreValue(member: LocalMember, value: unknown): Promise<void> | undefined {
@@ -189,4 +200,5 @@ function setState(member: LocalMember, state: unknown): void {
   // reads must not see a state from a log before it has all messages
   if (member.membership.isRecovering) member.membership.state = state;
   else installState(member, state);
+  watchSnapshot(member);
 }

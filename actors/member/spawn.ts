@@ -13,7 +13,7 @@ import { inside, type NactActor, type NactParent, type NactRef, outside } from '
 import { groupStream } from '../host/observables.js';
 import { checkKeys } from '../host/options.js';
 import { hostOf, logFieldsOf, registerMember } from '../host/registry.js';
-import { asPlacement } from '../host/shard-route.js';
+import { asPlacement, nameClash } from '../host/shard-route.js';
 import { outboxOf } from '../messages/sending.js';
 import { mayReply } from '../messages/unanswered.js';
 import { LateDeferred } from '../queues/deferred.js';
@@ -176,6 +176,9 @@ function spawnGroup(
   }
   if (props.summary !== undefined && typeof props.summary !== 'function')
     throw new InvalidOption(`summary must be a function that returns tables, not ${inspect(props.summary)}`);
+  const reserved = host.routes.get(group)?.f;
+  if (!reserved) host.routes.delete(group);
+  else if (reserved !== f) throw new InvalidOption(nameClash(group));
   const claimed = host.options.groups;
   if (claimed?.includes(group) === false && !host.routes.has(group))
     throw new InvalidOption(`groups({ groups }) says that this node enters only ${claimed.join(', ')}: add '${group}'`);

@@ -4,7 +4,8 @@
  */
 import { isSettled } from '../../lib/member/phase.js';
 import { messageOf } from '../../transport/errors.js';
-import { stateEncoder } from '../codec/snapshot.js';
+import { type SnapshotEncoder, snapshotEncoder, stateEncoder } from '../codec/snapshot.js';
+import { SnapshotWriter } from '../codec/snapshot-writer.js';
 import type { Host, LocalMember } from '../host/host.js';
 
 /** A check begins so long after a change, and encodes one chunk at each step. In milliseconds. */
@@ -40,7 +41,7 @@ export class BackgroundCheck {
     const { host } = this;
     const from = host.runtime.now();
     const wait = (turns.get(host) ?? 0) - from;
-    if (host.phase !== 'running') return;
+    if (host.phase !== 'running') return void this.#steps?.return?.();
     if (wait >= 1) return this.#stepAfter(wait);
     if (!this.#steps) {
       this.#steps = this.begin();
@@ -60,10 +61,25 @@ const checks = new WeakMap<LocalMember, BackgroundCheck>();
 /** What the last check has found wrong with a member's state. */
 export const unsendableStates = new WeakMap<LocalMember['membership'], string>();
 
-/** Called after each batch. A `snapshot` of the user runs only for a joiner, and shards check each key by itself. */
+/** Members whose `snapshot` has had only plain data. It may be costly, so checks call it only when that changes. */
+const untried = new WeakSet<LocalMember>();
+
+/** Called with a member's first state. */
+export function watchSnapshot(member: LocalMember): void {
+  const { behavior, membership, host, group } = member;
+  if (!behavior.snapshot || host.routes.has(group)) return;
+  try {
+    new SnapshotWriter(host.refs).stream(membership.state).next();
+    untried.add(member);
+  } catch {
+    untried.delete(member);
+  }
+}
+
+/** Called after each batch. Shards check each key by itself. */
 export function watchState(member: LocalMember): void {
   const { host, behavior, settings, membership } = member;
-  if (membership.view?.rank !== 0 || behavior.snapshot || settings.kind === 'plain') return;
+  if (membership.view?.rank !== 0 || (behavior.snapshot && !untried.has(member)) || settings.kind === 'plain') return;
   if (member.handOver || host.routes.has(member.group)) return;
   let check = checks.get(member);
   if (!check) checks.set(member, (check = new BackgroundCheck(host, () => checkState(member))));
@@ -71,16 +87,43 @@ export function watchState(member: LocalMember): void {
 }
 
 function* checkState(member: LocalMember): Generator<void, void> {
-  if (!isSettled(member)) return;
-  const { membership, group, host, log } = member;
-  const encoder = stateEncoder(membership.state, host.refs);
-  try {
-    while (!encoder.next().last) yield;
-    unsendableStates.delete(membership);
-  } catch (error) {
-    const why = `nobody can join '${group}' now, so a deploy would lose it: ${messageOf(error)}`;
-    if (!unsendableStates.has(membership))
-      log.error(`${why}. Give the actor a 'snapshot' and a 'restore', or keep plain values`);
-    unsendableStates.set(membership, why);
+  const { membership, group, host, log, behavior } = member;
+  if (!isSettled(member) || (behavior.snapshot && !untried.has(member))) return;
+  let fault = yield* faultIn(() => stateEncoder(membership.state, host.refs));
+  if (fault !== undefined && behavior.snapshot) {
+    // an asynchronous function may be halfway through a change; the end of its batch asks for the next check
+    if (member.batch === 'running' || member.membership !== membership || !isSettled(member)) return;
+    fault = yield* faultIn(() => snapshotEncoder(behavior.snapshot?.(membership.state), host.refs));
+    if (fault === undefined) untried.delete(member);
   }
+  if (fault === undefined) return void unsendableStates.delete(membership);
+  const why = `nobody can join '${group}' now, so a deploy would lose it: ${fault}`;
+  const remedy = behavior.snapshot ? "Mend the actor's 'snapshot'" : "Give the actor a 'snapshot' and a 'restore'";
+  if (!unsendableStates.has(membership)) log.error(`${why}. ${remedy}, or keep plain values`);
+  unsendableStates.set(membership, why);
+}
+
+/** Takes a chunk at each step, and returns why the encoder fails, if it does. */
+function* faultIn(create: () => SnapshotEncoder): Generator<void, string | undefined> {
+  try {
+    const encoder = create();
+    try {
+      while (!(yield* awaited(encoder.next())).last) yield;
+    } finally {
+      encoder.cancel();
+    }
+  } catch (error) {
+    return messageOf(error);
+  }
+  return undefined;
+}
+
+/** `await`, in steps. */
+function* awaited<T>(value: T | Promise<T>): Generator<void, T> {
+  if (!(value instanceof Promise)) return value;
+  const results: PromiseSettledResult<T>[] = [];
+  void Promise.allSettled([value]).then((all) => results.push(...all));
+  while (!results[0]) yield;
+  if (results[0].status === 'rejected') throw results[0].reason;
+  return results[0].value;
 }

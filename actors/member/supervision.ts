@@ -21,6 +21,7 @@ import { isPromise } from '../host/calls.js';
 import type { LocalMember } from '../host/host.js';
 import type { NactActor, NactRef } from '../host/nact-internals.js';
 import { memberOf } from '../host/registry.js';
+import { purgesFirst } from '../host/shard-route.js';
 import type { Taken } from '../queues/mailbox.js';
 import { cancelAll } from './composing/effects.js';
 import { faultLine, items, kindCharsMax, textOf } from './fault-log.js';
@@ -101,7 +102,8 @@ export function keepState(message: unknown, error: unknown, ctx: unknown, child?
     return stopChild;
   }
   if (!hasState(member)) {
-    say('an actor without an onCrash stops, as it threw and has no state');
+    // the holders tell of their purge, and the joiner tries again
+    if (!textOf(error).includes(purgesFirst)) say('an actor without an onCrash stops, as it threw and has no state');
     return stop;
   }
   const isView = item?.kind === 'view';

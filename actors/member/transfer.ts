@@ -28,7 +28,9 @@ import {
 import { type LocalMember, type OutgoingTransfer, tell } from '../host/host.js';
 import { noteOf } from '../host/registry.js';
 import { Budget, nextRound } from '../host/run-loop.js';
+import { purgesFirst } from '../host/shard-route.js';
 import { reportProgress } from './restore.js';
+import { watchSnapshot } from './state-checks.js';
 import { behind, withHeads } from './state-head.js';
 import { withEntry } from '../../lib/lazy-map.js';
 
@@ -95,7 +97,7 @@ function refusing(member: LocalMember, encoder: SnapshotEncoder): SnapshotEncode
 
 /** The last chunk for a joiner that cannot get the state. It holds the reason. */
 function refuse(member: LocalMember, error: unknown): SnapshotChunk {
-  if (member.host.routes.get(member.group)?.purge()) return refusalOf('it first drops the keys that cannot be sent');
+  if (member.host.routes.get(member.group)?.purge()) return refusalOf(purgesFirst);
   const what = `the state of '${member.group}' cannot be sent, so nodes that want to join are turned away: ${String(error)}`;
   noteOf(member, 'error', 'snapshot', what);
   return refusalOf(String(error));
@@ -104,7 +106,7 @@ function refuse(member: LocalMember, error: unknown): SnapshotChunk {
 /** At the bootstrap of a group, logs an error if its initial state cannot be sent, before any node tries to join. */
 export function tryState(member: LocalMember): void {
   const { behavior, membership, host, log, group } = member;
-  if (behavior.snapshot) return;
+  if (behavior.snapshot) return watchSnapshot(member);
   try {
     stateEncoder(membership.state, host.refs).next();
   } catch (error) {

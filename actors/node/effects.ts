@@ -6,8 +6,10 @@ import { groupsLeftMax } from '../../lib/limits.js';
 import { setRecent } from '../../lib/lists.js';
 import type { Effect } from '../../lib/events.js';
 import type { Config } from '../../lib/membership/configuration.js';
+import { placedShard } from '../../lib/membership/shards.js';
 import type { Transport } from '../../transport/transport.js';
 import { type Host, tell } from '../host/host.js';
+import { nameClash } from '../host/shard-route.js';
 import { enqueue } from '../member/group-actor.js';
 import { finish } from '../member/lifecycle.js';
 import { followDomain, receiveRemote } from '../messages/remote.js';
@@ -173,7 +175,8 @@ async function probe(host: Host, transport: Transport, to: string, isKnown?: boo
 function refuse(host: Host, group: string, why: string): void {
   const member = host.members.get(group);
   if (!member) return;
-  const error = new GroupRefused(group, why);
+  const isClash = why.startsWith('the group is ') && placedShard(host.incarnation.core?.domain?.groups, group);
+  const error = new GroupRefused(group, isClash ? nameClash(group) : why);
   host.log.error(error.message, { group });
   setRecent(host.refusals, group, error.message, groupsLeftMax);
   finish(member, error);

@@ -5,6 +5,7 @@ import type { LocalMember } from '../host/host.js';
 import { outside } from '../host/nact-internals.js';
 import { hostOf, memberOf } from '../host/registry.js';
 import { shardGroup } from '../../lib/shard-names.js';
+import { nameClash } from '../host/shard-route.js';
 import { shardedStatuses } from '../host/sharded-status.js';
 import { spawnReplicated } from '../member/spawn.js';
 import { multicast } from '../members.js';
@@ -52,6 +53,10 @@ export function spawnSharded<State, Msg, Answer = unknown>(
   const host = hostOf(parent);
   if (typeof f !== 'function') throw new InvalidOption(`the actors of '${name}' need a function, not ${typeof f}`);
   const settings = settingsOf(host, name, props);
+  for (let number = 0; number < settings.shards; number++) {
+    const group = shardGroup(name, number, settings.shards);
+    if (host.members.has(group) && !host.routes.has(group)) throw new InvalidOption(nameClash(group));
+  }
   // the logs tell of durable shards, so their placement need not wait for a node that is cut off
   const waitForHolders = settings.waitsForHolders && !settings.isDurable;
   const apply: typeof applyToPlacement = (state, message, ctx) => {

@@ -147,3 +147,44 @@ test('a process is neither writable nor ready from a refused spawn until one suc
   t.throws(() => leaveDomain(b, { timeout: -1 }), { message: /timeout must be a number of milliseconds.*-1/ });
   t.throws(() => readiness(undefined as never), { message: /readiness takes a system/ });
 });
+
+const snapshots = {
+  value: (state: unknown) => ({ state }),
+  async *iterable(state: unknown) {
+    yield await Promise.resolve(state);
+  },
+};
+
+for (const [kind, snapshot] of Object.entries(snapshots)) {
+  test(`a snapshot that passes on what cannot be sent is reported soon, also after a hand-over: ${kind}`, async (t) => {
+    const domain = await testDomain({ nodes: 2, spawn: (system) => spawnLast(system, { snapshot, restore: () => 0 }) });
+    t.teardown(() => domain.stop());
+    for (const { name, system, actors } of [...domain.nodes]) {
+      dispatch(actors, 'spoil');
+      await domain.advance(1500);
+      t.regex(readiness(system).reasons.join(), /'last'.*\.page cannot be sent/);
+      dispatch(actors, 1);
+      await domain.advance(1500);
+      t.true(readiness(system).isSafe);
+      await domain.leave(name);
+    }
+  });
+}
+
+for (const [what, initial, message, expected] of [
+  ['stays plain', 0, 1, 0],
+  ['never was plain', new URL('https://shop.example'), 'spoil', 0],
+  ['ceases to be plain', 0, 'spoil', 1],
+] as const) {
+  test(`the checks make ${expected} calls of a sound snapshot whose state ${what}`, async (t) => {
+    let calls = 0;
+    const props = { initialStateFunc: () => initial, snapshot: () => ++calls };
+    const domain = await testDomain({ nodes: 1, spawn: (system) => spawnLast(system, props) });
+    t.teardown(() => domain.stop());
+    for (let n = 0; n < 3; n++) {
+      dispatch(domain.node('a').actors, message);
+      await domain.advance(1500);
+    }
+    t.deepEqual([calls, readiness(domain.node('a').system).reasons], [expected, []]);
+  });
+}

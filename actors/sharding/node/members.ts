@@ -4,11 +4,12 @@ import type { LocalMember } from '../../host/host.js';
 import { outside } from '../../host/nact-internals.js';
 import { changesOf } from '../../host/observables.js';
 import { memberOf } from '../../host/registry.js';
-import { isShut } from '../../host/shard-route.js';
+import { isShut, nameClash } from '../../host/shard-route.js';
 import { keepTime } from '../../member/composing/alarm.js';
 import { relay } from '../../member/composing/relay.js';
 import { beginLeave } from '../../member/lifecycle.js';
 import { spawnReplicated } from '../../member/spawn.js';
+import { GroupRefused } from '../../types/errors.js';
 import { isAssigned, type Slot } from '../placement/state.js';
 import { historyOf, type LocalShard, type Sharding } from './sharding.js';
 
@@ -22,6 +23,7 @@ export function follow(sharding: Sharding, shard: LocalShard, slot: Slot): void 
   const { host, settings } = sharding;
   const { member } = shard;
   const isWanted = isAssigned(slot, host.incarnation.id);
+  if (slot.holders.length > 0) shard.clash = undefined;
   if (!member) {
     if (isWanted && !sharding.isLeaving) spawnWhenDue(sharding, shard, slot);
   } else if (isJoined(member)) {
@@ -71,6 +73,9 @@ function spawnWhenDue(sharding: Sharding, shard: LocalShard, { phase }: Slot): v
     complete() {
       shard.member = shard.flushed = undefined;
       const hasFailed = member.phase.kind === 'gone' && (member.phase.fault ?? '') !== '';
+      const why = nameClash(shard.group);
+      const cause = host.refusals.get(shard.group) ?? host.faults.get(shard.group);
+      shard.clash = cause?.includes(why) ? new GroupRefused(settings.name, why) : undefined;
       // the holders may have dropped a key that kept the shard from being sent
       const triesAgain = hasFailed && !shard.hasFailed && member.membership.view === undefined;
       shard.hasFailed = hasFailed;

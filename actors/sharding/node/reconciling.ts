@@ -9,7 +9,8 @@ import { tell } from '../../host/host.js';
 import { outside } from '../../host/nact-internals.js';
 import { eventsOf } from '../../host/observables.js';
 import type { Timer } from '../../host/runtime.js';
-import { parseShardGroup } from '../../../lib/shard-names.js';
+import { parseShardGroup, shardGroup } from '../../../lib/shard-names.js';
+import { nameClash } from '../../host/shard-route.js';
 import { beginLeave } from '../../member/lifecycle.js';
 import { multicast } from '../../members.js';
 import { storedGroups } from '../../operating/deleting.js';
@@ -141,11 +142,13 @@ function disagreement({ host, settings }: Sharding, { terms, hosts }: PlacementS
   const stored = ofActors(storedGroups(host));
   const others = [terms, ...stored, ...ofActors(host.domain.value?.groups.keys() ?? [])];
   const other = others.find((each) => each && each.shards !== shards);
+  const sign = other ?? stored[0];
+  const orElse = sign && 'shard' in sign ? `. Or ${nameClash(shardGroup(name, sign.shard, sign.shards))}` : '';
   if (other)
-    return `it has ${other.shards} shards, and this process says ${shards}; their number never changes, so say shards: ${other.shards}`;
+    return `it has ${other.shards} shards, and this process says ${shards}; their number never changes, so say shards: ${other.shards}${orElse}`;
   const isStored = terms?.isDurable ?? (stored.length > 0 || isDurable);
   if (isHost && isStored !== isDurable)
-    return `its shards are ${isStored ? 'on disk' : 'in memory'}; say durable: ${String(isStored)}, or take another name`;
+    return `its shards are ${isStored ? 'on disk' : 'in memory'}; say durable: ${String(isStored)}, or take another name${orElse}`;
   return undefined;
 }
 

@@ -33,8 +33,12 @@ export class Route implements ShardRoute {
     private readonly shard: LocalShard,
   ) {}
 
+  get f(): unknown {
+    return this.sharding.end && !this.shard.member ? undefined : this.sharding.f;
+  }
+
   refusal(): Error | undefined {
-    return this.shard.isRefusing ? this.failure(false) : undefined;
+    return this.shard.isRefusing ? this.failure(false) : this.shard.clash;
   }
 
   failure(maybeDone: boolean): Error | undefined {
@@ -56,6 +60,10 @@ export class Route implements ShardRoute {
       // it is wedged, full or leaving; the next transfer tries again
       return false;
     }
+  }
+
+  isRecorded(): boolean {
+    return knownPlacement(this.sharding)?.slots[this.shard.number]?.recorded !== undefined;
   }
 
   /** A state serves calls only in a founding that the placement has on record (rule Z6). */

@@ -53,6 +53,8 @@ export interface LocalShard {
   avoidedUntil: number;
   /** True if its last member has failed. */
   hasFailed?: boolean;
+  /** Set if its last member has met another group of its name, until the shard has a holder. */
+  clash?: Error | undefined;
   /** True if the member's state did not count in the last round. */
   wasShut: boolean;
   /** Since when the placement says that the shard is lost, and whether calls fail for that. */

@@ -62,6 +62,7 @@ function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']>
   const isShort = (slot: Slot): boolean =>
     !isLost(slot) && slot.holders.filter((node) => active.has(node)).length < wanted;
   const [short, lost] = [linesOf(isShort, 'short of a copy'), linesOf(isLost, 'lost')];
+  short.push(...sharding.shards.flatMap(({ clash }) => clash?.message ?? []));
   return isHost ? { awaited: short, others: lost } : { awaited: [], others: [...short, ...lost] };
 }
 

@@ -33,9 +33,10 @@ function until(sharding: Sharding, holds: () => boolean): Promise<void> {
   });
 }
 
-/** Resolves when every shard has begun or is lost. */
-export function untilReady(sharding: Sharding): Promise<void> {
-  return until(sharding, () => hasBegun(currentPlacement(sharding)));
+/** Resolves when every shard has begun or is lost. Rejects if another group has the name of one. */
+export async function untilReady(sharding: Sharding): Promise<void> {
+  await until(sharding, () => hasBegun(currentPlacement(sharding)) || sharding.shards.some(({ clash }) => clash));
+  for (const { clash } of sharding.shards) if (clash) throw clash;
 }
 
 function hasBegun(state: PlacementState | undefined): boolean {

@@ -226,3 +226,39 @@ test('a shard whose holder is cut off outlives all other processes, and their pl
   await domain.advance(5000);
   t.deepEqual(await readAll(domain, held), ones.slice(0, held.length));
 });
+
+for (const durable of [false, true]) {
+  test(`Z8: a getter that throws is reported, and costs only its key, with durable: ${durable}`, async (t) => {
+    const get = (): never => {
+      throw new Error('no price');
+    };
+    const addGetter = (message: unknown) =>
+      typeof message === 'object' && Object.defineProperty(message, 'total', { enumerable: true, get });
+    const domain = await started(t, { groups, spawn: (system) => lists(system, { shards: 1, durable }, addGetter) });
+    await writeAll(domain, keys, 1);
+    await writeAll(domain, ['ann'], {});
+    t.deepEqual(await readAll(domain, keys), ones);
+    await domain.advance(1200);
+    t.regex(domain.log.join('\n'), /key 'ann': state\[0\].total cannot be sent.*no price/);
+    for (const name of 'abc') {
+      await domain.leave(name);
+      const { system } = domain.start(name);
+      await domain.until(() => readiness(system).isSafe);
+    }
+    t.deepEqual(await readAll(domain, keys), ones);
+    t.notRegex(domain.log.join('\n'), /onView threw|TransferInterrupted/);
+  });
+}
+
+test('a shard that waits for its holder is not said to start from the initial state', async (t) => {
+  const spawn = (system: Ref<never>, name: string) => lists(system, { shards: 1, replica: 'ad'.includes(name) });
+  const domain = await testDomain({ network: far, spawn });
+  t.teardown(() => domain.stop());
+  await writeAll(domain, ['big'], 'x'.repeat(2e6));
+  throttle(domain, 250);
+  domain.start('d');
+  await domain.advance(2000);
+  domain.crash('a');
+  await domain.until(() => domain.log.some((line) => line.includes('give-up')), 60_000);
+  t.notRegex(domain.log.join('\n'), /starts from the initial state/);
+});

@@ -8,12 +8,15 @@ import { hostOf } from '../../../actors/host/registry.js';
 import {
   type AuthorizeRequest,
   groupRef,
+  leave,
   multicast,
   read,
+  readiness,
   spawnMember,
   spawnReplicated,
 } from '../../../actors/index.js';
 import { operatorWithin } from '../../../actors/operating/admin-endpoint.js';
+import { spawnSharded } from '../../../actors/sharding/index.js';
 import { testDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';
 import { shardedMark } from '../../../lib/wire/capabilities.js';
 import { askingAt } from '../operating/asking.js';
@@ -101,3 +104,42 @@ test('a real shard that asks before its placement waits, and then goes by the na
   tell(host, { kind: 'join-group', group: 'x', settings: { ...settings, codec: `any${shardedMark}` } });
   await domain.until(isIn);
 });
+
+const sharded = (system: Ref<never>, shards = 4) =>
+  spawnSharded(system, (sum: number, n: number) => sum + n, 'x', { initialState: 0, shards });
+const clash = { message: /'x\+1of4' .*sharded actors 'x'.*another name/ };
+
+test('in one process the later of a group and sharded actors with its name throws, until the other has left', async (t) => {
+  const { domain, a } = await started(t, {});
+  const actors = sharded(a);
+  t.throws(() => counter(a), clash);
+  await domain.until(actors.ready());
+  await domain.until(leave(actors));
+  await domain.advance(1000);
+  const group = counter(a);
+  t.throws(() => sharded(a), clash);
+  await domain.until(multicast(groupRef(domain.node('b').system, name), 7).delivered);
+  t.is(await domain.until(read(group, Number)), 7);
+});
+
+for (const durable of [false, true]) {
+  test(`a group cannot join the shard of another process, with durable: ${durable}`, async (t) => {
+    const { domain, a, b } = await started(t, { groups: { directory: '/data' } });
+    await domain.until(sharded(a).ready());
+    const group = counter(b, name, durable);
+    await t.throwsAsync(domain.until(read(group, String)), clash);
+    t.regex(readiness(b).reasons.join(), clash.message);
+  });
+
+  for (const shards of [4, 2]) {
+    test(`${shards} shards cannot begin beside the group of another process, with durable: ${durable}`, async (t) => {
+      const { domain, a, b } = await started(t, { groups: { directory: '/data' } });
+      const group = counter(a, name, durable);
+      await domain.until(multicast(group, 7).delivered);
+      await t.throwsAsync(domain.until(sharded(b, shards).ready()), clash);
+      await domain.advance(3000);
+      t.regex(readiness(b).reasons.join(), clash.message);
+      t.is(await domain.until(read(group, Number)), 7);
+    });
+  }
+}
