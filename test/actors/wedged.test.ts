@@ -259,17 +259,33 @@ test.serial('a side with too little weight does not go on, and forms no group', 
     () => /weigh 1, more than 1.5 is needed/.test(explain(alone).waiting.join()),
     () => explain(alone).waiting.join(),
   );
-  const names = Object.keys(weights);
-  const world = await stage(t, names, {}, { weights, minimumWeight: 1.5 });
+  // the side needs both of the other servers, so it cannot exclude the one that it suspects first
+  const uneven = { s2: 2, s3: 2, s1: 1, w1: 0, w2: 0 };
+  const world = await stage(t, Object.keys(uneven), {}, { weights: uneven, minimumWeight: 3.5 });
   // three of five, but one of three servers
   world.split(['s1', 'w1', 'w2'], ['s2', 's3']);
   const wedged = ({ ref }: Node) => first(status(ref), (value) => value === 'wedged');
   await Promise.all([...world.nodes.values()].map(wedged));
-  // the side may exclude the server that it suspects first, since the other still makes up the weight
   await eventually(
-    () =>
-      /can be heard weigh 1, not more than 1.5: s[23]#\d+(, s3#\d+)? missing/.test(explain(at(world, 's1').ref).why),
+    () => /can be heard weigh 1, not more than 3.5: s2#\d+, s3#\d+ missing/.test(explain(at(world, 's1').ref).why),
     () => explain(at(world, 's1').ref).why,
+  );
+  world.split(['s1', 's2', 's3'], ['w1', 'w2']);
+  await viewOf(at(world, 's2').ref, 3);
+  await multicast(at(world, 's2').ref, 1).stable;
+  t.deepEqual(await read(at(world, 's3').ref, (state) => state), [1]);
+});
+
+test.serial('a side excludes a server that it can spare, and not the next', async (t) => {
+  const weights = { s1: 1, s2: 1, s3: 1, w1: 0, w2: 0 };
+  const world = await stage(t, Object.keys(weights), {}, { weights, minimumWeight: 1.5 });
+  const { ref } = at(world, 's1');
+  world.split(['s1', 's3', 'w1', 'w2']);
+  await viewOf(ref, 4);
+  world.split(['s1', 'w1', 'w2']);
+  await eventually(
+    () => /can be heard weigh 1, not more than 1.5: s3#\d+ missing/.test(explain(ref).why),
+    () => explain(ref).why,
   );
   world.split(['s1', 's2', 's3'], ['w1', 'w2']);
   await viewOf(at(world, 's2').ref, 3);
