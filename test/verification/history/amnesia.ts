@@ -102,3 +102,9 @@ export class Amnesia {
     );
   }
 }
+
+/** The second histories of the domain. Only a group on all machines shows when they have met. */
+export function amnesiaOfDomain(groups: readonly Group[], conditions: Conditions): Amnesia | undefined {
+  const everywhere = groups.find(({ members }) => members === undefined);
+  return everywhere && new Amnesia(everywhere, conditions);
+}

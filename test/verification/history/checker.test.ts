@@ -251,3 +251,10 @@ test('MINORITY: one of three confirms nothing once it could notice that it is al
   t.deepEqual(broken(plain, kill(20, 'a1', 'b1'), hold(50, 60, 'c1', 1)), ['MINORITY']);
   t.deepEqual(broken(unstated, isolate(20, 'c'), write(50, 'y', 'c1')), []);
 });
+
+test('MINORITY: a force covers the writes of a minority only until it meets the others', (t) => {
+  const forced: Fact[] = [isolate(20, 'c'), { kind: 'forced', at: 25, machines: ['c'] }, ...write(50, 'y', 'c1')];
+  t.deepEqual(broken(plain, forced), []);
+  t.deepEqual(excused(plain, forced), [[excuses.forced, "y of 'g'"]]);
+  t.deepEqual(broken(plain, forced, heal(60), isolate(70, 'c'), write(100, 'z', 'c1')), ['MINORITY']);
+});

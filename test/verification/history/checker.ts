@@ -16,7 +16,7 @@
  * `excuses.ts` lists the exceptions.
  */
 import type { Excused } from '../excusing/tally.js';
-import { Amnesia } from './amnesia.js';
+import { amnesiaOfDomain } from './amnesia.js';
 import { Conditions, type Stretch } from './conditions.js';
 import { excuses } from './excuses.js';
 import { type Fact, only, type Setup } from './facts.js';
@@ -45,8 +45,7 @@ export function judge(given: readonly Fact[], setup: Setup): Judgement {
     const own = told.filter((fact) => fact.group === group.name);
     return { ...group, facts: own, writes: only(own, 'wrote'), holders: new Holders(own, conditions, group.isDurable) };
   });
-  const everywhere = groups.find(({ members }) => members === undefined);
-  const amnesia = everywhere && new Amnesia(everywhere, conditions);
+  const amnesia = amnesiaOfDomain(groups, conditions);
   const mayBeTwo = (from: number, to: number): boolean => amnesia?.touches(from, to) ?? false;
   const findings = [
     ...groups.flatMap((group) => [...lossesOf(group, conditions), ...resumes(group, groups, conditions)]),
@@ -226,14 +225,22 @@ function* runs(facts: readonly Fact[], { groups }: Setup, mayBeTwo: Judgement['m
  */
 function* minority(facts: readonly Fact[], conditions: Conditions): Iterable<Finding> {
   if (!conditions.setup.hasVoters) return;
-  const { forcings } = conditions;
+  const isMinority = (part: readonly string[]): boolean => conditions.votersAmong(part).length < conditions.majority;
   const reported = new Set<string>();
   for (const fact of only(facts, 'wrote', 'granted')) {
     const { process, asked, at } = fact;
     const { machine } = conditions.incarnationOf(process);
-    if (reported.has(process) || forcings.some((each) => each.at <= at && each.machines.includes(machine))) continue;
+    if (reported.has(process)) continue;
     const part = conditions.partOf(machine, asked - conditions.setup.notice, at);
-    if (conditions.votersAmong(part).length >= conditions.majority) continue;
+    if (!isMinority(part)) continue;
+    // a force covers a minority until that meets the others again
+    const forcing = conditions.forcings.findLast((each) => each.at <= at && each.machines.includes(machine));
+    if (forcing && isMinority(conditions.partOf(machine, forcing.at, at))) {
+      const covered =
+        fact.kind === 'wrote' ? `${fact.write} of '${fact.group}'` : `the fence ${fact.fence} of '${fact.lock}'`;
+      yield { name: excuses.forced, covers: [covered] };
+      continue;
+    }
     reported.add(process);
     const what = fact.kind === 'wrote' ? `has ${fact.write} of '${fact.group}' confirmed` : `got '${fact.lock}'`;
     yield { property: 'MINORITY', at, detail: `${process} ${what}, with only ${part.join(' ')} in its part` };

@@ -2,7 +2,7 @@
  * When a majority that runs and can talk may wait: only while it cannot know that it has the latest state. It learns of
  * the end of a process from its goodbye, from a successor on its directory or at its address, or from its system.
  */
-import { Amnesia } from './amnesia.js';
+import { amnesiaOfDomain } from './amnesia.js';
 import type { Conditions, Incarnation, Stretch } from './conditions.js';
 import { type Excuse, excuses } from './excuses.js';
 import type { Group } from './findings.js';
@@ -126,7 +126,7 @@ export class Majority {
     const lastWriteOf = (one: Incarnation): number => this.#lastWrite((holders) => holders.includes(one));
     // of two histories, the one that has been without a quorum for longer may win
     const times = this.#memories.map(lastWriteOf).filter((time) => time > -Infinity);
-    const areTwo = this.groups.some((group) => new Amnesia(group, conditions).touches(at, at));
+    const areTwo = amnesiaOfDomain(this.groups, conditions)?.touches(at, at);
     const since = Math.min(
       this.#lastWrite(() => true),
       ...(areTwo ? times : []),
