@@ -227,7 +227,8 @@ export function takeReport(
 
 /** At the proposer: logs once that a node has reported, for half a timeout, others whom this one still hears. */
 function nameBrokenLinks(m: Control, config: Config, reporter: NodeInfo, now: Millis, out: Outputs): void {
-  if (believedProposer(m, config).id !== m.id) return;
+  // a departing node is not in its configuration, and may suspect all that are
+  if (!isMember(m) || believedProposer(m, config).id !== m.id) return;
   const { reportedAt } = signalsOf(m, reporter);
   const { timeout } = m.options;
   const unheard = config.nodes.filter((node) => {

@@ -245,3 +245,31 @@ test('J15: a second living node of one name is refused', async (t) => {
   const isIn = site.domain.until(ready(site.domain.node('x').system));
   await t.throwsAsync(isIn, { instanceOf: DomainRefused, message: /a living node of this name/ });
 });
+
+test('J11: a running majority outlasts a quorum that rests on late packets', async (t) => {
+  const site = await Site.written('abc', inMemory);
+  const late = keepLatePackets(site.domain, 'a');
+  site.split('ab', 'c');
+  await site.domain.advance(800);
+  site.kill('ab');
+  for (const machine of 'ab') site.startAtNewPort(machine, false);
+  await site.write('a', 'second');
+  site.split();
+  late.deliver(3000);
+  t.deepEqual(await site.settle('c'), ['second']);
+  t.regex(site.complaints('c'), /in touch with a quorum again[^]*are set aside/);
+});
+
+test('an excluded node that suspects all others takes in their reports', async (t) => {
+  const site = await Site.written('abcde', { minimumNodes: 3 });
+  rejectInCuts(site.domain, true);
+  site.split('abde', 'c');
+  await site.domain.advance(500);
+  // c learns of its exclusion from a alone, and so stays until a reports e
+  site.split('abde', 'ac');
+  await site.domain.advance(300);
+  site.split('abd', 'ac', 'e');
+  await site.domain.advance(500);
+  t.notRegex(site.complaints('c'), /a bug in the protocol/);
+  t.deepEqual(await site.settle('c'), ['first']);
+});

@@ -485,6 +485,16 @@ export const historyMutants: readonly Mutant[] = [
     title: 'J14: across',
   },
   {
+    name: 'a running majority believes in a second one after a timeout',
+    rule: 'J11',
+    why: 'Late packets of a dead node make it give way to a domain that cannot go on.',
+    file: 'membership/meeting.js',
+    find: `(isMajority && precedence?.isMajority)`,
+    replace: `(isMajority && precedence?.isMajority && !hit())`,
+    foundBy: 'verification/history/knowledge',
+    title: 'J11: a running majority',
+  },
+  {
     name: 'a wedged domain refuses no directory',
     rule: 'P10',
     why: 'A second checkout gets in.',
