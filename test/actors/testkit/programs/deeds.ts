@@ -146,7 +146,7 @@ function goAway(stage: Stage, incarnation: Incarnation): void {
     const wasCut = cuts.length > 0 || stage.cuts !== cuts;
     // a node that is cut off cannot pass its dispatches on, and says so
     const warning = new RegExp(` ${incarnation.name} warn .*(without the consent|multicasts .* failed: )`);
-    if (wasCut && domain.log.slice(logged).some((line) => warning.test(line))) ledger.interrupt(incarnation);
+    if (wasCut && domain.log.slice(logged).some((line) => warning.test(line))) ledger.abandon(incarnation);
     else ledger.bequeath(incarnation, successors(), domain.now);
   });
 }
@@ -179,7 +179,7 @@ function say(stage: Stage, incarnation: Incarnation, how: Saying): void {
   if (how === 'dispatch') return dispatch(log, said.id);
   acknowledgement(incarnation, log, said).then(
     () => stage.ledger.acknowledge(said),
-    () => (said.isRefused = true),
+    () => undefined,
   );
 }
 

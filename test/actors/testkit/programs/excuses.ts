@@ -1,8 +1,11 @@
-/** The losses of acknowledged messages that `programs` accepts. */
+/** The losses of messages that `programs` accepts. */
 import type { Excuses } from '../../../verification/excusing/tally.js';
 
 export const excuses = {
   allGone: 'Every process that held them has ended',
   /** Only for messages that a process has set aside. */
   amnesia: 'A majority of the voters starts without memory',
+  /** Both only for dispatches that were not stable. */
+  underWay: 'A dispatch that is not stable yet may be lost with an exclusion',
+  cutOffLeaver: 'A node that leaves while it is cut off',
 } as const satisfies Excuses;

@@ -47,6 +47,12 @@ export function hasInState({ node }: Incarnation, id: string): boolean {
   return member?.phase.replica === 'usable' && (member.membership.state as readonly string[]).includes(id);
 }
 
+/** True if all multicasts of its node are stable. */
+export function isAllStable({ node }: Incarnation): boolean {
+  const outbox = hostOf(node.system).members.get('log')?.outbox;
+  return outbox !== undefined && outbox.stable === outbox.last;
+}
+
 /** True if its process has set a state with this message aside. */
 export function hasSetAside({ node }: Incarnation, id: string): boolean {
   return (hostOf(node.system).setAside.get('log') as readonly string[] | undefined)?.includes(id) === true;

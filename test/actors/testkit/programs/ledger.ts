@@ -5,11 +5,13 @@
  *   has the acknowledged message in its state and continues, or one that was in the group's view when a keeper left
  *   gracefully.
  * - Messages that an incarnation has dispatched, if that incarnation is still up or has left gracefully. After a
- *   graceful leave the members that were in the view are the keepers.
+ *   graceful leave the members that were in the view are the keepers. A stable dispatch counts as acknowledged.
+ *
+ * `excuses.ts` lists the exceptions.
  */
 import type { Excused } from '../../../verification/excusing/tally.js';
 import { excuses } from './excuses.js';
-import { hasInState, hasSetAside, isInDomain, type Incarnation } from './incarnation.js';
+import { hasInState, hasSetAside, isAllStable, isInDomain, type Incarnation } from './incarnation.js';
 import type { Saying } from './program.js';
 
 /** A message of a program. */
@@ -20,10 +22,8 @@ export interface Said {
   /** The id that the sender's node had. An exclusion gives it another, and may lose what was under way. */
   readonly as: string;
   isAcknowledged: boolean;
-  /** The sender was told that the message failed or may have failed. */
-  isRefused: boolean;
-  /** The sender has left the group. Only the members that remained can lose the message now. */
-  isBequeathed: boolean;
+  /** A cut began or ended after the message was said. */
+  hasMetCut: boolean;
   /** Another process than the sender had the message, so it was not lost on its way. */
   wasHeard: boolean;
   /** Set if the message was said before two histories had met. It covers the message only if that is set aside. */
@@ -41,6 +41,7 @@ const calmMillis = 5000;
 export class Ledger {
   readonly #said: Said[] = [];
   readonly #incarnations: readonly Incarnation[];
+  readonly #cutOffLeavers = new Set<Incarnation>();
 
   constructor(incarnations: readonly Incarnation[]) {
     this.#incarnations = incarnations;
@@ -49,7 +50,7 @@ export class Ledger {
   say(id: string, how: Saying, by: Incarnation): Said {
     const said: Said = {
       ...{ id, how, by, as: by.node.id },
-      ...{ isAcknowledged: false, isRefused: false, isBequeathed: false, wasHeard: false },
+      ...{ isAcknowledged: false, hasMetCut: false, wasHeard: false },
       excuse: undefined,
       keepers: new Set(),
     };
@@ -70,6 +71,7 @@ export class Ledger {
         if (!hasInState(incarnation, said.id)) continue;
         said.wasHeard ||= incarnation !== said.by;
         if (incarnation.log !== undefined) said.keepers.add(incarnation);
+        if (incarnation === said.by && said.how === 'dispatch') said.isAcknowledged ||= isAllStable(incarnation);
       }
     }
   }
@@ -79,6 +81,12 @@ export class Ledger {
     for (const { keepers } of this.#said) keepers.delete(incarnation);
   }
 
+  /** Notes that an incarnation has left while it was cut off, and has warned of that. */
+  abandon(incarnation: Incarnation): void {
+    this.interrupt(incarnation);
+    this.#cutOffLeavers.add(incarnation);
+  }
+
   /** Notes that there may be two histories now. */
   doubtHistory(excuse: string): void {
     for (const said of this.#said) said.excuse = excuse;
@@ -86,15 +94,15 @@ export class Ledger {
 
   /** Notes that any incarnation may be excluded, so that what it has dispatched so far may fail. */
   doubtDispatches(): void {
-    for (const said of this.#said) said.isRefused ||= said.how === 'dispatch';
+    for (const said of this.#said) said.hasMetCut = true;
   }
 
   /** Notes that an incarnation has left the group gracefully. The remaining members keep its messages. */
   bequeath(incarnation: Incarnation, successors: readonly Incarnation[], now: number): void {
     const steady = successors.filter((successor) => isSteady(successor, now));
     for (const said of this.#said) {
-      const isOwn = said.by === incarnation && said.how === 'dispatch' && !said.isBequeathed && !hasFailed(said);
-      if (isOwn) said.isAcknowledged = said.isBequeathed = true;
+      const isOwn = said.by === incarnation && said.how === 'dispatch' && !said.isAcknowledged && !mayHaveFailed(said);
+      if (isOwn) said.isAcknowledged = true;
       if (said.keepers.delete(incarnation) || isOwn) for (const successor of steady) said.keepers.add(successor);
     }
   }
@@ -104,30 +112,39 @@ export class Ledger {
     this.look();
     return this.#said
       .filter((said) => !state.includes(said.id) && this.#excuseFor(said) === undefined)
-      .flatMap(({ id, how, by, isAcknowledged, isRefused, isBequeathed, wasHeard, keepers }) => {
+      .filter(isOwed)
+      .map(({ id, how, by, isAcknowledged, keepers }) => {
         const who = [...keepers].map(({ label }) => label).join(', ');
-        if (isAcknowledged) return [`${id} (${how}) was acknowledged and is lost, though ${who} went on`];
-        const isOwed = how === 'dispatch' && by.phase === 'up' && !isRefused && !isBequeathed && !wasHeard;
-        return isOwed ? [`${id} was dispatched by ${by.label}, which lives, and is lost`] : [];
+        if (isAcknowledged) return `${id} (${how}) was acknowledged and is lost, though ${who} went on`;
+        return `${id} was dispatched by ${by.label}, which has not crashed, and is lost`;
       });
   }
 
   /** The messages that are missing in that state, and may be. */
   excused(state: readonly string[]): Excused[] {
-    return this.#said.flatMap((said) => {
+    return this.#said.filter(isOwed).flatMap((said) => {
       const name = state.includes(said.id) ? undefined : this.#excuseFor(said);
       return name === undefined ? [] : [{ name, covers: [said.id] }];
     });
   }
 
-  #excuseFor({ id, excuse, isAcknowledged, keepers }: Said): string | undefined {
+  #excuseFor(said: Said): string | undefined {
+    const { id, by, excuse, isAcknowledged, wasHeard, keepers } = said;
     if (excuse && this.#incarnations.some((incarnation) => hasSetAside(incarnation, id))) return excuse;
-    return isAcknowledged && keepers.size === 0 ? excuses.allGone : undefined;
+    if ((isAcknowledged || wasHeard) && keepers.size === 0) return excuses.allGone;
+    if (isAcknowledged) return undefined;
+    if (mayHaveFailed(said)) return excuses.underWay;
+    return this.#cutOffLeavers.has(by) ? excuses.cutOffLeaver : undefined;
   }
 }
 
-function hasFailed({ isRefused, as, by }: Said): boolean {
-  return isRefused && as !== by.node.id;
+function isOwed({ isAcknowledged, how, by }: Said): boolean {
+  return isAcknowledged || (how === 'dispatch' && by.phase !== 'dead');
+}
+
+/** True if the sender was excluded, and could not tell whether others had delivered the message. */
+function mayHaveFailed({ hasMetCut, wasHeard, as, by }: Said): boolean {
+  return (hasMetCut || wasHeard) && as !== by.node.id;
 }
 
 function isSteady(incarnation: Incarnation, now: number): boolean {
