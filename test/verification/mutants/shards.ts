@@ -504,6 +504,16 @@ export const shardMutants: readonly Mutant[] = [
     title: 'Z8: a state',
   },
   {
+    name: 'a group takes the state of a shard',
+    rule: 'Z1',
+    why: 'Two different functions work on one state.',
+    file: '../actors/member/restore.js',
+    find: 'isShard !== host.routes.has(group)',
+    replace: 'isShard !== host.routes.has(group) && !hit()',
+    foundBy: 'actors/sharding/names',
+    title: 'a group cannot join',
+  },
+  {
     name: 'a name makes a group a shard',
     rule: 'Z1',
     why: 'Messages to actors overtake its multicasts.',
