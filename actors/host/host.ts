@@ -268,6 +268,8 @@ export interface RequestItem extends Extract<GroupItem, { kind: 'request' }> {
 export interface RequestAdmission {
   /** True once the member passes on its last sends. It then takes only the requests of its own node. */
   isClosed?: true;
+  /** By client: how often it has asked in vain whether this member stays. */
+  askedToStay?: Map<string, number>;
   readonly waiting: Queue<RequestItem>;
   /** The bytes of the waiting requests. */
   waitingBytes: number;
@@ -337,6 +339,8 @@ export interface LocalMember {
   admission: RequestAdmission | undefined;
   /** Set while calls wait for a slow target. */
   gate: Gate | undefined;
+  /** True once the member stays only for its last sends. To its callers it is leaving. */
+  isDraining?: true;
   /** The user's calls of `flush` that have not ended, by token. */
   flushes: SparseMap<number, Deferred>;
   /** Transfers of the state to new members, by `view/joiner`; undefined for one that ended before it began. */

@@ -20,7 +20,6 @@ import { tell, type RequestAdmission, type LocalMember, type RequestItem } from 
 import { isShut } from '../host/shard-route.js';
 import { bodyOf, kindBatch, kindOf, kindProbe } from '../codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../codec/send-batch.js';
-import { isSource } from '../host/hidden-state.js';
 import { admitUrgent, hold, isCongested, mustWait, returnRequests } from './backpressure.js';
 import { AdmittedBatch, judgeBatch, passOnBatch } from './batch-admission.js';
 import { textOf } from '../host/logging.js';
@@ -32,9 +31,8 @@ function admissionOf(member: LocalMember): RequestAdmission {
   return (member.admission ??= { waiting: new Queue(), waitingBytes: 0, busy: false, handled: new LazyMap() });
 }
 
-/** Lets a source that is about to leave turn other nodes away. Under load its outbox would never be empty. */
+/** Lets a member that is about to leave turn other nodes away. Under load its outbox would never be empty. */
 export function closeAdmission(member: LocalMember): void {
-  if (!isSource(member.membership.hidden)) return;
   admissionOf(member).isClosed = true;
   returnRequests(member);
 }
@@ -93,7 +91,7 @@ class Later {
  */
 function judge(member: LocalMember, { previous, request, payload, incarnation }: RequestItem): unknown {
   const { behavior, host } = member;
-  if (incarnation !== host.incarnation || !isJoined(member)) return new Later(contactLeft);
+  if (incarnation !== host.incarnation || !isJoined(member) || member.isDraining) return new Later(contactLeft);
   if (isShut(member)) return new Later('its contact does not hold the shard');
   const { client } = request;
   const kind = kindOf(payload);
@@ -130,8 +128,11 @@ function answerProbe(member: LocalMember, client: RequestItem['request']['client
   if (body.length === 0) return probeAnswers[isCongested(member) ? 'backlogged' : 'free'];
   if (body[0] === ProbeQuestion.stays) {
     if (isSettled(member) && !host.isFinishing) return probeAnswers.stays;
-    // the asker tries another contact than itself; a probe that all put off would hold up its later requests
-    return client === host.incarnation.id ? new Later(contactLeft) : contactLeft;
+    // the asker tries its next contact, but not for ever: the probe holds up its later requests
+    const asked = (admissionOf(member).askedToStay ??= new Map<string, number>());
+    const count = (asked.get(client) ?? 0) + 1;
+    asked.set(client, count);
+    return count % 3 === 0 ? contactLeft : new Later(contactLeft);
   }
   const text = Buffer.from(body).toString('utf8', 1);
   if (body[0] === ProbeQuestion.urgent) {

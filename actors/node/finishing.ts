@@ -71,11 +71,10 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
   // the members have taken more messages meanwhile, so their sends come last
   for (let round = 0; round <= sendRoundsMax; round++) {
     if (round > 0 && unconfirmedOf(host, handOvers).length === 0) break;
-    for (const member of handOvers.sending.keys()) {
-      closeAdmission(member);
-      // it goes on taking requests, so its mailbox may never be empty
-      if (round > 0 && !isSource(member.membership.hidden)) handOvers.sending.delete(member);
-    }
+    const busy = [...handOvers.sending.keys()];
+    const sources = busy.filter(({ membership }) => isSource(membership.hidden));
+    // any group may yet send, but hand-overs and targets may need the others until now
+    for (const member of round > 0 && sources.length === 0 ? busy : sources) closeAdmission(member);
     for (let groups; (groups = handOvers.awaited()).length > 0;) {
       // the process may be killed before it can say more
       if (!isTold && (isTold = runtime.now() >= since + grace + answerMillis))
@@ -117,7 +116,7 @@ function unconfirmedOf(host: Host, { sending }: HandOvers): Promise<unknown>[] {
       host.transferSteps += 1;
       if (sending.has(member)) sending.set(member, host.runtime.now());
     });
-    if (confirmed) sending.set(member, host.runtime.now());
+    if (confirmed && !sending.has(member)) sending.set(member, host.runtime.now());
     return confirmed?.then(() => sending.delete(member)) ?? [];
   });
 }

@@ -6,14 +6,14 @@ import { coreOf, type Node } from '../../lib/state/node.js';
 import { hasPending, isSource } from '../host/hidden-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { shardedStatuses } from '../host/sharded-status.js';
-import { hasStayer } from '../member/composing/draining.js';
+import { hasStayer, patienceMillis } from '../member/composing/draining.js';
 import { isEmpty } from '../member/written.js';
 import type { Leftover } from '../types/domain.js';
 
 /** A transfer counts as moving for so long after its last step, in milliseconds. */
 const movingMillis = 2000;
-/** The hand-overs may stand still for so long: less than the 30 s after which Kubernetes kills. */
-const patienceMillis = 20_000;
+/** A call counts as hung after so many milliseconds: a node with such a call still leaves before Docker kills it. */
+const hungMillis = 5000;
 
 /** Watches the hand-overs of a node that leaves. Times are in milliseconds. */
 export class HandOvers {
@@ -51,9 +51,10 @@ export class HandOvers {
       return isOnlyReplica(group) || (!isRunning && now < this.#steppedAt + movingMillis);
     });
     const senders = [...this.sending].filter(([member, steppedAt]) => {
+      const hasSent = isSource(member.membership.hidden);
       // a group that has never sent may yet do so, but only while its function returns
-      if (!isRunning || (!isSource(member.membership.hidden) && now >= steppedAt + movingMillis)) return false;
-      return isAlone(member) || now < this.graceEnd || !hasStayer(member);
+      if (!isRunning || (!hasSent && now >= steppedAt + hungMillis)) return false;
+      return isAlone(member) || (now < this.graceEnd && hasSent) || !hasStayer(member);
     });
     const shards = isRunning ? members.flatMap((member) => shardedStatuses.get(member)?.lastCopies() ?? []) : [];
     return [

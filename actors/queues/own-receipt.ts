@@ -99,10 +99,11 @@ export class OwnReceipt implements Receipt {
     const promises = (this.promises ??= {});
     if (promises.accepted) return promises.accepted.promise;
     promises.accepted = deferred();
-    // a multicast that others may have delivered was accepted before it failed
-    if (this.failure && !this.isStable && !this.failure.mayHaveBeenDelivered)
+    // a multicast that others may have delivered was accepted before it failed, unless it was still held back
+    const isOut = this.number <= this.outbox.accepted;
+    if (this.failure && !this.isStable && !(this.failure.mayHaveBeenDelivered && isOut))
       promises.accepted.reject(this.failure.errorOf(this));
-    else if (this.number <= this.outbox.accepted) this.settleAccepted();
+    else if (isOut) this.settleAccepted();
     return promises.accepted.promise;
   }
 

@@ -1,4 +1,4 @@
-/** Lets a node that leaves its domain wait for the sends of its groups: it may have their last replica. */
+/** Lets a member that leaves wait for the sends of its group: it may be the last replica. */
 import { waitsForAbsent } from '../../../lib/group/leaving.js';
 import { isJoined, isSettled } from '../../../lib/member/phase.js';
 import { internal, kindProbe } from '../../codec/internal.js';
@@ -12,8 +12,10 @@ import { absenceOf, relayRequest } from './transmitting.js';
 
 /** The wait looks this often, in milliseconds. */
 const lookMillis = 5;
-/** The time between two probes of a target, in milliseconds. */
+/** The time between two probes of a group, in milliseconds. */
 const probeMillis = 1000;
+/** A leave waits so long for what stands still: less than the 30 s after which Kubernetes kills. */
+export const patienceMillis = 20_000;
 
 /** By log: how far its target has said that it is, and when to ask again. */
 const probes = new WeakMap<SendLog, { applied: number; at: number }>();
@@ -26,7 +28,10 @@ export function hasStayer(member: LocalMember): boolean {
   if (!view) return false;
   if (!stayers.has(view)) {
     stayers.set(view, false);
-    ask(member, member.group, [ProbeQuestion.stays], (answer) => stayers.set(view, answer === probeAnswers.stays));
+    ask(member, member.group, [ProbeQuestion.stays], (answer) => {
+      if (answer === probeAnswers.stays) stayers.set(view, true);
+      else member.host.runtime.after(probeMillis, () => stayers.delete(view), 'background');
+    });
   }
   return stayers.get(view) === true;
 }
@@ -66,6 +71,26 @@ export function untilConfirmed(member: LocalMember, stepped: () => void): Promis
   });
 }
 
+/** True if the group's unconfirmed sends would end with this member. */
+export function isLastInMemory({ isDurable, host, group }: LocalMember): boolean {
+  const members = host.domain.value?.groups.get(group)?.members ?? [];
+  return !isDurable && members.every(({ node }) => node === host.incarnation.id);
+}
+
+/** Calls `end` when the member has passed on its sends, or these stand still. It may do so twice. */
+export function drain(member: LocalMember, end: () => void): void {
+  const { runtime } = member.host;
+  let timer: object | undefined;
+  const renew = (): void => {
+    runtime.cancel(timer);
+    timer = runtime.after(patienceMillis, end, 'background');
+  };
+  const confirmed = untilConfirmed(member, renew);
+  if (!confirmed) return end();
+  renew();
+  void confirmed.then(end).finally(() => runtime.cancel(timer));
+}
+
 /** Yields how much is left: of the calls that are held back, then of the messages to apply, then of their sends. */
 function* remaining(member: LocalMember): Generator<number, undefined> {
   const { membership, outbox, mailbox } = member;
@@ -75,7 +100,8 @@ function* remaining(member: LocalMember): Generator<number, undefined> {
   while (calls.areHeld) yield ownHeld(member) + unapplied(member, endsOf(member));
   const [mark, enqueued] = [markSent(outbox), isSettled(member) ? mailbox.enqueued : 0];
   while (!sentBefore(outbox, mark) || mailbox.applied < enqueued) yield -membership.position;
-  const ends = endsOf(member);
+  // such a member takes no more sends, so it would wait for itself
+  const ends = endsOf(member).filter(({ target }) => !member.isDraining || target !== member.group);
   while (isSettled(member)) {
     const open = ends.filter(
       ({ target, log, last }) => log.confirmed < last && absenceOf(member, target) === undefined,

@@ -1,8 +1,16 @@
 /** A node that leaves stays for the sends that would end with it, and for no others (rule T9). */
 import test, { type ExecutionContext } from 'ava';
-import { dispatch, type Ref } from 'nact';
-import { environment, groupRef, leaveDomain, spawnReplicated } from '../../../actors/index.js';
+import { dispatch, type Ref, stop } from 'nact';
+import {
+  environment,
+  groupRef,
+  leave as leaveGroup,
+  leaveDomain,
+  multicast,
+  spawnReplicated,
+} from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { recorder } from './kit.js';
 
 const props = { initialState: 0 };
 
@@ -73,3 +81,99 @@ for (const names of [['b'], ['b', 'c']]) {
     t.is(target.count, 1);
   });
 }
+
+test('a first send arrives from a call that outlasts the grace', async (t) => {
+  const { domain, target, leave, source } = await started(t, 1, { sourceMillis: 4000 });
+  dispatch(source, 0);
+  dispatch(source, 1);
+  await domain.until(leave('b'), 20_000);
+  t.is(target.count, 1);
+});
+
+test('a first send arrives for a request that is confirmed during the leave', async (t) => {
+  const { domain, target, leave, source } = await started(t, 1, { sourceMillis: 500 });
+  dispatch(source, 0);
+  const left = leave('b', { grace: 0 });
+  await domain.advance(100);
+  await domain.until(multicast(groupRef(domain.node('a').system, 'source'), 1).delivered);
+  await domain.until(left);
+  t.is(target.count, 1);
+});
+
+for (const stayer of 'bcde') {
+  test(`three leavers find that ${stayer} stays`, async (t) => {
+    const { domain, leave, source } = await started(t, 4, { targetMillis: 40_000 });
+    dispatch(source, 1);
+    await domain.advance(100);
+    const leavers = [...'bcde'].filter((name) => name !== stayer);
+    // the others stay in the view for their grace
+    for (const name of leavers.slice(1)) void leave(name);
+    t.deepEqual(await domain.until(leave(leavers[0]!, { grace: 0 }), 3000), []);
+  });
+}
+
+test('a leaver asks again when a joiner has got the state', async (t) => {
+  const { domain, leave, source } = await started(t, 1, { targetMillis: 40_000 });
+  const { system } = domain.node('a');
+  dispatch(source, 1);
+  await domain.advance(100);
+  const restore = () => new Promise<number>((resolve) => environment(system).after(7000, () => resolve(1)));
+  spawnReplicated(system, (count: number) => count, 'source', { ...props, snapshot: (count) => count, restore });
+  await domain.advance(100);
+  t.deepEqual(await domain.until(leave('b', { grace: 0 }), 12_000), []);
+});
+
+test('the probes of leavers do not hold up their requests', async (t) => {
+  const { domain, leave, source } = await started(t, 2, { targetMillis: 8000 });
+  dispatch(source, 1);
+  await domain.advance(100);
+  const ref = groupRef(domain.node('b').system, 'source');
+  const left = Promise.all([leave('b', { grace: 0 }), leave('c', { grace: 0 })]);
+  for (let n = 0; n < 10; n++) {
+    await domain.advance(200);
+    await t.notThrowsAsync(domain.until(multicast(ref, 0).delivered, 1000));
+  }
+  await domain.until(left);
+});
+
+for (const [how, end] of Object.entries({ leave: leaveGroup, stop })) {
+  test(`the last member passes on its sends at ${how}`, async (t) => {
+    const { domain, target, source } = await started(t, 1, { sourceMillis: 10, targetMillis: 500 });
+    dispatch(source, 60);
+    void end(source);
+    t.throws(() => multicast(source, 1), { name: 'NotAMember' });
+    await domain.until(leaveGroup(source), 40_000);
+    t.is(target.count, 60);
+  });
+}
+
+test('the name of the last member is free at once, and a successor ends its wait', async (t) => {
+  const { domain, source } = await started(t, 1, { sourceMillis: 10, targetMillis: 500 });
+  dispatch(source, 60);
+  stop(source);
+  const next = spawnReplicated(domain.node('b').system, (count: number) => count, 'source', props);
+  await domain.until(multicast(next, 0).delivered, 3000);
+  t.regex(domain.log.join(), /60 unconfirmed sends/);
+  t.notRegex(domain.log.join(), /bug/);
+});
+
+test('the last member gives up on a target that stands still', async (t) => {
+  const { domain, source } = await started(t, 1, { targetMillis: 40_000 });
+  dispatch(source, 2);
+  await domain.until(leaveGroup(source), 25_000);
+  t.regex(domain.log.join(), /2 unconfirmed sends/);
+});
+
+test('the last member waits neither for its timers nor for sends to itself', async (t) => {
+  const { domain, target } = await started(t, 1, { targetMillis: 500 });
+  const { system } = domain.node('b');
+  const loop = recorder(system, 'loop', (_, ctx) => {
+    ctx.send(groupRef(system, 'target'), 0);
+    ctx.send(ctx.self, 0);
+    ctx.after(100, 0);
+  });
+  dispatch(loop, 0);
+  await domain.until(leaveGroup(loop), 3000);
+  await domain.advance(2000);
+  t.is(target.count, 1);
+});
