@@ -1,7 +1,8 @@
 /** What a node that leaves has and no other process does: it waits while that moves, and reports the rest (rule T9). */
 import { joinersOf } from '../../lib/group/transfer.js';
 import { hasState, isSettled } from '../../lib/member/phase.js';
-import type { Group } from '../../lib/state/group.js';
+import { isVolatile } from '../../lib/membership/roster.js';
+import type { DonorTransfer, Group } from '../../lib/state/group.js';
 import { coreOf, type Node } from '../../lib/state/node.js';
 import { hasPending, isSource } from '../host/hidden-state.js';
 import type { Host, LocalMember } from '../host/host.js';
@@ -117,7 +118,11 @@ export function leftoversOf(
 function whyLeft(core: Node, member: LocalMember, isSending: boolean): Leftover['why'] | undefined {
   const group = groupOf(core, member);
   if (isAlone(member)) return isSending && sendsOf(member) > 0 ? 'unfinished' : 'no-taker';
-  if (group && isOnlyReplica(group)) return 'unfinished';
+  // a transfer stays open after its joiner has confirmed it (rule T8), while other groups keep the link busy
+  const isConfirmed = ({ complete, token: { joiner: id } }: DonorTransfer): boolean =>
+    complete && member.host.releases.areCurrent([{ id }]) && !group?.restoring.some(({ joiner }) => joiner === id);
+  const hasArrived = isVolatile(member.settings) && [...(group?.giving.values() ?? [])].some(isConfirmed);
+  if (group && isOnlyReplica(group) && !hasArrived) return 'unfinished';
   const isCutOff = !hasState(member) || member.stream.status === 'excluded' || (group && !core.quorate);
   return isCutOff ? 'cut-off' : undefined;
 }

@@ -262,3 +262,18 @@ test('a shard that waits for its holder is not said to start from the initial st
   await domain.until(() => domain.log.some((line) => line.includes('give-up')), 60_000);
   t.notRegex(domain.log.join('\n'), /starts from the initial state/);
 });
+
+test('T9: a host that runs out of time names no shard that has arrived', async (t) => {
+  const domain = await started(t, { network: far, nodes: 1, spawn: (system) => lists(system, { shards: 4 }) });
+  await writeAll(domain, keys, 1);
+  await writeAll(domain, ['big'], 'x'.repeat(6e6));
+  throttle(domain, 250);
+  const { actors } = domain.start('b');
+  await domain.advance(1500);
+  const left = await domain.until(leaveDomain(domain.node('a').system, { ...report, timeout: 7000 }));
+  t.deepEqual(
+    left.map(({ group, why }) => [group, why]),
+    [[`lists+${actors.shardOf('big')}of4`, 'unfinished']],
+  );
+  t.notRegex(domain.log.join('\n'), /this node leaves[^]*this node stays/);
+});
