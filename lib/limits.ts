@@ -230,6 +230,9 @@ export const queueRoundTrips = 50;
  */
 export const nodesMax = 1024;
 
+/** One message tells of the fates of so many missing nodes. */
+export const fatesPerMessageMax = 64;
+
 /** The most stated voters. Each votes on every change, and its vacant seat is part of the configuration. */
 export const votersMax = 255;
 /** Above this many nodes a domain is large. Its nodes defer what each would otherwise do at once for all others. */

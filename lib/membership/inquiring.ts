@@ -3,11 +3,12 @@
  * folder or address can tell, and it may have started later. So the nodes pass on the identities and the results.
  */
 import type { Millis, NodeId } from '../ids.js';
+import { fatesPerMessageMax } from '../limits.js';
 import type { Config, Profile, Seat } from './configuration.js';
 import { isMember, lastResort, type Control } from './control.js';
 import { bareIdMark } from './deaths.js';
 import { isUnattended } from './liveness-connections.js';
-import { fatesPerMessageMax, type ControlMessageOf } from './messages.js';
+import type { ControlMessageOf } from './messages.js';
 import { unicast, type Outputs } from './outputs.js';
 import { fateOf, hasEnded, isSuccessor, noteEnd, readsFates } from './fates.js';
 import { isOutside } from './phase.js';

@@ -7,6 +7,7 @@
 import {
   changesPerProposalMax,
   configChangesPerMessageMax,
+  fatesPerMessageMax,
   helloPaddingBytes,
   lagMax,
   nodesMax,
@@ -205,9 +206,6 @@ const leasing = {
   /** The answer, with the time of the request. */
   'lease-grant': struct({ domain, askedAt: uint() }),
 } as const;
-
-/** One message tells of so many missing nodes. */
-export const fatesPerMessageMax = 64;
 
 /** The ends of processes. Nobody sends these to a node of release 0.3.0. */
 const ends = {
