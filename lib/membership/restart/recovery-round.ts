@@ -87,7 +87,9 @@ function call(m: Control, recovered: RecoveredState, config: Config, now: Millis
   const message = { kind: 'call', domain: config.id, number: config.number, who: callerOf(m), attempt: null } as const;
   multicast(m, message, now, out);
   const { attempt } = recovered;
-  if (attempt) for (const { who } of recovered.present.values()) unicast(wayTo(who), { ...message, attempt }, out);
+  // the others yield their turn to each repetition, so a ballot rests while too few answer
+  if (attempt && canRecover(config, allPresent(m, recovered, config)))
+    for (const { who } of recovered.present.values()) unicast(wayTo(who), { ...message, attempt }, out);
   recovered.callAt = now + m.options.heartbeat;
 }
 

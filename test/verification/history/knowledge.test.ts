@@ -1,5 +1,6 @@
 /** Only knowledge justifies forgetting: the scenarios of J14, Q2, Q5 and Q8 in docs/protocol.md, as callers see them. */
 import test from 'ava';
+import { hostOf } from '../../../actors/host/registry.js';
 import { domain as domainOf, DomainRefused, ready } from '../../../actors/index.js';
 import { holdBack, keepLatePackets, rejectInCuts } from '../../harness/simulated-faults.js';
 import { Site, type Options } from './site.js';
@@ -272,4 +273,19 @@ test('an excluded node that suspects all others takes in their reports', async (
   await site.domain.advance(500);
   t.notRegex(site.complaints('c'), /a bug in the protocol/);
   t.deepEqual(await site.settle('c'), ['first']);
+});
+
+test('P5: a ballot that has lost its quorum holds no other node back', async (t) => {
+  const site = await Site.written('abcde', { ...onDisk, voters: 5 });
+  site.kill('abcde');
+  site.start('abc');
+  const proposes = (machine: string): boolean =>
+    Boolean(hostOf(site.domain.node(machine).system).incarnation.core?.membership.recovered?.attempt);
+  await site.domain.until(() => [...'abc'].some(proposes));
+  const [victim = '', other = ''] = [...'abc'].filter((machine) => !proposes(machine));
+  site.kill(victim);
+  await site.domain.advance(5000);
+  t.regex(site.complaints(other), /the restart waits for/);
+  site.start(victim);
+  t.deepEqual(await site.list(other), ['first']);
 });

@@ -495,6 +495,16 @@ export const historyMutants: readonly Mutant[] = [
     title: 'J11: a running majority',
   },
   {
+    name: 'a node repeats a ballot that has lost its quorum',
+    rule: 'P5',
+    why: 'The others yield their turn for ever, and never say what they wait for.',
+    file: 'membership/restart/recovery-round.js',
+    find: `attempt && canRecover(config, allPresent(m, recovered, config))`,
+    replace: `attempt && hit()`,
+    foundBy: 'verification/history/knowledge',
+    title: 'P5: a ballot that has lost',
+  },
+  {
     name: 'a wedged domain refuses no directory',
     rule: 'P10',
     why: 'A second checkout gets in.',
