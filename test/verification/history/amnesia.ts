@@ -34,6 +34,8 @@ export class Amnesia {
   readonly #episodes: readonly Episode[];
   /** The *origin* of a result is the first write of its state. All states of one history have the same. */
   readonly #origins = new Map<Result, string | undefined>();
+  /** Each time that a replica has taken up a history. */
+  readonly #entries: Fact<'shows'>[] = [];
 
   constructor(
     private readonly group: Group,
@@ -42,8 +44,10 @@ export class Amnesia {
     const firsts = new Map<string, string | undefined>();
     for (const fact of group.facts) {
       const first = firsts.get(fact.process);
-      if (fact.kind === 'shows' && (first === undefined || fact.lost.includes(first)))
+      if (fact.kind === 'shows' && (first === undefined || fact.lost.includes(first))) {
         firsts.set(fact.process, fact.gained[0]);
+        this.#entries.push(fact);
+      }
       if ('asked' in fact) this.#origins.set(fact, fact.saw && !('about' in fact) ? fact.saw[0] : first);
     }
     this.#episodes = conditions.stretches
@@ -91,6 +95,21 @@ export class Amnesia {
         return areAllThere && blank.length >= conditions.majority && !machines.some((one) => knows(one, stretch.from));
       }),
     );
+  }
+
+  /** True if these voters belong to different histories at this time, and no history has a majority among them. */
+  divides(voters: readonly string[], at: number): boolean {
+    const { conditions } = this;
+    const origins = voters.flatMap((machine) => {
+      const entry = this.#entries.findLast((each) => {
+        const one = conditions.incarnationOf(each.process);
+        return each.at <= at && one.machine === machine && conditions.isRemembered(one, at);
+      });
+      return entry?.gained[0] ?? [];
+    });
+    const isOfMost = (origin: string): boolean =>
+      origins.filter((each) => each === origin).length >= conditions.majority;
+    return this.touches(at, at) && new Set(origins).size > 1 && !origins.some(isOfMost);
   }
 
   /** True if the two results belong to different histories, which have not met yet, or of which the earlier has lost. */

@@ -231,6 +231,14 @@ test('RESUMES: a voter loses its vote only to a replacement that has been in the
   ]);
 });
 
+test('RESUMES: the votes of two histories make no majority together', (t) => {
+  const divided = [...secondHistory, isolate(50, 'a'), finish(1500)];
+  t.deepEqual(broken(plain, divided), []);
+  t.deepEqual(excused(plain, divided).at(-1), [excuses.divided, "the wait of 'g' from 0.050 s"]);
+  t.deepEqual(broken(plain, secondHistory, heal(50), finish(1500)), ['RESUMES']);
+  t.deepEqual(broken(plain, secondHistory, meeting, aside, isolate(100, 'a'), finish(1500)), ['RESUMES']);
+});
+
 test('EXPLAINS: all members of a majority that waits give the same cause', (t) => {
   const waiting = [isolate(20, 'c'), kill(30, 'b1'), start(40, 'b2'), finish(1500)];
   const says = (process: string, ...causes: string[]): Fact => ({

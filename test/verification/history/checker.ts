@@ -161,7 +161,9 @@ function* resumes(group: Group, groups: readonly Group[], conditions: Conditions
       );
       if (name && isWaiting) {
         yield { name, covers: [`the wait of '${group.name}' from ${time(gap)}`] };
-        if (isClosed && hasVoters) yield* explains(group, first, at, stretch);
+        // nodes of two domains miss different voters
+        const parts = name === excuses.divided ? first.map((machine) => [machine]) : [first];
+        if (isClosed && hasVoters) for (const part of parts) yield* explains(group, part, at, stretch);
         break;
       }
       const who = majorities.map((machines) => machines.join(' ')).join(', or ');

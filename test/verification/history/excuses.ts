@@ -9,6 +9,7 @@ export const excuses = {
   votes: 'A voter has restarted without a directory',
   unseated: 'A voter has never been in the domain',
   replaced: "A replacement has taken a voter's seat",
+  divided: 'The voters belong to two domains',
   holders: "All nodes that have a group's state are silent",
   wiped: 'The disks of a durable group',
   noVoters: 'Without voters: half of the present nodes',

@@ -35,6 +35,7 @@ export class Majority {
       since + this.conditions.setup.notice
     ) {
       if (!hasVoters && this.#mayBeOutvoted()) return excuses.noVoters;
+      if (hasVoters && this.#isDivided()) return excuses.divided;
       if (hasVoters && this.#lacksVotes()) return this.#whyNoVotes();
       if (hasVoters && this.#lacksVotes(this.#replaced())) return excuses.replaced;
     }
@@ -101,6 +102,12 @@ export class Majority {
     // only an operator gives up the votes on a disk that may have logs
     const needsAll = voters.length < stated || this.groups.some(({ isDurable }) => isDurable);
     return absent.some((one) => needsAll || !this.#isKnownEnded(one));
+  }
+
+  /** A vote counts only in its own domain. */
+  #isDivided(): boolean {
+    const { conditions, groups, machines, at } = this;
+    return amnesiaOfDomain(groups, conditions)?.divides(conditions.votersAmong(machines), at) ?? false;
   }
 
   /** The machine here whose twin is away, and has been in the domain at least as lately. */
