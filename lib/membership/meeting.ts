@@ -25,7 +25,7 @@ import type { Config } from './configuration.js';
 
 /** A silence between two heartbeats of a domain with precedence counts as this share of a timeout at most (J11). */
 const silenceShareMax = 2 / 3;
-/** For so many timeouts a running majority with writes doubts that another domain has a majority too (J11). */
+/** For so many timeouts a member with writes doubts that another domain has the majority of its voters (J11). */
 const timeoutsOfDoubt = 5;
 
 /** Notes a sign of life of a domain that this node is not in. */
@@ -161,9 +161,9 @@ function hasLasted({ strongerSince, strongerAt }: DiscoveredDomain, millis: Mill
 function patienceFor(m: Control, config: Config, id: DomainId, { precedence }: DiscoveredDomain): Millis {
   // the running nodes may be about to learn the configuration change that this directory knows already
   if (id === config.id) return heartbeatsHeardFor * m.options.timeoutMax;
-  // the voters have only one majority, so one of two may rest on the late packets of a dead node
-  const isMajority = m.isWritten && m.complete && votersOf(config) > 0 && isQuorate(m);
-  if (isMajority && precedence?.isMajority) return timeoutsOfDoubt * m.options.timeout;
+  // the other's majority may rest on the late packets of a dead node
+  const hasHistory = m.config !== null && m.isWritten && m.complete && votersOf(config) > 0;
+  if (hasHistory && precedence?.isMajority) return timeoutsOfDoubt * m.options.timeout;
   return m.config !== null && !m.complete && precedence?.isComplete && !m.isWritten ? 0 : m.options.timeout;
 }
 

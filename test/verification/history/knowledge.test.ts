@@ -247,19 +247,26 @@ test('J15: a second living node of one name is refused', async (t) => {
   await t.throwsAsync(isIn, { instanceOf: DomainRefused, message: /a living node of this name/ });
 });
 
-test('J11: a running majority outlasts a quorum that rests on late packets', async (t) => {
-  const site = await Site.written('abc', inMemory);
-  const late = keepLatePackets(site.domain, 'a');
-  site.split('ab', 'c');
-  await site.domain.advance(800);
-  site.kill('ab');
-  for (const machine of 'ab') site.startAtNewPort(machine, false);
-  await site.write('a', 'second');
-  site.split();
-  late.deliver(3000);
-  t.deepEqual(await site.settle('c'), ['second']);
-  t.regex(site.complaints('c'), /in touch with a quorum again[^]*are set aside/);
-});
+for (const [who, sides] of [
+  ['a running majority', ['abc']],
+  ['a member without a quorum', ['a', 'bc']],
+] as const) {
+  test(`J11: ${who} outlasts a quorum that rests on late packets`, async (t) => {
+    const site = await Site.written('abc', inMemory);
+    const late = keepLatePackets(site.domain, 'b');
+    site.split('ab', 'c');
+    await site.domain.advance(800);
+    site.kill('ab');
+    for (const machine of 'ab') site.startAtNewPort(machine, false);
+    await site.write('a', 'second');
+    await site.domain.advance(1000);
+    site.split(...sides);
+    late.deliver(3000);
+    await site.domain.advance(6000);
+    t.deepEqual(await site.settle('c'), ['second']);
+    t.regex(site.complaints('c'), /in touch with a quorum again[^]*are set aside/);
+  });
+}
 
 test('an excluded node that suspects all others takes in their reports', async (t) => {
   const site = await Site.written('abcde', { minimumNodes: 3 });

@@ -489,10 +489,10 @@ export const historyMutants: readonly Mutant[] = [
     rule: 'J11',
     why: 'Late packets of a dead node make it give way to a domain that cannot go on.',
     file: 'membership/meeting.js',
-    find: `(isMajority && precedence?.isMajority)`,
-    replace: `(isMajority && precedence?.isMajority && !hit())`,
+    find: `(hasHistory && precedence?.isMajority)`,
+    replace: `(hasHistory && precedence?.isMajority && !hit())`,
     foundBy: 'verification/history/knowledge',
-    title: 'J11: a running majority',
+    title: 'J11: ',
   },
   {
     name: 'a node repeats a ballot that has lost its quorum',
