@@ -160,3 +160,22 @@ test('repeated frames and outdated ack vectors change nothing', (t) => {
   t.deepEqual(texts(actorOf(at(net, 'b'))), ['0', '1', '2', '3', '4']);
   t.is(at(net, 'b').node.dropped.malformed, 0);
 });
+
+test('S4: a late ack vector of an earlier view confirms nothing', (t) => {
+  const net = grouped(['a', 'b']);
+  net.rule = (sent) => {
+    if (sent.from === 'at-b' && sent.holds.includes('row')) net.held.push(sent);
+    return 'pass';
+  };
+  multicast(net, 'a', 'old', { uniform: true });
+  run(net, 100);
+  net.rule = () => 'pass';
+  multicast(net, 'a', 'last', { order: 'barrier' });
+  run(net, 200);
+  net.rule = ({ to, holds }) => (to === 'at-b' && holds.includes('data') ? 'drop' : 'pass');
+  multicast(net, 'a', 'new', { uniform: true });
+  run(net, 10);
+  t.true(release(net) > 0);
+  run(net, 10);
+  t.deepEqual(texts(actorOf(at(net, 'a'))), ['old', 'last']);
+});

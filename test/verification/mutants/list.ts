@@ -941,6 +941,8 @@ const identities: readonly Mutant[] = [
         return;`,
     replace: `    if (!state || (view !== state.view.id && !hit()))
         return;`,
+    foundBy: 'lib/group/receive',
+    title: 'S4',
   },
 ];
 
