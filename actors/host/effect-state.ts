@@ -103,8 +103,6 @@ export interface HeldCall {
   /** The client's number, if it is a request. */
   readonly number?: number;
   readonly isDispatch?: boolean | undefined;
-  /** True for a dispatch whose caller awaits an answer. */
-  readonly isQuery?: boolean | undefined;
   /** Ends the wait of a caller that has no timeout. The call keeps its place. */
   readonly expire?: ((error: Error) => void) | undefined;
   readonly run: () => void;
@@ -120,13 +118,10 @@ export interface Gate {
   admitted: number;
   /** True while a timer watches that number. */
   isWatched?: boolean;
-  /** What `admitted` will be after the last call of a group's function, and after the last that one may await. */
-  inner: number;
-  urgent: number;
   /** So many calls go next, once the multicasts of `outbox` before `mark` are applied. */
   window: number;
   outbox: Outbox;
   mark: ReadMark;
-  /** Set once a group further down a chain has held the calls back, or the backlog has stood still. */
+  /** Set once a group further down a chain has held the calls back. */
   pace?: 'ready' | 'pausing';
 }

@@ -339,8 +339,6 @@ export interface LocalMember {
   admission: RequestAdmission | undefined;
   /** Set while calls wait for a slow target. */
   gate: Gate | undefined;
-  /** True once the member stays only for its last sends. To its callers it is leaving. */
-  isDraining?: true;
   /** The user's calls of `flush` that have not ended, by token. */
   flushes: SparseMap<number, Deferred>;
   /** Transfers of the state to new members, by `view/joiner`; undefined for one that ended before it began. */

@@ -28,8 +28,6 @@ export interface MemberStay {
   inherited: ReadonlyMap<string, number> | undefined;
   /** The group further down a chain whose sends pile up, by this view's last marker. */
   heldBy: string | undefined;
-  /** Set while the group's own sends pile up. */
-  backlog: { isStalled: boolean } | undefined;
   /** The context of the call of the user's function that has not ended yet. */
   call: (OpenCall & { readonly mine: boolean }) | undefined;
   /** What that call has asked for with `ctx.send`, `ctx.after` and `ctx.cancel`. */
@@ -134,7 +132,6 @@ export function newStay(hasCodec: boolean, state?: unknown): MemberStay {
     fired: undefined,
     inherited: undefined,
     heldBy: undefined,
-    backlog: undefined,
     call: undefined,
     staged: undefined,
     relay: undefined,

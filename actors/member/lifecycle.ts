@@ -18,7 +18,7 @@ import { endHolding, returnRequests } from '../messages/backpressure.js';
 import { closeUnsent, failRest, failUnconfirmed } from '../queues/receipts.js';
 import { NotAMember } from '../types/errors.js';
 import { carryAcrossJoin, giveUp } from './carrying.js';
-import { drain, isLastInMemory, warnOfLost } from './composing/draining.js';
+import { warnOfLost } from './composing/draining.js';
 import { endFlushes, endToldFlushes } from './flushes.js';
 import { abandonComponent, sendHeld } from './merging/holding.js';
 import { abandonState, endTransfers } from './restore.js';
@@ -57,17 +57,7 @@ export function beginLeave(member: LocalMember, fault?: string, isWithNode = fal
 /** Begins to leave at the user's wish. A member that has something to hand over does that first. */
 export function requestLeave(member: LocalMember): void {
   if (member.handOver) void member.handOver().then(() => beginLeave(member));
-  else if (isSending(member) && isLastInMemory(member)) beginDrain(member);
   else beginLeave(member);
-}
-
-/** The member takes no more messages, but stays in its group, because a relay needs its markers. */
-function beginDrain(member: LocalMember): void {
-  if (member.isDraining) return;
-  if (member.gate) endHolding(member, true);
-  member.isDraining = true;
-  detach(member);
-  drain(member, () => beginLeave(member));
 }
 
 /** Ends a member that has left or will never join. */

@@ -5,7 +5,7 @@
 import { Nobody } from 'nact';
 import { isRepeating, warnIfRepeated } from '../host/calls.js';
 import type { LocalMember } from '../host/host.js';
-import { type NactActor, type NactParent, type NactRef, slim } from '../host/nact-internals.js';
+import { type NactActor, type NactParent, slim } from '../host/nact-internals.js';
 import { memberOf } from '../host/registry.js';
 import { holdMessage, mustWait } from '../messages/backpressure.js';
 import { send } from '../messages/sending.js';
@@ -78,10 +78,7 @@ function sendDispatch(member: LocalMember, message: unknown, sender: unknown): v
 
 function holdDispatch(member: LocalMember, message: unknown, sender: unknown): void {
   const go = (copy: unknown) => sendDispatch(member, copy, sender);
-  const isQuery = (sender as NactRef | undefined)?.type === 'temp';
-  holdMessage(member, message, { order: member.order, isDispatch: true, isQuery }, go, (error) =>
-    noteDropped(member, error),
-  );
+  holdMessage(member, message, { order: member.order, isDispatch: true }, go, (error) => noteDropped(member, error));
 }
 
 function noteDropped(member: LocalMember, { message }: Error): void {

@@ -23,7 +23,7 @@ import type { ReplicatedFunc } from '../types/composing.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { CommonProps, Earlier, GroupFunc, MemberProps, ReplicatedProps } from '../types/props.js';
 import { initialState } from './initial-state.js';
-import { beginLeave, join } from './lifecycle.js';
+import { join } from './lifecycle.js';
 import { patchActor, wrapAncestors } from './nact-actor.js';
 import { watchPace } from './pace.js';
 import { beginsUndefined } from './returned.js';
@@ -188,9 +188,6 @@ function spawnGroup(
   const merging = mergingFor(host, kind, group, props);
   checkDurable(host, kind, group, props);
   const queueLengthMax = queueLengthMaxOf(host, props);
-  // both would take numbers from one outbox, so the earlier one can send no more markers
-  const last = host.members.get(group);
-  if (last?.isDraining) beginLeave(last);
   const earlier = host.members.get(group);
   const living = host.successors.get(group) ?? (earlier && !isLeaving(earlier) ? earlier : undefined);
   if (living) throw new DuplicateMember(group, String(living.ref.path));

@@ -91,7 +91,7 @@ class Later {
  */
 function judge(member: LocalMember, { previous, request, payload, incarnation }: RequestItem): unknown {
   const { behavior, host } = member;
-  if (incarnation !== host.incarnation || !isJoined(member) || member.isDraining) return new Later(contactLeft);
+  if (incarnation !== host.incarnation || !isJoined(member)) return new Later(contactLeft);
   if (isShut(member)) return new Later('its contact does not hold the shard');
   const { client } = request;
   const kind = kindOf(payload);

@@ -11,7 +11,7 @@ import { Queue } from '../../lib/queue.js';
 import { copyOf } from '../codec/pool.js';
 import { applyingMember, isInTarget } from '../host/calls.js';
 import type { Gate, HeldCall } from '../host/effect-state.js';
-import { type HiddenState, isBacklogged, isSource } from '../host/hidden-state.js';
+import { isBacklogged, isSource } from '../host/hidden-state.js';
 import type { LocalMember } from '../host/host.js';
 import { isShut } from '../host/shard-route.js';
 import { OwnReceipt, Failure } from '../queues/own-receipt.js';
@@ -31,10 +31,6 @@ const pacedGrowth = 1.2;
 /** Callers without a timeout are told if their queue stands still for this long, in milliseconds. */
 const stallMillis = 60_000;
 
-/** A backlog that has not shrunk for so many milliseconds may grow by this factor: to half of one target's limit. */
-const standstillMillis = 2000;
-const stalledGrowth = 4;
-
 /** Why the group's callers have to wait; undefined if they need not. */
 export function whyHeld(member: LocalMember): string | undefined {
   const { heldBy } = member.membership;
@@ -43,44 +39,16 @@ export function whyHeld(member: LocalMember): string | undefined {
 }
 
 /** True if the group's own sends hold back callers, here and up the chain. */
-export function isCongested(member: LocalMember): boolean {
-  const { membership, host } = member;
-  const { hidden, failed } = membership;
-  if (!hidden || !isBacklogged(hidden)) {
-    membership.backlog = undefined;
-    return false;
-  }
-  if (!membership.backlog) watchBacklog(member, hidden);
-  const factor = membership.backlog?.isStalled ? stalledGrowth : 1;
+export function isCongested({ membership: { hidden, failed }, host }: LocalMember): boolean {
+  if (!hidden || !isBacklogged(hidden)) return false;
   let [count, bytes] = [0, 0];
   for (const [target, logs] of hidden.outboxes) {
     // the callers may be the ones who spawn the target later, so they go on until a message fails
     if (logs[0]?.confirmed === 0 && !host.domain.value?.groups.has(target) && !failed?.messages.size) continue;
     for (const log of logs) [count, bytes] = [count + log.count, bytes + log.weight];
-    if (count >= factor * backlogHigh || bytes >= factor * backlogBytesHigh) return true;
+    if (count >= backlogHigh || bytes >= backlogBytesHigh) return true;
   }
   return false;
-}
-
-/** A target may wait for a held caller in a way that the library cannot see, such as through a job. */
-function watchBacklog(member: LocalMember, hidden: HiddenState): void {
-  const { membership, host } = member;
-  const { unconfirmed } = hidden;
-  const backlog = { isStalled: false };
-  membership.backlog = backlog;
-  const look = (): void => {
-    if (membership.backlog !== backlog) return;
-    if (!isBacklogged(hidden)) return void (membership.backlog = undefined);
-    if (hidden.unconfirmed < unconfirmed) return watchBacklog(member, hidden);
-    backlog.isStalled = true;
-    if (member.gate) wake(member);
-  };
-  host.runtime.after(standstillMillis, look, 'background');
-}
-
-/** True if the backlog may be waiting for the caller: the function of the member or of a target. */
-function isInner(member: LocalMember): boolean {
-  return applyingMember() === member || isInTarget();
 }
 
 /** True if a new call has to wait. So has the rest of a large burst: the queue of multicasts could not stop it. */
@@ -88,13 +56,12 @@ export function mustWait(member: LocalMember): boolean {
   const { gate, membership, outbox } = member;
   if (!gate && !isSource(membership.hidden)) return false;
   const isBusy = gate !== undefined || queuedBytes(outbox) >= backlogBytesHigh || whyHeld(member) !== undefined;
-  return isBusy && (ownHeld(member) > 0 || !isInner(member));
+  return isBusy && applyingMember() !== member && !isInTarget();
 }
 
-/** True if a read or flush has to wait for the held calls of its process. A target waits only for those of functions. */
+/** True if a read or flush has to wait for the held calls of its process. */
 export function isBehindHeld(member: LocalMember): boolean {
-  const { gate } = member;
-  return gate !== undefined && ownHeld(member) > 0 && (gate.inner > gate.admitted || !isInTarget());
+  return ownHeld(member) > 0 && !isInTarget();
 }
 
 /** Puts a call behind those of its caller. */
@@ -104,8 +71,6 @@ export function hold(member: LocalMember, caller: string, call: HeldCall): void 
     lanes: new Map(),
     ownBytes: 0,
     admitted: 0,
-    inner: 0,
-    urgent: 0,
     window: 1,
     outbox,
     mark: markSent(outbox),
@@ -116,26 +81,9 @@ export function hold(member: LocalMember, caller: string, call: HeldCall): void 
   gate.lanes.set(caller, lane);
   if (caller === ownCaller) gate.ownBytes += call.bytes;
   if (call.expire && !gate.isWatched) watchStall(member, gate);
-  if (caller !== ownCaller || !isInner(member)) return;
-  gate.inner = gate.admitted + lane.length;
-  if (call.isDispatch && !call.isQuery) return;
-  gate.urgent = gate.inner;
-  member.host.runtime.after(0, () => {
-    if (member.gate !== gate || !canAdmit(member)) return;
-    admitAwaited(gate);
-    wake(member);
-  });
 }
 
-/** Lets the member's own calls go up to the last one that a function may await. */
-function admitAwaited(gate: Gate): void {
-  const lane = gate.lanes.get(ownCaller);
-  if (!lane) return;
-  while (gate.admitted < gate.urgent) if (!runFirst(gate, ownCaller, lane)) break;
-  if (lane.length === 0) gate.lanes.delete(ownCaller);
-}
-
-/** Tells the callers without a timeout when their queue stands still. */
+/** A target may wait for a held caller in a way that the library cannot see, such as through another actor. */
 function watchStall(member: LocalMember, gate: Gate): void {
   const lane = gate.lanes.get(ownCaller);
   gate.isWatched = lane !== undefined;
@@ -166,28 +114,29 @@ export function admitUrgent(member: LocalMember, client: string, number: number)
 export function holdMessage(
   member: LocalMember,
   message: unknown,
-  { order, ...traits }: { readonly order: Order } & Pick<HeldCall, 'isDispatch' | 'isQuery' | 'expire'>,
+  { order, isDispatch, expire }: { readonly order: Order } & Pick<HeldCall, 'isDispatch' | 'expire'>,
   go: (copy: unknown) => void,
   fail: HeldCall['fail'],
 ): void {
   const { codec, outbox, gate, host } = member;
-  checkReady(member, order, traits.isDispatch);
+  checkReady(member, order, isDispatch);
   const bytes = copyOf(codec.encode(message));
   checkLength(member, bytes);
   const count = outbox.last - outbox.accepted + ownHeld(member);
   const queued = queuedBytes(outbox) + (gate?.ownBytes ?? 0);
-  // outside callers must not take the room of a function that they wait for
-  const factor = isInner(member) ? 2 : 1;
-  if (
-    count >= factor * member.queueLengthMax ||
-    (queued > 0 && queued + bytes.length > factor * host.options.queueBytesMax)
-  )
+  if (count >= member.queueLengthMax || (queued > 0 && queued + bytes.length > host.options.queueBytesMax))
     throw new GroupFull(member.group, count, queued);
   const node = host.incarnation.id;
   const renewed = () => (member.membership.structures ? renewedRequest(host, bytes, node) : bytes);
   const run = () => go(codec.decode(renewed()));
   // the message stays in its caller's trace
-  hold(member, ownCaller, { bytes: bytes.length, run: host.tracing ? AsyncResource.bind(run) : run, fail, ...traits });
+  hold(member, ownCaller, {
+    bytes: bytes.length,
+    run: host.tracing ? AsyncResource.bind(run) : run,
+    fail,
+    isDispatch,
+    expire,
+  });
 }
 
 /** `multicast` for a caller that has to wait. Until it is sent, its receipt has a number that no multicast reaches. */
@@ -216,8 +165,7 @@ export function ownHeld({ gate }: LocalMember): number {
 export function admitHeld(member: LocalMember, gate: Gate): void {
   if (!canAdmit(member)) return;
   if (isShut(member)) return returnRequests(member);
-  admitAwaited(gate);
-  if (member.membership.heldBy !== undefined || member.membership.backlog?.isStalled) gate.pace ??= 'ready';
+  if (member.membership.heldBy !== undefined) gate.pace ??= 'ready';
   if (whyHeld(member) !== undefined) return void (gate.window = 1);
   const { outbox } = member;
   if (gate.pace === 'pausing' || (gate.outbox === outbox && !sentBefore(outbox, gate.mark))) return;
@@ -243,15 +191,11 @@ function pause(member: LocalMember, gate: Gate): void {
   gate.pace = 'pausing';
   member.host.runtime.after(paceMillis, () => {
     gate.pace = 'ready';
-    wake(member);
+    // the end of a batch goes on, and also answers the reads that were held
+    if (member.batch !== 'none') return;
+    member.batch = 'runnable';
+    member.host.loop.enqueue(member);
   });
-}
-
-/** Starts a batch. Its end lets held calls go, and also answers the reads that were held. */
-function wake(member: LocalMember): void {
-  if (member.batch !== 'none') return;
-  member.batch = 'runnable';
-  member.host.loop.enqueue(member);
 }
 
 /** Sends the first call of a lane. False if it stays there, because the queue of multicasts is full. */

@@ -187,7 +187,6 @@ export function checkReady(member: LocalMember, order: Order, isDispatch = false
   if (phase.kind === 'gone') throw phase.error;
   if (phase.kind === 'leaving')
     throw new NotAMember(group, phase.fault ?? host.diskFailure?.message ?? 'it is leaving');
-  if (member.isDraining) throw new NotAMember(group, 'it is leaving');
   refuseWedged(member, isDispatch);
   if (order !== member.order && member.settings.kind === 'replicated') refuseWeakerOrder(member, order);
   if (outbox.last - outbox.accepted >= member.queueLengthMax) throw full(member);

@@ -7,12 +7,14 @@ import { coreOf, type Node } from '../../lib/state/node.js';
 import { hasPending, isSource } from '../host/hidden-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { shardedStatuses } from '../host/sharded-status.js';
-import { hasStayer, patienceMillis } from '../member/composing/draining.js';
+import { hasStayer } from '../member/composing/draining.js';
 import { isEmpty } from '../member/written.js';
 import type { Leftover } from '../types/domain.js';
 
 /** A transfer counts as moving for so long after its last step, in milliseconds. */
 const movingMillis = 2000;
+/** The hand-overs may stand still for so long: less than the 30 s after which Kubernetes kills. */
+const patienceMillis = 20_000;
 /** A call counts as hung after so many milliseconds: a node with such a call still leaves before Docker kills it. */
 const hungMillis = 5000;
 

@@ -5,8 +5,7 @@ import { listsBy } from '../../lib/lists.js';
 import { hasState, isJoined } from '../../lib/member/phase.js';
 import type { Node } from '../../lib/node/node.js';
 import { digestWith } from '../codec/digest.js';
-import { outlineOf } from '../host/hidden-state.js';
-import { isCongested } from '../messages/backpressure.js';
+import { isBacklogged, outlineOf } from '../host/hidden-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { shardedStatuses } from '../host/sharded-status.js';
 import { sendsOf } from '../member/composing/describing.js';
@@ -83,10 +82,7 @@ export function unrestOf(member: LocalMember, hosts: readonly Host[]): string | 
 }
 
 function isHeldForGood({ group, membership: { heldBy = group } }: LocalMember, hosts: readonly Host[]): boolean {
-  return hosts.some(({ members }) => {
-    const source = members.get(heldBy);
-    return source?.membership.backlog?.isStalled && isCongested(source);
-  });
+  return hosts.some(({ members }) => isBacklogged(members.get(heldBy)?.membership.hidden));
 }
 
 /** The sends that a target has not confirmed although it exists, in words; undefined if there are none. */

@@ -100,7 +100,6 @@ function deadlineOf(member: LocalMember): Deadline<unknown> | undefined {
 }
 
 function ring(member: LocalMember, alarm: Alarm): void {
-  if (member.isDraining) return;
   alarm.at = Infinity;
   // the state may be half changed; the end of the batch sets the alarm again
   if (member.batch === 'running' || !isSettled(member) || !isSending(member)) return;

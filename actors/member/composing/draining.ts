@@ -1,4 +1,4 @@
-/** Lets a member that leaves wait for the sends of its group: it may be the last replica. */
+/** Lets a node that leaves its domain wait for the sends of its groups: it may have their last replica. */
 import { waitsForAbsent } from '../../../lib/group/leaving.js';
 import { isJoined, isSettled } from '../../../lib/member/phase.js';
 import { internal, kindProbe } from '../../codec/internal.js';
@@ -14,8 +14,6 @@ import { absenceOf, relayRequest } from './transmitting.js';
 const lookMillis = 5;
 /** The time between two probes of a group, in milliseconds. */
 const probeMillis = 1000;
-/** A leave waits so long for what stands still: less than the 30 s after which Kubernetes kills. */
-export const patienceMillis = 20_000;
 
 /** By log: how far its target has said that it is, and when to ask again. */
 const probes = new WeakMap<SendLog, { applied: number; at: number }>();
@@ -71,26 +69,6 @@ export function untilConfirmed(member: LocalMember, stepped: () => void): Promis
   });
 }
 
-/** True if the group's unconfirmed sends would end with this member. */
-export function isLastInMemory({ isDurable, host, group }: LocalMember): boolean {
-  const members = host.domain.value?.groups.get(group)?.members ?? [];
-  return !isDurable && members.every(({ node }) => node === host.incarnation.id);
-}
-
-/** Calls `end` when the member has passed on its sends, or these stand still. It may do so twice. */
-export function drain(member: LocalMember, end: () => void): void {
-  const { runtime } = member.host;
-  let timer: object | undefined;
-  const renew = (): void => {
-    runtime.cancel(timer);
-    timer = runtime.after(patienceMillis, end, 'background');
-  };
-  const confirmed = untilConfirmed(member, renew);
-  if (!confirmed) return end();
-  renew();
-  void confirmed.then(end).finally(() => runtime.cancel(timer));
-}
-
 /** Yields how much is left: of the calls that are held back, then of the messages to apply, then of their sends. */
 function* remaining(member: LocalMember): Generator<number, undefined> {
   const { membership, outbox, mailbox } = member;
@@ -100,8 +78,7 @@ function* remaining(member: LocalMember): Generator<number, undefined> {
   while (calls.areHeld) yield ownHeld(member) + unapplied(member, endsOf(member));
   const [mark, enqueued] = [markSent(outbox), isSettled(member) ? mailbox.enqueued : 0];
   while (!sentBefore(outbox, mark) || mailbox.applied < enqueued) yield -membership.position;
-  // such a member takes no more sends, so it would wait for itself
-  const ends = endsOf(member).filter(({ target }) => !member.isDraining || target !== member.group);
+  const ends = endsOf(member);
   while (isSettled(member)) {
     const open = ends.filter(
       ({ target, log, last }) => log.confirmed < last && absenceOf(member, target) === undefined,

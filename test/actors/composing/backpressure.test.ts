@@ -1,6 +1,6 @@
 /** Rule M11: a slow target holds back the outside callers of its sources. */
 import test, { type ExecutionContext } from 'ava';
-import { dispatch, query, stop } from 'nact';
+import { dispatch, stop } from 'nact';
 import {
   ask,
   environment,
@@ -19,11 +19,9 @@ import { requestsMax } from '../../../lib/limits.js';
 import { type Ctx, drained, messagesOf, type Recorder, recorder, started, upTo } from './kit.js';
 
 const large = new Uint8Array(3_000_000);
-/** So many large sends hold callers back even if their target stands still. */
-const brimful = 12;
 
 /** A chain from `first` over `second` to an end that stands still, and has filled the outbox of `second`. */
-async function jammed(t: ExecutionContext, groups?: TestDomainOptions<unknown>['groups'], sends = 3) {
+async function jammed(t: ExecutionContext, groups?: TestDomainOptions<unknown>['groups']) {
   const end = { isSlow: true };
   const domain = await started(t, {
     groups,
@@ -36,8 +34,8 @@ async function jammed(t: ExecutionContext, groups?: TestDomainOptions<unknown>['
         node === 'c' ? groupRef<unknown, never>(system, name) : recorder(system, name, act);
       const second = stage('second', (message, ctx) => {
         if (message === 'round') ctx.send(groupRef(system, 'first'), 'back');
-        if (message === 'fill') for (const _ of upTo(sends)) ctx.send(groupRef(system, 'end'), large);
-        if (message === 'fill') ctx.after(1500, 'round');
+        if (message === 'fill') for (const _ of upTo(3)) ctx.send(groupRef(system, 'end'), large);
+        if (message === 'fill') ctx.after(2000, 'round');
       });
       return { second, first: stage('first', (message, ctx) => (ctx.reply('ok'), ctx.send(second, message))) };
     },
@@ -85,13 +83,13 @@ test('M11: a caller that cannot wait is told, and its message has no effect', as
 test('M11: timers and sends pass the held requests of their own node', async (t) => {
   const { domain, end, first } = await jammed(t, { limits: { queueLengthMax: 20 } });
   for (const n of upTo(19)) dispatch(groupRef(domain.node('a').system, 'first'), n);
-  await domain.advance(1300);
+  await domain.advance(3000);
   t.deepEqual(await messagesOf(domain, first('b')), ['fill', 'back']);
   end.isSlow = false;
 });
 
 test('M11: a held request that would stop the sends of a busy node fails', async (t) => {
-  const { domain, end, first } = await jammed(t, undefined, brimful);
+  const { domain, end, first } = await jammed(t);
   const { system } = domain.node('a');
   const { delivered } = multicast(groupRef(system, 'first', { timeout: 600_000 }), 1);
   hostOf(system).incarnation.requests.last += requestsMax;
@@ -179,13 +177,13 @@ for (const [how, home] of [
       await domain.advance(20);
     }
     t.regex(explain(domain.node('a').actors).waiting.join(), /2 calls are held back/);
-    await domain.advance(1800);
+    await domain.advance(4000);
     t.is(got, 5);
   });
 }
 
 test('M11: nobody waits for ever behind a target that stands still, and no message is dropped', async (t) => {
-  const { domain, end, first, numbers } = await jammed(t, undefined, brimful);
+  const { domain, end, first, numbers } = await jammed(t);
   dispatch(first('b'), 1);
   const receipt = multicast(first('b'), 2);
   const calls = [receipt.delivered, read(first('b'), () => t.fail()), flush(first('b'))];
@@ -239,36 +237,6 @@ function inTarget(system: Parameters<typeof recorder>[0], act: () => unknown): v
   );
 }
 
-const writes = {
-  multicast: (source: Recorder) => multicast(source, 3).delivered,
-  ask: (source: Recorder) => ask(source, 3, { replies: 'one' }),
-  query: (source: Recorder) => query(source, () => 3, 1000).catch(() => undefined),
-  'dispatch and read': (source: Recorder) => (dispatch(source, 3), read(source, () => 0)),
-};
-
-for (const [how, write] of Object.entries(writes)) {
-  test(`M11: a target's ${how} takes the earlier calls of its process along`, async (t) => {
-    const { domain, end, first, numbers } = await jammed(t, { limits: { queueLengthMax: 20 } });
-    for (const n of upTo(20)) dispatch(first('b'), -n);
-    inTarget(domain.node('b').system, () => write(first('b')));
-    await domain.advance(500);
-    dispatch(first('b'), 4);
-    await domain.advance(100);
-    end.isSlow = false;
-    t.deepEqual(await numbers('a'), [...upTo(20).map((n) => -n), 3]);
-  });
-}
-
-test("M11: a target's dispatch waits behind the calls of its process", async (t) => {
-  const { domain, end, first, numbers } = await jammed(t);
-  dispatch(first('b'), 1);
-  inTarget(domain.node('b').system, () => dispatch(first('b'), 2));
-  await domain.advance(500);
-  end.isSlow = false;
-  t.deepEqual(await numbers('a'), []);
-  t.deepEqual(await numbers('b'), [1, 2]);
-});
-
 test('M11: a probe does not fail the held requests of a wedged contact', async (t) => {
   const { domain, end, first } = await jammed(t);
   const { system } = domain.node('a');
@@ -287,31 +255,33 @@ test('M11: a probe does not fail the held requests of a wedged contact', async (
   await t.notThrowsAsync(domain.until(Promise.all(receipts.map(({ delivered }) => delivered))));
 });
 
-for (const next of ['end', 'middle']) {
-  test(`M11: a target awaits, through a third actor, a source that sends to the ${next}`, async (t) => {
+for (const [what, millis] of [
+  ['writes back to its source', 200],
+  ['takes seconds for a message', 2500],
+] as const) {
+  test(`M11: the backlog stays small if the target ${what}`, async (t) => {
+    let [sent, taken, backlogMax] = [0, 0, 0];
     const domain = await started(t, {
       nodes: 1,
       spawn(system) {
-        const source = recorder(system, 'source', (n, ctx) =>
-          n === 'ack' ? ctx.reply(0) : ctx.send(groupRef(system, next), large),
-        );
-        const third = recorder(system, 'third', async (_, ctx) =>
-          ctx.reply(await callbacks.asks(source).then(() => 0)),
-        );
-        const end = recorder(system, 'end', async () => {
-          await new Promise<void>((resolve) => environment(system).after(200, resolve));
-          await callbacks.asks(third);
+        const source = recorder(system, 'source', (n, ctx) => {
+          if (n === 'ack') return;
+          ctx.send(groupRef(system, 'end'), large);
+          backlogMax = Math.max(backlogMax, ++sent - taken);
         });
-        recorder(system, 'middle', (message, ctx) => ctx.send(end, message));
-        return { source, end };
+        recorder(system, 'end', async () => {
+          await new Promise<void>((resolve) => environment(system).after(millis, resolve));
+          if (what.startsWith('writes')) await multicast(source, 'ack').delivered;
+          taken += 1;
+        });
+        return source;
       },
     });
-    const { source, end } = domain.node('a').actors;
-    for (const n of upTo(8)) {
-      dispatch(source, n);
+    for (const n of upTo(12)) {
+      dispatch(domain.node('a').actors, n);
       await domain.advance(20);
     }
-    await domain.advance(6000);
-    t.is((await messagesOf(domain, end)).length, 8);
+    await domain.until(() => taken === 12, 60_000);
+    t.true(backlogMax <= 6, `${backlogMax} sends waited`);
   });
 }

@@ -1,16 +1,8 @@
 /** A node that leaves stays for the sends that would end with it, and for no others (rule T9). */
 import test, { type ExecutionContext } from 'ava';
-import { dispatch, type Ref, stop } from 'nact';
-import {
-  environment,
-  groupRef,
-  leave as leaveGroup,
-  leaveDomain,
-  multicast,
-  spawnReplicated,
-} from '../../../actors/index.js';
+import { dispatch, type Ref } from 'nact';
+import { environment, groupRef, leaveDomain, multicast, spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
-import { recorder } from './kit.js';
 
 const props = { initialState: 0 };
 
@@ -134,46 +126,4 @@ test('the probes of leavers do not hold up their requests', async (t) => {
     await t.notThrowsAsync(domain.until(multicast(ref, 0).delivered, 1000));
   }
   await domain.until(left);
-});
-
-for (const [how, end] of Object.entries({ leave: leaveGroup, stop })) {
-  test(`the last member passes on its sends at ${how}`, async (t) => {
-    const { domain, target, source } = await started(t, 1, { sourceMillis: 10, targetMillis: 500 });
-    dispatch(source, 60);
-    void end(source);
-    t.throws(() => multicast(source, 1), { name: 'NotAMember' });
-    await domain.until(leaveGroup(source), 40_000);
-    t.is(target.count, 60);
-  });
-}
-
-test('the name of the last member is free at once, and a successor ends its wait', async (t) => {
-  const { domain, source } = await started(t, 1, { sourceMillis: 10, targetMillis: 500 });
-  dispatch(source, 60);
-  stop(source);
-  const next = spawnReplicated(domain.node('b').system, (count: number) => count, 'source', props);
-  await domain.until(multicast(next, 0).delivered, 3000);
-  t.regex(domain.log.join(), /60 unconfirmed sends/);
-  t.notRegex(domain.log.join(), /bug/);
-});
-
-test('the last member gives up on a target that stands still', async (t) => {
-  const { domain, source } = await started(t, 1, { targetMillis: 40_000 });
-  dispatch(source, 2);
-  await domain.until(leaveGroup(source), 25_000);
-  t.regex(domain.log.join(), /2 unconfirmed sends/);
-});
-
-test('the last member waits neither for its timers nor for sends to itself', async (t) => {
-  const { domain, target } = await started(t, 1, { targetMillis: 500 });
-  const { system } = domain.node('b');
-  const loop = recorder(system, 'loop', (_, ctx) => {
-    ctx.send(groupRef(system, 'target'), 0);
-    ctx.send(ctx.self, 0);
-    ctx.after(100, 0);
-  });
-  dispatch(loop, 0);
-  await domain.until(leaveGroup(loop), 3000);
-  await domain.advance(2000);
-  t.is(target.count, 1);
 });
