@@ -1,5 +1,5 @@
 /** The commands that `nact-groups member` takes from standard input. */
-import { domain, explain, leave, multicast, read, type Order } from '../index.js';
+import { domain, explain, leave, multicast, NotAMember, read, type Order } from '../index.js';
 import { runAsk, parseAsk, type AskResult } from './member-ask.js';
 import { runSend, parseSend, type SendResult } from './member-send.js';
 import { spawnMember, drain, exit, stopSending, type MemberSession } from './member-session.js';
@@ -31,6 +31,9 @@ async function execute(
 ): Promise<CommandResult | undefined> {
   const { ref, system } = session;
   const until = session.options.directory === undefined ? 'stable' : 'durable';
+  // the member itself takes messages for as long as its leave waits for earlier ones
+  if (session.exiting && ['send', 'say', 'ask', 'set'].includes(command))
+    throw new NotAMember(session.options.group, 'it is leaving');
   switch (command) {
     case 'send':
       return runSend(ref, parseSend(words, until), session.sending.signal);
