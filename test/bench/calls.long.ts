@@ -37,7 +37,7 @@ test.serial('each contender has times, and each goal a verdict', async (t) => {
   );
   t.deepEqual(
     lines.filter(({ crew }) => crew === 'bare').map(({ datagrams }) => datagrams),
-    [3, 3],
+    [3, 3, 3, 3, 3],
   );
 });
 
