@@ -354,3 +354,28 @@ test('an ask fails if the group refuses the asking member', (t) => {
   t.is(end.outcome, 'failed');
   t.false(end.maybeDone);
 });
+
+test('R1: no member serves a request before all have it', (t) => {
+  const net = served();
+  const asked = ask(net, 'k', 'how', { replies: 1 });
+  const last = contactOf(net) === 'c' ? 'at-b' : 'at-c';
+  net.rule = ({ to, holds }) => (to === last && holds.includes('data') ? 'drop' : 'pass');
+  run(net, 50);
+  t.deepEqual(texts(actorOf(at(net, 'a'))), []);
+  net.rule = () => 'pass';
+  t.is(ended(net, asked).outcome, 'ok');
+});
+
+test('R4: a request takes effect although a later one has overtaken it', (t) => {
+  const net = served();
+  ended(net, ask(net, 'k', 'one'));
+  const asked = ask(net, 'k', 'two');
+  const contact = contactOf(net);
+  actorOf(at(net, contact)).refuses = 'later';
+  run(net, 20);
+  actorOf(at(net, contact)).refuses = null;
+  ended(net, ask(net, 'k', 'three'));
+  crash(net, contact);
+  t.is(ended(net, asked).outcome, 'ok');
+  t.is(actorOf(at(net, contact === 'a' ? 'b' : 'a')).state?.length, 3);
+});

@@ -489,9 +489,7 @@ const flush: readonly Mutant[] = [
     if (!flush?.cut || tag !== flush.target.id)
         return null;
     const to = must(flush.cut.cut[rank], 'cut');`,
-    survives:
-      'a flush has to be overtaken by another between a fetch and its answer, which few seeds do; ' +
-      'the scenario void-fetch is that: `npm run verify -- mutants --scenarios`',
+    shownBy: 'void-fetch',
   },
   {
     name: 'have-all is said without having all',
@@ -1080,6 +1078,8 @@ const requests: readonly Mutant[] = [
     file: 'group/group.js',
     find: `const uniform = event.uniform || order === 'barrier';`,
     replace: `const uniform = (event.uniform && !(request && hit())) || order === 'barrier';`,
+    foundBy: 'lib/asking',
+    title: 'R1',
   },
   {
     name: 'a request that comes again takes effect again',
@@ -1112,6 +1112,8 @@ const requests: readonly Mutant[] = [
     file: 'requests/serving.js',
     find: `isVoid || number < served.floor`,
     replace: `isVoid || number < served.floor + (number > 1 && hit() ? 1 : 0) || number < served.floor`,
+    foundBy: 'lib/asking',
+    title: 'R4',
   },
   {
     name: 'what was served is forgotten at every view',
@@ -1130,9 +1132,8 @@ const requests: readonly Mutant[] = [
     file: 'group/install.js',
     find: `        group.replica.held.push({ kind: 'nodes', nodes });`,
     replace: `        hit(), forgetGone(group, nodes);`,
-    survives:
-      'a request has to come again, and its client to go, between the first piece of a state and the last; ' +
-      'test/lib/asking.test.ts has a joiner in that place',
+    foundBy: 'lib/asking',
+    title: 'a joiner forgets gone',
   },
   {
     name: 'a request of a client that is gone is sent all the same',
@@ -1141,9 +1142,8 @@ const requests: readonly Mutant[] = [
     file: 'group/transmit.js',
     find: `        makeVoid(next.payload);`,
     replace: `        hit();`,
-    survives:
-      'a contact and then its client have to go while the next contact has the request in hand and a view is being ' +
-      'changed; test/lib/asking.test.ts has them so',
+    foundBy: 'lib/asking',
+    title: 'a request of a dead client',
   },
   {
     name: 'a member leaves while its replies are under way',
@@ -1162,9 +1162,8 @@ const requests: readonly Mutant[] = [
     file: 'requests/serving.js',
     find: `    if (item.fromRank === item.view.rank && !isVoid) {`,
     replace: `    if (item.fromRank === item.view.rank && (!isVoid || hit())) {`,
-    survives:
-      'a contact has to leave and come back with the request in hand, and here contacts let requests in at once; ' +
-      'test/lib/asking.test.ts has one that does later',
+    foundBy: 'lib/asking',
+    title: 'a request that a contact admits after',
   },
   {
     name: 'members that reply twice count twice',
