@@ -26,7 +26,7 @@ const costs: readonly (readonly [Order, boolean, readonly [number, number], read
   ['total', false, [1, 2], [4, 5]],
   ['fifo', true, [2, 2], [4, 4]],
   ['causal', true, [2, 2], [4, 4]],
-  ['total', true, [2, 3], [4, 7]],
+  ['total', true, [2, 3], [4, 5]],
 ];
 
 for (const [order, uniform, hops, packets] of costs) {
