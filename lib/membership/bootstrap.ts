@@ -183,8 +183,9 @@ function hearsOnlyForming({ profile, discoveredDomains }: Control): boolean {
   );
 }
 
-/** Another node looks for a domain too. */
+/** Another node looks for a domain too. One that is known not to bootstrap stays at `-Infinity`. */
 export function noteCandidate({ candidates }: Discovering, { incarnation }: Sender, now: Millis): void {
+  if (candidates.get(incarnation) === -Infinity) return;
   candidates.delete(incarnation);
   if (candidates.size < nodesMax) candidates.set(incarnation, now);
 }

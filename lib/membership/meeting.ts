@@ -11,6 +11,7 @@ import { isOutdatedNode } from '../wire/capabilities.js';
 import { holdUntil } from './backoff.js';
 import { wake, type Control } from './control.js';
 import { isComponent } from './domain-ids.js';
+import { isReplaced } from './liveness-connections.js';
 import { believedProposer, isQuorate } from './suspicion.js';
 import type { ControlMessageOf, Ranking } from './messages.js';
 import type { DiscoveredDomain, Precedence } from './peers.js';
@@ -18,6 +19,7 @@ import { log, type Outputs } from './outputs.js';
 import { endOrLeave, isOutside, noteDomainHeard } from './phase.js';
 import { votersOf } from './quorum.js';
 import { endLineage, giveWay } from './restart/ending.js';
+import { presenceOf, unaccountedFor } from './restart/presence.js';
 import type { Presence } from './restart/recovered-state.js';
 import { knownConfig } from './restart/votes.js';
 import { outranks, precedenceOf, winsOver } from './precedence.js';
@@ -102,7 +104,8 @@ function goesOnInstead(m: Control, config: Config, id: DomainId, other: Discover
   const own = precedenceOf(m, config, now);
   if (own === null) return m.config !== null && winsOver(m, config.id, id, other, now);
   if (other.precedence === null) return false;
-  if (!isRunning(m, other, now) && isBesideThePoint(m, id, own)) return false;
+  if (!isRunning(m, other, now) && (isBesideThePoint(m, id, own) || mayBeWrittenElsewhere(m, config, now)))
+    return false;
   return outranks(id, other.precedence, config.id, own);
 }
 
@@ -117,6 +120,18 @@ function isIntruding(m: Control, config: Config, id: DomainId, other: Discovered
  */
 function isBesideThePoint(m: Control, id: DomainId, own: Precedence): boolean {
   return m.ledger.ended.includes(id) || (own.isWritten && own.isComplete && !isQuorate(m));
+}
+
+/**
+ * True if this process has a voter's votes from a directory, and absent voters may hold writes in memory of which it knows
+ * nothing. They need these votes.
+ */
+function mayBeWrittenElsewhere(m: Control, config: Config, now: Millis): boolean {
+  if (m.config !== null || !m.recovered?.isOnDisk || votersOf(config) === 0 || config.groups.size === 0) return false;
+  const own = presenceOf(m, config);
+  return (
+    own.incarnations.length > 0 && unaccountedFor(m, config, [own]).some((seat) => !isReplaced(m, config, seat, now))
+  );
 }
 
 /**

@@ -90,8 +90,12 @@ function isAllowed(m: Control, from: Sender, who: Caller): boolean {
 function onCall(m: Control, message: ControlMessageOf<'call'>, now: Millis, out: Outputs): void {
   const { domain, number, who, attempt } = message;
   const config = knownConfig(m);
-  if (config?.id !== domain && m.ledger.ended.includes(domain))
+  if (config?.id !== domain && m.ledger.ended.includes(domain)) {
+    // a caller says hello too, but never bootstraps, and may not hear this answer (J13)
+    if (m.phase.kind === 'discovering' && m.phase.candidates.has(who.incarnation))
+      m.phase.candidates.set(who.incarnation, -Infinity);
     return unicast(wayTo(who), { kind: 'ended', domain }, out);
+  }
   // a domain is about to come back, so this node bootstraps no other
   if (m.phase.kind === 'discovering') noteDomainHeard(m, now);
   // the caller has to know of this history before it brings its own back

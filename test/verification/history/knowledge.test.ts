@@ -296,3 +296,21 @@ test('P5: a ballot that has lost its quorum holds no other node back', async (t)
   site.start(victim);
   t.deepEqual(await site.list(other), ['first']);
 });
+
+for (const writes of [['second'], []]) {
+  test(`J9: a restarted voter keeps its votes while its peer may have writes: ${writes.length}`, async (t) => {
+    const site = await Site.open('abc', onDisk, { durable: false });
+    await site.write('a', 'first');
+    site.split('a', 'bc');
+    site.kill('bc');
+    for (const machine of 'bc') site.domain.disk(machine).wipe();
+    site.start('bc');
+    await site.domain.advance(5000);
+    for (const write of writes) await site.write('b', write);
+    site.kill('b');
+    site.split('ab', 'c');
+    site.start('b');
+    await site.domain.advance(5000);
+    t.deepEqual(await site.settle('b'), writes.length > 0 ? writes : ['first']);
+  });
+}

@@ -168,7 +168,7 @@ export class Site {
   }
 
   #isDurable(group: string): boolean {
-    return group === 'all' && this.options.directory !== undefined;
+    return group === 'all' && this.options.directory !== undefined && this.props.durable !== false;
   }
 
   #ref(machine: string, group: string): GroupRef<string, List> {

@@ -68,6 +68,10 @@ for (const [title, course] of [
   });
 }
 
+test('J13: a deaf node of a lineage that has ended holds no bootstrap back', (t) => {
+  t.is(play('cut a|bc +0; start a +0; start b +0; start c; restart b; restart c; cut ac>b').violation, null);
+});
+
 test('voters with folders give up a lineage that never had its majority', (t) => {
   const course = 'cut a|bc +0; start a +0; start b; crash b; heal +0; start b +0; start c';
   t.is(play(course, '--folders').violation, null);
