@@ -90,12 +90,17 @@ test('Z4: the only host leaves at once', async (t) => {
   t.true(domain.now - now < 1000);
 });
 
-test('Z4: two hosts that leave together hand over to the third', async (t) => {
-  const domain = await domainOf(t, 3, { shards: 6, replicas: 1, moves: 1 });
-  await writeAll(domain, keys, 1);
-  await domain.until(Promise.all(['b', 'c'].map((node) => leaveDomain(domain.node(node).system))));
-  t.deepEqual(await statesAt(domain), ['1']);
-});
+for (const what of ['the domain', 'the actors']) {
+  test(`Z4: two hosts that leave ${what} together hand over to the third`, async (t) => {
+    const domain = await domainOf(t, 3, { shards: 6, replicas: 1, moves: 1 });
+    await writeAll(domain, keys, 1);
+    const left = domain.nodes
+      .slice(1)
+      .map(({ system, actors }) => (what === 'the domain' ? leaveDomain(system) : leave(actors)));
+    await domain.until(Promise.all(left));
+    t.deepEqual(await statesAt(domain), ['1']);
+  });
+}
 
 test('Z4: a host that leaves and comes back within one view change is a host again', async (t) => {
   const domain = await domainOf(t, 3, { shards: 1, replicas: 1 });
@@ -143,14 +148,19 @@ test("Z5: a holder's read sees its own open call", async (t) => {
   t.deepEqual(await domain.until(read(ref, (got) => [...got])), [1, 2]);
 });
 
-test('Z5: the exclusion of a holder confirms none of its own calls', async (t) => {
-  const domain = await domainOf(t, 3, { shards: 1 });
-  domain.partition(['c']);
-  const failed = t.throwsAsync(multicast(domain.node('c').actors.of('k0'), 1).delivered, { name: 'MulticastFailed' });
-  await domain.advance(2500);
-  domain.heal();
-  await domain.until(failed);
-});
+for (const holder of 'abc') {
+  test(`Z5: the exclusion of holder ${holder} confirms none of its own calls`, async (t) => {
+    const domain = await domainOf(t, 3, { shards: 1 });
+    await domain.advance(500);
+    domain.partition([holder]);
+    const failed = t.throwsAsync(multicast(domain.node(holder).actors.of('k0'), 1).delivered, {
+      name: 'MulticastFailed',
+    });
+    await domain.advance(2500);
+    domain.heal();
+    await domain.until(failed);
+  });
+}
 
 // dapr/dotnet-sdk#986: a host that got its actor back used the state that it had cached
 test('Z5: a holder that returns has what it has missed', async (t) => {
@@ -198,13 +208,14 @@ test('Z6: a copy that resumes with an undelivered clear() has lost its timers to
   t.teardown(() => domain.stop());
   await settled(domain, 2);
   await writeAll(domain, keys, 1);
+  await domain.advance(500);
   domain.partition(['d'], ['e']);
-  const cleared = domain.node('d').actors.clear();
-  cleared.catch(() => undefined);
+  const failed = t.throwsAsync(domain.node('d').actors.clear(), { name: 'MulticastFailed' });
   await domain.advance(3000);
   domain.crash('e');
   domain.heal();
   await domain.advance(7000);
+  await domain.until(failed);
   t.is(await domain.until(first(domain).count()), 0);
 });
 
