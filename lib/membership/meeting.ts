@@ -122,12 +122,9 @@ function isBesideThePoint(m: Control, id: DomainId, own: Precedence): boolean {
   return m.ledger.ended.includes(id) || (own.isWritten && own.isComplete && !isQuorate(m));
 }
 
-/**
- * True if this process has a voter's votes from a directory, and absent voters may hold writes in memory of which it knows
- * nothing. They need these votes.
- */
+/** True if this voter's folder tells of writes that absent voters may still have in memory. They need its votes. */
 function mayBeWrittenElsewhere(m: Control, config: Config, now: Millis): boolean {
-  if (m.config !== null || !m.recovered?.isOnDisk || votersOf(config) === 0 || config.groups.size === 0) return false;
+  if (m.config !== null || !m.recovered?.hadWrites || config.groups.size === 0) return false;
   const own = presenceOf(m, config);
   return (
     own.incarnations.length > 0 && unaccountedFor(m, config, [own]).some((seat) => !isReplaced(m, config, seat, now))

@@ -48,6 +48,8 @@ export interface RecoveredState {
   heldElsewhereSince: Millis | null;
   /** True if votes are damaged, and nothing else tells which durable groups there have been. */
   hasLostVotes: boolean;
+  /** True if the folder says that a domain of voters had writes. Those in memory may be gone. */
+  hadWrites: boolean;
   /** True once this node has given its domain up. Its votes are void then. */
   isGivenUp: boolean;
   /** What the disk holds; null if the votes have to be written in any case. */
@@ -70,6 +72,7 @@ export function createRecoveredState(now: Millis): RecoveredState {
     overSince: null,
     heldElsewhereSince: null,
     hasLostVotes: false,
+    hadWrites: false,
     isGivenUp: false,
     kept: null,
   };

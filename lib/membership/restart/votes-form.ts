@@ -19,7 +19,7 @@ const votesForm = struct({
 
 /** What a folder remembers of its domain. */
 export type Votes = Of<typeof votesForm> & {
-  /** Set if the domain has durable groups, and nobody has written to them. One more byte at the end says so. */
+  /** Set if the domain has durable groups or voters, and nobody has written yet. One more byte at the end says so. */
   readonly isUnwritten?: true;
 };
 

@@ -19,6 +19,7 @@ import { namedIn } from '../roster.js';
 import type { ConfigChange, Config } from '../configuration.js';
 import { createRecoveredState, dropRound, type Presence, type RecoveredState } from './recovered-state.js';
 import { addUnknown, closeLedger, noteEnded, type Ledger } from './ledger.js';
+import { votersOf } from '../quorum.js';
 import type { Votes } from './votes-form.js';
 
 /** The newest configuration that this node knows, whether or not it is in the domain. */
@@ -42,10 +43,16 @@ export function hasForked(m: Control, configChanges: readonly ConfigChange[]): b
   });
 }
 
+/** True if the votes say so while the history has no writes: for durable groups, and for those of voters (J9). */
+function recordsWrites(m: Control, { hadWrites }: RecoveredState): boolean {
+  const config = knownConfig(m);
+  return m.ledger.groupRecords.size > 0 || (config !== null && votersOf(config) > 0 && !hadWrites);
+}
+
 /** What this node must not forget. */
 export function votesOf(m: Control, recovered: RecoveredState): Votes {
   const config = knownConfig(m);
-  const isUnwritten = m.ledger.groupRecords.size > 0 && !m.isWritten;
+  const isUnwritten = !m.isWritten && recordsWrites(m, recovered);
   const past = { ledger: m.ledger, ...(isUnwritten && { isUnwritten }) };
   // the incarnations before a bootstrapper knew no configuration, so they have never voted: another domain may have
   // admitted one without its knowledge
@@ -95,6 +102,7 @@ export function inherit(m: Control, { taken, others, isDamaged }: Inheritance, n
   if (taken.length === 0) return;
   merge(m, recovered, [votesOf(m, recovered), ...taken], now);
   noteNewVote(m, now);
+  recovered.hadWrites ||= taken.some(({ config, isUnwritten }) => config && votersOf(config) > 0 && !isUnwritten);
   m.isWritten ||= taken.some(({ ledger, isUnwritten }) => ledger.groupRecords.size > 0 && !isUnwritten);
   if (m.phase.kind === 'joining' && recovered.config !== null && recovered.config.id !== m.phase.domain) {
     end(m, { kind: 'restart', why: `it has taken over votes of the founding ${recovered.config.id}` }, out);
@@ -223,8 +231,8 @@ export function moveOn(
   wake(m, now);
 }
 
-/** Notes that the history has writes. With durable groups the votes on disk record that, so they are written again. */
+/** Notes that the history has writes. Votes on disk that say otherwise are written again. */
 export function takeWritten(m: Control): void {
   m.isWritten = true;
-  if (m.recovered && m.ledger.groupRecords.size > 0) m.recovered.kept = null;
+  if (m.recovered && recordsWrites(m, m.recovered)) m.recovered.kept = null;
 }

@@ -297,20 +297,39 @@ test('P5: a ballot that has lost its quorum holds no other node back', async (t)
   t.deepEqual(await site.list(other), ['first']);
 });
 
-for (const writes of [['second'], []]) {
-  test(`J9: a restarted voter keeps its votes while its peer may have writes: ${writes.length}`, async (t) => {
-    const site = await Site.open('abc', onDisk, { durable: false });
-    await site.write('a', 'first');
-    site.split('a', 'bc');
-    site.kill('bc');
-    for (const machine of 'bc') site.domain.disk(machine).wipe();
-    site.start('bc');
-    await site.domain.advance(5000);
-    for (const write of writes) await site.write('b', write);
+/** a has the write `first` in memory. b and c have lost their disks, and begun another lineage behind a cut. */
+async function twoLineages(): Promise<Site> {
+  const site = await Site.open('abc', onDisk, { durable: false });
+  await site.write('a', 'first');
+  site.split('a', 'bc');
+  site.kill('bc');
+  for (const machine of 'bc') site.domain.disk(machine).wipe();
+  site.start('bc');
+  await site.domain.advance(5000);
+  return site;
+}
+
+test('J9: a restarted voter keeps its votes while its peer may have writes', async (t) => {
+  const site = await twoLineages();
+  await site.write('b', 'second');
+  await site.domain.advance(100);
+  for (let restarts = 0; restarts < 2; restarts++) {
     site.kill('b');
     site.split('ab', 'c');
     site.start('b');
     await site.domain.advance(5000);
-    t.deepEqual(await site.settle('b'), writes.length > 0 ? writes : ['first']);
-  });
-}
+  }
+  t.deepEqual(await site.settle('b'), ['second']);
+});
+
+test('J9: a restarted voter gives up a lineage that had no writes', async (t) => {
+  const site = await twoLineages();
+  site.kill('bc');
+  site.split();
+  site.start('b');
+  await site.domain.advance(6000);
+  site.split('a', 'bc');
+  site.start('c');
+  t.false(await site.confirms('c'));
+  t.is((await site.settle('a'))[0], 'first');
+});

@@ -704,4 +704,14 @@ export const historyMutants: readonly Mutant[] = [
     foundBy: 'verification/explorer/deployment/deployment',
     title: 'J13',
   },
+  {
+    name: 'a restarted voter keeps the votes of a lineage without writes',
+    rule: 'J9',
+    why: 'It begins a second history.',
+    file: 'membership/meeting.js',
+    find: `!m.recovered?.hadWrites`,
+    replace: `!hit()`,
+    foundBy: 'verification/history/knowledge',
+    title: 'J9: a restarted voter gives',
+  },
 ];
