@@ -333,3 +333,23 @@ test('J9: a restarted voter gives up a lineage that had no writes', async (t) =>
   t.false(await site.confirms('c'));
   t.is((await site.settle('a'))[0], 'first');
 });
+
+for (const [chosen, other, write] of [
+  ['a', 'c', 'first'],
+  ['c', 'a', 'second'],
+] as const) {
+  test(`J9: two histories that have both lost their votes wait, and an operator may choose the ${write}`, async (t) => {
+    const site = await twoLineages();
+    await site.write('c', 'second');
+    site.kill('b');
+    site.domain.disk('b').wipe();
+    site.split();
+    site.start('b');
+    await site.domain.advance(10_000);
+    for (const machine of 'ac') t.not(site.waits(machine), '');
+    await site.domain.until(domainOf(site.domain.node(chosen).system).forceOn([chosen]));
+    await site.domain.advance(10_000);
+    t.deepEqual(await site.settle(other), [write]);
+    t.regex(site.complaints(other), /set aside/);
+  });
+}
