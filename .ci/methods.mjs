@@ -106,7 +106,8 @@ export const methods = {
   },
   growth: {
     what: 'counts how packets and steps grow with members, groups and nodes',
-    program: 'dist/test/verification/growth/main.js',
+    // one heap holds 1,000 hosts, and each of these knows all others
+    program: '--max-old-space-size=12288 dist/test/verification/growth/main.js',
     steps: ({ share }) => [computing(share < 1 ? '--quick' : '')],
   },
   history: {

@@ -15,7 +15,7 @@ export const sought: Readonly<Record<string, string>> = {
   'any majority that is here recovers the domain': '--whole-boot --faults 4 --crashes 1',
   'a new incarnation forgets the votes of the last': '--whole-boot --faults 2 --crashes 0',
   'a group does not wait for its holders': '--whole-boot --faults 1 --hasty 1',
-  'a group resumes from the earliest copy': '--whole-boot --faults 3',
+  'a group resumes from the earliest copy': '--whole-boot --folders --faults 3 --crashes 1',
   'a lone voter that hears nobody keeps the others from bootstrapping': '--faults 0',
 };
 
