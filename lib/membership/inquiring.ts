@@ -15,7 +15,7 @@ import { isOutside } from './phase.js';
 import { confirmsDeaths } from './quorum.js';
 import { callerOf, wayTo } from './restart/presence.js';
 import { knownConfig } from './restart/votes.js';
-import { holdersOf, namedIn, seatsOf } from './roster.js';
+import { holdersOf, namedIn } from './roster.js';
 import { believedProposer } from './suspicion.js';
 
 /** Finds out what it can about the holders and, without a quorum, about the seats. Tells those who lack that. */
@@ -32,7 +32,7 @@ export function inquire(m: Control, now: Millis, out: Outputs): void {
   if (now < fates.tellAt) return;
   fates.tellAt = now + options.timeout / 2;
   if (!isRunning) {
-    for (const { who } of m.recovered?.present.values() ?? []) tell(m, config, who, seatsOf(config), out);
+    for (const { who } of m.recovered?.present.values() ?? []) tell(m, config, who, namedIn(config), out);
   } else if (believedProposer(m, config).id === m.id && now - m.learner.movedAt < lastResort(m)) {
     for (const node of config.nodes) if (node.id !== m.id) tell(m, config, node, holdersOf(config), out);
   }

@@ -101,6 +101,23 @@ for (const [witness, options, isSameSystem] of [
   });
 }
 
+test('J14: nodes without a quorum pass on which process a holder was', async (t) => {
+  const site = await Site.written('abcx', { ...inMemory, weights: { x: 0 } });
+  site.spawn('x', 'few');
+  await site.write('x', 'held', 'few');
+  site.kill('x');
+  await site.form('abc');
+  site.kill('c');
+  await site.restart('b');
+  await site.domain.advance(5000);
+  site.kill('a');
+  site.start('ac');
+  site.spawn('b', 'few');
+  t.false(await site.confirms('b', 'few'));
+  site.startAtNewPort('x', true);
+  t.deepEqual(await site.list('b', 'few'), []);
+});
+
 test('Q5: two voters that crash and restart at new ports go on, if their systems know of the ends', async (t) => {
   const site = await Site.written('abc', inMemory);
   site.kill('ab');

@@ -714,4 +714,14 @@ export const historyMutants: readonly Mutant[] = [
     foundBy: 'verification/history/knowledge',
     title: 'J9: a restarted voter gives',
   },
+  {
+    name: 'a recovery round tells only of the seats',
+    rule: 'J14',
+    why: 'Nobody can ask the system about a holder, so its groups wait for an operator.',
+    file: 'membership/inquiring.js',
+    find: `who, namedIn(config), out`,
+    replace: `who, hit() && namedIn(config).slice(holdersOf(config).length), out`,
+    foundBy: 'verification/history/knowledge',
+    title: 'J14: nodes without a quorum',
+  },
 ];
