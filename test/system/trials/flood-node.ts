@@ -37,9 +37,8 @@ let viewsSeen = 0;
 let lines = 0;
 const told = new Writable({
   objectMode: true,
-  write(line: unknown, _encoding, done) {
+  write({ message: text }: { message: string }, _encoding, done) {
     lines += 1;
-    const text = String(line);
     if (/suspected|starts anew|bug/.test(text)) problems.push(text);
     process.stderr.write(`${text}\n`);
     done();

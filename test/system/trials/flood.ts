@@ -116,7 +116,7 @@ export async function floodUnderLoad(
   await flooder.call('record', null);
   const [views, memory] = [(await onAll(nodes, 'look')).map((look) => look.views), most(await onAll(nodes, 'memory'))];
   const [quiet, elsewhere, flooded]: [Measured[], Measured[], Measured[]] = [[], [], []];
-  let [sent, replayed, floodMillis] = [0, 0, 0];
+  let [sent, replayed, floodMillis, secondsBegun] = [0, 0, 0, 0];
   const count = (perSecond * millis) / 1000;
   for (let i = 0; i < stretches; i++) {
     quiet.push(await measure(nodes, millis, () => Promise.resolve()));
@@ -128,6 +128,7 @@ export async function floodUnderLoad(
       sent += done.sent;
       replayed += done.replayed;
       floodMillis += done.millis;
+      secondsBegun += 1 + Math.floor(done.millis / 1000);
     };
     // what is in the windows, and what was there long ago
     if (i % 2 === 1) await flooder.call('record', null);
@@ -164,7 +165,7 @@ export async function floodUnderLoad(
   report.atMost(
     'log lines',
     looks.reduce((sum, { lines }) => sum + lines, 0),
-    linesMax + (key === null ? 0 : linesPerSecondMax * nodes.length * Math.ceil(floodMillis / 1000)),
+    linesMax + (key === null ? 0 : linesPerSecondMax * nodes.length * secondsBegun),
     '',
   );
   const states = await statesAfter(nodes, number);

@@ -85,8 +85,7 @@ let sent: Sent = { sent: 0, stable: 0, failed: 0 };
 
 const told = new Writable({
   objectMode: true,
-  write(line: unknown, _encoding, done) {
-    const text = String(line);
+  write({ message: text }: { message: string }, _encoding, done) {
     if (text.includes('suspected')) suspicions.push(`${self} at ${monotonic().toFixed(0)} ms: ${text}`);
     else process.stderr.write(`${text}\n`);
     done();

@@ -154,12 +154,10 @@ export async function digestTable(table: Table): Promise<string> {
   const hash = createHash('sha256').update(`${table.applied} ${table.loads} ${table.lastLoad}`);
   const lists = Array.isArray(table.entries) ? (table.entries as unknown[]) : [table.entries];
   for (const list of lists) {
-    const values = list instanceof Map ? [...(list as Map<unknown, unknown>)] : [list as string | Uint8Array];
-    for (let at = 0; at < values.length; at += stepLength) {
-      for (const value of values.slice(at, at + stepLength)) {
-        hash.update(Array.isArray(value) ? `${String(value[0])}=${textOf(value[1])};` : value);
-      }
-      if (at + stepLength < values.length) await new Promise(setImmediate);
+    let count = 0;
+    for (const value of list instanceof Map ? (list as Map<unknown, unknown>) : [list as string | Uint8Array]) {
+      hash.update(Array.isArray(value) ? `${String(value[0])}=${textOf(value[1])};` : value);
+      if (++count % stepLength === 0) await new Promise(setImmediate);
     }
     await new Promise(setImmediate);
   }
