@@ -18,7 +18,8 @@ export const readme: Trial = {
     report.must('clone', cloned.code === 0, `exit status ${cloned.code}`);
     const from = performance.now();
     const steps = [
-      ['npm ci', ['ci']],
+      // trials have a private network, so the packages come from npm's cache
+      ['npm ci', ['ci', '--offline', '--no-audit']],
       ['npm start', ['start']],
     ] as const;
     for (const [what, args] of steps) {
