@@ -10,8 +10,8 @@ import type { NactRef } from './nact-internals.js';
 import loadWinston from './winston.cjs';
 
 /**
- * winston is loaded so long after a node with a console logger starts, in milliseconds, unless a line needs it earlier. A start does not wait
- * for it then, nor does the first warning: that may come while the domain replaces a dead node.
+ * winston is loaded so long after a node with a console logger starts, in milliseconds. A start does not wait for it, nor
+ * does an earlier warning: that may come while the domain replaces a dead node.
  */
 const winstonDelay = 1000;
 
@@ -28,7 +28,7 @@ export function prepareLater(logger: Logger): () => void {
 /** Creates a logger that writes warnings and errors to standard error, one line each. */
 export function consoleLogger(): Logger {
   let made: Logger | undefined;
-  const make = (): Logger | undefined => {
+  const make = (): void => {
     try {
       const { createLogger, transports } = loadWinston();
       made ??= literalLogger(
@@ -39,11 +39,10 @@ export function consoleLogger(): Logger {
         }),
       );
     } catch {
-      // the process may have run out of file descriptors; the next line tries again
+      // the process may have run out of file descriptors; its lines look the same without winston
     }
-    return made;
   };
-  const logger = standIn(() => made ?? make(), {});
+  const logger = standIn(() => made, {});
   makers.set(logger, make);
   return logger;
 }
@@ -55,7 +54,7 @@ function standIn(real: () => Logger | undefined, own: object): Logger {
     if (!isLevelEnabled(level)) return;
     const [logger, all] = [real(), { ...own, ...fields }];
     if (logger) logger.log(level, message, all);
-    else console.error(line({ ...all, level, message, timestamp: new Date().toISOString() }));
+    else process.stderr.write(`${line({ ...all, level, message, timestamp: new Date().toISOString() })}\n`);
   };
   const at = (level: string) => (message: string, fields?: object) => log(level, message, fields);
   const methods = { error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug') };

@@ -76,8 +76,7 @@ test('an import and a start load a few files, and neither winston nor a server n
     ['cbor-x', 'croner'],
   );
   t.false(imported.includes('node:http'));
-  // a busy machine may cause a warning, and that needs winston
-  t.deepEqual(packagesOf(started), packagesOf(stderr === '' ? imported : later));
+  t.deepEqual(packagesOf(started), packagesOf(imported), stderr);
   t.true(packagesOf(later).includes('winston'), 'a process that lives on loads winston before it is in trouble');
 });
 
@@ -119,8 +118,9 @@ test("a job's thread loads nothing of the library but its own files", async (t) 
 });
 
 for (const [how, before] of [
-  ['by winston', ''],
-  ['also if winston cannot be loaded', "Module._extensions['.js'] = () => { throw new Error('EMFILE'); };"],
+  ['without a wait for winston', ''],
+  ['later by winston', 'later();'],
+  ['also if winston cannot be loaded', "Module._extensions['.js'] = () => { throw new Error('EMFILE'); }; later();"],
 ] as const) {
   test(`the first line is written before the process exits, ${how}`, async (t) => {
     const { stdout, stderr } = await runProgram(
@@ -134,7 +134,7 @@ for (const [how, before] of [
       console.log(loaded().some((url) => url.endsWith('/winston/logger.js')));`,
     );
     t.regex(stderr, /^\d{4}-\d\d-\d\dT[\d:.]{12}Z warn 100%d full domain=d node=\S+ group=g sizes=\[1\]\n$/);
-    t.is(stdout.trim(), String(before === ''));
+    t.is(stdout.trim(), String(before === 'later();'));
   });
 }
 
