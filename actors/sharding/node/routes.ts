@@ -77,13 +77,15 @@ export class Route implements ShardRoute {
    */
   async read(key: string, f: Reader, options?: ReadOptions): Promise<unknown> {
     const { member } = this.shard;
-    const { begun } = this;
+    const hasCalls = this.begun > this.ended;
     const isWedged = this.sharding.host.incarnation.core?.quorate === false;
-    if (!member || !this.isOpen() || (begun > this.ended && !isWedged)) return this.#fetch(key, f);
+    if (!member || !this.isOpen() || (hasCalls && !isWedged)) return this.#fetch(key, f);
     let isRead = false;
     const own = (state: unknown, at: ReadContext): unknown => {
       // the member may have lost its state while the read waited
       if (!this.isOpen()) return undefined;
+      // only a read that admits an old state may overtake open calls; a lease can outlast the quorum
+      if (hasCalls && (!at.wedged || options?.lease || options?.linearizable)) return undefined;
       isRead = true;
       const { actors } = state as ShardState;
       return f(actors.has(key) ? actors.get(key) : initialOf(this.sharding.settings, key), at);

@@ -148,6 +148,25 @@ test("Z5: a holder's read sees its own open call", async (t) => {
   t.deepEqual(await domain.until(read(ref, (got) => [...got])), [1, 2]);
 });
 
+test("Z5: a lease that outlasts the quorum lets no read overtake the holder's open call", async (t) => {
+  const domain = await started(t, {
+    nodes: 3,
+    groups: { directory: '/data' },
+    spawn: (system) => lists(system, { shards: 1 }),
+  });
+  const ref = domain.node('c').actors.of('k');
+  await domain.until(read(ref, String, { lease: true }));
+  await domain.advance(500);
+  domain.crash('a');
+  domain.crash('b');
+  await domain.advance(5);
+  multicast(ref, 1);
+  const reading = read(ref, (got) => [...got], { lease: true });
+  t.true(await domain.until(read(ref, (_, { wedged }) => wedged)));
+  domain.start('b');
+  t.deepEqual(await domain.until(reading), [1]);
+});
+
 for (const holder of 'abc') {
   test(`Z5: the exclusion of holder ${holder} confirms none of its own calls`, async (t) => {
     const domain = await domainOf(t, 3, { shards: 1 });
