@@ -6,6 +6,7 @@
  * through. What a dying replica did alone is on a branch that ends, and a replayed log is a branch of its own.
  */
 import { entryOf, listsBy } from '../lists.js';
+import type { Violation } from './finding.js';
 import type { Traced } from './format.js';
 import type { History, Of } from './history.js';
 
@@ -34,19 +35,27 @@ export interface Copies {
   readonly diverged: ReadonlySet<string>;
   /** The groups that have a member at the end of a quiesced run. */
   readonly living: ReadonlySet<string>;
+  /** The steps of replicas that had begun to flush their view. An excluded member may not know their order. */
+  readonly flushed: ReadonlySet<Step>;
 }
 
 /** Sorts the records of a settled history into copies. */
 export function copiesIn(history: History, records: readonly Traced[], isComplete: boolean): Copies {
   const copies = new Map<string, Copy>();
   const diverged = new Set<string>();
+  const blocked = new Map<string, string>();
+  const flushed = new Set<Step>();
   const copyOf = ({ g, c }: { readonly g: string; readonly c: string }): Copy =>
     entryOf(copies, keyOf(g, c), () => ({ group: g, steps: [], saves: [], loaded: null, isFinal: false }));
   for (const record of records) {
     if (record.e === 'diverged') diverged.add(record.g);
     else if (record.e === 'saved') copyOf(record).saves.push(record);
     else if (record.e === 'loaded') copyOf(record).loaded = record;
-    else if (isStep(record)) copyOf(record).steps.push(record);
+    else if (record.e === 'blocked') blocked.set(keyOf(record.p, record.g), record.v);
+    else if (isStep(record)) {
+      copyOf(record).steps.push(record);
+      if (blocked.get(keyOf(record.p, record.g)) === record.v) flushed.add(record);
+    }
   }
   const all = [...copies.values()];
   const ends = history.stays.filter(({ until }) => until === 'end').map(({ record }) => record);
@@ -56,7 +65,7 @@ export function copiesIn(history: History, records: readonly Traced[], isComplet
     const last = copy.steps.sort((one, other) => one.i - other.i).at(-1);
     copy.isFinal = last !== undefined && !last.replayed && lastViews.has(keyOf(last.p, last.g, last.dom, last.v));
   }
-  return { all, isComplete, diverged, breaks: breaksIn(history), living: new Set(ends.map(({ g }) => g)) };
+  return { all, isComplete, diverged, flushed, breaks: breaksIn(history), living: new Set(ends.map(({ g }) => g)) };
 }
 
 const stepKinds = new Set<Traced['e']>(['posted', 'taken', 'timer', 'outbox', 'entered', 'keyed']);
@@ -144,7 +153,8 @@ type Placed = Of<'taken' | 'timer'>;
 
 /** Finds replicas that differ in what they do at a position, or in what they did last before a view or the end. */
 export class Agreement {
-  readonly #steps = new Map<string, Placed>();
+  readonly #lost = new Set<Placed>();
+  readonly #steps = new Map<string, Placed[]>();
   readonly #lasts = new Map<string, Placed | null>();
 
   constructor(
@@ -158,11 +168,28 @@ export class Agreement {
   place(step: Placed): void {
     const { g, dom, v, pos } = step;
     const name = this.nameOf(step);
-    const other = [keyOf(g, dom, v, 'at', pos), keyOf(g, dom, v, 'of', name)]
-      .map((key) => entryOf(this.#steps, key, () => step))
+    const lists = [keyOf(g, dom, v, 'at', pos), keyOf(g, dom, v, 'of', name)].map((key) =>
+      entryOf(this.#steps, key, () => []),
+    );
+    for (const list of lists) if (list.at(-1)?.c !== step.c) list.push(step);
+    const other = lists
+      .flat()
       // what one copy does twice has a sentence of its own
-      .find((each) => each.c !== step.c && !this.#isSame(each, step));
+      .filter((each) => each.c !== step.c && !this.#isSame(each, step))
+      .find((each) => !this.#supersedes(each, step) && !this.#supersedes(step, each));
     if (other && !this.copies.diverged.has(g)) this.differ(step, other);
+  }
+
+  /** The steps of lost flushes that a replay has put in another order, under the name of their excuse. */
+  excused(property: Violation['property'], sentence: string): Violation[] {
+    return [...this.#lost].map((step) => ({ property, sentence, events: [step] }));
+  }
+
+  /** An excluded replica from which its group goes on ends its last view alone. Notes the step that is lost. */
+  #supersedes(step: Placed, lost: Placed): boolean {
+    if (!step.replayed || !this.copies.flushed.has(lost) || !mayBeLost(this.copies, lost)) return false;
+    this.#lost.add(lost);
+    return true;
   }
 
   /** Compares the last step of a state with those of the others that enter the view, or that are there at the end. */

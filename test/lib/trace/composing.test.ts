@@ -8,6 +8,7 @@ import { parseTrace } from '../../../lib/trace/parse.js';
 class Replica {
   #count = 0;
   #view = 1;
+  #mode = {};
   readonly #name: string;
 
   constructor(
@@ -24,7 +25,8 @@ class Replica {
   }
 
   #step(pos: number, fields: object): this {
-    return this.#add({ c: this.#name, i: this.#count++, dom: 'd', v: String(this.#view), pos, time: 0, ...fields });
+    const place = { c: this.#name, i: this.#count++, dom: 'd', v: String(this.#view), pos, time: 0 };
+    return this.#add({ ...place, ...this.#mode, ...fields });
   }
 
   /** Installs a view. `prev`: the process was in the view before. */
@@ -35,6 +37,16 @@ class Replica {
 
   exclude(): this {
     return this.#add({ e: 'excluded', v: String(this.#view), why: 'cut off' });
+  }
+
+  block(): this {
+    return this.#add({ e: 'blocked', v: String(this.#view) });
+  }
+
+  /** All further steps are replayed. */
+  replay(): this {
+    this.#mode = { replayed: true };
+    return this;
   }
 
   enter(): this {
@@ -167,6 +179,32 @@ test('traces that begin with a state from a disk', holds, (at) => {
 test('a send at two positions', breaks, /differ in where they take send 1/, (at) => {
   pair(at).target.take(1);
   at('c', 'target').view(1).take(1, 2);
+});
+
+/** b ends view 1 without c, and dies. The group goes on from c, which ends that view in another order. */
+function twoEnds(lacks?: 'flush' | 'replay' | 'loss'): Story {
+  return (at) => {
+    const { target } = pair(at);
+    if (lacks !== 'flush') target.block();
+    target.set(1, 5).take(1).timer('fire', 1, 5);
+    const excluded = at('c', 'target').view(1).set(1, 5).block().exclude();
+    if (lacks !== 'replay') excluded.replay();
+    excluded.take(1, 2).timer('fire', 1, 5, 6);
+    if (lacks !== 'loss') excluded.view(4);
+  };
+}
+
+test('a group goes on from an excluded replica, which ends its view in another order', (t) => {
+  t.deepEqual(sentencesOf(twoEnds()), []);
+  t.like(check(recordsOf(twoEnds())).excused, [{ property: 'SEND' }, { property: 'TIMER' }]);
+});
+
+for (const lacks of ['flush', 'replay', 'loss'] as const)
+  test(`two orders without a ${lacks}`, breaks, /where they take send 1\n.*where timer 1 fires/, twoEnds(lacks));
+
+test('two members of a lost flush must still agree', breaks, /where they take send 1/, (at) => {
+  twoEnds()(at);
+  at('d', 'target').view(1).block().take(1, 3);
 });
 
 test('a replica that goes on without a send', breaks, /differ in where they take send 1/, (at) => {

@@ -4,6 +4,7 @@ import { explain, read } from '../../../actors/index.js';
 import { MembersStopped } from '../../../actors/testkit/index.js';
 import { createRandom, fork } from '../../../transport/simulation/random.js';
 import { farMillis, planned } from './actor.js';
+import { excuses } from './excuses.js';
 import { storm } from './faults.js';
 import { faultsIn, type Outcome } from './oracle.js';
 import { type GroupPlan, planOf } from './plan.js';
@@ -53,7 +54,12 @@ async function judge(world: World): Promise<string | undefined> {
   });
   const { antecedents, excused } = domain.check();
   const { SEND, TIMER } = antecedents;
-  for (const { sentence } of excused) world.count(`sends that the checker excuses by '${sentence}'`);
+  for (const { sentence, events } of excused) {
+    // the oracle names the losses itself, but knows no positions
+    if (sentence === excuses.lostCause || sentence === excuses.lostAtTarget)
+      world.count(`sends that the checker excuses by '${sentence}'`);
+    else world.excused.push({ name: sentence, covers: events.map((step) => JSON.stringify(step)) });
+  }
   world.count('SEND', SEND);
   world.count('TIMER', TIMER);
   const outcomes: Outcome[] = [];
