@@ -109,7 +109,9 @@ export class World {
   async recover(): Promise<void> {
     const { cluster } = this;
     this.repair();
-    const isWhole = () => cluster.domain.missing() === undefined;
+    // a node that hands over a last copy looks like any other until it goes
+    const isAnyLeaving = () => cluster.names.some((name) => cluster.host(name).isFinishing);
+    const isWhole = () => cluster.domain.missing() === undefined && !isAnyLeaving();
     // nodes that were leaving, or that a bad disk has stopped, end only now
     for (let tries = 0; tries < 8 && (this.vacant.length > 0 || !isWhole()); tries++) {
       this.restart(this.vacant);
@@ -123,6 +125,7 @@ export class World {
     assert(this.vacant.length === 0, `${this.vacant.join(' ')} stops again and again`);
     await cluster.bringUp();
     await cluster.domain.expectConverged();
+    assert(!isAnyLeaving(), 'a leave never ends');
     for (const name of this.places.filter(isKeeper)) {
       const needed = this.places.filter((other) => other[0] === name[0]).length * cluster.groups.length;
       assert(cluster.logs(name).length === needed, `old logs are left: ${cluster.logs(name).join(' ')}`);
