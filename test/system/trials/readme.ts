@@ -11,7 +11,7 @@ const runMillisMax = 5 * 60 * 1000;
 /** `npm ci && npm start` on a clean clone. */
 export const readme: Trial = {
   name: 'readme',
-  shows: '`npm ci && npm start` on a clean clone ends well within 90 s',
+  shows: '`npm ci && npm start` on a clean clone ends well within 90 s, with a warm npm cache',
   async run(stage, report) {
     const clone = path.join(stage.folder, 'x');
     const cloned = await run('git', ['clone', '--quiet', root, clone]);

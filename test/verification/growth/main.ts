@@ -14,7 +14,7 @@ import { countShards } from './shards.js';
 
 const usage = `npm run verify -- growth [options]
   --only hosts           one of members, groups, nodes, and hosts of shards
-  --quick                up to 32 members, 1,000 groups and 100 nodes only; without it, minutes and up to 12 GB
+  --quick                up to 32 members, 1,000 groups and 100 nodes only; without it, minutes and up to 12 GB of heap
 ${jsonHelp}
   --help`;
 
