@@ -5,12 +5,12 @@
  *   the traces keep every guarantee of docs/guarantees.md.
  * - KEPT: this state contains all messages that were acknowledged, or dispatched by running processes; see `ledger.ts`.
  * - ONCE: it contains no message twice.
- * - LEAVE: a `leaveDomain` ends within `leaveWithin`.
+ * - LEAVE: a `leaveDomain` ends within `leaveWithin`; with a last copy, {@link handOverWithin} later.
  */
 import { read } from 'nact-groups';
 import type { Excused } from '../../../verification/excusing/tally.js';
 import { excuses } from './excuses.js';
-import { doStep, endStalls, heal } from './deeds.js';
+import { doStep, endStalls, heal, leaveWithin } from './deeds.js';
 import type { Program } from './program.js';
 import { isInView } from './incarnation.js';
 import { isThere, openStage, reach, startNew, type Stage } from './stage.js';
@@ -19,6 +19,8 @@ import { isThere, openStage, reach, startNew, type Stage } from './stage.js';
 const convergeWithin = 20_000;
 /** Limit for the first processes to join. */
 const beginWithin = 10_000;
+/** A hand-over may stand still for so long. */
+const handOverWithin = 20_000;
 
 /** A property that does not hold. */
 export interface Problem {
@@ -76,8 +78,7 @@ async function conclude(stage: Stage, excused: Excused[]): Promise<Problem[]> {
   const { domain, leaving, program } = stage;
   endStalls(stage);
   heal(stage);
-  const bound = Math.max(domain.now, ...leaving.values());
-  if (!(await reach(stage, () => leaving.size === 0, bound - domain.now))) {
+  if (!(await endLeaves(stage, excused))) {
     const who = [...leaving.keys()].map(({ label }) => label).join(', ');
     return [{ property: 'LEAVE', detail: `${who} cannot leave` }];
   }
@@ -89,6 +90,19 @@ async function conclude(stage: Stage, excused: Excused[]): Promise<Problem[]> {
     return [{ property: 'CONVERGE', detail: error instanceof Error ? error.message : String(error) }];
   }
   return judgeState(stage, excused);
+}
+
+/** Waits for the leaves. False if one takes too long. */
+async function endLeaves(stage: Stage, excused: Excused[]): Promise<boolean> {
+  const { domain, leaving } = stage;
+  const bound = Math.max(domain.now, ...leaving.values());
+  if (await reach(stage, () => leaving.size === 0, bound - domain.now)) return true;
+  for (const [{ name, label }, due] of leaving) {
+    const warning = domain.log.findLast((line) => line.includes(` ${name} warn this node stays to hand over`));
+    if (warning === undefined || parseFloat(warning) < due - leaveWithin) return false;
+    excused.push({ name: excuses.lastCopy, covers: [`the leave of ${label}`] });
+  }
+  return reach(stage, () => leaving.size === 0, handOverWithin);
 }
 
 async function judgeState({ domain, ledger, incarnations }: Stage, excused: Excused[]): Promise<Problem[]> {
