@@ -84,8 +84,8 @@ export class Route implements ShardRoute {
     const own = (state: unknown, at: ReadContext): unknown => {
       // the member may have lost its state while the read waited
       if (!this.isOpen()) return undefined;
-      // only a read that admits an old state may overtake open calls; a lease can outlast the quorum
-      if (hasCalls && (!at.wedged || options?.lease || options?.linearizable)) return undefined;
+      // a lease can outlast the quorum, and the quorum can return while a plain read waits
+      if (options?.lease || options?.linearizable ? hasCalls : isWedged && !at.wedged) return undefined;
       isRead = true;
       const { actors } = state as ShardState;
       return f(actors.has(key) ? actors.get(key) : initialOf(this.sharding.settings, key), at);
