@@ -35,7 +35,7 @@ export interface Copies {
   readonly diverged: ReadonlySet<string>;
   /** The groups that have a member at the end of a quiesced run. */
   readonly living: ReadonlySet<string>;
-  /** The steps of replicas that had begun to flush their view. An excluded member may not know their order. */
+  /** The steps of replicas in memory that had begun to flush their view. An excluded member may not know their order. */
   readonly flushed: ReadonlySet<Step>;
 }
 
@@ -45,6 +45,7 @@ export function copiesIn(history: History, records: readonly Traced[], isComplet
   const diverged = new Set<string>();
   const blocked = new Map<string, string>();
   const flushed = new Set<Step>();
+  const durable = new Set(records.flatMap((record) => (record.e === 'resumed' ? record.g : [])));
   const copyOf = ({ g, c }: { readonly g: string; readonly c: string }): Copy =>
     entryOf(copies, keyOf(g, c), () => ({ group: g, steps: [], saves: [], loaded: null, isFinal: false }));
   for (const record of records) {
@@ -54,7 +55,7 @@ export function copiesIn(history: History, records: readonly Traced[], isComplet
     else if (record.e === 'blocked') blocked.set(keyOf(record.p, record.g), record.v);
     else if (isStep(record)) {
       copyOf(record).steps.push(record);
-      if (blocked.get(keyOf(record.p, record.g)) === record.v) flushed.add(record);
+      if (blocked.get(keyOf(record.p, record.g)) === record.v && !durable.has(record.g)) flushed.add(record);
     }
   }
   const all = [...copies.values()];
@@ -151,6 +152,9 @@ function followCopy<State>(
 /** A step that takes the position of a uniform multicast, on which even dying replicas agree. */
 type Placed = Of<'taken' | 'timer'>;
 
+/** The one excuse of {@link Agreement}, in the words of docs/guarantees.md. */
+export const otherOrder = 'It may order the undelivered messages of its last view differently';
+
 /** Finds replicas that differ in what they do at a position, or in what they did last before a view or the end. */
 export class Agreement {
   readonly #lost = new Set<Placed>();
@@ -171,7 +175,7 @@ export class Agreement {
     const lists = [keyOf(g, dom, v, 'at', pos), keyOf(g, dom, v, 'of', name)].map((key) =>
       entryOf(this.#steps, key, () => []),
     );
-    for (const list of lists) if (list.at(-1)?.c !== step.c) list.push(step);
+    for (const list of lists) if (!list.some((each) => this.#standsFor(each, step))) list.push(step);
     const other = lists
       .flat()
       // what one copy does twice has a sentence of its own
@@ -180,12 +184,20 @@ export class Agreement {
     if (other && !this.copies.diverged.has(g)) this.differ(step, other);
   }
 
-  /** The steps of lost flushes that a replay has put in another order, under the name of their excuse. */
-  excused(property: Violation['property'], sentence: string): Violation[] {
-    return [...this.#lost].map((step) => ({ property, sentence, events: [step] }));
+  /** The steps of lost flushes that a replay has put in another order. */
+  excused(property: Violation['property']): Violation[] {
+    return [...this.#lost].map((step) => ({ property, sentence: otherOrder, events: [step] }));
   }
 
-  /** An excluded replica from which its group goes on ends its last view alone. Notes the step that is lost. */
+  #standsFor(one: Placed, other: Placed): boolean {
+    const { flushed } = this.copies;
+    return one.replayed === other.replayed && flushed.has(one) === flushed.has(other) && this.#isSame(one, other);
+  }
+
+  /**
+   * In memory only an excluded replica replays: it ends its last view alone when its group goes on from it (rule H3).
+   * Notes the step that is lost.
+   */
   #supersedes(step: Placed, lost: Placed): boolean {
     if (!step.replayed || !this.copies.flushed.has(lost) || !mayBeLost(this.copies, lost)) return false;
     this.#lost.add(lost);

@@ -12,7 +12,6 @@ import type { Of } from '../history.js';
 export const sendExcuses = {
   lostCause: 'Its targets keep the sends of the lost steps',
   lostAtTarget: 'It lacks the sends that it had confirmed',
-  takenAgain: 'Unconfirmed ones reach the new state, even if the lost one had them',
 } as const;
 
 type Posted = Of<'posted'>;
@@ -105,7 +104,7 @@ export function send(copies: Copies): Finding {
   });
   for (const stream of judging.streams.values())
     for (const taken of [...stream.taken.values()].flat()) checkContent(judging, stream, taken);
-  return { ...found, excused: [...judging.excused.values(), ...agreement.excused('SEND', sendExcuses.takenAgain)] };
+  return { ...found, excused: [...judging.excused.values(), ...agreement.excused('SEND')] };
 }
 
 function begin(isKnown: boolean): Mail {

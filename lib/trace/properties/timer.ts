@@ -3,9 +3,6 @@ import { Agreement, type Copies, follow, type Step } from '../copies.js';
 import { finding, omits, violate, type Finding } from '../finding.js';
 import type { Of } from '../history.js';
 
-/** What a group may do after it has lost a part of its history, in the words of docs/guarantees.md. */
-export const timerExcuses = { firedAgain: 'One that had fired in the lost part fires again' } as const;
-
 type Timer = Of<'timer'>;
 
 /** What a state has done with timers. */
@@ -50,7 +47,7 @@ export function timer(copies: Copies): Finding {
       checkOverdue(found, clock, steps);
     },
   });
-  return { ...found, excused: agreement.excused('TIMER', timerExcuses.firedAgain) };
+  return { ...found, excused: agreement.excused('TIMER') };
 }
 
 /** A group that works fires a due timer within this time, in milliseconds. */

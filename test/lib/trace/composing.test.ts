@@ -202,6 +202,11 @@ test('a group goes on from an excluded replica, which ends its view in another o
 for (const lacks of ['flush', 'replay', 'loss'] as const)
   test(`two orders without a ${lacks}`, breaks, /where they take send 1\n.*where timer 1 fires/, twoEnds(lacks));
 
+test('a log keeps the order of a flush, also before a force', breaks, /where they take send 1/, (at) => {
+  pair(at).target.resume(1, null).block().take(1);
+  at('c', 'target').replay().take(1, 2).resume(4, 'b', true).view(4);
+});
+
 test('two members of a lost flush must still agree', breaks, /where they take send 1/, (at) => {
   twoEnds()(at);
   at('d', 'target').view(1).block().take(1, 3);

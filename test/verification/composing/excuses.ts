@@ -1,7 +1,7 @@
 /** What a run of `composing` may lose. oracle.ts grants these to single sends from before a loss of history. */
 import { sendExcuses } from '../../../lib/trace/properties/send.js';
-import { timerExcuses } from '../../../lib/trace/properties/timer.js';
+import { otherOrder } from '../../../lib/trace/copies.js';
 import type { Excuses } from '../excusing/tally.js';
 
 /** See ../excusing/tally.ts. */
-export const excuses = { ...sendExcuses, ...timerExcuses } satisfies Excuses;
+export const excuses = { ...sendExcuses, otherOrder } satisfies Excuses;

@@ -56,8 +56,7 @@ async function judge(world: World): Promise<string | undefined> {
   const { SEND, TIMER } = antecedents;
   for (const { sentence, events } of excused) {
     // the oracle names the losses itself, but knows no positions
-    if (sentence === excuses.lostCause || sentence === excuses.lostAtTarget)
-      world.count(`sends that the checker excuses by '${sentence}'`);
+    if (sentence !== excuses.otherOrder) world.count(`sends that the checker excuses by '${sentence}'`);
     else world.excused.push({ name: sentence, covers: events.map((step) => JSON.stringify(step)) });
   }
   world.count('SEND', SEND);

@@ -116,6 +116,8 @@ export class World {
     for (let tries = 0; tries < 8 && (this.vacant.length > 0 || !isWhole()); tries++) {
       this.restart(this.vacant);
       if (await cluster.within(12_000, () => this.vacant.length > 0 || isWhole())) continue;
+      // a hand-over may stand still for 20 s
+      if (isAnyLeaving() && (await cluster.within(12_000, () => !isAnyLeaving()))) continue;
       // stated voters all have folders
       if (this.hasVoters || !cluster.names.some((name) => this.#missesClients(name))) break;
       this.note('a quorum is lost with nodes that had no folders');

@@ -5,9 +5,10 @@
  *   the traces keep every guarantee of docs/guarantees.md.
  * - KEPT: this state contains all messages that were acknowledged, or dispatched by running processes; see `ledger.ts`.
  * - ONCE: it contains no message twice.
- * - LEAVE: a `leaveDomain` ends within `leaveWithin`; with a last copy, {@link handOverWithin} later.
+ * - LEAVE: a `leaveDomain` ends within `leaveWithin`; with a last copy and no quorum, {@link handOverWithin} later.
  */
 import { read } from 'nact-groups';
+import { hostOf } from '../../../../actors/host/registry.js';
 import type { Excused } from '../../../verification/excusing/tally.js';
 import { excuses } from './excuses.js';
 import { doStep, endStalls, heal, leaveWithin } from './deeds.js';
@@ -97,7 +98,9 @@ async function endLeaves(stage: Stage, excused: Excused[]): Promise<boolean> {
   const { domain, leaving } = stage;
   const bound = Math.max(domain.now, ...leaving.values());
   if (await reach(stage, () => leaving.size === 0, bound - domain.now)) return true;
-  for (const [{ name, label }, due] of leaving) {
+  for (const [{ name, label, node }, due] of leaving) {
+    // all faults are over, so only the lack of a quorum may hold a hand-over up
+    if (hostOf(node.system).incarnation.core?.quorate !== false) return false;
     const warning = domain.log.findLast((line) => line.includes(` ${name} warn this node stays to hand over`));
     if (warning === undefined || parseFloat(warning) < due - leaveWithin) return false;
     excused.push({ name: excuses.lastCopy, covers: [`the leave of ${label}`] });
