@@ -54,6 +54,7 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     isLeadOwn: false,
     waitsForHolders: true,
     isShard: false,
+    skipped: null,
     unorderedTime: 0,
     unorderedAt: 0,
     replica: { kind: 'absent' },

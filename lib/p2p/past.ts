@@ -29,14 +29,21 @@ export function contextFor(node: Node, peer: NodeId, p2pMessages: P2pQueues): Ca
     p2pMessages.told.set(group, past);
     if (told?.view !== past.view || changed.length > 0) groups.push({ group, view: past.view, entries: changed });
   };
-  for (const { id, current, isShard } of takeUntold(node, p2pMessages)) {
+  for (const { id, current, isShard, skipped } of takeUntold(node, p2pMessages)) {
+    if (skipped && skipped.view >= (current?.view.id ?? 0)) {
+      add(id, joined(current ? pastIn(current) : node.pasts.get(id), skipped));
+      continue;
+    }
     if (!current) continue;
     const told = p2pMessages.told.get(id);
     if (!isShard && !isTold(told, current)) add(id, pastIn(current));
     else if (isShard && told?.view !== current.view.id && current.view.ranks.has(peer))
       add(id, { view: current.view.id, seqnos: none });
   }
-  for (const [id, past] of node.pasts) if (!node.groupsById.get(id)?.current) add(id, past);
+  for (const [id, past] of node.pasts) {
+    const group = node.groupsById.get(id);
+    if (!group?.current && !group?.skipped) add(id, past);
+  }
   return { state: node.domain?.number ?? 0, groups };
 }
 
@@ -98,21 +105,34 @@ function isStranded({ domain }: Node, { name, replica, durability, flush }: Grou
   return flush.repeatDelay >= flushRepeatMax && holdersOf(domain).some(({ groups }) => groups.includes(name));
 }
 
-/** Keeps a message's causal context for groups in which this node is no member, to pass it on in its own messages. */
+/** The least past that includes both. */
+function joined(one: CausalPast | undefined, other: CausalPast): CausalPast {
+  if (one?.view !== other.view) return one && one.view > other.view ? one : other;
+  const length = Math.max(one.seqnos.length, other.seqnos.length);
+  const seqnos = Array.from({ length }, (_, rank) => Math.max(one.seqnos[rank] ?? 0, other.seqnos[rank] ?? 0));
+  return { view: one.view, seqnos };
+}
+
+/** Keeps a message's causal context for the groups for which it has not waited, to pass it on in this node's messages. */
 export function passOn(node: Node, { groups }: CausalContext): void {
   for (const { group, view, entries } of groups) {
-    if (node.groupsById.get(group)?.ended === false) continue;
-    const known = node.pasts.get(group);
+    const own = node.groupsById.get(group);
+    const isMember = own?.ended === false;
+    if (isMember && (own.isShard || !isStranded(node, own))) continue;
+    const known = isMember ? own.skipped : node.pasts.get(group);
     if (known && known.view > view) continue;
     // no honest node tells of more groups than there are. This node forgot the groups that are gone when it followed
     // the configuration that lacks them
-    if (!known && node.pasts.size >= (node.domain?.groups.size ?? 0)) continue;
+    if (!isMember && !known && node.pasts.size >= (node.domain?.groups.size ?? 0)) continue;
     const seqnos = known?.view === view ? [...known.seqnos] : [];
     for (const { rank, seqno } of entries) {
       while (seqnos.length < rank) seqnos.push(0);
       seqnos[rank] = Math.max(seqnos[rank] ?? 0, seqno);
     }
-    node.pasts.set(group, { view, seqnos });
+    if (isMember) {
+      own.skipped = { view, seqnos };
+      node.moved.add(own);
+    } else node.pasts.set(group, { view, seqnos });
   }
 }
 

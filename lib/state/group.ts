@@ -4,6 +4,7 @@
  * What belongs to one installed view is in {@link ViewState} and is dropped with that view: after an install nothing of
  * the old view is ever needed again.
  */
+import type { CausalPast } from '../links/p2p-queues.js';
 import type { GroupItem, TransferToken, ViewInfo } from '../events.js';
 import type {
   ConfigNumber,
@@ -308,6 +309,8 @@ export interface Group {
   waitsForHolders: boolean;
   /** True for a shard of keyed actors. Point-to-point messages name only its view, and only to its members (L7). */
   isShard: boolean;
+  /** The past of the point-to-point messages that have not waited for this member (L6). Its node passes that on. */
+  skipped: CausalPast | null;
   /** The latest time of a multicast that was delivered without a position, and when it was reached. */
   unorderedTime: WallTime;
   unorderedAt: Millis;

@@ -254,6 +254,16 @@ export const shardMutants: readonly Mutant[] = [
     title: 'L6: a node whose member waits for a log',
   },
   {
+    name: 'a member that waits for a holder forgets the past of a message',
+    rule: 'L6',
+    why: 'Its reply overtakes a multicast that it follows.',
+    file: 'p2p/past.js',
+    find: 'own.isShard || !isStranded(node, own)',
+    replace: 'own.isShard || !isStranded(node, own) || hit()',
+    foundBy: 'verification/simulation/simulation',
+    title: 'L6: a member that waits for a holder',
+  },
+  {
     name: 'a contact that does not hold the shard yet refuses for good',
     rule: 'Z5',
     why: 'Callers notice a start or a move.',
