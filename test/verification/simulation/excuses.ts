@@ -7,4 +7,6 @@ export const excuses = {
   /** Both last, since the dead do not come back: see `chains.ts`. */
   quorum: 'half of the present nodes have crashed',
   weight: 'waits while its running nodes weigh too little',
+  /** Lasts too: excluded nodes cannot learn that all others have gone meanwhile (J13). */
+  orphans: 'a node was excluded, and all others have gone',
 } as const satisfies Excuses;

@@ -8,7 +8,7 @@ import { excuses } from './excuses.js';
 import { watchAudiences } from './audiences.js';
 import type { Core } from './core.js';
 import { heal, replaceHolders, startFaults, supervise } from './faults.js';
-import { canGoOn, waitsForNewcomers } from './chains.js';
+import { canGoOn, isQuorumOf, waitsForNewcomers } from './chains.js';
 import { type Faults, createFaults, idsOf, living } from './fault-state.js';
 import { nextProcess } from './membership-faults.js';
 import { missingKey } from './group-keys.js';
@@ -179,6 +179,10 @@ function converge(world: World, faults: Faults, random: ReturnType<typeof create
       if (covers.length > 0) excused.push({ name: excuses.holder, covers });
       // all stated voters run again, so their domain must not wait
       if (faults.plan.voters > 0) continue;
+      if (areOrphans(world)) {
+        excused.push({ name: excuses.orphans, covers: [what] });
+        return false;
+      }
       const alive = idsOf(living(world));
       if (canGoOn(world.chains, alive) || missingViews(world) === undefined) continue;
       const hasQuorum = canGoOn({ ...world.chains, weighing: null }, alive);
@@ -203,6 +207,16 @@ function converge(world: World, faults: Faults, random: ReturnType<typeof create
   listen(world);
   traceGauges(world);
   return true;
+}
+
+/** True if no living node is in a domain, and one remembers a configuration for which they keep too few votes. */
+function areOrphans(world: World): boolean {
+  const alive = living(world).map(({ node }) => node!.membership);
+  if (alive.some(({ id, options }) => world.chains.known.has(id) || options.quorum !== 'majority')) return false;
+  const kept = new Set(alive.flatMap(({ recovered }) => recovered?.incarnations.map(String) ?? []));
+  const configs = alive.flatMap(({ recovered }) => recovered?.config ?? []);
+  const [latest] = configs.sort((one, other) => other.number - one.number);
+  return latest !== undefined && !isQuorumOf({ m: latest.nodes.map(({ incarnation }) => String(incarnation)) }, kept);
 }
 
 function startGauges(world: World): void {
