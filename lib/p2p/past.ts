@@ -161,6 +161,7 @@ export function followPasts(node: Node, config: Config): void {
  * messages are moved, because a message of the same batch of steps must tell it.
  */
 export function keepPast(node: Node, group: Group): void {
+  group.skipped = null;
   const state = node.domain?.groups.get(group.name);
   if (group.isShard || state?.id !== group.id || (node.pasts.get(group.id)?.view ?? 0) >= state.view) return;
   node.pasts.set(group.id, { view: state.view, seqnos: [] });
