@@ -45,7 +45,9 @@ export function copiesIn(history: History, records: readonly Traced[], isComplet
   const diverged = new Set<string>();
   const blocked = new Map<string, string>();
   const flushed = new Set<Step>();
-  const durable = new Set(records.flatMap((record) => (record.e === 'resumed' ? record.g : [])));
+  const durable = new Set(
+    records.flatMap((record) => (record.e === 'resumed' || record.e === 'durable' ? record.g : [])),
+  );
   const copyOf = ({ g, c }: { readonly g: string; readonly c: string }): Copy =>
     entryOf(copies, keyOf(g, c), () => ({ group: g, steps: [], saves: [], loaded: null, isFinal: false }));
   for (const record of records) {

@@ -8,7 +8,7 @@ import { excuses } from './excuses.js';
 import { watchAudiences } from './audiences.js';
 import type { Core } from './core.js';
 import { heal, replaceHolders, startFaults, supervise } from './faults.js';
-import { canGoOn, isQuorumOf, waitsForNewcomers } from './chains.js';
+import { canGoOn, lastStates, waitsForNewcomers } from './chains.js';
 import { type Faults, createFaults, idsOf, living } from './fault-state.js';
 import { nextProcess } from './membership-faults.js';
 import { missingKey } from './group-keys.js';
@@ -209,14 +209,16 @@ function converge(world: World, faults: Faults, random: ReturnType<typeof create
   return true;
 }
 
-/** True if no living node is in a domain, and one remembers a configuration for which they keep too few votes. */
+/** True if no living node is in a domain, and the last nodes of all that they remember have left or crashed. */
 function areOrphans(world: World): boolean {
   const alive = living(world).map(({ node }) => node!.membership);
   if (alive.some(({ id, options }) => world.chains.known.has(id) || options.quorum !== 'majority')) return false;
-  const kept = new Set(alive.flatMap(({ recovered }) => recovered?.incarnations.map(String) ?? []));
-  const configs = alive.flatMap(({ recovered }) => recovered?.config ?? []);
-  const [latest] = configs.sort((one, other) => other.number - one.number);
-  return latest !== undefined && !isQuorumOf({ m: latest.nodes.map(({ incarnation }) => String(incarnation)) }, kept);
+  const remembered = alive.flatMap(({ recovered }): string[] => (recovered?.config ? [recovered.config.id] : []));
+  const lasts = lastStates(world.chains).filter(({ dom }) => remembered.includes(dom));
+  // the process of an excluded node goes on
+  const excluded = world.trace.flatMap(({ e, p }) => (e === 'excluded' ? p : []));
+  const running = new Set([...excluded, ...alive.map(({ id }) => id)]);
+  return lasts.length > 0 && lasts.every(({ m }) => m.every((id) => !running.has(id)));
 }
 
 function startGauges(world: World): void {
