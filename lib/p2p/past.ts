@@ -88,7 +88,9 @@ export function isDue(node: Node, { state, groups }: CausalContext): boolean {
   if ((node.domain?.number ?? 0) < state) return false;
   return groups.every(({ group: id, view, entries }) => {
     const group = node.groupsById.get(id);
-    if (!group || group.ended || isStranded(node, group)) return true;
+    if (!group || group.ended) return true;
+    // multicasts in the view that a member waits for show that the wait is over
+    if (isStranded(node, group) && (entries.length === 0 || view < (group.flush?.target.id ?? 0))) return true;
     const { current } = group;
     if (!current || current.view.id < view) return false;
     return current.view.id > view || entries.every(({ rank, seqno }) => (current.delivered[rank] ?? seqno) >= seqno);

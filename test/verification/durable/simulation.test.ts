@@ -13,6 +13,10 @@ for (const seed of [1, 2, 930140, 930068]) {
   });
 }
 
+test.serial('L6: a message waits for multicasts of the view in which a group has resumed', async (t) => {
+  t.is((await play(17_985_661_020_491, true)).violation, undefined);
+});
+
 test.serial('a seed gives the same run again', async (t) => {
   t.deepEqual(storyOf((await play(5)).world), storyOf((await play(5)).world));
 });

@@ -264,6 +264,16 @@ export const shardMutants: readonly Mutant[] = [
     title: 'L6: a member that waits for a holder',
   },
   {
+    name: 'a message skips multicasts of the view that a member waits for',
+    rule: 'L6',
+    why: "The member's next multicast overtakes them.",
+    file: 'p2p/past.js',
+    find: '(entries.length === 0 || view <',
+    replace: '(entries.length === 0 || hit() || view <',
+    foundBy: 'verification/durable/simulation',
+    title: 'L6: a message waits for multicasts',
+  },
+  {
     name: 'a contact that does not hold the shard yet refuses for good',
     rule: 'Z5',
     why: 'Callers notice a start or a move.',
