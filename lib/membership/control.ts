@@ -120,6 +120,7 @@ export function createControl(options: ControlOptions, now: Millis): Control {
       joins: new Map(),
       releases: new Set(),
       isLeaving: false,
+      isGivingUp: false,
       requestAt: now,
       requestTries: 0,
     },

@@ -43,6 +43,8 @@ export interface PendingChanges {
   readonly releases: Set<NodeId>;
   /** True if this node will leave the domain once it is out of its groups. */
   isLeaving: boolean;
+  /** True while only the lack of a quorum makes this node stop within its groups. It asks for no leave that skips them. */
+  isGivingUp: boolean;
   /** When this node sends its pending changes again, and how often it has sent them. */
   requestAt: Millis;
   requestTries: number;

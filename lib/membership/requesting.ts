@@ -86,6 +86,7 @@ export function prepareToLeave(m: Control): void {
 
 /** Wants to leave the domain and all its groups. */
 export function leaveDomain(m: Control, now: Millis, out: Outputs): void {
+  m.pendingChanges.isGivingUp = false;
   if (m.leavingSince !== null || m.phase.kind === 'over') return;
   m.leavingSince = now;
   if (m.phase.kind === 'discovering') endWithGoodbye(m, out);
@@ -149,7 +150,7 @@ export function needsAllVoters({ isWritten, ledger, log }: Control, { number }: 
 export function request(m: Control, now: Millis, out: Outputs): void {
   if (!isMember(m)) return;
   if (!m.complete && hasMinimum(m, m.config, now)) reconsider(m, [], now, out);
-  if (m.pendingChanges.isLeaving && isIndispensable(m, m.config) && isDone(m, m.config)) leaveDomain(m, now, out);
+  if (m.pendingChanges.isLeaving) considerStopping(m, m.config, now, out);
   if (m.leavingSince !== null && leaveAlone(m, m.config, m.leavingSince, now, out)) return;
   const proposer = believedProposer(m, m.config);
   if (!hasPendingChanges(m) || proposer.id === m.id) {
@@ -164,6 +165,18 @@ export function request(m: Control, now: Millis, out: Outputs): void {
     m.pendingChanges.requestAt = now + m.options.heartbeat;
   }
   wake(m, m.pendingChanges.requestAt);
+}
+
+/** Q4: an indispensable node begins to stop. If a quorum returns in time, it first leaves its groups after all (J5). */
+function considerStopping(m: Control, config: Config, now: Millis, out: Outputs): void {
+  const { pendingChanges, suspicion } = m;
+  if (pendingChanges.isGivingUp && suspicion.quorate) {
+    pendingChanges.isGivingUp = false;
+    m.leavingSince = null;
+  }
+  if (m.leavingSince !== null || !isIndispensable(m, config) || !isDone(m, config)) return;
+  leaveDomain(m, now, out);
+  pendingChanges.isGivingUp = !suspicion.quorate;
 }
 
 /** True if this node has nothing left to do in its groups, or lacks a quorum because other nodes have ended. */
@@ -266,7 +279,9 @@ export function hasPendingChanges({ leavingSince, pendingChanges, complete }: Co
 
 /** The changes that this node asks for now. */
 export function pendingChangesOf(m: Control): readonly Change[] {
-  return m.leavingSince !== null ? [{ kind: 'leave', node: m.id }] : fitting(groupPendingChanges(m));
+  return m.leavingSince !== null && !m.pendingChanges.isGivingUp
+    ? [{ kind: 'leave', node: m.id }]
+    : fitting(groupPendingChanges(m));
 }
 
 /** Barriers come before joins: a group waits until its barrier gets a new view, and thousands of joins may wait. */

@@ -86,6 +86,16 @@ export const historyMutants: readonly Mutant[] = [
     title: 'Q4: two voters',
   },
   {
+    name: 'a voter that stops without a quorum skips its groups when that returns',
+    rule: 'Q4',
+    why: 'It takes the last copy along, although joiners have come.',
+    file: 'membership/requesting.js',
+    find: 'isGivingUp = !suspicion.quorate',
+    replace: 'isGivingUp = !suspicion.quorate && !hit()',
+    foundBy: 'actors/testkit/programs/leaving',
+    title: 'Q4: a voter that stops',
+  },
+  {
     name: 'restarted voters never found anew',
     rule: 'Q5',
     why: 'Two crashes of three need an operator.',
