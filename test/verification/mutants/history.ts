@@ -92,7 +92,7 @@ export const historyMutants: readonly Mutant[] = [
     file: 'membership/requesting.js',
     find: 'isGivingUp = !suspicion.quorate',
     replace: 'isGivingUp = !suspicion.quorate && !hit()',
-    foundBy: 'actors/testkit/programs/leaving',
+    foundBy: 'verification/history/stopping',
     title: 'Q4: a voter that stops',
   },
   {
