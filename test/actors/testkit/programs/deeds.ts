@@ -3,7 +3,7 @@ import { dispatch } from 'nact';
 import { ask, flush, groupRef, leave, leaveDomain, multicast, read } from 'nact-groups';
 import { mayDie, mayLeave, mayStandStill } from './guard.js';
 import type { Said } from './ledger.js';
-import { isInView, type Incarnation, type Log, hasOffered } from './incarnation.js';
+import { areApart, isInView, type Incarnation, type Log, hasOffered } from './incarnation.js';
 import type { Deed, Part, Saying, Step } from './program.js';
 import { machinesOf, reach, reachMoment, spawnLog, startAgain, startNew, type Stage } from './stage.js';
 
@@ -165,7 +165,8 @@ function leaveLog(stage: Stage, incarnation: Incarnation): void {
  */
 function successorsOf({ incarnations }: Stage, incarnation: Incarnation): () => readonly Incarnation[] {
   const members = incarnations.filter(
-    (other) => other !== incarnation && other.phase === 'up' && other.log && isInView(other),
+    (other) =>
+      other !== incarnation && other.phase === 'up' && other.log && isInView(other) && !areApart(other, incarnation),
   );
   const logs = new Map(members.map((member) => [member, member.log]));
   return () => members.filter((member) => member.log === logs.get(member));

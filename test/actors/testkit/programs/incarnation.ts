@@ -2,6 +2,7 @@
 import type { GroupRef } from 'nact-groups';
 import type { TestNode } from 'nact-groups/testkit';
 import { hostOf } from '../../../../actors/host/registry.js';
+import { knownConfig } from '../../../../lib/membership/restart/votes.js';
 
 /** The group of all processes. Its state is the list of the messages' ids. */
 export type Log = GroupRef<string, readonly string[], string>;
@@ -65,6 +66,12 @@ export function isInView({ node }: Incarnation): boolean {
 
 export function isInDomain({ node }: Incarnation): boolean {
   return hostOf(node.system).incarnation.domain !== undefined;
+}
+
+/** True if the two know different domains. No state goes from one history to another. */
+export function areApart(...both: readonly [Incarnation, Incarnation]): boolean {
+  const cores = both.flatMap(({ node }) => hostOf(node.system).incarnation.core ?? []);
+  return new Set(cores.flatMap(({ membership }) => knownConfig(membership)?.id ?? [])).size > 1;
 }
 
 /** True if it has bootstrapped a domain or asked to be let in. */
