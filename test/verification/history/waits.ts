@@ -58,9 +58,10 @@ export class Majority {
     return Math.max(...times);
   }
 
-  /** True if the process left in good order, and one of these machines remembers having heard that. */
+  /** True if the process left in good order, and one of these voters remembers having heard that (Q8). */
   #hasSaidGoodbye({ hasStopped, machine, learnt, leaves, ended }: Incarnation): boolean {
     const hasHeard = (one: Incarnation): boolean =>
+      this.conditions.isVoter(one.machine) &&
       one.learnt <= leaves &&
       one.leaves > this.at &&
       this.conditions.couldTalk(
@@ -163,12 +164,14 @@ export class Majority {
     const witnesses = holders.left(held, at).filter((one) => this.#isHere(one));
     const hasLater = (one: Incarnation): boolean =>
       group.writes.some((wrote) => wrote.at > held.at && wrote.at <= at && holders.ever(wrote.write, at).includes(one));
-    const mayHaveOutlasted = ({ ended }: Incarnation): boolean =>
-      ended >= held.asked &&
+    const mayHaveOutlasted = (one: Incarnation): boolean =>
+      one.ended >= held.asked &&
       witnesses.every((witness) =>
         conditions
-          .during(held.asked, Math.min(ended, at))
-          .some((stretch) => this.#mayBeLeftOut(witness, stretch, group)),
+          .during(held.asked, Math.min(one.ended, at))
+          .some(
+            (stretch) => this.#mayBeLeftOut(witness, stretch, group) || this.#mayBeKeptAlone(one, witnesses, stretch),
+          ),
       );
     return absent.some((one) => hasLater(one) || mayHaveOutlasted(one));
   }
@@ -178,6 +181,19 @@ export class Majority {
     // a group on some machines has no majority in each view, so no log here tells of its later views
     if (members !== undefined && leaves <= stretch.from) return true;
     return this.conditions.majorities(stretch).some((machines) => !machines.includes(machine));
+  }
+
+  /** True if all witnesses have ended, and a successor hears the survivor. Its recovery round may keep that one alone. */
+  #mayBeKeptAlone(
+    survivor: Incarnation,
+    witnesses: readonly Incarnation[],
+    { from, awake, carries }: Stretch,
+  ): boolean {
+    return (
+      awake.get(survivor.machine) === survivor &&
+      witnesses.every(({ ended }) => ended <= from) &&
+      witnesses.some(({ machine }) => awake.has(machine) && carries(survivor.machine, machine))
+    );
   }
 
   /** True if a wipe may have taken the longest log. A wiped disk looks like a wrong directory. */
