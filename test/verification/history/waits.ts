@@ -58,10 +58,11 @@ export class Majority {
     return Math.max(...times);
   }
 
-  /** True if the process left in good order, and one of these voters remembers having heard that (Q8). */
-  #hasSaidGoodbye({ hasStopped, machine, learnt, leaves, ended }: Incarnation): boolean {
+  /** True if the process left in good order, and one of these nodes remembers having heard that. */
+  #hasSaidGoodbye(leaver: Incarnation): boolean {
+    const { hasStopped, machine, learnt, leaves, ended } = leaver;
     const hasHeard = (one: Incarnation): boolean =>
-      this.conditions.isVoter(one.machine) &&
+      (this.conditions.isVoter(one.machine) || this.#hasSeenLeave(one, leaver)) &&
       one.learnt <= leaves &&
       one.leaves > this.at &&
       this.conditions.couldTalk(
@@ -70,6 +71,19 @@ export class Majority {
         ended,
       );
     return hasStopped && learnt <= leaves && ended <= this.at && this.#memories.some(hasHeard);
+  }
+
+  /** A goodbye goes to a voter (Q8). Any other node learns of the leave if their domain works, and so decides it. */
+  #hasSeenLeave(one: Incarnation, leaver: Incarnation): boolean {
+    const { conditions } = this;
+    const since = this.#lastWrite((holders) => holders.includes(one) && holders.includes(leaver));
+    const staying = [...conditions.incarnations.values()]
+      .filter(({ learnt, leaves }) => learnt <= since && leaves > leaver.ended)
+      .map(({ machine }) => machine);
+    return (
+      conditions.votersAmong(staying).length >= conditions.majority &&
+      conditions.couldTalk([leaver.machine, ...staying], since, leaver.ended)
+    );
   }
 
   #isKnownEnded(one: Incarnation): boolean {
@@ -183,13 +197,19 @@ export class Majority {
     return this.conditions.majorities(stretch).some((machines) => !machines.includes(machine));
   }
 
-  /** True if all witnesses have ended, and a successor hears the survivor. Its recovery round may keep that one alone. */
+  /**
+   * True if all witnesses have ended, and a successor hears the survivor. With a majority in reach, its recovery round
+   * may keep that one alone.
+   */
   #mayBeKeptAlone(
     survivor: Incarnation,
     witnesses: readonly Incarnation[],
-    { from, awake, carries }: Stretch,
+    { from, to, awake, carries }: Stretch,
   ): boolean {
+    const { conditions } = this;
+    const reach = conditions.partOf(survivor.machine, from, to + conditions.setup.notice);
     return (
+      conditions.votersAmong(reach).length >= conditions.majority &&
       awake.get(survivor.machine) === survivor &&
       witnesses.every(({ ended }) => ended <= from) &&
       witnesses.some(({ machine }) => awake.has(machine) && carries(survivor.machine, machine))
