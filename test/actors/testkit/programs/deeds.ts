@@ -1,6 +1,6 @@
 /** Applies the steps of a program to its processes, and tells the ledger. */
 import { dispatch } from 'nact';
-import { ask, flush, groupRef, leave, leaveDomain, multicast, read } from 'nact-groups';
+import { ask, flush, groupRef, leave, leaveDomain, multicast, read, views } from 'nact-groups';
 import { mayDie, mayLeave, mayStandStill } from './guard.js';
 import type { Said } from './ledger.js';
 import { areApart, isInView, type Incarnation, type Log, hasOffered } from './incarnation.js';
@@ -154,8 +154,8 @@ function goAway(stage: Stage, incarnation: Incarnation): void {
 function leaveLog(stage: Stage, incarnation: Incarnation): void {
   const { log } = incarnation;
   if (!log) return;
-  incarnation.log = undefined;
   const successors = successorsOf(stage, incarnation);
+  incarnation.log = undefined;
   void leave(log).then(() => stage.ledger.bequeath(incarnation, successors(), stage.domain.now));
 }
 
@@ -165,11 +165,18 @@ function leaveLog(stage: Stage, incarnation: Incarnation): void {
  */
 function successorsOf({ incarnations }: Stage, incarnation: Incarnation): () => readonly Incarnation[] {
   const members = incarnations.filter(
-    (other) =>
-      other !== incarnation && other.phase === 'up' && other.log && isInView(other) && !areApart(other, incarnation),
+    (other) => other !== incarnation && other.phase === 'up' && other.log && isInView(other),
   );
+  // a member of another history counts once it has come over into the leaver's view
+  const apart = new Set(members.filter((member) => areApart(member, incarnation)));
+  const { id } = incarnation.node;
+  if (incarnation.log && apart.size > 0)
+    views(incarnation.log).subscribe((view) => {
+      const ids = new Set(view.members.map((member) => member.id));
+      for (const member of apart) if (ids.has(id) && ids.has(member.node.id)) apart.delete(member);
+    });
   const logs = new Map(members.map((member) => [member, member.log]));
-  return () => members.filter((member) => member.log === logs.get(member));
+  return () => members.filter((member) => member.log === logs.get(member) && !apart.has(member));
 }
 
 function say(stage: Stage, incarnation: Incarnation, how: Saying): void {
