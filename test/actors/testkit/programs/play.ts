@@ -13,7 +13,7 @@ import type { Excused } from '../../../verification/excusing/tally.js';
 import { excuses } from './excuses.js';
 import { doStep, endStalls, heal, leaveWithin } from './deeds.js';
 import type { Program } from './program.js';
-import { isInView } from './incarnation.js';
+import { type Incarnation, isInView } from './incarnation.js';
 import { isThere, openStage, reach, startNew, type Stage } from './stage.js';
 
 /** In simulated milliseconds, as all times here. */
@@ -22,6 +22,8 @@ const convergeWithin = 20_000;
 const beginWithin = 10_000;
 /** A hand-over may stand still for so long. */
 const handOverWithin = 20_000;
+/** What is left of the time to leave after a hand-over, and time to close. */
+const restWithin = 4000;
 
 /** A property that does not hold. */
 export interface Problem {
@@ -98,14 +100,19 @@ async function endLeaves(stage: Stage, excused: Excused[]): Promise<boolean> {
   const { domain, leaving } = stage;
   const bound = Math.max(domain.now, ...leaving.values());
   if (await reach(stage, () => leaving.size === 0, bound - domain.now)) return true;
-  for (const [{ name, label, node }, due] of leaving) {
+  const ends = new Map<Incarnation, number>();
+  for (const [leaver, due] of leaving) {
+    const { name, label, node } = leaver;
+    const warnedAt = (words: string): number =>
+      parseFloat(domain.log.findLast((line) => line.includes(` ${name} warn ${words}`)) ?? '-Infinity');
+    if (warnedAt('this node stays to hand over') < due - leaveWithin) return false;
     // all faults are over, so only the lack of a quorum may hold a hand-over up
-    if (hostOf(node.system).incarnation.core?.quorate !== false) return false;
-    const warning = domain.log.findLast((line) => line.includes(` ${name} warn this node stays to hand over`));
-    if (warning === undefined || parseFloat(warning) < due - leaveWithin) return false;
+    const isWedged = hostOf(node.system).incarnation.core?.quorate === false;
+    ends.set(leaver, isWedged ? bound + handOverWithin : warnedAt('in touch with a quorum again') + restWithin);
     excused.push({ name: excuses.lastCopy, covers: [`the leave of ${label}`] });
   }
-  return reach(stage, () => leaving.size === 0, handOverWithin);
+  await reach(stage, () => leaving.size === 0, handOverWithin);
+  return leaving.size === 0 && [...ends].every(([{ endedAt }, end]) => endedAt <= end);
 }
 
 async function judgeState({ domain, ledger, incarnations }: Stage, excused: Excused[]): Promise<Problem[]> {
