@@ -1,7 +1,7 @@
 /** Keeps the core's wall clock in step with the system's. That one jumps when it is set, or after the machine slept. */
 import { leadOf, setClock } from '../../lib/group/clock.js';
 import { clockSkewMax } from '../../lib/limits.js';
-import { hasStalled } from '../../lib/membership/detector.js';
+import { hasStalled, noteSleep } from '../../lib/membership/detector.js';
 import type { Group } from '../../lib/state/group.js';
 import { coreOf, type Node } from '../../lib/state/node.js';
 import type { Host } from './host.js';
@@ -26,7 +26,13 @@ export function followClock(host: Host): void {
   // a process that has stalled between the two readings has seen no step
   if (runtime.now() - now > wallDriftMillis) return;
   host.wall = wall;
-  for (const core of [incarnation.core, incarnation.core.partition.component?.core]) if (core) setClock(core, wall);
+  const sleptBefore = host.slept;
+  host.slept = runtime.slept();
+  for (const core of [incarnation.core, incarnation.core.partition.component?.core]) {
+    if (!core) continue;
+    setClock(core, wall);
+    noteSleep(core.membership.detector, Math.min(step, host.slept - sleptBefore));
+  }
   if (Math.abs(step) <= clockSkewMax) return;
   const by = `${(Math.abs(step) / 1000).toFixed(1)} s`;
   const fields = { stepMs: Math.round(step) };

@@ -132,6 +132,8 @@ export interface Host {
   readonly ticker: Ticker;
   /** The time of the wall clock when the monotonic clock was zero, as the core last heard it. */
   wall: number;
+  /** What `runtime.slept` gave then. */
+  slept: number;
   /** Set once a graceful leave has begun. */
   isFinishing?: true;
   /** The time when the node stops waiting for a graceful leave. */

@@ -6,6 +6,7 @@
  * nact's own timers (for `shutdownAfter`, and for a `query` within one system).
  */
 import { randomInt } from 'node:crypto';
+import { uptime } from 'node:os';
 import type { FileSystem } from '../disk/file-system.js';
 import { systemFiles } from '../disk/system-files.js';
 import { createIncarnations } from './incarnations.js';
@@ -39,6 +40,8 @@ export interface Runtime {
   nanos(): number;
   /** The wall clock, in milliseconds since 1970. */
   wall(): number;
+  /** Rises by the milliseconds for which the machine sleeps. The monotonic clock may stand still then. */
+  slept(): number;
   /** Calls `run` after so many milliseconds. */
   after(millis: number, run: () => void, kind?: TimerKind): Timer;
   cancel(timer: Timer | undefined): void;
@@ -73,6 +76,7 @@ export function systemRuntime(): Runtime {
     // exact to some tens of nanoseconds
     nanos: () => Number(process.hrtime.bigint()),
     wall: () => Date.now(),
+    slept: () => 1000 * uptime() - performance.now(),
     after(millis, run, kind) {
       const timer = setTimeout(run, millis);
       if (kind === 'background' || kind === 'user') timer.unref();

@@ -76,6 +76,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       loop: createLoop(runtime, () => host),
       ticker: new Ticker(runtime, () => host.loop.wake()),
       wall: 0,
+      slept: 0,
       stall: { at: -Infinity, wall: 0 },
       beingSent: new WeakSet(),
       leaveBy: Infinity,

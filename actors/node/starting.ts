@@ -57,6 +57,7 @@ export function startCore(host: Host, former?: FormerNode): void {
   if (!transport) return;
   const rekeying = (incarnation.rekeying = options.rekey ? rekeyOver(host, transport) : undefined);
   host.wall = runtime.wall() - runtime.now();
+  host.slept = runtime.slept();
   const share = Math.floor(transport.receiveBufferBytes * windowShare);
   incarnation.core = createNode(
     {

@@ -217,6 +217,7 @@ export function runtimeOf(
     now: () => medium.now - process.lost.monotonic,
     nanos: () => Math.round((medium.now + timers.skipped) * 1e6),
     wall: () => wallTime + timers.skipped + Math.floor(medium.now - process.lost.wall),
+    slept: () => process.lost.monotonic,
     after(millis, run, kind): Timer {
       const lost = process.lost.monotonic;
       const isVoid = (): boolean => timer.cancelled || process.incarnation !== ownIncarnation;

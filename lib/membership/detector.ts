@@ -139,6 +139,11 @@ export function awake(detector: Detector, now: Millis): boolean {
   return stalled;
 }
 
+/** The machine has slept, and its monotonic clock has stood still. Beyond the timeout that is a stall (rule E6). */
+export function noteSleep(detector: Detector, millis: Millis): void {
+  if (millis > detector.patience.timeout) detector.awakeAt -= millis;
+}
+
 /** The process still has packets to read, which may show living nodes. So nobody becomes a suspect for a moment. */
 export function noteBacklog(detector: Detector, heartbeat: Millis, now: Millis): void {
   detector.judgeFrom = Math.max(detector.judgeFrom, now + heartbeat / 4);

@@ -26,6 +26,11 @@ export function haveSlept(domain: TestDomain<unknown>, name: string, millis: num
   processOf(domain, name).lost.monotonic += millis;
 }
 
+/** Sets the wall clock of a process ahead. */
+export function setClockAhead(domain: TestDomain<unknown>, name: string, millis: number): void {
+  processOf(domain, name).lost.wall -= millis;
+}
+
 /** Neither clock of a paused process has counted so many milliseconds of the pause, as if both ran slow. */
 export function haveLagged(domain: TestDomain<unknown>, name: string, millis: number): void {
   haveSlept(domain, name, millis);
