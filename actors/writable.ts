@@ -4,6 +4,7 @@ import type { Ref } from 'nact';
 import { faultOf, isLeaving, isSending, isSettled } from '../lib/member/phase.js';
 import { isHeavy } from '../lib/membership/quorum.js';
 import { coreOf } from '../lib/state/node.js';
+import { followClock } from './host/clock.js';
 import type { Host, LocalMember } from './host/host.js';
 import { hostOf, memberBehind } from './host/registry.js';
 import { shardedStatuses } from './host/sharded-status.js';
@@ -127,8 +128,11 @@ function obstaclesOf(host: Host, members: readonly LocalMember[]): string[] {
 }
 
 /** False also if the process has just resumed from so long a stall that the others may have gone on without it. */
-function isRunning({ phase, incarnation: { core }, runtime, options }: Host): boolean {
+function isRunning(host: Host): boolean {
+  const { phase, runtime, options } = host;
+  const { core } = host.incarnation;
   if (phase !== 'running' || core?.leavingDomain !== 'no') return false;
+  followClock(host);
   return core.domain?.nodes.length === 1 || runtime.now() - core.membership.detector.awakeAt <= options.timeout;
 }
 

@@ -1,6 +1,7 @@
 /** Keeps the core's wall clock in step with the system's. That one jumps when it is set, or after the machine slept. */
 import { leadOf, setClock } from '../../lib/group/clock.js';
 import { clockSkewMax } from '../../lib/limits.js';
+import { wake } from '../../lib/membership/control.js';
 import { hasStalled, noteSleep } from '../../lib/membership/detector.js';
 import type { Group } from '../../lib/state/group.js';
 import { coreOf, type Node } from '../../lib/state/node.js';
@@ -31,7 +32,8 @@ export function followClock(host: Host): void {
   for (const core of [incarnation.core, incarnation.core.partition.component?.core]) {
     if (!core) continue;
     setClock(core, wall);
-    noteSleep(core.membership.detector, Math.min(step, host.slept - sleptBefore));
+    // as after any stall, a tick is overdue
+    if (noteSleep(core.membership.detector, Math.min(step, host.slept - sleptBefore))) wake(core.membership, core.now);
   }
   if (Math.abs(step) <= clockSkewMax) return;
   const by = `${(Math.abs(step) / 1000).toFixed(1)} s`;

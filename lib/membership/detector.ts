@@ -139,9 +139,11 @@ export function awake(detector: Detector, now: Millis): boolean {
   return stalled;
 }
 
-/** The machine has slept, and its monotonic clock has stood still. Beyond the timeout that is a stall (rule E6). */
-export function noteSleep(detector: Detector, millis: Millis): void {
-  if (millis > detector.patience.timeout) detector.awakeAt -= millis;
+/** The machine has slept, and its monotonic clock has stood still. True if that counts as a stall (rule E6). */
+export function noteSleep(detector: Detector, millis: Millis): boolean {
+  if (millis <= detector.patience.timeout) return false;
+  detector.awakeAt -= millis;
+  return true;
 }
 
 /** The process still has packets to read, which may show living nodes. So nobody becomes a suspect for a moment. */

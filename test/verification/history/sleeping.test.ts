@@ -1,6 +1,6 @@
 /** A sleep of the machine is a stall of its processes (rule E6). A clock that is set is not. */
 import test, { type ExecutionContext } from 'ava';
-import { GroupWedged, type GroupRef, multicast, spawnReplicated } from '../../../actors/index.js';
+import { GroupWedged, type GroupRef, isWritable, multicast, spawnReplicated } from '../../../actors/index.js';
 import { testDomain, type TestDomain } from '../../../actors/testkit/index.js';
 import { haveSlept, setClockAhead } from '../../harness/simulated-faults.js';
 
@@ -16,15 +16,31 @@ async function open(t: ExecutionContext): Promise<[TestDomain<unknown>, GroupRef
   return [domain, sum];
 }
 
-test('a machine that wakes in a minority confirms nothing', async (t) => {
-  const [domain, sum] = await open(t);
+async function wakeCutOff(domain: TestDomain<unknown>): Promise<void> {
   domain.partition(['c']);
   domain.pause('c');
   await domain.advance(6000);
   haveSlept(domain, 'c', 6000);
   domain.resume('c');
+}
+
+test('a machine that wakes in a minority confirms nothing', async (t) => {
+  const [domain, sum] = await open(t);
+  await wakeCutOff(domain);
+  const outcomes: string[] = [];
+  multicast(sum, 1).delivered.then(
+    () => outcomes.push('confirmed'),
+    () => outcomes.push('failed'),
+  );
   await domain.advance(300);
+  t.false(outcomes.includes('confirmed'));
   t.throws(() => multicast(sum, 1), { instanceOf: GroupWedged });
+});
+
+test('a probe learns of the sleep before the node has run', async (t) => {
+  const [domain, sum] = await open(t);
+  await wakeCutOff(domain);
+  t.false(isWritable(sum));
 });
 
 test('a clock that is set ahead makes no call fail', async (t) => {

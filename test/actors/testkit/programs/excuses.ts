@@ -8,6 +8,6 @@ export const excuses = {
   /** Both only for dispatches that were not stable. */
   underWay: 'A dispatch that is not stable yet may be lost with an exclusion',
   cutOffLeaver: 'A node that leaves while it is cut off',
-  /** Only for a node without a quorum that says so, and only for that time. */
+  /** Only for a node without a quorum that says so, and only for that time and the rest of its leave. */
   lastCopy: 'A node that leaves waits 20 s for a hand-over that stands still',
 } as const satisfies Excuses;

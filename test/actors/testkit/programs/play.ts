@@ -5,7 +5,8 @@
  *   the traces keep every guarantee of docs/guarantees.md.
  * - KEPT: this state contains all messages that were acknowledged, or dispatched by running processes; see `ledger.ts`.
  * - ONCE: it contains no message twice.
- * - LEAVE: a `leaveDomain` ends within `leaveWithin`; with a last copy and no quorum, {@link handOverWithin} later.
+ * - LEAVE: a `leaveDomain` ends within `leaveWithin`; with a last copy and no quorum, {@link handOverWithin} later,
+ *   or {@link restWithin} after the quorum's return.
  */
 import { read } from 'nact-groups';
 import { hostOf } from '../../../../actors/host/registry.js';
