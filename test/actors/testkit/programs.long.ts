@@ -77,6 +77,18 @@ const failedOnce: Readonly<Record<string, Program>> = {
     ],
     { quorum: 'verified-deaths' },
   ),
+  'a member that nobody hears dispatches, leaves its group and is excluded': program(
+    2,
+    [
+      { when: 0, who: 'newcomers', do: 'cut', way: 'out' },
+      { when: 'let in', do: 'start', count: 1 },
+      { when: 0, who: 'youngest', do: 'say', how: 'dispatch' },
+      { when: 0, who: 'second', do: 'leave group' },
+      { when: 11_042, who: 'oldest', do: 'cut', way: 'both' },
+    ],
+    { voters: 3 },
+  ),
+  'the quorum of a leaver with a last copy returns late': programOf(17_985_862_140_074, true),
 };
 
 for (const [what, once] of Object.entries(failedOnce)) {

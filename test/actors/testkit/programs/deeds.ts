@@ -183,7 +183,7 @@ function say(stage: Stage, incarnation: Incarnation, how: Saying): void {
   const { log } = incarnation;
   if (!log) return;
   incarnation.count += 1;
-  const said = stage.ledger.say(`${incarnation.label}.${incarnation.count}`, how, incarnation);
+  const said = stage.ledger.say(`${incarnation.label}.${incarnation.count}`, how, incarnation, stage.cuts.length > 0);
   if (how === 'dispatch') return dispatch(log, said.id);
   acknowledgement(incarnation, log, said).then(
     () => stage.ledger.acknowledge(said),

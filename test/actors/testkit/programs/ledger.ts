@@ -22,7 +22,7 @@ export interface Said {
   /** The id that the sender's node had. An exclusion gives it another, and may lose what was under way. */
   readonly as: string;
   isAcknowledged: boolean;
-  /** A cut began or ended after the message was said. */
+  /** The network was cut when the message was said, or later. */
   hasMetCut: boolean;
   /** Another process than the sender had the message, so it was not lost on its way. */
   wasHeard: boolean;
@@ -47,10 +47,10 @@ export class Ledger {
     this.#incarnations = incarnations;
   }
 
-  say(id: string, how: Saying, by: Incarnation): Said {
+  say(id: string, how: Saying, by: Incarnation, isCut: boolean): Said {
     const said: Said = {
       ...{ id, how, by, as: by.node.id },
-      ...{ isAcknowledged: false, hasMetCut: false, wasHeard: false },
+      ...{ isAcknowledged: false, hasMetCut: isCut, wasHeard: false },
       excuse: undefined,
       keepers: new Set(),
     };
