@@ -17,15 +17,15 @@ const wallDriftMillis = 10;
  * Tells the core and the log if the wall clock has moved against the monotonic one, and notes a stall of this process.
  * Call it before the core is stepped. It may also be called between turns.
  */
-export function followClock(host: Host): void {
+export function followClock(host: Host, attempts = 3): void {
   const { runtime, incarnation, notes } = host;
   const now = runtime.now();
   const wall = runtime.wall() - now;
   const step = wall - host.wall;
   noteStall(host, now, step);
   if (Math.abs(step) <= wallDriftMillis || !incarnation.core) return;
-  // a process that has stalled between the two readings has seen no step
-  if (runtime.now() - now > wallDriftMillis) return;
+  // a stall between the two readings falsifies the step, so they are taken again
+  if (runtime.now() - now > wallDriftMillis) return attempts > 1 ? followClock(host, attempts - 1) : undefined;
   host.wall = wall;
   const sleptBefore = host.slept;
   host.slept = runtime.slept();

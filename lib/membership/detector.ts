@@ -141,8 +141,10 @@ export function awake(detector: Detector, now: Millis): boolean {
 
 /** The machine has slept, and its monotonic clock has stood still. True if that counts as a stall (rule E6). */
 export function noteSleep(detector: Detector, millis: Millis): boolean {
-  if (millis <= detector.patience.timeout) return false;
-  detector.awakeAt -= millis;
+  const { patience } = detector;
+  if (millis <= stallOf(patience)) return false;
+  // the length of a sleep says nothing of the machine's load, so it must not make the peers patient for long
+  detector.awakeAt -= Math.min(millis, 2 * patience.timeout);
   return true;
 }
 

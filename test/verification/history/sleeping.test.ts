@@ -16,26 +16,27 @@ async function open(t: ExecutionContext): Promise<[TestDomain<unknown>, GroupRef
   return [domain, sum];
 }
 
-async function wakeCutOff(domain: TestDomain<unknown>): Promise<void> {
+async function wakeCutOff(domain: TestDomain<unknown>, millis = 6000): Promise<void> {
   domain.partition(['c']);
   domain.pause('c');
-  await domain.advance(6000);
-  haveSlept(domain, 'c', 6000);
+  await domain.advance(millis);
+  haveSlept(domain, 'c', millis);
   domain.resume('c');
 }
 
-test('a machine that wakes in a minority confirms nothing', async (t) => {
-  const [domain, sum] = await open(t);
-  await wakeCutOff(domain);
-  const outcomes: string[] = [];
-  multicast(sum, 1).delivered.then(
-    () => outcomes.push('confirmed'),
-    () => outcomes.push('failed'),
-  );
-  await domain.advance(300);
-  t.false(outcomes.includes('confirmed'));
-  t.throws(() => multicast(sum, 1), { instanceOf: GroupWedged });
-});
+for (const millis of [980, 6000])
+  test(`a machine that wakes in a minority after ${millis} ms confirms nothing`, async (t) => {
+    const [domain, sum] = await open(t);
+    await wakeCutOff(domain, millis);
+    const outcomes: string[] = [];
+    multicast(sum, 1).delivered.then(
+      () => outcomes.push('confirmed'),
+      () => outcomes.push('failed'),
+    );
+    await domain.advance(300);
+    t.false(outcomes.includes('confirmed'));
+    t.throws(() => multicast(sum, 1), { instanceOf: GroupWedged });
+  });
 
 test('a probe learns of the sleep before the node has run', async (t) => {
   const [domain, sum] = await open(t);

@@ -734,4 +734,14 @@ export const historyMutants: readonly Mutant[] = [
     foundBy: 'verification/history/knowledge',
     title: 'J14: nodes without a quorum',
   },
+  {
+    name: 'a sleep of the machine ends only the lease',
+    rule: 'E6',
+    why: 'A node that wakes in a minority confirms writes.',
+    file: 'membership/detector.js',
+    find: 'detector.awakeAt -= Math.min(millis, 2 * patience.timeout)',
+    replace: 'hit()',
+    foundBy: 'verification/history/sleeping',
+    title: 'a machine that wakes',
+  },
 ];

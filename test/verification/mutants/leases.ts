@@ -256,14 +256,4 @@ export const leaseMutants: readonly Mutant[] = [
     foundBy,
     title: 'read: a durable map',
   },
-  {
-    name: 'a sleep of the machine ends only the lease',
-    rule: 'E6',
-    why: 'A node that wakes in a minority confirms writes.',
-    file: 'membership/detector.js',
-    find: 'detector.awakeAt -= millis',
-    replace: 'hit()',
-    foundBy: 'verification/history/sleeping',
-    title: 'a machine that wakes',
-  },
 ];
