@@ -61,7 +61,7 @@ export function noteDomain(
   const isStronger =
     goesOnInstead(m, config, domain, asSaid, now) && (size > 0 || discoveredDomain.precedence !== null);
   if (isStronger) noteStronger(m, discoveredDomain, now);
-  else if (size > 0) discoveredDomain.strongerSince = null;
+  else if (size > 0 || (precedence && !isRunning(m, discoveredDomain, now))) discoveredDomain.strongerSince = null;
   // a domain with a quorum needs no recovery round, and none is held beside a history that this one may have to respect
   const isHeld = size > 0 && (domain === config.id || isStronger || isBare);
   if (m.config === null && (isHeld || isIntruding(m, config, domain, discoveredDomain, now))) {

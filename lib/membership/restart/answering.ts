@@ -7,10 +7,10 @@ import { assertNever } from '../../assert.js';
 import type { ConfigNumber, DomainId, Millis } from '../../ids.js';
 import { nodesMax } from '../../limits.js';
 import { numberFor } from '../admitting.js';
-import { yieldTurn } from '../backoff.js';
+import { holdUntil, yieldTurn } from '../backoff.js';
 import { mayAnswer, onConfigChanges, onForgotten } from '../catching-up.js';
 import { accept, promise } from '../consensus.js';
-import { replyTo, wake, type Control } from '../control.js';
+import { jittered, replyTo, wake, type Control } from '../control.js';
 import { hasJoined } from '../config-change-log.js';
 import { isComponent } from '../domain-ids.js';
 import { onFates } from '../inquiring.js';
@@ -22,10 +22,12 @@ import { refuseDirectory } from '../meeting.js';
 import type { ControlMessageOf, RestartMessage } from '../messages.js';
 import { log, unicast, type Outputs, type Sender } from '../outputs.js';
 import { end, isOutside, noteDomainHeard } from '../phase.js';
+import { votersOf } from '../quorum.js';
+import { holdersOf } from '../roster.js';
 import { turnAway } from '../releases.js';
 import { nodeOf } from '../configuration.js';
 import { endLineage, isForming } from './ending.js';
-import type { Caller } from './recovered-state.js';
+import { createRecoveredState, type Caller } from './recovered-state.js';
 import { addUnknown, followInLedger, type Ledger } from './ledger.js';
 import { callerOf, presenceOf, wayTo } from './presence.js';
 import { hasForked, knownConfigChanges, knownConfig, moveOn, type ConfigSnapshot } from './votes.js';
@@ -89,6 +91,7 @@ function isAllowed(m: Control, from: Sender, who: Caller): boolean {
 
 function onCall(m: Control, message: ControlMessageOf<'call'>, now: Millis, out: Outputs): void {
   const { domain, number, who, attempt } = message;
+  dropEmptyLineage(m, domain, now);
   const config = knownConfig(m);
   if (config?.id !== domain && m.ledger.ended.includes(domain)) {
     // a caller says hello too, but never bootstraps, and may not hear this answer (J13)
@@ -108,6 +111,22 @@ function onCall(m: Control, message: ControlMessageOf<'call'>, now: Millis, out:
     if (isGranted) yieldTurn(m, now);
   }
   unicast(wayTo(who), { kind: 'present', domain, number: config.number, ...presenceOf(m, config) }, out);
+}
+
+/**
+ * A voter that waits in a lineage which it has only fetched, and which has no groups, turns to the lineage of a caller
+ * (Q5). Otherwise voters without any vote could wait for each other in two lineages.
+ */
+function dropEmptyLineage(m: Control, called: DomainId, now: Millis): void {
+  const { recovered, ledger } = m;
+  const config = recovered?.config;
+  if (!config || !recovered.isWaiting || m.phase.kind !== 'discovering' || votersOf(config) === 0) return;
+  if (config.id === called || ledger.ended.includes(called)) return;
+  const hasMemory = recovered.isOnDisk || m.isWritten || presenceOf(m, config).incarnations.length > 0;
+  if (hasMemory || config.groups.size > 0 || holdersOf(config).length > 0 || ledger.groupRecords.size > 0) return;
+  m.recovered = createRecoveredState(now);
+  // voters that turned at equal intervals could miss each other for ever
+  holdUntil(m, now + jittered(m, m.options.discoveryMax));
 }
 
 /** Asks for the configuration of a node that knows a later one. True if it has asked. */
@@ -167,6 +186,7 @@ export function takeConfigSnapshot(m: Control, configSnapshot: ConfigSnapshot, n
   if (known !== null && hasForked(m, configChanges)) return refuseDirectory(m, known, config.id, out);
   if (nodeOf(config, m.id) !== undefined) {
     if (offeredTo !== undefined) enterWith(m, configSnapshot, now, out);
+    else if (m.recovered) end(m, { kind: 'restart', why: 'a domain has admitted it after it had turned away' }, out);
   } else if (m.recovered !== null && config.number !== known?.number && !m.ledger.ended.includes(config.id)) {
     // it never had a majority of voters: nodes that give it up would otherwise hand it back to each other for ever
     if (known === null && isForming(m, config)) return;

@@ -147,3 +147,7 @@ test.serial('a seed of the simulation of one history gives the same facts each t
 test('voters that wait for a domain without groups keep their incarnations, and say the same', async (t) => {
   t.deepEqual((await play(17_985_139_670_034, { setup: 'voters' })).problems, []);
 });
+
+test('bursts of late packets from dead voters do not add up against a running majority', async (t) => {
+  t.deepEqual((await play(17_985_969_530_003, { setup: 'voters' })).problems, []);
+});
