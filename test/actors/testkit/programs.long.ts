@@ -88,6 +88,26 @@ const failedOnce: Readonly<Record<string, Program>> = {
     ],
     { voters: 3 },
   ),
+  'the voters have fetched two lineages, and none has a vote in either': program(
+    3,
+    [
+      { when: 'started', who: 'newcomers', do: 'cut', way: 'both' },
+      { when: 57, who: 'oldest', do: 'heal', millis: 53 },
+      { when: 79, who: 'second', do: 'say', how: 'uniform' },
+      { when: 58, who: 'newcomers', do: 'crash' },
+      { when: 0, who: 'oldest', do: 'leave' },
+      { when: 11466, who: 'oldest', do: 'cut', way: 'in' },
+      { when: 'offered', do: 'start again' },
+      { when: 100, do: 'start again' },
+      { when: 'let in', who: 'newcomers', do: 'cut', way: 'out' },
+      { when: 0, who: 'oldest', do: 'stall', millis: 3364, says: true },
+      { when: 1595, who: 'newcomers', do: 'cut', way: 'in' },
+      { when: 'in', who: 'oldest', do: 'crash' },
+    ],
+    { seed: 840_802, voters: 3 },
+  ),
+  'a newcomer dispatches and leaves its group while the domain waits': programOf(17_985_963_840_450, true),
+  'a leaver learns of its exclusion in a moment of contact': programOf(17_985_969_530_835, true),
   'the quorum of a leaver with a last copy returns late': programOf(17_985_862_140_074, true),
 };
 

@@ -3,7 +3,7 @@ import { dispatch } from 'nact';
 import { ask, flush, groupRef, leave, leaveDomain, multicast, read, views } from 'nact-groups';
 import { mayDie, mayLeave, mayStandStill } from './guard.js';
 import type { Said } from './ledger.js';
-import { areApart, isInView, type Incarnation, type Log, hasOffered } from './incarnation.js';
+import { areApart, isInDomain, isInView, type Incarnation, type Log, hasOffered } from './incarnation.js';
 import type { Deed, Part, Saying, Step } from './program.js';
 import { machinesOf, reach, reachMoment, spawnLog, startAgain, startNew, type Stage } from './stage.js';
 
@@ -132,21 +132,28 @@ export function endStalls({ alarms }: Stage): void {
   alarms.clear();
 }
 
+/** Returns a function that tells whether the process has logged a matching warning since this call. */
+function warningsOf({ domain }: Stage, { name }: Incarnation): (pattern: string) => boolean {
+  const logged = domain.log.length;
+  return (pattern) => domain.log.slice(logged).some((line) => new RegExp(` ${name} warn ${pattern}`).test(line));
+}
+
 function goAway(stage: Stage, incarnation: Incarnation): void {
   const { domain, ledger, leaving } = stage;
   if (!mayLeave(incarnation, stage.incarnations, stage.program)) return;
   const successors = successorsOf(stage, incarnation);
   incarnation.phase = 'leaving';
   leaving.set(incarnation, domain.now + leaveWithin);
-  const [cuts, logged] = [stage.cuts, domain.log.length];
+  const [cuts, hasWarned] = [stage.cuts, warningsOf(stage, incarnation)];
   void leaveDomain(incarnation.node.system).then(() => {
     incarnation.phase = 'left';
     incarnation.endedAt = domain.now;
     leaving.delete(incarnation);
     const wasCut = cuts.length > 0 || stage.cuts !== cuts;
-    // a node that is cut off cannot pass its dispatches on, and says so
-    const warning = new RegExp(` ${incarnation.name} warn .*(without the consent|multicasts .* failed: )`);
-    if (wasCut && domain.log.slice(logged).some((line) => warning.test(line))) ledger.abandon(incarnation);
+    // a node that is cut off, or that a cut has excluded, cannot pass its dispatches on, and says so
+    if (hasWarned('multicasts .* failed: .* did not hear'))
+      ledger.giveUp(ledger.openOf(incarnation).filter(({ hasMetCut }) => hasMetCut));
+    if (wasCut && hasWarned('.*(without the consent|multicasts .* failed: )')) ledger.abandon(incarnation);
     else ledger.bequeath(incarnation, successors(), domain.now);
   });
 }
@@ -156,7 +163,13 @@ function leaveLog(stage: Stage, incarnation: Incarnation): void {
   if (!log) return;
   const successors = successorsOf(stage, incarnation);
   incarnation.log = undefined;
-  void leave(log).then(() => stage.ledger.bequeath(incarnation, successors(), stage.domain.now));
+  const { domain, ledger } = stage;
+  const [open, hasWarned] = [ledger.openOf(incarnation), warningsOf(stage, incarnation)];
+  void leave(log).then(() => {
+    if (hasWarned('multicasts .* failed: left before it was in') && !isInDomain(incarnation))
+      ledger.giveUp(open.filter(({ hasMetCut }) => hasMetCut));
+    ledger.bequeath(incarnation, successors(), domain.now);
+  });
 }
 
 /**

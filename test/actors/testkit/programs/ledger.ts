@@ -41,7 +41,7 @@ const calmMillis = 5000;
 export class Ledger {
   readonly #said: Said[] = [];
   readonly #incarnations: readonly Incarnation[];
-  readonly #cutOffLeavers = new Set<Incarnation>();
+  readonly #givenUp = new Set<Said>();
 
   constructor(incarnations: readonly Incarnation[]) {
     this.#incarnations = incarnations;
@@ -84,7 +84,17 @@ export class Ledger {
   /** Notes that an incarnation has left while it was cut off, and has warned of that. */
   abandon(incarnation: Incarnation): void {
     this.interrupt(incarnation);
-    this.#cutOffLeavers.add(incarnation);
+    this.giveUp(this.openOf(incarnation));
+  }
+
+  /** The messages of an incarnation that nothing has acknowledged so far. */
+  openOf(incarnation: Incarnation): Said[] {
+    return this.#said.filter(({ by, isAcknowledged }) => by === incarnation && !isAcknowledged);
+  }
+
+  /** Notes that a leaver could not pass these messages on, and has warned of that. */
+  giveUp(messages: readonly Said[]): void {
+    for (const said of messages) this.#givenUp.add(said);
   }
 
   /** Notes that there may be two histories now. */
@@ -101,7 +111,8 @@ export class Ledger {
   bequeath(incarnation: Incarnation, successors: readonly Incarnation[], now: number): void {
     const steady = successors.filter((successor) => isSteady(successor, now));
     for (const said of this.#said) {
-      const isOwn = said.by === incarnation && said.how === 'dispatch' && !said.isAcknowledged && !mayHaveFailed(said);
+      const isOpen = !said.isAcknowledged && !mayHaveFailed(said) && !this.#givenUp.has(said);
+      const isOwn = said.by === incarnation && said.how === 'dispatch' && isOpen;
       if (isOwn) said.isAcknowledged = true;
       if (said.keepers.delete(incarnation) || isOwn) for (const successor of steady) said.keepers.add(successor);
     }
@@ -129,12 +140,12 @@ export class Ledger {
   }
 
   #excuseFor(said: Said): string | undefined {
-    const { id, by, excuse, isAcknowledged, wasHeard, keepers } = said;
+    const { id, excuse, isAcknowledged, wasHeard, keepers } = said;
     if (excuse && this.#incarnations.some((incarnation) => hasSetAside(incarnation, id))) return excuse;
     if ((isAcknowledged || wasHeard) && keepers.size === 0) return excuses.allGone;
     if (isAcknowledged) return undefined;
     if (mayHaveFailed(said)) return excuses.underWay;
-    return this.#cutOffLeavers.has(by) ? excuses.cutOffLeaver : undefined;
+    return this.#givenUp.has(said) ? excuses.cutOffLeaver : undefined;
   }
 }
 
