@@ -61,7 +61,8 @@ export function noteDomain(
   const isStronger =
     goesOnInstead(m, config, domain, asSaid, now) && (size > 0 || discoveredDomain.precedence !== null);
   if (isStronger) noteStronger(m, discoveredDomain, now);
-  else if (size > 0 || (precedence && !isRunning(m, discoveredDomain, now))) discoveredDomain.strongerSince = null;
+  else if (size > 0 || (precedence && hasLostMajority(m, config, discoveredDomain, now)))
+    discoveredDomain.strongerSince = null;
   // a domain with a quorum needs no recovery round, and none is held beside a history that this one may have to respect
   const isHeld = size > 0 && (domain === config.id || isStronger || isBare);
   if (m.config === null && (isHeld || isIntruding(m, config, domain, discoveredDomain, now))) {
@@ -69,6 +70,11 @@ export function noteDomain(
     if (m.recovered && domain === config.id) m.recovered.isWaiting = false;
   }
   return discoveredDomain;
+}
+
+/** True if only a running majority could win over this node's domain, and the other has shown none for a timeout. */
+function hasLostMajority(m: Control, config: Config, other: DiscoveredDomain, now: Millis): boolean {
+  return m.isWritten && precedenceOf(m, config, now)?.isMajority === true && !isRunning(m, other, now);
 }
 
 function createDiscoveredDomain(
