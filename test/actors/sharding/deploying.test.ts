@@ -70,6 +70,20 @@ test('T9: hosts that leave without a grace do not count on each other', async (t
   t.deepEqual(await readAll(domain, keys), ones);
 });
 
+test('T9: leavers whose reports a stalled host holds up do not count on each other', async (t) => {
+  const domain = await started(t, {
+    groups: { detector: { timeout: 20_000 } },
+    spawn: (system) => lists(system, { shards: 9, replicas: 2 }),
+  });
+  await writeAll(domain, keys, 1);
+  domain.pause('c');
+  const leaves = ['a', 'b'].map((name) => leaveDomain(domain.node(name).system, { ...report, grace: 0 }));
+  await domain.advance(8000);
+  domain.resume('c');
+  t.deepEqual(await domain.until(Promise.all(leaves)), [[], []]);
+  t.deepEqual(await readAll(domain, keys), ones);
+});
+
 test('T9: a host that is excluded in its hand-over comes back to end it', async (t) => {
   const domain = await started(t, { groups, spawn: (system) => lists(system, { replicas: 1, shards: 3 }) });
   await writeAll(domain, keys, 1);

@@ -491,7 +491,7 @@ export const shardMutants: readonly Mutant[] = [
     find: 'return !isHeld &&',
     replace: 'return !isHeld && !hit() &&',
     foundBy: 'actors/sharding/deploying',
-    title: 'T9: a hasty',
+    title: 'T9: hosts that leave without a grace',
   },
   {
     name: 'a leaver counts on others before they know that it leaves',
@@ -501,7 +501,7 @@ export const shardMutants: readonly Mutant[] = [
     find: 'isHeld = isAnnounced &&',
     replace: 'isHeld = (isAnnounced || hit()) &&',
     foundBy: 'actors/sharding/deploying',
-    title: 'T9: hosts that leave without',
+    title: 'T9: leavers whose reports',
   },
   {
     name: 'no host reports that its transfers move',
