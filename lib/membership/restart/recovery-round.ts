@@ -8,7 +8,7 @@
  *
  * With a stated number of voters, a member without a quorum calls too, and excluded nodes answer for their seats (Q2).
  */
-import { incarnationOf, type Millis } from '../../ids.js';
+import { incarnationOf, type Incarnation, type Millis } from '../../ids.js';
 import { heartbeatsHeardFor, restartToldEvery, timeoutsToHearNeighbour } from '../../limits.js';
 import { holdUntil } from '../backoff.js';
 import { accept, compareBallots, nextBallot, promise, valueToCarry, type Ballot } from '../consensus.js';
@@ -20,9 +20,17 @@ import { awaitsLeases, noteProposal } from '../lease.js';
 import { isRunning } from '../meeting.js';
 import { log, unicast, type Outputs } from '../outputs.js';
 import { end, isOutside } from '../phase.js';
-import { absentFrom, canGoOn, canRecover, keepsWeight, votersOf } from '../quorum.js';
+import { absentFrom, canGoOn, canRecover, isQuorum, isVoter, keepsWeight, votersOf } from '../quorum.js';
 import { holdersOf, releaseOf, seatsOf } from '../roster.js';
-import { nodeOf, type Change, type ConfigChange, type Config, type Seat } from '../configuration.js';
+import {
+  nodeOf,
+  succeeds,
+  type Change,
+  type ConfigChange,
+  type Config,
+  type NodeInfo,
+  type Seat,
+} from '../configuration.js';
 import { takeConfigSnapshot } from './answering.js';
 import { endLineage, giveWay, isForming, isOver } from './ending.js';
 import { dropRound, type RecoveredState, type Presence } from './recovered-state.js';
@@ -166,7 +174,28 @@ function replacing(m: Control, recovered: RecoveredState, config: Config, now: M
   const releases = releasesBy(config, answers, excluded);
   const changes = [...exclusions, ...releases, ...joins].filter((one) => applyChange(draft, one));
   const configChange = { number: draft.number, changes };
-  return changes.length > 0 && canGoOn(config, draft.nodes) && keepsWeight(config, draft.nodes) ? configChange : null;
+  return changes.length > 0 && canGoOn(config, draft.nodes) && keepsWeight(config, draft.nodes)
+    ? sparingSeats(config, configChange, dead)
+    : null;
+}
+
+/**
+ * A successor with a new name and address takes the first vacant seat, which may be that of a silent voter instead of its
+ * predecessor's (Q2). Then the silent voters stay for now, and a later change makes their seats vacant.
+ */
+function sparingSeats(config: Config, configChange: ConfigChange, dead: ReadonlySet<Incarnation>): ConfigChange {
+  const next = applyConfigChange(config, configChange);
+  const isDead = ({ id }: Seat): boolean => dead.has(incarnationOf(id));
+  const isSilent = (node: NodeInfo): boolean =>
+    isVoter(node) && !isDead(node) && !next.nodes.some((other) => succeeds(other, node));
+  const spared = new Set(config.nodes.filter(isSilent).map(({ id }) => id));
+  const vacant = next.roster?.vacant ?? [];
+  if (!vacant.some(isDead) || vacant.filter(({ id }) => spared.has(id)).length === spared.size) return configChange;
+  const draft = draftOf(config);
+  const changes = configChange.changes.filter((one) => one.kind !== 'exclude' || !spared.has(one.node));
+  const sparing = { ...configChange, changes };
+  const isPossible = changes.every((one) => applyChange(draft, one));
+  return isPossible && isQuorum(applyConfigChange(config, sparing), (id) => !spared.has(id)) ? sparing : configChange;
 }
 
 /** Releases the holders whose folders other processes have taken over (H2). */

@@ -151,3 +151,7 @@ test('voters that wait for a domain without groups keep their incarnations, and 
 test('bursts of late packets from dead voters do not add up against a running majority', async (t) => {
   t.deepEqual((await play(17_985_969_530_003, { setup: 'voters' })).problems, []);
 });
+
+test('a successor with a new name and address leaves a silent voter its seat', async (t) => {
+  t.deepEqual((await play(17_986_025_140_031, { setup: 'voters' })).problems, []);
+});
