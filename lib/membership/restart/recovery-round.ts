@@ -174,14 +174,15 @@ function replacing(m: Control, recovered: RecoveredState, config: Config, now: M
   const releases = releasesBy(config, answers, excluded);
   const changes = [...exclusions, ...releases, ...joins].filter((one) => applyChange(draft, one));
   const configChange = { number: draft.number, changes };
-  return changes.length > 0 && canGoOn(config, draft.nodes) && keepsWeight(config, draft.nodes)
-    ? sparingSeats(config, configChange, dead)
-    : null;
+  if (changes.length === 0 || !canGoOn(config, draft.nodes) || !keepsWeight(config, draft.nodes)) return null;
+  return m.ledger.groupRecords.size > 0 ? configChange : sparingSeats(config, configChange, takenOver(answers));
 }
 
 /**
  * A successor with a new name and address takes the first vacant seat, which may be that of a silent voter instead of its
  * predecessor's (Q2). Then the silent voters stay for now, and a later change makes their seats vacant.
+ *
+ * They thereby outlast the other members of their groups. So no copy of those may be left, on disk or in memory.
  */
 function sparingSeats(config: Config, configChange: ConfigChange, dead: ReadonlySet<Incarnation>): ConfigChange {
   const next = applyConfigChange(config, configChange);
@@ -189,6 +190,7 @@ function sparingSeats(config: Config, configChange: ConfigChange, dead: Readonly
   const isSilent = (node: NodeInfo): boolean =>
     isVoter(node) && !isDead(node) && !next.nodes.some((other) => succeeds(other, node));
   const spared = new Set(config.nodes.filter(isSilent).map(({ id }) => id));
+  if (config.nodes.some((node) => !nodeOf(next, node.id) && !isDead(node) && !spared.has(node.id))) return configChange;
   const vacant = next.roster?.vacant ?? [];
   if (!vacant.some(isDead) || vacant.filter(({ id }) => spared.has(id)).length === spared.size) return configChange;
   const draft = draftOf(config);
@@ -198,9 +200,14 @@ function sparingSeats(config: Config, configChange: ConfigChange, dead: Readonly
   return isPossible && isQuorum(applyConfigChange(config, sparing), (id) => !spared.has(id)) ? sparing : configChange;
 }
 
+/** The incarnations whose folders other processes have taken over. */
+function takenOver(answers: readonly Presence[]): ReadonlySet<Incarnation> {
+  return new Set(answers.filter((answer) => !isLiving(answer)).flatMap(({ incarnations }) => incarnations));
+}
+
 /** Releases the holders whose folders other processes have taken over (H2). */
 function releasesBy(config: Config, answers: readonly Presence[], excluded: readonly Seat[]): readonly Change[] {
-  const taken = new Set(answers.filter((answer) => !isLiving(answer)).flatMap(({ incarnations }) => incarnations));
+  const taken = takenOver(answers);
   return [...holdersOf(config), ...excluded]
     .filter(({ id }) => taken.has(incarnationOf(id)))
     .map(({ id }) => releaseOf(id));
