@@ -22,15 +22,7 @@ import { log, unicast, type Outputs } from '../outputs.js';
 import { end, isOutside } from '../phase.js';
 import { absentFrom, canGoOn, canRecover, isQuorum, isVoter, keepsWeight, votersOf } from '../quorum.js';
 import { holdersOf, releaseOf, seatsOf } from '../roster.js';
-import {
-  nodeOf,
-  succeeds,
-  type Change,
-  type ConfigChange,
-  type Config,
-  type NodeInfo,
-  type Seat,
-} from '../configuration.js';
+import { nodeOf, succeeds, type Change, type ConfigChange, type Config, type Seat } from '../configuration.js';
 import { takeConfigSnapshot } from './answering.js';
 import { endLineage, giveWay, isForming, isOver } from './ending.js';
 import { dropRound, type RecoveredState, type Presence } from './recovered-state.js';
@@ -175,29 +167,27 @@ function replacing(m: Control, recovered: RecoveredState, config: Config, now: M
   const changes = [...exclusions, ...releases, ...joins].filter((one) => applyChange(draft, one));
   const configChange = { number: draft.number, changes };
   if (changes.length === 0 || !canGoOn(config, draft.nodes) || !keepsWeight(config, draft.nodes)) return null;
-  return m.ledger.groupRecords.size > 0 ? configChange : sparingSeats(config, configChange, takenOver(answers));
+  return m.ledger.groupRecords.size > 0 ? configChange : sparingSeat(config, configChange, takenOver(answers));
 }
 
 /**
  * A successor with a new name and address takes the first vacant seat, which may be that of a silent voter instead of its
- * predecessor's (Q2). Then the silent voters stay for now, and a later change makes their seats vacant.
+ * predecessor's (Q2). Then the silent voter stays for now, and a later change makes its seat vacant.
  *
- * They thereby outlast the other members of their groups. So no copy of those may be left, on disk or in memory.
+ * It thereby outlasts the other members of its groups. So no copy of those may be left, on disk or in memory.
  */
-function sparingSeats(config: Config, configChange: ConfigChange, dead: ReadonlySet<Incarnation>): ConfigChange {
+function sparingSeat(config: Config, configChange: ConfigChange, dead: ReadonlySet<Incarnation>): ConfigChange {
   const next = applyConfigChange(config, configChange);
   const isDead = ({ id }: Seat): boolean => dead.has(incarnationOf(id));
-  const isSilent = (node: NodeInfo): boolean =>
-    isVoter(node) && !isDead(node) && !next.nodes.some((other) => succeeds(other, node));
-  const spared = new Set(config.nodes.filter(isSilent).map(({ id }) => id));
-  if (config.nodes.some((node) => !nodeOf(next, node.id) && !isDead(node) && !spared.has(node.id))) return configChange;
+  const [silent, another] = config.nodes.filter((node) => !nodeOf(next, node.id) && !isDead(node));
+  if (!silent || another || !isVoter(silent) || next.nodes.some((node) => succeeds(node, silent))) return configChange;
   const vacant = next.roster?.vacant ?? [];
-  if (!vacant.some(isDead) || vacant.filter(({ id }) => spared.has(id)).length === spared.size) return configChange;
+  if (!vacant.some(isDead) || vacant.some(({ id }) => id === silent.id)) return configChange;
   const draft = draftOf(config);
-  const changes = configChange.changes.filter((one) => one.kind !== 'exclude' || !spared.has(one.node));
+  const changes = configChange.changes.filter((one) => one.kind !== 'exclude' || one.node !== silent.id);
   const sparing = { ...configChange, changes };
   const isPossible = changes.every((one) => applyChange(draft, one));
-  return isPossible && isQuorum(applyConfigChange(config, sparing), (id) => !spared.has(id)) ? sparing : configChange;
+  return isPossible && isQuorum(applyConfigChange(config, sparing), (id) => id !== silent.id) ? sparing : configChange;
 }
 
 /** The incarnations whose folders other processes have taken over. */
