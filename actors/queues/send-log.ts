@@ -119,7 +119,10 @@ export class SendLog {
     if (this.#tags.length > 2 * this.count) this.#tags = this.tagsAfter(this.confirmed);
   }
 
-  /** The entries after `number`, up to the number `last`. They have at most `bytesMax` bytes, unless they are one. */
+  /**
+   * The entries after `number`, up to the number `last`. They have at most `bytesMax` bytes, unless they are one. That
+   * limit divides only the first cause's sends: a successor with another function would supply the rest in its own form.
+   */
   after(number: number, last: number, bytesMax: number): Entries {
     const from = this.#placeAfter(number);
     let at = from;
@@ -129,6 +132,9 @@ export class SendLog {
       if (count > 0 && next - from > bytesMax) break;
       at = next;
     }
+    const whole =
+      number + count < last ? this.tagsAfter(number, causeIn(this.tagAt(number + count + 1)) - 1).length : 0;
+    if (whole > 0 && whole < count) return this.after(number, number + whole, bytesMax);
     this.#read = { number: number + count, at };
     return { bytes: this.#bytes.subarray(from, at), count };
   }

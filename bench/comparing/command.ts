@@ -36,7 +36,9 @@ const turnMillis = 50;
 interface Tally {
   count: number;
   millis: number;
-  /** The processor time of all its processes, also in the other side's turns, in which a sweep goes on. */
+  /** The processor time of all its processes in its own turns. */
+  ownMicros: number;
+  /** The same with the other side's turns. A sweep goes on in those, and so counts twice. */
   micros: number;
 }
 
@@ -47,7 +49,7 @@ function startSide(compare: boolean) {
     startRemote<ComparingNode>(`process ${i}`, new URL('node.js', import.meta.url), assignment);
   const crew = [start(0), start(1), start(2)] as const;
   const micros = async () => (await Promise.all(crew.map((node) => node.call('micros', null)))).reduce((a, b) => a + b);
-  return { ...assignment, crew, micros, tally: { count: 0, millis: 0, micros: 0 } };
+  return { ...assignment, crew, micros, tally: { count: 0, millis: 0, ownMicros: 0, micros: 0 } };
 }
 
 /** The tallies with and without comparing. */
@@ -57,13 +59,15 @@ async function talliesOf(load: Load, millis: number): Promise<[Tally, Tally]> {
     await Promise.all(sides.flatMap(({ crew }) => crew.map((node) => node.call('run', { load, millis }))));
     for (const { tally, micros } of sides) tally.micros -= await micros();
     while (sides[0].tally.millis < millis)
-      for (const { crew, tally } of sides) {
+      for (const { crew, tally, micros } of sides) {
+        tally.ownMicros -= await micros();
         // each process calls in turn, since the sequencer's calls are cheaper
         for (const node of crew) {
           const turn = await node.call('run', { load, millis: Math.min(millis, turnMillis) });
           tally.count += turn.count;
           tally.millis += turn.millis;
         }
+        tally.ownMicros += await micros();
       }
     for (const { tally, micros } of sides) tally.micros += await micros();
     return [sides[0].tally, sides[1].tally];
@@ -74,7 +78,7 @@ async function talliesOf(load: Load, millis: number): Promise<[Tally, Tally]> {
 }
 
 function rowOf(load: Load, rounds: readonly (readonly [Tally, Tally])[]): string[] {
-  const ratioOf = (cost: 'millis' | 'micros'): string => {
+  const ratioOf = (cost: 'millis' | 'ownMicros' | 'micros'): string => {
     const ratio = summary(rounds.map(([on, off]) => on.count / on[cost] / (off.count / off[cost])));
     return `${ratio.median.toFixed(2)} (${ratio.least.toFixed(2)} - ${ratio.most.toFixed(2)})`;
   };
@@ -82,6 +86,7 @@ function rowOf(load: Load, rounds: readonly (readonly [Tally, Tally])[]): string
     load,
     median(rounds.map(([on]) => (1000 * on.count) / on.millis)).toFixed(0),
     ratioOf('millis'),
+    ratioOf('ownMicros'),
     ratioOf('micros'),
   ];
 }
@@ -107,7 +112,11 @@ export function run(args: readonly string[]): Promise<number> {
         for (const { load, tallies } of figures) tallies.push(await talliesOf(load, millis));
       const rows = figures.map(({ load, tallies }) => rowOf(load, tallies));
       return {
-        tables: formatTable(['', 'a second', 'of compare: false', 'for equal processor time'], rows, 1),
+        tables: formatTable(
+          ['', 'a second', 'of compare: false', 'for equal processor time', 'with idle turns'],
+          rows,
+          1,
+        ),
         figures,
         isPartial: false,
       };

@@ -32,6 +32,8 @@ const confirmMillis = 10;
 /** One marker takes about this many bytes at most, and so does one tag in it. */
 const markerBytesMax = 256 * 1024;
 const tagBytes = 9;
+/** The bytes of a tag of the last cause in a listing. */
+const callTagBytes = 5;
 
 /** True if this member acts for its group now. */
 function isOldest(member: LocalMember): boolean {
@@ -177,10 +179,11 @@ function list(member: LocalMember, hidden: HiddenState, state: Relay, room: numb
     room -= Buffer.byteLength(log.end ? target + log.founding : target) + 32;
     const most = Math.max(1, Math.floor(room / tagBytes / 2));
     const [last, listing] = listingOf(hidden, [target, log], after, position, most);
-    // the sends of one call that no marker can list leave all the same
     if ((room -= tagBytes * (last - after)) < 0 && ends.length > 0) break;
     ends.push([linkOf(member, state, log), last]);
-    if (listing && room >= 0) listings.push(listing);
+    // the first call's listing may overrun the room; only a lowered limit makes its sends leave without one
+    if (listing && (room >= 0 || callTagBytes * (last - after) < member.host.options.messageBytesMax / 3))
+      listings.push(listing);
   }
   return listings;
 }

@@ -17,13 +17,15 @@ import { type Host, type LocalMember, tell } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { sendRequest } from '../../messages/requesting.js';
 import type { PendingRequest, RequestEnd } from '../../queues/requests.js';
-import type { SendLog } from '../../queues/send-log.js';
+import { causeIn, type SendLog } from '../../queues/send-log.js';
 import { areSpans, compare } from './forks.js';
 import { traceOutbox } from './tracing.js';
 
 /** The bytes of a batch, and the batches of one log that may be under way. */
 const batchBytes = 48 * 1024;
 const windowBatches = 8;
+/** The sends of the first batch after a failure. */
+const trialSendsMax = 16;
 /** The time for an answer, in milliseconds. It is short, because an open request holds up later ones of its node. */
 const timeout = 5000;
 /** The first and the longest pause after a failure, in milliseconds. */
@@ -96,8 +98,7 @@ function sendBatch(channel: Channel): void {
   const bytesMax = Math.min(batchBytes, messageBytesMax / 2, queueBytesMax / (2 * windowBatches));
   // during a comparison only displaced sends leave, and an empty batch asks about the next ones
   const end = link.isCompared ? link.released : Math.min(link.released, link.displaced);
-  // after a failure one send finds out how far the target is: it may only be slow
-  const { bytes, count } = log.after(link.sent, end, link.failures > 0 ? 0 : bytesMax);
+  const { bytes, count } = log.after(link.sent, link.failures > 0 ? Math.min(end, trialEnd(log, link)) : end, bytesMax);
   const header = {
     source: group,
     founding: link.isCompared || count === 0 ? log.founding : `${log.founding}${forkMark}${String(log.end?.successor)}`,
@@ -122,6 +123,11 @@ function sendBatch(channel: Channel): void {
   relayRequest(member, target, payload, hear);
   link.sent = last;
   link.underway += 1;
+}
+
+/** After a failure, the sends of one message find out how far the target is: it may only be slow. */
+function trialEnd(log: SendLog, { sent }: RelayLink): number {
+  return sent + Math.min(trialSendsMax, log.tagsAfter(sent, causeIn(log.tagAt(sent + 1))).length);
 }
 
 /** See forks.ts. A view's last multicasts may be applied when others are already out of it, so the domain's word counts. */

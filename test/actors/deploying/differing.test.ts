@@ -13,6 +13,7 @@ import {
 import { repairGroup } from '../../../actors/operating/repairing.js';
 import { Fleet, kinds, type Program, programOf } from './fleet.js';
 import { dispatch } from 'nact';
+import { SendLog, tagOf } from '../../../actors/queues/send-log.js';
 
 type Func = (sum: number, n: number, ctx: ReplicatedContext<number>) => number;
 const add: Func = (sum, n, ctx) => (ctx.reply('ok'), sum + n);
@@ -377,4 +378,49 @@ test('a replay whose hidden state begins in an earlier view does not repeat an u
   await fleet.domain.advance(5);
   await fleet.reboot(paying('book', 'notice'), 'a');
   t.deepEqual(books(), ['book 0']);
+});
+
+/** What 'books' gets for some messages, if the only old replica is the relay, and dies after its first batch. */
+async function bookedAcrossCrash(t: ExecutionContext, before: string[], after: string[]): Promise<string[]> {
+  const sending =
+    (lines: string[]): Program =>
+    (system) => {
+      const books = groupRef<string>(system, 'books');
+      const f: Func = (sum, n, ctx) => {
+        for (const line of lines) ctx.send(books, line);
+        return add(sum, n, ctx);
+      };
+      return programOf('replicated', f, { initialState: 0 })(system);
+    };
+  const fleet = await Fleet.open(t, sending(before));
+  await fleet.roll(sending(after), 'bc');
+  await fleet.ask(1);
+  await fleet.domain.advance(1000);
+  const booked: string[] = [];
+  spawnReplicated(fleet.domain.node('b').system, (_count: number, line: string) => booked.push(line), 'books', {
+    initialState: 0,
+  });
+  await fleet.domain.until(() => booked.length > 0);
+  fleet.domain.crash('a');
+  await fleet.domain.advance(20_000);
+  return booked;
+}
+
+test('a target gets the sends of one message from one function', async (t) => {
+  t.deepEqual(await bookedAcrossCrash(t, ['book', 'audit'], ['notice', 'book!']), ['book', 'audit']);
+});
+
+test('a message with very many sends has none taken twice', async (t) => {
+  const lines = Array.from({ length: 40_000 }, (_, i) => `book ${i}`);
+  const booked = await bookedAcrossCrash(t, lines, ['notice', ...lines]);
+  t.is(booked.length - new Set(booked).size, 0);
+});
+
+test('a batch of sends ends between two messages, unless one fills it', (t) => {
+  const log = new SendLog('f', 0);
+  for (const cause of [1, 1, 2, 2, 2, 3]) log.append(new Uint8Array(100), tagOf(cause, 7));
+  t.deepEqual(
+    [150, 250, 350, 450, 550, 650].map((bytes) => log.after(0, 6, bytes).count),
+    [1, 2, 2, 2, 5, 6],
+  );
 });
