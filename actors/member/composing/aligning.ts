@@ -18,13 +18,14 @@ export type Listing = readonly [target: string, after: number, position: number,
 
 /** The last number of the next sends of a log, and their listing unless they lack tags. It ends between two causes. */
 export function listingOf(
-  { founding }: HiddenState,
+  { founding }: Pick<HiddenState, 'founding'>,
   [target, log]: readonly [string, SendLog],
   after: number,
   position: number,
   most: number,
 ): [last: number, listing?: Listing] {
-  const cause = causeIn(log.tagAt(Math.min(after + most, log.last)));
+  const whole = after + most < log.last ? causeIn(log.tagAt(after + most + 1)) - 1 : causeIn(log.tagAt(log.last));
+  const cause = Math.max(whole, causeIn(log.tagAt(after + 1)));
   // positions may begin anew with a founding
   const end = log.end ? cause : Math.min(position, cause);
   const tags = log.tagsAfter(after, end).map((tag) => tagOf(end + 1, 0) - tag);
@@ -110,9 +111,15 @@ interface Send {
 
 /** An own send for each tag: an equal one, or else one of the same cause if there is no doubt which. */
 function paired(tags: readonly number[], own: readonly Send[]): Send[] {
-  const equal = listsBy(own.toReversed(), ({ tag }) => tag);
-  const slots = tags.map((tag) => ({ tag, send: equal.get(tag)?.pop() }));
-  const used = new Set(slots.map(({ send }) => send));
+  const slots = tags.map((tag): { tag: number; send?: Send | undefined } => ({ tag }));
+  const used = new Set<Send | undefined>();
+  // hashes are short, so sends whose successors agree too have the first choice
+  for (const ahead of [1, 0]) {
+    const keyOf = (all: readonly { tag: number }[], i: number) => [all[i]?.tag, all[i + ahead]?.tag].join();
+    const free = own.flatMap((send, i) => (used.has(send) ? [] : { send, key: keyOf(own, i) }));
+    const equal = listsBy(free.reverse(), ({ key }) => key);
+    for (const [i, slot] of slots.entries()) used.add((slot.send ??= equal.get(keyOf(slots, i))?.pop()?.send));
+  }
   const spare = listsBy(
     own.filter((send) => !used.has(send)),
     ({ tag }) => causeIn(tag),

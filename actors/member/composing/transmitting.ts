@@ -127,7 +127,9 @@ function sendBatch(channel: Channel): void {
 
 /** After a failure, the sends of one message find out how far the target is: it may only be slow. */
 function trialEnd(log: SendLog, { sent }: RelayLink): number {
-  return sent + Math.min(trialSendsMax, log.tagsAfter(sent, causeIn(log.tagAt(sent + 1))).length);
+  let end = sent + 1;
+  while (end < sent + trialSendsMax && causeIn(log.tagAt(end + 1)) === causeIn(log.tagAt(end))) end++;
+  return end;
 }
 
 /** See forks.ts. A view's last multicasts may be applied when others are already out of it, so the domain's word counts. */

@@ -14,6 +14,7 @@ import { repairGroup } from '../../../actors/operating/repairing.js';
 import { Fleet, kinds, type Program, programOf } from './fleet.js';
 import { dispatch } from 'nact';
 import { SendLog, tagOf } from '../../../actors/queues/send-log.js';
+import { listingOf } from '../../../actors/member/composing/aligning.js';
 
 type Func = (sum: number, n: number, ctx: ReplicatedContext<number>) => number;
 const add: Func = (sum, n, ctx) => (ctx.reply('ok'), sum + n);
@@ -410,17 +411,23 @@ test('a target gets the sends of one message from one function', async (t) => {
   t.deepEqual(await bookedAcrossCrash(t, ['book', 'audit'], ['notice', 'book!']), ['book', 'audit']);
 });
 
-test('a message with very many sends has none taken twice', async (t) => {
+test('a message with very many sends has each taken once', async (t) => {
   const lines = Array.from({ length: 40_000 }, (_, i) => `book ${i}`);
-  const booked = await bookedAcrossCrash(t, lines, ['notice', ...lines]);
-  t.is(booked.length - new Set(booked).size, 0);
+  // some of them have the hash of a line
+  const notices = Array.from({ length: 20 }, (_, i) => `notice ${i}`);
+  const booked = await bookedAcrossCrash(t, lines, [...notices, ...lines]);
+  t.deepEqual([booked.length, booked.filter((line, i) => line !== lines[i]).length], [lines.length, 0]);
 });
 
-test('a batch of sends ends between two messages, unless one fills it', (t) => {
+test('a batch or a listing of sends ends between two messages, unless one fills it', (t) => {
   const log = new SendLog('f', 0);
   for (const cause of [1, 1, 2, 2, 2, 3]) log.append(new Uint8Array(100), tagOf(cause, 7));
   t.deepEqual(
     [150, 250, 350, 450, 550, 650].map((bytes) => log.after(0, 6, bytes).count),
     [1, 2, 2, 2, 5, 6],
+  );
+  t.deepEqual(
+    [1, 3, 5].map((most) => listingOf({ founding: 'f' }, ['books', log], 0, 3, most)[0]),
+    [2, 2, 5],
   );
 });
