@@ -178,8 +178,11 @@ export const askAgainDelay = 50;
  * no more requests than this of each client.
  */
 export const requestsMax = 65_536;
-/** The requests or replies in one message between two nodes. */
+/** The requests or replies in one batch. */
 export const batchCallsMax = 1024;
+/** The batches in one message between two nodes, and the members that each may name. So their heads fit beside a piece. */
+export const batchesMax = 64;
+export const batchMembersMax = 8;
 /** A spare reply waits between once and twice this long. */
 export const spareReplyDelay = 20;
 /** The codecs of requests remember the bytes of so many names of nodes, which come again and again. */

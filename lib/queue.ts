@@ -27,6 +27,11 @@ export class Queue<T> {
     return this.#items[this.#head + index];
   }
 
+  /** Replaces the item at an index. */
+  set(index: number, item: T): void {
+    this.#items[this.#head + index] = item;
+  }
+
   push(item: T): void {
     if (this.#items === unused) this.#items = [item];
     else this.#items.push(item);

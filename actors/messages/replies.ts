@@ -76,7 +76,7 @@ function send(
 
 /** Decodes a member's reply: its value, or the reason why there is none. */
 export function readReply(codec: Codec, payload: Uint8Array): { readonly value: unknown } | { readonly why: string } {
-  const [mark] = payload;
+  const mark = payload[0];
   const rest = payload.subarray(1);
   if (mark === failureMark) return { why: Buffer.from(rest).toString() };
   if (mark !== valueMark) return { why: 'its reply is malformed' };

@@ -1,6 +1,14 @@
 /** What goes over the link between two nodes: point-to-point messages, and pieces of state. */
 import type { ConfigNumber, GroupId, NodeId, Rank, Seqno, ViewId } from '../ids.js';
-import { batchCallsMax, groupsMax, membersMax, recentNamesMax, replyBytesMax, servedPerMessageMax } from '../limits.js';
+import {
+  batchCallsMax,
+  batchesMax,
+  groupsMax,
+  membersMax,
+  recentNamesMax,
+  replyBytesMax,
+  servedPerMessageMax,
+} from '../limits.js';
 import { memberForm } from '../wire/durable-messages.js';
 import { type Of, blob, bool, list, nullable, oneOf, recurring, struct, text, uint, union } from '../wire/schema.js';
 
@@ -38,6 +46,8 @@ const calls = {
 const call = union(calls);
 /** A request, or what a member says of one. */
 export type CallMessage = Of<typeof call>;
+/** The same message for consecutive requests, whose payloads have these lengths. */
+const batch = struct({ first: call, wantsOne: bool, lengths: list(uint(), batchCallsMax) });
 
 /** A message on the reliable link between two nodes. Its payload follows it. */
 export const linkMessage = union({
@@ -56,8 +66,8 @@ export const linkMessage = union({
   taken: struct({ group: groupName, view: viewId, chunks: uint() }),
   /** From one member to another, outside all orders. Release 0.3.0 does not know it. */
   'out-of-band': struct({ group: groupName, view: viewId }),
-  /** Nor this: a message for consecutive requests. Their payloads follow, and all but the last have these lengths. */
-  batch: struct({ first: call, wantsOne: bool, lengths: list(uint(), batchCallsMax) }),
+  /** Nor this: the calls and answers of one turn, for all groups. */
+  batches: struct({ batches: list(batch, batchesMax) }),
 });
 /** See {@link linkMessage}. */
 export type LinkMessage = Of<typeof linkMessage>;

@@ -8,7 +8,7 @@ import { sendHeld } from '../p2p/sending.js';
 import type { Link } from '../links/link.js';
 import { type P2pMessage, type LinkMessage, linkContext, linkMessage } from '../links/messages.js';
 import { isDue, passOn } from '../p2p/past.js';
-import { checkBatch, payloadsIn } from '../requests/batches.js';
+import { checkBatches } from '../requests/batches.js';
 import { takeBatch } from '../requests/serving.js';
 import { type Reader, concat, owned } from '../wire/bytes.js';
 import { type Node, log, trace } from '../state/node.js';
@@ -33,8 +33,8 @@ export function receiveP2pMessage(node: Node, link: Link, body: Reader): boolean
       pass(node, group, { kind: 'out-of-band', from: link.peer, view: p2pMessage.view, payload });
     return true;
   }
-  if (p2pMessage.kind === 'batch') checkBatch(p2pMessage, payload.length);
   const { p2pMessages } = link;
+  if (p2pMessage.kind === 'batches') checkBatches(p2pMessage, p2pMessages.piecesBytes + payload.length);
   if (p2pMessages.earlyBytes > p2pEarlyBytesMax) return false;
   if (p2pMessage.kind === 'piece') {
     p2pMessages.piecesBytes += payload.length + p2pOverheadBytes;
@@ -87,8 +87,8 @@ function handOutEarly(node: Node, link: Link): boolean {
     p2pMessages.early.shift();
     p2pMessages.earlyBytes -= next.payload.length + p2pOverheadBytes;
     passOn(node, next.context);
-    p2pMessages.read++;
-    trace(node, { e: 'told', from: link.peer, n: p2pMessages.read });
+    for (let left = next.p2pMessage?.kind === 'batches' ? next.p2pMessage.batches.length : 1; left > 0; left--)
+      trace(node, { e: 'told', from: link.peer, n: ++p2pMessages.read });
     if (next.p2pMessage) handOut(node, link.peer, next.p2pMessage, next.payload);
     moved = true;
   }
@@ -102,8 +102,13 @@ function handOut(node: Node, from: NodeId, p2pMessage: P2pMessage, payload: Uint
       if (group && !group.ended) receiveDirect(node, group, from, p2pMessage, payload);
       return;
     }
-    case 'batch':
-      return takeBatch(node, from, p2pMessage.first, payloadsIn(payload, p2pMessage.lengths), p2pMessage.wantsOne);
+    case 'batches': {
+      let at = 0;
+      const take = (length: number): Uint8Array => (length > 0 ? payload.subarray(at, (at += length)) : nothing);
+      for (const { first, lengths, wantsOne } of p2pMessage.batches)
+        takeBatch(node, from, first, lengths.map(take), wantsOne);
+      return;
+    }
     case 'request':
     case 'refused':
     case 'shown':

@@ -20,10 +20,10 @@
 import { roundTripTo } from '../links/distances.js';
 import type { Group } from '../state/group.js';
 import type { NodeId } from '../ids.js';
-import { p2pOverheadBytes, p2pHeldBytesMax, pieceBytesMax } from '../limits.js';
+import { batchesMax, batchMembersMax, p2pOverheadBytes, p2pHeldBytesMax, pieceBytesMax } from '../limits.js';
 import { type Node, trace } from '../state/node.js';
 import { traceQueued } from '../state/tracing.js';
-import { Writer } from '../wire/bytes.js';
+import { concat, Writer } from '../wire/bytes.js';
 import { type Link, createLink, hasRoom, sendOver } from '../links/link.js';
 import { type CausalContext, type P2pMessage, type LinkMessage, linkContext, linkMessage } from '../links/messages.js';
 import { contextFor } from './past.js';
@@ -73,7 +73,7 @@ export function postP2pMessage(node: Node, to: NodeId, p2pMessage: P2pMessage, p
   const after: { group: Group; message: number }[] = [];
   for (const group of node.queueing) {
     if (group.queue.length === 0) node.queueing.delete(group);
-    if (group.lastOrdered <= group.acceptedMessage) continue;
+    if (group.isShard || group.lastOrdered <= group.acceptedMessage) continue;
     after.push({ group, message: group.lastOrdered });
     if (node.options.trace) traceQueued(node, group);
   }
@@ -89,11 +89,8 @@ export function postP2pMessage(node: Node, to: NodeId, p2pMessage: P2pMessage, p
 export function sendHeld(node: Node, link: Link): boolean {
   const { p2pMessages } = link;
   let moved = false;
-  for (let next = p2pMessages.held.first; next && hasRoom(link); next = p2pMessages.held.first) {
-    if (next.after.some(({ group, message }) => !group.ended && group.acceptedMessage < message)) break;
-    p2pMessages.held.shift();
-    const { p2pMessage, payload } = next;
-    p2pMessages.heldBytes -= payload.length + p2pOverheadBytes;
+  while (mayLeave(p2pMessages.held.first) && hasRoom(link)) {
+    const { p2pMessage, payload } = takeHeld(p2pMessages);
     let at = 0;
     for (; payload.length - at > pieceBytesMax; at += pieceBytesMax) {
       write(node, link, noContext, { kind: 'piece' }, payload.subarray(at, at + pieceBytesMax));
@@ -103,6 +100,34 @@ export function sendHeld(node: Node, link: Link): boolean {
     moved = true;
   }
   return moved;
+}
+
+type Held = NonNullable<Link['p2pMessages']['held']['first']>;
+
+function mayLeave(next: Held | undefined): next is Held {
+  return next?.after.every(({ group, message }) => group.ended || group.acceptedMessage >= message) ?? false;
+}
+
+function mayShare(message: P2pMessage): message is P2pMessage & { kind: 'batches' } {
+  const first = message.kind === 'batches' ? message.batches[0]?.first : undefined;
+  return first !== undefined && (first.kind !== 'shown' || first.members.length <= batchMembersMax);
+}
+
+/** Takes the first held message. Batches take those behind them along (R10). */
+function takeHeld(queues: Link['p2pMessages']): Omit<Held, 'after'> {
+  const { held, heldBytes } = queues;
+  const first = held.shift() as Held;
+  queues.heldBytes -= first.payload.length + p2pOverheadBytes;
+  if (held.length === 0 || !mayShare(first.p2pMessage)) return first;
+  const [batches, payloads] = [[...first.p2pMessage.batches], [first.payload]];
+  for (let next = held.first; mayLeave(next) && mayShare(next.p2pMessage); next = held.first) {
+    if (batches.length === batchesMax || heldBytes - queues.heldBytes + next.payload.length > pieceBytesMax) break;
+    queues.heldBytes -= next.payload.length + p2pOverheadBytes;
+    batches.push(...next.p2pMessage.batches);
+    payloads.push((held.shift() as Held).payload);
+  }
+  const last = payloads.pop() as Uint8Array;
+  return payloads.length === 0 ? first : { p2pMessage: { kind: 'batches', batches }, payload: concat(payloads, last) };
 }
 
 /** Sends a message on the link: a point-to-point message, a piece of one, or a piece of a state. */

@@ -16,33 +16,34 @@ export function postBatch(
 ): boolean {
   const isFormer = node.formerNodes.has(to);
   for (let start = 0, end = 1; start < payloads.length; start = end++) {
-    const lengths: number[] = [];
     let last = payloads[start] as Uint8Array;
+    const lengths = [last.length];
     for (let bytes = last.length; !isFormer && end < payloads.length && lengths.length < batchCallsMax; end++) {
       const next = payloads[end] as Uint8Array;
       if ((bytes += next.length) > pieceBytesMax) break;
-      lengths.push(last.length);
-      last = next;
+      lengths.push((last = next).length);
     }
     const number = message.number + start;
     const first = start === 0 ? message : { ...message, number, previous: number - 1 };
-    const payload = lengths.length === 0 ? last : concat(payloads.slice(start, end - 1), last);
-    if (!postP2pMessage(node, to, isFormer ? first : { kind: 'batch', first, wantsOne, lengths }, payload))
+    const payload = lengths.length === 1 ? last : concat(payloads.slice(start, end - 1), last);
+    if (
+      !postP2pMessage(
+        node,
+        to,
+        isFormer ? first : { kind: 'batches', batches: [{ first, wantsOne, lengths }] },
+        payload,
+      )
+    )
       return false;
   }
   return true;
 }
 
-/** Throws {@link Malformed} unless a batch fits its bytes, and its numbers are whole. */
-export function checkBatch({ first, lengths }: LinkMessage & { kind: 'batch' }, bytes: number): void {
-  if (!Number.isSafeInteger(first.number + lengths.length) || lengths.reduce((a, b) => a + b, 0) > bytes)
-    throw new Malformed('a batch beyond its bytes or numbers');
-}
-
-/** The payloads of a batch. */
-export function payloadsIn(bytes: Uint8Array, lengths: readonly number[]): Uint8Array[] {
-  let at = 0;
-  const payloads = lengths.map((length) => bytes.subarray(at, (at += length)));
-  payloads.push(bytes.subarray(at));
-  return payloads;
+/** Throws {@link Malformed} unless batches fit into so many bytes, and their numbers are whole. */
+export function checkBatches({ batches }: LinkMessage & { kind: 'batches' }, bytes: number): void {
+  for (const { first, lengths } of batches) {
+    for (const length of lengths) bytes -= length;
+    if (bytes < 0 || !Number.isSafeInteger(first.number + lengths.length))
+      throw new Malformed('a batch beyond its bytes or numbers');
+  }
 }

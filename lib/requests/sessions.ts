@@ -20,8 +20,9 @@ import { withEntry } from '../lazy-map.js';
 import { pieceBytesMax, repliesBytesMax, requestsMax, servedBytesMax, servedPerMessageMax } from '../limits.js';
 import type { ServedPiece } from '../links/messages.js';
 import type { Group, Served } from '../state/group.js';
+import { Queue } from '../queue.js';
 
-type KnownReply = Served['replies'][number];
+type KnownReply = Exclude<Served['replies']['first'], undefined>;
 
 /** False for a batch in which some requests may be repeated. They have to be served one by one. */
 export function hasOneVerdict(group: Group, { request, count }: Deliveries): boolean {
@@ -46,7 +47,7 @@ export function noteServed(group: Group, request: RequestHead, count: number): v
 function servedOf(group: Group, client: NodeId): Served {
   let served = group.served.get(client);
   if (!served) {
-    served = { lowest: 0, floor: 0, replies: [] };
+    served = { lowest: 0, floor: 0, replies: new Queue() };
     group.served = withEntry(group.served, client, served);
   }
   return served;
@@ -54,7 +55,7 @@ function servedOf(group: Group, client: NodeId): Served {
 
 /** What a member knows of a request. */
 export function replyIn(served: Served | undefined, number: number): KnownReply {
-  return served && number >= served.floor ? (served.replies[number - served.floor] ?? null) : null;
+  return served && number >= served.floor ? (served.replies.at(number - served.floor) ?? null) : null;
 }
 
 /** Notes what a member knows of a request. */
@@ -62,17 +63,19 @@ export function keepReply(group: Group, served: Served, number: number, reply: N
   raiseFloor(group, served, number + 1 - requestsMax);
   const { replies, floor } = served;
   if (number < floor) return;
-  while (replies.length < number - floor) replies.push(null);
+  while (replies.length <= number - floor) replies.push(null);
   const bytes = typeof reply === 'string' ? 0 : reply.length;
   const isKept = group.repliesBytes + bytes <= repliesBytesMax;
-  replies[number - floor] = isKept ? reply : 'unknown';
+  replies.set(number - floor, isKept ? reply : 'unknown');
   if (isKept) group.repliesBytes += bytes;
 }
 
 function raiseFloor(group: Group, served: Served, floor: number): void {
   if (floor <= served.floor) return;
-  for (const reply of served.replies.splice(0, floor - served.floor))
-    if (reply !== null && typeof reply !== 'string') group.repliesBytes -= reply.length;
+  for (let left = Math.min(floor - served.floor, served.replies.length); left > 0; left--) {
+    const reply = served.replies.shift();
+    if (reply && typeof reply !== 'string') group.repliesBytes -= reply.length;
+  }
   served.floor = floor;
 }
 
@@ -137,7 +140,7 @@ export function servedNumbers({ served }: Group): readonly ServedRequests[] {
   return [...served].map(([client, { floor, replies }]) => ({
     client,
     floor,
-    numbers: replies.flatMap((reply, i) => (reply === null ? [] : floor + i)),
+    numbers: [...replies].flatMap((reply, i) => (reply === null ? [] : floor + i)),
   }));
 }
 

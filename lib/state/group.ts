@@ -272,7 +272,7 @@ export interface Served {
   /** The requests below this number count as served. */
   floor: number;
   /** By number from `floor` on: this member's reply. `open`: its actor may yet reply. `unknown`: it won't. Null: not served. */
-  readonly replies: (Uint8Array | 'open' | 'unknown' | null)[];
+  readonly replies: Queue<Uint8Array | 'open' | 'unknown' | null>;
 }
 
 /** A frame for a view that is not installed yet. */

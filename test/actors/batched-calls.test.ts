@@ -11,18 +11,19 @@ const one = { replies: 'one', timeout: 100_000 } as const;
 const upTo = (length: number): number[] => [...Array(length).keys()];
 const count = (n: number, isWanted: boolean, ctx: Context): number => (isWanted && ctx.reply(n), n + 1);
 
-/** Three holders of two shards, and the caller d. */
-async function keyed(t: ExecutionContext, f: typeof count) {
+/** Three holders of some shards, and the caller d. */
+async function keyed(t: ExecutionContext, f: typeof count, shards = 2) {
   const domain = await testDomain({
     nodes: 4,
     spawn: (node, name) =>
-      spawnSharded(node, f, 'keys', { initialState: 0, shards: 2, replica: name !== 'd', compare: false }),
+      spawnSharded(node, f, 'keys', { initialState: 0, shards, replica: name !== 'd', compare: false }),
   });
   t.teardown(() => domain.stop());
   await domain.advance(3000);
   const links = () => [...hostOf(domain.node('d').system).incarnation.core!.links.values()];
   const messages = () => links().reduce((sum, { sent, received }) => sum + sent + received, 0);
-  return { domain, messages, call: (key: string) => ask(domain.node('d').actors.of(key), true, one) };
+  const sent = () => links().reduce((sum, link) => sum + link.sent, 0);
+  return { domain, messages, sent, call: (key: string) => ask(domain.node('d').actors.of(key), true, one) };
 }
 
 test.serial('R10: the calls of one turn share their messages, although their shards take turns', async (t) => {
@@ -34,6 +35,13 @@ test.serial('R10: the calls of one turn share their messages, although their sha
     upTo(400).map((i) => Math.floor(i / 10)),
   );
   t.true(messages() - before < 40, `${messages() - before} messages`);
+});
+
+test.serial('R10: the calls of one turn to many shards take one message to each holder', async (t) => {
+  const { domain, sent, call } = await keyed(t, count, 24);
+  const before = sent();
+  await domain.until(Promise.all(upTo(200).map((i) => call(`k${i}`))));
+  t.is(sent() - before, 3);
 });
 
 test.serial('R11: one holder answers a series of calls', async (t) => {

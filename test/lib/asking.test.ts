@@ -46,7 +46,13 @@ function contactOf(net: Network, client = 'k'): string {
 
 /** Makes a client choose the second member, as after a refusal of the first. */
 function passOverFirst(net: Network, client: string): void {
-  at(net, client).node.asks.contacts.set('g', { member: null, againAt: net.now, refusals: 1, last: 0, isOfShard: false });
+  at(net, client).node.asks.contacts.set('g', {
+    member: null,
+    againAt: net.now,
+    refusals: 1,
+    last: 0,
+    isOfShard: false,
+  });
 }
 
 test('a member that asks all members gets all replies', (t) => {

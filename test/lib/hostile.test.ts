@@ -241,6 +241,23 @@ test('a node limits the point-to-point messages that wait for what never comes, 
   t.true(taken > 500 && taken < 500 + p2pEarlyBytesMax / 500_000 + 1, `${taken}`);
 });
 
+test('a node refuses batches beyond their bytes or numbers, and takes the next message', (t) => {
+  const tell = linked(pair());
+  const batches = (number: number, ...lengths: number[][]) =>
+    written({
+      kind: 'batches',
+      batches: lengths.map((each) => ({
+        first: { kind: 'reply', number, silent: null },
+        wantsOne: false,
+        lengths: each,
+      })),
+    });
+  t.false(tell(batches(1, [2], [1, 1]), new Uint8Array(3)));
+  t.false(tell(batches(Number.MAX_SAFE_INTEGER, [1, 1]), new Uint8Array(2)));
+  t.true(tell(batches(1)));
+  t.true(tell(batches(1, [], [2], [0, 1]), new Uint8Array(3)));
+});
+
 test('a node forgets what it hears about groups that do not exist', (t) => {
   const net = pair();
   const tell = linked(net);
