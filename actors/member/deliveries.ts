@@ -1,4 +1,4 @@
-/** Calls the actor's function for each message and stores the new state. A change here may be needed in runs.ts too. */
+/** Calls the actor's function for each message and stores the new state. */
 import type { Delivery, GroupItem } from '../../lib/events.js';
 import { call, isPromise } from '../host/calls.js';
 import type { LocalMember, Tracing } from '../host/host.js';

@@ -12,14 +12,10 @@ import { callTrusted, isPromise, isTrusted } from '../host/calls.js';
 import type { LocalMember } from '../host/host.js';
 import { isShared } from '../codec/pool.js';
 import { decodePayload } from '../messages/payload.js';
-import { classOf, noteDelivered } from '../queues/receipts.js';
 import type { Member as ViewMember } from '../types/views.js';
-import { noteFifoApplied } from './comparing/omissions.js';
-import { endCall } from './composing/effects.js';
 import { contextOf } from './context.js';
 import { delivered, whenDelivered } from './deliveries.js';
 import { crash, crashIfRejected, leaveOutUnreadable } from './items.js';
-import { hintBytesMax } from './comparing/recording.js';
 
 /** True if the next of these multicasts, which are the first in the mailbox, may be a part of a run. */
 export function isRun(member: LocalMember, among: Deliveries): boolean {
@@ -28,25 +24,22 @@ export function isRun(member: LocalMember, among: Deliveries): boolean {
   return (member.outbox.senders.size === 0 || among.from.id !== member.outbox.node) && goesOn(member, among);
 }
 
-function goesOn(member: LocalMember, { bytes, start, end, position }: Deliveries): boolean {
-  if (start === end || bytes[start] === Marker.internal || isDiscarding(member)) return false;
-  const { digests } = member;
-  return digests === undefined || position % digests.every !== 0;
+function goesOn(member: LocalMember, { bytes, start, end }: Deliveries): boolean {
+  return start < end && bytes[start] !== Marker.internal && !isDiscarding(member);
 }
 
 /** Applies at most `most` multicasts of a run. Returns a promise if the member has to wait for it, as `attempt` does. */
 export function applyRun(member: LocalMember, among: Deliveries, most: number): Promise<void> | undefined {
-  const { membership, mailbox, outbox, stream } = member;
+  const { membership, mailbox } = member;
   const { f } = member.behavior;
-  const { bytes, mine, time, order } = among;
+  const { bytes, mine } = among;
   const from = membership.view?.members[among.fromRank] as ViewMember;
-  const ownClass = among.from.id === outbox.node ? classOf(order, among.uniform) : -1;
   /** The frame's memory, once a byte array has been handed out as a part of it. */
   let shared: ArrayBufferLike | undefined;
   let offset = 0;
   do {
     const item = mailbox.takeAmong(among);
-    const { start, end, position } = item;
+    const { start, end } = item;
     let message: unknown;
     try {
       try {
@@ -65,17 +58,7 @@ export function applyRun(member: LocalMember, among: Deliveries, most: number): 
       const state = callTrusted(member, f, membership.state, message, contextOf(member, item, from, mine, undefined));
       if (isPromise(state))
         return crashIfRejected(member, item, message, whenDelivered(member, item, message, from, state));
-      if ((state === undefined && membership.state !== undefined) || stream.readers > 0)
-        return void delivered(member, item, message, from, state);
-      // what `delivered` does in this case
-      membership.state = state;
-      if (among.count === 0 && end - start <= hintBytesMax) membership.comparing.message = message;
-      endCall(member);
-      membership.consumed += end - start;
-      if (time > membership.time) membership.time = time;
-      if (position > 0) membership.position = position;
-      if (ownClass >= 0) noteDelivered(outbox, item.message, ownClass, position);
-      if (order === 'fifo') noteFifoApplied(member, item);
+      delivered(member, item, message, from, state);
     } catch (error) {
       return crash(member, item, message, error);
     }
