@@ -154,7 +154,8 @@ test('a function that stops its system is not called again', async (t) => {
 test('the replicas are compared at every position that the user has chosen', async (t) => {
   const lengths: number[] = [];
   const digest = (log: Log) => (lengths.push(log.length), String(log.length));
-  await statesAfterBurst(await pair(t, append, { digests: 70, digest }));
+  // the comparison in the background would call `digest` too, at a time of its own
+  await statesAfterBurst(await pair(t, append, { digests: 70, digest, compare: false }));
   t.deepEqual(new Set(lengths), new Set([70, 140, 210, 280]));
   t.is(lengths.length, 2 * 4);
 });
