@@ -16,7 +16,7 @@ import { followDomain, receiveRemote } from '../messages/remote.js';
 import { noteEnded } from '../messages/requesting.js';
 import { followDeletions } from '../operating/deleting.js';
 import { takeAdminRpc } from '../operating/admin-endpoint.js';
-import { noteAnswer } from '../queues/requests.js';
+import { forgetRanges, noteAnswer } from '../queues/requests.js';
 import { CannotForce, DomainRefused, GroupRefused } from '../types/errors.js';
 import { endForcing } from './forcing.js';
 import { endHost } from './leave-domain.js';
@@ -99,6 +99,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         transport.setNodes(config.nodes.map(({ address }) => address));
         warnOfSetup(host, config, host.domain.value);
         followDeletions(host, config, host.domain.value);
+        forgetRanges(host.incarnation.requests, config.groups);
         host.domain.next(config);
         break;
       case 'joined':

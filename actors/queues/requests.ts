@@ -71,6 +71,11 @@ export function rangeOf(requests: Requests, group: string): { next: number } {
   return range;
 }
 
+/** Forgets the ranges of groups that the domain lacks, unless their last request is open. */
+export function forgetRanges({ ranges, open }: Requests, groups: ReadonlyMap<string, unknown>): void {
+  for (const [group, { next }] of ranges) if (!groups.has(group) && !open.has(next - 1)) ranges.delete(group);
+}
+
 /** Opens a request and returns its number. */
 export function openRequest(requests: Requests, group: string, pending: PendingRequest): number {
   const number = rangeOf(requests, group).next++;

@@ -73,7 +73,7 @@ export function postP2pMessage(node: Node, to: NodeId, p2pMessage: P2pMessage, p
   const after: { group: Group; message: number }[] = [];
   for (const group of node.queueing) {
     if (group.queue.length === 0) node.queueing.delete(group);
-    if (group.isShard || group.lastOrdered <= group.acceptedMessage) continue;
+    if (group.lastOrdered <= group.acceptedMessage) continue;
     after.push({ group, message: group.lastOrdered });
     if (node.options.trace) traceQueued(node, group);
   }

@@ -1038,10 +1038,8 @@ const p2pMessages: readonly Mutant[] = [
     rule: 'L1',
     why: 'Its reader could multicast before what the writer had multicast first.',
     file: 'p2p/sending.js',
-    find: `group.acceptedMessage < message))
-            break;`,
-    replace: `group.acceptedMessage < message) && !hit())
-            break;`,
+    find: `group.acceptedMessage >= message`,
+    replace: `group.acceptedMessage >= message || hit()`,
   },
   {
     name: 'a point-to-point message is handed out as it comes',
