@@ -12,7 +12,9 @@ export function haveRepliesArrived(node: Node, group: Group): boolean {
   const { until, numbers } = entryOf(node.lastReplies, group, () => lastRepliesOf(node, group));
   const isUnderWay = numbers.some(({ client, last }) => {
     const link = node.links.get(client);
-    return link !== undefined && link.sent - link.unacknowledged.length < last;
+    // held messages may leave as one, so that number may never come
+    const isBusy = link !== undefined && link.unacknowledged.length + link.p2pMessages.held.length > 0;
+    return isBusy && link.sent - link.unacknowledged.length < last;
   });
   return !isUnderWay || node.now >= until;
 }

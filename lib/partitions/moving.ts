@@ -110,5 +110,6 @@ export function moveAsks(from: Node, { asks }: Node, isMoved: (ask: OpenRequest)
   asks.open.clear();
   asks.queues.clear();
   for (const ask of all) addRequest(asks, ask);
+  for (const contact of asks.contacts.values()) contact.windowEnd = 0;
   asks.review = from.asks.resend = true;
 }

@@ -45,7 +45,7 @@ export function sendUnsent(node: Node): void {
 /** Gives those of these requests that no member has to the contact, if there is one. */
 function sendRequests(node: Node, group: string, requests: Iterable<OpenRequest>): void {
   let batch: OpenRequest[] = [];
-  const end = windowEnd(node, group);
+  let contact: Contact | undefined;
   for (const ask of requests) {
     if (ask.contact !== null || ask.expected) continue;
     const last = batch.at(-1);
@@ -53,8 +53,13 @@ function sendRequests(node: Node, group: string, requests: Iterable<OpenRequest>
       sendToContact(node, batch);
       batch = [];
     }
-    if (ask.number >= end) node.asks.blocked.add(group);
-    if (ask.number >= end || (batch.length === 0 && contactOf(node, group).member === null)) break;
+    if (!contact || batch.length === 0) contact = contactOf(node, group);
+    if (contact.member === null) break;
+    if (ask.number >= contact.windowEnd) contact.windowEnd = windowEnd(node, group);
+    if (ask.number >= contact.windowEnd) {
+      node.asks.blocked.add(group);
+      break;
+    }
     batch.push(ask);
   }
   if (batch.length > 0) sendToContact(node, batch);
@@ -63,7 +68,7 @@ function sendRequests(node: Node, group: string, requests: Iterable<OpenRequest>
 /** Members take a request for served once they have one that is `requestsMax` later. So those from this number on wait (R4). */
 function windowEnd(node: Node, group: string): number {
   for (const { number, expected } of node.asks.queues.get(group) ?? []) if (!expected) return number + requestsMax;
-  return Infinity;
+  return 0;
 }
 
 /** Sends requests with consecutive numbers that want the same replies. */
@@ -73,13 +78,14 @@ function sendToContact(node: Node, batch: readonly OpenRequest[]): void {
   const member = must(contact.member, 'a contact');
   if ((node.links.get(member.node)?.p2pMessages.heldBytes ?? 0) > p2pHeldBytesMax / 2)
     return dropContact(node, contact);
-  const lowest = node.asks.queues.get(group)?.values().next().value?.number ?? number;
+  const awaited = node.asks.queues.get(group)?.values().next().value?.number ?? number;
+  const lowest = Math.max(awaited, Math.min(number, number + batch.length - requestsMax));
   const first = { kind: 'request', group, number, previous: contact.last, lowest, wantsReply: replies !== 0 } as const;
   contact.last = number + batch.length - 1;
   // this node's own member may refuse at once
   for (const ask of batch) ask.contact = member;
   const payloads = batch.map(({ payload }) => payload as Uint8Array);
-  if (sendBatch(node, member.node, first, payloads, replies === 1 && contact.isOfShard)) return;
+  if (sendBatch(node, member.node, first, payloads, replies === 1 && contact.isOfShard && lowest === awaited)) return;
   for (const ask of batch) ask.contact = null;
   dropContact(node, contact);
 }
@@ -92,6 +98,7 @@ function contactOf(node: Node, group: string): Contact {
     againAt: -Infinity,
     refusals: 0,
     last: 0,
+    windowEnd: 0,
     isOfShard: false,
   }));
   if (contact.member !== null) return contact;
@@ -104,6 +111,7 @@ function contactOf(node: Node, group: string): Contact {
   const held = heldBy(node, group);
   contact.member = held?.member ?? memberAfter(node, group, contact.refusals);
   contact.last = held?.last ?? 0;
+  contact.windowEnd = 0;
   contact.isOfShard = placedShard(node.domain?.groups, group) !== undefined;
   return contact;
 }
@@ -119,6 +127,7 @@ function memberAfter({ domain, self }: Node, group: string, refusals: number): G
 /** Goes back to the best contact some time after the last refusal, if the present one has nothing in hand. */
 function reviewContact(node: Node, group: string, contact: Contact): void {
   if (!contact.member || node.now < contact.againAt + node.options.timeout) return;
+  if (node.asks.open.get(contact.last)?.expected === null) return;
   if (memberAfter(node, group, 0)?.node === contact.member.node || heldBy(node, group)) return;
   [contact.member, contact.refusals] = [null, 0];
 }

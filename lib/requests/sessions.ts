@@ -39,7 +39,8 @@ export function noteServed(group: Group, request: RequestHead, count: number): v
   if (lowest === 0) return;
   const served = servedOf(group, client);
   request.repeated = isVoid || number < served.floor || replyIn(served, number) !== null;
-  served.lowest = Math.max(served.lowest, lowest);
+  // any other head may name a number above that of a request which its client still waits for
+  if (request.wantsOne) served.lowest = Math.max(served.lowest, lowest);
   raiseFloor(group, served, Math.max(lowest, number + count - requestsMax));
   for (let i = 0; i < count && !request.repeated; i++) keepReply(group, served, number + i, 'open');
 }

@@ -41,6 +41,8 @@ export interface Contact {
   refusals: number;
   /** The last request that the contact was given since it was chosen; 0 if none. */
   last: number;
+  /** Requests below this number are known to be within the window (R4). */
+  windowEnd: number;
   isOfShard: boolean;
 }
 

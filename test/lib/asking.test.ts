@@ -51,6 +51,7 @@ function passOverFirst(net: Network, client: string): void {
     againAt: net.now,
     refusals: 1,
     last: 0,
+    windowEnd: 0,
     isOfShard: false,
   });
 }

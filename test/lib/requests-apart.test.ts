@@ -2,6 +2,7 @@
 import test from 'ava';
 import { askAgainDelay, requestsMax } from '../../lib/limits.js';
 import { act, actorOf, at, grouped, type Network, run, runUntil, start } from './network.js';
+import { addRequest } from '../../lib/state/asks.js';
 
 /** The member a of the group g, and the client k. */
 function served(): Network {
@@ -66,4 +67,27 @@ test('a node stops waiting for one group, and says whether each request may have
   act(net, at(net, 'k'), { kind: 'abandon', group: 'g', why: 'lost' });
   run(net, 1);
   t.is(outcomeOf(net, 1), 'failed true');
+});
+
+test('R4: a request without a reply does not keep members from forgetting', (t) => {
+  const net = served();
+  const heard: number[] = [];
+  const { node } = at(net, 'k');
+  request(net, 'g', 1);
+  const first = node.asks.open.get(1)!;
+  run(net, 100);
+  // delivered, and still open
+  addRequest(node.asks, { ...first, replies: 1 });
+  const { held } = node.links.get(at(net, 'a').node.self)!.p2pMessages;
+  const push = held.push.bind(held);
+  held.push = (item) => {
+    const message = item.p2pMessage.kind === 'batches' ? item.p2pMessage.batches[0]?.first : item.p2pMessage;
+    if (message?.kind === 'request') heard.push(message.lowest);
+    push(item);
+  };
+  for (const number of [2, requestsMax + 10]) {
+    request(net, 'g', number);
+    run(net, 100);
+  }
+  t.deepEqual(heard, [1, 11]);
 });
