@@ -22,6 +22,8 @@ import { sendWatermark } from './ack-aggregation.js';
 function isChained({ now, options }: Node, group: Group, state: ViewState): boolean {
   // in a larger view the acknowledgements go to the sequencer alone (S5)
   if (state.size <= 2 || state.size > options.relayAbove || group.queue.first?.uniform !== true) return false;
+  // the others may have to answer a request, or to deliver it before its client's next one. Shards have no such order (L7)
+  if (group.queue.first.request && !group.isShard) return false;
   return now - state.ownDeliveredAt < chainGapMax && group.undelivered === 0 && state.runs.length === 0;
 }
 

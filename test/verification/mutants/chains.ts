@@ -53,4 +53,14 @@ export const chainMutants: readonly Mutant[] = [
     foundBy: 'actors/chains',
     title: 'the next holder of a lock',
   },
+  {
+    name: 'a request continues a chain',
+    rule: 'S7',
+    why: 'A call with replica: false waits for a delayed acknowledgement.',
+    file: 'group/urgency.js',
+    find: '!group.isShard',
+    replace: '!group.isShard && !hit()',
+    foundBy: 'actors/toolkit/hops',
+    title: 'calls without a replica wait for no timer',
+  },
 ];
