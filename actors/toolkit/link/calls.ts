@@ -1,8 +1,5 @@
-/**
- * The calls of a process to one group, in the order in which they were made. The calls of one turn share a multicast, a
- * *batch*: a multicast for each call would cost four times the CPU time. Results come back in the order of the calls.
- */
-import { ignore, type Settler } from '../base/waiting.js';
+/** The open calls of a process to one tool, in the order in which they were made: first queued, then sent. */
+import type { Settler } from '../base/waiting.js';
 import type { Operation } from './machine.js';
 
 /** What a call does while its process is cut off: fail, wait only for a stalled process (`patient`), or wait. */
@@ -11,96 +8,107 @@ export type Mode = 'refuse' | 'patient' | 'queue';
 /** One operation and whoever waits for its result. */
 export interface ToolCall {
   /** Null is a no-op. Its result shows that all earlier calls were applied. */
-  op: Operation | null;
+  readonly op: Operation | null;
   /** The encoded operation has no more bytes than this. */
   readonly bytes: number;
   /** A `session` call waits during a partition, and ends with its session. */
   readonly mode: Mode | 'session';
   settler: Settler<unknown> | undefined;
-  /** The number of the batch in which it was sent; 0 while it is queued. */
+  /** Counts the calls of its link. */
+  readonly number: number;
+  /** The number of the batch in which it was sent, if it was in one. */
   batch: number;
+  /** Undefined once the call has ended. */
+  list: CallList | undefined;
+  previous: ToolCall | undefined;
+  next: ToolCall | undefined;
 }
 
-const batchCalls = 256;
-/** The most bytes that may wait to be sent. */
-const queueBytesMax = 256 * 1024 * 1024;
+/** A doubly linked list, since callers withdraw calls and shards answer them in any order. */
+class CallList {
+  first: ToolCall | undefined;
+  #last: ToolCall | undefined;
+  size = 0;
+  bytes = 0;
+  /** The number of calls that may change the state: any but `get` and no-ops. */
+  writes = 0;
 
-/** One list, with two cursors: answered calls, then sent ones, then queued ones. */
+  /** Moves a call to the end of this list. */
+  push(call: ToolCall): void {
+    call.list?.remove(call);
+    call.list = this;
+    call.previous = this.#last;
+    if (this.#last) this.#last.next = call;
+    else this.first = call;
+    this.#last = call;
+    this.#count(call, 1);
+  }
+
+  /** Returns false if the call is not in this list. */
+  remove(call: ToolCall): boolean {
+    const { list, previous, next } = call;
+    if (list !== this) return false;
+    if (previous) previous.next = next;
+    else this.first = next;
+    if (next) next.previous = previous;
+    else this.#last = previous;
+    call.list = call.previous = call.next = undefined;
+    this.#count(call, -1);
+    return true;
+  }
+
+  /** Removes the chosen calls, and returns them. */
+  take(isChosen: (call: ToolCall) => boolean = () => true): ToolCall[] {
+    return [...this].filter((call) => isChosen(call) && this.remove(call));
+  }
+
+  *[Symbol.iterator](): Iterator<ToolCall> {
+    for (let call = this.first; call; call = call.next) yield call;
+  }
+
+  #count({ op, bytes }: ToolCall, sign: number): void {
+    this.size += sign;
+    this.bytes += sign * bytes;
+    if (op && op[0] !== 'get') this.writes += sign;
+  }
+}
+
+/** The calls that have no result yet. */
 export class Calls {
-  #calls: ToolCall[] = [];
-  #firstSent = 0;
-  #firstQueued = 0;
-  #withdrawn = 0;
-  /** The number of the session's last batch. A replica ends the session at a gap: see sessions.ts. */
-  #batches = 0;
-  /** The last open call that may change the state: any but `get` and no-ops. */
-  #lastWrite: ToolCall | undefined;
-  sentBytes = 0;
-  queuedBytes = 0;
-
-  constructor(
-    private readonly batchBytes: number,
-    private readonly transmit: (number: number, ops: (Operation | null)[]) => void,
-  ) {}
-
-  get queued(): number {
-    return this.#calls.length - this.#firstQueued;
-  }
-
-  /** The number of batches from the oldest unanswered one on. */
-  get sentBatches(): number {
-    return this.#firstSent < this.#firstQueued
-      ? this.#batches + 1 - (this.#calls[this.#firstSent] as ToolCall).batch
-      : 0;
-  }
+  /** A call that is removed from these takes no effect. */
+  readonly queued = new CallList();
+  readonly sent = new CallList();
+  #made = 0;
 
   get isEmpty(): boolean {
-    return this.#firstSent === this.#calls.length;
+    return this.queued.size + this.sent.size === 0;
   }
 
   /** True if a call that may change the state has no result yet. */
   get hasWrites(): boolean {
-    if (this.isEmpty) this.#lastWrite = undefined;
-    return this.#lastWrite !== undefined;
+    return this.queued.writes + this.sent.writes > 0;
   }
 
-  get isFull(): boolean {
-    return this.queuedBytes > queueBytesMax;
-  }
-
-  /** The result tells whether the latest call so far is still open. */
+  /** The result tells whether one of the calls so far is still open. */
   watch(): () => boolean {
-    const last = this.#calls.at(-1) as ToolCall;
-    return () => this.#calls.includes(last, this.#firstSent);
+    const made = this.#made;
+    return () => {
+      for (const list of [this.sent, this.queued]) for (const { number } of list) if (number <= made) return true;
+      return false;
+    };
   }
 
-  /** The call at this place in the queue. While a batch is transmitted, the queue begins with its calls. */
-  queuedAt(index: number): ToolCall {
-    return this.#calls[this.#firstQueued + index] as ToolCall;
+  /** Makes a call, and queues it. */
+  add(op: Operation | null, bytes: number, mode: ToolCall['mode'], settler?: Settler<unknown>): ToolCall {
+    const number = ++this.#made;
+    const call = { op, bytes, mode, settler, number, batch: 0, list: undefined, previous: undefined, next: undefined };
+    this.queued.push(call);
+    return call;
   }
 
-  add(call: ToolCall): void {
-    call.batch = 0;
-    if (call.op && call.op[0] !== 'get') this.#lastWrite = call;
-    this.#calls.push(call);
-    this.queuedBytes += call.bytes;
-  }
-
-  /** Keeps a call from taking effect. Returns false if it is too late. */
-  withdraw(call: ToolCall): boolean {
-    if (call.batch > 0) return false;
-    call.op = null;
-    call.settler = undefined;
-    if (2 * ++this.#withdrawn > this.queued) this.takeQueued(() => false);
-    return true;
-  }
-
-  /** Removes the chosen calls from the queued ones, and returns them. Drops those that were withdrawn. */
-  takeQueued(isChosen: (call: ToolCall) => boolean = () => true): ToolCall[] {
-    const all = this.#calls.splice(this.#firstQueued).filter(({ op, settler }) => op ?? settler);
-    this.queuedBytes = this.#withdrawn = 0;
-    for (const call of all) if (!isChosen(call)) this.add(call);
-    return all.filter(isChosen);
+  /** Gives a sent call its result, unless its session has ended. */
+  answer(call: ToolCall, result: unknown): void {
+    if (this.sent.remove(call)) call.settler?.resolve(result);
   }
 
   /**
@@ -108,13 +116,12 @@ export class Calls {
    * of them has taken effect, and all go back to the head of the queue.
    */
   endSession(uncertain?: Error): void {
-    const queued = this.takeQueued();
-    const sent = this.#calls.splice(0).slice(this.#firstSent);
-    this.#firstSent = this.#firstQueued = this.#batches = this.sentBytes = 0;
-    for (const call of uncertain ? queued : [...sent, ...queued]) if (call.mode !== 'session') this.add(call);
+    const queued = this.queued.take();
+    const sent = this.sent.take();
+    for (const call of uncertain ? queued : [...sent, ...queued]) if (call.mode !== 'session') this.queued.push(call);
     if (!uncertain) return;
     for (const call of sent) {
-      if (call.op === null && call.mode === 'queue') this.add(call);
+      if (call.op === null && call.mode === 'queue') this.queued.push(call);
       else reject([call], uncertain);
     }
   }
@@ -122,62 +129,14 @@ export class Calls {
   /** Fails the calls that may not wait while the process is cut off. */
   refuse(unsent: Error, uncertain: Error, mayWait: (mode: ToolCall['mode']) => boolean): void {
     const isRefused = ({ mode }: ToolCall) => !mayWait(mode);
-    reject(this.takeQueued(isRefused), unsent);
-    reject(this.#calls.slice(this.#firstSent, this.#firstQueued).filter(isRefused), uncertain);
+    reject(this.queued.take(isRefused), unsent);
+    reject([...this.sent].filter(isRefused), uncertain);
   }
 
   /** Fails the queued calls: all, or all but the operations that may wait. */
   fail(why: Error, isAll: boolean): void {
     const isRefused = ({ mode, op }: ToolCall) => isAll || mode !== 'queue' || op === null;
-    reject(this.takeQueued(isRefused), why);
-  }
-
-  /** Sends a no-op ahead of the queue. */
-  sendProbe(resolve: () => void): void {
-    this.send([null]);
-    const probe: ToolCall = {
-      op: null,
-      bytes: 0,
-      mode: 'session',
-      settler: { resolve, reject: ignore },
-      batch: this.#batches,
-    };
-    this.#calls.splice(this.#firstQueued++, 0, probe);
-  }
-
-  /** Sends the next batch. If that throws, the calls stay in the queue. */
-  sendBatch(): void {
-    const ops: ToolCall['op'][] = [];
-    let bytes = 0;
-    while (ops.length < Math.min(this.queued, batchCalls)) {
-      const call = this.#calls[this.#firstQueued + ops.length] as ToolCall;
-      if (bytes > 0 && bytes + call.bytes > this.batchBytes) break;
-      bytes += call.bytes;
-      ops.push(call.op);
-    }
-    this.send(ops);
-    for (let left = ops.length; left > 0; left--) (this.#calls[this.#firstQueued++] as ToolCall).batch = this.#batches;
-    this.queuedBytes -= bytes;
-    this.sentBytes += bytes;
-  }
-
-  /** Sends operations as the session's next batch. Each needs its call among the sent ones. */
-  send(ops: ToolCall['op'][]): void {
-    this.transmit(this.#batches + 1, ops);
-    this.#batches += 1;
-  }
-
-  /** Gives the oldest sent call its result. */
-  answer(result: unknown): void {
-    const call = this.#calls[this.#firstSent++] as ToolCall;
-    this.sentBytes -= call.bytes;
-    if (call === this.#lastWrite) this.#lastWrite = undefined;
-    if (2 * this.#firstSent >= this.#calls.length) {
-      this.#calls = this.#calls.slice(this.#firstSent);
-      this.#firstQueued -= this.#firstSent;
-      this.#firstSent = 0;
-    }
-    call.settler?.resolve(result);
+    reject(this.queued.take(isRefused), why);
   }
 }
 

@@ -16,9 +16,9 @@ import {
 } from '../../index.js';
 import { nextNumber } from '../base/numbers.js';
 import { ignore } from '../base/waiting.js';
-import { ToolLink } from './link.js';
-import { type Machine, type Operation, skewMillisMax } from './machine.js';
-import { encodeOperations } from './operations.js';
+import { BatchLink } from './batches.js';
+import { type Machine, skewMillisMax } from './machine.js';
+import type { EncodedOperations } from './operations.js';
 import type { ClientUpdate, ToolMessage } from './sessions.js';
 
 /** Calls fail if no replica has answered a handshake for this long, in milliseconds. */
@@ -27,11 +27,11 @@ const patienceMillis = 10_000;
 const pauseMillis = 500;
 /** Notes are confirmed with the next batch, or after this time, in milliseconds. */
 const confirmMillis = 20;
-/** The most bytes that are sent and have no result yet. A client has no member, and so no other flow control. */
+/** The most bytes that are sent and have no result yet. It leaves most of the node's queue to other requests. */
 const sentBytesMax = 16 * 1024 * 1024;
 
 /** A link that reaches the state machine in other processes. */
-export class ClientLink<M extends Machine> extends ToolLink<M> {
+export class ClientLink<M extends Machine> extends BatchLink<M> {
   protected readonly member: GroupRef<never>;
   readonly #target: GroupRef<ToolMessage>;
   /** The same group with a shorter timeout, for handshakes. */
@@ -73,7 +73,7 @@ export class ClientLink<M extends Machine> extends ToolLink<M> {
   }
 
   protected override get hasRoom(): boolean {
-    return super.hasRoom && this.calls.sentBytes < sentBytesMax;
+    return super.hasRoom && this.calls.sent.bytes < sentBytesMax;
   }
 
   override leave(): Promise<void> {
@@ -83,8 +83,7 @@ export class ClientLink<M extends Machine> extends ToolLink<M> {
     return super.leave();
   }
 
-  protected transmit(session: string, number: number, all: readonly (Operation | null)[]): void {
-    const ops = encodeOperations(all);
+  protected transmit(session: string, number: number, ops: EncodedOperations): void {
     multicast(this.#target, ['batch', session, number, ops, this.#received, this.#inbox]).delivered.catch(
       (error: Error) => session === this.session && this.#beginAnew(error.message),
     );
@@ -164,7 +163,7 @@ export class ClientLink<M extends Machine> extends ToolLink<M> {
     this.env.after(confirmMillis, () => {
       this.#isConfirming = false;
       this.attempt(
-        () => this.isCurrent && this.calls.send([]),
+        () => this.isCurrent && this.sendBatch([]),
         () => this.#confirmSoon(),
       );
     });

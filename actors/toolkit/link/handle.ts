@@ -7,8 +7,9 @@ import { checkChoice, checkName, invalid } from '../base/checks.js';
 import { ToolFull } from '../base/errors.js';
 import type { Tool, ToolOptions, ToolStatus, WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler } from '../base/waiting.js';
+import { BatchLink } from './batches.js';
 import type { Mode } from './calls.js';
-import { ToolLink } from './link.js';
+import type { ToolLink } from './link.js';
 import type { ToolListener } from './listener.js';
 import type { Full, Machine } from './machine.js';
 import { groupFor, type OpenedLink, openLink, type OwnLink } from './registry.js';
@@ -38,7 +39,7 @@ export function checkedEnvironment(noun: string, parent: Ref<never>, name: strin
 }
 
 /** Refuses all calls. A replica that is leaving opens tools with it, since it must name the same targets as the others. */
-class EndedLink<M extends Machine> extends ToolLink<M> {
+class EndedLink<M extends Machine> extends BatchLink<M> {
   protected readonly member = undefined;
   protected readonly transmit = ignore;
   protected readonly viewed = ignore;
@@ -133,7 +134,8 @@ export class Handle<M extends Machine> implements Tool {
   send<T>(op: Parameters<M['apply']>[0] | null, options: WaitOptions, settler: Settler<T>, mode = this.mode): void {
     this.admit(mode);
     const call = this.link.enqueue(op, mode);
-    call.settler = options === none ? settler : limited(this, options, settler, () => !this.link.calls.withdraw(call));
+    call.settler =
+      options === none ? settler : limited(this, options, settler, () => !this.link.calls.queued.remove(call));
   }
 
   /** Like {@link send}, with a promise of the result. */

@@ -3,8 +3,7 @@
  * follows the process's session, which ends when the process is out of the view. replica.ts and client.ts are the two
  * ways to reach one group, and map/sharded/link.ts reaches many.
  *
- * A call takes one path: it is queued (calls.ts), and `Environment.beforeSend` puts all queued calls into one multicast
- * (operations.ts). The member does the rest: flow control, order and retransmission.
+ * A call is queued (calls.ts) until the node next sends. The node does the rest: flow control, order and retransmission.
  *
  * Invariant: after a partition or a stall, the link sends no call and hands out no grant until the group has answered a
  * probe in the same session.
@@ -31,21 +30,17 @@ import { ignore } from '../base/waiting.js';
 import { type ToolCall, Calls } from './calls.js';
 import type { ToolListener } from './listener.js';
 import type { Machine, Operation } from './machine.js';
-import { batchBytesMax, bytesAtMost } from './operations.js';
+import { bytesAtMost } from './operations.js';
 import type { SessionNote } from './sessions.js';
 
 /** Calls that were under way at a partition fail after this time, unless they may wait. In milliseconds. */
 const graceMillis = 1000;
 /** The pause after the node's own queue was full, in milliseconds. */
 const retryMillis = 10;
-/**
- * Bounds the calls whose outcome a partition can leave unknown. Later ones stay queued, so they fail cleanly or go out
- * in the next session. This is not flow control: the member's window would take every call until the partition is
- * noticed.
- */
-const uncertainBatchesMax = 64;
+/** The most bytes that may wait to be sent. */
+const queueBytesMax = 256 * 1024 * 1024;
 /** Room for what surrounds the operations in a message, and for the tags of one operation. */
-const envelopeBytes = 512;
+export const envelopeBytes = 512;
 const operationBytes = 80;
 
 /** Users' functions run in this empty asynchronous context, not in that of the caller who happened to wake the node. */
@@ -69,7 +64,7 @@ export abstract class ToolLink<M extends Machine = Machine> {
   hasPosted = false;
   /** Set when the link takes no more calls. */
   over: Error | undefined;
-  readonly calls: Calls;
+  readonly calls = new Calls();
   /** The time of the last message that was applied here, by this process's clock. */
   protected time = 0;
   /** The title of the tool that `explain` is describing. */
@@ -91,13 +86,14 @@ export abstract class ToolLink<M extends Machine = Machine> {
   constructor(
     readonly env: Environment,
     readonly group: string,
-  ) {
-    this.calls = new Calls(Math.min(batchBytesMax, env.messageBytesMax - envelopeBytes), (number, ops) =>
-      this.transmit(this.session as string, number, ops),
-    );
-  }
+  ) {}
 
-  protected abstract transmit(session: string, number: number, ops: readonly (Operation | null)[]): void;
+  /** False while calls have to stay in the queue. */
+  protected abstract readonly hasRoom: boolean;
+  /** Sends the first queued call, and perhaps some that follow it. */
+  protected abstract sendNext(first: ToolCall): void;
+  /** Asks the group for an answer in this session, ahead of the queue. */
+  protected abstract probe(answered: () => void): void;
   protected abstract viewed(view: View): void;
 
   get isCurrent(): boolean {
@@ -119,11 +115,6 @@ export abstract class ToolLink<M extends Machine = Machine> {
     return true;
   }
 
-  /** False while calls have to stay in the queue. */
-  protected get hasRoom(): boolean {
-    return this.calls.sentBatches < uncertainBatchesMax;
-  }
-
   /** Explains the group, with the summary for the tool of this title. */
   explain(title: string): Explanation {
     const { member, group, state } = this;
@@ -142,7 +133,8 @@ export abstract class ToolLink<M extends Machine = Machine> {
   admit(mode: ToolCall['mode']): void {
     if (this.over) throw this.over;
     if (this.cutOff && !this.mayWait(mode)) throw this.cutOff;
-    if (this.calls.isFull) throw new GroupFull(this.group, this.calls.queued, this.calls.queuedBytes);
+    const { size, bytes } = this.calls.queued;
+    if (bytes > queueBytesMax) throw new GroupFull(this.group, size, bytes);
   }
 
   /** True if a call may go on waiting while this process is cut off. */
@@ -161,9 +153,8 @@ export abstract class ToolLink<M extends Machine = Machine> {
 
   /** Queues an operation until the node next sends. The caller may give the call a settler. */
   enqueue(op: Operation | null, mode: ToolCall['mode']): ToolCall {
-    const call: ToolCall = { op, bytes: this.measure(op), mode, settler: undefined, batch: 0 };
-    this.calls.add(call);
-    this.#schedule();
+    const call = this.calls.add(op, this.measure(op), mode);
+    this.schedule();
     return call;
   }
 
@@ -248,10 +239,10 @@ export abstract class ToolLink<M extends Machine = Machine> {
     this.session = session;
     this.#stall = this.env.standstill();
     if (this.state !== 'wedged') this.#uncut();
-    const waiting = this.calls.takeQueued();
+    const waiting = [...this.calls.queued];
     for (const listener of [...this.listeners]) detached.runInAsyncScope(() => listener.opened?.());
-    for (const call of waiting) this.calls.add(call);
-    this.#schedule();
+    for (const call of waiting) if (this.calls.queued.remove(call)) this.calls.queued.push(call);
+    this.schedule();
   }
 
   /** Ends the session, after handing out its last notes. */
@@ -289,12 +280,12 @@ export abstract class ToolLink<M extends Machine = Machine> {
       for (const note of notes) {
         const { 0: isResult, 1: value } = note;
         if (session !== this.session) return;
-        if (isResult) this.calls.answer(value);
+        if (isResult) this.calls.answer(this.calls.sent.first as ToolCall, value);
         else if (this.cutOff && this.observers === 0) this.#held.push(note);
         else for (const listener of this.listeners) listener.notice?.(value as never);
       }
     });
-    if (this.calls.queued > 0) this.#schedule();
+    this.schedule();
   }
 
   /** Calls `send`. If the node's queue is full, calls `again` a little later. */
@@ -316,23 +307,25 @@ export abstract class ToolLink<M extends Machine = Machine> {
     else this.env.after(graceMillis / 4, () => this.#watchJoining(isCutOff));
   }
 
-  #schedule(): void {
-    if (!this.#isScheduled) this.env.beforeSend(this.#flush);
+  /** Has the queued calls sent when the node next sends. */
+  protected schedule(): void {
+    if (this.#isScheduled || this.calls.queued.size === 0) return;
+    this.env.beforeSend(this.#flush);
     this.#isScheduled = true;
   }
 
   /** Calls sent in a session that has ended would fail as uncertain. So in doubt they stay in the queue. */
   readonly #flush = (): void => {
     this.#isScheduled = false;
-    if (this.calls.queued > 0 && this.isSurelyMember()) this.#send();
+    if (this.calls.queued.size > 0 && this.isSurelyMember()) this.#send();
   };
 
   #send(isLast = false): void {
-    const { calls } = this;
+    const { queued } = this.calls;
     const send = () => {
-      while (this.isCurrent && calls.queued > 0 && (isLast || this.hasRoom)) calls.sendBatch();
+      while (this.isCurrent && queued.first && (isLast || this.hasRoom)) this.sendNext(queued.first);
     };
-    this.attempt(send, () => this.#schedule());
+    this.attempt(send, () => this.schedule());
   }
 
   #takeStatus(state: GroupStatus, why: string): void {
@@ -350,7 +343,7 @@ export abstract class ToolLink<M extends Machine = Machine> {
     if (this.#probe || this.session === undefined) return;
     const probe = (this.#probe = { stall: this.env.standstill() });
     const answered = () => this.#probe === probe && this.#confirm(probe.stall);
-    const send = (): void => this.attempt(() => this.#probe === probe && this.calls.sendProbe(answered), send);
+    const send = (): void => this.attempt(() => this.#probe === probe && this.probe(answered), send);
     send();
   }
 

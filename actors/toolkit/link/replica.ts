@@ -22,10 +22,10 @@ import {
   spawnReplicated,
   type View,
 } from '../../index.js';
+import { BatchLink } from './batches.js';
 import { post, updateFor } from './client-updates.js';
-import { ToolLink } from './link.js';
-import { type Machine, type Operation, nodeOf, skewMillisMax, timeOf } from './machine.js';
-import { encodeOperations } from './operations.js';
+import { type Machine, nodeOf, skewMillisMax, timeOf } from './machine.js';
+import type { EncodedOperations } from './operations.js';
 import { SendGate } from './send-gate.js';
 import {
   type ClientUpdate,
@@ -44,7 +44,7 @@ const underLease = { lease: true };
 /** The member asks for a deadline after each batch, but seldom sends it. So only its message reads the clock. */
 class TickDeadline implements Deadline<ToolMessage> {
   constructor(
-    private readonly link: Pick<ToolLink, 'lead'>,
+    private readonly link: { readonly lead: number },
     readonly at: number,
   ) {}
 
@@ -54,7 +54,7 @@ class TickDeadline implements Deadline<ToolMessage> {
 }
 
 /** A link that runs the state machine in this process. */
-export class ReplicaLink<M extends Machine> extends ToolLink<M> implements EffectSink {
+export class ReplicaLink<M extends Machine> extends BatchLink<M> implements EffectSink {
   protected readonly member: GroupRef<ToolMessage>;
   #shared: ToolState<M> | undefined;
   #origin: string | undefined;
@@ -158,8 +158,7 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
     this.#stepsOnDisks = Math.max(this.#stepsOnDisks, steps);
   }
 
-  protected transmit(session: string, number: number, all: readonly (Operation | null)[]): void {
-    const ops = encodeOperations(all);
+  protected transmit(session: string, number: number, ops: EncodedOperations): void {
     multicast(this.member, ['batch', session, number, ops], uniformly);
   }
 

@@ -30,7 +30,7 @@ export class LateWrite<T> {
     this.settler = limited(map, options, caller, () => {
       this.#isOver = true;
       this.onOver?.();
-      return (this.#call !== undefined && !map.link.calls.withdraw(this.#call)) || this.#steps > 1;
+      return (this.#call !== undefined && !map.link.calls.queued.remove(this.#call)) || this.#steps > 1;
     });
   }
 

@@ -21,6 +21,9 @@ const writeNames = [...waitNames, 'ttl'];
 const stepEntries = 1000;
 const stepSize = 1024 * 1024;
 
+/** Null if there is no entry. Undefined if the group has to decide. */
+export type LeasedRow = EntryMessage | null | undefined;
+
 /** What a map with a replica and one without have in common. */
 export class MapClient<Value> extends Handle<MapState> implements MapWriter<Value> {
   readonly #ttl: number | null;
@@ -140,11 +143,16 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
   async latest(key: string, options: WaitOptions = none): Promise<MapEntry<Value> | undefined> {
     this.#check('latest', key, options, waitNames);
     this.admit();
-    const row = this.link.readUnderLease(() => this.#localRow(key));
+    const row = this.leased(key);
     if (row === undefined) return this.fetch(key, options);
     if (!(row instanceof Promise)) return this.#entryOf(row);
     const entry = row.then((found) => (found === undefined ? this.fetch(key) : this.#entryOf(found)));
     return this.within(options, entry, () => false);
+  }
+
+  /** Reads an entry without a message. */
+  protected leased(key: string): LeasedRow | Promise<LeasedRow> {
+    return this.link.readUnderLease(() => this.#localRow(key));
   }
 
   /** The entry in this replica; null if there is none. Undefined if its time may be over, which the group decides. */

@@ -46,9 +46,9 @@ function sentBy(system: Ref<unknown>): number {
 function writesOf(...locks: Lock[]): () => number {
   let writes = 0;
   for (const each of locks) {
-    const { calls } = (each as unknown as Handle<LockState>).link;
-    const send = calls.send.bind(calls);
-    calls.send = (ops) => (writes++, send(ops));
+    const { link } = each as unknown as { link: { transmit(...batch: unknown[]): void } };
+    const transmit = link.transmit.bind(link);
+    link.transmit = (...batch) => (writes++, transmit(...batch));
   }
   return () => writes;
 }

@@ -298,3 +298,12 @@ test.serial('an operator reads and changes keys, and is told what needs a progra
   t.true(await ask(group, 'map.delete', { key: 'tea' }));
   t.like(await ask(group, 'map.get', { key: 'tea' }), { entry: null });
 });
+
+test.serial('a burst larger than the queue of the node keeps its order, and ready() follows it', async (t) => {
+  const { c, now } = await opened(t, {}, { groups: { limits: { queueLengthMax: 5000 } } });
+  const sums: number[][] = times(10, () => []);
+  for (let n = 0; n < 8000; n++) void c.increment(`k${n % 10}`).then((sum) => sums[n % 10]?.push(sum));
+  t.is(await now(c.ready().then(() => sums.flat().length)), 8000);
+  t.true(sums.every((ofKey) => ofKey.every((sum, n) => sum === n + 1)));
+  t.deepEqual(new Set(await now(Promise.all(times(1500, () => c.count())))), new Set([10]));
+});

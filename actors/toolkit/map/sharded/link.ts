@@ -1,47 +1,37 @@
-/**
- * The link of a sharded map. It sends each call to the shard of its key, and follows the placement for its status.
- *
- * Shards answer in any order. So a call gets its result at once, and leaves the list of calls with those before it.
- */
+/** The link of a sharded map. It sends each call to the shard of its key, and follows the placement for its status. */
 import { domain, type Environment, NotAMember, read, type View } from '../../../index.js';
 import type { Placement } from '../../../sharding/index.js';
 import { invalid } from '../../base/checks.js';
+import { nextNumber } from '../../base/numbers.js';
 import { ignore } from '../../base/waiting.js';
 import type { ToolCall } from '../../link/calls.js';
 import { ToolLink } from '../../link/link.js';
 import type { Operation } from '../../link/machine.js';
-import type { SessionNote } from '../../link/sessions.js';
 import type { EntryMessage } from '../entry.js';
-import type { MapOp, MapState } from '../state.js';
+import type { MapOp, MapState, Pairs } from '../state.js';
 import { applyToEntry } from './entry.js';
 import type { EntryProps } from './options.js';
 import { type Entries, Shards } from './shards.js';
 
 const keyLengthMax = 4096;
-/** The most that may be under way, by {@link weightOf}. It leaves most of the node's queue to other requests. */
+/** The most that may be under way, in bytes. It leaves most of the node's queue to other requests. */
 const openWeightMax = 16 * 1024 * 1024;
+/** Each request counts so many bytes more, which also bounds their number. */
+const requestBytes = 4096;
 /** A call fails if its shard has not answered for so long, unless it may wait. In milliseconds. */
 const patienceMillis = 30_000;
 const forEver = 2 ** 31 - 1;
-const answered: SessionNote = [true, undefined];
 
 /** The links of each system that hand their shards over, by group. Only then can the process open that map again. */
 const leaving = new WeakMap<object, Map<string, Promise<unknown>>>();
-
-/** The sent calls of one session. */
-interface Sent {
-  readonly session: string;
-  /** Oldest first. */
-  readonly calls: Set<{ isDone: boolean }>;
-  weight: number;
-}
 
 /** A link that reaches the keyed actors of a map. */
 export class ShardedLink extends ToolLink<MapState> {
   protected member: Entries | undefined;
   #shards: Shards | undefined;
-  #sent: Sent = { session: '', calls: new Set(), weight: 0 };
-  #sessions = 0;
+  /** The no-ops that the placement has answered in this session. They wait for the calls before them. */
+  readonly #confirmed = new Set<ToolCall>();
+  #openWeight = 0;
 
   constructor(
     env: Environment,
@@ -63,14 +53,18 @@ export class ShardedLink extends ToolLink<MapState> {
     return this.member as Entries;
   }
 
-  protected override get hasRoom(): boolean {
-    return this.#sent.weight < openWeightMax;
+  /** {@link Shards} gives times by this process's clock. */
+  override get lead(): number {
+    return 0;
+  }
+
+  protected get hasRoom(): boolean {
+    return this.#openWeight < openWeightMax;
   }
 
   override measure(op: Operation | null): number {
-    const keys = op?.[0] === 'many' ? (op[1] as [string][]).map(([key]) => key) : [op?.[1]];
-    const long = keys.find((key) => typeof key === 'string' && key.length > keyLengthMax);
-    if (long !== undefined) throw invalid('a key of a sharded map', `at most ${keyLengthMax} characters long`, long);
+    if (op?.[0] === 'many') for (const [key] of op[1] as Pairs) checkLength(key);
+    else if (typeof op?.[1] === 'string') checkLength(op[1]);
     return super.measure(op);
   }
 
@@ -100,29 +94,37 @@ export class ShardedLink extends ToolLink<MapState> {
   }
 
   /** See {@link Shards.readUnderLease}. Only a call can promise that an entry is on the disks. */
-  latest(key: string): Promise<EntryMessage | null | undefined> | undefined {
+  leased(key: string): Promise<EntryMessage | null | undefined> | undefined {
     if (this.props.durable || !this.env.hasLease() || !this.isCurrent || this.calls.hasWrites) return undefined;
     return this.#shards?.readUnderLease(key).catch(() => undefined);
   }
 
-  protected transmit(session: string, _number: number, ops: readonly (Operation | null)[]): void {
-    const sent = this.#sent;
-    let confirmed: Promise<unknown> | undefined;
-    for (const [index, op] of ops.entries()) {
-      const place = { isDone: false };
-      sent.calls.add(place);
-      if (op) void this.#run(session, this.calls.queuedAt(index)).then(() => this.#done(sent, place));
-      // it fails only with the session
-      else
-        (confirmed ??= read(this.entries, ignore, { linearizable: true })).then(() => this.#done(sent, place), ignore);
-    }
+  protected sendNext(call: ToolCall): void {
+    if (!call.op) return this.#sendNoOps();
+    const [op, shards] = [call.op as MapOp, this.#shards as Shards];
+    const weight = call.bytes + requestBytes * shards.requestsFor(op);
+    this.calls.sent.push(call);
+    this.#openWeight += weight;
+    shards.run(op, call.mode === 'queue' ? forEver : patienceMillis, (result, error) => {
+      this.#openWeight -= weight;
+      if (!error) this.calls.answer(call, result);
+      else if (this.calls.sent.remove(call)) call.settler?.reject(error);
+      this.#answerNoOps();
+      this.schedule();
+    });
+  }
+
+  protected probe(answered: () => void): void {
+    const { session } = this;
+    // it fails only with the session
+    read(this.entries, ignore, { linearizable: true }).then(() => session === this.session && answered(), ignore);
   }
 
   protected viewed({ previous }: View): void {
     if (previous !== null && this.session !== undefined) return;
     this.close('this process has joined the domain anew');
-    this.#sent = { session: `${domain(this.env.system).self}@s${++this.#sessions}`, calls: new Set(), weight: 0 };
-    this.open(this.#sent.session);
+    this.#confirmed.clear();
+    this.open(`${domain(this.env.system).self}@s${nextNumber(this.env)}`);
   }
 
   async #spawn(): Promise<void> {
@@ -144,34 +146,24 @@ export class ShardedLink extends ToolLink<MapState> {
     );
   }
 
-  /** Never rejects. */
-  async #run(session: string, call: ToolCall): Promise<void> {
-    const sent = this.#sent;
-    const weight = weightOf(call);
-    sent.weight += weight;
-    try {
-      const result = await this.#shards?.run(call.op as MapOp, call.mode === 'queue' ? forEver : patienceMillis);
-      if (session === this.session) call.settler?.resolve(result);
-    } catch (error) {
-      if (session === this.session) call.settler?.reject(error);
-    }
-    call.settler = undefined;
-    sent.weight -= weight;
+  /** The no-ops at the head of the queue share a probe. */
+  #sendNoOps(): void {
+    const noOps: ToolCall[] = [];
+    for (let call = this.calls.queued.first; call?.op === null; call = call.next) noOps.push(call);
+    for (const call of noOps) this.calls.sent.push(call);
+    this.probe(() => {
+      for (const call of noOps) this.#confirmed.add(call);
+      this.#answerNoOps();
+    });
   }
 
-  #done({ session, calls }: Sent, place: { isDone: boolean }): void {
-    const notes: SessionNote[] = [];
-    place.isDone = true;
-    for (const first of calls) {
-      if (!first.isDone) break;
-      calls.delete(first);
-      notes.push(answered);
-    }
-    this.receive(session, notes);
+  #answerNoOps(): void {
+    const { sent } = this.calls;
+    while (sent.first?.op === null && this.#confirmed.delete(sent.first)) this.calls.answer(sent.first, undefined);
   }
 }
 
-/** The bytes of a call. Each of its requests counts 4 KiB more, which also bounds their number. */
-function weightOf({ op, bytes }: ToolCall): number {
-  return bytes + 4096 * (op?.[0] === 'many' ? (op[1] as unknown[]).length : 1);
+function checkLength(key: string): void {
+  if (key.length > keyLengthMax)
+    throw invalid('a key of a sharded map', `at most ${keyLengthMax} characters long`, key);
 }

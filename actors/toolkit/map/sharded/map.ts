@@ -1,11 +1,10 @@
 /** A map that keeps each key in a few processes. */
 import type { Ref } from 'nact';
-import { checkKey } from '../../base/checks.js';
-import { unpack } from '../../base/packing.js';
 import type { WaitOptions } from '../../base/types.js';
 import { checkWait, none } from '../../base/waiting.js';
+import type { LeasedRow } from '../writer.js';
 import { Remote } from '../remote.js';
-import type { MapEntry, ShardedMap, ShardOptions, SharedMapOptions } from '../types.js';
+import type { ShardedMap, ShardOptions, SharedMapOptions } from '../types.js';
 import { ShardedLink } from './link.js';
 import { propsOf, ruleOf } from './options.js';
 
@@ -28,15 +27,8 @@ export class InShards<Value> extends Remote<Value> implements ShardedMap<Value> 
     await this.within(options, placed, () => false);
   }
 
-  override async latest(key: string, options: WaitOptions = none): Promise<MapEntry<Value> | undefined> {
-    checkKey(key);
-    checkWait('latest', options);
-    this.admit();
-    const entry = this.link.latest(key)?.then((row) => {
-      if (!row) return row === null ? undefined : this.fetch(key);
-      return { value: unpack(this.env.codec, row[1]) as Value, version: row[2], expiresAt: row[3] || undefined };
-    });
-    return entry ? this.within(options, entry, () => false) : this.fetch(key, options);
+  protected override leased(key: string): LeasedRow | Promise<LeasedRow> {
+    return this.link.leased(key);
   }
 
   async *keys(): AsyncIterable<string> {
