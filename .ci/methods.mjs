@@ -281,5 +281,5 @@ export function commandOf(name, args) {
 
 /** The methods as lines of a help text. */
 export const methodsHelp = Object.entries(methods)
-  .map(([name, { what }]) => `  ${name.padEnd(11)}${what}`)
+  .map(([name, { what }]) => `  ${name.padEnd(10)} ${what}`)
   .join('\n');
