@@ -1,16 +1,67 @@
 /** The course of the demo: hands out events, kills the coordinator, adds a process, and enters lost events again. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fork } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
-import type { DemoNotice, Range } from './demo-protocol.js';
-import { type Demo, DemoProcess, type Doubt, send, living } from './demo-state.js';
+import type { BoardReport, BoardView, DemoNotice } from './demo-protocol.js';
+import { type Demo, DemoProcess, living } from './demo-state.js';
 import { number } from './demo-screen.js';
 
-/** Ranges of events that a process has at a time. With so many it never waits for the next. */
-const rangesMax = 4;
+/** Portions of events that a process has at a time. With so many it never waits for the next. */
+const portionsMax = 4;
+/** Most events in a portion. */
+const portionLengthMax = 500;
+/** Least number of portions. So even a short stream has events before the kill, after it, and for the late joiner. */
+const portionsMin = 24;
+/** Share of the stream that is kept back until the late joiner can send too. */
+const keptShare = 1 / 8;
+/** Time between two looks at the processes, in milliseconds. */
+const lookMillis = 5;
 
-export function addChild(demo: Demo, name: string): void {
+/** The boards of the living processes. */
+export type Boards = readonly (BoardReport & { readonly name: string })[];
+
+/** The main act. Resolves with the boards once all events are acknowledged. */
+export async function enterAll(demo: Demo, names: readonly string[]): Promise<Boards> {
+  const { total, screen, children } = demo;
+  await gather(demo, names);
+  const { applied, digest } = await (children[0] as DemoProcess).call('clear');
+  const found = `found the board of an earlier run: ${number(applied)} events, digest ${digest}; a new one begins`;
+  if (applied > 0) screen.say(found, { event: 'found', applied, digest });
+  demo.act = 'entering';
+  await until(demo, () => demo.stableCount >= total / 3);
+  await killCoordinator(demo);
+  await until(demo, () => demo.stableCount >= (2 * total) / 3);
+  const name = String.fromCharCode(97 + children.length);
+  screen.say(`two thirds through: ${name} joins`, { event: 'join', name });
+  await gather(demo, [name]);
+  await until(demo, () => demo.stableCount === total, 0);
+  return boardsOf(demo);
+}
+
+/** Starts processes, and waits until all that live are in the group. */
+export async function gather(demo: Demo, names: readonly string[]): Promise<void> {
+  for (const name of names) addChild(demo, name);
+  await until(demo, () => living(demo).every(({ view }, _, all) => view.length >= all.length));
+}
+
+/** Asks all living processes for their boards. */
+export function boardsOf(demo: Demo): Promise<Boards> {
+  return Promise.all(living(demo).map(async (child) => ({ name: child.name, ...(await child.call('report')) })));
+}
+
+/** Waits for a result. In the main act it hands out events meanwhile, apart from the share that is `kept`. */
+async function until<T>(demo: Demo, look: () => T | undefined, kept = keptShare): Promise<T> {
+  for (; demo.act !== 'over'; await sleep(lookMillis)) {
+    if (demo.act === 'entering') for (const child of living(demo).reverse()) feed(demo, child, kept);
+    const result = look();
+    if (result) return result;
+  }
+  throw new Error('the demo is over');
+}
+
+function addChild(demo: Demo, name: string): void {
   const file = fileURLToPath(new URL('./demo-node.js', import.meta.url));
   const args = [demo.directory, name, demo.input.file ?? '', String(demo.total)];
   const child = new DemoProcess(name, fork(file, args, { env: demo.env, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] }));
@@ -18,177 +69,91 @@ export function addChild(demo: Demo, name: string): void {
   for (const output of [child.process.stdout, child.process.stderr]) {
     createInterface({ input: output as Readable }).on('line', (line) => demo.screen.log(line));
   }
-  child.process.on('message', (notice: DemoNotice) => take(demo, child, notice));
+  child.process.on('message', (notice: DemoNotice) => child.alive && take(demo, child, notice));
   child.process.on('exit', (code, signal) => {
+    const how = signal ?? `status ${code ?? 'unknown'}`;
+    if (child.alive) demo.failure.reject(new Error(`process ${name} ended by itself (${how})`));
     child.alive = false;
-    if (child === demo.victim || child.report) return;
-    demo.done(new Error(`process ${name} ended by itself (${signal ?? `status ${code ?? 'unknown'}`})`));
   });
 }
 
 function take(demo: Demo, child: DemoProcess, notice: DemoNotice): void {
-  switch (notice.kind) {
-    case 'ready':
-      child.ready = true;
-      break;
-    case 'view':
-      takeView(demo, child, notice);
-      break;
-    case 'cleared':
-      beginEntering(demo, notice);
-      break;
-    case 'receipts':
-      for (const id of notice.stable) noteStable(demo, child, id);
-      // a slow machine can cause a wrong exclusion: the member rejoins by itself, and its events are treated like those
-      // of a dead one
-      if (notice.failed.length > 0) demo.doubtful.push({ child, ids: notice.failed, view: child.viewId });
-      break;
-    case 'progress':
-      child.applied = notice.applied;
-      break;
-    case 'transferred':
-      if (demo.act !== 'entering') break;
-      demo.screen.say(
-        `  ${child.name} has the state: ${number(notice.applied)} events, ${number(notice.bytes)} bytes, ${Math.round(notice.ms)} ms after its start`,
-        { event: 'transferred', name: child.name, bytes: notice.bytes, applied: notice.applied, ms: notice.ms },
-      );
-      break;
-    case 'missing':
-      enterAgain(demo, notice);
-      break;
-    case 'report':
-      child.report = notice;
-      if (living(demo).every(({ report }) => report)) demo.done();
-      return;
-    case 'error':
-      demo.done(new Error(`${child.name}: ${notice.message}`));
-      return;
+  if (notice.kind === 'view') takeView(demo, child, notice.view);
+  else if (notice.kind === 'progress') child.applied = notice.applied;
+  else if (notice.kind === 'error') demo.failure.reject(new Error(`${child.name}: ${notice.message}`));
+  else if (notice.kind === 'result') {
+    child.waiting.get(notice.call)?.(notice.value);
+    child.waiting.delete(notice.call);
+  } else if (demo.act === 'entering') {
+    demo.screen.say(
+      `  ${child.name} has the state: ${number(notice.applied)} events, ${number(notice.bytes)} bytes, ${Math.round(notice.ms)} ms after its start`,
+      { event: 'transferred', name: child.name, bytes: notice.bytes, applied: notice.applied, ms: notice.ms },
+    );
   }
-  advance(demo);
 }
 
-function noteStable(demo: Demo, child: DemoProcess, id: number): void {
-  child.open.delete(id);
-  if (!demo.stable[id]) demo.stableCount += 1;
-  demo.stable[id] = 1;
-}
-
-function takeView(demo: Demo, child: DemoProcess, view: Extract<DemoNotice, { kind: 'view' }>): void {
+function takeView({ act, seenViews, from, killed, screen }: Demo, child: DemoProcess, view: BoardView): void {
   child.view = view.members;
   child.viewId = Number(view.id);
-  if (demo.act === 'restarting' || demo.act === 'over' || demo.seenViews.has(view.id)) return;
-  demo.seenViews.add(view.id);
-  const ms = Math.round(performance.now() - demo.from);
-  const since = demo.victim && !view.members.includes(demo.victim.name) && !demo.settled;
-  const after = since ? `, ${Math.round(performance.now() - demo.killedAt)} ms after the kill` : '';
-  demo.screen.say(
+  if (act === 'restarting' || act === 'over' || seenViews.has(view.id)) return;
+  seenViews.add(view.id);
+  const ms = Math.round(performance.now() - from);
+  const isAfterKill = killed && !view.members.includes(killed.name);
+  const after = isAfterKill ? `, ${Math.round(performance.now() - killed.at)} ms after the kill` : '';
+  screen.say(
     `view ${view.id}: ${view.members.join(' ')}  (${view.cause})  at ${number(view.applied)} events, ${(ms / 1000).toFixed(1)} s${after}`,
-    { event: 'view', id: view.id, members: view.members, cause: view.cause, applied: view.applied, ms },
+    { event: 'view', ...view, ms },
   );
 }
 
-function beginEntering(demo: Demo, { applied, digest }: Extract<DemoNotice, { kind: 'cleared' }>): void {
-  demo.act = 'entering';
-  if (applied === 0) return;
-  demo.screen.say(`found the board of an earlier run: ${number(applied)} events, digest ${digest}; a new one begins`, {
-    event: 'found',
-    applied,
-    digest,
-  });
-}
-
-/** Takes all steps that are due. */
-function advance(demo: Demo): void {
-  const all = living(demo);
-  const together = all.every(({ ready, view }) => ready && view.length >= all.length);
-  if (demo.act === 'entering' && (together || demo.victim)) enter(demo);
-  else if (demo.act === 'restarting' && together) all.forEach(askReport);
-  else if (demo.act === 'gathering' && together && all[0]) {
-    demo.act = 'clearing';
-    send(all[0], { kind: 'clear' });
+/** Gives a member more events as earlier ones are acknowledged. */
+function feed(demo: Demo, child: DemoProcess, kept: number): void {
+  const end = Math.floor(demo.total * (1 - kept));
+  while (child.view.length > 0 && child.open.size < portionsMax && (demo.again.length > 0 || demo.next < end)) {
+    const length = Math.min(portionLengthMax, Math.ceil(demo.total / portionsMin), end - demo.next);
+    enter(demo, child, demo.again.shift() ?? Array.from({ length }, () => demo.next++)).catch(demo.failure.reject);
   }
 }
 
-/** The main act: more work, the kill, the late joiner, the reports. */
-function enter(demo: Demo): void {
-  const { children, total, victim } = demo;
-  const isIn = ({ alive, ready, view }: DemoProcess) => alive && ready && view.length > 0;
-  if (demo.joined && children.slice(-1).every(isIn)) demo.kept = 0;
-  for (const child of children) if (isIn(child)) feed(demo, child);
-  if (!victim && demo.stableCount >= total / 3) killCoordinator(demo);
-  demo.doubtful = demo.doubtful.filter((doubt) => !askSurvivor(demo, doubt));
-  if (demo.settled && !demo.joined && demo.stableCount >= (2 * total) / 3) {
-    demo.joined = true;
-    const name = String.fromCharCode(97 + children.length);
-    demo.screen.say(`two thirds through: ${name} joins`, { event: 'join', name });
-    addChild(demo, name);
-  }
-  if (demo.stableCount === total && demo.joined) {
-    for (const child of living(demo)) if (child.ready && child.view.length > 0) askReport(child);
-  }
+async function enter(demo: Demo, child: DemoProcess, ids: readonly number[]): Promise<void> {
+  child.open.add(ids);
+  const { failed, view } = await child.call('send', ids);
+  child.open.delete(ids);
+  demo.stableCount += ids.length - failed.length;
+  // a slow machine can cause a wrong exclusion: the member rejoins by itself, and its events are treated like those
+  // of a dead one
+  if (failed.length > 0) await enterAgain(demo, child, failed, ({ viewId }) => viewId > view);
 }
 
-const reporting = new WeakSet<DemoProcess>();
-function askReport(child: DemoProcess): void {
-  if (reporting.has(child)) return;
-  reporting.add(child);
-  send(child, { kind: 'report' });
-}
-
-/** Gives a process more events as earlier ones are acknowledged. */
-function feed(demo: Demo, child: DemoProcess): void {
-  const { work, rangeLength } = demo;
-  while (work.length > demo.kept && child.open.size <= rangeLength * (rangesMax - 1)) {
-    const range = work.shift() as Range;
-    for (let id = range[0]; id < range[1]; id++) child.open.add(id);
-    send(child, { kind: 'send', range });
-  }
-}
-
-function killCoordinator(demo: Demo): void {
-  const oldest = demo.children.find(({ alive }) => alive)?.view[0];
-  const victim = demo.children.find(({ name }) => name === oldest);
-  if (!victim) return;
-  demo.victim = victim;
-  victim.alive = false;
-  victim.process.kill('SIGKILL');
-  demo.killedAt = performance.now();
-  demo.doubtful.push({ child: victim, ids: [], view: victim.viewId });
-  demo.screen.say(`a third through: the coordinator ${victim.name} is killed with SIGKILL`, {
-    event: 'kill',
-    name: victim.name,
-    unacknowledged: victim.open.size,
-  });
+async function killCoordinator(demo: Demo): Promise<void> {
+  const victim = await until(demo, () => demo.children.find(({ name, view }) => name === view[0]));
+  const [{ name }, ids] = [victim, [...victim.open].flat()];
+  demo.killed = { name, at: performance.now() };
+  const event = { event: 'kill', name, unacknowledged: ids.length };
+  demo.screen.say(`a third through: the coordinator ${name} is killed with SIGKILL`, event);
+  await victim.kill();
+  await enterAgain(demo, victim, ids, ({ view, viewId }) => viewId > victim.viewId && !view.includes(name));
+  demo.killed = undefined;
 }
 
 /**
- * Asks a survivor in a later view which of these events arrived. No more can arrive there. Returns false if there is no
- * such survivor yet.
+ * Asks a survivor in a later view which of these events have arrived, and enters the others again. No more can arrive
+ * there, and an event on its board is on all boards.
  */
-function askSurvivor(demo: Demo, { child, ids, view }: Doubt): boolean {
-  // the killed process may have reported receipts that are still in the channel
-  if (child === demo.victim && child.process.exitCode === null && child.process.signalCode === null) return false;
-  const survivor = living(demo).find((each) => each !== child && each.viewId > view && each.view.length > 0);
-  if (!survivor) return false;
-  send(survivor, { kind: 'missing', name: child.name, ids: child === demo.victim ? [...child.open] : ids });
-  return true;
-}
-
-/** Enters the events again that did not arrive. */
-function enterAgain(demo: Demo, { name, ids, missing }: Extract<DemoNotice, { kind: 'missing' }>): void {
-  const child = demo.children.find((each) => each.name === name) as DemoProcess;
+async function enterAgain(
+  demo: Demo,
+  { name }: DemoProcess,
+  ids: readonly number[],
+  isLater: (survivor: DemoProcess) => boolean,
+): Promise<void> {
+  const survivor = await until(demo, () => living(demo).findLast((each) => each.name !== name && isLater(each)));
+  const missing = await survivor.call('missing', ids);
   const made = ids.length - missing.length;
-  if (child === demo.victim) demo.settled = true;
   demo.screen.say(
-    `  ${child.name} had ${number(ids.length)} events without a receipt: ${number(made)} are on the board, ` +
+    `  ${name} had ${number(ids.length)} events without a receipt: ${number(made)} are on the board, ` +
       `${number(missing.length)} are not and are entered again`,
-    { event: 'unacknowledged', name: child.name, count: ids.length, onBoard: made, ids },
+    { event: 'unacknowledged', name, count: ids.length, onBoard: made, ids },
   );
-  // an event on one survivor's board after the view change is on all boards
-  const again = new Set(missing);
-  for (const id of ids) {
-    if (again.has(id)) child.open.delete(id);
-    else noteStable(demo, child, id);
-  }
-  for (const id of missing) demo.work.unshift([id, id + 1]);
+  demo.stableCount += made;
+  demo.again.push(missing);
 }

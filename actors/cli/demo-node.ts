@@ -3,30 +3,15 @@
  * events that the parent gives it, and reports which of them are on all disks.
  */
 import { start } from 'nact';
-import {
-  digestOf,
-  flush,
-  GroupFull,
-  groups,
-  leaveDomain,
-  MulticastFailed,
-  multicast,
-  read,
-  ready,
-  spawnReplicated,
-  views,
-  type Receipt,
-} from '../index.js';
+import { digestOf, flush, groups, leaveDomain, multicast, read, ready, spawnReplicated, views } from '../index.js';
 import { apply, emptyBoard, rowsOf, type Board, type BoardMessage } from './demo-board.js';
 import { eventOf, readInput } from './demo-input.js';
 import { demoNetwork } from './demo-network.js';
-import type { DemoNotice, DemoOrder } from './demo-protocol.js';
+import type { BoardReport, DemoNotice } from './demo-protocol.js';
 import { errorText } from './output.js';
 
-/** Time between two reports of receipts and progress to the parent, in milliseconds. */
-const noticeMillis = 20;
-/** Events sent before the process waits until flow control has accepted the last. */
-const burst = 100;
+/** Time between two reports of progress to the parent, in milliseconds. */
+const noticeMillis = 100;
 /** Most wrong ids in a report. */
 const wrongMax = 5;
 
@@ -36,14 +21,15 @@ const input = readInput(file === '' ? null : file);
 const started = performance.now();
 let receivedBytes = 0;
 let transferred = false;
-let stable: number[] = [];
-let failed: number[] = [];
+let viewId = 0;
 
 function notify(notice: DemoNotice): void {
-  process.send?.(notice);
+  if (process.connected) process.send?.(notice);
 }
 
-const system = start(groups({ domain: 'nact-groups-demo', name, directory, ...demoNetwork() }));
+// the parent limits the events that are under way
+const limits = { queueBytesMax: Number.MAX_SAFE_INTEGER };
+const system = start(groups({ domain: 'nact-groups-demo', name, directory, limits, ...demoNetwork() }));
 const empty = emptyBoard({ total: 0 });
 let board = empty;
 const flights = spawnReplicated(
@@ -71,98 +57,65 @@ const flights = spawnReplicated(
   },
 );
 
-views(flights).subscribe(({ id, members, cause }) =>
-  notify({ kind: 'view', id, members: members.map((member) => member.name), cause, applied: board.applied }),
-);
+views(flights).subscribe(({ id, members, cause }) => {
+  viewId = Number(id);
+  notify({ kind: 'view', view: { id, members: members.map((member) => member.name), cause, applied: board.applied } });
+});
 
-async function send([from, to]: readonly [number, number]): Promise<void> {
-  let last: Receipt | undefined;
-  for (let id = from; id < to;) {
-    try {
-      const receipt = multicast(flights, eventOf(input, id));
-      const own = id++;
-      receipt.durable.then(
-        () => stable.push(own),
-        () => failed.push(own),
-      );
-      last = receipt;
-    } catch (error) {
-      if (!(error instanceof GroupFull)) throw error;
-      await letIn(last);
-    }
-    if (id % burst === 0) await letIn(last);
+function reportOf(state: Board): BoardReport {
+  const rows = rowsOf(state);
+  const wrong: [number, number][] = [];
+  for (let id = 0; id < total && wrong.length < wrongMax; id++) {
+    if (state.counts[id] !== 1) wrong.push([id, state.counts[id] ?? 0]);
   }
+  return { digest: digestOf(rows), applied: state.applied, rows, wrong };
 }
 
-/** Waits until flow control accepts a multicast. A failed one is reported through its `durable`. */
-async function letIn(receipt: Receipt | undefined): Promise<void> {
-  try {
-    await receipt?.accepted;
-  } catch (error) {
-    if (!(error instanceof MulticastFailed)) throw error;
-  }
-}
+const calls = {
+  /** Clears the board, which may be that of an earlier run. Resolves with what it held. */
+  async clear(): Promise<BoardReport> {
+    const found = await read(flights, reportOf);
+    await multicast(flights, { total }).durable;
+    return found;
+  },
+  /** Resolves when each event is on all disks or has failed: with those that have, and the view of that moment. */
+  async send(ids: readonly number[]): Promise<{ failed: number[]; view: number }> {
+    const outcome = { failed: [] as number[], view: 0 };
+    const enter = (id: number): Promise<unknown> =>
+      multicast(flights, eventOf(input, id)).durable.catch(() => {
+        outcome.failed.push(id);
+        outcome.view = viewId;
+      });
+    await Promise.all(ids.map(enter));
+    return outcome;
+  },
+  /** Those of the events that are not on the board. */
+  missing: (ids: readonly number[]): Promise<number[]> =>
+    read(flights, ({ counts }) => ids.filter((id) => !counts[id])),
+  /** The board, once all that was sent is applied and on disk. */
+  async report(): Promise<BoardReport> {
+    const report = await read(flights, reportOf, { linearizable: true });
+    await flush(flights);
+    return report;
+  },
+  leave: (): Promise<never> => leaveDomain(system).then(() => process.exit(0)),
+};
 
-async function clear(): Promise<void> {
-  const found = await read(flights, (state) => ({ applied: state.applied, digest: digestOf(rowsOf(state)) }));
-  await multicast(flights, { total }).durable;
-  notify({ kind: 'cleared', ...found });
-}
-
-async function report(): Promise<void> {
-  const notice = await read(
-    flights,
-    (state): DemoNotice => {
-      const rows = rowsOf(state);
-      const wrong: [number, number][] = [];
-      for (let id = 0; id < total && wrong.length < wrongMax; id++) {
-        if (state.counts[id] !== 1) wrong.push([id, state.counts[id] ?? 0]);
-      }
-      return { kind: 'report', digest: digestOf(rows), applied: state.applied, rows, wrong };
-    },
-    { linearizable: true },
-  );
-  await flush(flights);
-  notify(notice);
-}
-
-async function carryOutOrder(order: DemoOrder): Promise<void> {
-  switch (order.kind) {
-    case 'clear':
-      return clear();
-    case 'send':
-      return send(order.range);
-    case 'missing':
-      return notify({ ...order, missing: await read(flights, ({ counts }) => order.ids.filter((id) => !counts[id])) });
-    case 'report':
-      return report();
-    case 'leave':
-      await leaveDomain(system);
-      process.exit(0);
-  }
-}
+/** What the parent can call. */
+export type DemoCalls = typeof calls;
 
 function fail(error: unknown): void {
   notify({ kind: 'error', message: errorText(error) });
 }
 
-process.on('message', (order: DemoOrder) => void carryOutOrder(order).catch(fail));
+process.on('message', ([call, method, ids]: [number, keyof DemoCalls, number[]]) => {
+  calls[method](ids).then((value) => notify({ kind: 'result', call, value }), fail);
+});
 // a member that has ended rejects a flush with the cause, such as a damaged log
 views(flights).subscribe({ complete: () => void flush(flights).catch(fail) });
 // the parent may have ended before this line
 process.on('disconnect', () => process.exit(1));
 if (!process.connected) process.exit(1);
 
-let told = 0;
-setInterval(() => {
-  if (stable.length + failed.length > 0) {
-    notify({ kind: 'receipts', stable, failed });
-    stable = [];
-    failed = [];
-  }
-  if (board.applied === told) return;
-  told = board.applied;
-  notify({ kind: 'progress', applied: told });
-}, noticeMillis);
-
-ready(system).then(() => notify({ kind: 'ready', name }), fail);
+setInterval(() => notify({ kind: 'progress', applied: board.applied }), noticeMillis);
+ready(system).catch(fail);

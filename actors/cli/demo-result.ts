@@ -3,19 +3,18 @@
  * it kills all processes at once, restarts them, and compares the boards that come back from disk.
  */
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
-import { addChild } from './demo-course.js';
+import { type Boards, boardsOf, gather } from './demo-course.js';
 import { airportOf, delayOf, eventOf } from './demo-input.js';
 import type { BoardRow } from './demo-protocol.js';
 import { number } from './demo-screen.js';
-import { type Demo, living, reports } from './demo-state.js';
+import { type Demo, inTime, living } from './demo-state.js';
 
 /** Judges the reported boards, and says how the demo has ended. Returns true if they are right. */
-export async function conclude(demo: Demo): Promise<boolean> {
+export async function conclude(demo: Demo, boards: Boards): Promise<boolean> {
   const { screen, total, from } = demo;
   const expected = hashOf(expectedRows(demo));
-  const problems = compareBoards(demo, expected);
-  if (problems.length === 0) problems.push(...(await restartAll(demo)));
+  const problems = compareBoards(demo, boards, expected);
+  if (problems.length === 0) problems.push(...(await inTime(demo, restartAll(demo, boards))));
   const seconds = (performance.now() - from) / 1000;
   for (const problem of problems) screen.say(`WRONG: ${problem}`, { event: 'wrong', problem });
   const ok = problems.length === 0;
@@ -29,46 +28,38 @@ export async function conclude(demo: Demo): Promise<boolean> {
 }
 
 /** Compares the boards with each other and with the sums over the input. Returns what is wrong. */
-function compareBoards(demo: Demo, expected: string): string[] {
+function compareBoards(demo: Demo, boards: Boards, expected: string): string[] {
   const problems: string[] = [];
-  const digests = new Set<string>();
-  for (const { name, report } of living(demo)) {
-    if (!report) continue;
-    const { digest, applied, rows } = report;
+  for (const { name, digest, applied, rows, wrong } of boards) {
     const sums = hashOf(rows);
     const text = `  ${name}: ${number(applied)} events, ${rows.length} airports, digest ${digest}`;
     demo.screen.say(text, { event: 'digest', name, digest, sums, applied });
-    digests.add(digest);
     if (sums !== expected) problems.push(`${name}'s sums are not those of the input`);
-    for (const [id, times] of report.wrong) problems.push(`${name} applied event ${id} ${times} times`);
+    for (const [id, times] of wrong) problems.push(`${name} applied event ${id} ${times} times`);
   }
-  if (digests.size !== 1) problems.push('the boards differ');
+  if (new Set(boards.map(({ digest }) => digest)).size !== 1) problems.push('the boards differ');
   return problems;
 }
 
 /** Kills and restarts all processes. Returns what is wrong with their boards afterwards. */
-async function restartAll(demo: Demo): Promise<string[]> {
+async function restartAll(demo: Demo, boards: Boards): Promise<string[]> {
   const { say } = demo.screen;
-  const killed = living(demo);
-  const names = killed.map(({ name }) => name);
-  const before = killed[0]?.report?.digest;
+  const names = boards.map(({ name }) => name);
+  const before = boards[0]?.digest;
   const from = performance.now();
   demo.act = 'restarting';
   say(`last act: all ${names.length} processes are killed with SIGKILL, and started again`, {
     event: 'restart',
     names,
   });
-  for (const child of killed) child.process.kill('SIGKILL');
-  await Promise.all(killed.map((child) => once(child.process, 'exit')));
-  for (const name of names) addChild(demo, name);
-  await reports(demo);
+  await Promise.all(living(demo).map((child) => child.kill()));
+  await gather(demo, names);
+  const back = await boardsOf(demo);
   const ms = Math.round(performance.now() - from);
   const problems: string[] = [];
-  for (const { name, report } of living(demo)) {
-    if (!report) continue;
-    const { digest, applied } = report;
+  for (const { name, digest, applied, wrong } of back) {
     say(`  ${name} is back: ${number(applied)} events, digest ${digest}`, { event: 'back', name, digest, applied });
-    if (digest !== before || report.wrong.length > 0) problems.push(`${name} has another board after the restart`);
+    if (digest !== before || wrong.length > 0) problems.push(`${name} has another board after the restart`);
   }
   if (problems.length === 0) {
     const text = `the boards came back from disk with the digests from before, ${(ms / 1000).toFixed(1)} s after the kill`;

@@ -16,8 +16,8 @@ import path from 'node:path';
 import { messageOf } from '../../transport/errors.js';
 import { defaultInput, readInput } from './demo-input.js';
 import { number, openScreen } from './demo-screen.js';
-import { Demo, type DemoProcess, send, living, reports } from './demo-state.js';
-import { addChild } from './demo-course.js';
+import { Demo, type DemoProcess, inTime, living } from './demo-state.js';
+import { enterAll } from './demo-course.js';
 import { demoEnvironment } from './demo-network.js';
 import { conclude } from './demo-result.js';
 import { atExit } from './signals.js';
@@ -54,11 +54,10 @@ export async function runDemo(options: DemoCommand): Promise<boolean> {
       file: input.file,
       names,
     });
-    for (const name of names) addChild(demo, name);
-    await reports(demo);
+    const boards = await inTime(demo, enterAll(demo, names));
     clearInterval(meter);
     screen.close();
-    return await conclude(demo);
+    return await conclude(demo, boards);
   } catch (error) {
     const message = messageOf(error);
     screen.say(`FAILED: ${message}`, { event: 'failed', message });
@@ -67,8 +66,7 @@ export async function runDemo(options: DemoCommand): Promise<boolean> {
     demo.act = 'over';
     clearInterval(meter);
     screen.close();
-    for (const child of demo.children) if (child.alive) send(child, { kind: 'leave' });
-    await Promise.all(demo.children.map(ended));
+    await Promise.all(living(demo).map(dismiss));
   }
 }
 
@@ -82,9 +80,9 @@ function removeAtExit(demo: Demo): void {
   for (const stream of [process.stdout, process.stderr]) stream.once('error', () => process.exit(1));
 }
 
-/** Resolves when a process has ended. Kills it if it does not leave in time. */
-async function ended(child: DemoProcess): Promise<void> {
-  if (child.process.exitCode !== null || child.process.signalCode !== null) return;
+/** Lets a process leave. Kills it if it does not end in time. */
+async function dismiss(child: DemoProcess): Promise<void> {
+  void child.call('leave');
   const timer = setTimeout(() => child.process.kill('SIGKILL'), 5000);
   await new Promise((resolve) => child.process.once('exit', resolve));
   clearTimeout(timer);
