@@ -7,12 +7,11 @@ import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { endpointsMax } from '../../lib/limits.js';
 import { parseHostPort, type HostPort } from '../addresses.js';
-import { messageOf } from '../errors.js';
 import type { Reporter } from '../reporter.js';
 import { dnsSource, type DnsOptions } from './dns-records.js';
 import { endpointsOf } from './names.js';
 import { fileSource } from './seed-file.js';
-import { soonMillis, type AddressSource } from './source.js';
+import { type AddressSource, LastAnswer, soonMillis } from './source.js';
 
 /** Where to look. */
 export interface PeerDiscoveryOptions {
@@ -38,7 +37,7 @@ export interface PeerDiscovery {
 /** Creates a discovery. */
 export function createDiscovery(options: PeerDiscoveryOptions): PeerDiscovery {
   const { reporter } = options;
-  const results = new Map<AddressSource, readonly HostPort[]>();
+  const results = new Set<LastAnswer>();
   const stopping = new AbortController();
   const { signal } = stopping;
   // each source listens to it
@@ -46,7 +45,7 @@ export function createDiscovery(options: PeerDiscoveryOptions): PeerDiscovery {
   let told = '';
 
   function tell(): void {
-    const all = [...results.values()].flat().slice(0, endpointsMax);
+    const all = [...results].flatMap(({ endpoints }) => endpoints).slice(0, endpointsMax);
     const text = all.map(({ host, port }) => `${host} ${port}`).join('\n');
     if (text === told || signal.aborted) return;
     told = text;
@@ -55,27 +54,20 @@ export function createDiscovery(options: PeerDiscoveryOptions): PeerDiscovery {
 
   /** Reads a source until the node stops; `tried` is called after the first time. */
   async function follow(source: AddressSource, tried: () => void): Promise<void> {
-    let lastFault = '';
+    const answer = new LastAnswer();
+    results.add(answer);
+    const soFar = (some: readonly HostPort[]): void => {
+      answer.endpoints = some;
+      tell();
+    };
     while (!signal.aborted) {
-      let isComplete = false;
-      try {
-        const found = await source.read((some) => {
-          results.set(source, some);
-          tell();
-        });
-        results.set(source, found);
-        isComplete = found.length > 0;
-        lastFault = '';
-      } catch (error) {
-        const fault = messageOf(error);
-        if (fault !== lastFault && !signal.aborted)
-          reporter.report('finding', `${source.what}: ${fault}; what was known before holds`);
-        lastFault = fault;
-      }
+      await answer.renew(() => source.read(soFar));
       if (signal.aborted) return;
+      answer.report(reporter, source.what, true);
       tell();
       tried();
       if (source.millis === Infinity) return;
+      const isComplete = answer.fault === '' && answer.endpoints.length > 0;
       const millis = isComplete ? source.millis : Math.min(soonMillis, source.millis);
       await sleep(millis, undefined, { ref: false, signal }).catch(() => undefined);
     }

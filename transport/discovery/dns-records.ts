@@ -1,10 +1,9 @@
 /** Peer discovery by DNS: A and AAAA records with a given port, or SRV records. */
 import { Resolver } from 'node:dns/promises';
 import type { HostPort } from '../addresses.js';
-import { messageOf } from '../errors.js';
 import type { Reporter } from '../reporter.js';
 import { questionOptions, saysNone } from './names.js';
-import type { AddressSource } from './source.js';
+import { type AddressSource, LastAnswer } from './source.js';
 
 /**
  * DNS records that say where peers are.
@@ -33,8 +32,7 @@ export interface DnsOptions {
  */
 export function dnsSource(dns: DnsOptions, millis: number, reporter: Reporter): AddressSource {
   const { name, port } = dns;
-  let known = new Map<string, readonly HostPort[]>();
-  let lastFaults = new Map<string, string>();
+  let known = new Map<string, LastAnswer>();
   return {
     what: `DNS ${name}`,
     millis,
@@ -47,28 +45,18 @@ export function dnsSource(dns: DnsOptions, millis: number, reporter: Reporter): 
         { what: `A of ${place.name}:${place.port}`, ask: () => hosts(resolver, place.name, place.port, 4) },
         { what: `AAAA of ${place.name}:${place.port}`, ask: () => hosts(resolver, place.name, place.port, 6) },
       ]);
-      const answers = new Map<string, readonly HostPort[]>();
-      const faults = new Map<string, string>();
-      const found = () => questions.flatMap(({ what }) => answers.get(what) ?? known.get(what) ?? []);
+      known = new Map(questions.map(({ what }) => [what, known.get(what) ?? new LastAnswer()]));
+      const answers = [...known.values()];
+      const found = () => answers.flatMap(({ endpoints }) => endpoints);
       await Promise.all(
         questions.map(async ({ what, ask }) => {
-          try {
-            answers.set(what, await ask());
-            soFar(found());
-          } catch (error) {
-            faults.set(what, messageOf(error));
-          }
+          const answer = known.get(what) as LastAnswer;
+          await answer.renew(ask);
+          if (answer.fault === '') soFar(found());
         }),
       );
-      const [first] = faults;
-      if (first !== undefined && answers.size === 0) throw new Error(first[1]);
-      for (const [what, fault] of faults) {
-        if (lastFaults.get(what) === fault) continue;
-        const then = known.get(what)?.length ? 'what was known before holds' : 'left out';
-        reporter.report('finding', `DNS ${name}: ${what}: ${fault}; ${then}`);
-      }
-      lastFaults = faults;
-      known = new Map(questions.map(({ what }) => [what, answers.get(what) ?? known.get(what) ?? []]));
+      if (answers[0] && answers.every(({ fault }) => fault !== '')) throw new Error(answers[0].fault);
+      for (const [what, answer] of known) answer.report(reporter, `DNS ${name}: ${what}`);
       return found();
     },
   };

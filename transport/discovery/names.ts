@@ -34,10 +34,10 @@ const hostsFile =
     : '/etc/hosts';
 const resolverFile = '/etc/resolv.conf';
 
-/** The endpoints of a 'host:port' whose host may be a name. The port may be 0. */
-export async function endpointsOf(text: string): Promise<readonly HostPort[]> {
-  const { host, port } = parseHostPort(text, 0);
-  if (isIP(host) !== 0) return [parseAddress(text, 0)];
+/** The endpoints of a 'host:port' whose host may be a name. By default the port may be 0. */
+export async function endpointsOf(text: string, portMin = 0): Promise<readonly HostPort[]> {
+  const { host, port } = parseHostPort(text, portMin);
+  if (isIP(host) !== 0) return [parseAddress(text, portMin)];
   return (await addressesOf(host)).map((each) => ({ ...each, port }));
 }
 

@@ -1,13 +1,10 @@
 /** Peer discovery by a file with one 'host:port' a line. '#' begins a comment. */
 import { readFile, stat } from 'node:fs/promises';
-import { isIP } from 'node:net';
 import { endpointsMax } from '../../lib/limits.js';
 import { readAsciiText } from '../../lib/user-text.js';
-import { parseAddress, parseHostPort, type HostPort } from '../addresses.js';
-import { messageOf } from '../errors.js';
 import type { Reporter } from '../reporter.js';
 import { endpointsOf } from './names.js';
-import { soonMillis, type AddressSource } from './source.js';
+import { type AddressSource, LastAnswer, soonMillis } from './source.js';
 
 /** How often the file is read, in milliseconds. */
 const fileMillis = 500;
@@ -23,7 +20,7 @@ const fileBytesMax = 2 * endpointsMax * 264;
 export function fileSource(file: string, refreshMillis: number, reporter: Reporter): AddressSource {
   let known: string | undefined;
   let lines: SeedLine[] = [];
-  let names = new Map<string, Named>();
+  let names = new Map<string, LastAnswer>();
   return {
     what: `file ${file}`,
     millis: fileMillis,
@@ -38,25 +35,15 @@ export function fileSource(file: string, refreshMillis: number, reporter: Report
             `${file}: ${many}; those after line ${lines.at(-1)?.number ?? 0} are left out`,
           );
         }
+        known = text;
+        names = new Map(lines.map(({ address }) => [address, names.get(address) ?? new LastAnswer()]));
       }
-      const found: HostPort[] = [];
-      const seen = new Map<string, Named>();
       for (const { number, address } of lines) {
-        let named = seen.get(address) ?? names.get(address);
-        if (named === undefined || isDue(named, refreshMillis)) {
-          const former = named;
-          named = await lookUp(address, former);
-          if (named.fault !== '' && named.fault !== former?.fault) {
-            const what = named.endpoints.length > 0 ? 'what was known before holds' : 'left out';
-            reporter.report('finding', `${file}:${number}: ${named.fault}; ${what}`);
-          }
-        }
-        seen.set(address, named);
-        found.push(...named.endpoints);
+        const answer = names.get(address) as LastAnswer;
+        if (isDue(answer, refreshMillis)) await answer.renew(() => endpointsOf(address, 1));
+        answer.report(reporter, `${file}:${number}`);
       }
-      known = text;
-      names = seen;
-      return found;
+      return lines.flatMap(({ address }) => names.get(address)?.endpoints ?? []);
     },
   };
 }
@@ -76,30 +63,9 @@ function linesOf(text: string): SeedLine[] {
   return lines;
 }
 
-/** What a line of a file leads to. */
-interface Named {
-  readonly endpoints: readonly HostPort[];
-  /** Why it could not be looked up last, or empty. */
-  readonly fault: string;
-  /** When it was looked up; Infinity: it is numeric, and need not be looked up again. */
-  readonly at: number;
-}
-
-function isDue({ fault, at }: Named, refreshMillis: number): boolean {
+function isDue({ fault, at }: LastAnswer, refreshMillis: number): boolean {
   // sooner if it failed, as with every source that found nobody
   return performance.now() - at >= (fault === '' ? refreshMillis : Math.min(soonMillis, refreshMillis));
-}
-
-async function lookUp(address: string, former: Named | undefined): Promise<Named> {
-  let isName = false;
-  try {
-    const { host } = parseHostPort(address);
-    isName = isIP(host) === 0;
-    const endpoints = isName ? await endpointsOf(address) : [parseAddress(address)];
-    return { endpoints, fault: '', at: isName ? performance.now() : Infinity };
-  } catch (error) {
-    return { endpoints: former?.endpoints ?? [], fault: messageOf(error), at: isName ? performance.now() : Infinity };
-  }
 }
 
 /** The text of a list of addresses. Looks at the size first: a file is read into memory as a whole. */
