@@ -37,19 +37,12 @@ const sources: readonly (readonly [object, string, readonly string[], string])[]
   [os, 'os', ['hostname'], 'a name that the message brings'],
 ];
 
-const watching = new AsyncLocalStorage<AmbientCall[]>();
-
-/**
- * Runs a function and adds its calls to the list. Calls are noticed only between {@link wrapSources} and the call of
- * its result.
- */
-export function watched<T>(calls: AmbientCall[], f: () => T): T {
-  return watching.run(calls, f);
-}
+/** The list for the calls of the running function. They are noticed only while {@link wrapSources} is in force. */
+export const watched = new AsyncLocalStorage<AmbientCall[]>();
 
 /** Notes a call if a watched function made it. `wrapper` is the function that replaces the original. */
 export function noteCall(name: string, instead: string, wrapper: (...args: never[]) => unknown): void {
-  const calls = watching.getStore();
+  const calls = watched.getStore();
   if (!calls || calls.some((call) => call.name === name)) return;
   calls.push({ name, instead, where: callerOf(wrapper) });
 }
@@ -57,7 +50,12 @@ export function noteCall(name: string, instead: string, wrapper: (...args: never
 /** Wraps all sources but `Date`. The result removes the wrappers. */
 export function wrapSources(): () => void {
   const undone = sources.flatMap(([object, of, names, instead]) =>
-    names.map((name) => wrap(object, name, `${of}.${name}`, instead)),
+    names.map((name) =>
+      wrap(object, name, (wrapper, call) => {
+        noteCall(`${of}.${name}`, instead, wrapper);
+        return call();
+      }),
+    ),
   );
   // named imports such as `import { randomUUID } from 'node:crypto'` see the wrappers only after this
   syncBuiltinESMExports();
@@ -67,12 +65,14 @@ export function wrapSources(): () => void {
   };
 }
 
-function wrap(object: object, key: string, name: string, instead: string): () => void {
+/** Runs in the place of a function. `call` calls the original. */
+type Around = (wrapper: (...args: never[]) => unknown, call: () => unknown, args: readonly unknown[]) => unknown;
+
+/** Replaces a function of an object until the result is called. */
+export function wrap(object: object, key: string, around: Around): () => void {
   const own = Object.getOwnPropertyDescriptor(object, key);
-  const apply = (target: (...args: unknown[]) => unknown, self: unknown, args: unknown[]): unknown => {
-    noteCall(name, instead, apply);
-    return Reflect.apply(target, self, args);
-  };
+  const apply = (target: (...args: unknown[]) => unknown, self: unknown, args: unknown[]): unknown =>
+    around(apply, () => Reflect.apply(target, self, args), args);
   const value = new Proxy(Reflect.get(object, key) as (...args: unknown[]) => unknown, { apply });
   Object.defineProperty(object, key, { configurable: true, enumerable: true, writable: true, value });
   return () => void (own ? Object.defineProperty(object, key, own) : Reflect.deleteProperty(object, key));

@@ -8,7 +8,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { createRequire, syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers';
 import promises from 'node:timers/promises';
-import { callerOf, framesOf } from './ambient.js';
+import { callerOf, framesOf, wrap } from './ambient.js';
 
 /** A call that was found. */
 export interface OutwardCall {
@@ -23,16 +23,12 @@ export interface OutwardCall {
 
 type Callable = (...args: never[]) => unknown;
 
-const watching = new AsyncLocalStorage<OutwardCall[]>();
-
-/** Runs a function and adds its calls to the list. */
-export function watchedOutward<T>(calls: OutwardCall[], f: () => T): T {
-  return watching.run(calls, f);
-}
+/** The list for the calls of the running function. */
+export const watchedOutward = new AsyncLocalStorage<OutwardCall[]>();
 
 /** Notes a call of `called`, unless Node.js or a package makes it for its own purposes. */
 export function noteOutward(called: Callable, call: Omit<OutwardCall, 'where'>): void {
-  const calls = watching.getStore();
+  const calls = watchedOutward.getStore();
   if (calls && !/\(node:|at node:|[/\\]node_modules[/\\]/.test(framesOf(called)[0] ?? ''))
     calls.push({ ...call, where: callerOf(called) });
 }
@@ -59,14 +55,4 @@ export function wrapOutward(): void {
     return (call() as Promise<unknown>).finally(() => (isOver = true));
   });
   syncBuiltinESMExports();
-}
-
-function wrap(
-  owner: object,
-  key: string,
-  around: (wrapper: Callable, call: () => unknown, args: readonly unknown[]) => unknown,
-): void {
-  const apply = (target: Callable, self: unknown, args: unknown[]): unknown =>
-    around(apply, () => Reflect.apply(target, self, args), args);
-  Reflect.set(owner, key, new Proxy(Reflect.get(owner, key) as Callable, { apply }));
 }

@@ -155,7 +155,8 @@ async function replaySteps(f: Reducer, { steps, members, rank, lag, state }: Rep
     const g = actor ? keyed(f, actor) : f;
     looks = 0;
     try {
-      now = await watched(made, () => watchedOutward(done, () => g.call(ctx, now, decode(message, noRefs), ctx)));
+      const apply = (): unknown => g.call(ctx, now, decode(message, noRefs), ctx);
+      now = await watched.run(made, () => watchedOutward.run(done, apply));
       digests.push(digestWith(noRefs, now));
       shown.push(show(now));
       thrown.push(null);
