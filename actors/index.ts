@@ -11,7 +11,7 @@ export { explain, flush, leave, multicast, read } from './members.js';
 export { isWritable, readiness } from './writable.js';
 export type { Readiness } from './writable.js';
 export { switchVersion, versions } from './versions.js';
-export type { Previous, VersionProps, Versions } from './types/versions.js';
+export type * from './types/versions.js';
 export { deliveries, events, status, views } from './streams.js';
 export type { DomainKeys } from './node/domain-keys.js';
 export { ask } from './messages/asking.js';
@@ -19,38 +19,14 @@ export { digestOf } from './digest-of.js';
 export { environment } from './environment.js';
 export type { Environment } from './environment.js';
 export { backup, restore } from './backups.js';
-export type { Backup, BackupOptions } from './types/backups.js';
+export type * from './types/backups.js';
 export { serveOperators } from './serve-operators.js';
-export type { OperatorAction } from './types/operating.js';
+export type * from './types/operating.js';
 export { logFormat } from './host/logging.js';
-export {
-  AskFailed,
-  AskTimedOut,
-  BacklogFull,
-  CannotForce,
-  DomainRefused,
-  DuplicateMember,
-  EffectRefused,
-  FlushFailed,
-  GroupFull,
-  GroupRefused,
-  GroupWedged,
-  InvalidOption,
-  MessageTooLarge,
-  MulticastFailed,
-  NotAMember,
-  NotDecodable,
-  NotEncodable,
-  NotInDomain,
-  NotLocal,
-  OrderTooWeak,
-  RequestRefused,
-  ShardLost,
-  SystemNameTaken,
-  TransferInterrupted,
-  Unreachable,
-  WouldDeadlock,
-} from './types/errors.js';
+export * from './types/errors/composing.js';
+export * from './types/errors/membership.js';
+export * from './types/errors/messages.js';
+export { AskFailed, AskTimedOut, NotLocal, RequestRefused, ShardLost, Unreachable } from './types/errors/requests.js';
 export { DiskFailed } from './types/disk-failed.js';
 export { groupRef } from './messages/group-ref.js';
 export type { GroupRefOptions } from './messages/group-ref.js';
@@ -58,44 +34,19 @@ export { inspector } from './inspector/inspector.js';
 export type { Inspector, InspectorOptions } from './inspector/inspector.js';
 export { groups } from './node/plugin.js';
 export { spawnMember, spawnReplicated } from './member/spawn.js';
-export type { AskOptions, Asked, Replies, Reply, Unanswered } from './types/questions.js';
-export type {
-  AuthorizeRequest,
-  ClaimingNode,
-  DetectorOptions,
-  GroupsOptions,
-  Key,
-  KeyOption,
-  LimitOptions,
-} from './types/options.js';
+export type * from './types/questions.js';
+export type * from './types/options.js';
 export { sendTo } from './types/composing.js';
 export type { Deadline, ReplicatedContext, ReplicatedFunc, SendTarget, TimerOptions } from './types/composing.js';
-export type { Client, Context, SupervisionContext } from './types/context.js';
-export type {
-  Codec,
-  CommonProps,
-  Earlier,
-  GroupFunc,
-  MemberProps,
-  ReplicatedProps,
-  Request,
-  TransferProgress,
-} from './types/props.js';
-export type { DeliveryEvent, GroupEvent } from './types/group-events.js';
-export type { Departure, Member, View } from './types/views.js';
-export type {
-  DomainGroup,
-  DomainNode,
-  DomainView,
-  Leftover,
-  Explanation,
-  PendingSends,
-  PendingTimers,
-} from './types/domain.js';
-export type { GroupRef } from './types/group-ref.js';
-export type { MulticastOptions, Receipt } from './types/multicasts.js';
-export type { ReadContext, ReadOptions } from './types/reading.js';
-export type { ShownTable, SummaryTable } from './types/summary.js';
+export type * from './types/context.js';
+export type * from './types/props.js';
+export type * from './types/group-events.js';
+export type * from './types/views.js';
+export type * from './types/domain.js';
+export type * from './types/group-ref.js';
+export type * from './types/multicasts.js';
+export type * from './types/reading.js';
+export type * from './types/summary.js';
 export type { GroupStatus } from '../lib/events.js';
 export type { GroupOrder, LeaveCause, Order } from '../lib/membership/configuration.js';
 export type { Traced, TraceRecord } from '../lib/trace/format.js';

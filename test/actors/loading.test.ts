@@ -127,7 +127,9 @@ test('joining adds no export to an entry, and renames no class', async (t) => {
     ['actors/toolkit/index.js', toolkit],
   ] as const) {
     const survey = { format: 'esm', write: false, metafile: true, absWorkingDir: root } as const;
-    const { metafile } = await build({ ...survey, entryPoints: [`dist/modules/${entry}`] });
+    // only a bundle knows the names behind `export *`
+    const whole = { bundle: true, platform: 'node', packages: 'external' } as const;
+    const { metafile } = await build({ ...survey, ...whole, entryPoints: [`dist/modules/${entry}`] });
     t.deepEqual(Object.keys(joined).sort(), Object.values(metafile.outputs)[0]?.exports.sort());
     for (const [name, value] of Object.entries(joined)) if (/^[A-Z]/.test(name)) t.is((value as Error).name, name);
   }
