@@ -1,17 +1,15 @@
 /** Functions that users call with a system: to wait for its domain, to leave it, and to look at it. */
-import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import { filter, map, type Observable } from 'rxjs';
 import { statistics } from '../lib/inspection/inspect.js';
 import type { Config } from '../lib/membership/configuration.js';
 import { claimsFrom } from './host/claims.js';
 import type { Host } from './host/host.js';
-import { checkedFlag } from './host/options.js';
+import { checkedFlag, checkKeys, optional } from './host/options.js';
 import { hostOf } from './host/registry.js';
 import { domainKeys, type DomainKeys } from './node/domain-keys.js';
 import { forceOn } from './node/forcing.js';
 import { finishAndLeave, graceMillis, reportOfLeave } from './node/finishing.js';
-import { InvalidOption } from './types/errors.js';
 import type { DomainGroup, DomainView, Leftover } from './types/domain.js';
 
 /**
@@ -73,18 +71,16 @@ export function leaveDomain(system: Ref<never>): Promise<void>;
 export function leaveDomain(system: Ref<never>, options?: LeaveDomainOptions): Promise<unknown> {
   const host = hostOf(system);
   // `systems.map(leaveDomain)` passes a number
-  const {
-    grace = graceMillis,
-    timeout = Infinity,
-    report = false,
-    ...others
-  } = typeof options === 'object' ? { ...options } : {};
-  const [unknown] = Object.keys(others);
-  if (unknown !== undefined)
-    throw new InvalidOption(`leaveDomain has no option '${unknown}'; it has grace, timeout and report`);
+  const given = typeof options === 'object' ? { ...options } : {};
+  checkKeys('leaveDomain', given, ['grace', 'timeout', 'report']);
+  const { grace = graceMillis, timeout = Infinity, report = false } = given;
   for (const [option, value] of Object.entries({ grace, timeout }))
-    if (typeof value !== 'number' || !(value >= 0))
-      throw new InvalidOption(`${option} must be a number of milliseconds, 0 or more, not ${inspect(value)}`);
+    optional(
+      option,
+      value,
+      (millis) => typeof millis === 'number' && millis >= 0,
+      'a number of milliseconds, 0 or more',
+    );
   checkedFlag('report', report);
   void finishAndLeave(host, Math.min(grace, timeout), timeout);
   return report ? host.left.promise.then(() => reportOfLeave(host)) : host.left.promise;

@@ -76,13 +76,10 @@ async function watchDomain(
   ended: Promise<void>,
   options: WatchCommand,
 ): Promise<void> {
-  const { vantage, opened, isHeard, close } = outside;
+  const { vantage, opened, close } = outside;
   const unanswered = setTimeout(() => {
     if (vantage.hearing.length > 0) return;
-    const why = isHeard()
-      ? 'its nodes can be heard, but their version of nact-groups does not support watch'
-      : 'does one run, with the same transport and key?';
-    output.say(`no node of domain '${vantage.domain}' answers yet: ${why}`);
+    output.say(`no node of domain '${vantage.domain}' answers yet: does one run, with the same transport and key?`);
   }, silenceMillis);
   let hide = (): void => undefined;
   try {

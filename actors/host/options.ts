@@ -9,51 +9,34 @@ import type { Logger } from 'winston';
 import { multicastBytesMax, nameBytesMax, nodesMax, queueBytesMax, votersMax, weightMax } from '../../lib/limits.js';
 import { defaults } from '../../lib/state/options.js';
 import { encodeUtf8 } from '../../lib/wire/utf8.js';
-import type { Traced } from '../../lib/trace/format.js';
 import { optionMillisMax, optionsFault } from '../../transport/options.js';
-import type { TransportFactory } from '../../transport/transport.js';
 import { udpMulticast } from '../../transport/udp/udp-multicast.js';
 import { claimsOption, withMarks } from './claims.js';
 import { InvalidOption } from '../types/errors.js';
 import { keySource, type KeySource } from './keys.js';
 import { consoleLogger, literalLogger } from './logging.js';
-import type { GroupsOptions } from '../types/options.js';
+import type { DetectorOptions, GroupsOptions, LimitOptions } from '../types/options.js';
 
 /** The options with all defaults. Only the window may still be open, because its default depends on the socket. */
-export interface ResolvedOptions {
-  readonly domain: string;
-  readonly name: string;
-  readonly transport: TransportFactory;
+export interface ResolvedOptions
+  extends
+    Filled<Pick<GroupsOptions, Defaulted>>,
+    Filled<DetectorOptions>,
+    Filled<Omit<LimitOptions, 'windowBytes' | 'behindMax'>>,
+    Required<Pick<LimitOptions, 'windowBytes' | 'behindMax'>>,
+    Required<Pick<GroupsOptions, 'authorize' | 'groups' | 'quorum' | 'trace' | 'directory'>> {
   readonly keys: KeySource | undefined;
-  readonly insecure: boolean;
-  readonly reload: boolean;
-  readonly rekey: boolean;
-  readonly authorize: GroupsOptions['authorize'];
-  readonly groups: GroupsOptions['groups'];
   /** The node's metadata and groups, encoded: see claims.ts. */
   readonly metadata: string;
   /** 0 if the user has stated no number. */
   readonly voters: number;
-  readonly minimumNodes: number;
   readonly weight: number;
-  readonly minimumWeight: number;
-  readonly quorum: 'majority' | 'verified-deaths' | undefined;
-  readonly logger: Logger;
-  readonly trace: string | ((record: Traced) => void) | undefined;
-  readonly windowBytes: number | undefined;
-  readonly queueLengthMax: number;
-  readonly queueBytesMax: number;
-  readonly messageBytesMax: number;
-  readonly backlogBytesMax: number;
-  readonly behindMax: number | undefined;
-  readonly heartbeat: number;
-  readonly timeout: number;
-  readonly timeoutMax: number;
-  readonly discovery: number;
   readonly discoveryMax: number;
-  readonly rejoin: boolean;
-  readonly directory: string | undefined;
 }
+
+type Filled<Options> = { readonly [Name in keyof Options]-?: NonNullable<Options[Name]> };
+type Flag = 'insecure' | 'reload' | 'rekey' | 'rejoin';
+type Defaulted = Flag | 'domain' | 'name' | 'transport' | 'logger' | 'minimumNodes' | 'minimumWeight';
 
 let systems = 0;
 
@@ -98,11 +81,14 @@ const knownLimits = [
   'messageBytesMax',
   'backlogBytesMax',
   'behindMax',
-] as const satisfies readonly (keyof NonNullable<GroupsOptions['limits']>)[];
+] as const satisfies readonly (keyof LimitOptions)[];
 
-const knownTimes = ['heartbeat', 'timeout', 'timeoutMax', 'discovery'] as const satisfies readonly (keyof NonNullable<
-  GroupsOptions['detector']
->)[];
+const knownTimes = [
+  'heartbeat',
+  'timeout',
+  'timeoutMax',
+  'discovery',
+] as const satisfies readonly (keyof DetectorOptions)[];
 
 /** Checks options. Throws {@link InvalidOption}. */
 export function resolveOptions(options: GroupsOptions): ResolvedOptions {
@@ -113,25 +99,27 @@ export function resolveOptions(options: GroupsOptions): ResolvedOptions {
   const timeout = time('timeout', detector.timeout ?? defaults.timeout, 1);
   const name = nameOption('name', options.name ?? defaultName());
   const voters = options.voters === undefined ? 0 : count('voters', options.voters, 1, votersMax);
+  const quorum = optional('quorum', options.quorum, isQuorum, "'majority' or 'verified-deaths'");
   const resolved: ResolvedOptions = {
     domain: nameOption('domain', options.domain),
     name,
-    transport: transportOption(options.transport),
+    transport:
+      optional('transport', options.transport, isFunction, 'one like udpMulticast() or tcp()') ?? udpMulticast(),
     keys: keySource(options.key, process.env),
     insecure: checkedFlag('insecure', options.insecure ?? false),
     reload: checkedFlag('reload', options.reload ?? false),
     rekey: checkedFlag('rekey', options.rekey ?? false),
-    authorize: authorizeOption(options.authorize),
+    authorize: optional('authorize', options.authorize, isFunction, 'a function'),
     groups: options.groups,
     metadata: withMarks(claimsOption(options.metadata, options.groups), voters, options.directory !== undefined),
     voters,
-    directory: directoryOption(options.directory),
+    directory: optional('directory', options.directory, isPath, "the path of a folder, such as '/srv/shop/data'"),
     minimumNodes: count('minimumNodes', options.minimumNodes ?? defaults.minimumNodes, 1, nodesMax),
     weight: weightOption(options.weights, name),
     minimumWeight: halves('minimumWeight', options.minimumWeight ?? defaults.minimumWeight),
-    quorum: quorumOption(options.quorum) ?? (voters > 0 ? 'majority' : undefined),
+    quorum: quorum ?? (voters > 0 ? 'majority' : undefined),
     logger: literalLogger(loggerOption(options.logger)),
-    trace: traceOption(options.trace),
+    trace: optional('trace', options.trace, isTrace, "a file's name or a function"),
     windowBytes: limits.windowBytes === undefined ? undefined : count('limits.windowBytes', limits.windowBytes, 4096),
     queueLengthMax: count('limits.queueLengthMax', limits.queueLengthMax ?? defaults.queueLengthMax, 1),
     queueBytesMax: count('limits.queueBytesMax', limits.queueBytesMax ?? queueBytesMax, 1),
@@ -192,16 +180,21 @@ export function checkKeys(what: string, value: unknown, keys: readonly string[])
   if (fault !== null) throw new InvalidOption(fault);
 }
 
+/** Returns the value of an option that may be left out. Throws {@link InvalidOption} unless it fits, and is `what`. */
+export function optional<T>(name: string, value: T, fits: (value: unknown) => boolean, what: string): T {
+  if (value === undefined || fits(value)) return value;
+  throw new InvalidOption(`${name} must be ${what}, not ${inspect(value, { depth: 0 })}`);
+}
+
+const isFunction = (value: unknown): boolean => typeof value === 'function';
+const isPath = (value: unknown): boolean => typeof value === 'string' && value.trim() !== '' && !value.includes('\0');
+const isTrace = (value: unknown): boolean => isFunction(value) || (typeof value === 'string' && value !== '');
+const isQuorum = (value: unknown): boolean => value === 'majority' || value === 'verified-deaths';
+
 /** Returns the value of an option. Throws {@link InvalidOption} unless it is true or false. */
 export function checkedFlag(name: string, value: boolean): boolean {
   if (typeof value !== 'boolean') throw new InvalidOption(`${name} must be true or false, not ${inspect(value)}`);
   return value;
-}
-
-function transportOption(value: GroupsOptions['transport']): TransportFactory {
-  if (value === undefined) return udpMulticast();
-  if (typeof value === 'function') return value;
-  throw new InvalidOption(`transport must be one like udpMulticast() or tcp(), not ${inspect(value, { depth: 0 })}`);
 }
 
 const logged = ['log', 'error', 'warn', 'info', 'debug'] as const satisfies readonly (keyof Logger)[];
@@ -213,23 +206,6 @@ function loggerOption(value: GroupsOptions['logger']): Logger {
   throw new InvalidOption(
     `logger must be a winston logger, and ${inspect(value, { depth: 0 })} has no ${lacks.join(', ')}; leave it out to log to the console`,
   );
-}
-
-function directoryOption(value: unknown): string | undefined {
-  if (value === undefined || (typeof value === 'string' && value.trim() !== '' && !value.includes('\0'))) return value;
-  throw new InvalidOption(
-    `directory must be the path of a folder, such as '/srv/shop/data', not ${inspect(value, { depth: 0 })}`,
-  );
-}
-
-function traceOption(value: GroupsOptions['trace']): GroupsOptions['trace'] {
-  if (value === undefined || typeof value === 'function' || (typeof value === 'string' && value !== '')) return value;
-  throw new InvalidOption(`trace must be a file's name or a function, not ${inspect(value, { depth: 0 })}`);
-}
-
-function authorizeOption(value: GroupsOptions['authorize']): GroupsOptions['authorize'] {
-  if (value === undefined || typeof value === 'function') return value;
-  throw new InvalidOption(`authorize must be a function, not ${inspect(value, { depth: 0 })}`);
 }
 
 function nameOption(option: string, value: unknown): string {
@@ -266,12 +242,8 @@ function halves(option: string, value: unknown): number {
   return value;
 }
 
-function quorumOption(value: unknown): 'majority' | 'verified-deaths' | undefined {
-  if (value === undefined || value === 'majority' || value === 'verified-deaths') return value;
-  throw new InvalidOption(`quorum must be 'majority' or 'verified-deaths', not ${inspect(value)}`);
-}
-
-function count(option: string, value: unknown, least: number, most = Number.MAX_SAFE_INTEGER): number {
+/** Returns the value of an option. Throws {@link InvalidOption} unless it is a whole number in this range. */
+export function count(option: string, value: unknown, least: number, most = Number.MAX_SAFE_INTEGER): number {
   if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < least || value > most) {
     const range = most < Number.MAX_SAFE_INTEGER ? `from ${least} to ${most}` : `of at least ${least}`;
     throw new InvalidOption(`${option} must be a whole number ${range}, not ${inspect(value, { depth: 0 })}`);

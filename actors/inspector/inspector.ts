@@ -3,9 +3,8 @@
  * after `groups`.
  */
 import type { Plugin } from 'nact';
-import { inspect } from 'node:util';
+import { checkedFlag, checkKeys, count, optional } from '../host/options.js';
 import { messageOf } from '../../transport/errors.js';
-import { optionsFault } from '../../transport/options.js';
 import { InvalidOption } from '../types/errors.js';
 import { hosts } from '../host/registry.js';
 import type { Host } from '../host/host.js';
@@ -14,7 +13,6 @@ import { RequestFailed } from '../operating/requests.js';
 import { chooseToken, type Data } from './asking.js';
 import { answerPage } from './data.js';
 import type { Listening, ServerOptions } from './server.js';
-import type { Viewer } from './streams.js';
 import { type Vantage, vantageOf } from './vantage.js';
 import { Watching } from './watching.js';
 
@@ -130,13 +128,7 @@ export function openInspector(options: InspectorOptions, advice = inProgram): Op
     listening?.close();
   };
   const watching = new Watching(close);
-  const open = ({ node, group, send }: Viewer): (() => void) =>
-    watching.open({
-      ...{ node, group },
-      snapshot: (snapshot) => send('snapshot', snapshot),
-      rates: ({ rates }) => send('rates', rates),
-      records: (records) => send('records', records),
-    });
+  const open = watching.open.bind(watching);
   const data = dataOf(watching, options, advice);
   const started = import('./server.js').then(({ listenAt }) => listenAt(where, { files: new Map(), open, data }));
   const url = started.then((server) => {
@@ -156,8 +148,7 @@ export function openInspector(options: InspectorOptions, advice = inProgram): Op
 }
 
 function dataOf(watching: Watching, { token, allowChanges = false }: InspectorOptions, advice: Advice): Data {
-  if (typeof allowChanges !== 'boolean')
-    throw new InvalidOption(`allowChanges must be true or false, not ${inspect(allowChanges, { depth: 0 })}`);
+  checkedFlag('allowChanges', allowChanges);
   const whyReadOnly = allowChanges ? null : `This inspector only reads. ${advice.forChanges}`;
   return {
     token: chooseToken(token, process.env),
@@ -181,17 +172,12 @@ function hostOfSystem(system: NactSystem): Host {
 }
 
 function checked(options: InspectorOptions): ServerOptions {
-  const fault = optionsFault('inspector()', options, known);
-  if (fault !== null) throw new InvalidOption(fault);
+  checkKeys('inspector()', options, known);
   const { port = 0, host = '127.0.0.1', names = [] } = options;
-  if (!Number.isSafeInteger(port) || port < 0 || port > 65_535) {
-    throw new InvalidOption(`port must be a whole number from 0 to 65535, not ${inspect(port, { depth: 0 })}`);
-  }
-  if (typeof host !== 'string' || host === '') {
-    throw new InvalidOption(`host must be an address to listen on, not ${inspect(host, { depth: 0 })}`);
-  }
-  if (!Array.isArray(names) || !names.every((name) => typeof name === 'string')) {
-    throw new InvalidOption(`names must be a list of host names, not ${inspect(names, { depth: 1 })}`);
-  }
-  return { port, host, names };
+  const isNames = (list: unknown): boolean => Array.isArray(list) && list.every((name) => typeof name === 'string');
+  return {
+    port: count('port', port, 0, 65_535),
+    host: optional('host', host, (text) => typeof text === 'string' && text !== '', 'an address to listen on'),
+    names: optional('names', names, isNames, 'a list of host names'),
+  };
 }

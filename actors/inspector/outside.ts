@@ -17,8 +17,6 @@ import type { Told, Vantage } from './vantage.js';
 /** A domain that is observed from outside. */
 export interface OutsideMonitor extends Pick<ObserverRunner, 'operator' | 'opened' | 'close'> {
   readonly vantage: Vantage;
-  /** True if any node was heard, even if it does not answer. */
-  readonly isHeard: () => boolean;
 }
 
 /** Starts to observe a domain. Uses only the options for its address and its protection. Throws {@link InvalidOption}. */
@@ -68,7 +66,7 @@ export function lookFromOutside(given: GroupsOptions): OutsideMonitor {
       return () => (told = undefined);
     },
   };
-  return { vantage, operator, opened, isHeard: () => observer.nodes.size > 0, close };
+  return { vantage, operator, opened, close };
 }
 
 /** Null if any node says that the domain has a quorum. */

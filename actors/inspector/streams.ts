@@ -4,20 +4,12 @@
  */
 import type { Writable } from 'node:stream';
 import type { Data } from './asking.js';
-
-/** An open page. */
-export interface Viewer {
-  /** The node and the group that the page shows, if it names them. */
-  readonly node: string | null;
-  readonly group: string | null;
-  /** Sends an event. Returns false, and sends nothing, if the page is too slow. */
-  readonly send: (event: string, data: unknown) => boolean;
-}
+import type { Spectator } from './watching.js';
 
 /** The contents of the server. */
 export interface ServerContents {
   /** Called when a page opens; the result is called when it closes. */
-  readonly open: (viewer: Viewer) => () => void;
+  readonly open: (page: Spectator) => () => void;
   /** Trace files as text, by name. */
   readonly files: ReadonlyMap<string, () => string>;
   /** Maps, queues and locks, if it shows a domain. */
@@ -45,18 +37,21 @@ export function openStream(
   streams.add(stream);
   let takenAt = performance.now();
   stream.on('drain', () => (takenAt = performance.now()));
+  const send = (event: string, data: unknown): boolean => {
+    if (stream.writableLength > waitingBytesMax) {
+      if (performance.now() - takenAt > stuckMillisMax) stream.destroy();
+      return false;
+    }
+    if (!stream.writableNeedDrain) takenAt = performance.now();
+    stream.write(spell(event, data));
+    return true;
+  };
   const closed = shown.open({
     node: searchParams.get('node'),
     group: searchParams.get('group'),
-    send(event, data) {
-      if (stream.writableLength > waitingBytesMax) {
-        if (performance.now() - takenAt > stuckMillisMax) stream.destroy();
-        return false;
-      }
-      if (!stream.writableNeedDrain) takenAt = performance.now();
-      stream.write(spell(event, data));
-      return true;
-    },
+    snapshot: (snapshot) => send('snapshot', snapshot),
+    rates: ({ rates }) => send('rates', rates),
+    records: (records) => send('records', records),
   });
   stream.on('close', () => {
     streams.delete(stream);

@@ -7,8 +7,7 @@
  */
 import type { MeterProvider, TracerProvider } from '@opentelemetry/api';
 import type { Ref } from 'nact';
-import { optionsFault } from '../../transport/options.js';
-import { InvalidOption } from '../types/errors.js';
+import { checkKeys } from '../host/options.js';
 import { hostOf } from '../host/registry.js';
 import { offerMetrics } from './open-telemetry.js';
 import { traceMessages } from './tracing.js';
@@ -51,7 +50,7 @@ const known = [
  * Call this once for each system, after the program has set up its SDK. The reports end with the node, or when the
  * result is called.
  *
- * Throws {@link InvalidOption}, and `NotInDomain` if the system was not started with `groups`.
+ * Throws `InvalidOption`, and `NotInDomain` if the system was not started with `groups`.
  *
  * @example
  * ```ts
@@ -60,8 +59,7 @@ const known = [
  * ```
  */
 export function instrument(system: Ref<never>, options: TelemetryOptions = {}): () => void {
-  const fault = optionsFault('instrument()', options, known);
-  if (fault !== null) throw new InvalidOption(fault);
+  checkKeys('instrument()', options, known);
   const host = hostOf(system);
   const ends: (() => void)[] = [];
   if (options.metrics ?? true) ends.push(offerMetrics(host, options.meterProvider, options.attributes ?? {}));

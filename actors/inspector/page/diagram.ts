@@ -17,6 +17,7 @@ import {
   processesIn,
 } from './layout.js';
 import { paintApart, paintJunction } from './component-shapes.js';
+import { cutTo } from './spelling.js';
 
 /** Number of colours for senders. */
 const coloursMax = 8;
@@ -225,10 +226,6 @@ function paintLane(lane: Lane, canvas: Canvas): SVGElement[] {
   return [...drawn, svg('path', { class: 'end', d }, svg('title', {}, `${name} ${end.how}`))];
 }
 
-function shorten(text: string, most: number): string {
-  return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
-}
-
 function paintMulticast(
   { multicast, index, from, to }: Arrows,
   canvas: Canvas,
@@ -288,7 +285,7 @@ function paintBars({ bars }: Diagram, canvas: Canvas): SVGElement[] {
       const drawn: SVGElement[] = [
         svg('path', { class: `bar${isSeen ? '' : ' guessed'}${side}`, d: line(canvas, ends) }, title),
       ];
-      const text = shorten(`view ${view.id}${view.cause === '' ? '' : `  ${view.cause}`}`, canvas.isDown ? 24 : 34);
+      const text = cutTo(`view ${view.id}${view.cause === '' ? '' : `  ${view.cause}`}`, canvas.isDown ? 23 : 33);
       const size = text.length * 6.6 + 12;
       const isLate = !canvas.isDown && first.u + size > canvas.length;
       const from = isLate ? first.u - size : first.u;

@@ -8,6 +8,7 @@ import path from 'node:path';
 import anyTest, { type ExecutionContext } from 'ava';
 import { dispatch, start, type Ref } from 'nact';
 import type { Page } from 'playwright-core';
+import type { Spectator } from '../../../actors/inspector/watching.js';
 import {
   groups,
   inspector,
@@ -24,7 +25,6 @@ import { hosts } from '../../../actors/host/registry.js';
 import { openInspector } from '../../../actors/inspector/inspector.js';
 import { lookFromOutside } from '../../../actors/inspector/outside.js';
 import { listenAt } from '../../../actors/inspector/server.js';
-import type { Viewer } from '../../../actors/inspector/streams.js';
 import { run, shows } from '../../harness/examples.js';
 import { patient, rememberingLogger, viewOf } from '../../harness/systems.js';
 import { goodTrace } from '../../lib/trace/good.js';
@@ -283,8 +283,8 @@ test('the page gets events behind a proxy that lets no WebSocket through', async
 });
 
 test('texts of any length pass through a WebSocket unchanged', async (t) => {
-  const viewers: Viewer[] = [];
-  const open = (viewer: Viewer) => (viewers.push(viewer), () => undefined);
+  const viewers: Spectator[] = [];
+  const open = (viewer: Spectator) => (viewers.push(viewer), () => undefined);
   const options = { port: 0, host: '127.0.0.1', names: [] };
   // with a file, even an empty one, the page itself does not open a stream
   const { url, close } = await listenAt(options, { files: new Map([['a', () => '']]), open });
@@ -296,7 +296,7 @@ test('texts of any length pass through a WebSocket unchanged', async (t) => {
   })()`);
   await eventually(() => viewers.length === 1, 'it listens');
   const texts = [0, 100, 120, 125, 126, 65_500, 65_536, 200_000].map((length) => '€'.repeat(length / 3));
-  for (const text of texts) t.true(viewers[0]?.send('rates', text));
+  for (const text of texts) t.true(viewers[0]?.rates({ rates: text } as never));
   await until(page, `told.length === ${texts.length}`);
   t.deepEqual(
     await page.evaluate('told'),

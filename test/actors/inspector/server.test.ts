@@ -4,18 +4,19 @@ import { connect } from 'node:net';
 import { request } from 'node:http';
 import test, { type ExecutionContext } from 'ava';
 import { start } from 'nact';
+import type { Spectator } from '../../../actors/inspector/watching.js';
 import { groups, inspector, InvalidOption, leaveDomain, memory, memoryHub } from '../../../actors/index.js';
 import { hosts } from '../../../actors/host/registry.js';
 import { outside } from '../../../actors/host/nact-internals.js';
 import { isOwnName, listenAt } from '../../../actors/inspector/server.js';
-import { type Viewer, viewersMax } from '../../../actors/inspector/streams.js';
+import { viewersMax } from '../../../actors/inspector/streams.js';
 import { rememberingLogger } from '../../harness/systems.js';
 import { eventually } from '../../harness/waiting.js';
 
 async function server(t: ExecutionContext) {
-  const viewers: Viewer[] = [];
+  const viewers: Spectator[] = [];
   let closed = 0;
-  const open = (viewer: Viewer) => {
+  const open = (viewer: Spectator) => {
     viewers.push(viewer);
     return () => (closed += 1);
   };
@@ -168,7 +169,7 @@ test('there is a limit on open pages, and on the data that waits for a page that
   for (const viewer of viewers.slice(0, 2)) {
     t.is(viewer.group, 'g');
     let taken = 0;
-    for (let i = 0; i < 1000; i++) if (viewer.send('snapshot', text)) taken += 1;
+    for (let i = 0; i < 1000; i++) if (viewer.snapshot(text as never)) taken += 1;
     t.true(taken >= 1 && taken < 200, `${taken}`);
   }
   for (const socket of sockets) socket.destroy();
