@@ -5,7 +5,6 @@ import { jsonOf } from '../operating/json.js';
 import type { ShardRow } from '../operating/requests.js';
 import { decodeShown } from '../operating/values.js';
 import { checkedKey, shardOf } from '../sharding/keys.js';
-import type { KeysFlags } from './map-commands.js';
 import { type CommandContext, toolOfGroup } from './operating.js';
 import { print } from './output.js';
 import { placementOf } from './shard-commands.js';
@@ -34,13 +33,14 @@ function groupOf(name: string, shards: readonly ShardRow[], number: number): str
 }
 
 /** Prints the keys, shard by shard. Shards without a holder come last, so that they hide no others. */
-export async function listActors(context: CommandContext, name: string, flags: KeysFlags): Promise<void> {
+export async function listActors(context: CommandContext, name: string): Promise<void> {
   const shards = await shardsOf(context, name);
-  let { limit = Infinity } = flags;
+  const { prefix = '' } = context.flags;
+  let { limit = Infinity } = context.flags;
   for (const { shard } of shards.toSorted((one, other) => other.holders.length - one.holders.length)) {
     for (let page = { keys: [] as readonly string[], hasMore: true }; page.hasMore;) {
       const after = page.keys.at(-1) ?? null;
-      page = await context.ask(groupOf(name, shards, shard), 'actor.keys', { after, prefix: flags.prefix ?? '' });
+      page = await context.ask(groupOf(name, shards, shard), 'actor.keys', { after, prefix });
       for (const key of page.keys) {
         if (limit-- === 0) return void process.stderr.write('more keys follow: raise --limit\n');
         await context.say(key, { key });

@@ -17,7 +17,6 @@ import type { runForce } from './force.js';
 import { addKeyCommands } from './keys.js';
 import type { runMember } from './member.js';
 import { addMemberFlags, addNatsFlags, addNodeFlags, directoryPath } from './node-flags.js';
-import { addOperatorCommands } from './operator-commands.js';
 import { errorText } from './output.js';
 import type { runWatch } from './watch.js';
 
@@ -29,7 +28,7 @@ function version(): string {
   return (JSON.parse(text) as { version: string }).version;
 }
 
-function program(): Command {
+async function program(): Promise<Command> {
   const cli = new Command('nact-groups')
     .description('Virtually synchronous process groups for nact.')
     .version(version())
@@ -38,7 +37,8 @@ function program(): Command {
   addMember(cli);
   addWatch(cli);
   addForce(cli);
-  addOperatorCommands(cli);
+  const isKnown = cli.commands.some((command) => command.name() === process.argv[2]);
+  if (!isKnown) (await import('./operator-commands.js')).addOperatorCommands(cli);
   const bench = addBench(cli);
   addKeyCommands(cli);
   addCheck(cli);
@@ -249,7 +249,7 @@ function endWithReader(error: NodeJS.ErrnoException): void {
 for (const stream of [process.stdout, process.stderr]) stream.on('error', endWithReader);
 
 try {
-  await program().parseAsync();
+  await (await program()).parseAsync();
 } catch (error) {
   if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : misunderstood;
   else {

@@ -112,8 +112,8 @@ export async function listGroups(context: CommandContext): Promise<void> {
  * Deletes a group with its files, after a confirmation. Sharded actors take their shards along. `NAME+*` stands for all
  * groups with the names of such shards, as those that an interrupted deletion has left.
  */
-export async function deleteGroup(context: CommandContext, group: string, yes = false): Promise<void> {
-  const { domain } = context.flags;
+export async function deleteGroup(context: CommandContext, group: string): Promise<void> {
+  const { domain, yes } = context.flags;
   const all = await groupsOf(context);
   const named = all.find((each) => each.group === group);
   const ownerOf = ownersOf(context, all);

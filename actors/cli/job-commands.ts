@@ -11,15 +11,8 @@ const batchMax = 1000;
 /** A list shows so many characters of a value. */
 const charsMax = 200;
 
-/** Options of `jobs list`. */
-export interface ListFlags {
-  readonly state?: JobStage;
-  readonly limit: number;
-  readonly offset: number;
-}
-
 /** Which jobs a command is for: those with these ids, or all in a state. */
-export type JobFilter = readonly string[] | JobStage;
+type JobFilter = readonly string[] | JobStage;
 
 async function* jobsIn({ ask }: CommandContext, group: string, state: JobStage, offset: number, limit: number) {
   for (let count = 0; count < limit;) {
@@ -67,11 +60,8 @@ function timeText(time: number): string {
 }
 
 /** Prints jobs with their reasons and stacks. */
-export async function listJobs(
-  context: CommandContext,
-  queue: string,
-  { state, limit, offset }: ListFlags,
-): Promise<void> {
+export async function listJobs(context: CommandContext, queue: string): Promise<void> {
+  const { state, limit = Infinity, offset = 0 } = context.flags;
   const group = openGroup(context, 'jobs', queue);
   const { counts, isPaused } = await context.ask(group, 'jobs.describe', null);
   const figures = jobStates.map((each) => `${counts[each]} ${each}`).join(', ');
@@ -103,8 +93,8 @@ export async function changeJobs(
   queue: string,
   step: keyof typeof steps,
   chosen: JobFilter,
-  force = false,
 ): Promise<void> {
+  const { force = false } = context.flags;
   const group = openGroup(context, 'jobs', queue);
   const all = new Set(typeof chosen === 'string' ? [] : chosen);
   if (typeof chosen === 'string') for await (const { id } of jobsIn(context, group, chosen, 0, Infinity)) all.add(id);

@@ -26,8 +26,8 @@ export async function listLocks(context: CommandContext): Promise<void> {
 }
 
 /** Takes a lock or a leadership from its holders. Throws if it has none. */
-export async function releaseLock(context: CommandContext, name: string, isLeader = false): Promise<void> {
-  const title = `${isLeader ? 'leader' : 'lock'} '${name}'`;
+export async function releaseLock(context: CommandContext, name: string): Promise<void> {
+  const title = `${context.flags.leader ? 'leader' : 'lock'} '${name}'`;
   const holders = context.config.groups.has(group) ? await context.ask(group, 'locks.release', { title }) : [];
   if (holders.length === 0) throw new Error(`nobody holds ${title}: nact-groups lock list shows what is held`);
   await context.say(`Took ${title} from ${holders.join(', ')}.`, { event: 'released', title, holders });

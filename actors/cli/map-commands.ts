@@ -10,19 +10,12 @@ import { type CommandContext, openGroup } from './operating.js';
 import { counted, print } from './output.js';
 import { printable } from './terminal.js';
 
-/** Options of `map keys`. */
-export interface KeysFlags {
-  readonly prefix?: string;
-  readonly after?: string;
-  readonly limit?: number;
-}
-
 /** Prints keys in their order. */
-export async function listKeys(context: CommandContext, map: string, flags: KeysFlags): Promise<void> {
+export async function listKeys(context: CommandContext, map: string): Promise<void> {
   const group = openGroup(context, 'map', map);
-  const { prefix = '' } = flags;
+  const { prefix = '' } = context.flags;
   const lineOf = (key: string): string => `${context.flags.json ? jsonOf({ key }) : printable(key)}\n`;
-  let { after = null, limit = Infinity } = flags;
+  let { after = null, limit = Infinity } = context.flags;
   for (;;) {
     const { keys, hasMore } = await context.ask(group, 'map.keys', { prefix, after, limit });
     await print(keys.map(lineOf).join(''));
@@ -65,15 +58,9 @@ function textIn(bytes: Buffer, isText: boolean): string {
   }
 }
 
-/** Sets a key. `ttl` is in milliseconds. */
-export async function setKey(
-  context: CommandContext,
-  map: string,
-  key: string,
-  value: Uint8Array,
-  ttl?: number,
-): Promise<void> {
-  await context.ask(openGroup(context, 'map', map), 'map.set', { key, value, ttl: ttl ?? null });
+/** Sets a key. */
+export async function setKey(context: CommandContext, map: string, key: string, value: Uint8Array): Promise<void> {
+  await context.ask(openGroup(context, 'map', map), 'map.set', { key, value, ttl: context.flags.ttl ?? null });
   await context.say(`Set '${key}' in map '${map}'.`, { event: 'set', map, key });
 }
 
@@ -90,9 +77,9 @@ export async function deleteKeys(context: CommandContext, map: string, keys: rea
 }
 
 /** Deletes all entries, after a confirmation. */
-export async function clearMap(context: CommandContext, map: string, yes = false): Promise<void> {
+export async function clearMap(context: CommandContext, map: string): Promise<void> {
   const group = openGroup(context, 'map', map);
-  if (!yes) {
+  if (!context.flags.yes) {
     const { entries } = await context.ask(group, 'map.describe', null);
     const prompt = `To delete ${counted(entries, 'entry', 'entries')}, type the name of the map`;
     await confirm(prompt, printable(map), `map '${map}' is not cleared`);

@@ -16,8 +16,9 @@ const batchMax = { rows: 5000, bytes: 1024 * 1024 };
 const entries = (count: number): string => counted(count, 'entry', 'entries');
 
 /** Writes the entries as of one moment to a file, or to the standard output. */
-export async function exportMap(context: CommandContext, map: string, file = '-', prefix = ''): Promise<void> {
+export async function exportMap(context: CommandContext, map: string, file = '-'): Promise<void> {
   const group = openGroup(context, 'map', map);
+  const { prefix = '' } = context.flags;
   let count = 0;
   const writeAll = async (write: (text: string) => Promise<void>): Promise<void> => {
     let cursor: string | null = null;
@@ -60,7 +61,7 @@ async function writeWhole(
 }
 
 /** Checks a whole file, and then writes its entries. */
-export async function importMap(context: CommandContext, map: string, file: string, isDry = false): Promise<void> {
+export async function importMap(context: CommandContext, map: string, file: string): Promise<void> {
   const group = openGroup(context, 'map', map);
   const limits = await context.ask(group, 'map.describe', null);
   // only a map with shards does not know its bytes
@@ -74,7 +75,7 @@ export async function importMap(context: CommandContext, map: string, file: stri
         `${errorText(error instanceof LineFault ? error : Object.assign(error as Error, { path: file }))}; nothing was imported`,
       );
     });
-    if (isDry)
+    if (context.flags.dryRun)
       return await context.say(`The file is in order, and has ${entries(count)}.`, {
         event: 'checked',
         map,

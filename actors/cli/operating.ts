@@ -5,15 +5,29 @@ import { digestOf } from '../digest-of.js';
 import { openObserverRunner } from '../inspector/observer-runner.js';
 import { jsonOf } from '../operating/json.js';
 import type { Operator } from '../operating/operator.js';
-import { type Action, RequestFailed, type AdminActions } from '../operating/requests.js';
+import { type Action, type AdminActions, type JobStage, RequestFailed } from '../operating/requests.js';
 import { type NodeFlags, outsideOptions } from './node-flags.js';
 import { print } from './output.js';
 import { columns, printable } from './terminal.js';
 
-/** The options of each such command. */
+/** The options of such commands. Each has only some of those after `wait`. */
 export interface OperatorFlags extends NodeFlags {
   /** In seconds. */
   readonly wait: number;
+  readonly prefix?: string;
+  readonly after?: string;
+  readonly limit?: number;
+  readonly offset?: number;
+  /** In milliseconds. */
+  readonly ttl?: number;
+  readonly yes?: boolean;
+  readonly dryRun?: boolean;
+  readonly state?: JobStage;
+  readonly all?: boolean;
+  readonly without?: string[];
+  readonly force?: boolean;
+  readonly leader?: boolean;
+  readonly keep?: string;
 }
 
 /** A command's connection to its domain. */

@@ -1,47 +1,29 @@
-/**
- * The arguments and the help of the commands with which an operator reads and changes data. They import their code
- * lazily.
- */
+/** The arguments and the help of the commands with which an operator reads and changes data. */
 import { type Command, Option } from 'commander';
-import { type JobStage, jobStates, RequestFailed } from '../operating/requests.js';
+import { jobStates, RequestFailed } from '../operating/requests.js';
+import { listActors, sendToActor, showActor } from './actor-commands.js';
 import { metadataOption, wholeNumber } from './arguments.js';
-import type { JobFilter, ListFlags } from './job-commands.js';
-import type { KeysFlags } from './map-commands.js';
+import { listDomains } from './domains.js';
+import { changeFailed, listFailed } from './failed-commands.js';
+import { deleteGroup, listGroups, listTools, runAction } from './group-commands.js';
+import { changeJobs, getJob, listJobs, pauseQueue } from './job-commands.js';
+import { listLocks, releaseLock } from './lock-commands.js';
+import { clearMap, deleteKeys, getKey, listKeys, setKey, valueToSet } from './map-commands.js';
+import { exportMap, importMap } from './map-files.js';
 import { addNodeFlags } from './node-flags.js';
-import type { CommandContext, OperatorFlags } from './operating.js';
+import { type CommandContext, type OperatorFlags, withContext } from './operating.js';
 import { errorText } from './output.js';
+import { repair } from './repair-command.js';
+import { giveUp, listSharded, listShards } from './shard-commands.js';
 import { printable } from './terminal.js';
-
-/** The options that only some of the commands have. */
-interface Flags extends OperatorFlags, KeysFlags {
-  readonly text?: boolean;
-  readonly ttl?: number;
-  readonly yes?: boolean;
-  readonly dryRun?: boolean;
-  readonly state?: JobStage;
-  readonly all?: boolean;
-  readonly without?: string[];
-  readonly force?: boolean;
-  readonly leader?: boolean;
-  readonly keep?: string;
-}
+import { showVersions, switchVersions } from './version-commands.js';
 
 /** Does a command's work. `args` are its arguments, of which commander has checked the number. */
-type CommandWork = (context: CommandContext, args: [string, string, string?], flags: Flags) => Promise<void>;
-/** Checks a command's arguments before the domain is looked for, and gives its work. */
-type Prepare = (command: Command, flags: Flags) => CommandWork | Promise<CommandWork>;
+type CommandWork = (context: CommandContext, ...args: never[]) => Promise<void>;
 
 const count = (least: number) => wholeNumber(least, Number.MAX_SAFE_INTEGER);
-const maps = () => import('./map-commands.js');
-const mapFiles = () => import('./map-files.js');
-const jobs = () => import('./job-commands.js');
-const failed = () => import('./failed-commands.js');
-const versions = () => import('./version-commands.js');
+/** These load much code that no other command needs. */
 const backups = () => import('./backup-commands.js');
-const locks = () => import('./lock-commands.js');
-const groups = () => import('./group-commands.js');
-const actors = () => import('./actor-commands.js');
-const shards = () => import('./shard-commands.js');
 
 const commonHelp = `
 The command is not a node of the domain: it asks one. It needs the domain's key and the consent of authorize, and the node
@@ -71,9 +53,9 @@ export function addOperatorCommands(cli: Command): void {
     .description('list the domains that have nodes on this machine')
     .option('--json', 'print one JSON object a line')
     .addHelpText('after', '\nIt finds the nodes that share its temporary directory.')
-    .action(async (flags: Pick<Flags, 'json'>) => (await import('./domains.js')).listDomains(flags));
+    .action(listDomains);
   const tools = cli.command('tools').description("list a domain's maps, queues and other tools, and what they hold");
-  act(tools, async (context) => (await groups()).listTools(context));
+  act(tools, listTools);
   addMap(cli.command('map').description('read, change, export and import the entries of a shared map'));
   addJobs(cli.command('jobs').description('list, retry and remove the jobs of a queue, or pause it'));
   addFailed(cli.command('failed').description('list, retry and remove the messages that BacklogFull has stopped'));
@@ -84,7 +66,7 @@ export function addOperatorCommands(cli: Command): void {
       .description('make replicas equal again, and set the losing states aside')
       .argument('<name>', 'name of the group or of the sharded actors')
       .option('--keep <NODE>', 'keep the states of this node (default: those of most replicas, or else of the oldest)'),
-    async (context, [name], { keep }) => (await import('./repair-command.js')).repair(context, name, keep),
+    repair,
   );
   addBackups(cli);
   addLock(cli.command('lock').description('list locks and leaders, or release one'));
@@ -93,11 +75,8 @@ export function addOperatorCommands(cli: Command): void {
   addShards(cli.command('shards').description('list the shards of sharded actors, or give up a lost one'));
 }
 
-function act(command: Command, work: CommandWork): void {
-  prepared(command, () => work);
-}
-
-function prepared(command: Command, prepare: Prepare): void {
+/** `argumentsOf` may check the arguments before the domain is looked for, and give others. */
+function act(command: Command, work: CommandWork, argumentsOf = (_: Command): unknown => command.processedArgs): void {
   command
     .option('--domain <NAME>', 'domain to ask (required)')
     .option('--json', 'print one JSON object a line')
@@ -106,11 +85,9 @@ function prepared(command: Command, prepare: Prepare): void {
   addNodeFlags(command, "name of this command for authorize and the nodes' logs (default: user and host name)")
     .addHelpText('after', commonHelp)
     .action(async () => {
-      const flags = command.opts<Flags>();
-      const work = await prepare(command, flags);
+      const args = (await argumentsOf(command)) as never[];
       try {
-        const { withContext } = await import('./operating.js');
-        await withContext(flags, (context) => work(context, command.args as Parameters<CommandWork>[1], flags));
+        await withContext(command.opts(), (context) => work(context, ...args));
       } catch (error) {
         process.stderr.write(`error: ${printable(errorText(error))}\n`);
         process.exitCode = error instanceof RequestFailed && error.code === 'uncertain' ? 3 : 1;
@@ -118,10 +95,11 @@ function prepared(command: Command, prepare: Prepare): void {
     });
 }
 
-/** Encodes a command's third argument, or its standard input. */
-async function valueOf(command: Command, { text = false }: Flags): Promise<Uint8Array> {
+/** The arguments with the third, or the standard input, as an encoded value. */
+async function withValue(command: Command): Promise<unknown[]> {
   const refuse = (error: unknown) => command.error(`error: the value is refused: ${printable(errorText(error))}`);
-  return (await maps()).valueToSet(command.args[2], text).catch(refuse);
+  const [name, key, value] = command.args;
+  return [name, key, await valueToSet(value, command.opts()['text'] === true).catch(refuse)];
 }
 
 function addBackups(cli: Command): void {
@@ -131,7 +109,7 @@ function addBackups(cli: Command): void {
       .description('take one consistent copy of all durable groups and shards of a running domain')
       .argument('<directory>', 'a new or empty directory')
       .option('--without <NAME...>', 'leave out these groups or sharded actors'),
-    async (context, [to], { without }) => (await backups()).runBackup(context, to, without),
+    async (context, to: string) => (await backups()).runBackup(context, to),
   );
   cli
     .command('restore')
@@ -139,7 +117,7 @@ function addBackups(cli: Command): void {
     .argument('<backup>', 'the directory of the backup')
     .argument('<directory>', "the nodes' directory, new or empty")
     .option('--json', 'print the result as one JSON object')
-    .action(async (from: string, to: string, { json }: Flags) => (await backups()).runRestore(from, to, json));
+    .action(async (from: string, to: string, { json }: OperatorFlags) => (await backups()).runRestore(from, to, json));
 }
 
 function addMap(parent: Command): void {
@@ -150,44 +128,34 @@ function addMap(parent: Command): void {
       .option('--prefix <TEXT>', 'only keys that begin with this')
       .option('--after <KEY>', 'begin behind this key')
       .option('--limit <N>', 'at most so many keys (default: all)', count(1)),
-    async (context, [map], flags) => (await maps()).listKeys(context, map, flags),
+    listKeys,
   );
+  act(command('get', 'print the value of a key as JSON').argument('<key>').addHelpText('after', valueHelp), getKey);
   act(
-    command('get', 'print the value of a key as JSON').argument('<key>').addHelpText('after', valueHelp),
-    async (context, [map, key]) => (await maps()).getKey(context, map, key),
-  );
-  prepared(
     command('set', 'set a key')
       .argument('<key>')
       .argument('[value]', 'the value as JSON (default: the standard input)')
       .option('--text', 'take the value as a string, as it is')
       .option('--ttl <MS>', 'the entry ends after so many milliseconds (default: never)', count(1))
       .addHelpText('after', valueHelp),
-    async (set, flags) => {
-      const value = await valueOf(set, flags);
-      return async (context, [map, key]) => (await maps()).setKey(context, map, key, value, flags.ttl);
-    },
+    setKey,
+    withValue,
   );
-  act(command('delete', 'delete keys').argument('<key...>'), async (context, [map, ...keys]) =>
-    (await maps()).deleteKeys(context, map, keys as string[]),
-  );
-  act(
-    command('clear', 'delete all entries; asks first').option('--yes', 'do not ask'),
-    async (context, [map], { yes }) => (await maps()).clearMap(context, map, yes),
-  );
+  act(command('delete', 'delete keys').argument('<key...>'), deleteKeys);
+  act(command('clear', 'delete all entries; asks first').option('--yes', 'do not ask'), clearMap);
   act(
     command('export', 'write all entries as of one moment, as JSON Lines')
       .argument('[file]', 'where to write them (default: the standard output)')
       .option('--prefix <TEXT>', 'only keys that begin with this')
       .addHelpText('after', fileHelp),
-    async (context, [map, file], { prefix }) => (await mapFiles()).exportMap(context, map, file, prefix),
+    exportMap,
   );
   act(
     command('import', 'check a file of JSON Lines, and then set its entries')
       .argument('<file>', 'the file, or - for the standard input')
       .option('--dry-run', 'only check the file')
       .addHelpText('after', fileHelp),
-    async (context, [map, file], { dryRun }) => (await mapFiles()).importMap(context, map, file, dryRun),
+    importMap,
   );
 }
 
@@ -196,45 +164,38 @@ function addJobs(parent: Command): void {
     parent.command(name).description(description).argument('<queue>', 'name of the queue');
   const state = (description: string): Option => new Option('--state <STATE>', description).choices(jobStates);
   const change = (step: 'retry' | 'remove' | 'cancel', made: Command, instead: string): void =>
-    prepared(made.argument('[id...]', 'ids of jobs'), (_, flags) => {
-      const [ids, all] = [made.args.slice(1), flags.all ? 'failed' : flags.state];
+    act(made.argument('[id...]', 'ids of jobs'), changeJobs, ({ args: [queue, ...ids] }) => {
+      const flags = made.opts<OperatorFlags>();
+      const all = flags.all ? 'failed' : flags.state;
       if (ids.length > 0 === (all !== undefined)) made.error(`error: give either ids of jobs or ${instead}`);
-      const chosen: JobFilter = all ?? ids;
-      return async (context, [queue]) => (await jobs()).changeJobs(context, queue, step, chosen, flags.force);
+      return [queue, step, all ?? ids];
     });
   act(
     command('list', 'list jobs, with the reasons and stacks of their failures')
       .addOption(state('only jobs in this state (default: all that are not done)'))
       .option('--limit <N>', 'at most so many jobs of each state', count(1), 100)
       .option('--offset <N>', 'leave out the first so many', count(0), 0),
-    async (context, [queue], flags) => (await jobs()).listJobs(context, queue, flags as Flags & ListFlags),
+    listJobs,
   );
-  act(command('get', 'print one job with all its data').argument('<id>'), async (context, [queue, id]) =>
-    (await jobs()).getJob(context, queue, id),
-  );
+  act(command('get', 'print one job with all its data').argument('<id>'), getJob);
   change('retry', command('retry', 'give failed jobs their attempts anew').option('--all', 'all failed jobs'), '--all');
   const remove = command('remove', 'remove jobs').option('--force', 'also jobs that run: their signals abort');
   change('remove', remove.addOption(state('all jobs in this state')), '--state');
   change('cancel', command('cancel', 'let unfinished jobs fail').addOption(state('all jobs in this state')), '--state');
-  act(command('pause', 'let no more jobs begin'), async (context, [queue]) =>
-    (await jobs()).pauseQueue(context, queue, true),
-  );
-  act(command('resume', 'let jobs begin again'), async (context, [queue]) =>
-    (await jobs()).pauseQueue(context, queue, false),
-  );
+  act(command('pause', 'let no more jobs begin'), (context, queue: string) => pauseQueue(context, queue, true));
+  act(command('resume', 'let jobs begin again'), (context, queue: string) => pauseQueue(context, queue, false));
 }
 
 function addFailed(parent: Command): void {
   const command = (name: string, description: string): Command =>
     parent.command(name).description(description).argument('<name>', 'name of the group or of the sharded actors');
-  act(command('list', 'list failed messages'), async (context, [name]) => (await failed()).listFailed(context, name));
+  act(command('list', 'list failed messages'), listFailed);
   const steps = { retry: "give failed messages to the group's function again", remove: 'remove failed messages' };
   for (const step of ['retry', 'remove'] as const) {
     const made = command(step, steps[step]).argument('[id...]', 'ids of messages').option('--all', 'all of them');
-    prepared(made, (_, { all = false }) => {
-      const ids = made.args.slice(1);
-      if (ids.length > 0 === all) made.error('error: give either ids of messages or --all');
-      return async (context, [name]) => (await failed()).changeFailed(context, name, step, ids);
+    act(made, changeFailed, ({ args: [name, ...ids] }) => {
+      if (ids.length > 0 === 'all' in made.opts()) made.error('error: give either ids of messages or --all');
+      return [name, step, ids];
     });
   }
 }
@@ -242,32 +203,24 @@ function addFailed(parent: Command): void {
 function addVersions(parent: Command): void {
   const command = (name: string, description: string): Command =>
     parent.command(name).description(description).argument('<name>', 'name of the group or of the sharded actors');
-  act(command('show', 'show which version runs, and which may go'), async (context, [name]) =>
-    (await versions()).showVersions(context, name),
-  );
-  act(command('switch', 'switch to the newest version, for good'), async (context, [name]) =>
-    (await versions()).switchVersions(context, name),
-  );
+  act(command('show', 'show which version runs, and which may go'), showVersions);
+  act(command('switch', 'switch to the newest version, for good'), switchVersions);
 }
 
 function addLock(parent: Command): void {
-  act(parent.command('list').description('list who holds locks and leads, and who waits'), async (context) =>
-    (await locks()).listLocks(context),
-  );
+  act(parent.command('list').description('list who holds locks and leads, and who waits'), listLocks);
   act(
     parent
       .command('release')
       .description('take a lock from its holders: their signals abort, and the next in line gets it')
       .argument('<name>', 'name of the lock')
       .option('--leader', 'take the lead of this name instead'),
-    async (context, [name], { leader }) => (await locks()).releaseLock(context, name, leader),
+    releaseLock,
   );
 }
 
 function addGroup(parent: Command): void {
-  act(parent.command('list').description('list the groups, also those that are only on disk'), async (context) =>
-    (await groups()).listGroups(context),
-  );
+  act(parent.command('list').description('list the groups, also those that are only on disk'), listGroups);
   act(
     parent
       .command('delete')
@@ -275,7 +228,7 @@ function addGroup(parent: Command): void {
       .argument('<group>', 'name of the group, such as tools.map.carts')
       .option('--yes', 'do not ask')
       .addHelpText('after', deleteHelp),
-    async (context, [group], { yes }) => (await groups()).deleteGroup(context, group, yes),
+    deleteGroup,
   );
   act(
     parent
@@ -284,7 +237,7 @@ function addGroup(parent: Command): void {
       .argument('<group>')
       .argument('<action>')
       .argument('[json]', 'what the action gets; a text that is not JSON is taken as a string'),
-    async (context, [group, action, args]) => (await groups()).runAction(context, group, action, args),
+    runAction,
   );
 }
 
@@ -295,20 +248,15 @@ function addActor(parent: Command): void {
     command('keys', 'list the keys, shard by shard')
       .option('--prefix <TEXT>', 'only keys that begin with this')
       .option('--limit <N>', 'at most so many keys (default: all)', count(1)),
-    async (context, [name], flags) => (await actors()).listActors(context, name, flags),
+    listActors,
   );
-  act(command('get', 'print the state and the timers of a key').argument('<key>'), async (context, [name, key]) =>
-    (await actors()).showActor(context, name, key),
-  );
+  act(command('get', 'print the state and the timers of a key').argument('<key>'), showActor);
   for (const verb of ['send', 'ask'] as const) {
     const made = command(verb, verb === 'ask' ? 'send a message, and print the reply' : 'send a message')
       .argument('<key>')
       .argument('[message]', 'the message as JSON (default: the standard input)')
       .option('--text', 'take the message as a string, as it is');
-    prepared(made.addHelpText('after', valueHelp), async (_, flags) => {
-      const message = await valueOf(made, flags);
-      return async (context, [name, key]) => (await actors()).sendToActor(context, verb, name, key, message);
-    });
+    act(made.addHelpText('after', valueHelp), sendToActor, async () => [verb, ...(await withValue(made))]);
   }
 }
 
@@ -318,8 +266,7 @@ function addShards(parent: Command): void {
       .command('list')
       .description('count the shards of all sharded actors by status, or list where those of one name are')
       .argument('[name]', 'name of the sharded actors'),
-    async (context, [name]: readonly (string | undefined)[]) =>
-      name === undefined ? (await shards()).listSharded(context) : (await shards()).listShards(context, name),
+    (context, name?: string) => (name === undefined ? listSharded(context) : listShards(context, name)),
   );
   act(
     parent
@@ -331,9 +278,6 @@ function addShards(parent: Command): void {
       )
       .option('--yes', 'do not ask')
       .addHelpText('after', giveUpHelp),
-    async (context, [name, shard], { yes }) =>
-      shard === 'all'
-        ? (await shards()).giveUpLost(context, name, yes)
-        : (await shards()).giveUpShard(context, name, Number(shard), yes),
+    giveUp,
   );
 }

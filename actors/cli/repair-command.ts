@@ -4,11 +4,7 @@ import type { CommandContext } from './operating.js';
 import { nameOf } from '../../lib/ids.js';
 
 /** Repairs a group, or all shards of sharded actors, one after the other. */
-export async function repair(
-  { ask, say, config }: CommandContext,
-  name: string,
-  keep: string | undefined,
-): Promise<void> {
+export async function repair({ ask, say, config, flags: { keep } }: CommandContext, name: string): Promise<void> {
   const nodes = config.groups.get(name)?.members.map(({ node }) => nameOf(node)) ?? [];
   if (keep !== undefined && nodes.length > 0 && !nodes.includes(keep))
     throw new Error(`--keep takes one of ${nodes.join(', ')}, not '${keep}'`);

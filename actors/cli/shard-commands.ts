@@ -7,8 +7,6 @@ import { confirm } from './confirming.js';
 import { type CommandContext, printTable } from './operating.js';
 import { printable } from './terminal.js';
 
-const prompt = '\nTo go on, type the name of the actors';
-
 type Row = ShardCounts & Record<'shards' | 'replicas' | 'hosts', number> & { readonly name: string };
 
 /** The names of all sharded actors. It asks one member of each group, since lost shards leave no group that would tell. */
@@ -87,34 +85,27 @@ export async function listShards(context: CommandContext, name: string): Promise
   );
 }
 
-/** Gives up a lost shard, after a confirmation. */
-export async function giveUpShard(context: CommandContext, name: string, shard: number, yes = false): Promise<void> {
-  const found = (await placementOf(context, name)).shards[shard];
-  const what = `shard ${shard} of '${name}'`;
+/** Gives up a lost shard, or all that are lost, after one confirmation. */
+export async function giveUp(context: CommandContext, name: string, which: number | 'all'): Promise<void> {
+  const { shards } = await placementOf(context, name);
+  const [found, what] = [shards.find(({ shard }) => shard === which), `shard ${which} of '${name}'`];
   if (found && found.status !== 'lost')
     throw new Error(`${what} is not lost: it is ${found.holders.length > 0 ? `on ${holdersText(found)}` : 'starting'}`);
-  if (!found) throw new Error(`there is no ${what}: nact-groups shards list ${name} shows its shards`);
-  if (!yes) {
-    const last = found.last.length > 0 ? ` It was ${holdersText(found)}.` : '';
-    const warning = `This gives up ${what} for good: its keys begin anew, also if a node with the shard returns.${last}`;
-    await confirm(printable(warning) + prompt, printable(name), `${what} is not given up`);
-  }
-  await giveUpNow(context, name, shard);
-}
-
-/** Gives up all shards that are lost, after one confirmation. */
-export async function giveUpLost(context: CommandContext, name: string, yes = false): Promise<void> {
-  const lost = (await placementOf(context, name)).shards.filter(({ status }) => status === 'lost');
+  if (!found && which !== 'all')
+    throw new Error(`there is no ${what}: nact-groups shards list ${name} shows its shards`);
+  const lost = found ? [found] : shards.filter(({ status }) => status === 'lost');
   if (lost.length === 0) throw new Error(`no shard of '${name}' is lost`);
-  if (!yes) {
-    const warning = `This gives up all lost shards of '${name}', ${lost.length} now, for good: their keys begin anew.`;
-    await confirm(printable(warning) + prompt, printable(name), `no shard of '${name}' is given up`);
+  if (!context.flags.yes) {
+    const last = found?.last.length ? ` It was ${holdersText(found)}.` : '';
+    const warning = found
+      ? `This gives up ${what} for good: its keys begin anew, also if a node with the shard returns.${last}`
+      : `This gives up all lost shards of '${name}', ${lost.length} now, for good: their keys begin anew.`;
+    const undone = found ? `${what} is not given up` : `no shard of '${name}' is given up`;
+    await confirm(`${printable(warning)}\nTo go on, type the name of the actors`, printable(name), undone);
   }
-  for (const { shard } of lost) await giveUpNow(context, name, shard);
-}
-
-async function giveUpNow(context: CommandContext, name: string, shard: number): Promise<void> {
-  await context.ask(name, 'shards.give-up', { shard });
-  const event = { event: 'given-up', domain: context.flags.domain, name, shard };
-  await context.say(`Gave up shard ${shard} of '${name}'. It works again.`, event);
+  for (const { shard } of lost) {
+    await context.ask(name, 'shards.give-up', { shard });
+    const event = { event: 'given-up', domain: context.flags.domain, name, shard };
+    await context.say(`Gave up shard ${shard} of '${name}'. It works again.`, event);
+  }
 }

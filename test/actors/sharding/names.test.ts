@@ -83,9 +83,8 @@ test('a durable one leaves the name x free, and outlasts the deletion of x', asy
   const remove = async () => {
     const context = { operator, config: await operator.domain(), ask: operator.ask.bind(operator) };
     await deleteGroup(
-      { ...context, flags: { wait: 5 }, say: async () => undefined } as unknown as CommandContext,
+      { ...context, flags: { wait: 5, yes: true }, say: async () => undefined } as unknown as CommandContext,
       'x',
-      true,
     );
   };
   await domain.until(remove());
