@@ -82,7 +82,9 @@ export class MessageReader {
         this.#body = new Uint8Array(length);
         this.#kind = kind;
       } else {
-        take(length * 4 >= chunk.length ? view(chunk, at, length) : copy(chunk, at, length), kind);
+        // a plain Uint8Array: on a Buffer `slice` would mean something else
+        const part = new Uint8Array(chunk.buffer, chunk.byteOffset + at, length);
+        take(length * 4 >= chunk.length ? part : part.slice(), kind);
         at = end;
       }
     }
@@ -107,17 +109,6 @@ function wordAt(bytes: Uint8Array, at: number): number {
   return high * 0x100_0000 + (((bytes[at + 1] ?? 0) << 16) | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0));
 }
 
-/** A plain Uint8Array: on a Buffer `slice` would mean something else to the receiver. */
-function view(chunk: Uint8Array, at: number, length: number): Uint8Array {
-  return new Uint8Array(chunk.buffer, chunk.byteOffset + at, length);
-}
-
-function copy(chunk: Uint8Array, at: number, length: number): Uint8Array {
-  const own = new Uint8Array(length);
-  own.set(chunk.subarray(at, at + length));
-  return own;
-}
-
 /** Messages up to this size are copied into one buffer: a copy costs less than a system call and a list entry. */
 const packedMessageBytesMax = 8 * 1024;
 
@@ -127,32 +118,25 @@ const packBytesMax = 64 * 1024;
 /** Hands messages with their headers to `write` in few pieces: small messages packed, large ones as they are. */
 export function writeMessages(messages: readonly Uint8Array[], write: (bytes: Uint8Array) => void, kind = 0): void {
   const kindBits = kind * 2 ** kindShift;
-  let from = 0;
-  while (from < messages.length) {
+  for (let from = 0, to = 0; from < messages.length;) {
     let size = 0;
-    let to = from;
-    for (; to < messages.length; to++) {
-      const length = messages[to]?.length ?? 0;
-      if (length > packedMessageBytesMax || size + messageHeaderBytes + length > packBytesMax) break;
-      size += messageHeaderBytes + length;
+    // a large message ends the pack, which holds its header
+    let large: Uint8Array | undefined;
+    for (; to < messages.length && !large; to++) {
+      const { length } = messages[to] as Uint8Array;
+      const packed = messageHeaderBytes + (length > packedMessageBytesMax ? 0 : length);
+      if (size + packed > packBytesMax) break;
+      size += packed;
+      if (length > packedMessageBytesMax) large = messages[to];
     }
-    // the header of a large message that follows goes with the pack
-    const large = to < messages.length && size + messageHeaderBytes <= packBytesMax ? messages[to] : undefined;
-    const isLarge = large !== undefined && large.length > packedMessageBytesMax;
-    const pack = Buffer.allocUnsafe(size + (isLarge ? messageHeaderBytes : 0));
-    let at = 0;
-    for (; from < to; from++) {
-      const message = messages[from];
-      if (message === undefined) continue;
+    const pack = Buffer.allocUnsafe(size);
+    for (let at = 0; from < to; from++) {
+      const message = messages[from] as Uint8Array;
       pack.writeUInt32BE(kindBits + message.length, at);
-      pack.set(message, at + messageHeaderBytes);
+      if (message !== large) pack.set(message, at + messageHeaderBytes);
       at += messageHeaderBytes + message.length;
     }
-    if (isLarge) pack.writeUInt32BE(kindBits + large.length, at);
-    if (pack.length > 0) write(pack);
-    if (isLarge) {
-      write(large);
-      from = to + 1;
-    }
+    write(pack);
+    if (large) write(large);
   }
 }

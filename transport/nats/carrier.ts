@@ -78,15 +78,19 @@ export class Carrier implements Signalling {
     return session;
   }
 
-  /** Sends a datagram to an id or to {@link all}, unless too much waits for the server. Keeps none of its bytes. */
-  datagram(id: string, bytes: Uint8Array): void {
-    if (this.#isFull() || this.#audience.isClogged(id)) {
+  /**
+   * Sends a datagram to an id, to {@link all} or on a channel, unless too much waits for the server. Keeps none of its bytes.
+   * A channel's subscribers are the members of a view, so the send window bounds what waits for one that does not read.
+   */
+  datagram(to: string | number, bytes: Uint8Array): void {
+    const id = typeof to === 'number' ? channelName(to) : to;
+    if ((this.#uplink.session?.backlog ?? 0) > datagramBacklogBytesMax || this.#audience.isClogged(id)) {
       this.#dropped += 1;
       return;
     }
     const receivers = (id === all ? this.#audience.receivers : undefined) ?? [id];
     const packet = Buffer.concat([Uint8Array.of(PacketKind.datagram), bytes]);
-    if (id !== all) this.#carry(id, packet);
+    if (typeof to === 'string' && to !== all) this.#carry(id, packet);
     else {
       const parts = this.#encrypted?.encryptMulticast(packet) ?? [packet];
       for (const each of receivers) this.#publish(each, parts);
@@ -97,27 +101,10 @@ export class Carrier implements Signalling {
     }
   }
 
-  /**
-   * Sends a datagram on a channel. Its subscribers are the members of a view, so the send window bounds what waits for
-   * one that does not read.
-   */
-  publish(channel: number, bytes: Uint8Array): void {
-    if (this.#isFull()) {
-      this.#dropped += 1;
-      return;
-    }
-    const packet = Buffer.concat([Uint8Array.of(PacketKind.datagram), bytes]);
-    this.#publish(channelName(channel), this.#encrypted?.encryptMulticast(packet) ?? [packet]);
-  }
-
   /** Subscribes to these channels, and to no other. */
   subscribe(channels: readonly number[]): void {
     const subjects = channels.map((channel) => `${this.subject}.${channelName(channel)}`);
     this.#uplink.follow({ subjects, take: (bytes) => this.#take(bytes) });
-  }
-
-  #isFull(): boolean {
-    return (this.#uplink.session?.backlog ?? 0) > datagramBacklogBytesMax;
   }
 
   /** Takes note of the addresses of the domain's nodes. */

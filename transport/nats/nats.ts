@@ -61,7 +61,7 @@ async function open(options: CarrierOptions, handlers: TransportHandlers): Promi
     await close();
     throw error;
   });
-  const datagram = (id: string | undefined, bytes: Uint8Array): true => {
+  const datagram = (id: string | number | undefined, bytes: Uint8Array): true => {
     checkSize('datagram', bytes, datagramBytesMax);
     if (!closed && id !== undefined) carrier.datagram(id, bytes);
     return true;
@@ -83,11 +83,7 @@ async function open(options: CarrierOptions, handlers: TransportHandlers): Promi
     unicast: (to, bytes) => void datagram(idOf(to), bytes),
     channels: {
       subscribe: (channels) => carrier.subscribe(channels),
-      publish(channel, bytes) {
-        checkSize('datagram', bytes, datagramBytesMax);
-        if (!closed) carrier.publish(channel, bytes);
-        return true;
-      },
+      publish: datagram,
     },
     stream(to, bytes) {
       checkSize('stream message', bytes, streamMessageBytesMax);
