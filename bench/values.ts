@@ -7,7 +7,14 @@
  * Times are processor time, the minimum over several rounds, because other programs use the machine too.
  */
 import { Encoder } from 'cbor-x';
-import { createTable, define, definition, bootstrapTable, openTable, takeWanted } from '../actors/codec/structures.js';
+import {
+  bootstrapTable,
+  define,
+  definition,
+  openTable,
+  StructureTable,
+  takeWanted,
+} from '../actors/codec/structures.js';
 import { decodeValue, decodeWith, encodeValue, encodeWith } from '../actors/codec/values.js';
 import { noRefs } from '../actors/codec/wire-format.js';
 import { lookAtMachine } from './machine.js';
@@ -30,7 +37,7 @@ const messages: Readonly<Record<string, unknown>> = {
   '100 bytes': new Uint8Array(100),
 };
 
-const table = createTable();
+const table = new StructureTable();
 bootstrapTable(table);
 openTable(table, 17);
 for (const message of Object.values(messages)) for (let i = 0; i < 8; i++) encodeWith(table, message, noRefs);

@@ -117,20 +117,23 @@ const datagramBytesMax = 60_000;
 /** Endpoints are numbered, and the number is the port. */
 const portMax = 65_535;
 
-interface Endpoint {
-  readonly domain: string;
-  readonly address: string;
-  readonly handlers: TransportHandlers;
-  readonly reporter: Reporter;
+class Endpoint {
+  readonly reporter: Reporter = createReporter((error) => this.handlers.error(error));
   /** Bytes of datagrams that were sent to it and not yet delivered. */
-  bytesUnderWay: number;
+  bytesUnderWay = 0;
   /** The streams that it writes to and that are open, by address. */
-  readonly streams: Map<string, StreamState>;
+  readonly streams = new Map<string, StreamState>();
   /** Addresses to which it keeps streams although it writes nothing. */
-  livenessConnections: readonly string[];
+  livenessConnections: readonly string[] = [];
   /** Addresses from which it has received stream messages since their last reported break. */
-  readonly heard: Set<string>;
-  closed: boolean;
+  readonly heard = new Set<string>();
+  closed = false;
+
+  constructor(
+    readonly domain: string,
+    readonly address: string,
+    readonly handlers: TransportHandlers,
+  ) {}
 }
 
 interface StreamState {
@@ -167,17 +170,7 @@ export function memory(hub: MemoryHub): TransportFactory {
       throw new TransportError(`this hub has had ${portMax} nodes, which is the limit: make a new one`);
     }
     hub.lastPort += 1;
-    const endpoint: Endpoint = {
-      domain,
-      address: `memory:${hub.lastPort}`,
-      handlers,
-      reporter: createReporter((error) => handlers.error(error)),
-      bytesUnderWay: 0,
-      streams: new Map(),
-      livenessConnections: [],
-      heard: new Set(),
-      closed: false,
-    };
+    const endpoint = new Endpoint(domain, `memory:${hub.lastPort}`, handlers);
     hub.endpoints.set(endpoint.address, endpoint);
     return transportOf(hub, endpoint);
   };
@@ -310,14 +303,8 @@ async function close(hub: MemoryHub, own: Endpoint): Promise<void> {
   if (own.closed) return;
   own.closed = true;
   own.reporter.close();
-  await new Promise<void>((resolve) => {
-    const step = (): void => {
-      const writing = [...own.streams.values()].some((stream) => stream.backlog > 0);
-      if (writing) hub.later(step);
-      else resolve();
-    };
-    step();
-  });
+  while ([...own.streams.values()].some((stream) => stream.backlog > 0))
+    await new Promise<void>((resolve) => hub.later(resolve));
   hub.endpoints.delete(own.address);
   const watchers = [...hub.endpoints.values()].filter(
     (other) => own.livenessConnections.includes(other.address) || other.livenessConnections.includes(own.address),

@@ -21,7 +21,7 @@ import { systemFiles } from '../disk/system-files.js';
 import { followView } from '../host/hidden-state.js';
 import type { LocalMember } from '../host/host.js';
 import { hiddenFormat } from '../host/log-format.js';
-import { newStay } from '../host/member-stay.js';
+import { MemberStay } from '../host/member-stay.js';
 import { registerMember } from '../host/registry.js';
 import { abortCall, endCall } from '../member/composing/effects.js';
 import { isIndirect, noMessage } from '../member/composing/receiving.js';
@@ -64,7 +64,7 @@ function memberWithoutNode({ group, cursor }: WholeLog, { restore, codec }: Func
     order: 'total',
     behavior: { restore },
     codec: cursor.codec === codecName ? codecOf(undefined, shownRefs) : codec ? codecOf(codec, shownRefs) : asBytes,
-    membership: { ...newStay(cursor.codec !== codecName), isRecovering: true },
+    membership: { ...new MemberStay(cursor.codec !== codecName), isRecovering: true },
     host: {
       runtime: { scheduler: { defer: setImmediate } },
       refs: shownRefs,

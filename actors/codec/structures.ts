@@ -30,40 +30,27 @@ const countMin = 8;
 const candidatesMax = 256;
 
 /** A member's copy of its group's table. */
-export interface StructureTable {
+export class StructureTable {
   /** The id of the view in which the table began. 0 means that there is none yet, and nothing is sent with it. */
-  epoch: number;
+  epoch = 0;
   /** True if the table begins with the next view. */
-  isBootstrapping: boolean;
-  reader: ValueReader;
+  isBootstrapping = false;
+  reader: ValueReader = noStructures;
   /** The numbers of the structures; undefined while there are none. */
   ids: KeyTrie<number> | undefined;
-  characters: number;
+  characters = 0;
   /** How often this member has sent lists of keys that have no structure, by their joined keys. */
   counts: Map<string, number> | undefined;
   /** Keys to propose. */
-  wanted: readonly (readonly string[])[];
+  wanted: readonly (readonly string[])[] = none;
 }
 
 /** The reader of all tables that have no structure yet. */
 const noStructures = createReader([]);
 
-/** An empty table that is not in use. */
-export function createTable(): StructureTable {
-  return {
-    epoch: 0,
-    isBootstrapping: false,
-    reader: noStructures,
-    ids: undefined,
-    characters: 0,
-    counts: undefined,
-    wanted: none,
-  };
-}
-
 /** Forgets everything. */
 export function clearTable(table: StructureTable): void {
-  Object.assign(table, createTable());
+  Object.assign(table, new StructureTable());
 }
 
 /** The number of the structure with these keys, if there is one. Otherwise counts one more use of the keys. */
@@ -169,7 +156,7 @@ export function unpackTable(table: StructureTable, bytes: Uint8Array): void {
 
 /** A copy without counts, to look ahead. */
 export function copyTable(table: StructureTable): StructureTable {
-  const copy = createTable();
+  const copy = new StructureTable();
   copy.epoch = table.epoch;
   for (const keys of table.reader.structures) append(copy, keys);
   return copy;

@@ -11,8 +11,8 @@ import type { SendLog } from '../queues/send-log.js';
 import { Timers } from '../queues/timers.js';
 
 /** The hidden state of a group. */
-export interface HiddenState {
-  readonly timers: Timers;
+export class HiddenState {
+  readonly timers = new Timers();
   /** The last view that this state has seen. */
   view: ViewPlace;
   /**
@@ -21,16 +21,22 @@ export interface HiddenState {
    */
   founding: string;
   /** The number of the last send of this founding, by target. */
-  readonly numbers: Map<string, number>;
+  readonly numbers = new Map<string, number>();
   /** The unconfirmed sends by target, the oldest founding first. No log is empty. */
-  readonly outboxes: Map<string, SendLog[]>;
+  readonly outboxes = new Map<string, SendLog[]>();
   /** The number of all unconfirmed sends, and the sum of their logs' weights. */
-  unconfirmed: number;
-  unconfirmedWeight: number;
+  unconfirmed = 0;
+  unconfirmedWeight = 0;
   /** By source, the latest founding last. */
-  readonly counters: Map<string, Counter[]>;
+  readonly counters = new Map<string, Counter[]>();
   /** The last batch that each member has begun to multicast, by the member's id. */
-  readonly cursors: Map<string, BatchCursor>;
+  readonly cursors = new Map<string, BatchCursor>();
+
+  /** A hidden state that begins in this view. */
+  constructor({ domain, groupId, id }: ViewPlace) {
+    this.view = { domain, groupId, id };
+    this.founding = foundingAt(this.view);
+  }
 }
 
 /** Identifies a view among those of all lineages of the domain. */
@@ -72,17 +78,12 @@ export interface BatchCursor {
 export type FailedMessage = readonly [id: string, time: number, why: string, wasAsked: boolean, payload: Uint8Array];
 
 /** A group's failed messages. They travel with the hidden state, but a group may have them without one. */
-export interface FailedMessages {
+export class FailedMessages {
   /** By id, the oldest first. */
-  readonly messages: Map<string, FailedMessage>;
-  bytes: number;
+  readonly messages = new Map<string, FailedMessage>();
+  bytes = 0;
   /** The number of those for which there was no room. */
-  dropped: number;
-}
-
-/** An empty list. */
-export function createFailed(): FailedMessages {
-  return { messages: new Map(), bytes: 0, dropped: 0 };
+  dropped = 0;
 }
 
 /** Adds a message to the list. */
@@ -99,22 +100,6 @@ export function isSource(hidden: HiddenState | undefined): boolean {
 /** True if so many sends are unconfirmed that callers should wait. */
 export function isBacklogged(hidden: HiddenState | undefined): boolean {
   return hidden !== undefined && (hidden.unconfirmed >= backlogHigh || hidden.unconfirmedWeight >= backlogBytesHigh);
-}
-
-/** A hidden state that begins in this view. */
-export function createHidden({ domain, groupId, id }: ViewPlace): HiddenState {
-  const view = { domain, groupId, id };
-  return {
-    timers: new Timers(),
-    view,
-    founding: foundingAt(view),
-    numbers: new Map(),
-    outboxes: new Map(),
-    unconfirmed: 0,
-    unconfirmedWeight: 0,
-    counters: new Map(),
-    cursors: new Map(),
-  };
 }
 
 /** The name of a founding that begins in this view. */

@@ -8,7 +8,7 @@
 import type { Deliveries, TransferToken, ViewInfo } from '../../lib/events.js';
 import type { Feed } from '../codec/feed.js';
 import type { SnapshotDecoder } from '../codec/snapshot.js';
-import { createTable, type StructureTable } from '../codec/structures.js';
+import { StructureTable } from '../codec/structures.js';
 import type { Member as ViewMember, View } from '../types/views.js';
 import type { Alarm, OpenCall, Relay, Staged } from './effect-state.js';
 import type { FailedMessages, HiddenState } from './hidden-state.js';
@@ -17,11 +17,11 @@ import { LazyMap, noEntries, type SparseMap } from '../../lib/lazy-map.js';
 import type { Results } from '../queues/results.js';
 
 /** One stay of a member in its group. */
-export interface MemberStay {
+export class MemberStay {
   /** The actor's state. In a replicated group it is the group's state only if its phase says so. */
   state: unknown;
   /** The version of that state, and the last attempt to upgrade it: see member/versions/switching.ts. */
-  version: number;
+  version = 0;
   rehearsal?: { readonly version: number; readonly endedAt: number; readonly failure?: string | undefined } | undefined;
   /** The replicated timers, outbox and counters; undefined until the group needs them. */
   hidden: HiddenState | undefined;
@@ -43,30 +43,36 @@ export interface MemberStay {
   /** Set from the first chunk of a transfer or snapshot until the chunk with which the user's state begins. */
   pages: (Pick<MemberStay, 'hidden' | 'failed'> & { push(chunk: Uint8Array): void }) | undefined;
   /** True if the group's state began as the initial state of this member. */
-  bootstrapper: boolean;
+  bootstrapper = false;
   /** True while the actor applies its log again. */
-  isRecovering: boolean;
+  isRecovering = false;
   /** True if the actor has got messages of users, and its node does not know of a write yet: see member/written.ts. */
-  hasMessages: boolean;
+  hasMessages = false;
   /** The position of the last delivery. */
-  position: number;
+  position = 0;
   /** The latest time among the deliveries. */
-  time: number;
+  time = 0;
   view: View | undefined;
   viewInfo: ViewInfo | undefined;
   /** This member in the view. */
   me: ViewMember | undefined;
   /** Bytes that the actor has consumed and not yet reported to the core. */
-  consumed: number;
+  consumed = 0;
   /** Set while another member sends the state to this one. */
   incoming: IncomingTransfer | undefined;
   /** The shapes of objects in the group's messages; undefined if the user gave the group a codec. */
   readonly structures: StructureTable | undefined;
-  readonly comparing: Comparing;
+  readonly comparing = new Comparing();
   /** The multicasts that the member had received and not delivered when its node's incarnation ended. */
   rest: readonly Deliveries[] | undefined;
   /** Only in a partitionable group. */
   ancestry: Ancestry | undefined;
+
+  /** Set `hasCodec` if the user gave the group a codec. */
+  constructor(hasCodec: boolean, state?: unknown) {
+    this.state = state;
+    this.structures = hasCodec ? undefined : new StructureTable();
+  }
 }
 
 /** A transfer of the group's state from another member to this one. */
@@ -84,13 +90,13 @@ export interface IncomingTransfer {
 }
 
 /** The comparison of this replica with the others: see member/comparing/. */
-export interface Comparing {
+export class Comparing {
   /** Digests of the state, by position. */
-  digests: SparseMap<number, MemberPoll<string>>;
+  digests: SparseMap<number, MemberPoll<string>> = noEntries;
   /** True if the log already says that a member does not send its digests. */
-  isBehind: boolean;
+  isBehind = false;
   /** This member has seen the multicasts of this view and of later ones. */
-  since: number;
+  since = 0;
   /** Undefined until there is something to note: see {@link omissionsOf}. */
   omissions: Omissions | undefined;
   /** True while a supervisor decides about a fault, which the omissions do not show yet. */
@@ -104,9 +110,9 @@ export interface Comparing {
   /** What the member has to do before its first message from this time on. */
   stop: { readonly time: number; run(): void } | undefined;
   /** The position and time of the log's last sample, and whether a timer waits to take the next. */
-  sampledAt: number;
-  sampledTime: number;
-  isLogDue: boolean;
+  sampledAt = 0;
+  sampledTime = 0;
+  isLogDue = false;
   /** By the node of the other replica. `isNewer`: this process has started later. */
   differences?: Map<string, { readonly why: string; readonly isNewer: boolean }>;
   /** Each repair's multicast, the node whose state counts, and at its end those whose states do not, or why it failed. */
@@ -135,66 +141,20 @@ export interface SaidVerdict {
 }
 
 /** Multicasts that some member left out, by id. */
-export interface Omissions {
+export class Omissions {
   /** The multicasts that this member left out, and why. */
-  readonly leftOut: LazyMap<string, 'unreadable' | 'thrown'>;
+  readonly leftOut = new LazyMap<string, 'unreadable' | 'thrown'>();
   /** The verdicts that this member still has to send. */
-  readonly toTell: LazyMap<string, SaidVerdict>;
+  readonly toTell = new LazyMap<string, SaidVerdict>();
   /** True while a message with verdicts is under way. The next one waits for it. */
-  isTelling: boolean;
-  readonly polls: LazyMap<string, MemberPoll<OmissionVerdict>>;
+  isTelling = false;
+  readonly polls = new LazyMap<string, MemberPoll<OmissionVerdict>>();
   /** The last FIFO multicast from each sender that this member has handled, by the sender's rank in the view. */
-  fifoDone: number[];
+  fifoDone: number[] = [];
   /** FIFO multicasts that others have a verdict on, but that have not arrived here; with their view. */
-  readonly awaited: LazyMap<string, number>;
+  readonly awaited = new LazyMap<string, number>();
   /** The last views for which this member's `onView` has returned a state. */
-  readonly viewsApplied: string[];
-}
-
-/** Creates a stay in which nothing has happened. Set `hasCodec` if the user gave the group a codec. */
-export function newStay(hasCodec: boolean, state?: unknown): MemberStay {
-  return {
-    state,
-    version: 0,
-    hidden: undefined,
-    failed: undefined,
-    fired: undefined,
-    inherited: undefined,
-    heldBy: undefined,
-    call: undefined,
-    staged: undefined,
-    relay: undefined,
-    alarm: undefined,
-    atMarker: undefined,
-    pages: undefined,
-    bootstrapper: false,
-    isRecovering: false,
-    hasMessages: false,
-    position: 0,
-    time: 0,
-    view: undefined,
-    viewInfo: undefined,
-    me: undefined,
-    consumed: 0,
-    incoming: undefined,
-    rest: undefined,
-    ancestry: undefined,
-    structures: hasCodec ? undefined : createTable(),
-    comparing: {
-      digests: noEntries,
-      isBehind: false,
-      since: 0,
-      omissions: undefined,
-      forPeers: undefined,
-      forLog: undefined,
-      message: undefined,
-      keys: undefined,
-      stop: undefined,
-      sampledAt: 0,
-      sampledTime: 0,
-      isLogDue: false,
-    },
-  };
+  readonly viewsApplied: string[] = [];
 }
 
 /** The start of a stay, when no multicast has been left out. The member sees all multicasts from the view `since` on. */
@@ -205,17 +165,5 @@ export function clearOmissions(comparing: Comparing, since: number): void {
 
 /** The omissions of a stay. Most groups never have any, so they are made on first use. */
 export function omissionsOf({ comparing }: MemberStay): Omissions {
-  return (comparing.omissions ??= noOmissions());
-}
-
-function noOmissions(): Omissions {
-  return {
-    leftOut: new LazyMap(),
-    toTell: new LazyMap(),
-    isTelling: false,
-    polls: new LazyMap(),
-    fifoDone: [],
-    awaited: new LazyMap(),
-    viewsApplied: [],
-  };
+  return (comparing.omissions ??= new Omissions());
 }

@@ -13,21 +13,16 @@ import type { DeliveryEvent, GroupEvent } from '../types/group-events.js';
 import type { Member, View } from '../types/views.js';
 
 /** The events of a group. The other fields hold what a new subscriber gets first. */
-export interface GroupStream {
+export class GroupStream {
   /** Made for the first subscriber, or at the member's end. */
   subject: Subject<GroupEvent> | undefined;
   /** The subscriptions that get deliveries. Those to views and to the status do not count. */
-  readers: number;
+  readers = 0;
   view: View | undefined;
-  status: GroupStatus;
-  why: string;
+  status: GroupStatus = 'joining';
+  why = 'spawned';
   /** When the status began, in milliseconds since 1970. */
-  since: number;
-}
-
-/** The stream of a member that was just spawned. */
-export function groupStream(): GroupStream {
-  return { subject: undefined, readers: 0, view: undefined, status: 'joining', why: 'spawned', since: Date.now() };
+  since = Date.now();
 }
 
 function subjectOf(stream: GroupStream): Subject<GroupEvent> {

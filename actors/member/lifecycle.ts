@@ -11,7 +11,7 @@ import { none, setRecent } from '../../lib/lists.js';
 import { faultOf, isSending, type MemberEffect, type MemberEvent } from '../../lib/member/phase.js';
 import { coreOf } from '../../lib/state/node.js';
 import { type LocalMember, tell } from '../host/host.js';
-import { newStay } from '../host/member-stay.js';
+import { MemberStay } from '../host/member-stay.js';
 import type { NactParent } from '../host/nact-internals.js';
 import { emitStatus, endStream } from '../host/observables.js';
 import { endHolding, returnRequests } from '../messages/backpressure.js';
@@ -130,7 +130,7 @@ function endMembership(member: LocalMember, why: string): void {
 /** Only the state stays. A plain member goes on with it, and a replicated one keeps it for `afterStop`. */
 function renewMembership(member: LocalMember): void {
   const { structures, state } = member.membership;
-  member.membership = newStay(structures === undefined, state);
+  member.membership = new MemberStay(structures === undefined, state);
 }
 
 /** A member that was in its group for at least this long joins again at once. In milliseconds. */

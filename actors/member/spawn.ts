@@ -8,9 +8,9 @@ import type { Behavior, Versioning } from '../host/behavior.js';
 import { isPromise } from '../host/calls.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { actorLogger } from '../host/logging.js';
-import { newStay } from '../host/member-stay.js';
+import { MemberStay } from '../host/member-stay.js';
 import { inside, type NactActor, type NactParent, type NactRef, outside } from '../host/nact-internals.js';
-import { groupStream } from '../host/observables.js';
+import { GroupStream } from '../host/observables.js';
 import { checkKeys } from '../host/options.js';
 import { hostOf, logFieldsOf, registerMember } from '../host/registry.js';
 import { asPlacement, asShard, nameClash } from '../host/shard-route.js';
@@ -297,7 +297,7 @@ function createMember(
     order,
     codec,
     digests: props.digests ? { every: props.digests, warned: false } : undefined,
-    membership: newStay(props.codec !== undefined, state),
+    membership: new MemberStay(props.codec !== undefined, state),
     isCompared: kind === 'replicated' && order === 'total' && !merging && props.compare !== false,
     isDurable,
     snapshotEvery: props.snapshotEvery,
@@ -313,7 +313,7 @@ function createMember(
     ref,
     ancestors: ancestorsOf(actor),
     log: actor.log ?? actorLogger(host.log, logFieldsOf, ref),
-    stream: groupStream(),
+    stream: new GroupStream(),
     rejoins: undefined,
     blame: undefined,
     phase: firstPhase(kind === 'plain' && !isPromise(state)),

@@ -14,7 +14,7 @@ import { MessageTooLarge } from '../types/errors.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { copyOf, isShared, sharedOf } from '../codec/pool.js';
 import { bodyOf, guarded, kindOf, kindSent, kindStructure, unguarded } from '../codec/internal.js';
-import { copyTable, createTable, define, type StructureTable } from '../codec/structures.js';
+import { copyTable, define, StructureTable } from '../codec/structures.js';
 import { decodeWith, encodeValue, encodeWith } from '../codec/values.js';
 import { prefixBytes } from '../codec/send-batch.js';
 import { contextAt, contextIfFits, isTraced, messageAt, tracedBytes } from '../codec/trace-context.js';
@@ -80,7 +80,7 @@ export function renewedRequest(host: Host, payload: Uint8Array, former: NodeId):
     : rewritten(host, payload, former);
 }
 
-function rewritten(host: Host, payload: Uint8Array, former: NodeId, structures = createTable()): Uint8Array {
+function rewritten(host: Host, payload: Uint8Array, former: NodeId, structures = new StructureTable()): Uint8Array {
   const start = messageAt(payload, 0, payload.length);
   const refs: RefCodec = {
     ...host.refs,

@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import test from 'ava';
 import type * as Cbor from 'cbor-x';
 import { NotDecodable } from '../../actors/types/errors.js';
-import { createTable, bootstrapTable, openTable } from '../../actors/codec/structures.js';
+import { bootstrapTable, openTable, StructureTable } from '../../actors/codec/structures.js';
 import { decodeValue, decodeWith, encodeValue } from '../../actors/codec/values.js';
 import { Marker, Tag, noRefs } from '../../actors/codec/wire-format.js';
 
@@ -203,7 +203,7 @@ test('the reader refuses tags that only cbor-x understands', (t) => {
 });
 
 test('the reader reads or refuses a message with structures after any truncation or flipped bit', (t) => {
-  const table = createTable();
+  const table = new StructureTable();
   bootstrapTable(table);
   openTable(table, 3);
   table.reader.structures.push(['type', 'n', 'bytes']);

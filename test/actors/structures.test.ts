@@ -20,15 +20,14 @@ import {
 import { NotDecodable, NotEncodable } from '../../actors/types/errors.js';
 import { memberOf } from '../../actors/host/registry.js';
 import {
-  createTable,
+  bootstrapTable,
   define,
   definition,
-  bootstrapTable,
   openTable,
   packTable,
+  StructureTable,
   takeWanted,
   unpackTable,
-  type StructureTable,
 } from '../../actors/codec/structures.js';
 import { decodeWith, encodeValue, encodeWith } from '../../actors/codec/values.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
@@ -36,7 +35,7 @@ import { first, patient, rememberingLogger, system, viewOf } from '../harness/sy
 import { eventually } from '../harness/waiting.js';
 
 function opened(epoch = 300): StructureTable {
-  const table = createTable();
+  const table = new StructureTable();
   bootstrapTable(table);
   openTable(table, epoch);
   return table;
@@ -135,7 +134,7 @@ test('the reader refuses a structure that is unknown or of another table', (t) =
   teach(table, put);
   const whole = encodeWith(table, put, noRefs);
   const inside = encodeWith(table, [put], noRefs);
-  for (const other of [createTable(), opened(300), opened(301)]) {
+  for (const other of [new StructureTable(), opened(300), opened(301)]) {
     if (other.epoch === 301) teach(other, put);
     for (const bytes of [whole, inside])
       t.throws(() => decodeWith(other, bytes, noRefs), { instanceOf: NotDecodable, message: /structure/ });

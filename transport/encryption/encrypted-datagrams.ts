@@ -37,7 +37,7 @@ import {
   sentAtOf,
 } from './frame.js';
 import { Incarnations, type SenderIncarnation } from './incarnations.js';
-import { newSender, numberBytes, Senders, type KnownSender } from './senders.js';
+import { KnownSender, numberBytes, Senders } from './senders.js';
 
 const challengeBytes = incarnationBytes + 2 * numberBytes;
 const none = Buffer.alloc(numberBytes);
@@ -158,7 +158,7 @@ export class EncryptedDatagrams {
       frame.subarray(authenticatedBytes, encryptedBytes),
     );
     if (plain === null) return refusals['not authentic'];
-    const sender = known ?? newSender(frame, domainKey.id, key);
+    const sender = known ?? new KnownSender(frame, domainKey.id, key);
     sender.windows[kind]?.take(counter);
     this.#openedCount += 1;
     sender.heardAt = this.#openedCount;

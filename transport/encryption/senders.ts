@@ -17,7 +17,7 @@ import { ReplayWindow } from './replay-window.js';
 export const numberBytes = 8;
 
 /** An incarnation of another node. */
-export interface KnownSender {
+export class KnownSender {
   readonly incarnation: Buffer;
   /** Its address, in canonical form. */
   readonly address: string;
@@ -25,17 +25,25 @@ export interface KnownSender {
   /** Its keys, one for each domain key that it has used, the latest last. */
   keys: { readonly id: number; readonly key: Buffer }[];
   /** By kind of frame. */
-  windows: readonly ReplayWindow[];
+  windows: readonly ReplayWindow[] = windowsAfter(-1);
   /** 'late': it was proven, and then a frame came too late. That frame was withheld, or the sender's clock stalled. */
-  state: 'unproven' | 'proven' | 'late';
+  state: 'unproven' | 'proven' | 'late' = 'unproven';
   /** This node's nonce for it, which it must echo to prove itself. */
-  number: Buffer;
+  number: Buffer = randomBytes(numberBytes);
   /** How far its clock is behind this node's, including the network's delay: the least that was seen. */
-  lag: number;
-  challengedAt: number;
-  challenges: number;
+  lag = Infinity;
+  challengedAt = -Infinity;
+  challenges = 0;
   /** The count of decrypted frames when its last one came. The proven sender with the lowest is evicted first. */
-  heardAt: number;
+  heardAt = 0;
+
+  /** The sender of an authentic frame. */
+  constructor(frame: Buffer, id: number, key: Buffer) {
+    this.incarnation = Buffer.from(incarnationOf(frame));
+    this.endpoint = senderOf(frame);
+    this.address = formatAddress(this.endpoint.host, this.endpoint.port);
+    this.keys = [{ id, key }];
+  }
 }
 
 /** The senders that one node knows. */
@@ -93,24 +101,6 @@ export class Senders {
     const [quietest] = [...this.#proven].reduce((one, other) => (other[1].heardAt < one[1].heardAt ? other : one));
     this.#proven.delete(quietest);
   }
-}
-
-/** The record for the unknown sender of an authentic frame. */
-export function newSender(frame: Buffer, id: number, key: Buffer): KnownSender {
-  const endpoint = senderOf(frame);
-  return {
-    incarnation: Buffer.from(incarnationOf(frame)),
-    address: formatAddress(endpoint.host, endpoint.port),
-    endpoint,
-    keys: [{ id, key }],
-    windows: windowsAfter(-1),
-    state: 'unproven',
-    number: randomBytes(numberBytes),
-    lag: Infinity,
-    challengedAt: -Infinity,
-    challenges: 0,
-    heardAt: 0,
-  };
 }
 
 function windowsAfter(counter: number): readonly ReplayWindow[] {

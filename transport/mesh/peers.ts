@@ -26,23 +26,26 @@ import { WriteQueue } from './write-queue.js';
 import type { DialTarget, Targets } from './targets.js';
 
 /** Another node, known by the address that it advertises. */
-export interface MeshPeer {
-  readonly address: string;
-  readonly flow: WriteQueue;
+export class MeshPeer {
   /** The connection in use. */
-  link: Connection | null;
+  link: Connection | null = null;
   /** Connections that the peer has dialled, and that wait for its `go`. */
-  readonly arriving: Set<Connection>;
+  readonly arriving = new Set<Connection>();
   /** Connections that this node has dialled and not yet chosen or dropped. They lead to the peer, or may. */
-  readonly attempts: Set<ConnectAttempt>;
+  readonly attempts = new Set<ConnectAttempt>();
   /** A send has found the connection broken. The handler hears of it in the next turn; until then sends are dropped. */
-  isDoomed: boolean;
+  isDoomed = false;
   /** Stream messages were queued, so a break may lose some. */
-  hasMessages: boolean;
+  hasMessages = false;
   /** True once a datagram of it has come. */
-  hasSpoken: boolean;
+  hasSpoken = false;
   /** The arrival time of the last bytes that were reported to the handlers. */
-  toldAt: number;
+  toldAt = Infinity;
+
+  constructor(
+    readonly address: string,
+    readonly flow: WriteQueue,
+  ) {}
 }
 
 /** A connection that this node has opened, before it is decided about. */
@@ -89,20 +92,11 @@ export class Peers {
   at(address: string): MeshPeer {
     const known = this.#peers.get(address);
     if (known !== undefined) return known;
-    const peer: MeshPeer = {
-      address,
-      flow: new WriteQueue(() => {
-        if (peer.link !== null) peer.flow.pump(peer.link);
-        this.#finishIdle();
-      }),
-      link: null,
-      arriving: new Set(),
-      attempts: new Set(),
-      isDoomed: false,
-      hasMessages: false,
-      hasSpoken: false,
-      toldAt: Infinity,
-    };
+    const flow = new WriteQueue(() => {
+      if (peer.link !== null) flow.pump(peer.link);
+      this.#finishIdle();
+    });
+    const peer = new MeshPeer(address, flow);
     this.#peers.set(address, peer);
     return peer;
   }

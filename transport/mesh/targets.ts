@@ -21,28 +21,31 @@ const retryMillisMax = 1000;
 const aliasMillisMax = 5000;
 
 /** An address to connect to. */
-export interface DialTarget {
-  readonly endpoint: HostPort;
+export class DialTarget {
   /** The endpoint's canonical address. */
   readonly key: string;
   /** Who answered there last, maybe this node itself; until somebody has answered, the node of this address. */
   peer: string;
   /** An attempt is under way. */
-  isDialled: boolean;
+  isDialled = false;
   /** The earliest time of the next attempt; Infinity: never. */
-  retryAt: number;
-  readonly retry: Backoff;
-  readonly aliasRetry: Backoff;
+  retryAt = 0;
+  readonly retry = new Backoff(retryMillisMin, retryMillisMax);
+  readonly aliasRetry = new Backoff(retryMillisMin, aliasMillisMax);
   /** Its last fault that was logged. */
-  fault: string;
+  fault = '';
   /** It was reported that this node's own address answers there. */
-  isOwnTold: boolean;
+  isOwnTold = false;
   /** Since when a handshake waits for its answer there, over all attempts; null: none does. */
-  muteSince: number | null;
+  muteSince: number | null = null;
   /** When another node first sent a handshake from there; null: none has, or it has gone. */
-  handshakeAt: number | null;
+  handshakeAt: number | null = null;
   /** The last attempt found nobody there, or no other node of this domain. */
-  isFree: boolean;
+  isFree = false;
+
+  constructor(readonly endpoint: HostPort) {
+    this.key = this.peer = canonicalAddress(endpoint);
+  }
 }
 
 /** All targets of a node. */
@@ -58,21 +61,7 @@ export class Targets {
 
   /** The target at an endpoint. */
   at(endpoint: HostPort): DialTarget {
-    const key = canonicalAddress(endpoint);
-    return entryOf(this.#targets, key, () => ({
-      endpoint,
-      key,
-      peer: key,
-      isDialled: false,
-      retryAt: 0,
-      retry: new Backoff(retryMillisMin, retryMillisMax),
-      aliasRetry: new Backoff(retryMillisMin, aliasMillisMax),
-      fault: '',
-      isOwnTold: false,
-      muteSince: null,
-      handshakeAt: null,
-      isFree: false,
-    }));
+    return entryOf(this.#targets, canonicalAddress(endpoint), () => new DialTarget(endpoint));
   }
 
   /** Replaces the seeds. */

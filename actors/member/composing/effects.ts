@@ -20,7 +20,7 @@ import { contextIfFits } from '../../codec/trace-context.js';
 import { encodeValue } from '../../codec/values.js';
 import { isWellFormed } from '../../codec/wire-format.js';
 import type { Staged, StagedEffect } from '../../host/effect-state.js';
-import { createHidden, followView, type HiddenState } from '../../host/hidden-state.js';
+import { followView, HiddenState } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { checkKeys } from '../../host/options.js';
 import { traceContextOf } from '../../messages/payload.js';
@@ -76,7 +76,7 @@ export function replaysLegacy({ membership: { hidden, view } }: LocalMember): bo
 export function hiddenOf({ membership, host, group, isDurable }: LocalMember): HiddenState {
   if (membership.hidden) return membership.hidden;
   if (isDurable) host.disk?.journals.get(group)?.noteHidden();
-  return (membership.hidden = createHidden(must(membership.viewInfo, 'the view of a call')));
+  return (membership.hidden = new HiddenState(must(membership.viewInfo, 'the view of a call')));
 }
 
 /** Lets the hidden state, if there is one, take a view before `onView` does. */

@@ -10,7 +10,7 @@ import { retrySource } from '../../../lib/trace/format.js';
 import { internal, kindFire, kindMessage, kindOf, kindSent, unguarded } from '../../codec/internal.js';
 import { messageAt } from '../../codec/trace-context.js';
 import { encodeValue } from '../../codec/values.js';
-import { addFailed, createFailed, type FailedMessages } from '../../host/hidden-state.js';
+import { addFailed, FailedMessages } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { decodePayload } from '../../messages/payload.js';
@@ -20,7 +20,7 @@ export function keepIfStopped(member: LocalMember, item: Delivery): boolean {
   const { membership, group } = member;
   const why = membership.staged?.overflow;
   if (why === undefined) return false;
-  const failed = (membership.failed ??= createFailed());
+  const failed = (membership.failed ??= new FailedMessages());
   const payload = new Uint8Array(payloadOf(member, item));
   if (failed.messages.size >= failedMax || failed.bytes + payload.length > failedBytesMax) {
     const what = `'${group}' drops a message that BacklogFull has stopped, ${++failed.dropped} so far`;

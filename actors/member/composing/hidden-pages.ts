@@ -11,15 +11,7 @@ import { encode } from '../../codec/encoder.js';
 import { pageMark as mark } from '../../codec/page-mark.js';
 import { blocksOf, isCount, lengthAt, lengthBytes, prefixBytes } from '../../codec/send-batch.js';
 import { noRefs } from '../../codec/wire-format.js';
-import {
-  addFailed,
-  createFailed,
-  createHidden,
-  type FailedMessage,
-  type FailedMessages,
-  type HiddenState,
-  type Span,
-} from '../../host/hidden-state.js';
+import { addFailed, type FailedMessage, FailedMessages, HiddenState, type Span } from '../../host/hidden-state.js';
 import { SendLog, weightOf } from '../../queues/send-log.js';
 import { PendingTimer } from '../../queues/timers.js';
 import { NotDecodable } from '../../types/errors.js';
@@ -144,8 +136,8 @@ export class PageReader {
     if (!tests || !Array.isArray(rows) || !rows.every((row) => fits(row, tests))) throw malformed();
     for (const row of rows as never[]) {
       if (kind === Page.start) this.hidden = startOf(row);
-      else if (kind === Page.failed) addFailed((this.failed ??= createFailed()), row as FailedMessage);
-      else if (kind === Page.dropped) (this.failed ??= createFailed()).dropped = row[0];
+      else if (kind === Page.failed) addFailed((this.failed ??= new FailedMessages()), row as FailedMessage);
+      else if (kind === Page.dropped) (this.failed ??= new FailedMessages()).dropped = row[0];
       else if (this.hidden) loaders[kind as keyof typeof loaders](this.hidden, row);
       else throw malformed();
     }
@@ -185,7 +177,7 @@ function fits(row: unknown, tests: readonly CellTest[]): boolean {
 }
 
 function startOf([domain, groupId, id, founding, made]: [string, number, number, string, number]): HiddenState {
-  const hidden = createHidden({ domain, groupId, id });
+  const hidden = new HiddenState({ domain, groupId, id });
   hidden.founding = founding;
   hidden.timers.made = made;
   return hidden;

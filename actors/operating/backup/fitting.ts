@@ -14,7 +14,7 @@ import { isPage } from '../../codec/page-mark.js';
 import { versionIn } from '../../codec/version-marks.js';
 import { noRefs } from '../../codec/wire-format.js';
 import { ifPossible } from '../../disk/failures.js';
-import { createHidden, followView, foundingAt, type HiddenState } from '../../host/hidden-state.js';
+import { followView, foundingAt, HiddenState } from '../../host/hidden-state.js';
 import { isListing } from '../../member/composing/aligning.js';
 import { PageReader } from '../../member/composing/hidden-pages.js';
 import { countSent, type MarkerBody, openBatch } from '../../member/composing/receiving.js';
@@ -79,7 +79,7 @@ export class SendsReader {
   }
 
   #enter(view: LoggedView): void {
-    const hidden = (this.#pages.hidden ??= createHidden(view));
+    const hidden = (this.#pages.hidden ??= new HiddenState(view));
     const { founding } = hidden;
     followView(hidden, viewInfoOf('', view));
     if (hidden.founding !== founding) this.#sends = noSends();

@@ -4,7 +4,7 @@ import { encode } from '../../../actors/codec/encoder.js';
 import { pageMark } from '../../../actors/codec/page-mark.js';
 import { packBatch, unpackBatch } from '../../../actors/codec/send-batch.js';
 import { noRefs } from '../../../actors/codec/wire-format.js';
-import { createHidden, type HiddenState, type Span, outlineOf } from '../../../actors/host/hidden-state.js';
+import { HiddenState, outlineOf, type Span } from '../../../actors/host/hidden-state.js';
 import { PageReader, pagesOf } from '../../../actors/member/composing/hidden-pages.js';
 import { applyMarker } from '../../../actors/member/composing/receiving.js';
 import { SendLog, tagOf } from '../../../actors/queues/send-log.js';
@@ -30,7 +30,7 @@ function logOf(founding: string, confirmed: number): SendLog {
 
 /** A hidden state with something of every kind. */
 function fullState(): HiddenState {
-  const hidden = createHidden({ domain: 'd', groupId: 1, id: 2 });
+  const hidden = new HiddenState({ domain: 'd', groupId: 1, id: 2 });
   const logs = [logOf('e', 4), logOf(hidden.founding, 0)];
   const counter = { source: 's', founding: 'f', isDurable: true, last: 3, time: 9, spans: [[1, 1, [7]] as Span] };
   hidden.outboxes.set('t', logs);

@@ -5,14 +5,7 @@ import { NotDecodable } from '../../../actors/types/errors.js';
 import { PacketTap, followDomain, followedMax, hear } from '../../../actors/inspector/packet-tap.js';
 import { createSampling } from '../../../actors/inspector/sampling.js';
 import { snapshotDecoder, stateEncoder, StateRefused } from '../../../actors/codec/snapshot.js';
-import {
-  createTable,
-  define,
-  definition,
-  bootstrapTable,
-  openTable,
-  type StructureTable,
-} from '../../../actors/codec/structures.js';
+import { bootstrapTable, define, definition, openTable, StructureTable } from '../../../actors/codec/structures.js';
 import { parseAsk } from '../../../actors/cli/member-ask.js';
 import { parseSend } from '../../../actors/cli/member-send.js';
 import { contextBytes, contextIfFits, messageAt } from '../../../actors/codec/trace-context.js';
@@ -386,7 +379,7 @@ let table: StructureTable | undefined;
 
 function tableOfThree(): StructureTable {
   if (table) return table;
-  table = createTable();
+  table = new StructureTable();
   bootstrapTable(table);
   openTable(table, 3);
   for (const keys of [['type', 'n'], ['a'], ['bytes', 'more', 'set']]) define(table, definition(table, keys));
