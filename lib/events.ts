@@ -97,7 +97,7 @@ export interface Ask {
 
 /** A request on its way through a group. */
 export interface RequestHead extends RequestId {
-  /** The lowest number that the client still awaits; 0 for a member's own question, which members do not remember. */
+  /** The lowest number that members must remember (R4); 0 for a member's own question, which members do not remember. */
   readonly lowest: number;
   /** True if the client waits for replies; and if that of its contact will probably do (R11). */
   readonly wantsReply: boolean;

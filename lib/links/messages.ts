@@ -33,7 +33,7 @@ export const departures = list(struct({ member: memberForm, cause: oneOf('left',
 const calls = {
   /**
    * A client's request to a member. `previous`: the request that the client sent to this member before. `lowest`: the
-   * lowest one that the client still waits for.
+   * lowest one that members must remember (R4).
    */
   request: struct({ group: groupName, number: uint(), previous: uint(), lowest: uint(), wantsReply: bool }),
   /** The contact's answer: it refuses the request. */

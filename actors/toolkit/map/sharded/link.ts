@@ -31,7 +31,8 @@ export class ShardedLink extends ToolLink<MapState> {
   #shards: Shards | undefined;
   /** The no-ops that the placement has answered in this session. They wait for the calls before them. */
   readonly #confirmed = new Set<ToolCall>();
-  #openWeight = 0;
+  /** What this session has under way. Requests of an earlier one may wait for ever. */
+  #open = { weight: 0 };
 
   constructor(
     env: Environment,
@@ -59,7 +60,7 @@ export class ShardedLink extends ToolLink<MapState> {
   }
 
   protected get hasRoom(): boolean {
-    return this.#openWeight < openWeightMax;
+    return this.#open.weight < openWeightMax;
   }
 
   override measure(op: Operation | null): number {
@@ -104,9 +105,10 @@ export class ShardedLink extends ToolLink<MapState> {
     const [op, shards] = [call.op as MapOp, this.#shards as Shards];
     const weight = call.bytes + requestBytes * shards.requestsFor(op);
     this.calls.sent.push(call);
-    this.#openWeight += weight;
+    const open = this.#open;
+    open.weight += weight;
     shards.run(op, call.mode === 'queue' ? forEver : patienceMillis, (result, error) => {
-      this.#openWeight -= weight;
+      open.weight -= weight;
       if (!error) this.calls.answer(call, result);
       else if (this.calls.sent.remove(call)) call.settler?.reject(error);
       this.#answerNoOps();
@@ -124,6 +126,7 @@ export class ShardedLink extends ToolLink<MapState> {
     if (previous !== null && this.session !== undefined) return;
     this.close('this process has joined the domain anew');
     this.#confirmed.clear();
+    this.#open = { weight: 0 };
     this.open(`${domain(this.env.system).self}@s${nextNumber(this.env)}`);
   }
 
