@@ -35,8 +35,8 @@ function talk(net: Network, operator: Observer, millis: number): void {
 function planned(net: Network, operator: Observer, ...named: string[]): Situation {
   talk(net, operator, 1200);
   const plan = planOf(operator, named, net.now);
-  if (!plan.ok) throw new Error(plan.why);
-  return plan.target;
+  if (typeof plan === 'string') throw new Error(plan);
+  return plan;
 }
 
 /** The packet of an order, which is not sent yet. */

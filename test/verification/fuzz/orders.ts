@@ -55,6 +55,6 @@ export const orders: Target = {
     const operator = createObserver(options, 0);
     overhearPacket(operator, packetOf(Section.shown, input, 7), 'anywhere', 0);
     const plan = planOf(operator, [], 0);
-    if (plan.ok) planText(plan.target);
+    if (typeof plan !== 'string') planText(plan);
   },
 };
