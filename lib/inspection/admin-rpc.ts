@@ -11,9 +11,8 @@
  * for both ends.
  */
 import { markedMetadataBytesMax, nameBytesMax, reasonBytesMax } from '../limits.js';
-import { Writer } from '../wire/bytes.js';
-import { type PacketHeader, Section, beginSection, endSection, writeHeader } from '../wire/packet.js';
-import { type Of, blob, struct, text, uint, union } from '../wire/schema.js';
+import { type PacketHeader, Section, packetOf } from '../wire/packet.js';
+import { type Of, blob, struct, text, uint, union, encode } from '../wire/schema.js';
 
 /** The bytes of a request or an answer in one message. A larger part would hold up other messages on the stream. */
 export const partBytesMax = 256 * 1024;
@@ -55,10 +54,5 @@ export function isOfOperator(said: Said): said is Said<'hello' | 'call' | 'bye'>
 
 /** A packet with one message. */
 export function adminRpcPacket(header: PacketHeader, message: AdminRpc): Uint8Array {
-  const w = new Writer();
-  writeHeader(w, header);
-  const start = beginSection(w, Section.adminRpc);
-  adminRpc.write(w, message);
-  endSection(w, start);
-  return w.take();
+  return packetOf(header, [Section.adminRpc, encode(adminRpc, message)]);
 }

@@ -15,18 +15,10 @@ import type { Config, LeaveCause } from '../membership/configuration.js';
 import { type AdminRpc, adminRpc, adminRpcPacket } from './admin-rpc.js';
 import { type ForceOrder, type Situation, instruction } from './force-orders.js';
 import { type NodeReport, answer, question } from './node-reports.js';
-import { Malformed, Reader, Writer } from '../wire/bytes.js';
-import {
-  Section,
-  beginSection,
-  endSection,
-  readHeader,
-  readSection,
-  tagOf,
-  whose,
-  writeHeader,
-} from '../wire/packet.js';
+import { Malformed, Reader } from '../wire/bytes.js';
+import { Section, readHeader, tagOf, whose, packetOf, sectionsIn } from '../wire/packet.js';
 import { type Pieces, createPieces, forgetPieces, takePiece } from '../wire/pieces.js';
+import { encode } from '../wire/schema.js';
 
 /** The observer's identity, and the domain that it watches. */
 export interface ObserverOptions {
@@ -125,18 +117,12 @@ export function ask(observer: Observer, now: Millis): readonly ObserverQuestion[
 function questionOf(observer: Observer, destination: Incarnation, proof: number): Uint8Array {
   const { options, config, tag, version, order } = observer;
   const { name, metadata, incarnation } = options;
-  const w = new Writer();
-  writeHeader(w, { version, domain: tag, source: incarnation, destination, lineage: 0, number: 0 });
-  if (options.isOperator) {
-    const start = beginSection(w, Section.instruction);
-    instruction.write(w, { name, metadata, proof, order: order?.to === destination ? order : null });
-    endSection(w, start);
-  }
-  const at = beginSection(w, Section.question);
+  const header = { version, domain: tag, source: incarnation, destination, lineage: 0, number: 0 };
   const lineage = config === null ? 0 : domainTag(config.id);
-  question.write(w, { name, metadata, lineage, number: config?.number ?? 0, proof });
-  endSection(w, at);
-  return w.take();
+  const asked = encode(question, { name, metadata, lineage, number: config?.number ?? 0, proof });
+  if (!options.isOperator) return packetOf(header, [Section.question, asked]);
+  const told = encode(instruction, { name, metadata, proof, order: order?.to === destination ? order : null });
+  return packetOf(header, [Section.instruction, told], [Section.question, asked]);
 }
 
 /** The packet for a message of an admin RPC to one node. */
@@ -157,11 +143,7 @@ export function overhearPacket(observer: Observer, bytes: Uint8Array, from: stri
     if (source === options.incarnation || !isForMe || !speaks(options.versions, version)) return false;
     observer.version = version;
     const node = heard(observer, source, from, now);
-    while (r.left > 0) {
-      const { kind, end } = readSection(r);
-      hearSection(observer, source, node, kind, new Reader(bytes, r.at, end), now);
-      r.at = end;
-    }
+    for (const [kind, body] of sectionsIn(r)) hearSection(observer, source, node, kind, body, now);
   } catch (error) {
     if (!(error instanceof Malformed)) throw error;
   }

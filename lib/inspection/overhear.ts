@@ -9,7 +9,7 @@ import { speaks, versions } from '../membership/protocol.js';
 import type { Order } from '../membership/configuration.js';
 import { watermarkFlag, pausedFlag, readSynced } from '../group/ack-vectors.js';
 import { Malformed, Reader } from '../wire/bytes.js';
-import { Section, readHeader, readSection } from '../wire/packet.js';
+import { Section, readHeader, sectionsIn } from '../wire/packet.js';
 import { type RankCount, endsMulticast, kindOf, orderOfKind, uniformFlag } from '../multicasts/record.js';
 
 /** What one section of a packet says of one view of a group. */
@@ -61,32 +61,22 @@ export function overhear(
     const r = new Reader(packet);
     const { source, version } = readHeader(r);
     if (!speaks(versions, version)) return;
-    while (r.left > 0) {
-      const { kind, end } = readSection(r);
-      const heard = readGroupSection(source, kind, new Reader(packet, r.at, end), sizeOf);
-      if (heard !== null) tell(heard);
-      r.at = end;
+    for (const [kind, body] of sectionsIn(r)) {
+      if (kind !== Section.data && kind !== Section.ackVector) continue;
+      const [group, view] = [body.varint(), body.varint()];
+      const said = kind === Section.data ? readData(body) : readAckVector(body, sizeOf(group, view));
+      if (said !== null) tell({ source, group, view, isWatermark: false, ...said });
     }
   } catch (error) {
     if (!(error instanceof Malformed)) throw error;
   }
 }
 
-function readGroupSection(
-  source: Incarnation,
-  kind: number,
-  r: Reader,
-  sizeOf: (group: GroupId, view: ViewId) => number | undefined,
-): Overheard | null {
-  if (kind !== Section.data && kind !== Section.ackVector) return null;
-  const group = r.varint();
-  const view = r.varint();
-  if (kind === Section.data) return { source, group, view, isWatermark: false, ...readData(r) };
-  const size = sizeOf(group, view);
+function readAckVector(r: Reader, size: number | undefined): Omit<Overheard, 'source' | 'group' | 'view'> | null {
   if (size === undefined) return null;
-  const { paused, isWatermark } = readFlags(r);
+  const flags = readFlags(r);
   const received = Array.from({ length: size }, (_, rank) => ({ rank, count: r.varint() }));
-  return { source, group, view, received, isWatermark, paused, records: null };
+  return { ...flags, received, records: null };
 }
 
 /** Reads the flags of a frame or an ack vector. `isWatermark` means something only in an ack vector. */

@@ -5,12 +5,12 @@
 import { incarnationOf, type Millis } from '../ids.js';
 import { groupKeyAskDelay, groupKeyAskDelayMax, groupKeyAsksByUnicast, groupKeyAsksToWarn } from '../limits.js';
 import type { Config, NodeInfo } from '../membership/configuration.js';
-import { Writer } from '../wire/bytes.js';
-import { beginSection, endSection, Section, writeHeader } from '../wire/packet.js';
+import { Section, packetOf } from '../wire/packet.js';
 import { beginEpoch, latestEpoch, type Epoch } from './group-keys.js';
 import { contextOf, groupKeyMessage, type GroupKeyMessage } from './messages.js';
 import { sendHeld } from './sending.js';
 import { isReady, oldestOf, stampOf, waitingFor, type Keying, type KeyOffer } from './state.js';
+import { encode } from '../wire/schema.js';
 
 /** True if this node draws the keys of this configuration. */
 export function isOldest({ options }: Keying, config: Config): boolean {
@@ -58,18 +58,14 @@ export function askIfDue(keying: Keying, now: Millis): void {
 }
 
 function tell(keying: Keying, config: Config, to: NodeInfo, said: GroupKeyMessage, byMulticast: boolean): void {
-  const w = new Writer();
-  writeHeader(w, {
+  const header = {
     version: config.version,
     domain: keying.domain,
     source: incarnationOf(keying.options.self),
     destination: to.incarnation,
     ...stampOf(config),
-  });
-  const section = beginSection(w, Section.groupKey);
-  groupKeyMessage.write(w, said);
-  endSection(w, section);
-  const bytes = w.take();
+  };
+  const bytes = packetOf(header, [Section.groupKey, encode(groupKeyMessage, said)]);
   keying.effects.push({ kind: 'send', way: { kind: 'unicast', to: to.address }, bytes });
   if (byMulticast) keying.effects.push({ kind: 'send', way: { kind: 'multicast' }, bytes });
 }

@@ -12,8 +12,6 @@ import { epochOf, latestEpoch, open } from './group-keys.js';
 import { groupKeyMessage, type GroupKeyMessage } from './messages.js';
 import type { ReceivedPacket, Keying, Encrypted } from './state.js';
 
-const nothing = new Uint8Array(0);
-
 /** Takes in a packet. */
 export function receive(keying: Keying, arrival: ReceivedPacket, now: Millis): void {
   unlessMalformed(keying, () => takeIn(keying, arrival, now));
@@ -46,7 +44,7 @@ function takeIn(keying: Keying, { by, bytes, from }: ReceivedPacket, now: Millis
     const plain = openOrWait(keying, { by, from, header, head, section: part }, now);
     if (plain !== null) opened.push(plain);
   }
-  if (opened.length > 0) keying.effects.push({ kind: 'take', by, bytes: concat([head, ...opened], nothing), from });
+  if (opened.length > 0) keying.effects.push({ kind: 'take', by, bytes: concat([head, ...opened]), from });
 }
 
 function hearAll(keying: Keying, { header, parts }: PacketParts, now: Millis): void {

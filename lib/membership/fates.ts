@@ -13,7 +13,7 @@
 import { incarnationOf, type Millis, type NodeId } from '../ids.js';
 import { entryOf } from '../lists.js';
 import { departuresIn } from './config-change.js';
-import { nodeOf, type Config, type ConfigChange, type Profile, type Seat } from './configuration.js';
+import { nodeOf, type Config, type ConfigChange, type Seat } from './configuration.js';
 import { wake, type Control } from './control.js';
 import type { Fate } from './parts.js';
 import { confirmsDeaths } from './quorum.js';
@@ -30,11 +30,6 @@ export function hasEnded(m: Control, id: NodeId): boolean {
 /** True if this node has the address or the votes of an earlier one. That one has ended, or lives on as this node. */
 export function isSuccessor({ id: self, options, recovered }: Control, { id, address }: Seat): boolean {
   return id !== self && (address === options.address || recovered?.incarnations.includes(incarnationOf(id)) === true);
-}
-
-/** True if a node reads the messages about fates. Release 0.3.0 does not. */
-export function readsFates({ capabilities }: Profile): boolean {
-  return capabilities.release >= 4;
 }
 
 /** What this node knows of a node's process. If it knows nothing, it begins to keep a record. */

@@ -41,7 +41,7 @@ const address = text(addressBytesMax);
 const groupName = text(groupNameBytesMax);
 const number = uint<ConfigNumber>();
 
-const incarnation: WireCodec<Incarnation> = atLeastOne(uint<Incarnation>());
+const incarnation: WireCodec<Incarnation> = uint(Number.MAX_SAFE_INTEGER, 1);
 
 /** A configuration change names the same few nodes and settings hundreds of times. */
 const recurringMax = 8;
@@ -58,10 +58,7 @@ const id: WireCodec<NodeId> = recurring(
 );
 
 /** A domain is named by its bootstrapper. */
-const domain: WireCodec<DomainId> = {
-  write: (w, value) => id.write(w, value as string as NodeId),
-  read: (r) => id.read(r) as string as DomainId,
-};
+const domain = id as WireCodec<string> as WireCodec<DomainId>;
 
 const settings: WireCodec<GroupSettings> = recurring(
   struct({
@@ -81,7 +78,7 @@ const halves: WireCodec<number> = {
   write: (w, value) => uint(2 * weightMax * nodesMax).write(w, 2 * value),
   read: (r) => uint(2 * weightMax * nodesMax).read(r) / 2,
 };
-const version: WireCodec<number> = atLeastOne(uint(versionMax));
+const version: WireCodec<number> = uint(versionMax, 1);
 const profileFields = { name, incarnation, address, weight, process, metadata, publicKey, version };
 const quorums = ['majority', 'verified-deaths'] as const;
 const otherRules = { minimumWeight: halves, heartbeat: uint(), timeout: uint() };
@@ -287,15 +284,4 @@ function joinBytes(value: Change & { kind: 'group-join' }): number {
   }
   const length = utf8Length(value.group);
   return known.bytes + varintBytes(length) + length;
-}
-
-function atLeastOne<T extends number>(integer: WireCodec<T>): WireCodec<T> {
-  return {
-    write: (w, value) => integer.write(w, value),
-    read: (r: Reader) => {
-      const value = integer.read(r);
-      if (value < 1) throw new Malformed('zero where a number from 1 is due');
-      return value;
-    },
-  };
 }

@@ -8,7 +8,7 @@
 import { incarnationOf, type Millis } from '../ids.js';
 import { hasFolder } from './configuration.js';
 import type { Control } from './control.js';
-import { noteEnd, readsFates } from './fates.js';
+import { noteEnd } from './fates.js';
 import type { ControlMessageOf } from './messages.js';
 import { unicast, type Outputs } from './outputs.js';
 import { end } from './phase.js';
@@ -16,6 +16,7 @@ import { votersOf, votingIn } from './quorum.js';
 import { presenceOf } from './restart/presence.js';
 import { knownConfig, takeVotes } from './restart/votes.js';
 import { namedIn } from './roster.js';
+import { isFormerNode } from '../wire/capabilities.js';
 
 /** Completes a graceful leave. */
 export function endWithGoodbye(m: Control, out: Outputs): void {
@@ -24,7 +25,7 @@ export function endWithGoodbye(m: Control, out: Outputs): void {
     const own = [...(m.recovered?.incarnations ?? []), m.options.incarnation];
     const incarnations = own.filter((one) => namedIn(config).some(({ id }) => incarnationOf(id) === one));
     const heir = votingIn(config).find(
-      (node) => !own.includes(node.incarnation) && !m.suspects.has(node.id) && readsFates(node),
+      (node) => !own.includes(node.incarnation) && !m.suspects.has(node.id) && !isFormerNode(node),
     );
     const said = { domain: config.id, number: config.number, ...presenceOf(m, config), incarnations };
     if (heir !== undefined && incarnations.length > 0) unicast(heir, { kind: 'goodbye', ...said }, out, true);

@@ -10,13 +10,14 @@ import { bareIdMark } from './deaths.js';
 import { isUnattended } from './liveness-connections.js';
 import type { ControlMessageOf } from './messages.js';
 import { unicast, type Outputs } from './outputs.js';
-import { fateOf, hasEnded, isSuccessor, noteEnd, readsFates } from './fates.js';
+import { fateOf, hasEnded, isSuccessor, noteEnd } from './fates.js';
 import { isOutside } from './phase.js';
 import { confirmsDeaths } from './quorum.js';
 import { callerOf, wayTo } from './restart/presence.js';
 import { knownConfig } from './restart/votes.js';
 import { holdersOf, namedIn } from './roster.js';
 import { believedProposer } from './suspicion.js';
+import { isFormerNode } from '../wire/capabilities.js';
 
 /** Finds out what it can about the holders and, without a quorum, about the seats. Tells those who lack that. */
 export function inquire(m: Control, now: Millis, out: Outputs): void {
@@ -73,7 +74,7 @@ export function onDeath(m: Control, id: NodeId, now: Millis): void {
 }
 
 function tell(m: Control, config: Config, to: Profile, about: readonly Seat[], out: Outputs): void {
-  if (about.length === 0 || confirmsDeaths(config) || !readsFates(to)) return;
+  if (about.length === 0 || confirmsDeaths(config) || isFormerNode(to)) return;
   const fates = about
     .map(({ id }) => ({ id, ...fateOf(m, config, id) }))
     .filter((fate) => fate.hasEnded || fate.process !== '')

@@ -8,7 +8,7 @@
  */
 import { nodeId, type Millis } from '../ids.js';
 import { heartbeatsHeardFor, restartToldEvery } from '../limits.js';
-import { isOutdatedNode, isOversize, readsOversize } from '../wire/capabilities.js';
+import { isOutdatedNode, isOversize, isFormerNode } from '../wire/capabilities.js';
 import { isInGroup, type Config, type ConfigChange, type Profile } from './configuration.js';
 import { isMember, peerOf, type Control } from './control.js';
 import { domainTag } from './domain-ids.js';
@@ -39,7 +39,7 @@ export function turnAway(m: Control, other: Profile, now: Millis, out: Outputs):
 
 /** Why these nodes cannot read each other's metadata; null if they can. */
 export function metadataFault(nodes: readonly Profile[]): string | null {
-  const long = nodes.every(readsOversize) ? undefined : nodes.find(({ metadata }) => isOversize(metadata));
+  const long = nodes.some(isFormerNode) && nodes.find(({ metadata }) => isOversize(metadata));
   return long ? `the metadata of the node '${long.name}' is too long: ${shortenMetadata}` : null;
 }
 

@@ -16,8 +16,7 @@ import { step } from '../node/node.js';
 import type { Component } from '../state/partition.js';
 import type { Node } from '../state/node.js';
 import { countMalformed, Reader } from '../wire/bytes.js';
-import { readHeader, readSection, Section } from '../wire/packet.js';
-import type { PacketHeader } from '../wire/packet.js';
+import { readHeader, readSection, Section, type PacketHeader, sectionsIn } from '../wire/packet.js';
 import { componentMessage } from '../wire/component-messages.js';
 import { hearClosing } from './closing.js';
 
@@ -74,10 +73,8 @@ function forgetOtherComponent({ membership }: Node, { source, lineage }: PacketH
 
 /** Of another component only the heartbeats count: they show which of the two gives way. */
 function overhear({ membership, domain, now }: Node, r: Reader): void {
-  while (r.left > 0) {
-    const { kind, end } = readSection(r);
-    const message = kind === Section.control ? controlMessage.read(new Reader(r.bytes, r.at, end)) : null;
+  for (const [kind, body] of sectionsIn(r)) {
+    const message = kind === Section.control ? controlMessage.read(body) : null;
     if (message?.kind === 'heartbeat' && message.domain !== domain?.id) noteDomain(membership, message, now);
-    r.at = end;
   }
 }

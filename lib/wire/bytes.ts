@@ -71,10 +71,7 @@ export class Writer {
 
   /** A copy of what was written, with these bytes behind it. */
   followedBy(rest: Uint8Array): Uint8Array {
-    const whole = new Uint8Array(this.length + rest.length);
-    whole.set(this.bytes.subarray(0, this.length));
-    whole.set(rest, this.length);
-    return whole;
+    return concat([this.bytes.subarray(0, this.length)], rest);
   }
 
   /** What was written, copied out. */
@@ -163,7 +160,7 @@ export function owned(bytes: Uint8Array): Uint8Array {
 }
 
 /** One array of all these bytes. */
-export function concat(pieces: readonly Uint8Array[], last: Uint8Array): Uint8Array {
+export function concat(pieces: readonly Uint8Array[], last: Uint8Array = new Uint8Array(0)): Uint8Array {
   let length = last.length;
   for (const piece of pieces) length += piece.length;
   const whole = new Uint8Array(length);

@@ -127,11 +127,6 @@ export function hasTraits({ capabilities }: Capable): boolean {
   return capabilities.release >= firstWithTraits;
 }
 
-/** True if the node reads metadata that {@link isOversize}. */
-export function readsOversize({ capabilities }: Capable): boolean {
-  return capabilities.release > firstWithTraits;
-}
-
 /** True if metadata with its marks is longer than release 0.3.0 reads. */
 export function isOversize(metadata: string): boolean {
   return utf8Length(metadata) > metadataBytesMax;

@@ -11,7 +11,7 @@
  * form in every version.
  */
 import type { ConfigNumber, Incarnation } from '../ids.js';
-import { type Reader, type Writer, Malformed } from './bytes.js';
+import { Malformed, Reader, Writer } from './bytes.js';
 
 /** Section kinds on the wire. */
 export const Section = {
@@ -155,6 +155,27 @@ export function readSection(r: Reader): { kind: number; end: number } {
   const length = r.u8() | (r.u8() << 8) | (r.u8() << 16);
   if (length > r.left) throw new Malformed('section longer than its packet');
   return { kind, end: r.at + length };
+}
+
+/** The kind and the body of each section that follows. */
+export function* sectionsIn(r: Reader): Iterable<readonly [kind: number, body: Reader]> {
+  while (r.left > 0) {
+    const { kind, end } = readSection(r);
+    yield [kind, new Reader(r.bytes, r.at, end)];
+    r.at = end;
+  }
+}
+
+/** A whole packet, for a sender without an outbox. */
+export function packetOf(header: PacketHeader, ...sections: (readonly [kind: number, body: Uint8Array])[]): Uint8Array {
+  const w = new Writer();
+  writeHeader(w, header);
+  for (const [kind, body] of sections) {
+    const start = beginSection(w, kind);
+    w.raw(body);
+    endSection(w, start);
+  }
+  return w.take();
 }
 
 /** FNV-1a over the UTF-16 units of a text: 32 bits that tell domains and lineages apart. */

@@ -27,20 +27,14 @@ export function takeApart(packet: Uint8Array): PacketParts {
   const header = readHeader(r);
   const head = packet.subarray(0, r.at);
   const parts: { purpose: Purpose; bytes: Uint8Array }[] = [];
-  let from = r.at;
-  let before: Purpose | undefined;
   while (r.left > 0) {
     const at = r.at;
     const { kind, end } = readSection(r);
     const purpose = purposeOf(kind === Section.piece ? packet[Math.min(r.at + pieceKindAt, end)] : kind);
-    if (purpose !== before && before !== undefined) {
-      parts.push({ purpose: before, bytes: packet.subarray(from, at) });
-      from = at;
-    }
-    before = purpose;
+    const neighbour = parts.at(-1)?.purpose === purpose ? parts.pop() : undefined;
+    parts.push({ purpose, bytes: packet.subarray(at - (neighbour?.bytes.length ?? 0), end) });
     r.at = end;
   }
-  if (before !== undefined) parts.push({ purpose: before, bytes: packet.subarray(from) });
   return { header, head, parts };
 }
 

@@ -23,13 +23,14 @@ export function encode<T>(form: WireCodec<T>, value: NoInfer<T>): Uint8Array {
   return w.take();
 }
 
-/** An unsigned integer, at most `max`. */
-export function uint<T extends number = number>(max = Number.MAX_SAFE_INTEGER): WireCodec<T> {
+/** An unsigned integer from `min` to `max`. */
+export function uint<T extends number = number>(max = Number.MAX_SAFE_INTEGER, min = 0): WireCodec<T> {
   return {
     write: (w, value) => w.varint(value),
     read: (r) => {
       const value = r.varint();
       if (value > max) throw new Malformed(`integer ${value} above ${max}`);
+      if (value < min) throw new Malformed(`integer ${value} below ${min}`);
       return value as T;
     },
   };
