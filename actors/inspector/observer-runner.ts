@@ -3,8 +3,7 @@
  * the packets that arrive.
  */
 import { shownKeptFor } from '../../lib/limits.js';
-import { addressesOf, ask, createObserver, adminRpcTo, overhearPacket } from '../../lib/inspection/observer.js';
-import type { Observer } from '../../lib/inspection/observer.js';
+import { addressesOf, ask, adminRpcTo, overhearPacket, Observer } from '../../lib/inspection/observer.js';
 import { hearsNode } from '../../lib/inspection/operator.js';
 import { versions } from '../../lib/membership/protocol.js';
 import type { Config } from '../../lib/membership/configuration.js';
@@ -49,7 +48,7 @@ export function openObserverRunner(
   const options = resolveOptions(given);
   const { domain, name, metadata, logger } = options;
   const runtime = systemRuntime();
-  const observer = createObserver(
+  const observer = new Observer(
     { domain, name, metadata, incarnation: runtime.incarnation(), versions, isOperator },
     runtime.now(),
   );

@@ -17,7 +17,7 @@ import { type ForceOrder, type Situation, instruction } from './force-orders.js'
 import { type NodeReport, answer, question } from './node-reports.js';
 import { Malformed, Reader } from '../wire/bytes.js';
 import { Section, readHeader, tagOf, whose, packetOf, sectionsIn } from '../wire/packet.js';
-import { type Pieces, createPieces, forgetPieces, takePiece } from '../wire/pieces.js';
+import { forgetPieces, takePiece, Pieces } from '../wire/pieces.js';
 import { encode } from '../wire/schema.js';
 
 /** The observer's identity, and the domain that it watches. */
@@ -55,41 +55,31 @@ export interface HeardNode {
 }
 
 /** What an observer knows. */
-export interface Observer {
+export class Observer {
   readonly options: ObserverOptions;
   readonly tag: number;
-  readonly pieces: Pieces;
+  readonly pieces = new Pieces();
   /** The latest configuration that any node has shown; null before the first. */
-  config: Config | null;
-  readonly nodes: Map<Incarnation, HeardNode>;
+  config: Config | null = null;
+  readonly nodes = new Map<Incarnation, HeardNode>();
   /** Why nodes have gone. */
-  readonly departed: Map<NodeId, LeaveCause>;
+  readonly departed = new Map<NodeId, LeaveCause>();
   /** Why the nodes refuse to show anything; null if one shows something, or if none has answered. */
-  refusal: string | null;
+  refusal: string | null = null;
   /** The version of the protocol in which the domain last spoke. */
   version: number;
   askAt: Millis;
   /** An operator's order, and the node to which it goes with each question. */
-  order: (ForceOrder & { readonly to: Incarnation }) | null;
+  order: (ForceOrder & { readonly to: Incarnation }) | null = null;
   /** What nodes have said about admin RPCs. The runner takes it out. */
-  readonly adminRpcs: { readonly source: Incarnation; readonly adminRpc: AdminRpc }[];
-}
+  readonly adminRpcs: { readonly source: Incarnation; readonly adminRpc: AdminRpc }[] = [];
 
-/** An observer that has heard nothing yet. */
-export function createObserver(options: ObserverOptions, now: Millis): Observer {
-  return {
-    options,
-    tag: tagOf(options.domain),
-    pieces: createPieces(),
-    config: null,
-    nodes: new Map(),
-    departed: new Map(),
-    refusal: null,
-    version: options.versions.least,
-    askAt: now,
-    order: null,
-    adminRpcs: [],
-  };
+  constructor(options: ObserverOptions, now: Millis) {
+    this.options = options;
+    this.tag = tagOf(options.domain);
+    this.version = options.versions.least;
+    this.askAt = now;
+  }
 }
 
 /** A question, and the address to which it goes; null: to all. */

@@ -31,8 +31,8 @@ import { openWaiting, receive } from './receiving.js';
 import { send } from './sending.js';
 import { isReady, waitingFor, type Keying, type KeyingEffect, type KeyingEvent } from './state.js';
 
-export { createKeying } from './state.js';
-export type { Keying, KeyingEffect, KeyingEvent, PacketRoute } from './state.js';
+export { Keying } from './state.js';
+export type { KeyingEffect, KeyingEvent, PacketRoute } from './state.js';
 
 /** Takes in one event. */
 export function step(keying: Keying, event: KeyingEvent, now: Millis): void {

@@ -67,33 +67,37 @@ export interface Encrypted extends Omit<ReceivedPacket, 'bytes'> {
 }
 
 /** One incarnation of a node. */
-export interface Keying {
-  readonly options: KeyingOptions;
+export class Keying {
   /** The domain's name on the wire. */
   readonly domain: number;
   readonly keys: GroupKeys;
-  config: Config | null;
-  nodes: ReadonlyMap<Incarnation, NodeInfo>;
+  config: Config | null = null;
+  nodes: ReadonlyMap<Incarnation, NodeInfo> = new Map();
   /** The number of the first configuration that this incarnation was in. */
-  entered: ConfigNumber;
+  entered: ConfigNumber = 0;
   /** This node encrypts nothing under a key of an epoch before this one. */
-  needed: Epoch;
+  needed: Epoch = 0;
   /** The last key that this node was given and could not judge yet. */
-  offered: KeyOffer | null;
+  offered: KeyOffer | null = null;
   /** When this node asks for the key; `Infinity` if it lacks none. */
-  askAt: Millis;
+  askAt: Millis = Infinity;
   /** Requests for the key since this node last had the current one. */
-  asks: number;
+  asks = 0;
   /** Packets that wait for a key to encrypt them, the oldest first. */
-  held: { readonly way: PacketRoute; readonly bytes: Uint8Array }[];
-  heldDatagramBytes: number;
-  heldStreamBytes: number;
+  held: { readonly way: PacketRoute; readonly bytes: Uint8Array }[] = [];
+  heldDatagramBytes = 0;
+  heldStreamBytes = 0;
   /** Sections that wait for a key to decrypt them, the oldest first. */
-  readonly waiting: Set<Encrypted>;
-  waitingBytes: number;
+  readonly waiting = new Set<Encrypted>();
+  waitingBytes = 0;
   /** Keys that came into use, packets that waited for one, and packets that were refused, or dropped above a limit. */
-  readonly counts: { groupKeysTaken: number; payloadsHeld: number; payloadsRefused: number; payloadsDropped: number };
-  effects: KeyingEffect[];
+  readonly counts = { groupKeysTaken: 0, payloadsHeld: 0, payloadsRefused: 0, payloadsDropped: 0 };
+  effects: KeyingEffect[] = [];
+
+  constructor(readonly options: KeyingOptions) {
+    this.domain = tagOf(options.domain);
+    this.keys = createGroupKeys(options.cipher, options.blocksMax);
+  }
 }
 
 /** True if this node may encrypt users' payloads. */
@@ -114,27 +118,4 @@ export function stampOf({ id, number }: Config): Pick<PacketHeader, 'lineage' | 
 /** The beginning of a log line, and what `obstacle` says. */
 export function waitingFor(config: Config): string {
   return `this node waits for the group key of ${oldestOf(config).id}`;
-}
-
-/** An incarnation at its start: it holds no keys. */
-export function createKeying(options: KeyingOptions): Keying {
-  return {
-    options,
-    domain: tagOf(options.domain),
-    keys: createGroupKeys(options.cipher, options.blocksMax),
-    config: null,
-    nodes: new Map(),
-    entered: 0,
-    needed: 0,
-    offered: null,
-    askAt: Infinity,
-    asks: 0,
-    held: [],
-    heldDatagramBytes: 0,
-    heldStreamBytes: 0,
-    waiting: new Set(),
-    waitingBytes: 0,
-    counts: { groupKeysTaken: 0, payloadsHeld: 0, payloadsRefused: 0, payloadsDropped: 0 },
-    effects: [],
-  };
 }

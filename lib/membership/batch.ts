@@ -10,7 +10,7 @@ import { ripeJoins } from './admitting.js';
 import { reasonOf } from './authorizing.js';
 import { wake, type Control } from './control.js';
 import { covers } from './config-change-log.js';
-import { applyChange, draftOf } from './config-change.js';
+import { applyChange, Draft } from './config-change.js';
 import { domainTag } from './domain-ids.js';
 import { exclusions } from './excluding.js';
 import { changeBytes } from './forms.js';
@@ -172,7 +172,7 @@ function compose(
   config: Config,
   changes: readonly Change[],
 ): { configChange: ConfigChange; nodes: readonly NodeInfo[] } {
-  const draft = draftOf(config);
+  const draft = new Draft(config);
   const chosen: Change[] = [];
   let bytes = 0;
   for (const change of changes) {

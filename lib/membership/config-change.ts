@@ -25,7 +25,7 @@ import type {
 } from './configuration.js';
 
 /** The next configuration, while single changes are applied to it. */
-export interface Draft {
+export class Draft {
   readonly number: ConfigNumber;
   readonly domain: Config['id'];
   /** The version that the previous configuration's domain speaks. */
@@ -33,17 +33,27 @@ export interface Draft {
   nodes: NodeInfo[];
   readonly groups: Map<string, GroupState>;
   /** One member record for each node that joins groups by this configuration change. Those groups share it. */
-  readonly entrants: Map<NodeId, GroupMember>;
+  readonly entrants = new Map<NodeId, GroupMember>();
   /** Null if the domain keeps no roster. */
   holders: readonly Holder[] | null;
-  joins: number;
-  creations: number;
+  joins = 0;
+  creations = 0;
+
+  /** A draft of the configuration that follows this one. */
+  constructor(config: Config) {
+    this.number = config.number + 1;
+    this.domain = config.id;
+    this.version = config.version;
+    this.nodes = [...config.nodes];
+    this.groups = new Map(config.groups);
+    this.holders = keepsRoster(config) ? holdersOf(config) : null;
+  }
 }
 
 /** The configuration after a configuration change. */
 export function applyConfigChange(config: Config, configChange: ConfigChange): Config {
   assert(configChange.number === config.number + 1, 'decrees are applied in order, none skipped');
-  const draft = draftOf(config);
+  const draft = new Draft(config);
   for (const change of configChange.changes) applyChange(draft, change);
   assert(draft.nodes.length > 0, 'a domain is never empty');
   const { nodes, groups } = draft;
@@ -51,21 +61,6 @@ export function applyConfigChange(config: Config, configChange: ConfigChange): C
   const next = { id, number: configChange.number, rules, version: versionAfter(config.nodes, nodes), nodes, groups };
   const roster = rosterAfter(config, nodes, draft.holders ?? []);
   return roster ? { ...next, roster } : next;
-}
-
-/** A draft of the configuration that follows. */
-export function draftOf(config: Config): Draft {
-  return {
-    number: config.number + 1,
-    domain: config.id,
-    version: config.version,
-    nodes: [...config.nodes],
-    groups: new Map(config.groups),
-    entrants: new Map(),
-    holders: keepsRoster(config) ? holdersOf(config) : null,
-    joins: 0,
-    creations: 0,
-  };
 }
 
 /** Applies one change; false if it changes nothing. */

@@ -4,31 +4,30 @@
  */
 import { must } from '../assert.js';
 import { nodeId, type DomainId, type Incarnation, type Millis, type NodeId } from '../ids.js';
-import { leaseMillis, peersMax } from '../limits.js';
+import { peersMax } from '../limits.js';
 import { capabilitiesOf } from '../wire/capabilities.js';
 import { createInstance, type Instance } from './consensus.js';
 import type { ConfigChangeLog } from './config-change-log.js';
-import { createDetector, never, type Detector } from './detector.js';
+import { Detector } from './detector.js';
 import type { ControlMessage } from './messages.js';
 import type { ControlOptions } from './options.js';
-import type { ChangeRequest, Peer, DiscoveredDomain } from './peers.js';
+import { type ChangeRequest, type DiscoveredDomain, Peer } from './peers.js';
 import type { Outputs, Sender } from './outputs.js';
-import { createRelay } from './parts.js';
-import type {
+import {
+  type BallotBackoff,
+  type Beats,
+  type Deaths,
+  type Fates,
+  type Learner,
   Admission,
-  BallotBackoff,
-  Beats,
-  Deaths,
-  Fates,
   LastCopy,
-  Learner,
   Leasing,
+  PendingChanges,
   Probing,
   Relay,
   Suspicion,
-  PendingChanges,
 } from './parts.js';
-import { firstPhase, type InDomain, type Phase } from './phase.js';
+import { type InDomain, type Phase, Discovering } from './phase.js';
 import { createRandom, draw, type Random } from './random.js';
 import type { RecoveredState } from './restart/recovered-state.js';
 import { createLedger, type Ledger } from './restart/ledger.js';
@@ -36,127 +35,83 @@ import { isLarge, nodeByIncarnation, profileOf } from './configuration.js';
 import type { Config, NodeInfo, Profile, Seat } from './configuration.js';
 
 /** The control plane of one node. */
-export interface Control {
+export class Control {
   /** `heartbeat` is the shortest among the configuration's nodes: see `timing.ts`. */
   options: ControlOptions;
   readonly id: NodeId;
   readonly profile: Profile;
   readonly phase: Phase;
   /** When the user told this node to leave the domain; null if that has not happened. */
-  leavingSince: Millis | null;
+  leavingSince: Millis | null = null;
 
   // what is agreed
   /** The domain as this node knows it. For a departing node, the first configuration without it. */
-  config: Config | null;
-  readonly log: ConfigChangeLog;
+  config: Config | null = null;
+  readonly log: ConfigChangeLog = [];
   /** The past of the domain's durable groups. The data plane reads and shortens it. */
-  ledger: Ledger;
+  ledger: Ledger = createLedger();
   /** True if this node knows that the domain has had its minimum of nodes. */
-  complete: boolean;
+  complete = false;
   /** True if this node knows that its history has confirmed writes. The runner says so of its own members. */
-  isWritten: boolean;
+  isWritten = false;
   readonly learner: Learner;
 
   // agreeing on the next change
   /** The agreement on the next configuration change. */
-  instance: Instance;
+  instance: Instance = createInstance(0);
   readonly backoff: BallotBackoff;
   /** The recovered acceptor state; null in the first incarnation of a process that has no folder and is no voter. */
-  recovered: RecoveredState | null;
+  recovered: RecoveredState | null = null;
 
   // what waits for a change
   readonly pendingChanges: PendingChanges;
   /** At the proposer: the latest request of each node (`batch.ts`). */
-  readonly requests: Map<NodeId, ChangeRequest>;
+  readonly requests = new Map<NodeId, ChangeRequest>();
   readonly admission: Admission;
-  readonly lastCopy: LastCopy;
+  readonly lastCopy = new LastCopy();
 
   // who is there
-  readonly peers: Map<Incarnation, Peer>;
+  readonly peers = new Map<Incarnation, Peer>();
   readonly detector: Detector;
   /** The nodes of the configuration that this node suspects (`suspicion.ts`). */
-  readonly suspects: Set<NodeId>;
-  readonly suspicion: Suspicion;
+  readonly suspects = new Set<NodeId>();
+  readonly suspicion = new Suspicion();
   readonly deaths: Deaths;
   readonly fates: Fates;
-  readonly probing: Probing;
+  readonly probing = new Probing();
   readonly beats: Beats;
   readonly relay: Relay;
   readonly lease: Leasing;
   /** The other domains of this name that this node hears (`meeting.ts`). */
-  readonly discoveredDomains: Map<DomainId, DiscoveredDomain>;
+  readonly discoveredDomains = new Map<DomainId, DiscoveredDomain>();
 
   readonly random: Random;
   /** When `tick` is due next. */
   wakeAt: Millis;
   lastPruned: Millis;
-}
 
-/** A control plane that is about to look for a domain. */
-export function createControl(options: ControlOptions, now: Millis): Control {
-  const { heartbeat, timeout, timeoutMax } = options;
-  // with verified deaths, a suspected node must be one that did not run: so a node that is merely mute is no suspect
-  const judgesMute = options.quorum === 'majority';
-  return {
-    options,
-    id: nodeId(options.name, options.incarnation),
-    profile: profileOf({ ...options, capabilities: capabilitiesOf(options.metadata), version: options.versions.most }),
-    phase: firstPhase(now),
-    leavingSince: null,
-    config: null,
-    log: [],
-    ledger: createLedger(),
-    complete: false,
-    isWritten: false,
-    learner: { movedAt: now, establishedFrom: Infinity, ask: null, behindSince: null },
-    instance: createInstance(0),
-    backoff: { quietUntil: now, attempts: 0, retryAt: now },
-    recovered: null,
-    pendingChanges: {
-      wanted: new Map(),
-      left: new Map(),
-      barriers: new Map(),
-      leaves: new Set(),
-      joins: new Map(),
-      releases: new Set(),
-      isLeaving: false,
-      isGivingUp: false,
-      requestAt: now,
-      requestTries: 0,
-    },
-    requests: new Map(),
-    admission: {
-      outdatedToldAt: -Infinity,
-      soughtAt: -Infinity,
-      offers: new Map(),
-      withdrawn: new Map(),
-      challenges: new Map(),
-      joins: { since: now, count: 0 },
-      excludedFrom: new Set(),
-    },
-    lastCopy: { lacking: new Set(), leavers: new Set(), formingSince: null },
-    peers: new Map(),
-    detector: createDetector({ heartbeat, timeout, timeoutMax, judgesMute }, now),
-    suspects: new Set(),
-    suspicion: { reports: new Map(), quorate: true },
-    deaths: { confirmed: new Set(), confirmAt: now, lookAt: -Infinity, lastLook: null },
-    fates: { known: new Map(options.former?.fates), askAt: now, tellAt: now },
-    probing: { livenessAddresses: [], probes: new Map() },
-    beats: { lastMulticast: now, lastHeartbeat: now, toldLag: 0, news: false },
-    relay: createRelay(now),
-    lease: {
-      wantedUntil: -Infinity,
-      askAt: now,
-      voidedAt: -Infinity,
-      blindUntil: now + leaseMillis,
-      withheldUntil: -Infinity,
-      closedIn: 0,
-    },
-    discoveredDomains: new Map(),
-    random: createRandom(options.seed),
-    wakeAt: now,
-    lastPruned: now,
-  };
+  /** A control plane that is about to look for a domain. */
+  constructor(options: ControlOptions, now: Millis) {
+    const { heartbeat, timeout, timeoutMax, metadata, versions } = options;
+    // with verified deaths, a suspected node must be one that did not run: so a node that is merely mute is no suspect
+    const judgesMute = options.quorum === 'majority';
+    this.options = options;
+    this.id = nodeId(options.name, options.incarnation);
+    this.profile = profileOf({ ...options, capabilities: capabilitiesOf(metadata), version: versions.most });
+    this.phase = new Discovering(now);
+    this.learner = { movedAt: now, establishedFrom: Infinity, ask: null, behindSince: null };
+    this.backoff = { quietUntil: now, attempts: 0, retryAt: now };
+    this.pendingChanges = new PendingChanges(now);
+    this.admission = new Admission(now);
+    this.detector = new Detector({ heartbeat, timeout, timeoutMax, judgesMute }, now);
+    this.deaths = { confirmed: new Set(), confirmAt: now, lookAt: -Infinity, lastLook: null };
+    this.fates = { known: new Map(options.former?.fates), askAt: now, tellAt: now };
+    this.beats = { lastMulticast: now, lastHeartbeat: now, toldLag: 0, news: false };
+    this.relay = new Relay(now);
+    this.lease = new Leasing(now);
+    this.random = createRandom(options.seed);
+    this.wakeAt = this.lastPruned = now;
+  }
 }
 
 /** True while the node is in its configuration, and so has a vote. */
@@ -199,30 +154,7 @@ export function peerOf(m: Control, from: Sender, now: Millis): Peer {
   let peer = m.peers.get(from.incarnation);
   if (peer === undefined) {
     if (m.peers.size >= peersMax) forgetOneStranger(m);
-    const times = { heardAt: -Infinity, heardToAllAt: -Infinity, watchedAt: now, claimedAt: null, goneAt: null };
-    const signals = { ...times, silence: never, lag: 0, roundTrip: null, reachedAfter: 0, streamedAt: -Infinity };
-    const said = { address: from.address, tag: 0, number: 0 };
-    peer = {
-      ...signals,
-      ...said,
-      sameAt: -Infinity,
-      pushAt: null,
-      pushFrom: now,
-      answerFrom: now,
-      pushes: 0,
-      brokeAt: null,
-      reportedAt: -Infinity,
-      strangers: [],
-      probes: 0,
-      probeAt: Infinity,
-      reached: false,
-      reachAt: -Infinity,
-      polls: undefined,
-      exemptUntil: -Infinity,
-      accusedUntil: -Infinity,
-      leasedUntil: -Infinity,
-      grantedUntil: -Infinity,
-    };
+    peer = new Peer(from.address, now);
     m.peers.set(from.incarnation, peer);
   }
   return peer;

@@ -44,59 +44,64 @@ export interface Worst {
 }
 
 /** What the detector knows of its own process. */
-export interface Detector {
+export class Detector {
   readonly patience: DetectorTimeouts;
   /** When this incarnation first offered itself to a domain; -Infinity if it has not. */
-  offeredAt: Millis;
+  offeredAt: Millis = -Infinity;
   /** When the process last ran. */
   awakeAt: Millis;
   /** The detector suspects no further node before this time. */
   judgeFrom: Millis;
   /** The worst recent delay of the process. */
-  lag: Worst;
+  lag: Worst = never;
   /** The round trip to the farthest node; 0 if all are near. A node that is not measured yet may be as far. */
-  farthest: Millis;
+  farthest: Millis = 0;
   /** Since when the process has run without a stall, as far as it or another node has noticed; -Infinity: always. */
-  awakeSince: Millis;
+  awakeSince: Millis = -Infinity;
   /**
    * If the process stalled for long and has not heard a quorum since: when it had resumed and read its queued
    * packets. Otherwise null.
    */
-  resumedAt: Millis | null;
+  resumedAt: Millis | null = null;
+
+  constructor(patience: DetectorTimeouts, now: Millis) {
+    this.patience = patience;
+    this.awakeAt = this.judgeFrom = now;
+  }
 }
 
 /** What the detector knows of one node. */
-export interface LivenessSignals {
+export class LivenessSignals {
   /** The node's last sign of life; -Infinity if there was none. */
-  heardAt: Millis;
+  heardAt: Millis = -Infinity;
   /** The node's last packet to all; -Infinity if there was none. */
-  heardToAllAt: Millis;
+  heardToAllAt: Millis = -Infinity;
   /** When bytes of a far node last came over a connection; -Infinity if none have. */
-  streamedAt: Millis;
+  streamedAt: Millis = -Infinity;
   /** When the detector began to expect packets from the node. */
-  watchedAt: Millis;
+  watchedAt: Millis = 0;
   /** The node's silence does not count before this time (`exemptions.ts`). */
-  exemptUntil: Millis;
+  exemptUntil: Millis = -Infinity;
   /** When a newer incarnation last claimed the node's address, or null. */
-  claimedAt: Millis | null;
+  claimedAt: Millis | null = null;
   /** When this process found out that the node has crashed, or null. */
-  goneAt: Millis | null;
+  goneAt: Millis | null = null;
   /** The longest recent silence from which the node came back. */
-  silence: Worst;
+  silence: Worst = never;
   /** How late the node's process runs, as the node itself said last. */
-  lag: Millis;
+  lag: Millis = 0;
   /** The round trip if the node is far, 0 if it is near, and null if that is not known. */
-  roundTrip: Millis | null;
+  roundTrip: Millis | null = null;
   /** How long after `watchedAt` a probe first reached the node; 0 if none has. */
-  reachedAfter: Millis;
+  reachedAfter: Millis = 0;
   /** Until when the node is known to have stalled since it was last heard (`deaths.ts`). */
-  stillAt?: Millis;
+  declare stillAt?: Millis;
   /** The `heardAt` after which an unexplained silence began (`deaths.ts`). */
-  lostAfter?: Millis;
+  declare lostAfter?: Millis;
   /** When the system first confirmed the node's death, and whether its silence until then was explained. */
-  death?: { readonly at: Millis; readonly isExplained: boolean };
+  declare death?: { readonly at: Millis; readonly isExplained: boolean };
   /** The node's own heartbeat and timeout, if it states them (`timing.ts`). */
-  times?: Pick<DetectorTimeouts, 'heartbeat' | 'timeout'> | undefined;
+  declare times?: Pick<DetectorTimeouts, 'heartbeat' | 'timeout'> | undefined;
 }
 
 /** The detector suspects a node after this many timeouts without a packet to all. */
@@ -104,20 +109,6 @@ const muteTimeouts = 3;
 
 /** No delay and no silence so far. */
 export const never: Worst = { millis: 0, at: 0 };
-
-/** A detector of a process that is awake. */
-export function createDetector(patience: DetectorTimeouts, now: Millis): Detector {
-  return {
-    patience,
-    offeredAt: -Infinity,
-    awakeAt: now,
-    judgeFrom: now,
-    lag: never,
-    farthest: 0,
-    awakeSince: -Infinity,
-    resumedAt: null,
-  };
-}
 
 /** Notes that this process runs. True if it had stalled for so long that silence until now proves nothing. */
 export function awake(detector: Detector, now: Millis): boolean {

@@ -14,7 +14,7 @@ import { isComponent } from './domain-ids.js';
 import { isReplaced } from './liveness-connections.js';
 import { believedProposer, isQuorate } from './suspicion.js';
 import type { ControlMessageOf, Ranking } from './messages.js';
-import type { DiscoveredDomain, Precedence } from './peers.js';
+import { type Precedence, DiscoveredDomain } from './peers.js';
 import { log, type Outputs } from './outputs.js';
 import { endOrLeave, isOutside, noteDomainHeard } from './phase.js';
 import { votersOf } from './quorum.js';
@@ -43,7 +43,7 @@ export function noteDomain(
   noteDomainHeard(m, now);
   const discoveredDomain =
     m.discoveredDomains.get(domain) ??
-    (m.discoveredDomains.size < discoveredDomainsMax ? createDiscoveredDomain(m, message, now) : null);
+    (m.discoveredDomains.size < discoveredDomainsMax ? createDiscoveredDomain(m, domain) : null);
   if (discoveredDomain === null) return null;
   m.discoveredDomains.set(domain, discoveredDomain);
   discoveredDomain.heardAt = now;
@@ -77,25 +77,10 @@ function hasLostMajority(m: Control, config: Config, other: DiscoveredDomain, no
   return m.isWritten && precedenceOf(m, config, now)?.isMajority === true && !isRunning(m, other, now);
 }
 
-function createDiscoveredDomain(
-  m: Control,
-  { domain, number }: ControlMessageOf<'heartbeat' | 'invitation'>,
-  now: Millis,
-): DiscoveredDomain {
+function createDiscoveredDomain(m: Control, domain: DomainId): DiscoveredDomain {
   const left = m.profile.capabilities.isReturning ? knownConfig(m) : null;
-  return {
-    size: 0,
-    number,
-    contact: null,
-    heardAt: now,
-    runningAt: -Infinity,
-    runningIn: 0,
-    strongerSince: null,
-    strongerAt: -Infinity,
-    precedence: null,
-    isEstablished: false,
-    hasOutdatedNode: left?.id === domain && left.nodes.some(isOutdatedNode),
-  };
+  const hasOutdatedNode = left?.id === domain && left.nodes.some(isOutdatedNode);
+  return Object.assign(new DiscoveredDomain(), { hasOutdatedNode });
 }
 
 /** True if a node of that domain has lately been in touch with a quorum. */

@@ -28,7 +28,7 @@ import { forgetWithdrawals, noteSought, onHello, onOffer } from './admitting.js'
 import { takeRequest } from './batch.js';
 import { join, noteCandidate, noteContact, noteLocalProbe, onInvitation, onReply, discover } from './bootstrap.js';
 import { catchUp, noteNumber, onAsk, onConfigChanges, onForgotten } from './catching-up.js';
-import { createControl, lastResort, peerOf, wake, type Control } from './control.js';
+import { lastResort, peerOf, wake, Control } from './control.js';
 import { askForDeaths, countDeath, noteStall } from './deaths.js';
 import { awake, hear, muteFrom, noteBacklog, silentSince } from './detector.js';
 import { noteWanted } from './exemptions.js';
@@ -72,7 +72,7 @@ export function createMembership(options: ControlOptions, now: Millis): Control 
   assert(encodeUtf8(options.name).length <= nameBytesMax, `a node's name has at most ${nameBytesMax} bytes`);
   assert(encodeUtf8(options.address).length <= addressBytesMax, `an address has at most ${addressBytesMax} bytes`);
   assert(Number.isSafeInteger(options.incarnation) && options.incarnation > 0, 'an incarnation is a positive integer');
-  const m = createControl(options, now);
+  const m = new Control(options, now);
   takeFormerIncarnation(m, now);
   return m;
 }

@@ -3,6 +3,7 @@ import type { ConfigNumber, Incarnation, Millis, NodeId, ViewId } from '../ids.j
 import type { Found } from './found.js';
 import type { JoinOffer, LivenessPoll } from './peers.js';
 import type { GroupSettings } from './configuration.js';
+import { leaseMillis } from '../limits.js';
 
 /** This node's progress through the configurations: `learning.ts`, and `catching-up.ts` while it is behind. */
 export interface Learner {
@@ -27,27 +28,31 @@ export interface BallotBackoff {
 }
 
 /** What this node wants from its domain: `requesting.ts`. */
-export interface PendingChanges {
+export class PendingChanges {
   /** The groups that it wants to be in. */
-  readonly wanted: Map<string, Want>;
+  readonly wanted = new Map<string, Want>();
   /**
    * The groups that this node has asked to leave, each with the configuration in which it asked. Infinity: the node
    * leaves even if the group's view changes.
    */
-  readonly left: Map<string, ConfigNumber>;
+  readonly left = new Map<string, ConfigNumber>();
   /** The views in which this node has sent a barrier, by group. */
-  readonly barriers: Map<string, ViewId>;
+  readonly barriers = new Map<string, ViewId>();
   /** The groups that it still has to leave and to join, and the holders that it wants released. */
-  readonly leaves: Set<string>;
-  readonly joins: Map<string, GroupSettings>;
-  readonly releases: Set<NodeId>;
+  readonly leaves = new Set<string>();
+  readonly joins = new Map<string, GroupSettings>();
+  readonly releases = new Set<NodeId>();
   /** True if this node will leave the domain once it is out of its groups. */
-  isLeaving: boolean;
+  isLeaving = false;
   /** True while only the lack of a quorum makes this node stop within its groups. It asks for no leave that skips them. */
-  isGivingUp: boolean;
+  isGivingUp = false;
   /** When this node sends its pending changes again, and how often it has sent them. */
   requestAt: Millis;
-  requestTries: number;
+  requestTries = 0;
+
+  constructor(now: Millis) {
+    this.requestAt = now;
+  }
 }
 
 /** A group that this node wants to be in. */
@@ -62,41 +67,45 @@ export interface Want {
 }
 
 /** The nodes that want to join: `admitting.ts`. */
-export interface Admission {
+export class Admission {
   /** When this node last heard another one that looks for a domain. */
-  soughtAt: Millis;
+  soughtAt: Millis = -Infinity;
   /** When the log last told of an outdated node (`releases.ts`). */
-  outdatedToldAt: Millis;
-  readonly offers: Map<Incarnation, JoinOffer>;
+  outdatedToldAt: Millis = -Infinity;
+  readonly offers = new Map<Incarnation, JoinOffer>();
   /** The nodes that have withdrawn their offers, and when. Earlier offers of theirs may still arrive. */
-  readonly withdrawn: Map<Incarnation, Millis>;
+  readonly withdrawn = new Map<Incarnation, Millis>();
   /** The challenges that this node has sent to the addresses of joiners. Insertion order is age. */
-  readonly challenges: Map<Incarnation, { readonly address: string; readonly number: number }>;
+  readonly challenges = new Map<Incarnation, { readonly address: string; readonly number: number }>();
   /** How many nodes have joined since the given time, for the limit on joins per second. */
   joins: { readonly since: Millis; readonly count: number };
   /** The addresses of excluded nodes. The set forgets the oldest first. */
-  readonly excludedFrom: Set<string>;
+  readonly excludedFrom = new Set<string>();
+
+  constructor(now: Millis) {
+    this.joins = { since: now, count: 0 };
+  }
 }
 
 /** What protects the last copy of a state: `last-copy.ts`. */
-export interface LastCopy {
+export class LastCopy {
   /**
    * The replicated groups of which this node is a member without having their state yet. The data plane maintains this
    * set.
    */
-  readonly lacking: Set<string>;
+  readonly lacking = new Set<string>();
   /** At the proposer: the nodes whose turn it is to leave. */
-  readonly leavers: Set<NodeId>;
+  readonly leavers = new Set<NodeId>();
   /** At the proposer: when a node first asked for a group while the lineage had none. */
-  formingSince: Millis | null;
+  formingSince: Millis | null = null;
 }
 
 /** What the nodes say of each other: `suspicion.ts`. */
-export interface Suspicion {
+export class Suspicion {
   /** The suspects that each node reports, and since when it does. */
-  readonly reports: Map<NodeId, Map<NodeId, Millis>>;
+  readonly reports = new Map<NodeId, Map<NodeId, Millis>>();
   /** True if this node was in touch with a quorum at its last check. Serves to log a change. */
-  quorate: boolean;
+  quorate = true;
 }
 
 /** What the operating system has said: `deaths.ts`. */
@@ -111,11 +120,11 @@ export interface Deaths {
 }
 
 /** The connections by which this node tests others: `liveness-connections.ts`. */
-export interface Probing {
+export class Probing {
   /** The addresses to which this node wants liveness connections. */
-  livenessAddresses: readonly string[];
+  livenessAddresses: readonly string[] = [];
   /** When this node next probes an absent node's address, and when it last found nobody there. */
-  readonly probes: Map<string, { dueAt: Millis; desertedAt: Millis }>;
+  readonly probes = new Map<string, { dueAt: Millis; desertedAt: Millis }>();
 }
 
 /** What a node knows of the process of a missing node. */
@@ -144,59 +153,50 @@ export interface Beats {
 }
 
 /** This node's part in relaying signs of life: `relaying.ts` and `exemptions.ts`. */
-export interface Relay {
+export class Relay {
   /** The first of the present run of relayed configurations; null if the present one is not relayed. */
-  since: ConfigNumber | null;
+  since: ConfigNumber | null = null;
   /** True once no node that watches this one can be in a configuration before `since`. */
-  isKnown: boolean;
+  isKnown = false;
   /** Another node may expect heartbeats until this time. */
-  wantedUntil: Millis;
+  wantedUntil: Millis = -Infinity;
   /** Until when this node stays silent although it has voted for the oldest node's departure; null if it has not. */
-  succeededBy: Millis | null;
+  succeededBy: Millis | null = null;
   /** When this node's next alarm is due; Infinity while it needs no heartbeats. */
-  alarmAt: Millis;
+  alarmAt: Millis = Infinity;
   /** When this node's next answer is due. */
   answerAt: Millis;
   /** The time of the latest sign of life that polls have given of this node. */
-  namedAt: Millis;
+  namedAt: Millis = -Infinity;
   /** The polls in a row that should have named this node, and the latest round whose answers the last poll named. */
-  unnamed: number;
-  latestNamed: number;
+  unnamed = 0;
+  latestNamed = -1;
   /** At the oldest node: its last polls, when the next is due, and the last poll that each node has answered since. */
-  readonly polls: LivenessPoll[];
+  readonly polls: LivenessPoll[] = [];
   pollAt: Millis;
-  readonly answers: Map<Incarnation, number>;
-}
+  readonly answers = new Map<Incarnation, number>();
 
-/** A node that has taken no part in relaying yet. */
-export function createRelay(now: Millis): Relay {
-  return {
-    since: null,
-    isKnown: false,
-    wantedUntil: -Infinity,
-    succeededBy: null,
-    alarmAt: Infinity,
-    answerAt: now,
-    namedAt: -Infinity,
-    unnamed: 0,
-    latestNamed: -1,
-    polls: [],
-    pollAt: now,
-    answers: new Map(),
-  };
+  constructor(now: Millis) {
+    this.answerAt = this.pollAt = now;
+  }
 }
 
 /** This node as a holder and a grantor of leases: `lease.ts`. What it has of each other node is in that one's `Peer`. */
-export interface Leasing {
+export class Leasing {
   /** Until when this node renews its lease, and when it asks next. */
-  wantedUntil: Millis;
+  wantedUntil: Millis = -Infinity;
   askAt: Millis;
   /** Grants of requests up to this time do not count. */
-  voidedAt: Millis;
+  voidedAt: Millis = -Infinity;
   /** Until when nodes that do not know of this one may have a lease. */
   blindUntil: Millis;
   /** Until when this node grants nothing, because it waits for its grants to run out. */
-  withheldUntil: Millis;
+  withheldUntil: Millis = -Infinity;
   /** The configuration in which this node has no lease and grants none, because of what it has proposed. */
-  closedIn: ConfigNumber;
+  closedIn: ConfigNumber = 0;
+
+  constructor(now: Millis) {
+    this.askAt = now;
+    this.blindUntil = now + leaseMillis;
+  }
 }

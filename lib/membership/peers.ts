@@ -1,57 +1,63 @@
 /** What the control plane knows of other nodes and other domains, as plain data. */
 import type { ConfigNumber, Incarnation, Millis } from '../ids.js';
 import { nodesMax } from '../limits.js';
-import type { LivenessSignals } from './detector.js';
+import { LivenessSignals } from './detector.js';
 import type { Change, Profile, Seat } from './configuration.js';
 
 /** What this node knows of another one, inside the domain or outside. */
-export interface Peer extends LivenessSignals {
+export class Peer extends LivenessSignals {
   address: string;
   /** Set once the log says that the node's death does not count. */
-  isDeathLogged?: true;
+  declare isDeathLogged?: true;
   /** When this node first refused it for its release. */
-  turnedAwayAt?: Millis;
+  declare turnedAwayAt?: Millis;
   /** The tag of the node's domain; 0 while no domain of it is known. An incarnation is never in two domains. */
-  tag: number;
+  tag = 0;
   /** The highest configuration number that the node has shown. */
-  number: ConfigNumber;
+  number: ConfigNumber = 0;
   /** When this node last heard the other one in no later configuration than its own. */
-  sameAt: Millis;
+  sameAt: Millis = -Infinity;
   /**
    * When to send the node the configuration changes that it lacks. Null if it lacks none, or has not been heard since
    * the last ones went out.
    */
-  pushAt: Millis | null;
+  pushAt: Millis | null = null;
   /** The earliest time to send the node configuration changes again: the last ones may still be on their way. */
   pushFrom: Millis;
   /** The earliest time to answer the node's next request for changes: an answer is much larger than a request. */
   answerFrom: Millis;
   /** How often this node has sent it missing configuration changes since its configuration last advanced. */
-  pushes: number;
+  pushes = 0;
   /** When the liveness connection to the node last broke; null once this node has heard it a while after that. */
-  brokeAt: Millis | null;
+  brokeAt: Millis | null = null;
   /** When the node last reported its suspects. */
-  reportedAt: Millis;
+  reportedAt: Millis = -Infinity;
   /** The nodes outside the domain that the node heard, by its last heartbeat. */
-  strangers: readonly Incarnation[];
+  strangers: readonly Incarnation[] = [];
   /** How many probes of its address are still due, after its liveness connection broke or another node reported it. */
-  probes: number;
+  probes = 0;
   /** When the next of these probes is due. */
-  probeAt: Millis;
+  probeAt: Millis = Infinity;
   /**
    * True if a connection to the node's address has ever succeeded. Only then is a refused connection evidence of a
    * crash.
    */
-  reached: boolean;
+  reached = false;
   /** When to probe next whether the node can be connected to at all. Infinite while such a probe has no answer. */
-  reachAt: Millis;
+  reachAt: Millis = -Infinity;
   /** Until when the node has no exemption, because an alarm has named it. */
-  accusedUntil: Millis;
+  accusedUntil: Millis = -Infinity;
   /** Until when the node's grant of a lease counts here, and until when this node's grant binds this one (`lease.ts`). */
-  leasedUntil: Millis;
-  grantedUntil: Millis;
+  leasedUntil: Millis = -Infinity;
+  grantedUntil: Millis = -Infinity;
   /** The last polls of the node, oldest first; undefined if it has sent none. See `relaying.ts`. */
   polls: LivenessPoll[] | undefined;
+
+  constructor(address: string, now: Millis) {
+    super();
+    this.address = address;
+    this.watchedAt = this.pushFrom = this.answerFrom = now;
+  }
 }
 
 /** A poll that this node has received or sent. */
@@ -78,25 +84,25 @@ export interface ChangeRequest {
 }
 
 /** Another domain of the same name, of which this node has heard. */
-export interface DiscoveredDomain {
-  size: number;
-  number: ConfigNumber;
+export class DiscoveredDomain {
+  size = 0;
+  number: ConfigNumber = 0;
   /** The domain's proposer, once a node has named it. */
-  contact: Seat | null;
-  heardAt: Millis;
+  contact: Seat | null = null;
+  heardAt: Millis = -Infinity;
   /** When one of its nodes last said that it is in touch with a quorum, and in which configuration. */
-  runningAt: Millis;
-  runningIn: ConfigNumber;
+  runningAt: Millis = -Infinity;
+  runningIn: ConfigNumber = 0;
   /** Null before its first heartbeat, and for a component. */
-  precedence: Precedence | null;
+  precedence: Precedence | null = null;
   /** True if the domain has lasted for ten timeouts. */
-  isEstablished: boolean;
+  isEstablished = false;
   /** True if it has a node beside which this one cannot run (`releases.ts`). */
-  hasOutdatedNode: boolean;
+  hasOutdatedNode = false;
   /** Since when that domain has had precedence over this node's own, not counting long silences; null if it has not. */
-  strongerSince: Millis | null;
+  strongerSince: Millis | null = null;
   /** When that domain last showed that it has precedence; -Infinity if it never has. */
-  strongerAt: Millis;
+  strongerAt: Millis = -Infinity;
 }
 
 /** What counts when domains meet, in this order. At a tie the older domain wins. */

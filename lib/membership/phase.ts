@@ -19,8 +19,8 @@ import type { Holder, NodeInfo } from './configuration.js';
 export type Phase = Discovering | Joining | InDomain | Departing | Over;
 
 /** The node says hello, and listens for a domain. */
-export interface Discovering {
-  readonly kind: 'discovering';
+export class Discovering {
+  readonly kind = 'discovering';
   /** When the node began to listen, plus the time for which its process has stalled. */
   since: Millis;
   /** When this node last heard of a domain, or began to listen. */
@@ -29,8 +29,13 @@ export interface Discovering {
   lookAt: Millis;
   helloAt: Millis;
   /** When this node last heard each of the others that look for a domain. */
-  readonly candidates: Map<Incarnation, Millis>;
+  readonly candidates = new Map<Incarnation, Millis>();
   localProbe: LocalProbe;
+
+  constructor(now: Millis) {
+    this.since = this.domainHeardAt = this.lookAt = this.helloAt = now;
+    this.localProbe = { found: 'silence', since: now, isTold: false };
+  }
 }
 
 /**
@@ -109,20 +114,6 @@ interface Phased {
   phase: Phase;
   wakeAt: Millis;
   readonly leavingSince: Millis | null;
-}
-
-/** The first phase. */
-export function firstPhase(now: Millis): Discovering {
-  const localProbe: LocalProbe = { found: 'silence', since: now, isTold: false };
-  return {
-    kind: 'discovering',
-    since: now,
-    domainHeardAt: now,
-    lookAt: now,
-    helloAt: now,
-    candidates: new Map(),
-    localProbe,
-  };
 }
 
 /** The node has chosen a domain, which it has heard in configuration `seen`. */

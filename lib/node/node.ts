@@ -38,7 +38,7 @@ import { beginRequest, sendUnsent, tickAsks } from '../requests/asking.js';
 import { setClock } from '../group/clock.js';
 import { createAsks } from '../state/asks.js';
 import { tagOf } from '../wire/packet.js';
-import { createPieces, forgetPieces } from '../wire/pieces.js';
+import { forgetPieces, Pieces } from '../wire/pieces.js';
 import { joinGroup, stepGroup } from './group-events.js';
 import { receivePacket } from './inbound.js';
 import type { NodeOptions } from '../state/options.js';
@@ -99,7 +99,7 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     formerNodes: new Set(),
     out,
     routing: createRouting(),
-    pieces: createPieces(),
+    pieces: new Pieces(),
     observers: new Map(),
     order: null,
     chains: new Set(),

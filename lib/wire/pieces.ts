@@ -51,14 +51,9 @@ interface Partial {
 }
 
 /** Sections that came in part, by source and digest, the oldest first. */
-export interface Pieces {
-  readonly partial: Map<string, Partial>;
-  bytes: number;
-}
-
-/** No pieces. */
-export function createPieces(): Pieces {
-  return { partial: new Map(), bytes: 0 };
+export class Pieces {
+  readonly partial = new Map<string, Partial>();
+  bytes = 0;
 }
 
 /** Takes in a piece. Returns the whole section if that was its last piece, else null. */

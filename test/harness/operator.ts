@@ -2,7 +2,7 @@
 import { tell } from '../../actors/host/host.js';
 import { hostOf } from '../../actors/host/registry.js';
 import type { TestDomain } from '../../actors/testkit/domain.js';
-import { ask, createObserver, overhearPacket } from '../../lib/inspection/observer.js';
+import { ask, overhearPacket, Observer } from '../../lib/inspection/observer.js';
 import { giveOrder, planOf, progressOf } from '../../lib/inspection/operator.js';
 import type { Situation } from '../../lib/inspection/force-orders.js';
 import { versions } from '../../lib/membership/protocol.js';
@@ -14,7 +14,7 @@ let operators = 0;
 export async function forceFromOutside<Actors>(domain: TestDomain<Actors>): Promise<Situation> {
   const hosts = domain.nodes.map(({ system }) => hostOf(system));
   const options = { domain: hosts[0]?.options.domain ?? '', name: 'op', metadata: '', versions, isOperator: true };
-  const operator = createObserver({ ...options, incarnation: 7e6 + operators++ }, 0);
+  const operator = new Observer({ ...options, incarnation: 7e6 + operators++ }, 0);
   for (const transport of hosts.flatMap((host) => host.transport ?? [])) {
     const unicast = transport.unicast.bind(transport);
     transport.unicast = (to, bytes) =>

@@ -1,7 +1,7 @@
 /** An operator forces a domain on from outside: only what it has seen, only once, and only where that is needed. */
 import test from 'ava';
 import { incarnationOf, nameOf } from '../../lib/ids.js';
-import { type Observer, ask, createObserver, overhearPacket } from '../../lib/inspection/observer.js';
+import { ask, overhearPacket, Observer } from '../../lib/inspection/observer.js';
 import { giveOrder, planOf, progressOf } from '../../lib/inspection/operator.js';
 import { type Situation, instruction, orderHoldsFor } from '../../lib/inspection/force-orders.js';
 import { versions } from '../../lib/membership/protocol.js';
@@ -14,7 +14,7 @@ const address = 'at-operator';
 /** An operator who hears all nodes, whatever lies between them. */
 function operatorOf(net: Network, incarnation = 7): Observer {
   const options = { domain: 'd', name: 'op', incarnation, metadata: '', versions, isOperator: true };
-  const operator = createObserver(options, net.now);
+  const operator = new Observer(options, net.now);
   const { rule } = net;
   net.rule = (packet) => {
     if (packet.to === address) overhearPacket(operator, packet.bytes, packet.from, net.now);

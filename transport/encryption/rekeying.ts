@@ -7,17 +7,16 @@ import { assertNever } from '../../lib/assert.js';
 import type { NodeId } from '../../lib/ids.js';
 import { groupKeyBytes } from '../../lib/keying/cipher.js';
 import {
-  createKeying,
   end,
   nextTick,
   obstacleOf,
   ready,
   statisticsOf,
   step,
-  type Keying,
   type KeyingEffect,
   type KeyingEvent,
   type PacketRoute,
+  Keying,
 } from '../../lib/keying/keying.js';
 import { encryptedBlocksMax } from '../../lib/limits.js';
 import type { Config } from '../../lib/membership/configuration.js';
@@ -60,7 +59,7 @@ export class Rekeying {
 
   constructor(private readonly options: RekeyingOptions) {
     const { domain, self, keyPair, blocksMax = encryptedBlocksMax } = options;
-    this.#keying = createKeying({ domain, self, cipher: cipherOf(keyPair), blocksMax });
+    this.#keying = new Keying({ domain, self, cipher: cipherOf(keyPair), blocksMax });
   }
 
   /** This incarnation's key pair. The node tells the domain the public key. */

@@ -27,7 +27,7 @@ import { holdersOf } from '../roster.js';
 import { turnAway } from '../releases.js';
 import { nodeOf } from '../configuration.js';
 import { endLineage, isForming } from './ending.js';
-import { createRecoveredState, type Caller } from './recovered-state.js';
+import { type Caller, RecoveredState } from './recovered-state.js';
 import { addUnknown, followInLedger, type Ledger } from './ledger.js';
 import { callerOf, presenceOf, wayTo } from './presence.js';
 import { hasForked, knownConfigChanges, knownConfig, moveOn, type ConfigSnapshot } from './votes.js';
@@ -124,7 +124,7 @@ function dropEmptyLineage(m: Control, called: DomainId, now: Millis): void {
   if (config.id === called || ledger.ended.includes(called)) return;
   const hasMemory = recovered.isOnDisk || m.isWritten || presenceOf(m, config).incarnations.length > 0;
   if (hasMemory || config.groups.size > 0 || holdersOf(config).length > 0 || ledger.groupRecords.size > 0) return;
-  m.recovered = createRecoveredState(now);
+  m.recovered = new RecoveredState(now);
   // voters that turned at equal intervals could miss each other for ever
   holdUntil(m, now + jittered(m, m.options.discoveryMax));
 }

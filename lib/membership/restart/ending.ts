@@ -21,7 +21,7 @@ import { asHolder, holdersOf, keepsRoster, unknownLast } from '../roster.js';
 import { hasFolder, nodeOf, succeeds, type Config, type Holder, type Seat } from '../configuration.js';
 import { hasEnded } from '../fates.js';
 import { isReplaced } from '../liveness-connections.js';
-import { createRecoveredState, type Presence } from './recovered-state.js';
+import { type Presence, RecoveredState } from './recovered-state.js';
 import { closeLedger, noteEnded } from './ledger.js';
 import { presenceOf, unaccountedFor } from './presence.js';
 
@@ -88,7 +88,7 @@ interface Abandonment {
 
 /** Makes this node's votes void, and ends its incarnation. */
 export function giveUp(m: Control, config: Config, { isFinal, sequel, ...ending }: Abandonment, out: Outputs): void {
-  const recovered = (m.recovered ??= createRecoveredState(0));
+  const recovered = (m.recovered ??= new RecoveredState(0));
   closeLedger(m.ledger, config, ending.forced !== undefined);
   if (isFinal) noteEnded(m.ledger, [config.id]);
   recovered.isGivenUp = true;

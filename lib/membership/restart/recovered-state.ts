@@ -24,58 +24,40 @@ export interface Presence extends Voice, Readonly<Acceptor> {
 }
 
 /** The part of the control plane that takes part in recovery rounds. */
-export interface RecoveredState {
+export class RecoveredState {
   /** True if a folder keeps the votes. */
-  isOnDisk: boolean;
+  isOnDisk = false;
   /** The dead incarnations for which this node votes, oldest first. */
-  incarnations: readonly Incarnation[];
+  incarnations: readonly Incarnation[] = [];
   /** The newest configuration that this node knows while it is in no domain, and the changes that led to it. */
-  config: Config | null;
-  configChanges: readonly ConfigChange[];
+  config: Config | null = null;
+  configChanges: readonly ConfigChange[] = [];
   /** The nodes that have lately answered in that configuration, and when. */
-  readonly present: Map<NodeId, Presence & { readonly at: Millis }>;
+  readonly present = new Map<NodeId, Presence & { readonly at: Millis }>();
   /** This node's ballot. It has no configuration change during the first phase. */
-  attempt: { readonly ballot: Ballot; readonly configChange: ConfigChange | null } | null;
+  attempt: { readonly ballot: Ballot; readonly configChange: ConfigChange | null } | null = null;
   /** When this node began to wait, when it calls next, and when it next says in the log for whom it waits. */
   since: Millis;
   callAt: Millis;
   tellAt: Millis;
   /** True once the recovery round has been in vain for a while. */
-  isWaiting: boolean;
+  isWaiting = false;
   /** Since when this node takes its lineage to have ended; null if it does not. */
-  overSince: Millis | null;
+  overSince: Millis | null = null;
   /** Since when a living process of the same directory is known to hold a configuration; null if none does. */
-  heldElsewhereSince: Millis | null;
+  heldElsewhereSince: Millis | null = null;
   /** True if votes are damaged, and nothing else tells which durable groups there have been. */
-  hasLostVotes: boolean;
+  hasLostVotes = false;
   /** True if the folder says that a domain of voters had writes. Those in memory may be gone. */
-  hadWrites: boolean;
+  hadWrites = false;
   /** True once this node has given its domain up. Its votes are void then. */
-  isGivenUp: boolean;
+  isGivenUp = false;
   /** What the disk holds; null if the votes have to be written in any case. */
-  kept: (Acceptor & { readonly config: Config | null }) | null;
-}
+  kept: (Acceptor & { readonly config: Config | null }) | null = null;
 
-/** The recovered acceptor state of a node that has inherited nothing yet. */
-export function createRecoveredState(now: Millis): RecoveredState {
-  return {
-    isOnDisk: false,
-    incarnations: [],
-    config: null,
-    configChanges: [],
-    present: new Map(),
-    attempt: null,
-    since: now,
-    callAt: now,
-    tellAt: now,
-    isWaiting: false,
-    overSince: null,
-    heldElsewhereSince: null,
-    hasLostVotes: false,
-    hadWrites: false,
-    isGivenUp: false,
-    kept: null,
-  };
+  constructor(now: Millis) {
+    this.since = this.callAt = this.tellAt = now;
+  }
 }
 
 /** Forgets the ballot and the answers of the current recovery round. */

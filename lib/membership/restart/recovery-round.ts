@@ -14,7 +14,7 @@ import { holdUntil } from '../backoff.js';
 import { accept, compareBallots, nextBallot, promise, valueToCarry, type Ballot } from '../consensus.js';
 import { jittered, multicast, wake, type Control } from '../control.js';
 import { hasJoined, tail } from '../config-change-log.js';
-import { applyChange, applyConfigChange, draftOf } from '../config-change.js';
+import { applyChange, applyConfigChange, Draft } from '../config-change.js';
 import { isQuorate } from '../suspicion.js';
 import { awaitsLeases, noteProposal } from '../lease.js';
 import { isRunning } from '../meeting.js';
@@ -162,7 +162,7 @@ function replacing(m: Control, recovered: RecoveredState, config: Config, now: M
     .filter((answer) => answer.isOutside && fits(config, answer.who) && !wasIn(answer))
     .filter(({ who }) => (recovered.present.get(wayTo(who).id)?.at ?? now) >= lately)
     .map(({ who: { rules, ...joiner } }): Change => ({ kind: 'join', ...joiner }));
-  const draft = draftOf(config);
+  const draft = new Draft(config);
   const releases = releasesBy(config, answers, excluded);
   const changes = [...exclusions, ...releases, ...joins].filter((one) => applyChange(draft, one));
   const configChange = { number: draft.number, changes };
@@ -183,7 +183,7 @@ function sparingSeat(config: Config, configChange: ConfigChange, dead: ReadonlyS
   if (!silent || another || !isVoter(silent) || next.nodes.some((node) => succeeds(node, silent))) return configChange;
   const vacant = next.roster?.vacant ?? [];
   if (!vacant.some(isDead) || vacant.some(({ id }) => id === silent.id)) return configChange;
-  const draft = draftOf(config);
+  const draft = new Draft(config);
   const changes = configChange.changes.filter((one) => one.kind !== 'exclude' || one.node !== silent.id);
   const sparing = { ...configChange, changes };
   const isPossible = changes.every((one) => applyChange(draft, one));

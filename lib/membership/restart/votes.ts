@@ -17,7 +17,7 @@ import type { Outputs } from '../outputs.js';
 import { end, type Sequel } from '../phase.js';
 import { namedIn } from '../roster.js';
 import type { ConfigChange, Config } from '../configuration.js';
-import { createRecoveredState, dropRound, type Presence, type RecoveredState } from './recovered-state.js';
+import { dropRound, type Presence, RecoveredState } from './recovered-state.js';
 import { addUnknown, closeLedger, noteEnded, type Ledger } from './ledger.js';
 import { votersOf } from '../quorum.js';
 import type { Votes } from './votes-form.js';
@@ -89,7 +89,7 @@ export interface Inheritance {
 /** Takes over the votes of dead incarnations. */
 export function inherit(m: Control, { taken, others, isDamaged }: Inheritance, now: Millis, out: Outputs): void {
   if (!m.recovered?.isOnDisk) listenFirst(m, now);
-  const recovered = (m.recovered ??= createRecoveredState(now));
+  const recovered = (m.recovered ??= new RecoveredState(now));
   recovered.isOnDisk = true;
   recovered.heldElsewhereSince = others.some(({ config }) => config !== null)
     ? (recovered.heldElsewhereSince ?? now)
@@ -113,7 +113,7 @@ export function inherit(m: Control, { taken, others, isDamaged }: Inheritance, n
 export function formerIncarnationOf(m: Control): FormerIncarnation {
   const { recovered, isWritten } = m;
   return {
-    votes: recovered?.isOnDisk ? null : votesOf(m, recovered ?? createRecoveredState(0)),
+    votes: recovered?.isOnDisk ? null : votesOf(m, recovered ?? new RecoveredState(0)),
     isWritten,
     fates: m.fates.known,
     ...sequelOf(m),
@@ -130,12 +130,12 @@ export function sequelOf({ phase, config, options }: Control): Sequel {
 export function takeFormerIncarnation(m: Control, now: Millis): void {
   const { former, lineage } = m.options;
   if (lineage !== undefined) return;
-  if (m.profile.capabilities.voters) m.recovered = createRecoveredState(now);
+  if (m.profile.capabilities.voters) m.recovered = new RecoveredState(now);
   if (former === undefined) return;
   m.isWritten = former.isWritten;
   if (former.votes === null) return;
   listenFirst(m, now);
-  merge(m, (m.recovered ??= createRecoveredState(now)), [former.votes], now);
+  merge(m, (m.recovered ??= new RecoveredState(now)), [former.votes], now);
 }
 
 /** A domain that runs needs no recovery round, so a new incarnation looks for one before it proposes. */

@@ -1,6 +1,6 @@
 /** When the detector suspects a silent node, and when it does not because its own process had paused. */
 import test from 'ava';
-import { awake, createDetector, hear, lagOf, never, suspectAt } from '../../../lib/membership/detector.js';
+import { awake, hear, lagOf, never, suspectAt, Detector } from '../../../lib/membership/detector.js';
 
 const patience = { heartbeat: 100, timeout: 1000, timeoutMax: 3000, judgesMute: true };
 const heardAt = (at: number) => ({
@@ -18,29 +18,29 @@ const heardAt = (at: number) => ({
 });
 
 test('the detector suspects a node after the timeout', (t) => {
-  const detector = createDetector(patience, 0);
+  const detector = new Detector(patience, 0);
   t.is(suspectAt(detector, heardAt(500)), 1500);
 });
 
 test('the detector gives a new node the whole timeout', (t) => {
-  const detector = createDetector(patience, 0);
+  const detector = new Detector(patience, 0);
   t.is(suspectAt(detector, { ...heardAt(-Infinity), watchedAt: 700 }), 1700);
 });
 
 test('the detector suspects a node after three heartbeats if another claims its address', (t) => {
-  const detector = createDetector(patience, 0);
+  const detector = new Detector(patience, 0);
   t.is(suspectAt(detector, { ...heardAt(500), claimedAt: 510 }), 800);
 });
 
 test('the detector suspects a node at once if it was found to be gone', (t) => {
-  const detector = createDetector(patience, 0);
+  const detector = new Detector(patience, 0);
   t.is(suspectAt(detector, { ...heardAt(500), goneAt: 510 }), 510);
   awake(detector, 5000);
   t.is(suspectAt(detector, { ...heardAt(500), goneAt: 510 }), 510);
 });
 
 test('the detector suspects nobody after its own pause until it can have read its queue', (t) => {
-  const detector = createDetector(patience, 0);
+  const detector = new Detector(patience, 0);
   t.false(awake(detector, 100));
   t.false(awake(detector, 500));
   t.true(awake(detector, 5000));
@@ -50,7 +50,7 @@ test('the detector suspects nobody after its own pause until it can have read it
 });
 
 test('the detector gives a node twice its longest silence, up to a limit, and less again later', (t) => {
-  const detector = createDetector(patience, 0);
+  const detector = new Detector(patience, 0);
   const signals = heardAt(0);
   const run = (from: number, to: number) => {
     for (let at = from; at <= to; at += 100) {
@@ -72,13 +72,13 @@ test('the detector gives a node twice its longest silence, up to a limit, and le
 });
 
 test('the detector adds the delay that a slow node reports', (t) => {
-  const detector = createDetector(patience, 0);
+  const detector = new Detector(patience, 0);
   t.is(suspectAt(detector, { ...heardAt(500), lag: 700 }), 2200);
   t.is(suspectAt(detector, { ...heardAt(500), lag: 70_000 }), 3500);
 });
 
 test('a process that is slow itself waits longer for all others for a while, and reports it', (t) => {
-  const detector = createDetector(patience, 0);
+  const detector = new Detector(patience, 0);
   awake(detector, 100);
   t.is(lagOf(detector, 100), 0);
   // a heartbeat is the usual time from one turn to the next
@@ -91,7 +91,7 @@ test('a process that is slow itself waits longer for all others for a while, and
 });
 
 test('the detector does not count its own pause as a silence of others', (t) => {
-  const detector = createDetector(patience, 0);
+  const detector = new Detector(patience, 0);
   const signals = heardAt(0);
   awake(detector, 5000);
   hear(detector, signals, 5000, true);
@@ -100,7 +100,7 @@ test('the detector does not count its own pause as a silence of others', (t) => 
 
 test('the detector suspects a node whose multicasts do not arrive, unless only deaths count', (t) => {
   const signals = { ...heardAt(10_000), heardToAllAt: 7100 };
-  t.is(suspectAt(createDetector(patience, 0), signals), 10_100);
-  t.is(suspectAt(createDetector({ ...patience, judgesMute: false }, 0), signals), 11_000);
-  t.is(suspectAt(createDetector(patience, 0), { ...signals, watchedAt: 9000 }), 11_000, 'it is new');
+  t.is(suspectAt(new Detector(patience, 0), signals), 10_100);
+  t.is(suspectAt(new Detector({ ...patience, judgesMute: false }, 0), signals), 11_000);
+  t.is(suspectAt(new Detector(patience, 0), { ...signals, watchedAt: 9000 }), 11_000, 'it is new');
 });

@@ -6,7 +6,7 @@ import test from 'ava';
 import fc from 'fast-check';
 import { pieceOverheadBytes, piecesBytesMax, piecesKeptFor, sectionInPiecesBytesMax } from '../../../lib/limits.js';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
-import { createPieces, cutIntoPieces, forgetPieces, takePiece } from '../../../lib/wire/pieces.js';
+import { cutIntoPieces, forgetPieces, takePiece, Pieces } from '../../../lib/wire/pieces.js';
 
 test('a section comes out once, when its last piece has come, in any order', (t) => {
   const plan = fc.record({
@@ -17,7 +17,7 @@ test('a section comes out once, when its last piece has come, in any order', (t)
   fc.assert(
     fc.property(plan, fc.infiniteStream(fc.nat()), ({ length, size, seed }, chance) => {
       const body = Uint8Array.from({ length }, (_, i) => (i * 31 + seed) & 0xff);
-      const all = createPieces();
+      const all = new Pieces();
       const pieces = [...cutIntoPieces(5, body, size)];
       t.true(pieces.every((piece) => piece.length <= size));
       const left = [...pieces];
@@ -39,7 +39,7 @@ test('a section comes out once, when its last piece has come, in any order', (t)
 });
 
 test('pieces of different sources and sections do not mix', (t) => {
-  const all = createPieces();
+  const all = new Pieces();
   const [one, other] = [new Uint8Array(3000).fill(1), new Uint8Array(3000).fill(2)];
   const [a, b] = [[...cutIntoPieces(5, one, 1200)], [...cutIntoPieces(5, other, 1200)]];
   for (const pieces of [a, b]) for (const piece of pieces.slice(1)) t.is(takePiece(all, 7, new Reader(piece), 0), null);
@@ -49,7 +49,7 @@ test('pieces of different sources and sections do not mix', (t) => {
 });
 
 test('a node forgets incomplete sections after a while, or earlier if there are too many', (t) => {
-  const all = createPieces();
+  const all = new Pieces();
   for (let i = 0; i < 40; i++) {
     const pieces = [...cutIntoPieces(5, new Uint8Array(sectionInPiecesBytesMax).fill(i), 1200)];
     for (const piece of pieces.slice(1)) {
@@ -82,7 +82,7 @@ test('the reader refuses pieces beyond the end, empty, too large, or of another 
     [sectionInPiecesBytesMax + 1, 0, 10],
     [99, 0, 99],
   ] as const) {
-    t.throws(() => takePiece(createPieces(), 7, new Reader(made(length, at, bytes)), 0), { instanceOf: Malformed });
+    t.throws(() => takePiece(new Pieces(), 7, new Reader(made(length, at, bytes)), 0), { instanceOf: Malformed });
   }
-  t.throws(() => takePiece(createPieces(), 7, new Reader(new Uint8Array(5)), 0), { instanceOf: Malformed });
+  t.throws(() => takePiece(new Pieces(), 7, new Reader(new Uint8Array(5)), 0), { instanceOf: Malformed });
 });

@@ -1,7 +1,7 @@
 /**
  * Copies of a process, to be stepped while the original stays. A walk over its plain data keeps who shares what with whom.
  *
- * What the walk does not know (another class, a function) it refuses: a copy that shares state would be worse than none.
+ * What the walk does not know (a class with methods, a function) it refuses: a copy that shares state would be worse than none.
  */
 import { ReceivedMulticasts } from '../../../lib/multicasts/pending.js';
 import { QueuedMulticast } from '../../../lib/multicasts/queued.js';
@@ -100,9 +100,17 @@ function isData(value: object): boolean {
   return (
     fields === Object.prototype ||
     Object.getPrototypeOf(fields) === Object.prototype ||
+    isOfBareClass(value) ||
     value instanceof QueuedMulticast ||
     value instanceof ReceivedMulticasts
   );
+}
+
+/** Whether an object's classes have nothing but constructors. */
+function isOfBareClass(value: object): boolean {
+  const model = Object.getPrototypeOf(value) as object;
+  if (model === Object.prototype) return true;
+  return Reflect.ownKeys(model).every((key) => key === 'constructor') && isOfBareClass(model);
 }
 
 function copyField(copy: Fields, key: string, value: unknown, seen: Seen): void {

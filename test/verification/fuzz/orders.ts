@@ -1,7 +1,7 @@
 /** What an operator and a node say to each other. */
 import { strictEqual } from 'node:assert/strict';
 import { planText } from '../../../actors/cli/force-text.js';
-import { createObserver, overhearPacket } from '../../../lib/inspection/observer.js';
+import { overhearPacket, Observer } from '../../../lib/inspection/observer.js';
 import { planOf } from '../../../lib/inspection/operator.js';
 import { instruction } from '../../../lib/inspection/force-orders.js';
 import { answer } from '../../../lib/inspection/node-reports.js';
@@ -52,7 +52,7 @@ export const orders: Target = {
     inject(net, a, packetOf(Section.instruction, input, a.node.options.incarnation));
     strictEqual(a.told.splice(0).filter(({ kind }) => kind === 'restart').length, 0);
     const options = { domain: 'd', name: 'op', incarnation: 7, metadata: '', versions, isOperator: true };
-    const operator = createObserver(options, 0);
+    const operator = new Observer(options, 0);
     overhearPacket(operator, packetOf(Section.shown, input, 7), 'anywhere', 0);
     const plan = planOf(operator, [], 0);
     if (typeof plan !== 'string') planText(plan);

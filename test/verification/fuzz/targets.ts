@@ -26,7 +26,7 @@ import { nodeId, type DomainId } from '../../../lib/ids.js';
 import { controlMessage } from '../../../lib/membership/messages.js';
 import type { Config, NodeInfo } from '../../../lib/membership/configuration.js';
 import { versions } from '../../../lib/membership/protocol.js';
-import { createObserver, overhearPacket } from '../../../lib/inspection/observer.js';
+import { overhearPacket, Observer } from '../../../lib/inspection/observer.js';
 import { answer, question } from '../../../lib/inspection/node-reports.js';
 import { check } from '../../../lib/trace/check.js';
 import { parseTrace } from '../../../lib/trace/parse.js';
@@ -102,7 +102,7 @@ const overheard: Target = {
     if (node.domain === null) return;
     const packetTap = new PacketTap(node.self, createSampling(now));
     followDomain(packetTap, node.domain);
-    const observer = createObserver(
+    const observer = new Observer(
       { domain: node.options.domain, name: 'eye', incarnation: 7, metadata: '', versions },
       now,
     );

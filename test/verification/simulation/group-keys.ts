@@ -10,15 +10,7 @@
 import type { Millis } from '../../../lib/ids.js';
 import { incarnationOf, type NodeId } from '../../../lib/ids.js';
 import { epochOf, latestEpoch, encryptedSectionBytes, type Epoch } from '../../../lib/keying/group-keys.js';
-import {
-  createKeying,
-  obstacleOf,
-  ready,
-  step,
-  type Keying,
-  type KeyingEffect,
-  type KeyingEvent,
-} from '../../../lib/keying/keying.js';
+import { obstacleOf, ready, step, type KeyingEffect, type KeyingEvent, Keying } from '../../../lib/keying/keying.js';
 import { formerKeyMillis } from '../../../lib/limits.js';
 import type { Config } from '../../../lib/membership/configuration.js';
 import { takeApart } from '../../../lib/wire/parts.js';
@@ -58,7 +50,7 @@ export function createKeyedIncarnation(
   const publicKey = id;
   const { blocksMax } = plan;
   const cipher = toyCipher(ledger, { publicKey, blocksMax, config: () => keying.config });
-  const keying: Keying = createKeying({ domain, self: id, cipher, blocksMax });
+  const keying: Keying = new Keying({ domain, self: id, cipher, blocksMax });
   return { keying, ledger, publicKey, epochs: new Map(), tickAt: Infinity };
 }
 
