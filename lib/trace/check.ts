@@ -4,7 +4,7 @@
  * 33(4), 2001, has a name for a property, the checker uses it.
  */
 import { copiesIn } from './copies.js';
-import { finding, properties, violate, type Finding, type Property, type Violation } from './finding.js';
+import { finding, properties, violate, type Finding, type Property, type Violation, type Findings } from './finding.js';
 import type { Traced } from './format.js';
 import { gather } from './gather.js';
 import { type History, viewsIn } from './history.js';
@@ -14,7 +14,6 @@ import { noCreation, noDuplication, selfDelivery, sendingView, virtualSynchrony 
 import { durable, oneHistory } from './properties/durable.js';
 import { keys } from './properties/keys.js';
 import { lease } from './properties/lease.js';
-import { afterLeave } from './properties/leaving.js';
 import { p2pMessages } from './properties/point-to-point.js';
 import { liveDelivery, liveView } from './properties/liveness.js';
 import { barrier, fifo } from './properties/order.js';
@@ -97,8 +96,8 @@ export interface Report {
  */
 export function check(records: readonly Traced[], options: CheckOptions = {}): Report {
   const agreed = agreedIn(records);
-  const history = gather(ofDomain(agreed), options.quiesced === true, options.alive);
   const found = byProperty(finding);
+  const history = gather(found, ofDomain(agreed), options.quiesced === true, options.alive);
   const contaminated = checkAll(found, history, options);
   for (const run of ofComponents(agreed)) checkComponent(found, run);
   if (options.oneClock === true) lease(found.LEASE, ofDomain(records));
@@ -124,12 +123,9 @@ export function check(records: readonly Traced[], options: CheckOptions = {}): R
   };
 }
 
-/** The finding of each property. */
-type Findings = Readonly<Record<Property, Finding>>;
-
 /** Checks the properties that hold in a domain and in each component. Returns the contaminations. */
 function checkAll(found: Findings, history: History, options: CheckOptions): Contamination[] {
-  const pasts = followPasts(history);
+  followPasts(history);
   views.selfInclusion(found['SELF-INCL'], history);
   views.viewMonotonicity(found['VIEW-MONO'], history);
   views.viewAgreement(found['VIEW-AGREE'], history);
@@ -142,8 +138,8 @@ function checkAll(found: Findings, history: History, options: CheckOptions): Con
   virtualSynchrony(found.VSYNC, history);
   selfDelivery(found['SELF-DEL'], history);
   fifo(found.FIFO, history);
-  causal(found.CAUSAL, history, pasts);
-  p2pMessages(found.LETTERS, history, pasts);
+  causal(found.CAUSAL, history);
+  p2pMessages(found.LETTERS, history);
   total(found.TOTAL, history);
   uniform(found.UNIFORM, history);
   barrier(found.BARRIER, history);
@@ -154,7 +150,6 @@ function checkAll(found: Findings, history: History, options: CheckOptions): Con
   liveDelivery(found['LIVE-DEL'], history);
   drain(found.DRAIN, history);
   bound(found.BOUND, history, options.limits ?? {});
-  afterLeave(found['AFTER-LEAVE'], history);
   durable(found.DURABLE, history);
   oneHistory(found['ONE-HISTORY'], history);
   return totalPositions(found['TOTAL-POS'], history);
@@ -163,7 +158,7 @@ function checkAll(found: Findings, history: History, options: CheckOptions): Con
 /** Adds what the run of a component shows. The runs share their beginnings, so a violation may be known already. */
 function checkComponent(findings: Findings, records: readonly Traced[]): void {
   const own = byProperty(finding);
-  checkAll(own, gather(records, false, []), {});
+  checkAll(own, gather(own, records, false, []), {});
   for (const { property, held, omitted, violations } of Object.values(own)) {
     const found = findings[property];
     found.held += held;

@@ -103,14 +103,13 @@ export function mayBeLost({ breaks }: Copies, step: Step, later?: Step): boolean
 export interface Follower<State> {
   /** `isKnown`: the state is empty. Otherwise the traces do not show what it has been through. */
   begin(isKnown: boolean): State;
-  clone(state: State): State;
   step(state: State, step: Step): void;
   /** Gets the state of each copy that is final. */
-  end(state: State, copy: Copy): void;
+  end?(state: State, copy: Copy): void;
 }
 
 /** Takes each copy through its steps, after the copy from which it comes. A state is cloned once for each load. */
-export function follow<State>({ all }: Copies, follower: Follower<State>): void {
+export function follow<State extends object>({ all }: Copies, follower: Follower<State>): void {
   const waiting = listsBy(
     all.filter(({ loaded }) => loaded !== null),
     ({ group, loaded }) => keyOf(group, loaded!.h),
@@ -132,7 +131,7 @@ export function follow<State>({ all }: Copies, follower: Follower<State>): void 
   }
 }
 
-function followCopy<State>(
+function followCopy<State extends object>(
   copy: Copy,
   state: State,
   follower: Follower<State>,
@@ -140,7 +139,7 @@ function followCopy<State>(
 ): void {
   const saves = listsBy(copy.saves, ({ i }) => i);
   let count = 0;
-  const save = (): void => saves.get(count)?.forEach(({ g, h }) => release(keyOf(g, h), () => follower.clone(state)));
+  const save = (): void => saves.get(count)?.forEach(({ g, h }) => release(keyOf(g, h), () => clone(state)));
   save();
   for (const step of copy.steps) {
     if (step.i !== count) state = follower.begin(false);
@@ -148,7 +147,14 @@ function followCopy<State>(
     count = step.i + 1;
     save();
   }
-  if (copy.isFinal) follower.end(state, copy);
+  if (copy.isFinal) follower.end?.(state, copy);
+}
+
+/** A state with maps and sets of its own. It shares their entries and its other fields, which never change in place. */
+function clone<State extends object>(state: State): State {
+  const own = (field: unknown) =>
+    field instanceof Map ? new Map(field) : field instanceof Set ? new Set(field) : field;
+  return Object.fromEntries(Object.entries(state).map(([name, field]) => [name, own(field)])) as State;
 }
 
 /** A step that takes the position of a uniform multicast, on which even dying replicas agree. */

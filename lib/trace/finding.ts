@@ -89,6 +89,9 @@ export interface Finding {
   excused?: Violation[];
 }
 
+/** The finding of each property. */
+export type Findings = Readonly<Record<Property, Finding>>;
+
 /** How many violations of one property a finding keeps. It only counts the rest. */
 export const violationsMax = 20;
 

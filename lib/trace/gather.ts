@@ -17,14 +17,17 @@ import {
   Track,
 } from './history.js';
 import { settle } from './settle.js';
+import { type Findings, violate } from './finding.js';
+import { afterEnd } from './properties/leaving.js';
 
 /** Gathers and settles a history. `alive` are the processes that live at the end of the run. */
 export function gather(
+  found: Findings,
   records: readonly Traced[],
   quiesced: boolean,
   alive: Iterable<string> = survivorsIn(records),
 ): History {
-  const history = new History(quiesced, new Set(alive));
+  const history = new History(found, quiesced, new Set(alive));
   records.forEach((record, at) => take(history, record, at));
   settle(history);
   return history;
@@ -81,7 +84,7 @@ function take(history: History, record: Traced, at: number): void {
     }
     case 'tell':
     case 'told':
-      return takeP2pMessage(process, record);
+      return takeP2pMessage(history, process, record);
     case 'left':
     case 'excluded':
       return takeEnd(history, process, record);
@@ -121,19 +124,20 @@ function viewNow(process: Process, group: string): TracedView | null {
 
 /** Notes that something happened to a member between two point-to-point messages of its process. */
 function touch(track: Track): void {
-  if (track.isTouched || track.group.name === domainGroup) return;
-  track.isTouched = true;
-  track.process.touched.push(track);
+  if (track.group.name !== domainGroup) track.process.touched.add(track);
 }
 
-function takeP2pMessage(process: Process, record: Of<'tell'> | Of<'told'>): void {
-  const marks = process.touched.map((track) => {
+function takeP2pMessage(history: History, process: Process, record: Of<'tell'> | Of<'told'>): void {
+  const marks = [...process.touched].map((track) => {
     const stay = process.ended === null ? (track.membership?.stays.at(-1) ?? null) : null;
-    track.isTouched = false;
     return { track, stay, delivered: stay?.delivered.length ?? 0, sent: track.sends.length };
   });
-  process.touched = [];
-  process.p2pMessages.push({ record, process, marks });
+  process.touched.clear();
+  const [from, to] = record.e === 'tell' ? [record.p, record.to] : [record.from, record.p];
+  const between = entryOf(history.correspondences, `${from}\n${to}`, () => ({ from, to, tells: [], tolds: [] }));
+  const end = { record, between, marks };
+  process.p2pMessages.push(end);
+  (record.e === 'tell' ? between.tells : between.tolds).push(end);
 }
 
 function takeView(history: History, track: Track, record: Of<'view'>, at: number): void {
@@ -144,8 +148,7 @@ function takeView(history: History, track: Track, record: Of<'view'>, at: number
   const view = viewOf(history, track.group, record);
   const previous = track.membership?.stays.at(-1) ?? null;
   if (previous !== null && previous.view === view) {
-    history.repeatedViews.push({ record, other: previous.record });
-    return;
+    return violate(history.found['VIEW-MONO'], `${record.p} installs a view that it has`, previous.record, record);
   }
   const continues = track.membership !== null && previous?.view.lineage === view.lineage;
   const membership = continues && track.membership !== null ? track.membership : newMembership(track);
@@ -167,8 +170,7 @@ function takeBlocked(history: History, track: Track, record: Of<'blocked'>): voi
 function takeSend(history: History, track: Track, record: Of<'send'>, at: number): void {
   if (record.v !== null && !mayTransmit(history, track, record)) return;
   const multicast = multicastOf(history, track.group, record.id);
-  if (multicast.sender !== record.p) return void history.unfounded.push({ record, other: multicast.send });
-  if (multicast.send !== null) return void history.repeatedSends.push({ record, other: multicast.send });
+  if (!isFirst(history, record, multicast.sender === record.p, multicast.send)) return;
   multicast.send = record;
   multicast.sendAt = at;
   multicast.order = record.o;
@@ -187,13 +189,16 @@ function takeSend(history: History, track: Track, record: Of<'send'>, at: number
 function takeXmit(history: History, track: Track, record: Of<'xmit'>): void {
   if (!mayTransmit(history, track, record)) return;
   const multicast = multicastOf(history, track.group, record.id);
-  if (multicast.sender !== record.p || multicast.send === null) {
-    history.unfounded.push({ record, other: null });
-  } else if (multicast.transmission !== null) {
-    history.repeatedSends.push({ record, other: multicast.transmission });
-  } else {
+  const isOwn = multicast.sender === record.p && multicast.send !== null;
+  if (isFirst(history, record, isOwn, isOwn ? multicast.transmission : null))
     transmit(track, multicast, record, record.v);
-  }
+}
+
+/** True if a process sends or transmits its own multicast for the first time. Anything else is a violation. */
+function isFirst({ found }: History, record: Traced, isOwn: boolean, earlier: Traced | null): boolean {
+  if (!isOwn) violate(found['NO-CREATE'], `${record.p} transmits what it has not sent`, earlier, record);
+  else if (earlier) violate(found['NO-DUP'], 'a multicast is sent twice', earlier, record);
+  return isOwn && !earlier;
 }
 
 function transmit(track: Track, multicast: Multicast, record: Of<'send'> | Of<'xmit'>, view: string): void {
@@ -213,10 +218,12 @@ function takeDeliver(history: History, track: Track, record: Of<'deliver'>, at: 
   if (!stillThere(history, track, record)) return;
   const membership = track.membership;
   const stay = stayIn(membership, record.v);
-  if (membership === null || stay === null) return void history.strays.push(record);
+  const misplaced = (how: string): void =>
+    violate(history.found['SENDING-VIEW'], `${record.p} delivers ${record.id} ${how}`, record);
+  if (membership === null || stay === null) return misplaced(`in view ${record.v}, which it never installed`);
   const multicast = multicastOf(history, track.group, record.id, record);
   if (!isTotal(record.o)) track.group.mixed = true;
-  if (isLate(membership, stay)) stay.late.push(record);
+  if (isLate(membership, stay)) misplaced(`after it has gone on from view ${record.v}`);
   stay.delivered.push(multicast);
   stay.deliveries.push(record);
   membership.deliveredLast = stay;
@@ -276,7 +283,7 @@ function takeStateOut(history: History, group: TracedGroup, record: Of<'state-ou
 
 /** Takes in `left` or `excluded`. The record ends one membership, or all of them if it names no group or the domain. */
 function takeEnd(history: History, process: Process, record: Of<'left'> | Of<'excluded'>): void {
-  history.ends.push(record);
+  history.found['AFTER-LEAVE'].held = history.ends.push(record);
   if (record.g === undefined || record.g === domainGroup) {
     process.ended ??= record;
     for (const track of process.tracks.values()) touch(track);
@@ -296,7 +303,7 @@ function takeEnd(history: History, process: Process, record: Of<'left'> | Of<'ex
 function stillThere(history: History, track: Track, record: Traced): boolean {
   const end = track.process.ended ?? (track.membership === null ? track.memberships.at(-1)?.ended : null) ?? null;
   if (end === null) return true;
-  history.afterEnd.push({ record, other: end });
+  afterEnd(history, record, end);
   return false;
 }
 

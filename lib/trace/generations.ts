@@ -13,25 +13,31 @@ export interface Generation {
   parent: Generation | null;
   /** The last confirmation: that of the highest position in the latest view. */
   readonly durable: Of<'durable'> | null;
+  /** The last confirmation before this generation in its lineage, unless a force or a missing trace lies between. */
+  readonly earlier: Of<'durable'> | null;
 }
 
-/** The generations of a settled group, for each lineage in their order. */
-export function generationsOf(group: TracedGroup): Generation[][] {
-  const lineages = [...group.lineages.values()].map(({ epochs }) => epochs.map(generationOf));
-  const byView = new Map(lineages.flat().flatMap((one) => one.views.map((view) => [view, one] as const)));
-  for (const generation of lineages.flat()) {
+/** The generations of a settled group, lineage after lineage. */
+export function generationsOf(group: TracedGroup): Generation[] {
+  const all: Generation[] = [];
+  for (const { epochs } of group.lineages.values())
+    for (const [i, views] of epochs.entries()) all.push(generationOf(views, i > 0 ? all.at(-1) : undefined));
+  const byView = new Map(all.flatMap((one) => one.views.map((view) => [view, one] as const)));
+  for (const generation of all) {
     const view = generation.resumed && lastViewInLog(group, generation.resumed);
     generation.parent = (view && byView.get(view)) ?? null;
   }
-  return lineages;
+  return all;
 }
 
-function generationOf(views: readonly TracedView[]): Generation {
+function generationOf(views: readonly TracedView[], before: Generation | undefined): Generation {
   let durable: Of<'durable'> | null = null;
   for (const stay of views.flatMap(({ stays }) => stays)) {
     if (stay.durable !== null && stay.durable.pos >= (durable?.pos ?? 0)) durable = stay.durable;
   }
-  return { views, resumed: views[0]?.resumed ?? null, parent: null, durable };
+  const resumed = views[0]?.resumed ?? null;
+  const earlier = before && resumed?.forced === false ? (before.durable ?? before.earlier) : null;
+  return { views, resumed, parent: null, durable, earlier };
 }
 
 /** The view in which the log of a resumption ends, if the traces show it. */

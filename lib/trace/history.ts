@@ -1,6 +1,6 @@
 /**
  * The traces of a run, indexed by process, group and view. So a property can look up D(p, v), what process p delivered
- * in view v, without searching. A history holds only facts; the properties judge them.
+ * in view v, without searching. A record that fits nowhere is a violation at once; the properties judge the rest.
  *
  * One group name may stand for several things that must not be mixed:
  *
@@ -10,6 +10,7 @@
  * A `Stay` is the time that one member spends in one view. It holds D(p, v).
  */
 import type { Traced } from './format.js';
+import type { Findings } from './finding.js';
 
 /** The records of one kind. */
 export type Of<E extends Traced['e']> = Extract<Traced, { readonly e: E }>;
@@ -27,7 +28,7 @@ export class Process {
   /** The point-to-point messages to and from other nodes, in the order of the trace. */
   readonly p2pMessages: TracedP2pMessage[] = [];
   /** The groups in which something has happened since the last point-to-point message. */
-  touched: Track[] = [];
+  readonly touched = new Set<Track>();
   /** The record that ended this incarnation for all groups: it left or was excluded. */
   ended: Traced | null = null;
   /** True if the process is alive at the end of a quiesced run, and has neither left nor been excluded. */
@@ -55,8 +56,6 @@ export class Track {
   ahead: Multicast[] = [];
   /** The requests that the process has delivered. */
   readonly requests = new Set<string>();
-  /** True if the track is among the `touched` ones of its process. */
-  isTouched = false;
 
   constructor(
     readonly process: Process,
@@ -70,8 +69,16 @@ export class Track {
  */
 export interface TracedP2pMessage {
   readonly record: Of<'tell'> | Of<'told'>;
-  readonly process: Process;
+  readonly between: Correspondence;
   readonly marks: readonly TracedProgress[];
+}
+
+/** All point-to-point messages from one process to another, in the orders of their two traces. */
+export interface Correspondence {
+  readonly from: string;
+  readonly to: string;
+  readonly tells: TracedP2pMessage[];
+  readonly tolds: TracedP2pMessage[];
 }
 
 /** How far a process has come in a group. */
@@ -129,8 +136,6 @@ export class Stay {
   /** D(p, v) in order, and its records at the same indexes. */
   readonly delivered: Multicast[] = [];
   readonly deliveries: Of<'deliver'>[] = [];
-  /** Those of `deliveries` that came after the member had installed a later view, though nothing allowed it. */
-  readonly late: Of<'deliver'>[] = [];
   /** The multicasts that the member sent during the stay, transmitted or queued. */
   readonly sends: Multicast[] = [];
   /**
@@ -260,12 +265,6 @@ export class Multicast {
   ) {}
 }
 
-/** Two records that contradict each other, found while reading. */
-export interface Clash {
-  readonly record: Traced;
-  readonly other: Traced | null;
-}
-
 /**
  * A transmission after the end of a membership. Either the member has come back and waits for its state, or the
  * transmission is wrong.
@@ -299,19 +298,11 @@ export class History {
   readonly lineages: GroupLineage[] = [];
   readonly multicasts: Multicast[] = [];
   readonly stays: Stay[] = [];
-  /** Deliveries in a view that their process never installed. */
-  readonly strays: Of<'deliver'>[] = [];
-  /** View records that name the view their process is in already. */
-  readonly repeatedViews: Clash[] = [];
-  /** Records that send an id again, or transmit a multicast again. */
-  readonly repeatedSends: Clash[] = [];
-  /** Transmissions of multicasts that nobody sent, and sends under another process's name. */
-  readonly unfounded: Clash[] = [];
+  /** By sender and receiver. */
+  readonly correspondences = new Map<string, Correspondence>();
   /** Every `left` and `excluded`. */
   readonly ends: Traced[] = [];
-  /** Records of a member after the record that ended it. */
-  readonly afterEnd: Clash[] = [];
-  /** Transmissions that belong to `afterEnd` unless a later view shows that the member had come back. */
+  /** Transmissions that violate AFTER-LEAVE unless a later view shows that the member had come back. */
   readonly comebacks: Comeback[] = [];
   readonly statesOut: Of<'state-out'>[] = [];
   readonly resumptions: Of<'resumed'>[] = [];
@@ -320,6 +311,7 @@ export class History {
   readonly asked: TracedAsk[] = [];
 
   constructor(
+    readonly found: Findings,
     /** True if the run ended healed and idle. */
     readonly quiesced: boolean,
     /** The processes that live at that end, in the domain or not. */
@@ -359,11 +351,6 @@ export function viewsIn({ lineages }: History): TracedView[] {
 /** All tracks, process after process. */
 export function tracksIn({ processes }: History): Track[] {
   return [...processes.values()].flatMap(({ tracks }) => [...tracks.values()]);
-}
-
-/** The process of a stay. */
-export function processOf(stay: Stay): Process {
-  return stay.membership.track.process;
 }
 
 /** The name in a node id of the form `name#incarnation`; the whole id if it has another form. */

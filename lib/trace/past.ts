@@ -25,7 +25,8 @@ import type {
   TracedView,
 } from './history.js';
 import { domainGroup, isCausal } from './history.js';
-import { pairP2pMessages } from './point-to-point.js';
+import { type Findings, violate } from './finding.js';
+import { causeIn, tellEarly } from './properties/causality.js';
 
 /**
  * How much of one view a process had sent or delivered before: for each member, by rank, the number of its causal and
@@ -34,21 +35,6 @@ import { pairP2pMessages } from './point-to-point.js';
 export interface TracedPast {
   readonly view: TracedView;
   readonly causes: Int32Array;
-}
-
-/** A point-to-point message that a process got too early, with the process's stay and the multicast that it lacked. */
-export interface EarlyDelivery {
-  readonly tell: TracedP2pMessage;
-  readonly told: TracedP2pMessage;
-  readonly stay: Stay;
-  /** The view whose multicasts the point-to-point message follows. */
-  readonly view: TracedView;
-  /**
-   * The rank of a sender whose multicast the reader lacked, and the number of that multicast; the rank is -1 if the
-   * reader had not installed the view.
-   */
-  readonly rank: number;
-  readonly cause: number;
 }
 
 /** How far the code has followed a process in one group. */
@@ -91,34 +77,25 @@ class PastWalk {
   readonly saidBy = new Map<TracedP2pMessage, number>();
   /** The process that waits for each point-to-point message that is not written yet. */
   readonly waiting = new Map<TracedP2pMessage, Walker>();
-  /** How many point-to-point messages reached a process that is in a group whose multicasts the message follows. */
-  met = 0;
-  readonly early: EarlyDelivery[] = [];
-  /** Point-to-point messages that a process was handed before they were written, so that each waits for the other. */
-  readonly circular: TracedP2pMessage[] = [];
 
-  constructor(readonly tellOf: ReadonlyMap<TracedP2pMessage, TracedP2pMessage>) {}
+  constructor(readonly found: Findings) {}
 }
 
-/** What the pasts show of the point-to-point messages. */
-export type Pasts = Pick<PastWalk, 'met' | 'early' | 'circular'>;
-
-/** Follows all processes through their traces, and gives each multicast its past. */
-export function followPasts(history: History): Pasts {
-  const walk = new PastWalk(pairP2pMessages(history).tellOf);
+/** Follows all processes through their traces, gives each multicast its past, and finds early messages. */
+export function followPasts(history: History): void {
+  const walk = new PastWalk(history.found);
   for (const process of history.processes.values()) walk.walkers.set(process.id, new Walker(process));
   for (const walker of walk.walkers.values()) goOn(walk, walker);
   for (let [stuck] = walk.waiting; stuck !== undefined; [stuck] = walk.waiting) {
     const [tell, walker] = stuck;
     walk.waiting.delete(tell);
     const p2pMessage = walker.process.p2pMessages[walker.next]!;
-    walk.circular.push(p2pMessage);
+    violate(walk.found.LETTERS, `${walker.process.id} is handed a letter before it is told`, p2pMessage.record);
     for (const mark of p2pMessage.marks) follow(walker, mark);
     walker.next += 1;
     goOn(walk, walker);
   }
   for (const walker of walk.walkers.values()) finish(walker);
-  return walk;
 }
 
 /**
@@ -131,7 +108,7 @@ function goOn(walk: PastWalk, first: Walker): void {
     const { p2pMessages } = walker.process;
     for (; walker.next < p2pMessages.length; walker.next++) {
       const p2pMessage = p2pMessages[walker.next]!;
-      const tell = walk.tellOf.get(p2pMessage);
+      const tell = tellOf(p2pMessage);
       if (tell !== undefined && !walk.saidBy.has(tell)) {
         walk.waiting.set(tell, walker);
         break;
@@ -147,6 +124,12 @@ function goOn(walk: PastWalk, first: Walker): void {
       ready.push(reader);
     }
   }
+}
+
+/** The sending end of a message that was received, if a trace has it: the n-th of each belong together. */
+function tellOf({ record, between }: TracedP2pMessage): TracedP2pMessage | undefined {
+  const tell = between.tells[record.n - 1];
+  return record.e === 'told' && tell?.record.n === record.n ? tell : undefined;
 }
 
 /** Follows a process from its last point-to-point message to its end. */
@@ -209,11 +192,6 @@ function beginView(walker: Walker, place: PastCursor, view: TracedView): void {
   place.clock = known?.view === view ? known.causes.slice() : new Int32Array(view.members.length);
 }
 
-/** The multicast's place in its sender's causal stream of this view, 0 if it has none. */
-export function causeIn(view: TracedView, multicast: Multicast): number {
-  return multicast.cause > 0 && multicast.stay?.view === view ? multicast.cause : 0;
-}
-
 /**
  * A process writes a point-to-point message. The message's past includes what the process has sent and delivered since
  * its previous message.
@@ -245,7 +223,7 @@ function learn(walker: Walker, { view, causes }: TracedPast): void {
  * no member, it passes the message's past on.
  */
 function hear(walk: PastWalk, walker: Walker, p2pMessage: TracedP2pMessage, tell: TracedP2pMessage): void {
-  const writer = walk.walkers.get(tell.process.id)!;
+  const writer = walk.walkers.get(tell.record.p)!;
   const upTo = walk.saidBy.get(tell) ?? 0;
   let meets = false;
   let isEarly = false;
@@ -267,12 +245,12 @@ function hear(walk: PastWalk, walker: Walker, p2pMessage: TracedP2pMessage, tell
     const rank = lackingRank(place, stay, past);
     if (rank === null || hasSplitIn(past.view)) continue;
     const cause = rank < 0 ? 0 : place.got[rank]! + 1;
-    if (!isEarly) walk.early.push({ tell, told: p2pMessage, stay, view: past.view, rank, cause });
+    if (!isEarly) tellEarly(walk.found.CAUSAL, [tell, p2pMessage], stay, past.view, rank, cause);
     isEarly = true;
     learn(walker, past);
     if (stay.view === past.view) follows(place, past);
   }
-  if (meets) walk.met += 1;
+  if (meets) walk.found.CAUSAL.held += 1;
   walker.heard.set(writer, Math.max(upTo, walker.heard.get(writer) ?? 0));
 }
 

@@ -9,6 +9,7 @@
 import { listsBy } from '../lists.js';
 import type { Comeback, History, TracedMembership, GroupLineage, Stay, TracedView } from './history.js';
 import { classesMax, classOf, domainGroup, isCausal } from './history.js';
+import { afterEnd } from './properties/leaving.js';
 
 /** Completes a gathered history. */
 export function settle(history: History): void {
@@ -24,7 +25,7 @@ export function settle(history: History): void {
     }
   }
   for (const comeback of history.comebacks) {
-    if (!isBack(comeback)) history.afterEnd.push({ record: comeback.record, other: comeback.over.ended });
+    if (!isBack(comeback)) afterEnd(history, comeback.record, comeback.over.ended);
   }
   for (const record of history.resumptions) {
     const view = history.groups.get(record.g)?.lineages.get(record.dom)?.views.get(record.v);

@@ -3,8 +3,14 @@
  * Vitenberg, ACM CSUR 33(4), 2001.
  */
 import { omits, violate, type Finding } from '../finding.js';
-import { processOf, viewsIn, type History, type Multicast, type Stay } from '../history.js';
-import { causeIn, type EarlyDelivery, type Pasts } from '../past.js';
+import {
+  viewsIn,
+  type History,
+  type Multicast,
+  type Stay,
+  type TracedP2pMessage,
+  type TracedView,
+} from '../history.js';
 
 /**
  * CAUSAL: before a process delivers a multicast m, it delivers the causal and total multicasts that m follows. These
@@ -14,12 +20,10 @@ import { causeIn, type EarlyDelivery, type Pasts } from '../past.js';
  * process is handed a point-to-point message only once it has delivered everything that the message follows, or has
  * installed a later view.
  */
-export function causal(found: Finding, history: History, pasts: Pasts): void {
+export function causal(found: Finding, history: History): void {
   for (const { stays } of viewsIn(history)) {
     for (const stay of stays) if (!stay.covered && !stay.patched) checkPasts(found, stay);
   }
-  found.held += pasts.met;
-  for (const early of pasts.early) tellEarly(found, early);
 }
 
 function checkPasts(found: Finding, stay: Stay): void {
@@ -48,13 +52,17 @@ function tellHole(found: Finding, stay: Stay, i: number, rank: number, cause: nu
   if (omits(found)) return;
   const delivery = stay.deliveries[i]!;
   const { missing, what, later } = lacking(stay, rank, cause);
-  const sentence = `${processOf(stay).id} delivers ${delivery.id} ${later < 0 ? 'without' : 'before'} ${what}`;
+  const sentence = `${stay.record.p} delivers ${delivery.id} ${later < 0 ? 'without' : 'before'} ${what}`;
   const { send } = stay.delivered[i]!;
   violate(found, `${sentence}, which its sender had before it`, missing?.send, send, delivery, stay.deliveries[later]);
 }
 
-function tellEarly(found: Finding, { tell, told, stay, view, rank, cause }: EarlyDelivery): void {
+type Ends = readonly [tell: TracedP2pMessage, told: TracedP2pMessage];
+
+/** Reports a message whose reader lacks the multicast `cause` of a rank in a view or, with rank -1, the view itself. */
+export function tellEarly(found: Finding, ends: Ends, stay: Stay, view: TracedView, rank: number, cause: number): void {
   if (omits(found)) return;
+  const [tell, told] = ends;
   const p2pMessage = `${told.record.p} is handed letter ${told.record.n} of ${tell.record.p}`;
   if (rank < 0) {
     const sentence = `${p2pMessage} in view ${stay.view.id} of ${stay.record.g}, and it follows view ${view.id}`;
@@ -71,4 +79,9 @@ function lacking(stay: Stay, rank: number, cause: number): { missing?: Multicast
   const missing = sender?.transmitted.find((multicast) => multicast.cause === cause);
   if (missing === undefined) return { what: `a multicast of ${stay.view.members[rank] ?? 'another'}`, later: -1 };
   return { missing, what: missing.id, later: stay.delivered.indexOf(missing) };
+}
+
+/** The multicast's place in its sender's causal stream of this view, 0 if it has none. */
+export function causeIn(view: TracedView, multicast: Multicast): number {
+  return multicast.cause > 0 && multicast.stay?.view === view ? multicast.cause : 0;
 }

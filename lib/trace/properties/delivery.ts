@@ -3,11 +3,10 @@
  * View Delivery, Virtual Synchrony and Self Delivery of Chockler, Keidar, Vitenberg, ACM CSUR 33(4), 2001.
  */
 import { violate, type Finding } from '../finding.js';
-import { processOf, tracksIn, viewsIn, type History, type Multicast, type Of, type Stay } from '../history.js';
+import { tracksIn, viewsIn, type History, type Multicast, type Of, type Stay } from '../history.js';
 
 /** NO-DUP: an id is delivered at most once per process, sent once and transmitted once. */
 export function noDuplication(found: Finding, history: History): void {
-  for (const { record, other } of history.repeatedSends) violate(found, 'a multicast is sent twice', other, record);
   for (const { memberships } of tracksIn(history)) {
     const seen = new Map<Multicast, Of<'deliver'>>();
     for (const { delivered, deliveries } of memberships.flatMap(({ stays }) => stays)) {
@@ -26,9 +25,6 @@ export function noDuplication(found: Finding, history: History): void {
  * view.
  */
 export function noCreation(found: Finding, history: History): void {
-  for (const { record, other } of history.unfounded) {
-    violate(found, `${record.p} transmits what it has not sent`, other, record);
-  }
   for (const stay of history.stays) {
     found.held += stay.deliveries.length;
     for (let i = 0; i < stay.deliveries.length; i++) {
@@ -58,15 +54,7 @@ function whatIsWrong(history: History, stay: Stay, multicast: Multicast, deliver
  * that view. A process transmits only in its current view, and nothing between `blocked` and the next view.
  */
 export function sendingView(found: Finding, history: History): void {
-  for (const record of history.strays) {
-    violate(found, `${record.p} delivers ${record.id} in view ${record.v}, which it never installed`, record);
-  }
-  for (const stay of history.stays) {
-    for (const record of stay.late) {
-      violate(found, `${record.p} delivers ${record.id} after it has gone on from view ${record.v}`, record);
-    }
-    checkDeliveredWhereSent(found, stay);
-  }
+  for (const stay of history.stays) checkDeliveredWhereSent(found, stay);
   for (const multicast of history.multicasts) {
     if (multicast.transmission !== null) checkTransmission(found, multicast);
   }
@@ -113,8 +101,8 @@ function checkSubset(found: Finding, has: Stay, lacks: Stay): boolean {
   const i = has.delivered.findIndex((multicast) => !delivered.has(multicast));
   if (i < 0) return true;
   const to = has.next === null ? 'and stay to the end' : `and go on to view ${has.next.view.id}`;
-  const both = `${processOf(has).id} and ${processOf(lacks).id} are in view ${has.view.id} of ${has.record.g} ${to}`;
-  const sentence = `${both}, but only ${processOf(has).id} delivers ${has.delivered[i]!.id}`;
+  const both = `${has.record.p} and ${lacks.record.p} are in view ${has.view.id} of ${has.record.g} ${to}`;
+  const sentence = `${both}, but only ${has.record.p} delivers ${has.delivered[i]!.id}`;
   violate(found, sentence, has.deliveries[i], has.next?.record, lacks.next?.record);
   return false;
 }

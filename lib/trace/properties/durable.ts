@@ -13,15 +13,7 @@ import type { TracedGroup, History, Of, Stay, TracedView } from '../history.js';
 export function durable(found: Finding, history: History): void {
   for (const stay of history.stays) if (stay.durable !== null) checkConfirmation(found, history, stay, stay.durable);
   for (const group of history.groups.values()) {
-    for (const generations of generationsOf(group)) {
-      let confirmed: Of<'durable'> | null = null;
-      for (const generation of generations) {
-        const { resumed } = generation;
-        if (resumed?.forced === false) checkResumption(found, group, generation, resumed, confirmed);
-        else confirmed = null;
-        confirmed = generation.durable ?? confirmed;
-      }
-    }
+    for (const generation of generationsOf(group)) checkResumption(found, group, generation);
   }
 }
 
@@ -41,14 +33,9 @@ function checkConfirmation(found: Finding, history: History, stay: Stay, record:
   }
 }
 
-/** `earlier` is the last confirmation before the resumption in the same lineage. */
-function checkResumption(
-  found: Finding,
-  group: TracedGroup,
-  generation: Generation,
-  resumed: Of<'resumed'>,
-  earlier: Of<'durable'> | null,
-): void {
+function checkResumption(found: Finding, group: TracedGroup, generation: Generation): void {
+  const { resumed, earlier, parent } = generation;
+  if (resumed?.forced !== false) return;
   const anchor = anchorOf(generation);
   for (const confirmed of new Set([earlier, anchor === generation ? null : anchor.durable])) {
     if (confirmed === null) continue;
@@ -58,7 +45,6 @@ function checkResumption(
     violate(found, sentence, confirmed, resumed);
   }
   const writer = writerOf(group, resumed);
-  const { parent } = generation;
   if (writer !== undefined && parent?.durable) checkOrder(found, writer, parent, parent.durable, resumed);
 }
 
@@ -87,21 +73,13 @@ function checkOrder(
  */
 export function oneHistory(found: Finding, history: History): void {
   for (const group of history.groups.values()) {
-    const lineages = generationsOf(group);
-    for (const generations of lineages) checkBeginnings(found, group, generations);
-    checkForks(found, lineages.flat());
-  }
-}
-
-function checkBeginnings(found: Finding, group: TracedGroup, generations: readonly Generation[]): void {
-  let confirmed: Of<'durable'> | null = null;
-  for (const { resumed, views, durable: last } of generations) {
-    if (resumed !== null) checkPoint(found, group, views[0]!, resumed);
-    if (resumed?.forced !== false) confirmed = null;
-    else if (resumed.from === null && confirmed !== null) {
-      violate(found, `${resumed.g} begins with its initial state again`, confirmed, resumed);
+    const generations = generationsOf(group);
+    for (const { resumed, views, earlier } of generations) {
+      if (resumed !== null) checkPoint(found, group, views[0]!, resumed);
+      if (resumed?.from === null && earlier)
+        violate(found, `${resumed.g} begins with its initial state again`, earlier, resumed);
     }
-    confirmed = last ?? confirmed;
+    checkForks(found, generations);
   }
 }
 

@@ -87,9 +87,7 @@ export function keys(one: Finding, kept: Finding, history: History, records: rea
         const start = isKnown ? null : undefined;
         return { start, last: null, turn: 0, confirmed: start, keys: new Map() };
       },
-      clone: (past) => ({ ...past, keys: new Map(past.keys) }),
       step: (past, step) => (step.e === 'keyed' ? take(past, step) : undefined),
-      end: () => undefined,
     },
   );
   ofKey.judge();

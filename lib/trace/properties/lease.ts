@@ -11,6 +11,7 @@ import { entryOf } from '../../lists.js';
 import { violate, type Finding } from '../finding.js';
 import type { Traced } from '../format.js';
 import { domainGroup, type Of } from '../history.js';
+import { keyOf } from '../copies.js';
 
 /** The records of one member. */
 interface Reader {
@@ -21,8 +22,6 @@ interface Reader {
 }
 
 type Confirmation = Of<'deliver'> | Of<'stable'>;
-
-const keyOf = (group: string, id: string): string => `${id}\n${group}`;
 
 /** LEASE, see the head of this file. */
 export function lease(found: Finding, records: readonly Traced[]): void {

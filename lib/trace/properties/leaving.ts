@@ -1,6 +1,7 @@
 /** Checks that a member takes no part in a group after it has left or was excluded. */
-import { violate, type Finding } from '../finding.js';
+import { violate } from '../finding.js';
 import type { History } from '../history.js';
+import type { Traced } from '../format.js';
 
 /**
  * AFTER-LEAVE: after `left` or `excluded` a process installs no view of that group, and transmits and delivers nothing
@@ -11,9 +12,6 @@ import type { History } from '../history.js';
  *
  * A process may join a group again, but not a domain: a view that lets the process in begins a new membership.
  */
-export function afterLeave(found: Finding, history: History): void {
-  found.held = history.ends.length;
-  for (const { record, other } of history.afterEnd) {
-    violate(found, `${record.p} traces a ${record.e} after its end`, other, record);
-  }
+export function afterEnd({ found }: History, record: Traced, end: Traced | null): void {
+  violate(found['AFTER-LEAVE'], `${record.p} traces a ${record.e} after its end`, end, record);
 }

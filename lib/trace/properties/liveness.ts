@@ -11,21 +11,14 @@ import { domainGroup, tracksIn, type TracedGroup, type History, type Process, ty
  */
 export function liveView(found: Finding, history: History, liveBy: number | undefined): void {
   if (!history.quiesced) return;
+  const correct = [...history.processes.values()].filter((process) => process.correct);
   for (const group of history.groups.values()) {
-    const living = group.name === domainGroup ? correctOnes(history) : membersAtEnd(history, group);
+    const living = correct.filter(({ tracks }) => group.name === domainGroup || tracks.get(group.name)?.membership);
     if (living.length > 0) checkGroup(found, group, living, liveBy);
   }
   for (const id of history.alive) {
     if (!history.processes.has(id)) violate(found, `${id} is alive and has no trace`);
   }
-}
-
-function correctOnes(history: History): Process[] {
-  return [...history.processes.values()].filter((process) => process.correct);
-}
-
-function membersAtEnd(history: History, group: TracedGroup): Process[] {
-  return correctOnes(history).filter((process) => (process.tracks.get(group.name)?.membership ?? null) !== null);
 }
 
 function checkGroup(found: Finding, group: TracedGroup, living: readonly Process[], liveBy: number | undefined): void {

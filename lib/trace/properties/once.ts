@@ -124,10 +124,6 @@ function has(history: History, membership: TracedMembership, applied: readonly S
 /** True if there are traces of all members that a group had. */
 function isTraced(history: History, group: TracedGroup): boolean {
   if (group.name === domainGroup) return false;
-  for (const lineage of group.lineages.values()) {
-    for (const { members } of lineage.views.values()) {
-      if (members.some((member) => !history.processes.has(member))) return false;
-    }
-  }
-  return true;
+  const views = [...group.lineages.values()].flatMap(({ epochs }) => epochs.flat());
+  return views.every(({ members }) => members.every((member) => history.processes.has(member)));
 }

@@ -4,7 +4,7 @@
  */
 import { omits, violate, type Finding } from '../finding.js';
 import type { History, Multicast, Of, Stay } from '../history.js';
-import { classesMax, classOf, processOf, tracksIn, viewsIn } from '../history.js';
+import { classesMax, classOf, tracksIn, viewsIn } from '../history.js';
 
 /** FIFO: a process delivers a sender's multicasts of one class in one view in the order of sending, without a gap. */
 export function fifo(found: Finding, history: History): void {
@@ -81,7 +81,7 @@ function compareSegments(found: Finding, first: Stay, other: Stay): void {
   if (i < 0) return;
   const here = other.deliveries[i]!;
   const there = first.deliveries[first.delivered.indexOf(other.delivered[i]!)];
-  violate(found, `${here.p} and ${processOf(first).id} deliver ${here.id} on two sides of a barrier`, here, there);
+  violate(found, `${here.p} and ${first.record.p} deliver ${here.id} on two sides of a barrier`, here, there);
 }
 
 /** For each delivery, the number of barriers up to it. */

@@ -1,18 +1,13 @@
 /** Checks that point-to-point messages between two nodes are reliable and first in, first out. */
 import { violate, type Finding } from '../finding.js';
-import type { History, TracedP2pMessage } from '../history.js';
-import { pairP2pMessages, type Correspondence } from '../point-to-point.js';
-import type { Pasts } from '../past.js';
+import type { History, TracedP2pMessage, Correspondence } from '../history.js';
 
 /**
  * LETTERS: a process is handed each point-to-point message of another one at most once, after the other wrote it, in
  * order and without a gap. At a quiet end, all messages between correct processes have been handed out.
  */
-export function p2pMessages(found: Finding, history: History, { circular }: Pasts): void {
-  for (const { record } of circular) {
-    violate(found, `${record.p} is handed a letter before it is told`, record);
-  }
-  for (const between of pairP2pMessages(history).correspondences) checkBetween(found, history, between);
+export function p2pMessages(found: Finding, history: History): void {
+  for (const between of history.correspondences.values()) checkBetween(found, history, between);
 }
 
 function checkBetween(found: Finding, history: History, { from, to, tells, tolds }: Correspondence): void {

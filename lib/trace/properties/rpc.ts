@@ -11,8 +11,8 @@
  */
 import { violate, type Finding } from '../finding.js';
 import type { TracedAnswer, TracedAsk, History, TracedMembership, Of, Serving, TracedView } from '../history.js';
-import { processOf } from '../history.js';
 import { originsOf } from '../origins.js';
+import { keyOf } from '../copies.js';
 
 class TracedAsks {
   readonly asks = new Map<string, Of<'ask'>>();
@@ -29,7 +29,7 @@ class TracedAsks {
 export function rpc(found: Finding, history: History): void {
   const asks = new TracedAsks(history);
   for (const record of history.asks) {
-    const key = keyOf(record);
+    const key = keyOf(record.g, record.r);
     if (asks.asks.has(key)) violate(found, `ask ${record.r} begins twice`, asks.asks.get(key), record);
     else asks.asks.set(key, record);
     found.held += 1;
@@ -42,21 +42,13 @@ export function rpc(found: Finding, history: History): void {
   }
 }
 
-function keyOf(record: { readonly g: string; readonly r: string }): string {
-  return `${record.g}\n${record.r}`;
-}
-
-function answerOf(record: { readonly g: string; readonly r: string }, member: string): string {
-  return `${keyOf(record)}\n${member}`;
-}
-
 function servingsOf(history: History, { g, r }: { readonly g: string; readonly r: string }): readonly Serving[] {
   return history.groups.get(g)?.requests.get(r) ?? [];
 }
 
 function checkAnswer(found: Finding, { history, asks, answers, silent }: TracedAsks, answer: TracedAnswer): void {
   const { record, isDelivered } = answer;
-  const key = answerOf(record, record.p);
+  const key = keyOf(record.g, record.r, record.p);
   if (record.silent) {
     silent.add(key);
     return;
@@ -67,7 +59,7 @@ function checkAnswer(found: Finding, { history, asks, answers, silent }: TracedA
     violate(found, `${record.p} answers ${record.r} twice`, before[0]!.record, record);
   }
   const asker = record.r.slice(0, Math.max(0, record.r.lastIndexOf(':')));
-  if (!asks.has(keyOf(record)) && history.processes.has(asker)) {
+  if (!asks.has(keyOf(record.g, record.r)) && history.processes.has(asker)) {
     violate(found, `${record.p} answers ${record.r}, which nobody asked`, record);
   }
   if (!isDelivered) violate(found, `${record.p} answers ${record.r}, which it was not delivered`, record);
@@ -84,11 +76,11 @@ function membershipsOf(history: History, record: Of<'answered'>): number {
 
 function checkEnd(found: Finding, all: TracedAsks, asked: TracedAsk): void {
   const { record } = asked;
-  const ask = all.asks.get(keyOf(record));
-  const before = all.ended.get(keyOf(record));
+  const ask = all.asks.get(keyOf(record.g, record.r));
+  const before = all.ended.get(keyOf(record.g, record.r));
   if (ask === undefined) return violate(found, `${record.r} ends and never began`, record);
   if (before !== undefined) return violate(found, `ask ${record.r} ends twice`, before, record);
-  all.ended.set(keyOf(record), record);
+  all.ended.set(keyOf(record.g, record.r), record);
   const views = viewsOfDelivery(all.history, ask);
   checkReplies(found, all, ask, record, views);
   if (record.outcome === 'ok' && views.length > 0) checkMissing(found, all, ask, asked, views);
@@ -126,10 +118,10 @@ function checkReplies(
 /** True if a member has answered, or if it has its state, with the replies, from a member that has. */
 function hasAnswered({ history, answers }: TracedAsks, ask: Of<'ask'>, member: string): boolean {
   const process = history.processes.get(member);
-  if (process === undefined || answers.has(answerOf(ask, member))) return true;
+  if (process === undefined || answers.has(keyOf(ask.g, ask.r, member))) return true;
   if (ask.id !== null) return false;
   const donors = (process.tracks.get(ask.g)?.memberships ?? []).flatMap((membership) => originsOf(history, membership));
-  return donors.some(({ membership }) => answers.has(answerOf(ask, membership.track.process.id)));
+  return donors.some(({ membership }) => answers.has(keyOf(ask.g, ask.r, membership.track.process.id)));
 }
 
 /**
@@ -176,7 +168,7 @@ function wantedOf(want: string | number, members: number): number {
  * case the member has joined since, and may not know the reply.
  */
 function isSilent({ history, silent }: TracedAsks, ask: Of<'ask'>, member: string): boolean {
-  if (silent.has(answerOf(ask, member))) return true;
+  if (silent.has(keyOf(ask.g, ask.r, member))) return true;
   if (ask.id !== null) return false;
   const own = servingsOf(history, ask).filter(({ record }) => record.p === member);
   const memberships = new Set(own.map(({ stay }) => stay.membership));
@@ -223,7 +215,7 @@ function hasLeft(view: TracedView, later: TracedView, member: string): boolean {
 }
 
 function membershipIn(view: TracedView, member: string): TracedMembership | undefined {
-  return view.stays.find((stay) => processOf(stay).id === member)?.membership;
+  return view.stays.find((stay) => stay.record.p === member)?.membership;
 }
 
 function staysToEnd(view: TracedView, member: string): boolean {

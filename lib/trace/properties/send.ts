@@ -67,15 +67,13 @@ export function send(found: Finding, copies: Copies): void {
   const judging: Judging = { found, copies, streams: new Map(), held: new Set(), excused: new Map() };
   for (const copy of copies.all) for (const step of copy.steps) gatherStep(judging, copy, step);
   // a pass of its own, because a target may be followed before its source
-  follow<Map<string, Posted>>(copies, {
-    begin: () => new Map(),
-    clone: (latest) => new Map(latest),
-    step(latest, step) {
+  follow(copies, {
+    begin: () => ({ latest: new Map<string, Posted>() }),
+    step({ latest }, step) {
       if (step.e !== 'posted') return;
       if (step.n === 1) streamOf(judging, step).after ??= latest.get(step.to) ?? null;
       latest.set(step.to, step);
     },
-    end: () => undefined,
   });
   const agreement = new Agreement(
     copies,
@@ -84,7 +82,6 @@ export function send(found: Finding, copies: Copies): void {
   );
   follow<Mail>(copies, {
     begin: (isKnown) => new Mail(isKnown),
-    clone,
     step(mail, step) {
       if (step.e === 'entered' && mail.isKnown) agreement.meet(step, 'entry', mail.last);
       else if (step.e === 'posted') post(judging, mail, step);
@@ -105,19 +102,6 @@ export function send(found: Finding, copies: Copies): void {
   for (const stream of judging.streams.values())
     for (const taken of [...stream.taken.values()].flat()) checkContent(judging, stream, taken);
   found.excused = [...judging.excused.values(), ...agreement.excused('SEND')];
-}
-
-function clone(mail: Mail): Mail {
-  const { posted, confirmed, taken, closed, displaced } = mail;
-  return {
-    ...mail,
-    posted: new Map(posted),
-    confirmed: new Map(confirmed),
-    taken: new Map(taken),
-    closed: new Map(closed),
-    displaced: new Map(displaced),
-    retaken: new Map(mail.retaken),
-  };
 }
 
 function streamOf({ streams }: Judging, step: Posted | Taken | Of<'outbox'>): Stream {

@@ -2,10 +2,10 @@
  * Checks that a replicated state is the same at all members wherever the traces can be compared, and that a joiner gets
  * exactly the group's state at its first view.
  */
-import { listsBy } from '../../lists.js';
+import { listsBy, entryOf } from '../../lists.js';
 import { violate, type Finding } from '../finding.js';
 import type { History, TracedMembership, Of, Stay, TracedView } from '../history.js';
-import { domainGroup, processOf, tracksIn, viewsIn } from '../history.js';
+import { domainGroup, tracksIn, viewsIn } from '../history.js';
 
 /**
  * STATE: when members install a view, their digests are equal. A joiner's `state-in` equals the donor's `state-out`. In
@@ -39,11 +39,8 @@ function checkPositions(found: Finding, view: TracedView): void {
   for (const stay of view.stays) {
     if (stay.until === null) continue;
     for (const record of stay.hashes) {
-      const first = byPosition.get(record.pos);
-      if (first === undefined) {
-        byPosition.set(record.pos, record);
-        continue;
-      }
+      const first = entryOf(byPosition, record.pos, () => record);
+      if (first === record) continue;
       found.held += 1;
       if (first.h === record.h) continue;
       violate(found, `${first.p} and ${record.p} have different states at position ${record.pos}`, first, record);
@@ -103,5 +100,5 @@ function joinsOthers(first: Stay): boolean {
 
 /** True if a member was the first of its view before it delivered. Then all members with the state were gone. */
 function bootstrapsAgain(membership: TracedMembership, active: Stay): boolean {
-  return membership.stays.some((stay) => stay.at <= active.at && stay.view.members[0] === processOf(stay).id);
+  return membership.stays.some((stay) => stay.at <= active.at && stay.view.members[0] === stay.record.p);
 }

@@ -28,7 +28,6 @@ export function timer(found: Finding, copies: Copies): void {
   );
   follow<Clock>(copies, {
     begin: (isKnown) => ({ isKnown, pending: new Map(), ended: new Set(), fires: 0, fired: null }),
-    clone: (clock) => ({ ...clock, pending: new Map(clock.pending), ended: new Set(clock.ended) }),
     step(clock, step) {
       if (step.e === 'entered' && clock.isKnown) agreement.meet(step, 'entry', clock.fired);
       if (step.e !== 'timer') return;

@@ -8,7 +8,7 @@
  */
 import { violate, type Finding } from '../finding.js';
 import type { History, GroupLineage, Multicast, Of, Stay, TracedView } from '../history.js';
-import { isTotal, processOf } from '../history.js';
+import { isTotal } from '../history.js';
 
 /**
  * A plain total multicast that a process delivered at another position than the others, and then did not go on.
@@ -43,17 +43,13 @@ const unknown = -1;
 export function total(found: Finding, history: History): void {
   const ends = new Int32Array(history.stays.length).fill(unknown);
   const times = new Float64Array(history.stays.length);
-  for (const lineage of history.lineages) {
-    for (const epoch of lineage.epochs) {
-      for (const view of epoch) {
-        const base = baseOf(found, lineage, view, ends);
-        for (const stay of view.stays) {
-          ends[stay.index] = stay.covered ? unknown : countOn(found, stay, base, ends);
-          checkTimes(found, stay, times);
-        }
-        for (const [first, other] of view.together) compareSequences(found, first, other);
-      }
+  for (const view of history.lineages.flatMap(({ epochs }) => epochs.flat())) {
+    const base = baseOf(found, view.lineage, view, ends);
+    for (const stay of view.stays) {
+      ends[stay.index] = stay.covered ? unknown : countOn(found, stay, base, ends);
+      checkTimes(found, stay, times);
     }
+    for (const [first, other] of view.together) compareSequences(found, first, other);
   }
 }
 
@@ -87,9 +83,7 @@ function countOn(found: Finding, stay: Stay, base: number, ends: Int32Array): nu
   const inherited = stay.previous === null ? unknown : ends[stay.previous.index]!;
   let last = inherited === unknown ? base : inherited;
   let before: Of<'deliver'> | Of<'view'> = stay.record;
-  for (let i = 0; i < stay.delivered.length; i++) {
-    const delivery = stay.deliveries[i]!;
-    if (!isTotal(stay.delivered[i]!.order)) continue;
+  for (const delivery of totalOf(stay)) {
     if (delivery.pos === undefined) {
       violate(found, `${delivery.p} delivers ${delivery.id} without a position`, delivery);
       continue;
@@ -128,7 +122,7 @@ function compareSequences(found: Finding, first: Stay, other: Stay): void {
   }
   const [one, two] = [ones[i], twos[i]];
   if (one === undefined && two === undefined) return;
-  const [p, q] = [processOf(first).id, processOf(other).id];
+  const [p, q] = [first.record.p, other.record.p];
   const where = `in view ${first.view.id} of ${first.record.g}`;
   const sentence = `${p} delivers ${one?.id ?? 'no more'} where ${q} delivers ${two?.id ?? 'no more'} ${where}`;
   violate(found, sentence, one, two);

@@ -4,7 +4,7 @@
  * correct.
  */
 import { violate, type Finding } from '../finding.js';
-import { processOf, viewsIn, type History, type Multicast, type Of, type Stay, type TracedView } from '../history.js';
+import { viewsIn, type History, type Multicast, type Of, type Stay, type TracedView } from '../history.js';
 
 /** UNIFORM, see the head of this file. */
 export function uniform(found: Finding, history: History): void {
@@ -20,7 +20,7 @@ function checkView(found: Finding, history: History, view: TracedView): void {
   for (const stay of bound) {
     const delivered = new Set(stay.delivered);
     const missing = [...wanted.keys()].find((multicast) => !delivered.has(multicast));
-    if (missing) tell(found, processOf(stay).id, wanted.get(missing)!, stay.next?.record ?? stay.record);
+    if (missing) tell(found, stay.record.p, wanted.get(missing)!, stay.next?.record ?? stay.record);
   }
   for (const member of view.members) {
     const past = stayAcross(history, view, member);
@@ -47,7 +47,7 @@ function mustHaveAll(stay: Stay): boolean {
 /** The stay from which a member skipped a view that it should have installed; null if it skipped none. */
 function stayAcross(history: History, view: TracedView, member: string): Stay | null {
   const track = history.processes.get(member)?.tracks.get(view.lineage.group.name);
-  if (track === undefined || view.stays.some((stay) => processOf(stay) === track.process)) return null;
+  if (track === undefined || view.stays.some((stay) => stay.record.p === member)) return null;
   for (const { stays } of track.memberships) {
     for (const stay of stays) {
       if (stay.view.lineage !== view.lineage || stay.view.k >= view.k || stay.covered) continue;

@@ -7,7 +7,8 @@
  */
 import { violate, type Finding } from '../finding.js';
 import type { History, GroupLineage, TracedView } from '../history.js';
-import { domainGroup, nodeName, processOf, tracksIn, viewsIn } from '../history.js';
+import { domainGroup, nodeName, tracksIn, viewsIn } from '../history.js';
+import { entryOf } from '../../lists.js';
 
 /**
  * SELF-INCL: a view names the process that installs it. It names no member twice, and never two incarnations of one
@@ -28,9 +29,6 @@ export function selfInclusion(found: Finding, history: History): void {
 
 /** VIEW-MONO: view ids rise at each process, within one lineage of the domain. */
 export function viewMonotonicity(found: Finding, history: History): void {
-  for (const { record, other } of history.repeatedViews) {
-    violate(found, `${record.p} installs a view that it has`, other, record);
-  }
   for (const { process, memberships } of tracksIn(history)) {
     const stays = memberships.flatMap((membership) => membership.stays);
     for (const [i, { view, record }] of stays.entries()) {
@@ -76,9 +74,8 @@ export function primaryUniqueness(found: Finding, history: History): void {
     for (const { record } of staysOf(lineage)) {
       if (!record.primary) continue;
       found.held += 1;
-      const first = byNumber.get(record.k);
-      if (first === undefined) byNumber.set(record.k, record);
-      else if (!sameMembers(first.m, record.m) || first.v !== record.v) {
+      const first = entryOf(byNumber, record.k, () => record);
+      if (!sameMembers(first.m, record.m) || first.v !== record.v) {
         violate(found, `the domain has two primary states of number ${record.k}`, first, record);
       }
     }
@@ -163,7 +160,7 @@ export function primaryOnly(found: Finding, history: History): void {
     const { primary, divisible: partitionable } = stay.record;
     for (const delivery of stay.deliveries) {
       if (primary && (delivery.side === undefined || partitionable)) continue;
-      const sentence = `${processOf(stay).id} delivers ${delivery.id} in view ${delivery.v}, which is not primary`;
+      const sentence = `${stay.record.p} delivers ${delivery.id} in view ${delivery.v}, which is not primary`;
       violate(found, sentence, stay.record, delivery);
     }
   }

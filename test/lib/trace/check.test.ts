@@ -175,8 +175,8 @@ test('the causes of a point-to-point message come first, also if a node without 
   t.deepEqual(told.violations, []);
   const early = check(p2pMessageByThird([a]));
   t.deepEqual(sentences(early), [
-    'c#3 delivers b#2:1 before a#1:1, which its sender had before it',
     'b#2 is handed letter 1 of d#4 before a#1:1, which it follows',
+    'c#3 delivers b#2:1 before a#1:1, which its sender had before it',
   ]);
 });
 
