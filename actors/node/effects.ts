@@ -90,8 +90,11 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'trace':
         break;
       case 'log':
-        if (effect.level === 'warn' && 'from' in effect.fields) noteLimited(host, effect);
-        else if (effect.level !== unwritten && !logEffect(host, effect)) unwritten = effect.level;
+        // a warning about packets that somebody sent could come with every packet, so its number is limited
+        if (effect.level === 'warn' && 'from' in effect.fields)
+          host.notes.note('warn', effect.message, effect.message, effect.fields);
+        else if (effect.level === unwritten || !isWritten(host.log, effect.level)) unwritten = effect.level;
+        else host.log.log(effect.level, effect.message, effect.fields);
         break;
       case 'domain':
         config = effect.config;
@@ -152,18 +155,6 @@ export function perform(host: Host, effects: readonly Effect[]): void {
   }
   // comes last, so that messages that a node sent before it left still count
   if (config) followDomain(host, config);
-}
-
-/** A warning about packets that somebody sent could come with every packet, so its number is limited. */
-function noteLimited({ notes }: Host, { message, fields }: Effect & { kind: 'log' }): void {
-  notes.note('warn', message, message, fields);
-}
-
-/** Writes a log line of the core. False if its level is switched off. */
-function logEffect({ log }: Host, { level, message, fields }: Effect & { kind: 'log' }): boolean {
-  if (!isWritten(log, level)) return false;
-  log.log(level, message, fields);
-  return true;
 }
 
 async function probe(host: Host, transport: Transport, to: string, isKnown?: boolean): Promise<void> {

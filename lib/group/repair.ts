@@ -19,7 +19,6 @@ import {
 import { measureAgain, roundTripTo } from '../links/distances.js';
 import { type Packer, byMulticast, overStream, room, shrinkDatagrams, toNode } from '../links/outbox.js';
 import { incarnationOf } from '../ids.js';
-import { isSuspected } from '../membership/suspicion.js';
 import { type Node, log } from '../state/node.js';
 import { Malformed, type Reader } from '../wire/bytes.js';
 import { Section, beginSection, endSection, sectionHeaderBytes } from '../wire/packet.js';
@@ -98,7 +97,7 @@ function whoHas(node: Node, state: ViewState, sender: Rank, seqno: Seqno, tries:
   };
   add(sender);
   for (let rank = 0; rank < state.size; rank++) if (rank !== sender) add(rank);
-  const heard = holders.filter((rank) => !isSuspected(node.membership, must(state.view.members[rank], 'member').node));
+  const heard = holders.filter((rank) => !node.membership.suspects.has(must(state.view.members[rank], 'member').node));
   const candidates = heard.length > 0 ? heard : holders;
   return candidates[tries % Math.max(1, candidates.length)];
 }

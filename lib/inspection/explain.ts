@@ -188,8 +188,8 @@ function explainDomain(node: Node, group: Group, add: AddWait): void {
   const m = node.membership;
   const { config, phase } = m;
   if (phase.kind === 'discovering' && !restartWait(m)) add('a domain to answer, or the time to found one', [node.self]);
-  if (phase.kind === 'joining')
-    add(`domain ${phase.domain} to let this node in`, contactsOf(m.discoveredDomains.get(phase.domain)));
+  const contact = phase.kind === 'joining' && m.discoveredDomains.get(phase.domain)?.contact;
+  if (contact) add(`domain ${phase.domain} to let this node in`, [contact.id]);
   if (config === null || phase.kind !== 'member') return;
   if (!node.quorate) add('a quorum: these cannot be heard', missedBy(m, config));
   if (!m.complete) explainIncomplete(m, config, node.self, add);
@@ -221,12 +221,6 @@ function explainIncomplete(m: Node['membership'], config: Config, self: NodeId, 
   if (weight <= rules.minimumWeight) {
     add(`more nodes: those that are in weigh ${weight}, more than ${rules.minimumWeight} is needed`, [self]);
   }
-}
-
-function contactsOf(
-  discoveredDomain: { readonly contact: { readonly id: NodeId } | null } | undefined,
-): readonly NodeId[] {
-  return discoveredDomain?.contact ? [discoveredDomain.contact.id] : [];
 }
 
 function explainAsks(node: Node, name: string, add: AddWait): void {

@@ -27,7 +27,7 @@ import type { Millis } from '../ids.js';
 import type { Config } from '../membership/configuration.js';
 import { askIfDue, askLater, begin, give, isOldest, takeOffered } from './distribution.js';
 import { forgetSenders, latestEpoch } from './group-keys.js';
-import { openWaiting, receive } from './receiving.js';
+import { openWaiting, receive, unlessMalformed } from './receiving.js';
 import { send } from './sending.js';
 import { isReady, waitingFor, type Keying, type KeyingEffect, type KeyingEvent } from './state.js';
 
@@ -42,7 +42,7 @@ export function step(keying: Keying, event: KeyingEvent, now: Millis): void {
     case 'send':
       return send(keying, event.bytes, event.way);
     case 'receive':
-      return receive(keying, event, now);
+      return unlessMalformed(keying, () => receive(keying, event, now));
     case 'tick':
       return askIfDue(keying, now);
     default:

@@ -12,13 +12,8 @@ import { epochOf, latestEpoch, open } from './group-keys.js';
 import { groupKeyMessage, type GroupKeyMessage } from './messages.js';
 import type { ReceivedPacket, Keying, Encrypted } from './state.js';
 
-/** Takes in a packet. */
-export function receive(keying: Keying, arrival: ReceivedPacket, now: Millis): void {
-  unlessMalformed(keying, () => takeIn(keying, arrival, now));
-}
-
 /** Counts malformed bytes and goes on. They may show whenever this node reads a section, also after it has waited. */
-function unlessMalformed({ counts }: Keying, take: () => void): void {
+export function unlessMalformed({ counts }: Keying, take: () => void): void {
   try {
     take();
   } catch (error) {
@@ -27,7 +22,8 @@ function unlessMalformed({ counts }: Keying, take: () => void): void {
   }
 }
 
-function takeIn(keying: Keying, { by, bytes, from }: ReceivedPacket, now: Millis): void {
+/** Takes in a packet. Throws `Malformed`. */
+export function receive(keying: Keying, { by, bytes, from }: ReceivedPacket, now: Millis): void {
   const whole = takeApart(bytes);
   const { header, head, parts } = whole;
   if (parts.every(({ purpose }) => purpose === 'plain')) {

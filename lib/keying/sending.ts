@@ -9,8 +9,6 @@ import { takeApart, type PacketParts } from '../wire/parts.js';
 import { encrypt } from './group-keys.js';
 import { isReady, stampOf, type Keying, type PacketRoute } from './state.js';
 
-const nothing = new Uint8Array(0);
-
 /** Sends a packet of the core. */
 export function send(keying: Keying, bytes: Uint8Array, way: PacketRoute): void {
   const parts = takeApart(bytes);
@@ -73,7 +71,6 @@ function breakStream(keying: Keying, to: string): void {
 
 /** The parts for one purpose, one behind the other. */
 function together(parts: PacketParts['parts'], purpose: PacketParts['parts'][number]['purpose']): Uint8Array {
-  const [first, ...others] = parts.filter((part) => part.purpose === purpose).map(({ bytes }) => bytes);
-  if (first === undefined) return nothing;
-  return others.length === 0 ? first : concat([first], concat(others, nothing));
+  const all = parts.filter((part) => part.purpose === purpose).map(({ bytes }) => bytes);
+  return all.length === 1 ? all[0]! : concat(all);
 }

@@ -28,7 +28,7 @@ import { forgetWithdrawals, noteSought, onHello, onOffer } from './admitting.js'
 import { takeRequest } from './batch.js';
 import { join, noteCandidate, noteContact, noteLocalProbe, onInvitation, onReply, discover } from './bootstrap.js';
 import { catchUp, noteNumber, onAsk, onConfigChanges, onForgotten } from './catching-up.js';
-import { lastResort, peerOf, wake, Control } from './control.js';
+import { lastResort, peerOf, wake, Control, isMember } from './control.js';
 import { askForDeaths, countDeath, noteStall } from './deaths.js';
 import { awake, hear, muteFrom, noteBacklog, silentSince } from './detector.js';
 import { noteWanted } from './exemptions.js';
@@ -37,7 +37,7 @@ import { inquire, onDeath } from './inquiring.js';
 import { keepForcing, onForce } from './forcing.js';
 import type { Found } from './found.js';
 import { answerOtherLineage, beat, beatAlong, beatBack } from './heartbeat.js';
-import { doubtOneself, judge, takeReport, unsuspect } from './suspicion.js';
+import { judge, takeReport, unsuspect, sayWhetherQuorate } from './suspicion.js';
 import { departWhenKnown } from './learning.js';
 import { receiveLease, renewLease } from './lease.js';
 import { forgetDiscoveredDomains, refuseDirectory, noteDomain, yieldToStronger } from './meeting.js';
@@ -303,7 +303,7 @@ export function multicastSent(m: Control, now: Millis): void {
 function awaken(m: Control, now: Millis, out: Outputs): void {
   if (!awake(m.detector, now)) return;
   if (m.detector.resumedAt === now) noteWanted(m, now);
-  doubtOneself(m, now, out);
+  if (isMember(m)) sayWhetherQuorate(m, m.config, now, out);
   // this node tells the others at once how late it runs
   m.beats.news = true;
   wake(m, now);

@@ -100,16 +100,8 @@ export function leaveDomain(m: Control, now: Millis, out: Outputs): void {
 export function reconsider(m: Control, touched: Iterable<string> | null, now: Millis, out: Outputs): void {
   if (!isMember(m)) return;
   m.complete ||= m.config.groups.size > 0 || hasMinimum(m, m.config, now);
-  const names =
-    touched ??
-    new Set([
-      ...m.pendingChanges.wanted.keys(),
-      ...m.config.groups.keys(),
-      ...m.pendingChanges.left.keys(),
-      ...m.pendingChanges.barriers.keys(),
-      ...m.pendingChanges.leaves,
-    ]);
-  const { joins, leaves } = m.pendingChanges;
+  const { wanted, left, barriers, joins, leaves } = m.pendingChanges;
+  const names = touched ?? new Set([wanted, m.config.groups, left, barriers, leaves].flatMap((all) => [...all.keys()]));
   const before = joins.size + leaves.size;
   for (const name of names) reviewGroup(m, m.config, name, out);
   refuseBeyondRoom(m, m.config, out);

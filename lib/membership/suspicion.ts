@@ -18,11 +18,6 @@ import { areTooLight, canDoWithout, isQuorum, votersOf, weightOf } from './quoru
 import { nodeByIncarnation, type Config, type NodeInfo } from './configuration.js';
 import { lookAt } from './liveness-connections.js';
 
-/** True if this node suspects the given one. */
-export function isSuspected(m: Control, id: NodeId): boolean {
-  return m.suspects.has(id);
-}
-
 /**
  * True if the nodes that this node does not suspect form a quorum of its configuration. Without a quorum the domain can
  * decide nothing.
@@ -81,11 +76,6 @@ function hasJustResumed(m: Control, config: Config): boolean {
 /** The nodes that this node has not heard since its process resumed. */
 function unheardOf(m: Control, config: Config, since: Millis): readonly NodeId[] {
   return config.nodes.filter((node) => node.id !== m.id && signalsOf(m, node).heardAt <= since).map(({ id }) => id);
-}
-
-/** This process has stalled: checks again whether it is in touch with a quorum. */
-export function doubtOneself(m: Control, now: Millis, out: Outputs): void {
-  if (isMember(m)) sayWhetherQuorate(m, m.config, now, out);
 }
 
 /** The nodes that this one misses: it cannot hear them or, if its process stalled, has not heard them since. */
@@ -177,7 +167,8 @@ export function unsuspect(m: Control, incarnation: Incarnation, now: Millis, out
   sayWhetherQuorate(m, m.config, now, out);
 }
 
-function sayWhetherQuorate(m: Control, config: Config, now: Millis, out: Outputs): void {
+/** Checks again whether this node is in touch with a quorum, and tells of a change. */
+export function sayWhetherQuorate(m: Control, config: Config, now: Millis, out: Outputs): void {
   const quorate = isQuorate(m);
   if (quorate === m.suspicion.quorate) return;
   m.suspicion.quorate = quorate;

@@ -141,7 +141,7 @@ function checkAll(found: Findings, history: History, options: CheckOptions): Con
   causal(found.CAUSAL, history);
   p2pMessages(found.LETTERS, history);
   total(found.TOTAL, history);
-  uniform(found.UNIFORM, history);
+  for (const view of viewsIn(history)) uniform(found.UNIFORM, history, view);
   barrier(found.BARRIER, history);
   state(found.STATE, history);
   once(found.ONCE, history);

@@ -4,14 +4,10 @@
  * correct.
  */
 import { violate, type Finding } from '../finding.js';
-import { viewsIn, type History, type Multicast, type Of, type Stay, type TracedView } from '../history.js';
+import type { History, Multicast, Of, Stay, TracedView } from '../history.js';
 
-/** UNIFORM, see the head of this file. */
-export function uniform(found: Finding, history: History): void {
-  for (const view of viewsIn(history)) checkView(found, history, view);
-}
-
-function checkView(found: Finding, history: History, view: TracedView): void {
+/** UNIFORM in one view, see the head of this file. */
+export function uniform(found: Finding, history: History, view: TracedView): void {
   const wanted = deliveredUniform(view);
   const [first] = wanted.values();
   if (first === undefined) return;

@@ -217,7 +217,7 @@ const groupKeys: readonly Mutant[] = [
     why: 'Everybody reads it who has the key of the domain.',
     file: 'keying/sending.js',
     find: `bytes: concat([head], plain) });`,
-    replace: `bytes: concat([head, plain], hit() ? together(parts, 'payload') : nothing) });`,
+    replace: `bytes: concat([head, plain], hit() ? together(parts, 'payload') : undefined) });`,
     shownBy: 'key-comes-late',
   },
   {
