@@ -18,10 +18,9 @@ import {
   publicKeyBytesMax,
   weightMax,
 } from '../limits.js';
-import { Malformed, varintBytes, Writer, type Reader } from '../wire/bytes.js';
+import { Malformed, Writer, type Reader } from '../wire/bytes.js';
 import { withCapabilities } from '../wire/capabilities.js';
 import { bool, list, oneOf, recurring, struct, text, uint, union, type WireCodec, type Of } from '../wire/schema.js';
-import { utf8Length } from '../wire/utf8.js';
 import { versionMax } from './protocol.js';
 import type { Ledger } from './restart/ledger.js';
 import type {
@@ -84,21 +83,11 @@ const quorums = ['majority', 'verified-deaths'] as const;
 const otherRules = { minimumWeight: halves, heartbeat: uint(), timeout: uint() };
 const rules: WireCodec<Rules> = struct({ quorum: oneOf(...quorums), ...otherRules });
 
-/** Written and read by hand, since joins come by the thousand. */
-const groupJoin: WireCodec<Change & { kind: 'group-join' }> = {
-  write: (w, value) => {
-    groupName.write(w, value.group);
-    id.write(w, value.node);
-    settings.write(w, value.settings);
-  },
-  read: (r) => ({ kind: 'group-join', group: groupName.read(r), node: id.read(r), settings: settings.read(r) }),
-};
-
 const change: WireCodec<Change> = union({
   join: withCapabilities(struct(profileFields)),
   leave: struct({ node: id }),
   exclude: struct({ node: id, cause: oneOf('failed', 'excluded'), dead: bool }),
-  'group-join': groupJoin,
+  'group-join': struct({ group: groupName, node: id, settings }),
   'group-leave': struct({ group: groupName, node: id }),
   'group-barrier': struct({ group: groupName, node: id, view: uint<ViewId>() }),
 });
@@ -268,20 +257,5 @@ export function isSameConfigChange(one: ConfigChange, other: ConfigChange): bool
 
 /** The size of a change on the wire. */
 export function changeBytes(value: Change): number {
-  return value.kind === 'group-join' ? joinBytes(value) : bytesOf(change, value);
-}
-
-/** The bytes of each recent node's request to join a group, without the group's name. */
-const joinsWithoutName = new Map<NodeId, { readonly settings: GroupSettings; readonly bytes: number }>();
-
-/** Thousands of joins may wait, and are measured for each configuration change. Only their group names differ. */
-function joinBytes(value: Change & { kind: 'group-join' }): number {
-  let known = joinsWithoutName.get(value.node);
-  if (known?.settings !== value.settings) {
-    known = { settings: value.settings, bytes: bytesOf(change, { ...value, group: '' }) - 1 };
-    if (joinsWithoutName.size === recurringMax) joinsWithoutName.clear();
-    joinsWithoutName.set(value.node, known);
-  }
-  const length = utf8Length(value.group);
-  return known.bytes + varintBytes(length) + length;
+  return bytesOf(change, value);
 }

@@ -207,8 +207,7 @@ export function union<const V extends CodecTable>(variants: V): WireCodec<Tagged
       const kind = kinds[r.u8()];
       if (kind === undefined) throw new Malformed('unknown kind');
       const body = (variants[kind] as WireCodec<object>).read(r);
-      // a variant that is read by hand brings its kind along
-      return ('kind' in body ? body : { kind, ...body }) as unknown as Tagged<V>;
+      return { kind, ...body } as unknown as Tagged<V>;
     },
   };
 }
