@@ -18,10 +18,9 @@ import {
   publicKeyBytesMax,
   weightMax,
 } from '../limits.js';
-import { Malformed, varintBytes, Writer, type Reader } from '../wire/bytes.js';
+import { Malformed, Writer, type Reader } from '../wire/bytes.js';
 import { withCapabilities } from '../wire/capabilities.js';
 import { bool, list, oneOf, recurring, struct, text, uint, union, type WireCodec, type Of } from '../wire/schema.js';
-import { utf8Length } from '../wire/utf8.js';
 import { versionMax } from './protocol.js';
 import type { Ledger } from './restart/ledger.js';
 import type {
@@ -41,7 +40,7 @@ const address = text(addressBytesMax);
 const groupName = text(groupNameBytesMax);
 const number = uint<ConfigNumber>();
 
-const incarnation: WireCodec<Incarnation> = atLeastOne(uint<Incarnation>());
+const incarnation: WireCodec<Incarnation> = uint(Number.MAX_SAFE_INTEGER, 1);
 
 /** A configuration change names the same few nodes and settings hundreds of times. */
 const recurringMax = 8;
@@ -58,10 +57,7 @@ const id: WireCodec<NodeId> = recurring(
 );
 
 /** A domain is named by its bootstrapper. */
-const domain: WireCodec<DomainId> = {
-  write: (w, value) => id.write(w, value as string as NodeId),
-  read: (r) => id.read(r) as string as DomainId,
-};
+const domain = id as WireCodec<string> as WireCodec<DomainId>;
 
 const settings: WireCodec<GroupSettings> = recurring(
   struct({
@@ -81,27 +77,17 @@ const halves: WireCodec<number> = {
   write: (w, value) => uint(2 * weightMax * nodesMax).write(w, 2 * value),
   read: (r) => uint(2 * weightMax * nodesMax).read(r) / 2,
 };
-const version: WireCodec<number> = atLeastOne(uint(versionMax));
+const version: WireCodec<number> = uint(versionMax, 1);
 const profileFields = { name, incarnation, address, weight, process, metadata, publicKey, version };
 const quorums = ['majority', 'verified-deaths'] as const;
 const otherRules = { minimumWeight: halves, heartbeat: uint(), timeout: uint() };
 const rules: WireCodec<Rules> = struct({ quorum: oneOf(...quorums), ...otherRules });
 
-/** Written and read by hand, since joins come by the thousand. */
-const groupJoin: WireCodec<Change & { kind: 'group-join' }> = {
-  write: (w, value) => {
-    groupName.write(w, value.group);
-    id.write(w, value.node);
-    settings.write(w, value.settings);
-  },
-  read: (r) => ({ kind: 'group-join', group: groupName.read(r), node: id.read(r), settings: settings.read(r) }),
-};
-
 const change: WireCodec<Change> = union({
   join: withCapabilities(struct(profileFields)),
   leave: struct({ node: id }),
   exclude: struct({ node: id, cause: oneOf('failed', 'excluded'), dead: bool }),
-  'group-join': groupJoin,
+  'group-join': struct({ group: groupName, node: id, settings }),
   'group-leave': struct({ group: groupName, node: id }),
   'group-barrier': struct({ group: groupName, node: id, view: uint<ViewId>() }),
 });
@@ -271,31 +257,5 @@ export function isSameConfigChange(one: ConfigChange, other: ConfigChange): bool
 
 /** The size of a change on the wire. */
 export function changeBytes(value: Change): number {
-  return value.kind === 'group-join' ? joinBytes(value) : bytesOf(change, value);
-}
-
-/** The bytes of each recent node's request to join a group, without the group's name. */
-const joinsWithoutName = new Map<NodeId, { readonly settings: GroupSettings; readonly bytes: number }>();
-
-/** Thousands of joins may wait, and are measured for each configuration change. Only their group names differ. */
-function joinBytes(value: Change & { kind: 'group-join' }): number {
-  let known = joinsWithoutName.get(value.node);
-  if (known?.settings !== value.settings) {
-    known = { settings: value.settings, bytes: bytesOf(change, { ...value, group: '' }) - 1 };
-    if (joinsWithoutName.size === recurringMax) joinsWithoutName.clear();
-    joinsWithoutName.set(value.node, known);
-  }
-  const length = utf8Length(value.group);
-  return known.bytes + varintBytes(length) + length;
-}
-
-function atLeastOne<T extends number>(integer: WireCodec<T>): WireCodec<T> {
-  return {
-    write: (w, value) => integer.write(w, value),
-    read: (r: Reader) => {
-      const value = integer.read(r);
-      if (value < 1) throw new Malformed('zero where a number from 1 is due');
-      return value;
-    },
-  };
+  return bytesOf(change, value);
 }

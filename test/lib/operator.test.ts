@@ -1,7 +1,7 @@
 /** An operator forces a domain on from outside: only what it has seen, only once, and only where that is needed. */
 import test from 'ava';
 import { incarnationOf, nameOf } from '../../lib/ids.js';
-import { type Observer, ask, createObserver, overhearPacket } from '../../lib/inspection/observer.js';
+import { ask, overhearPacket, Observer } from '../../lib/inspection/observer.js';
 import { giveOrder, planOf, progressOf } from '../../lib/inspection/operator.js';
 import { type Situation, instruction, orderHoldsFor } from '../../lib/inspection/force-orders.js';
 import { versions } from '../../lib/membership/protocol.js';
@@ -12,9 +12,9 @@ import { type Network, actorOf, at, crash, grouped, inject, join, run, runUntil,
 const address = 'at-operator';
 
 /** An operator who hears all nodes, whatever lies between them. */
-function operatorOf(net: Network, incarnation = 7): Observer {
-  const options = { domain: 'd', name: 'op', incarnation, metadata: '', versions, isOperator: true };
-  const operator = createObserver(options, net.now);
+function operatorOf(net: Network, incarnation = 7, isOperator = true): Observer {
+  const options = { domain: 'd', name: 'op', incarnation, metadata: '', versions, isOperator };
+  const operator = new Observer(options, net.now);
   const { rule } = net;
   net.rule = (packet) => {
     if (packet.to === address) overhearPacket(operator, packet.bytes, packet.from, net.now);
@@ -35,8 +35,8 @@ function talk(net: Network, operator: Observer, millis: number): void {
 function planned(net: Network, operator: Observer, ...named: string[]): Situation {
   talk(net, operator, 1200);
   const plan = planOf(operator, named, net.now);
-  if (!plan.ok) throw new Error(plan.why);
-  return plan.target;
+  if (typeof plan === 'string') throw new Error(plan);
+  return plan;
 }
 
 /** The packet of an order, which is not sent yet. */
@@ -196,4 +196,10 @@ test('where addresses can be forged, an order counts only from the address that 
   giveOrder(operator, target, net.now);
   talk(net, operator, 1000);
   t.true(isForced(net, 'c'));
+});
+
+test('an operator forces nothing beside a node that answers only as it does an observer', (t) => {
+  const net = survivor();
+  const observer = operatorOf(net, 7, false);
+  t.throws(() => planned(net, observer), { message: /c#\d+ runs an older version/ });
 });
