@@ -1,7 +1,6 @@
 /** Reads and checks all files of a directory or of one node's folder, or a single log. Takes no lock and changes nothing. */
 import { statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { bestOf } from '../../lib/durable/choosing.js';
 import { advance, createCursor, foundAt, type Cursor } from '../../lib/durable/cursor.js';
 import { readRecord } from '../../lib/durable/records.js';
@@ -15,10 +14,10 @@ import { Malformed } from '../../lib/wire/bytes.js';
 import type { StateCopy } from '../../lib/wire/durable-messages.js';
 import { dataIn, headOf, isNodeFolder, nestedCopies, nodeFolders, votesIn, type Listing } from '../disk/directory.js';
 import { damage, failure, guarded, ifPossible } from '../disk/failures.js';
-import { checkDomain, frameBytes, keyOf, recordsOffset, sharedFormat } from '../disk/format.js';
+import { checkDomain, frameBytes, recordsOffset } from '../disk/format.js';
 import { readLog, type LogIdentity, type SharedTail } from '../disk/log-reader.js';
-import { backupLogs, escapeName, logName, parseLogName } from '../disk/names.js';
-import { readShared } from '../disk/redo.js';
+import { asideEnd, backupLogs, escapeName, logName, logNameOf, parseLogName } from '../disk/names.js';
+import { SharedReader } from '../disk/redo.js';
 import { systemFiles as files } from '../disk/system-files.js';
 import { readVotes } from '../disk/votes.js';
 import { type Sends, SendsReader } from '../operating/backup/fitting.js';
@@ -28,7 +27,6 @@ import { openProgress } from './progress.js';
 
 /** Most attempts of a survey. It starts again if running nodes have moved files meanwhile. */
 const triesMax = 3;
-const asideEnd = /\.\d+\.aside$/;
 
 /** A log whose records are all whole. */
 export interface WholeLog extends LogIdentity {
@@ -71,11 +69,6 @@ export async function survey(directory: string): Promise<Survey> {
     if (found.faults.length === 0 || tries === triesMax || dataIn(foldersAt(path)).join() === paths.join())
       return found;
   }
-}
-
-/** The group and the incarnation in the name of a log, also if it was set aside. */
-function logNameOf(path: string): ReturnType<typeof parseLogName> {
-  return parseLogName(basename(path).replace(asideEnd, ''));
 }
 
 async function surveyLog(file: string): Promise<Survey> {
@@ -142,13 +135,14 @@ async function checkLog(
   const head = headOf(files, path);
   if (head?.kind !== 'log') throw damage(path, 0, 'it does not begin with the head of a log');
   if (escapeName(head.group) !== escaped) throw damage(path, 0, `it holds the group '${head.group}'`);
-  const key = keyOf({ ...head, incarnation });
-  if (head.format === sharedFormat && !tails.has(key))
-    for (const entry of await readShared(files, dirname(path), head.domain)) tails.set(...entry);
-  // only a running node changes a head, and its files lack nothing
-  const isAttached = head.format === sharedFormat && isDeepStrictEqual(headOf(files, path), head);
-  const tail = isAttached ? tails.get(key) : null;
-  const identity = { domain: (found.domain ??= head.domain), group: head.group, incarnation, tail };
+  let { format } = head;
+  const tailOf = async (key: string): Promise<SharedTail | undefined> => {
+    if (!tails.has(key))
+      for (const entry of (await new SharedReader(files, head.domain).find(path, key)) ?? []) tails.set(...entry);
+    format = tails.get(key)?.format ?? format;
+    return tails.get(key);
+  };
+  const identity = { domain: (found.domain ??= head.domain), group: head.group, incarnation, tailOf };
   const [cursor, reader, modified] = [createCursor(), new SendsReader(), statSync(path).mtimeMs];
   let bytes = recordsOffset;
   try {
@@ -165,7 +159,7 @@ async function checkLog(
     found.logs.push({
       ...identity,
       path,
-      format: tail?.format ?? head.format,
+      format,
       bytes,
       cursor,
       sends: reader.end(),

@@ -1,10 +1,10 @@
 /** Lists and validates the nodes' folders in a data directory. It takes no lock and changes nothing. */
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { DiskFailed } from '../types/disk-failed.js';
 import { codeOf, failure, guarded, ifPossible } from './failures.js';
 import { bytesAt, withFile, type FileSystem } from './file-system.js';
 import { checkDomain, decodeHead, headBytesMax, type FileHead } from './format.js';
-import { backupLogs, folderLock, isData, isEscaped, isVotes, sharedName, standInOf } from './names.js';
+import { backupLogs, folderLock, isData, isEscaped, isShared, isVotes, standInOf } from './names.js';
 
 /** A node's folder and the names in it. */
 export interface Listing {
@@ -28,16 +28,18 @@ export function isNodeFolder(files: FileSystem, { path, names }: Listing): boole
     names.includes(folderLock) ||
     names.includes(standInOf(folderLock)) ||
     names.some(isVotes) ||
-    names.filter(isData).some((name) => {
-      const start = ifPossible(() => startOf(files, join(path, name)));
+    names.some((name) => {
+      const start = isData(name) || isShared(name) ? ifPossible(() => startOf(files, join(path, name))) : undefined;
       return start !== undefined && decodeHead(join(path, name), start) !== undefined;
     })
   );
 }
 
-/** True if the folder has a shared log. */
-export function hasShared(files: FileSystem, folder: string): boolean {
-  return files.exists(join(folder, sharedName));
+/** The paths in all folders that a node may have made, and before those in `first`. `attempt` runs each listing. */
+export function filesIn(files: FileSystem, directory: string, attempt = unlessGone, ...first: string[]): string[] {
+  const within = (path: string): string[] =>
+    (attempt(path, () => files.list(path)) ?? []).map((name) => join(path, name));
+  return [...new Set([...first, ...within(directory).filter((path) => isEscaped(basename(path)))])].flatMap(within);
 }
 
 /** Runs calls on a path that another node may remove at any time. Returns undefined if the path leads nowhere. */

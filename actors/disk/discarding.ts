@@ -2,13 +2,13 @@
  * Removes the logs of deleted groups from this node's folder and from the folders of dead nodes. It moves no other log.
  */
 import { basename, dirname, join } from 'node:path';
-import { nodeFolders } from './directory.js';
-import { guarded, ifPossible } from './failures.js';
+import { filesIn, nodeFolders } from './directory.js';
+import { ifPossible } from './failures.js';
 import { logFile } from './log-file.js';
 import type { Home } from './log-writer.js';
-import { escapeName, folderLock, isEscaped, parseLogName } from './names.js';
+import { asideEnd, escapeName, folderLock, logNameOf, parseLogName } from './names.js';
 import type { Discarding, LogFile } from './store.js';
-import { movable, type Successor } from './taking-over.js';
+import type { Successor } from './taking-over.js';
 
 /** See `Folder.discardLogs`. */
 export async function discardLogs(
@@ -21,9 +21,11 @@ export async function discardLogs(
   const groups = new Map<string | undefined, string>(discarding.groups.map((group) => [escapeName(group), group]));
   const isFree = (path: string): boolean => path === home.path || !files.seemsLocked(join(path, folderLock));
   const setAside: string[] = [];
-  if (discarding.withAside) removeAside(home, groups);
+  // no node uses a file that was set aside, so this needs no lock
+  for (const path of discarding.withAside ? filesIn(files, dirname(home.path)) : [])
+    if (asideEnd.test(path) && groups.has(logNameOf(path)?.escaped)) ifPossible(() => files.remove(path));
   for (const { path: folder, names } of nodeFolders(files, dirname(home.path), isFree)) {
-    for (const name of folder === home.path ? names : movable(names)) {
+    for (const name of names) {
       const { escaped, incarnation = 0 } = parseLogName(name) ?? {};
       const group = groups.get(escaped);
       if (group === undefined) continue;
@@ -51,15 +53,4 @@ function bringHome(home: Home, successor: Successor, folder: string, name: strin
     rename: (_, n) => basename((path = join(home.path, name.replace(/(-\d+)?\.log$/, `-${n + 1}.log`)))),
   });
   return path;
-}
-
-/** No node uses a file that was set aside, so this needs no lock. */
-function removeAside({ files, path: own }: Home, groups: ReadonlyMap<string | undefined, string>): void {
-  const directory = dirname(own);
-  for (const folder of guarded(directory, () => files.list(directory)).filter(isEscaped)) {
-    for (const name of ifPossible(() => files.list(join(directory, folder))) ?? []) {
-      const log = /^(.+)\.\d+\.aside$/.exec(name)?.[1] ?? '';
-      if (groups.has(parseLogName(log)?.escaped)) ifPossible(() => files.remove(join(directory, folder, name)));
-    }
-  }
 }

@@ -1,17 +1,27 @@
 /** A node's folder in the data directory: its lock, its Paxos votes, and one write-ahead log for each durable group. */
 import { dirname, join } from 'node:path';
 import { DiskFailed } from '../types/disk-failed.js';
-import { checkDirectory, hasShared, nodeFolders, votesIn } from './directory.js';
+import { checkDirectory, nodeFolders, votesIn } from './directory.js';
 import { discardLogs } from './discarding.js';
 import { codeOf, failure, guarded, ifPossible, vanished } from './failures.js';
 import type { FileSystem, FileLock } from './file-system.js';
 import { checkDomain } from './format.js';
 import { logFile } from './log-file.js';
 import { LogFileWriter, type Home } from './log-writer.js';
-import { directoryLock, escapeName, folderLock, freePath, isVotes, logName, parseLogName, votesName } from './names.js';
+import {
+  directoryLock,
+  escapeName,
+  folderLock,
+  freePath,
+  isShared,
+  isVotes,
+  logName,
+  parseLogName,
+  votesName,
+} from './names.js';
 import { SharedLog, type SharingNode } from './shared-log.js';
 import type { Discarding, Folder, InheritedVotes, LogFile, LogWriter } from './store.js';
-import { Successor, recoverFolder, releaseFolder, removeDrafts } from './taking-over.js';
+import { Successor, releaseFolder, removeDrafts } from './taking-over.js';
 import { createVotes, readVotes, replaceVotes, secureVotes, type FoundVotes, type VotesFile } from './votes.js';
 
 /** How long a node waits for its folder: for a killed process to end, and for another node to finish taking over. */
@@ -39,7 +49,6 @@ export async function openFolder(files: FileSystem, options: FolderOptions): Pro
   const folder = new OpenFolder(files, path, options.domain, await lockFolder(files, path), options.node);
   try {
     folder.prepare();
-    if (hasShared(files, path)) await recoverFolder(files, path, options.domain);
     // a node of another domain may have started at the same time
     checkDirectory(files, directory, options.domain);
   } catch (error) {
@@ -71,7 +80,7 @@ export function syncPath(files: FileSystem, folder: string): void {
 
 async function lockFolder(files: FileSystem, path: string): Promise<FileLock> {
   for (let waited = 0; ; waited += pollMillis) {
-    const isTakingOver = files.exists(join(dirname(path), directoryLock)) || hasShared(files, path);
+    const isTakingOver = files.exists(join(dirname(path), directoryLock));
     const isLast = waited >= (isTakingOver ? patienceMillis.takingOver : patienceMillis.ending);
     try {
       makeDirectories(files, path);
@@ -109,12 +118,13 @@ class OpenFolder implements Folder, Home {
     node: SharingNode | undefined,
   ) {
     this.shared = new SharedLog({ files, path, writers: new Set(), checkHeld: () => this.checkHeld() }, domain, node);
-    this.#successor = new Successor(files, path);
+    this.#successor = new Successor(files, path, (left) => this.shared.adopt(left));
   }
 
   /** Removes the last process's temporary files, and preallocates the file of votes. */
   prepare(): void {
     removeDrafts(this.files, this.path);
+    for (const name of this.files.list(this.path).filter(isShared)) this.shared.adopt(join(this.path, name));
     syncPath(this.files, this.path);
     if (this.#votesHere().length === 0) this.#own = this.#createVotes();
   }
@@ -208,13 +218,6 @@ class OpenFolder implements Folder, Home {
     });
   }
 
-  recover(): Promise<void> {
-    return this.shared.inTurn(async () => {
-      await this.shared.redoFailed();
-      if (!this.#closing) await this.#successor.recover(this.domain);
-    });
-  }
-
   inheritLogs(groups: readonly string[], along: () => readonly string[] = () => []): (readonly LogFile[])[] {
     const incarnationOf = (name: string): number => parseLogName(name)?.incarnation ?? 0;
     this.checkHeld();
@@ -237,8 +240,7 @@ class OpenFolder implements Folder, Home {
     );
   }
 
-  async discardLogs(discarding: Discarding): Promise<readonly string[]> {
-    await this.recover();
+  discardLogs(discarding: Discarding): Promise<readonly string[]> {
     return discardLogs(this, this.#successor, this.domain, discarding);
   }
 
@@ -251,8 +253,10 @@ class OpenFolder implements Folder, Home {
   }
 
   async #close(): Promise<void> {
-    await Promise.all([...this.writers, this.shared].map((log) => log.close()));
-    while (this.writers.size > 0) await Promise.all([...this.writers].map((writer) => writer.close()));
+    do {
+      await Promise.all([...this.writers].map((writer) => writer.close()));
+      await this.shared.close();
+    } while (this.writers.size > 0);
     const own = this.#own;
     if (own?.serial === 0) ifPossible(() => this.#changeVotes(() => this.files.remove(own.path)));
     releaseFolder(this.files, this.path, this.lock);

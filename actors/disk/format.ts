@@ -157,9 +157,13 @@ export function encodeCopyHead(key: string, format: number, offset: number): Buf
   return bytes;
 }
 
-/** Decodes a record of a shared log. */
-export function decodeCopy(record: Uint8Array): { key: string; format: number; offset: number; records: Uint8Array } {
+type Copy = { key: string; format: number; offset: number; records: Uint8Array };
+
+/** Decodes a record of a shared log; undefined if it is malformed. */
+export function decodeCopy(record: Uint8Array): Copy | undefined {
+  if (record.length < 10) return undefined;
   const bytes = Buffer.from(record.buffer, record.byteOffset, record.length);
   const [offset, format, end] = [bytes.readUIntLE(0, 6), bytes.readUInt16LE(6), 10 + bytes.readUInt16LE(8)];
+  if (offset < recordsOffset || format < 1 || format >= sharedFormat || end > bytes.length) return undefined;
   return { key: bytes.toString('utf8', 10, end), format, offset, records: record.subarray(end) };
 }

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { failure, ifPossible } from './failures.js';
 import { readLog, type LogExtent, type LogIdentity } from './log-reader.js';
 import { LogFileWriter, type Home } from './log-writer.js';
-import { freePath } from './names.js';
+import { asidePath } from './names.js';
 import type { LogFile } from './store.js';
 
 /** The log at this path of the folder. */
@@ -26,7 +26,7 @@ export function logFile(home: Home, path: string, identity: LogIdentity): LogFil
     path,
     incarnation: identity.incarnation,
     async *read() {
-      extent = yield* readLog(files, path, identity);
+      extent = yield* readLog(files, path, { ...identity, tailOf: async (key) => home.shared?.tailOf(path, key) });
     },
     continueAs(incarnation) {
       if (!extent) throw new Error(`the log '${path}' must be read to its end before it goes on`);
@@ -41,11 +41,23 @@ export function logFile(home: Home, path: string, identity: LogIdentity): LogFil
       const file = ifPossible(() => files.open(path, 'read'));
       return changeFolder(() => (files.exists(path) ? files.remove(path) : undefined)).finally(() => file?.close());
     },
-    setAside: () =>
-      changeFolder(() => {
-        const aside = freePath(files, home.path, (n) => `${basename(path)}.${n}.aside`);
+    async setAside() {
+      if (extent?.lacking) await redo(this);
+      return changeFolder(() => {
+        const aside = asidePath(files, home.path, basename(path));
         files.rename(path, aside);
         return aside;
-      }),
+      });
+    },
   };
+}
+
+/** Makes a log whole without any shared log. Never rejects. */
+export async function redo(file: LogFile): Promise<void> {
+  try {
+    for await (const _ of file.read());
+    await file.continueAs(file.incarnation).close();
+  } catch {
+    // the log stays attached, and so its shared log stays too
+  }
 }

@@ -2,6 +2,7 @@
  * Reads a write-ahead log. Below the synced offset a bad checksum is corruption, and throws. Beyond it, the first bad
  * record is a torn tail, and ends the log.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { damage, failure, guarded } from './failures.js';
 import { bytesAt, type FileSystem, type OpenFile } from './file-system.js';
 import {
@@ -11,6 +12,7 @@ import {
   frameBytes,
   isSameName,
   isIntact,
+  keyOf,
   lengthAt,
   syncedOffsetSlots,
   recordsOffset,
@@ -29,8 +31,8 @@ export interface LogIdentity {
   readonly domain: string;
   readonly group: string;
   readonly incarnation: number;
-  /** Null if the file lacks nothing. Unless this is given, an attached log counts as damaged. */
-  readonly tail?: SharedTail | null | undefined;
+  /** Finds what an attached log may lack. Without this it counts as damaged. Null for a shared log itself. */
+  readonly tailOf?: ((key: string) => Promise<SharedTail | undefined>) | null;
 }
 
 /** The last records of a log as the shared log has them, their offsets, and the log's own format. */
@@ -50,6 +52,8 @@ export interface LogStart extends FileHead {
 export interface LogExtent extends LogStart {
   /** The offset behind the last whole record. */
   readonly end: number;
+  /** For an attached log: its last records that only the shared log has. `format` is then the log's own. */
+  readonly lacking?: Uint8Array;
 }
 
 /** Whole records that follow each other. */
@@ -139,18 +143,25 @@ export async function* readLog(
 ): AsyncGenerator<readonly Uint8Array[], LogExtent> {
   const file = guarded(path, () => files.open(path, 'read'));
   try {
-    const start = guarded(path, () => readStart(file, path, identity));
+    const startNow = (): LogStart => guarded(path, () => readStart(file, path, identity));
+    const start = startNow();
+    const isAttached = start.format === sharedFormat && identity.tailOf !== null;
+    const tail = isAttached ? await identity.tailOf?.(keyOf({ ...identity, ...start })) : undefined;
     let end = recordsOffset;
     for await (const batch of readBatches(file, path, { ...start, from: end, to: guarded(path, () => file.size()) })) {
       end += batch.bytes.length;
       yield batch.records;
     }
-    const { tail } = identity;
-    if (start.format !== sharedFormat || tail === null) return { ...start, end };
+    // only a running writer changes the start, and its file lacks nothing
+    if (!isAttached || (!tail && !isDeepStrictEqual(start, startNow()))) return { ...start, end };
     if (!tail) throw damage(path, end, `its last records were in '${sharedName}', which is missing or damaged`);
     if (end < tail.from) throw damage(path, end, 'a record fails its checksum');
-    yield wholeRecords(Buffer.concat(tail.parts).subarray(end - tail.from), start.salt, end).records;
-    return { ...start, end: Math.max(end, tail.to) };
+    const rest = end < tail.to ? Buffer.concat(tail.parts).subarray(end - tail.from) : Buffer.alloc(0);
+    // the caller may change the bytes that it gets
+    const { records, bytes } = wholeRecords(Buffer.from(rest), start.salt, end);
+    if (bytes.length < rest.length) throw damage(path, end, `it does not fit its records in '${sharedName}'`);
+    yield records;
+    return { ...start, format: tail.format, end: end + rest.length, lacking: rest };
   } finally {
     file.close();
   }

@@ -16,9 +16,9 @@ import {
   syncedOffsetSlots,
   recordsOffset,
 } from './format.js';
-import { readBatches, readLog, readStart, type LogExtent, type LogIdentity } from './log-reader.js';
+import { readBatches, readLog, readStart, type LogExtent, type LogIdentity, type SharedTail } from './log-reader.js';
 import { LogTail } from './log-tail.js';
-import { draftOf, freePath, logName } from './names.js';
+import { asidePath, draftOf, freePath, logName } from './names.js';
 import type { LogWriter, PinnedLog } from './store.js';
 
 /** The buffer is written out at this size, even if nobody asks for a sync. */
@@ -47,6 +47,8 @@ export interface SyncSharing {
   sync(log: LogFileWriter, head: Uint8Array, records: Uint8Array): Promise<boolean>;
   /** The log is detached, or will write nothing more. */
   release(log: LogFileWriter, hasFailed: boolean): void;
+  /** What the shared logs of the directory have of the log at this path. */
+  tailOf(path: string, key: string): Promise<SharedTail | undefined>;
 }
 
 /** The log of an earlier incarnation that a writer continues. */
@@ -134,16 +136,20 @@ export class LogFileWriter implements LogWriter {
   #reopen(former: FormerLog): void {
     this.#file = this.home.files.open(this.path, 'write');
     const { salt, synced } = readStart(this.#file, this.path, { ...this.identity, incarnation: former.incarnation });
-    const { end } = former;
+    const { end, lacking } = former;
     if (salt !== former.salt || synced > end) throw vanished(this.path);
     void this.#enqueue(async (file) => {
+      if (lacking?.length) await file.write(lacking, end - lacking.length);
       const range = { salt, from: synced, synced: end, to: end };
       for await (const { bytes, offset } of readBatches(file, this.path, range)) await file.write(bytes, offset);
-      // a head that was raised may be only in the page cache too
-      if (this.#formatInHead > 1) file.writeNow(this.#head(), 0);
+      // an attached log is whole on disk before its head says so
+      if (lacking) await file.sync();
+      // a head that has changed may be only in the page cache too
+      file.writeNow(this.#head(), 0);
       file.resize(end);
       await file.sync();
       this.#writeSyncedOffset(file);
+      this.home.shared?.release(this, false);
     });
   }
 
@@ -320,7 +326,7 @@ export class LogFileWriter implements LogWriter {
     void this.detach();
     await this.#enqueue(async (file) => {
       await this.#flush(file);
-      aside = freePath(files, path, (n) => `${logName(this.identity.group, this.identity.incarnation)}.${n}.aside`);
+      aside = asidePath(files, path, logName(this.identity.group, this.identity.incarnation));
       const [copy, bytes] = [files.open(aside, 'create'), new Uint8Array(waitingBytesMax)];
       try {
         for (let at = 0; at < this.#synced; at += bytes.length)

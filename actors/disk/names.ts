@@ -1,6 +1,6 @@
 /** The names of the folders and files in a directory. */
 import { createHash, randomBytes } from 'node:crypto';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { FileSystem } from './file-system.js';
 
 /** The lock in each node's folder. */
@@ -9,6 +9,8 @@ export const folderLock = 'nact-groups.lock';
 export const directoryLock = '.nact-groups.lock';
 /** The log that the groups of a folder share. */
 export const sharedName = 'shared.wal';
+/** How the name of a file ends that was set aside. */
+export const asideEnd = /\.\d+\.aside$/;
 
 /** The folder with the logs of a backup, or of a restore under way. No node's folder has a capital letter. */
 export const backupLogs = 'Backup.logs';
@@ -47,6 +49,21 @@ export function logName(group: string, incarnation: number, copy = 1): string {
 export function parseLogName(name: string): { readonly escaped: string; readonly incarnation: number } | undefined {
   const [, escaped = '', incarnation] = /^(.+)\.(\d{1,16})(?:-\d+)?\.log$/.exec(name) ?? [];
   return isEscaped(escaped) ? { escaped, incarnation: Number(incarnation) } : undefined;
+}
+
+/** As {@link parseLogName} for a path, also that of a log that was set aside. */
+export function logNameOf(path: string): ReturnType<typeof parseLogName> {
+  return parseLogName(basename(path).replace(asideEnd, ''));
+}
+
+/** A free path in the folder for a file of this name that is set aside. */
+export function asidePath(files: FileSystem, folder: string, name: string): string {
+  return freePath(files, folder, (n) => `${name}.${n}.aside`);
+}
+
+/** True for the name or path of a shared log. One that a dead node has left gets a number. */
+export function isShared(path: string): boolean {
+  return /^shared(\.\d+)?\.wal$/.test(basename(path));
 }
 
 /** The name of a folder's n-th file of votes. */

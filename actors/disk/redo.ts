@@ -1,23 +1,29 @@
-/** Reads a shared log, and writes its records into the logs that they belong to. See shared-log.ts. */
-import { join } from 'node:path';
-import { headOf } from './directory.js';
-import { failure } from './failures.js';
-import type { FileSystem } from './file-system.js';
-import { decodeCopy, encodeHead, encodeSyncedOffset, keyOf, sharedFormat, syncedOffsetSlots } from './format.js';
+/**
+ * Finds the records that an attached log may lack, in the shared logs of its whole directory: the two files move from
+ * folder to folder independently. Takes no lock and changes nothing. The log's next writer redoes these records.
+ */
+import { basename, dirname } from 'node:path';
+import { filesIn } from './directory.js';
+import { damage, failure, ifPossible } from './failures.js';
+import { withFile, type FileSystem } from './file-system.js';
+import { decodeCopy, recordsOffset } from './format.js';
 import { readLog, readStart, type LogIdentity, type SharedTail } from './log-reader.js';
-import type { Home } from './log-writer.js';
-import { freePath, parseLogName, sharedName } from './names.js';
+import { isShared, sharedName } from './names.js';
+
+/** What one shared log has of each log, by its key. */
+export type Tails = ReadonlyMap<string, SharedTail>;
 
 /** The owner that a shared log names. No node has this incarnation. */
 export function sharedIdentity(domain: string): LogIdentity {
-  return { domain, group: 'shared', incarnation: 0, tail: null };
+  return { domain, group: 'shared', incarnation: 0, tailOf: null };
 }
 
-/** What a folder's shared log has of each log, by its key. Takes no lock and changes nothing. */
-export async function readShared(files: FileSystem, folder: string, domain: string): Promise<Map<string, SharedTail>> {
-  const [path, tails] = [join(folder, sharedName), new Map<string, SharedTail>()];
-  for await (const batch of files.exists(path) ? readLog(files, path, sharedIdentity(domain)) : []) {
-    for (const { key, format, offset, records } of batch.map(decodeCopy)) {
+async function readShared(files: FileSystem, path: string, domain: string): Promise<Tails> {
+  const tails = new Map<string, SharedTail>();
+  for await (const batch of readLog(files, path, sharedIdentity(domain))) {
+    for (const copy of batch.map(decodeCopy)) {
+      if (!copy) throw damage(path, recordsOffset, 'it has a record that is no copy from a log');
+      const { key, format, offset, records } = copy;
       const last = tails.get(key);
       // a gap means that the log has synced its own file, with all that came before
       const { from, parts } = last?.to === offset ? last : { from: offset, parts: [] as Uint8Array[] };
@@ -28,64 +34,50 @@ export async function readShared(files: FileSystem, folder: string, domain: stri
   return tails;
 }
 
-/**
- * Completes and detaches the logs of a folder, or those with these keys. A damaged shared log is set aside: its logs stay
- * attached, and so count as damaged. The caller holds the folder's lock.
- */
-export async function redo(
-  files: FileSystem,
-  folder: string,
-  domain: string,
-  keys?: ReadonlySet<string>,
-): Promise<void> {
-  const tails = await readShared(files, folder, domain).catch((error: unknown) => {
-    throwUnlessDamage(folder, error);
-    const aside = freePath(files, folder, (n) => `${sharedName}.${n}.aside`);
-    files.rename(join(folder, sharedName), aside);
-  });
-  const jobs = files.list(folder).map(async (name) => {
-    const [path, parsed] = [join(folder, name), parseLogName(name)];
-    const head = parsed && headOf(files, path);
-    if (!head) return;
-    const identity = { ...head, ...parsed };
-    const key = keyOf(identity);
-    const tail = keys?.has(key) === false ? undefined : tails?.get(key);
-    if (tail) await redoLog(files, path, identity, tail).catch((error: unknown) => throwUnlessDamage(path, error));
-  });
-  // no write may outlast the lock
-  await Promise.allSettled(jobs);
-  await Promise.all(jobs);
-}
+/** Reads each shared log once for all of its logs. `later` says when to free that memory. */
+export class SharedReader {
+  readonly #known = new Map<string, Promise<Tails>>();
 
-function throwUnlessDamage(path: string, error: unknown): void {
-  if (failure(path, error).offset === undefined) throw failure(path, error);
-}
+  constructor(
+    private readonly files: FileSystem,
+    private readonly domain: string,
+    private readonly later?: (forget: () => void) => void,
+  ) {}
 
-async function redoLog(files: FileSystem, path: string, identity: LogIdentity, tail: SharedTail): Promise<void> {
-  const file = files.open(path, 'write');
-  try {
-    const start = readStart(file, path, identity);
-    const isAttached = start.format === sharedFormat;
-    if (isAttached) {
-      await file.write(Buffer.concat(tail.parts), tail.from);
-      await file.sync();
-      const [synced, slot] = [Math.max(start.synced, tail.to), syncedOffsetSlots[start.slot]];
-      const incarnations = [identity.incarnation, identity.incarnation] as const;
-      file.writeNow(encodeSyncedOffset({ synced, incarnations }, start.salt, slot), slot);
-    }
-    // the head of a detached log may be only in the page cache
-    file.writeNow(encodeHead({ ...start, format: isAttached ? tail.format : start.format }), 0);
-    await file.sync();
-  } finally {
-    file.close();
+  /** The tails in the shared log at this path. */
+  async read(path: string): Promise<Tails> {
+    const { files, domain } = this;
+    const { salt, synced } = withFile(files, path, 'read', (file) => readStart(file, path, sharedIdentity(domain)));
+    // a writer moves the synced offset before it confirms anything
+    const version = `${salt} ${synced}`;
+    const known = this.#known.get(version);
+    if (known) return known;
+    const [reading, forget] = [readShared(files, path, domain), () => void this.#known.delete(version)];
+    this.#known.set(version, reading);
+    reading.then(() => this.later?.(forget), forget);
+    return reading;
   }
-}
 
-/** Removes a shared log to which no log is attached any more. */
-export async function removeShared(home: Pick<Home, 'files' | 'path' | 'checkHeld'>): Promise<void> {
-  const path = join(home.path, sharedName);
-  // a power loss must not bring back an attached log that a snapshot has replaced
-  await home.files.syncDirectory(home.path);
-  home.checkHeld();
-  if (home.files.exists(path)) home.files.remove(path);
+  /** The shared log that has the most of a log. Rejects if there is none, and one has failed that may be whole. */
+  async find(log: string, key: string): Promise<Tails | undefined> {
+    const list = (): string[] =>
+      filesIn(this.files, dirname(dirname(log)), (_, run) => ifPossible(run), dirname(log)).filter(isShared);
+    const isLive = (path: string): boolean => basename(path) === sharedName;
+    const endIn = (tails: Tails | void): number => tails?.get(key)?.to ?? 0;
+    const paths = list();
+    const errors: Error[] = [];
+    let best: Tails | undefined;
+    for (const path of paths.toSorted((a, b) => Number(isLive(a)) - Number(isLive(b)))) {
+      // a file that still grows would be read anew for each log
+      if (best && isLive(path)) break;
+      const tails = await this.read(path).catch((error: unknown) => {
+        if (failure(path, error).offset === undefined) errors.push(failure(path, error));
+      });
+      if (tails && endIn(tails) > endIn(best)) best = tails;
+    }
+    // another node may just have taken the file over
+    if (!best && list().join() !== paths.join()) return this.find(log, key);
+    if (!best && errors[0]) throw errors[0];
+    return best;
+  }
 }

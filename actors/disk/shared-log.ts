@@ -1,13 +1,15 @@
 /**
  * The shared log of a folder: one fsync for all groups that are busy at once (rule P14). Each log still writes its own
  * file, but syncs a copy of its new records here. It is then *attached*. A checkpoint detaches all logs, which sync
- * their own files, and removes the shared one. After a crash redo.ts does that.
+ * their own files, and removes the shared one. For what a crash leaves, see redo.ts and retired.ts.
  */
 import { join } from 'node:path';
 import { sharedFormat } from './format.js';
+import type { SharedTail } from './log-reader.js';
 import { LogFileWriter, type Home, type SyncSharing } from './log-writer.js';
-import { sharedName } from './names.js';
-import { redo, removeShared, sharedIdentity } from './redo.js';
+import { freeName, sharedName } from './names.js';
+import { sharedIdentity, SharedReader } from './redo.js';
+import { Retired } from './retired.js';
 
 /** Fewer logs sync faster side by side than in turns. */
 const logsMin = 3;
@@ -15,6 +17,8 @@ const logsMin = 3;
 const crowdedSyncsMin = 8;
 /** A checkpoint comes after so many bytes, or after this time without any. */
 const checkpointAfter = { bytes: 32 * 1024 * 1024, millis: 1000 };
+/** The time between two tries to remove a file doubles within these limits. What was read is kept for `memory`. */
+const sweepMillis = { min: 1000, max: 600_000, memory: 10_000 };
 
 /** What the shared log needs of its node. */
 export interface SharingNode {
@@ -32,23 +36,31 @@ export class SharedLog implements SyncSharing {
   #crowdedSyncs = new WeakMap<LogFileWriter, number>();
   readonly #attached = new Set<LogFileWriter>();
   /** The keys of the logs that have failed while they were attached. */
-  readonly #failed = new Set<string>();
-  /** True from the decision to make the file until the end of its checkpoint. */
+  #failed = new Set<string>();
+  /** True from the decision to make the file until it is retired. */
   #isInUse = false;
+  readonly #path: string;
+  readonly #reader: SharedReader;
+  readonly #retired: Retired;
   #queue: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly home: Home,
     private readonly domain: string,
     private node: SharingNode | undefined,
-  ) {}
+  ) {
+    this.#path = join(home.path, sharedName);
+    this.#reader = new SharedReader(home.files, domain, (forget) => this.node?.after(sweepMillis.memory, forget));
+    this.#retired = new Retired({ ...home, shared: this }, this.#reader);
+  }
 
   admits(log: LogFileWriter): boolean {
     if (this.syncing < logsMin || !this.node?.mayShare()) return false;
     const syncs = (this.#crowdedSyncs.get(log) ?? 0) + 1;
     this.#crowdedSyncs.set(log, syncs);
-    if (syncs < crowdedSyncsMin) return false;
-    if (!this.#isInUse) void this.inTurn(() => this.#create()).catch(() => this.#watch(undefined));
+    // with a key in two files, the older could pass for the newer if that is lost
+    if (syncs < crowdedSyncsMin || this.#retired.keys.has(this.#path)) return false;
+    if (!this.#isInUse) void this.#inTurn(() => this.#create()).catch(() => this.#watch(undefined));
     this.#isInUse = true;
     return this.#writer !== undefined;
   }
@@ -56,7 +68,7 @@ export class SharedLog implements SyncSharing {
   async #create(): Promise<void> {
     const writer = new LogFileWriter(this.home, sharedIdentity(this.domain));
     writer.raiseFormat(sharedFormat);
-    await writer.publish(join(this.home.path, sharedName));
+    await writer.publish(this.#path);
     [this.#writer, this.#bytes] = [writer, 0];
     this.#watch(writer);
   }
@@ -83,44 +95,60 @@ export class SharedLog implements SyncSharing {
   }
 
   release(log: LogFileWriter, hasFailed: boolean): void {
+    if (!hasFailed) for (const keys of [this.#failed, ...this.#retired.keys.values()]) keys?.delete(log.key);
     if (!this.#attached.delete(log) || !hasFailed) return;
     this.#failed.add(log.key);
     // the log's next writer may put other records at the offsets of the last copy
     if (this.#writer) void this.#checkpoint();
   }
 
+  async tailOf(path: string, key: string): Promise<SharedTail | undefined> {
+    return (await this.#reader.find(path, key))?.get(key);
+  }
+
+  /** Moves the shared log of a dead node into this folder. The caller holds the locks, and syncs the folders. */
+  adopt(from: string): void {
+    const { files, path } = this.home;
+    const taken = { has: (each: string) => files.exists(each) || this.#retired.keys.has(each) };
+    const to = freeName(taken, (n) => join(path, `shared.${n}.wal`));
+    files.rename(from, to);
+    this.#retired.keys.set(to, undefined);
+    this.#sweepLater(to);
+  }
+
+  #sweepLater(path: string, millis = sweepMillis.min): void {
+    if (!this.#retired.keys.has(path)) return;
+    const again = (): void => this.#sweepLater(path, Math.min(2 * millis, sweepMillis.max));
+    this.node?.after(millis, () => this.node && void this.#inTurn(() => this.#retired.sweep([path])).then(again));
+  }
+
   /** Runs work on shared logs after all earlier work. */
-  inTurn(work: () => Promise<void>): Promise<void> {
+  #inTurn(work: () => Promise<void>): Promise<void> {
     const done = this.#queue.then(work);
     this.#queue = done.catch(() => undefined);
     return done;
   }
 
-  /** Detaches the logs whose writers could not. Call it in turn. */
-  async redoFailed(): Promise<void> {
-    const keys = new Set(this.#failed);
-    if (keys.size === 0) return;
-    this.home.checkHeld();
-    await redo(this.home.files, this.home.path, this.domain, keys);
-    for (const key of keys) this.#failed.delete(key);
-  }
-
-  /** Detaches all logs and removes the file. If that fails, the file stays for a later try. Never rejects. */
+  /** Detaches all logs and retires the file. Never rejects. */
   #checkpoint(): Promise<void> {
     this.#writer = undefined;
-    return this.inTurn(async () => {
+    return this.#inTurn(async () => {
       if (!this.#isInUse) return;
       await Promise.all([...this.#attached].map((log) => log.detach()));
       for (const writer of this.home.writers) await writer.close();
-      await this.redoFailed();
-      await removeShared(this.home);
-      this.#isInUse = false;
-    }).catch(() => this.#watch(undefined));
+      this.#retired.keys.set(this.#path, this.#failed);
+      [this.#isInUse, this.#failed] = [false, new Set()];
+      await this.#retired.sweep([this.#path]);
+      this.#sweepLater(this.#path);
+    });
   }
 
-  /** The last checkpoint. */
-  close(): Promise<void> {
+  /** Once all writers are closed: leaves the logs of the folder as release 0.3.0 reads them. Never rejects. */
+  async close(): Promise<void> {
     this.node = undefined;
-    return this.#checkpoint();
+    await this.#checkpoint();
+    await this.#retired.sweep();
+    await this.#retired.redoAll().catch(() => undefined);
+    await this.#retired.sweep();
   }
 }

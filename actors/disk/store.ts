@@ -15,8 +15,6 @@ export interface Folder {
    * call returns. A crash leaves the old votes or the new ones. `format` is the oldest that has these bytes; default 1.
    */
   keepVotes(bytes: Uint8Array, format?: number): void;
-  /** Redoes the shared logs of dead nodes (rule P14). Until then, their logs stay where they are. */
-  recover(): Promise<void>;
   /**
    * Moves the groups' logs of all dead nodes into this folder, durably. Returns for each group all its logs that are here.
    * `along` names other groups that are about to ask. Their logs move too, since each visit to a folder takes long.

@@ -5,6 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { mayBeBusy, patiently } from './busy-files.js';
+import { unlessGone } from './directory.js';
 import { codeOf, ifPossible } from './failures.js';
 import type { FileSystem, OpenFile } from './file-system.js';
 import { isRemoved, removedName } from './names.js';
@@ -137,7 +138,10 @@ function remove(path: string): void {
 /** The files of this machine. */
 export const systemFiles: FileSystem = {
   resolve: (path) => resolve(path),
-  exists: (path) => fs.existsSync(path),
+  // existsSync says false at any error, and a name that seems free gets replaced
+  exists: (path) =>
+    fs.existsSync(path) ||
+    unlessGone(path, () => patiently(() => fs.statSync(path, { throwIfNoEntry: false }))) !== undefined,
   list: (directory) => patiently(() => fs.readdirSync(directory), listingMillisMax).sort(),
   checkRights: (path) => patiently(() => fs.accessSync(path, R_OK | W_OK)),
   makeDirectory: (path) => patiently(() => fs.mkdirSync(path)),

@@ -4,11 +4,10 @@
  * holder is stalled.
  */
 import { dirname, join } from 'node:path';
-import { hasShared, nodeFolders, unlessGone } from './directory.js';
-import { failure, guarded, ifPossible } from './failures.js';
+import { nodeFolders, unlessGone } from './directory.js';
+import { guarded, ifPossible } from './failures.js';
 import type { FileSystem, FileLock } from './file-system.js';
-import { directoryLock, folderLock, freeName, isData, isDraft, isRemoved, isVotes, sharedName } from './names.js';
-import { redo, removeShared } from './redo.js';
+import { directoryLock, folderLock, freeName, isData, isDraft, isRemoved, isShared } from './names.js';
 
 const patienceMillis = 500;
 
@@ -27,17 +26,9 @@ export class Successor {
   constructor(
     private readonly files: FileSystem,
     private readonly home: string,
+    /** Moves a shared log here. Those go with the first file that leaves their folder. */
+    private readonly adopt: (path: string) => void,
   ) {}
-
-  /** Redoes the shared logs of all dead nodes. */
-  async recover(domain: string): Promise<void> {
-    const { files, home } = this;
-    const isDue = (path: string): boolean => hasShared(files, path) && this.#isFree(path);
-    for (const { path } of nodeFolders(files, dirname(home), isDue)) {
-      const lock = unlessGone(path, () => files.lock(join(path, folderLock)));
-      if (lock) await recoverFolder(files, path, domain).finally(() => releaseFolder(files, path, lock));
-    }
-  }
 
   /** Moves the wanted files of all dead nodes here, durably, and removes the folders that are then empty. */
   take(selection: FileSelection): void {
@@ -62,7 +53,8 @@ export class Successor {
     try {
       removeDrafts(files, folder);
       const taken = new Set(files.list(home));
-      for (const name of movable(files.list(folder)).filter((each) => selection.wants(folder, each))) {
+      for (const name of files.list(folder).filter(isShared)) this.adopt(join(folder, name));
+      for (const name of files.list(folder).filter((each) => selection.wants(folder, each))) {
         const to = freeName(taken, (n) => selection.rename(name, n));
         files.rename(join(folder, name), join(home, to));
         taken.add(to);
@@ -72,21 +64,6 @@ export class Successor {
     } finally {
       releaseFolder(files, folder, lock);
     }
-  }
-}
-
-/** The names in a dead node's folder that may leave it. Logs stay with their shared log. */
-export function movable(names: readonly string[]): readonly string[] {
-  return names.includes(sharedName) ? names.filter(isVotes) : names;
-}
-
-/** Redoes and removes the shared log that a dead node has left. The caller holds the folder's lock. */
-export async function recoverFolder(files: FileSystem, path: string, domain: string): Promise<void> {
-  try {
-    await redo(files, path, domain);
-    await removeShared({ files, path, checkHeld: () => undefined });
-  } catch (error) {
-    throw failure(path, error);
   }
 }
 

@@ -30,7 +30,6 @@ async function serve(disk: Disk): Promise<void> {
     await new Promise(setImmediate);
     const batch = disk.looks.slice(0, batchMax);
     try {
-      await disk.folder.recover();
       await lookTogether(disk, batch.filter(isStillWanted));
     } catch (error) {
       for (const { reject } of batch) reject(error);

@@ -93,7 +93,7 @@ const faults: Record<string, Fault> = {
 /** Runs one incarnation with a fault before its n-th change of the disk. Returns false if it makes fewer changes. */
 async function strike(
   disk: SimulatedDisk,
-  witness: Witness | Crowd,
+  witness: Pick<Witness, 'live'>,
   name: string,
   fault: Fault,
   n: number,
@@ -151,10 +151,35 @@ for (const [what, fault] of Object.entries(faults)) {
           isStruck = await strike(disk, crowd, 'b', fault, Math.floor(run / seeds));
           await strike(disk, crowd, next(), losePower, integer(disk.random, 0, 40));
           await crowd.start(processOn(disk), next());
+          await crowd.rest();
         }, `run ${run}`);
         t.false(formatsOn(disk).includes(5) || disk.files().some((file) => file.includes('.wal')), `run ${run}`);
       }
       t.true(run > 150 * seeds, `${run} runs`);
     });
   }
+}
+
+for (const [what, fault] of Object.entries(faults)) {
+  test.serial(`${what} at each step of a node that has no use for some attached logs loses nothing`, async (t) => {
+    for (let run = 0, isStruck = true; isStruck; run += 1) {
+      const [disk, crowd] = [newDisk(run), new Crowd()];
+      const visitor = {
+        async live(files: Mount, name: string): Promise<void> {
+          const folder = await open(files, name);
+          folder.inheritLogs(['g0', 'g1']);
+          await folder.close();
+        },
+      };
+      await t.notThrowsAsync(async () => {
+        await crowd.start(processOn(disk), 'a').then(() => crowd.share());
+        disk.losePower();
+        isStruck = await strike(disk, visitor, run % 2 === 0 ? 'a' : 'b', fault, Math.floor(run / (2 * seeds)));
+        await visitor.live(processOn(disk), pick(disk.random, ['a', 'b', 'c']));
+        disk.losePower();
+        await crowd.start(processOn(disk), 'd');
+      }, `run ${run}`);
+      isStruck ||= run % 2 === 1;
+    }
+  });
 }

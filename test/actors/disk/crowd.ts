@@ -1,5 +1,6 @@
 /** Logs that are busy at once, and so share their syncs. */
 import assert from 'node:assert/strict';
+import { setImmediate as turn } from 'node:timers/promises';
 import type { FileSystem } from '../../../actors/disk/file-system.js';
 import { openFolder } from '../../../actors/disk/folder.js';
 import type { Folder, LogWriter } from '../../../actors/disk/store.js';
@@ -21,8 +22,8 @@ export class Crowd {
   #incarnation = 0;
   #made = 0;
 
-  constructor(groups = 3) {
-    this.logs = Array.from({ length: groups }, (_, i) => ({ group: `g${i}`, records: [], confirmed: 0 }));
+  constructor(groups = 3, prefix = 'g') {
+    this.logs = Array.from({ length: groups }, (_, i) => ({ group: `${prefix}${i}`, records: [], confirmed: 0 }));
   }
 
   /** Starts a node, which goes on with all logs. */
@@ -37,7 +38,6 @@ export class Crowd {
   /** Reads a log, which must have all that was confirmed, and continues it. */
   async resume(i: number): Promise<void> {
     const log = this.logs[i]!;
-    await this.folder.recover();
     const [file, ...more] = this.folder.inheritLogs([log.group]).flat();
     const found = await recordsOf(file);
     assert.equal(more.length, 0);
@@ -69,19 +69,20 @@ export class Crowd {
   /** Writes until the last records are synced only in the shared log. */
   async share(): Promise<void> {
     await this.write(8, undefined, 20);
-    await this.folder.recover();
+    await turn();
     await this.write(3);
   }
 
   /** Lets the time pass after which an idle shared log goes. */
   rest(): Promise<void> {
     for (let i = 0; i < 2; i++) for (const run of this.#timers.splice(0)) run();
-    return this.folder.recover();
+    return turn();
   }
 
   /** A life with each step of the shared log. */
   async live(files: FileSystem, name: string): Promise<void> {
     await this.start(files, name);
+    await this.rest();
     await this.share();
     await this.write(1, 1);
     this.writers[1]!.raiseFormat(Math.min(4, this.#incarnation + 1));

@@ -1,7 +1,15 @@
 /** The fuzz target for the files of a folder. An input is a list of changes to a good log and to good votes. */
-import { deepStrictEqual } from 'node:assert/strict';
+import { deepStrictEqual, ok } from 'node:assert/strict';
 import { withFile } from '../../../actors/disk/file-system.js';
-import { encodeHead, encodeSyncedOffset, syncedOffsetSlots, recordsOffset } from '../../../actors/disk/format.js';
+import {
+  decodeCopy,
+  encodeCopyHead,
+  keyOf,
+  encodeHead,
+  encodeSyncedOffset,
+  syncedOffsetSlots,
+  recordsOffset,
+} from '../../../actors/disk/format.js';
 import { readStart, wholeRecords } from '../../../actors/disk/log-reader.js';
 import { LogTail } from '../../../actors/disk/log-tail.js';
 import { readVotes, replaceVotes } from '../../../actors/disk/votes.js';
@@ -82,5 +90,26 @@ export const diskFiles: Target = {
         });
       });
     }
+  },
+};
+
+/** A record of a shared log is refused, or names a place among a log's records and a format that a head may get. */
+export const sharedCopies: Target = {
+  name: 'copies',
+  shows: 'the records of a shared log, to their decoder',
+  bytesMax: 256,
+  words: [],
+  seeds: () =>
+    [1, 4].map((format) =>
+      Buffer.concat([encodeCopyHead(keyOf(identity), format, recordsOffset), goodLog().subarray(recordsOffset)]),
+    ),
+  run(input) {
+    const copy = decodeCopy(input);
+    if (!copy) return;
+    ok(copy.offset >= recordsOffset && [1, 2, 3, 4].includes(copy.format));
+    wholeRecords(Buffer.from(copy.records), identity.salt, copy.offset);
+    // such a key is not UTF-8, and so cannot be written again
+    if (copy.key.includes('\ufffd')) return;
+    ok(Buffer.concat([encodeCopyHead(copy.key, copy.format, copy.offset), copy.records]).equals(input));
   },
 };

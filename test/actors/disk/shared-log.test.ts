@@ -1,6 +1,10 @@
 /** Rule P14: busy logs share their syncs. crash-points.long.ts has a fault at each step. */
 import { join } from 'node:path';
+import { setImmediate as turn } from 'node:timers/promises';
 import test from 'ava';
+import { headOf } from '../../../actors/disk/directory.js';
+import type { FileSystem } from '../../../actors/disk/file-system.js';
+import { isShared } from '../../../actors/disk/names.js';
 import { systemFiles } from '../../../actors/disk/system-files.js';
 import { stageOf } from '../../harness/stage.js';
 import { Crowd, formatsOn } from './crowd.js';
@@ -55,7 +59,7 @@ const steps: Record<string, (node: Awaited<ReturnType<typeof busy>>) => Promise<
   'a redo': ({ disk, files }) => {
     const next = Object.assign(processOn(disk), { beforeChange: files.beforeChange });
     files.kill();
-    return open(next, 'a');
+    return open(next, 'a').then((folder) => folder.close());
   },
 };
 for (const [what, step] of Object.entries(steps)) {
@@ -71,15 +75,89 @@ for (const [what, step] of Object.entries(steps)) {
   });
 }
 
-test('logs stay with their shared log until it is redone', async (t) => {
-  const { disk, files } = await busy();
+test('a shared log stays until its last log is redone, in whichever folder', async (t) => {
+  const { disk, crowd, files } = await busy();
   const other = await open(processOn(disk), 'b');
-  await other.recover();
-  t.deepEqual(formatsOn(disk), [5, 5, 5]);
+  const state = (): string => `${formatsOn(disk).join('')} ${disk.files().filter(isShared).join()}`;
+  t.deepEqual([other.inheritLogs(['g0']), state()], [[[]], `555 ${wal}`]);
   files.kill();
-  t.deepEqual(other.inheritLogs(['g0']), [[]]);
-  await other.recover();
   t.is((await recordsOf(other.inheritLogs(['g0']).flat()[0])).length, 11);
+  await other.close();
+  t.is(state(), '551 data/b/shared.1.wal');
+  await crowd.start(processOn(disk), 'c');
+  await crowd.rest();
+  t.is(state(), '111 ');
+});
+
+test('a log that is set aside is whole by itself', async (t) => {
+  const { disk, crowd } = await busy();
+  disk.losePower();
+  const files = processOn(disk);
+  const folder = await open(files, 'b');
+  const file = folder.inheritLogs(['g0']).flat()[0]!;
+  await recordsOf(file);
+  files.rename(await file.setAside(), file.path);
+  disk.wipe('data/b/shared.1.wal');
+  t.deepEqual(await recordsOf(file), crowd.logs[0]!.records);
+});
+
+/** A process for which these files cannot be opened, and once seem not to exist. */
+function blindTo(files: FileSystem, pattern: RegExp): FileSystem {
+  const [open, exists] = [files.open.bind(files), files.exists.bind(files)];
+  let looks = 0;
+  files.exists = (path) => exists(path) && !(pattern.test(path) && ++looks === 2);
+  files.open = (path, mode) => {
+    if (pattern.test(path)) throw Object.assign(new Error('EIO'), { code: 'EIO' });
+    return open(path, mode);
+  };
+  return files;
+}
+
+test('a shared log that cannot be read fails only its own logs, and stays', async (t) => {
+  const [{ disk, crowd }, other] = [await busy(), new Crowd(1, 'other')];
+  disk.losePower();
+  await other.start(blindTo(processOn(disk), /\.wal$/), 'b');
+  await t.throwsAsync(recordsOf(other.folder.inheritLogs(['g0']).flat()[0]), { message: /\.wal.*EIO/ });
+  await other.rest();
+  await other.folder.close();
+  await crowd.start(processOn(disk), 'c');
+});
+
+test('a log that cannot be read fails no other, and keeps its shared log', async (t) => {
+  const { disk, crowd } = await busy();
+  disk.losePower();
+  const [files, all] = [processOn(disk), crowd.logs.splice(0)];
+  await crowd.start(files, 'b');
+  crowd.logs.push(...all);
+  blindTo(files, /g2/);
+  for (const i of [0, 1]) await crowd.resume(i);
+  await crowd.rest();
+  disk.losePower();
+  await t.notThrowsAsync(crowd.start(processOn(disk), 'c'));
+});
+
+test('a checkpoint that hangs keeps no other group from starting', async (t) => {
+  const { disk, crowd } = await busy();
+  disk.hold(({ kind, path }) => kind === 'sync' && path.includes('g0'));
+  void crowd.rest();
+  crowd.logs.push({ group: 'late', records: [], confirmed: 0 });
+  t.is(await Promise.race([crowd.resume(3), turn('hangs')]), undefined);
+});
+
+test('a redo that hangs keeps nobody from the folder and its other logs', async (t) => {
+  const { disk, crowd } = await busy();
+  disk.losePower();
+  disk.hold(({ kind, path }) => kind === 'sync' && path.includes('g0'));
+  void crowd.start(processOn(disk), 'b');
+  await turn();
+  const again = await open(processOn(disk), 'a');
+  t.deepEqual(await recordsOf(again.inheritLogs(['g1']).flat()[0]), crowd.logs[1]!.records);
+});
+
+test('a file is not taken for absent if the system cannot tell', (t) => {
+  const { folder } = stageOf(t);
+  t.false(systemFiles.exists(join(folder, 'x')));
+  t.throws(() => systemFiles.exists(join(folder, 'x'.repeat(300))), { message: /too long/ });
 });
 
 test('without its whole shared log, a log counts as damaged', async (t) => {
@@ -88,7 +166,8 @@ test('without its whole shared log, a log counts as damaged', async (t) => {
     disk.losePower();
     disk[harm](wal, 4200);
     await t.throwsAsync(crowd.start(processOn(disk), 'b'), { message: /g0.*'shared\.wal', which is missing or dam/ });
-    t.is(disk.files().includes(`${wal}.1.aside`), harm !== 'wipe');
+    await crowd.rest();
+    t.is(disk.files().includes('data/b/shared.wal.1.aside'), harm !== 'wipe');
   }
 });
 
@@ -129,7 +208,7 @@ test('if only the shared log fails, the logs sync their own files', async (t) =>
   const { disk, crowd } = await busy();
   disk.wipe(wal);
   await crowd.write(1);
-  await crowd.folder.recover();
+  await turn();
   disk.losePower();
   await t.notThrowsAsync(crowd.start(processOn(disk), 'a'));
 });
@@ -149,8 +228,12 @@ test('the shared log does not grow for ever', async (t) => {
   await crowd.start(systemFiles, 'a', folder);
   t.teardown(() => crowd.folder.close());
   await crowd.share();
+  const saltNow = () => headOf(systemFiles, join(folder, 'a/shared.wal'))?.salt;
+  const isAttached = () => headOf(systemFiles, crowd.writers[0]!.path)?.format === 5;
+  while (!isAttached()) await crowd.write(1);
+  const first = saltNow();
   let rounds = 0;
-  for (; rounds < 50 && systemFiles.exists(join(folder, 'a/shared.wal')); rounds++)
-    await crowd.write(1, 32, 32_000).then(() => crowd.folder.recover());
+  for (; rounds < 50 && isAttached(); rounds++) await crowd.write(1, 32, 32_000);
   t.true(rounds > 30 && rounds < 50, `${rounds} rounds`);
+  while (saltNow() === first) await crowd.write(1);
 });

@@ -48,7 +48,7 @@ import { RecordReader, RecordWriter } from '../../../transport/encryption/record
 import { Rekeying } from '../../../transport/encryption/rekeying.js';
 import { EncryptedDatagrams } from '../../../transport/encryption/encrypted-datagrams.js';
 import { AcceptingHandshake, ConnectingHandshake } from '../../../transport/connections/encrypted-handshake.js';
-import { diskFiles } from '../../actors/disk/fuzz-target.js';
+import { diskFiles, sharedCopies } from '../../actors/disk/fuzz-target.js';
 import { durableTargets } from '../durable/fuzz-targets.js';
 import { natsPieces } from '../../transport/nats/fuzz-target.js';
 import { goodTrace } from '../../lib/trace/good.js';
@@ -578,6 +578,7 @@ export const targets: readonly Target[] = [
   orders,
   rosters,
   diskFiles,
+  sharedCopies,
   natsPieces,
   ...durableTargets,
   ...partitionTargets,
