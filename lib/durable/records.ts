@@ -5,7 +5,7 @@
  * messages that follow the snapshot. Chunks may stand between those, because the snapshot is written beside the
  * traffic.
  */
-import type { Deliveries, MemberInfo, ViewInfo } from '../events.js';
+import type { Deliveries, MemberInfo, RequestHead, ViewInfo } from '../events.js';
 import {
   nameOf,
   type DomainId,
@@ -16,14 +16,14 @@ import {
   type ViewId,
   type WallTime,
 } from '../ids.js';
-import { groupNameBytesMax, membersMax } from '../limits.js';
+import { groupNameBytesMax, membersMax, recentNamesMax } from '../limits.js';
 import type { GroupMember } from '../membership/configuration.js';
 import { locate } from '../multicasts/record.js';
 import { Malformed, Reader, Writer } from '../wire/bytes.js';
 import { historyForm, memberForm, type HistoryId } from '../wire/durable-messages.js';
-import { bool, list, nullable, oneOf, struct, text, uint, union, type Of } from '../wire/schema.js';
+import { bool, list, nullable, oneOf, recurring, struct, text, uint, union, type Of } from '../wire/schema.js';
 
-const client = text<NodeId>(512);
+const client = recurring(text<NodeId>(512), recentNamesMax);
 const domain = text<DomainId>(512);
 const position = uint<Position>();
 const time = uint<WallTime>();
@@ -180,7 +180,7 @@ export function deliveriesOf(record: LogRecordOf<'messages'>, info: ViewInfo): D
     time,
     mine: false,
     view: info,
-    request: request && { ...request, wantsReply: false, wantsOne: false, isVoid: false, contact: 0 },
+    request: request && unanswered(request),
     count,
     payloadBytes: body.length,
     message,
@@ -189,4 +189,9 @@ export function deliveriesOf(record: LogRecordOf<'messages'>, info: ViewInfo): D
     start: 0,
     end: firstBytes,
   };
+}
+
+/** A spread would cost a replay as much as the actor's function. */
+function unanswered({ number, lowest, client, repeated }: LogRecordOf<'messages'>['request'] & object): RequestHead {
+  return { number, lowest, client, wantsReply: false, isVoid: false, wantsOne: false, repeated, contact: 0 };
 }
