@@ -1,15 +1,8 @@
 /** Prints what a log holds: the final state if the actor's function is known, else the snapshot and what follows it. */
 import { Nobody } from 'nact';
 import { must } from '../../lib/assert.js';
-import {
-  deliveriesOf,
-  readRecord,
-  isUpToDate,
-  viewInfoOf,
-  type LoggedView,
-  type LogRecord,
-  type LogRecordOf,
-} from '../../lib/durable/records.js';
+import { readRecord } from '../../lib/durable/records.js';
+import { replayOf, type Step } from '../../lib/durable/replay.js';
 import type { Delivery, TransferToken, ViewInfo } from '../../lib/events.js';
 import { takeOne } from '../../lib/multicasts/deliveries.js';
 import { codecOf } from '../codec/codec.js';
@@ -86,8 +79,9 @@ export async function printState(log: WholeLog, functions: Functions, showsMessa
     throw new Error(`the messages of '${log.group}' use the codec '${codec}'; ${remedy}`);
   }
   const playback = new Playback(log, showsMessages ? { codec: functions.codec } : functions, showsMessages);
+  const stepsOf = replayOf(log.group);
   for await (const batch of readLog(systemFiles, log.path, log)) {
-    for (const bytes of batch) await playback.take(readRecord(bytes));
+    for (const bytes of batch) for (const step of stepsOf(readRecord(bytes))) await playback.take(step);
   }
   await playback.end();
   return playback.isTrue;
@@ -98,8 +92,6 @@ class Playback {
   isTrue = true;
   readonly #member: LocalMember;
   #apply: Apply | undefined;
-  /** The records before the snapshot's last chunk; undefined after it. */
-  #early: LogRecord[] | undefined = [];
   #chunks = 0;
   #position = 0;
   #unknownSends = 0;
@@ -127,52 +119,34 @@ class Playback {
     return snapshot;
   }
 
-  async take(record: LogRecord): Promise<void> {
-    if (record.kind === 'chunk') await this.#takeChunk(record);
-    else if (this.#early) this.#early.push(record);
-    else if (record.kind === 'view') await this.#takeView(this.#enter(record.view, record));
-    else if (record.kind === 'start' && record.within) {
-      this.#enter(record.within.view, record);
-      this.#position = record.within.position;
-    } else if (record.kind === 'messages') {
-      const deliveries = deliveriesOf(record, must(this.#member.membership.viewInfo, 'the view of logged messages'));
-      while (deliveries.count > 0) await this.#takeMessage(takeOne(deliveries));
-    }
+  async take(step: Step): Promise<void> {
+    if (step.kind === 'chunk') await this.#takeChunk(step.chunk, step.last);
+    else if (step.kind !== 'deliveries') await this.#takeView(step);
+    else while (step.count > 0) await this.#takeMessage(takeOne(step));
   }
 
-  async #takeChunk({ body, last }: LogRecordOf<'chunk'>): Promise<void> {
+  async #takeChunk(chunk: Uint8Array, last: boolean): Promise<void> {
     const { node } = must(this.log.copy, 'the state in the log').owner;
     const token: TransferToken = { view: 0, donor: node, joiner: node };
-    const chunk = must(body, 'a chunk');
     const version = this.#chunks === 0 ? versionIn(chunk) : 0;
     if (version > 0) return printLine({ event: 'version', version });
     await restoreChunk(this.#member, { kind: 'state', token, chunk, first: this.#chunks++ === 0, last });
-    if (!last) return;
-    if (!this.#apply) await this.#printPending();
-    const early = this.#early ?? [];
-    this.#early = undefined;
-    for (const record of early) await this.take(record);
+    if (last && !this.#apply) await this.#printPending();
   }
 
-  #enter(logged: LoggedView, record: LogRecord): ViewInfo {
+  async #takeView({ kind, info, position, isUpToDate }: Extract<Step, { info: ViewInfo }>): Promise<void> {
     const { membership, group } = this.#member;
-    this.#position = logged.position;
-    membership.viewInfo = viewInfoOf(group, logged);
-    const view = viewOf(membership.viewInfo, ({ name, id }) => ({ name, id, ref: standIn('member', group, id) }));
-    membership.view = asLogged(view, isUpToDate(record));
-    return membership.viewInfo;
-  }
-
-  async #takeView(info: ViewInfo): Promise<void> {
-    const { id, position, time, members } = info;
+    this.#position = position;
+    membership.viewInfo = info;
+    const view = viewOf(info, ({ name, id }) => ({ name, id, ref: standIn('member', group, id) }));
+    membership.view = asLogged(view, isUpToDate);
+    if (kind === 'start') return;
+    const { id, time, members } = info;
     const { onView } = this.functions;
-    const { hidden } = this.#member.membership;
-    if (hidden) followView(hidden, info);
+    if (membership.hidden) followView(membership.hidden, info);
     if (!this.#apply) await printLine({ event: 'view', id, position, time, members: members.map(({ name }) => name) });
     else if (onView)
-      await this.#call(onView, this.#member.membership.view, info, 0).catch((error) =>
-        this.#leaveOut(error, position + 1),
-      );
+      await this.#call(onView, membership.view, info, 0).catch((error) => this.#leaveOut(error, position + 1));
   }
 
   async #takeMessage(item: Delivery): Promise<void> {

@@ -2,16 +2,9 @@
  * Log replay: the actor recovers its state from a log. It restores the snapshot, and applies the views and messages
  * after it again, each with the context that it had. Nobody else sees that: there are no events, replies or receipts.
  */
-import {
-  deliveriesOf,
-  isUpToDate,
-  readRecord,
-  viewInfoOf,
-  type LogRecord,
-  type LoggedView,
-} from '../../../lib/durable/records.js';
-import type { Delivery, TransferToken, ViewInfo } from '../../../lib/events.js';
-import { must } from '../../../lib/assert.js';
+import { readRecord } from '../../../lib/durable/records.js';
+import { replayOf, type Step } from '../../../lib/durable/replay.js';
+import type { Deliveries, Delivery, TransferToken, ViewInfo } from '../../../lib/events.js';
 import { isDiscarding } from '../../../lib/member/phase.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
 import type { LocalMember } from '../../host/host.js';
@@ -42,11 +35,7 @@ interface LogRecovery {
   fault?: string;
   /** For `onTransfer`: the state goes from this node to this node. */
   readonly token: TransferToken;
-  /** Views and messages that stand before the snapshot's last chunk; undefined after that chunk. */
-  early: LogRecord[] | undefined;
-  chunks: number;
   bytes: number;
-  budget: Budget;
 }
 
 /**
@@ -59,9 +48,8 @@ export function recoverFrom(member: LocalMember, journal: Journal, log: OpenLog,
   const run = async () => {
     const { membership, stream, group } = member;
     const token = { view: 0, donor: journal.incarnation.id, joiner: journal.incarnation.id };
-    const budget = new Budget(member.host.runtime.scheduler);
     const check = new ReplayCheck(member, log);
-    const recovery: LogRecovery = { member, journal, log, check, token, early: [], chunks: 0, bytes: 0, budget };
+    const recovery: LogRecovery = { member, journal, log, check, token, bytes: 0 };
     emitStatus(stream, 'transferring', `reads ${what} from its disk`);
     noteReplica(member, { kind: 'state-dropped' });
     membership.isRecovering = true;
@@ -126,11 +114,24 @@ function isOver({ member, journal, fault }: LogRecovery): boolean {
 async function readLog(recovery: LogRecovery, { writer }: OpenLog, records: number): Promise<void> {
   if (!isOver(recovery)) await writer.sync();
   if (isOver(recovery)) return;
-  let left = records;
+  const { scheduler } = recovery.member.host.runtime;
+  const stepsOf = replayOf(recovery.member.group);
+  let [left, budget] = [records, new Budget(scheduler)];
   for await (const batch of writer.read()) {
     for (const bytes of batch) {
       recovery.bytes += bytes.length;
-      await takeRecord(recovery, readRecord(bytes));
+      for (const step of stepsOf(readRecord(bytes))) {
+        const isMessages = step.kind === 'deliveries';
+        do {
+          const pending = isMessages ? takeMessage(recovery, step) : takeStep(recovery, step);
+          if (pending) await pending;
+          if (isMessages ? !budget.spend() : !budget.isSpent) continue;
+          // the event loop gets a round, so that the node stays in touch
+          await nextRound(scheduler);
+          budget = new Budget(scheduler);
+        } while (isMessages && step.count > 0);
+        if (isOver(recovery)) return;
+      }
       if (--left === 0 || isOver(recovery)) return;
     }
     reportProgress(recovery.member, recovery.token, recovery.bytes, false);
@@ -138,49 +139,22 @@ async function readLog(recovery: LogRecovery, { writer }: OpenLog, records: numb
   throw new DiskFailed(writer.path, `${left} records have vanished from it: let nothing else write to the directory`);
 }
 
-async function takeRecord(recovery: LogRecovery, record: LogRecord): Promise<void> {
-  const { member, token, early } = recovery;
-  if (record.kind === 'chunk') {
-    const { last, body } = record;
-    await restoreChunk(member, {
-      kind: 'state',
-      token,
-      chunk: must(body, 'a chunk'),
-      first: recovery.chunks++ === 0,
-      last,
-    });
-    if (!last) return recovery.budget.isSpent ? yieldIfDue(recovery) : undefined;
-    recovery.early = undefined;
-    for (const next of early ?? []) if (!isOver(recovery)) await takeRecord(recovery, next);
-  } else if (early) early.push(record);
-  else if (record.kind === 'start' && record.within) enterView(member, record.within.view, record);
-  else if (record.kind === 'view') await skippingFaults(recovery, applyView, enterView(member, record.view, record));
-  else if (record.kind === 'messages') {
-    const deliveries = deliveriesOf(record, must(member.membership.viewInfo, 'the view of logged messages'));
-    while (deliveries.count > 0) {
-      const item = takeOne(deliveries);
-      // the group went on in the old version, even if the upgrade works by now
-      if (isSwitch(item) && recovery.log.cursor.thrown.has(failedSwitchAt(item.position))) continue;
-      recovery.check.before(item.position);
-      const pending = skippingFaults(recovery, applyMessage, item);
-      if (pending) await pending;
-      recovery.check.after(item.position);
-      if (recovery.budget.spend()) await yieldIfDue(recovery);
-    }
-  }
+function takeStep(recovery: LogRecovery, step: Exclude<Step, Deliveries>): Promise<void> | undefined {
+  const { member, token } = recovery;
+  if (step.kind === 'chunk') return restoreChunk(member, { ...step, kind: 'state', token });
+  member.membership.viewInfo = step.info;
+  member.membership.view = asLogged(viewOf(step.info, memberMaker(member.host, member.group)), step.isUpToDate);
+  return step.kind === 'view' ? skippingFaults(recovery, applyView, step.info) : undefined;
 }
 
-/** Gives the event loop a round, so that the node stays in touch. */
-async function yieldIfDue(recovery: LogRecovery): Promise<void> {
-  const { scheduler } = recovery.member.host.runtime;
-  await nextRound(scheduler);
-  recovery.budget = new Budget(scheduler);
-}
-
-function enterView({ membership, host, group }: LocalMember, logged: LoggedView, record: LogRecord): ViewInfo {
-  const info = (membership.viewInfo = viewInfoOf(group, logged));
-  membership.view = asLogged(viewOf(info, memberMaker(host, group)), isUpToDate(record));
-  return info;
+function takeMessage(recovery: LogRecovery, deliveries: Deliveries): Promise<void> | void {
+  const { log, check } = recovery;
+  const item = takeOne(deliveries);
+  // the group went on in the old version, even if the upgrade works by now
+  if (isSwitch(item) && log.cursor.thrown.has(failedSwitchAt(item.position))) return;
+  check.before(item.position);
+  const pending = skippingFaults(recovery, applyMessage, item);
+  return pending ? pending.then(() => check.after(item.position)) : check.after(item.position);
 }
 
 /**

@@ -3,8 +3,9 @@
  * confirmed, and at most what the source has made. No function is needed, since a send leaves only after a marker that
  * lists it is on the source's disks. Only a source's present founding counts: `force` may have cut an earlier one short.
  */
-import { deliveriesOf, viewInfoOf, type LoggedView, type LogRecord } from '../../../lib/durable/records.js';
-import type { Delivery } from '../../../lib/events.js';
+import type { LoggedView, LogRecord } from '../../../lib/durable/records.js';
+import { replayOf } from '../../../lib/durable/replay.js';
+import type { Delivery, ViewInfo } from '../../../lib/events.js';
 import type { DomainId } from '../../../lib/ids.js';
 import { type ConfigId, isBefore, momentOf } from '../../../lib/membership/restart/ledger.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
@@ -43,21 +44,15 @@ function raise(numbers: Map<string, number>, target: string, number: number): vo
 export class SendsReader {
   #sends = noSends();
   readonly #pages = new PageReader();
-  /** The records that stand before the end of the snapshot's pages; undefined after it. */
-  #early: LogRecord[] | undefined = [];
+  readonly #stepsOf = replayOf('');
+  #hasPages = false;
 
   take(record: LogRecord): void {
-    const [{ view }, { hidden }] = [this.#sends, this.#pages];
-    if (record.kind === 'chunk') this.#takeChunk(record.body as Uint8Array);
-    else if (this.#early) this.#early.push(record);
-    else if (record.kind === 'view') this.#enter(record.view);
-    else if (record.kind === 'start' && record.within) this.#enter(record.within.view);
-    else if (record.kind === 'messages' && view && hidden && !record.request?.repeated) {
-      for (const deliveries = deliveriesOf(record, viewInfoOf('', view)); deliveries.count > 0;) {
-        const item = takeOne(deliveries);
-        // a member leaves out a malformed one too
-        if (isInternal(item)) ifPossible(() => this.#takeInternal(hidden, item));
-      }
+    for (const step of this.#stepsOf(record)) {
+      if (step.kind === 'chunk') this.#takeChunk(step.chunk);
+      else if (step.kind !== 'deliveries') this.#enter(step.view, step.info);
+      // a member leaves out a malformed one too
+      else while (step.count > 0) ifPossible(() => this.#takeMessage(takeOne(step)));
     }
   }
 
@@ -66,28 +61,29 @@ export class SendsReader {
   }
 
   #takeChunk(chunk: Uint8Array): void {
-    const [early, { hidden }] = [this.#early, this.#pages];
-    if (!early || versionIn(chunk) > 0) return;
+    const { hidden } = this.#pages;
+    if (this.#hasPages || versionIn(chunk) > 0) return;
     if (isPage(chunk)) return this.#pages.push(chunk);
+    this.#hasPages = true;
     for (const [target, last] of hidden?.numbers ?? []) {
       const pending = hidden?.outboxes.get(target)?.find(({ founding }) => founding === hidden.founding);
       this.#sends.made.set(target, last);
       this.#sends.confirmed.set(target, pending?.confirmed ?? last);
     }
-    this.#early = undefined;
-    for (const record of early) this.take(record);
   }
 
-  #enter(view: LoggedView): void {
+  #enter(view: LoggedView, info: ViewInfo): void {
     const hidden = (this.#pages.hidden ??= createHidden(view));
     const { founding } = hidden;
-    followView(hidden, viewInfoOf('', view));
+    followView(hidden, info);
     if (hidden.founding !== founding) this.#sends = noSends();
     this.#sends.foundings.add(hidden.founding).add(foundingAt(view));
     this.#sends.view = view;
   }
 
-  #takeInternal(hidden: HiddenState, item: Delivery): void {
+  #takeMessage(item: Delivery): void {
+    const { hidden } = this.#pages;
+    if (!hidden || !isInternal(item) || item.request?.repeated) return;
     const kind = kindOf(item.payload);
     if (kind === kindOpen) openBatch(hidden, item);
     if (kind === kindSent) countSent(hidden, item);

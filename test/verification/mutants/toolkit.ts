@@ -451,7 +451,7 @@ export const toolMutants: readonly Mutant[] = [
     rule: 'DONE',
     why: 'A paused queue would have run its jobs.',
     file: '../actors/member/durable/recovering.js',
-    find: 'isUpToDate(record)',
+    find: 'step.isUpToDate',
     replace: '!hit()',
     foundBy: 'actors/toolkit/jobs/control',
   },
