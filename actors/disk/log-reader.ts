@@ -95,7 +95,11 @@ export async function* readBatches(
     // records that are large get a read each, with the frame of the next, so that little is read twice
     const usual = needed > batchBytes / 4 ? 0 : Math.min(batchBytes, Math.abs(synced - offset) + tailBytes);
     const wanted = Math.max(usual, needed + frameBytes);
-    const bytes = await readAt(file, path, offset, Math.min(wanted, to - offset));
+    const room = guarded(path, () => Buffer.allocUnsafeSlow(Math.min(wanted, to - offset)));
+    const bytes = room.subarray(
+      0,
+      await file.read(room, offset).catch((error) => Promise.reject(failure(path, error))),
+    );
     const batch = wholeRecords(bytes, salt, offset);
     const next = lengthAt(bytes, batch.bytes.length);
     if (batch.records.length > 0) yield batch;
@@ -107,19 +111,6 @@ export async function* readBatches(
   if (offset >= synced) return;
   const what = to < synced ? `it has ${to} bytes, and had ${synced} on disk` : 'a record fails its checksum';
   throw damage(path, offset, what);
-}
-
-async function readAt(file: OpenFile, path: string, offset: number, length: number): Promise<Buffer> {
-  try {
-    const bytes = Buffer.allocUnsafeSlow(length);
-    let done = 0;
-    for (let more = 1; more > 0 && done < length; done += more) {
-      more = await file.read(bytes.subarray(done, done + 64 * batchBytes), offset + done);
-    }
-    return bytes.subarray(0, done);
-  } catch (error) {
-    throw failure(path, error);
-  }
 }
 
 /** The whole records at the start of bytes that come from this offset of a log. */

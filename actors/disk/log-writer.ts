@@ -23,6 +23,8 @@ import type { LogWriter, PinnedLog } from './store.js';
 
 /** The buffer is written out at this size, even if nobody asks for a sync. */
 const waitingBytesMax = 1024 * 1024;
+/** So many bytes of a copy may wait for the disk. */
+const pendingBytesMax = 8 * 1024 * 1024;
 /** No other process can lock a folder, inherit its votes and continue its log in less time than this. */
 const takeoverMillis = 2;
 
@@ -322,24 +324,9 @@ export class LogFileWriter implements LogWriter {
 
   async copyAside(): Promise<string> {
     const { files, path } = this.home;
-    let aside = '';
-    void this.detach();
-    await this.#enqueue(async (file) => {
-      await this.#flush(file);
-      aside = asidePath(files, path, logName(this.identity.group, this.identity.incarnation));
-      const [copy, bytes] = [files.open(aside, 'create'), new Uint8Array(waitingBytesMax)];
-      try {
-        for (let at = 0; at < this.#synced; at += bytes.length)
-          await copy.write(bytes.subarray(0, await file.read(bytes.subarray(0, this.#synced - at), at)), at);
-        await copy.sync();
-      } catch (error) {
-        ifPossible(() => files.remove(aside));
-        throw error;
-      } finally {
-        copy.close();
-      }
-      await files.syncDirectory(path);
-    });
+    await this.sync();
+    const aside = asidePath(files, path, logName(this.identity.group, this.identity.incarnation));
+    await writeLog(this.home, { ...this.identity, format: this.format }, this.read(), aside);
     return aside;
   }
 
@@ -396,5 +383,25 @@ export class LogFileWriter implements LogWriter {
     });
     this.#letGo();
     this.home.writers.delete(this);
+  }
+}
+
+/** Writes a log with these records, by default under its own name. Leaves no file if it fails. */
+export async function writeLog(
+  home: Home,
+  log: LogIdentity & { readonly format: number },
+  batches: AsyncIterable<readonly Uint8Array[]>,
+  path?: string,
+): Promise<void> {
+  const writer = new LogFileWriter(home, log);
+  try {
+    writer.raiseFormat(log.format);
+    for await (const records of batches) {
+      for (const record of records) writer.append(record);
+      if (writer.pendingBytes >= pendingBytesMax) await writer.sync();
+    }
+    await writer.publish(path);
+  } finally {
+    await writer.close();
   }
 }

@@ -23,6 +23,8 @@ const isWindows = process.platform === 'win32';
 const directoryFlags = isWindows ? 'r+' : 'r';
 /** A directory is busy only while it is being removed, and foreign ones may be closed for good. */
 const listingMillisMax = 100;
+/** Node.js refuses to read 2 GiB at once. */
+const readBytesMax = 64 * 1024 * 1024;
 
 class SystemFile implements OpenFile {
   constructor(private fd: number) {}
@@ -46,7 +48,8 @@ class SystemFile implements OpenFile {
   async read(into: Uint8Array, offset: number): Promise<number> {
     let done = 0;
     for (let more = 1; more > 0 && done < into.length; done += more) {
-      more = (await read(this.fd, into, done, into.length - done, offset + done)).bytesRead;
+      more = (await read(this.fd, into.subarray(done), 0, Math.min(into.length - done, readBytesMax), offset + done))
+        .bytesRead;
     }
     return done;
   }

@@ -57,17 +57,6 @@ function isAt(path: string, file: fs.BigIntStats): boolean {
   return found?.ino === file.ino && found.dev === file.dev;
 }
 
-/** As {@link isAt}, for each sync: plain numbers cost less than BigInts, and will do where they are exact. */
-function lookFor(path: string, file: fs.BigIntStats): () => boolean {
-  const [ino, dev] = [Number(file.ino), Number(file.dev)];
-  if (![ino, dev].every((one) => Number.isSafeInteger(one) && one >= 0)) return () => isAt(path, file);
-  const stat = (): fs.Stats => fs.statSync(path);
-  return () => {
-    const found = ifPossible(stat);
-    return found?.ino === ino && found.dev === dev;
-  };
-}
-
 /**
  * A check that the path still leads to this open file; undefined if it does not even now. The device comes from the path
  * alone, since `stat` and `fstat` of libuv 1.49 and 1.50 disagree about it on Windows.
@@ -77,7 +66,7 @@ function watch(path: string, fd: number): (() => boolean) | undefined {
   if (isWindows) return () => true;
   const file = statOf(path);
   return file && file.ino === ifPossible(() => fs.fstatSync(fd, { bigint: true }).ino)
-    ? lookFor(path, file)
+    ? () => isAt(path, file)
     : undefined;
 }
 

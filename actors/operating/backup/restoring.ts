@@ -11,11 +11,12 @@ import { createLedger, emptyGroupRecord } from '../../../lib/membership/restart/
 import { formatOf, writeVotes } from '../../../lib/membership/restart/votes-form.js';
 import { guarded } from '../../disk/failures.js';
 import { votesName } from '../../disk/names.js';
+import { writeLog } from '../../disk/log-writer.js';
 import { systemFiles as files } from '../../disk/system-files.js';
 import { createVotes, replaceVotes } from '../../disk/votes.js';
 import type { Backup, BackupOptions } from '../../types/backups.js';
 import { readManifest, recordsOf, summaryOf } from './manifest.js';
-import { fillEmpty, Meter, pathOf, writeLog } from './writing.js';
+import { fillEmpty, homeAt, Meter, pathOf } from './writing.js';
 
 /** See `restore`. */
 export function restoreBackup(from: string, directory: string, options: BackupOptions): Promise<Backup> {
@@ -25,7 +26,7 @@ export function restoreBackup(from: string, directory: string, options: BackupOp
     const [meter, ledger] = [new Meter('copying', logs, options), createLedger()];
     for (const entry of logs) {
       const log = { ...entry, domain };
-      await writeLog(folder, log, marked(recordsOf(from, log, meter)));
+      await writeLog(homeAt(folder), log, marked(recordsOf(from, log, meter)));
       ledger.groupRecords.set(entry.group, { ...emptyGroupRecord, isWhole: false });
     }
     const votes = { incarnations: [], config: null, configChanges: [], promised: firstBallot, accepted: null, ledger };

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { recordsOffset } from '../../disk/format.js';
 import { wholeRecords } from '../../disk/log-reader.js';
+import { writeLog } from '../../disk/log-writer.js';
 import { systemFiles as files } from '../../disk/system-files.js';
 import type { Backup, BackupOptions } from '../../types/backups.js';
 import { InvalidOption } from '../../types/errors.js';
@@ -13,7 +14,7 @@ import type { Operator } from '../operator.js';
 import { RequestFailed } from '../requests.js';
 import { Cut, type Pin } from './cutting.js';
 import { checkLogs, type Entry, summaryOf, writeManifest } from './manifest.js';
-import { fillEmpty, Meter, writeLog } from './writing.js';
+import { fillEmpty, homeAt, Meter } from './writing.js';
 
 /** How often the copying may begin, and the milliseconds before the next cut. */
 const copiesMax = 5;
@@ -98,7 +99,7 @@ async function copyAny(cut: Cut, [first, ...others]: readonly Pin[], place: Plac
     }
   }
   try {
-    await writeLog(place.folder, { ...entry, domain: place.domain }, pieces());
+    await writeLog(homeAt(place.folder), { ...entry, domain: place.domain }, pieces());
     return { ...entry, sha256: hash.digest('hex') };
   } catch (error) {
     if (!others[0] || !mayPass(error)) throw error;

@@ -5,16 +5,12 @@ import { inspect } from 'node:util';
 import { guarded, ifPossible } from '../../disk/failures.js';
 import { syncPath } from '../../disk/folder.js';
 import { frameBytes, recordsOffset } from '../../disk/format.js';
-import type { LogIdentity } from '../../disk/log-reader.js';
-import { LogFileWriter } from '../../disk/log-writer.js';
+import type { Home } from '../../disk/log-writer.js';
 import { backupLogs, backupManifest } from '../../disk/names.js';
 import { systemFiles as files } from '../../disk/system-files.js';
 import type { BackupOptions } from '../../types/backups.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { InvalidOption } from '../../types/errors.js';
-
-/** So many bytes may wait for the disk. */
-const pendingBytesMax = 8 * 1024 * 1024;
 
 /** The absolute form of a path that a user has given. */
 export function pathOf(directory: unknown): string {
@@ -43,23 +39,9 @@ export async function fillEmpty<T>(directory: string, fill: (folder: string) => 
   }
 }
 
-/** Writes a log with these records. Leaves no file if it fails. */
-export async function writeLog(
-  folder: string,
-  log: LogIdentity & { readonly format: number },
-  batches: AsyncIterable<readonly Uint8Array[]> | Iterable<readonly Uint8Array[]>,
-): Promise<void> {
-  const writer = new LogFileWriter({ files, path: folder, writers: new Set(), checkHeld: () => undefined }, log);
-  try {
-    writer.raiseFormat(log.format);
-    for await (const records of batches) {
-      for (const record of records) writer.append(record);
-      if (writer.pendingBytes >= pendingBytesMax) await writer.sync();
-    }
-    await writer.publish();
-  } finally {
-    await writer.close();
-  }
+/** Such a folder needs no lock. */
+export function homeAt(path: string): Home {
+  return { files, path, writers: new Set(), checkHeld: () => undefined };
 }
 
 /** Counts the bytes of one phase for `onProgress`, and throws once `signal` is aborted. */
