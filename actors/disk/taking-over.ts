@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { nodeFolders, unlessGone } from './directory.js';
 import { guarded, ifPossible } from './failures.js';
 import type { FileSystem, FileLock } from './file-system.js';
-import { directoryLock, folderLock, freeName, isData, isDraft, isRemoved, isShared } from './names.js';
+import { directoryLock, folderLock, freeName, isData, isDraft, isRemoved, isShared, parseLogName } from './names.js';
 
 const patienceMillis = 500;
 
@@ -34,7 +34,7 @@ export class Successor {
   take(selection: FileSelection): void {
     const { files, home } = this;
     const candidates = nodeFolders(files, dirname(home), this.#isFree).filter(
-      ({ path, names }) => !names.some(isData) || names.some((name) => selection.wants(path, name)),
+      ({ path, names }) => isSpent(names) || names.some((name) => selection.wants(path, name)),
     );
     if (candidates.length === 0) return;
     const turn = ifPossible(() => files.lock(join(dirname(home), directoryLock), this.#patience));
@@ -65,6 +65,11 @@ export class Successor {
       releaseFolder(files, folder, lock);
     }
   }
+}
+
+/** True for a folder without data, or with a shared log whose logs have all left. */
+function isSpent(names: readonly string[]): boolean {
+  return !names.some(names.some(isShared) ? parseLogName : isData);
 }
 
 /** Removes the files that a dead node did not finish. The caller holds the folder's lock. */
