@@ -5,6 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { mayBeBusy, patiently } from './busy-files.js';
+import { unlessGone } from './directory.js';
 import { codeOf, ifPossible } from './failures.js';
 import type { FileSystem, OpenFile } from './file-system.js';
 import { isRemoved, removedName } from './names.js';
@@ -22,6 +23,8 @@ const isWindows = process.platform === 'win32';
 const directoryFlags = isWindows ? 'r+' : 'r';
 /** A directory is busy only while it is being removed, and foreign ones may be closed for good. */
 const listingMillisMax = 100;
+/** Node.js refuses to read 2 GiB at once. */
+const readBytesMax = 64 * 1024 * 1024;
 
 class SystemFile implements OpenFile {
   constructor(private fd: number) {}
@@ -45,7 +48,8 @@ class SystemFile implements OpenFile {
   async read(into: Uint8Array, offset: number): Promise<number> {
     let done = 0;
     for (let more = 1; more > 0 && done < into.length; done += more) {
-      more = (await read(this.fd, into, done, into.length - done, offset + done)).bytesRead;
+      more = (await read(this.fd, into.subarray(done), 0, Math.min(into.length - done, readBytesMax), offset + done))
+        .bytesRead;
     }
     return done;
   }
@@ -137,7 +141,10 @@ function remove(path: string): void {
 /** The files of this machine. */
 export const systemFiles: FileSystem = {
   resolve: (path) => resolve(path),
-  exists: (path) => fs.existsSync(path),
+  // existsSync says false at any error, and a name that seems free gets replaced
+  exists: (path) =>
+    fs.existsSync(path) ||
+    unlessGone(path, () => patiently(() => fs.statSync(path, { throwIfNoEntry: false }))) !== undefined,
   list: (directory) => patiently(() => fs.readdirSync(directory), listingMillisMax).sort(),
   checkRights: (path) => patiently(() => fs.accessSync(path, R_OK | W_OK)),
   makeDirectory: (path) => patiently(() => fs.mkdirSync(path)),
