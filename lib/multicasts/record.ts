@@ -160,7 +160,8 @@ export function checkRecords(bytes: Uint8Array, count: number, size: number): vo
   for (let i = 0; i < count; i++) {
     const first = r.u8();
     const kind = kindOf(first);
-    if (kind > RecordKind.time || first > 0x7f) throw new Malformed(`record kind ${first}`);
+    if (kind > RecordKind.time || first > (nextFlag | uniformFlag | kindMask))
+      throw new Malformed(`record kind ${first}`);
     const length = r.varint();
     if (kind === RecordKind.assignment || kind === RecordKind.dependencies) checkPairs(r.raw(length), size);
     else if (kind === RecordKind.time) readTime(r.raw(length));

@@ -95,7 +95,8 @@ test('the reader reads or refuses records that are cut off or have a flipped bit
 
 test('the reader refuses kinds and flags that nobody writes', (t) => {
   for (let first = 0; first < 256; first++) {
-    const isKnown = kindOf(first) <= RecordKind.time && first < 0x40;
+    // a request that shares a head is whole, and has none of its own
+    const isKnown = kindOf(first) <= RecordKind.time && first < 0x50;
     // a time has a number in it, and so has a fragment; the others may be empty
     const isFragment = [0, 1, 2, RecordKind.barrier].includes(kindOf(first)) && (first & moreFlag) !== 0;
     const bytes = isFragment || kindOf(first) === RecordKind.time ? [first, 1, 7] : [first, 0];
