@@ -13,7 +13,8 @@ const lineMillis = 5000;
 
 /** Takes a backup. */
 export async function runBackup({ operator, flags, say }: CommandContext, to: string): Promise<void> {
-  const [wait, without] = [flags.wait * 1000, flags.without];
+  const wait = flags.wait * 1000;
+  const { without } = flags;
   const made = await watched((options) => takeBackup(() => operator, flags.domain, to, { ...options, wait, without }));
   const pause = `The backup held sends between groups for ${made.pause} ms, and no calls.`;
   await say(`'${to}' holds ${contentsOf(made)}. ${pause}`, { event: 'backup', ...made });

@@ -127,7 +127,8 @@ async function enter(demo: Demo, child: DemoProcess, ids: readonly number[]): Pr
 
 async function killCoordinator(demo: Demo): Promise<void> {
   const victim = await until(demo, () => demo.children.find(({ name, view }) => name === view[0]));
-  const [{ name }, ids] = [victim, [...victim.open].flat()];
+  const { name } = victim;
+  const ids = [...victim.open].flat();
   demo.killed = { name, at: performance.now() };
   const event = { event: 'kill', name, unacknowledged: ids.length };
   demo.screen.say(`a third through: the coordinator ${name} is killed with SIGKILL`, event);

@@ -31,9 +31,7 @@ export async function runForce(named: readonly string[], options: ForceCommand):
   const observerRunner = openObserverRunner(outsideOptions(options), { isOperator: true });
   try {
     await observerRunner.opened;
-    await until(observerRunner, options.wait * 1000, () => hearsNode(observerRunner.observer));
-    if (hearsNode(observerRunner.observer)) await sleep(gatherMillis);
-    const target = choose(observerRunner, named);
+    const target = await findTarget(observerRunner, named, options.wait * 1000);
     const { id, place, nodes, missing, lost } = target;
     const plan = { node: id, place, nodes, missing, lost, waits: waitsIn(target), givenUp: lossesIn(target) };
     printEvent(json, planText(target), { event: 'plan', domain, ...plan });
@@ -56,10 +54,20 @@ async function until({ now }: ObserverRunner, millis: number, holds: () => boole
   while (!holds() && now() < end) await sleep(lookMillis);
 }
 
+async function findTarget(
+  observerRunner: ObserverRunner,
+  named: readonly string[],
+  millis: number,
+): Promise<Situation> {
+  await until(observerRunner, millis, () => hearsNode(observerRunner.observer));
+  if (hearsNode(observerRunner.observer)) await sleep(gatherMillis);
+  return choose(observerRunner, named);
+}
+
 function choose({ observer, now }: ObserverRunner, named: readonly string[]): Situation {
   const plan = planOf(observer, named, now());
-  if (typeof plan === 'string') throw new Error(`domain '${observer.options.domain}' is not forced on: ${plan}`);
-  return plan;
+  if (!plan.ok) throw new Error(`domain '${observer.options.domain}' is not forced on: ${plan.why}`);
+  return plan.target;
 }
 
 /** Gives the order, and waits until the domain goes on. Throws if it does not. */

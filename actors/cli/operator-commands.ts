@@ -194,7 +194,8 @@ function addFailed(parent: Command): void {
   for (const step of ['retry', 'remove'] as const) {
     const made = command(step, steps[step]).argument('[id...]', 'ids of messages').option('--all', 'all of them');
     act(made, changeFailed, ({ args: [name, ...ids] }) => {
-      if (ids.length > 0 === 'all' in made.opts()) made.error('error: give either ids of messages or --all');
+      const isAll = 'all' in made.opts();
+      if (isAll ? ids.length > 0 : ids.length === 0) made.error('error: give either ids of messages or --all');
       return [name, step, ids];
     });
   }

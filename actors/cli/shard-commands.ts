@@ -88,7 +88,8 @@ export async function listShards(context: CommandContext, name: string): Promise
 /** Gives up a lost shard, or all that are lost, after one confirmation. */
 export async function giveUp(context: CommandContext, name: string, which: number | 'all'): Promise<void> {
   const { shards } = await placementOf(context, name);
-  const [found, what] = [shards.find(({ shard }) => shard === which), `shard ${which} of '${name}'`];
+  const found = shards.find(({ shard }) => shard === which);
+  const what = `shard ${which} of '${name}'`;
   if (found && found.status !== 'lost')
     throw new Error(`${what} is not lost: it is ${found.holders.length > 0 ? `on ${holdersText(found)}` : 'starting'}`);
   if (!found && which !== 'all')

@@ -40,7 +40,7 @@ import type { ShardRoute } from './shard-route.js';
 import type { Ticker } from './ticker.js';
 import type { Disk } from './journal.js';
 import type { Merging } from './merging.js';
-import type { LazyMap, SparseMap } from '../../lib/lazy-map.js';
+import type { SparseMap } from '../../lib/lazy-map.js';
 
 /** A `query` to an actor of another node that waits for its answer. */
 export interface RemoteQuery {

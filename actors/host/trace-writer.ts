@@ -71,6 +71,7 @@ export function openTrace(
   isFirst: boolean,
 ): TraceWriter | undefined {
   if (target === undefined) return undefined;
+  // monotonic nanoseconds, the same for all processes of a machine
   const traced = (record: TraceRecord): Traced => ({ t: nanos(), p, ...record });
   const ended = (why: string): void => void logger.error(`the trace ends here: ${why}`, { domain, node: p });
   try {

@@ -9,6 +9,12 @@ import { type Millis, type NodeId, incarnationOf, nameOf } from '../ids.js';
 import { shownKeptFor } from '../limits.js';
 import type { HeardNode, Observer } from './observer.js';
 import type { Situation } from './force-orders.js';
+import type { NodeReport } from './node-reports.js';
+
+/** The situation of the node that is to get the order, or why none is. */
+export type ForcePlan =
+  | { readonly ok: true; readonly target: Situation }
+  | { readonly ok: false; readonly why: string };
 
 /** What has become of an order. `taken`: the node has taken it, and does not go on with all named nodes yet. */
 export type ForceProgress =
@@ -30,26 +36,28 @@ export function hearsNode({ nodes }: Observer): boolean {
   return [...nodes.values()].some(({ isNode, situation, shown, refusal }) => isNode ?? situation ?? shown ?? refusal);
 }
 
-/** The node that is to get the order, or why none is. `named`: the nodes that are to go on; none if any may. */
-export function planOf(observer: Observer, named: readonly string[], now: Millis): Situation | string {
+/** Chooses the node that is to get the order. `named`: the nodes that are to go on; none if any may. */
+export function planOf(observer: Observer, named: readonly string[], now: Millis): ForcePlan {
   const heard = [...observer.nodes.values()].filter(({ heardAt }) => now - heardAt < shownKeptFor);
   const refusal = heard.find((node) => node.refusal !== undefined)?.refusal;
-  if (refusal !== undefined) return `the nodes' authorize refuses this command: ${refusal}`;
+  if (refusal !== undefined) return no(`the nodes' authorize refuses this command: ${refusal}`);
   const situations = situationsOf(observer, now);
-  // such a node may share a domain with those of 0.3.0, and nothing is known of its situation
-  const older = heard.find(({ situation, shown }) => !situation && shown)?.shown;
-  if (older) return `${older.id} runs ${ignoresOrders}`;
+  const older = heard.flatMap(({ situation, shown }) => (!situation && shown ? [shown] : []));
   const waiting = mostUrgent(situations);
-  const why = whyNone(waiting[0], situations, heard);
-  if (why !== null) return why;
+  const why = whyNone(waiting[0], situations, older, heard);
+  if (why !== null) return no(why);
   const parts = [...new Set(waiting.map(partOf))];
   const fitting = named.length === 0 ? waiting : waiting.filter((one) => partOf(one) === partOf({ nodes: named }));
   // the oldest bootstraps the domain anew, so an order to it needs no second hop
   const target = fitting.find(({ id, nodes }) => nameOf(id) === nodes[0]) ?? fitting[0];
-  if (target === undefined) return `the nodes that can go on are ${parts.join('; or ')}: name these, and no others`;
+  if (target === undefined) return no(`the nodes that can go on are ${parts.join('; or ')}: name these, and no others`);
   if (named.length === 0 && parts.length > 1)
-    return `several parts wait: ${parts.join('; and ')}. Name the nodes of the one that is to go on`;
-  return vetted(target, situations);
+    return no(`several parts wait: ${parts.join('; and ')}. Name the nodes of the one that is to go on`);
+  return vetted(target, [...situations, ...older]);
+}
+
+function no(why: string): ForcePlan {
+  return { ok: false, why };
 }
 
 function partOf({ nodes }: Pick<Situation, 'nodes'>): string {
@@ -70,35 +78,43 @@ function mostUrgent(situations: readonly Situation[]): readonly Situation[] {
   return kinds.find((kind) => kind.length > 0) ?? [];
 }
 
-/** Why no node is to get an order; null if one may. */
+/** Why no node is to get an order; null if one may. `older`: what the nodes have shown that ignore orders. */
 function whyNone(
   first: Situation | undefined,
   situations: readonly Situation[],
+  older: readonly NodeReport[],
   heard: readonly HeardNode[],
 ): string | null {
   if (first?.place === 'holders' || first?.place === 'logs') return null;
-  const going = situations.filter(({ place }) => place === 'going').map(({ id }) => id);
-  if (going.length > 0)
-    return `the domain has a quorum at ${going.join(', ')}, and goes on by itself: nothing to force`;
+  const ids = (some: readonly Pick<NodeReport, 'id'>[]): string => some.map(({ id }) => id).join(', ');
+  const going = [...situations.filter(({ place }) => place === 'going'), ...older.filter(({ lack }) => lack === '')];
+  if (situations.length === 0 && older.length > 0) return `${ids(older)} ${runs(older)} ${ignoresOrders}`;
+  if (going.length > 0) return `the domain has a quorum at ${ids(going)}, and goes on by itself: nothing to force`;
+  if (first?.place === 'wedged') return null;
+  if (older.length > 0) return `${ids(older)} ${runs(older)} ${ignoresOrders}`;
   if (first !== undefined) return null;
   const silent = heard.filter(({ isNode }) => isNode).map(({ address }) => address);
   if (silent.length > 0) return `what is heard at ${silent.join(', ')} does not answer; it may run ${ignoresOrders}`;
   return 'no node answers: does one run, with the same domain, transport and key?';
 }
 
+function runs(nodes: readonly unknown[]): string {
+  return nodes.length === 1 ? 'runs' : 'run';
+}
+
 /** Refuses to give up nodes that run. A holder is matched by name, since its next incarnation keeps its states. */
-function vetted(target: Situation, answering: readonly Situation[]): Situation | string {
+function vetted(target: Situation, answering: readonly Pick<NodeReport, 'id'>[]): ForcePlan {
   const { place, missing, nodes } = target;
   if (place === 'wedged' && missing.length === 0)
-    return `${target.id} hears all nodes, and is about to go on: look again`;
+    return no(`${target.id} hears all nodes, and is about to go on: look again`);
   const isGivenUp = (id: NodeId): boolean =>
     place === 'holders'
       ? !nodes.includes(nameOf(id)) && missing.map(nameOf).includes(nameOf(id))
       : place === 'wedged' && missing.includes(id);
   const running = answering.map(({ id }) => id).filter(isGivenUp);
-  if (running.length === 0) return target;
-  const who = `${running.join(', ')} still ${running.length === 1 ? 'runs' : 'run'}`;
-  return `${who}, though unheard by ${target.id}: mend the network, or first stop what is to be given up`;
+  if (running.length === 0) return { ok: true, target };
+  const who = `${running.join(', ')} still ${runs(running)}`;
+  return no(`${who}, though unheard by ${target.id}: mend the network, or first stop what is to be given up`);
 }
 
 /** Sends the order for a plan with the next questions. False if its node has not answered lately. */

@@ -63,7 +63,8 @@ export function overhear(
     if (!speaks(versions, version)) return;
     for (const [kind, body] of sectionsIn(r)) {
       if (kind !== Section.data && kind !== Section.ackVector) continue;
-      const [group, view] = [body.varint(), body.varint()];
+      const group = body.varint();
+      const view = body.varint();
       const said = kind === Section.data ? readData(body) : readAckVector(body, sizeOf(group, view));
       if (said !== null) tell({ source, group, view, isWatermark: false, ...said });
     }

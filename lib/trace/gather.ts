@@ -283,7 +283,8 @@ function takeStateOut(history: History, group: TracedGroup, record: Of<'state-ou
 
 /** Takes in `left` or `excluded`. The record ends one membership, or all of them if it names no group or the domain. */
 function takeEnd(history: History, process: Process, record: Of<'left'> | Of<'excluded'>): void {
-  history.found['AFTER-LEAVE'].held = history.ends.push(record);
+  history.ends.push(record);
+  history.found['AFTER-LEAVE'].held = history.ends.length;
   if (record.g === undefined || record.g === domainGroup) {
     process.ended ??= record;
     for (const track of process.tracks.values()) touch(track);

@@ -28,10 +28,10 @@ export async function forceFromOutside<Actors>(domain: TestDomain<Actors>): Prom
   };
   await talk(1500);
   const plan = planOf(operator, [], domain.now);
-  if (typeof plan === 'string') throw new Error(plan);
-  giveOrder(operator, plan, domain.now);
-  const progress = () => progressOf(operator, plan, domain.now);
+  if (!plan.ok) throw new Error(plan.why);
+  giveOrder(operator, plan.target, domain.now);
+  const progress = () => progressOf(operator, plan.target, domain.now);
   await talk(20_000, () => progress().kind === 'going');
   if (progress().kind !== 'going') throw new Error(JSON.stringify(progress()));
-  return plan;
+  return plan.target;
 }

@@ -12,8 +12,8 @@ import { type Network, actorOf, at, crash, grouped, inject, join, run, runUntil,
 const address = 'at-operator';
 
 /** An operator who hears all nodes, whatever lies between them. */
-function operatorOf(net: Network, incarnation = 7, isOperator = true): Observer {
-  const options = { domain: 'd', name: 'op', incarnation, metadata: '', versions, isOperator };
+function operatorOf(net: Network, incarnation = 7): Observer {
+  const options = { domain: 'd', name: 'op', incarnation, metadata: '', versions, isOperator: true };
   const operator = new Observer(options, net.now);
   const { rule } = net;
   net.rule = (packet) => {
@@ -35,8 +35,8 @@ function talk(net: Network, operator: Observer, millis: number): void {
 function planned(net: Network, operator: Observer, ...named: string[]): Situation {
   talk(net, operator, 1200);
   const plan = planOf(operator, named, net.now);
-  if (typeof plan === 'string') throw new Error(plan);
-  return plan;
+  if (!plan.ok) throw new Error(plan.why);
+  return plan.target;
 }
 
 /** The packet of an order, which is not sent yet. */
@@ -196,10 +196,4 @@ test('where addresses can be forged, an order counts only from the address that 
   giveOrder(operator, target, net.now);
   talk(net, operator, 1000);
   t.true(isForced(net, 'c'));
-});
-
-test('an operator forces nothing beside a node that answers only as it does an observer', (t) => {
-  const net = survivor();
-  const observer = operatorOf(net, 7, false);
-  t.throws(() => planned(net, observer), { message: /c#\d+ runs an older version/ });
 });

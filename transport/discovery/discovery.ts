@@ -45,7 +45,10 @@ export function createDiscovery(options: PeerDiscoveryOptions): PeerDiscovery {
   let told = '';
 
   function tell(): void {
-    const all = [...results].flatMap(({ endpoints }) => endpoints).slice(0, endpointsMax);
+    // one long answer must not displace the others
+    const lists = [...results].map(({ endpoints }) => endpoints);
+    if (lists.flat().length > endpointsMax) lists.sort((a, b) => a.length - b.length);
+    const all = lists.flat().slice(0, endpointsMax);
     const text = all.map(({ host, port }) => `${host} ${port}`).join('\n');
     if (text === told || signal.aborted) return;
     told = text;

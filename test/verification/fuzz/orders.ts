@@ -55,6 +55,6 @@ export const orders: Target = {
     const operator = new Observer(options, 0);
     overhearPacket(operator, packetOf(Section.shown, input, 7), 'anywhere', 0);
     const plan = planOf(operator, [], 0);
-    if (typeof plan !== 'string') planText(plan);
+    if (plan.ok) planText(plan.target);
   },
 };
