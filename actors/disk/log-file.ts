@@ -5,6 +5,8 @@ import { readLog, type LogExtent, type LogIdentity } from './log-reader.js';
 import { LogFileWriter, type Home } from './log-writer.js';
 import { asidePath } from './names.js';
 import type { LogFile } from './store.js';
+import { headOf } from './directory.js';
+import { sharedFormat } from './format.js';
 
 /** The log at this path of the folder. */
 export function logFile(home: Home, path: string, identity: LogIdentity): LogFile {
@@ -42,7 +44,7 @@ export function logFile(home: Home, path: string, identity: LogIdentity): LogFil
       return changeFolder(() => (files.exists(path) ? files.remove(path) : undefined)).finally(() => file?.close());
     },
     async setAside() {
-      if (extent?.lacking) await redo(this);
+      if (extent ? extent.lacking : ifPossible(() => headOf(files, path))?.format === sharedFormat) await redo(this);
       return changeFolder(() => {
         const aside = asidePath(files, home.path, basename(path));
         files.rename(path, aside);

@@ -3,8 +3,8 @@
  * folder to folder independently. Takes no lock and changes nothing. The log's next writer redoes these records.
  */
 import { basename, dirname } from 'node:path';
-import { filesIn } from './directory.js';
-import { damage, failure, ifPossible } from './failures.js';
+import { filesIn, unlessGone } from './directory.js';
+import { damage, failure } from './failures.js';
 import { withFile, type FileSystem } from './file-system.js';
 import { decodeCopy, recordsOffset } from './format.js';
 import { readLog, readStart, type LogIdentity, type SharedTail } from './log-reader.js';
@@ -60,12 +60,18 @@ export class SharedReader {
 
   /** The shared log that has the most of a log. Rejects if there is none, and one has failed that may be whole. */
   async find(log: string, key: string): Promise<Tails | undefined> {
-    const list = (): string[] =>
-      filesIn(this.files, dirname(dirname(log)), (_, run) => ifPossible(run), dirname(log)).filter(isShared);
+    const errors: Error[] = [];
+    const attempt: typeof unlessGone = (path, run) => {
+      try {
+        return unlessGone(path, run);
+      } catch (error) {
+        return void errors.push(error as Error);
+      }
+    };
+    const list = (): string[] => filesIn(this.files, dirname(dirname(log)), attempt, dirname(log)).filter(isShared);
     const isLive = (path: string): boolean => basename(path) === sharedName;
     const endIn = (tails: Tails | void): number => tails?.get(key)?.to ?? 0;
     const paths = list();
-    const errors: Error[] = [];
     let best: Tails | undefined;
     for (const path of paths.toSorted((a, b) => Number(isLive(a)) - Number(isLive(b)))) {
       // a file that still grows would be read anew for each log

@@ -1,8 +1,14 @@
 /** A node keeps its requests to each group apart. */
 import test from 'ava';
 import { askAgainDelay, requestsMax } from '../../lib/limits.js';
-import { act, actorOf, at, grouped, type Network, run, runUntil, start } from './network.js';
+import { act, actorOf, at, grouped, multicastEvent, type Network, run, runUntil, start } from './network.js';
 import { addRequest } from '../../lib/state/asks.js';
+import type { NodeEvent } from '../../lib/events.js';
+import { scan } from '../../lib/group/arriving.js';
+import { activateView } from '../../lib/group/flush.js';
+import { eachOf } from '../../lib/multicasts/deliveries.js';
+import { lastOf, slice } from '../../lib/multicasts/record.js';
+import { ready, step } from '../../lib/node/node.js';
 
 /** The member a of the group g, and the client k. */
 function served(): Network {
@@ -90,4 +96,42 @@ test('R4: a request without a reply does not keep members from forgetting', (t) 
     run(net, 100);
   }
   t.deepEqual(heard, [1, 11]);
+});
+
+test('R10: the rest of a batch has its head, although it comes apart from it', (t) => {
+  const net = grouped(['a', 'b']);
+  const [a, b] = [at(net, 'a'), at(net, 'b')];
+  for (const number of [7, 8, 9]) {
+    const event = { ...multicastEvent(a, 'x', { uniform: true }), ask: { number, replies: 1, until: Infinity } };
+    step(a.node, event as NodeEvent, net.now);
+  }
+  ready(a.node, net.now);
+  const { rank, streams } = a.node.groups.get('g')!.current!;
+  const chunk = streams[rank]!.chunks.last!;
+  const group = b.node.groups.get('g')!;
+  if (group.current?.isQuiet) activateView(b.node, group);
+  for (let seqno = chunk.first; seqno <= lastOf(chunk); seqno++)
+    scan(b.node, group, group.current!, rank, slice(chunk, seqno, seqno));
+  t.deepEqual(
+    [...group.current!.streams[rank]!.pending].map(({ request }) => request?.number),
+    [7, 8, 9],
+  );
+});
+
+test('R10: new requests behind a repeated one in a batch take effect', (t) => {
+  const net = grouped(['a']);
+  const a = at(net, 'a');
+  const head = { client: a.node.self, lowest: 1, wantsReply: false, wantsOne: false, isVoid: false, repeated: false };
+  const contact = a.node.groups.get('g')!.joined;
+  const verdictsOn = (...numbers: number[]) => {
+    for (const number of numbers)
+      step(a.node, { ...multicastEvent(a, 'x'), request: { ...head, number, contact } } as NodeEvent, net.now);
+    const items = ready(a.node, net.now).flatMap((effect) => (effect.kind === 'deliver' ? effect.items : []));
+    return items
+      .flatMap((item) => (item.kind === 'deliveries' ? eachOf(item) : []))
+      .map(({ request }) => request?.repeated);
+  };
+  t.deepEqual(verdictsOn(1, 2), [false, false]);
+  t.deepEqual(verdictsOn(1, 2, 3), [true, true, false]);
+  t.deepEqual(verdictsOn(3), [true]);
 });

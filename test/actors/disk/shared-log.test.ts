@@ -89,17 +89,18 @@ test('a shared log stays until its last log is redone, in whichever folder', asy
   t.is(state(), '111 ');
 });
 
-test('a log that is set aside is whole by itself', async (t) => {
-  const { disk, crowd } = await busy();
-  disk.losePower();
-  const files = processOn(disk);
-  const folder = await open(files, 'b');
-  const file = folder.inheritLogs(['g0']).flat()[0]!;
-  await recordsOf(file);
-  files.rename(await file.setAside(), file.path);
-  disk.wipe('data/b/shared.1.wal');
-  t.deepEqual(await recordsOf(file), crowd.logs[0]!.records);
-});
+for (const when of ['after', 'without'])
+  test(`a log that is set aside is whole by itself, ${when} a reading`, async (t) => {
+    const { disk, crowd } = await busy();
+    disk.losePower();
+    const files = processOn(disk);
+    const folder = await open(files, 'b');
+    const file = folder.inheritLogs(['g0']).flat()[0]!;
+    if (when === 'after') await recordsOf(file);
+    files.rename(await file.setAside(), file.path);
+    disk.wipe('data/b/shared.1.wal');
+    t.deepEqual(await recordsOf(file), crowd.logs[0]!.records);
+  });
 
 /** A process for which these files cannot be opened, and once seem not to exist. */
 function blindTo(files: FileSystem, pattern: RegExp): FileSystem {

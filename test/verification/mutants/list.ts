@@ -1170,6 +1170,7 @@ const requests: readonly Mutant[] = [
     file: 'group/replica.js',
     find: '!hasOneVerdict(group, item)',
     replace: '!hasOneVerdict(group, item) && !hit()',
+    foundBy: 'lib/requests-apart',
   },
   {
     name: 'the rest of a batch in a retransmission has no head',
@@ -1178,6 +1179,7 @@ const requests: readonly Mutant[] = [
     file: 'group/arriving.js',
     find: '(first & nextFlag) !== 0',
     replace: '(first & nextFlag) !== 0 && !hit()',
+    foundBy: 'lib/requests-apart',
   },
   {
     name: 'members that reply twice count twice',
