@@ -31,7 +31,7 @@ export interface Staged {
 }
 
 /** What the oldest member knows about transmitting one log. It is no part of the replicated state. */
-export interface RelayLink {
+export class RelayLink {
   /** The sends up to this number stand before a marker that the relay has applied. */
   marked: number;
   /** The sends up to this number may be transmitted, because the source cannot lose their causes. */
@@ -41,65 +41,71 @@ export interface RelayLink {
   confirmed: number;
   /** False while the target may have other sends under this log's numbers; up to `displaced` it is known to. */
   isCompared: boolean;
-  displaced: number;
+  displaced = 0;
   /** The group whose sends pile up, by the target's last reply. */
   reported: string | undefined;
   /** The number of batches under way. */
-  underway: number;
+  underway = 0;
   /** Counts how often the relay has gone back to `confirmed`. Answers to earlier batches then change nothing. */
-  round: number;
+  round = 0;
   /** The number of attempts in a row that have brought no progress. */
-  failures: number;
+  failures = 0;
   /** True while the next attempt has to wait. */
-  isPaused: boolean;
+  isPaused = false;
   /** True if the log already says that the target holds the sends up. */
   isReported?: true;
   /** Why the last attempt has failed. */
   why: string | undefined;
   /** When the target last confirmed something, or the wait began; by the monotonic clock. */
   since: number;
+
+  constructor(confirmed: number, isCompared: boolean, since: number) {
+    this.marked = this.released = this.sent = this.confirmed = confirmed;
+    this.isCompared = isCompared;
+    this.since = since;
+  }
 }
 
 /** The oldest member's part in `ctx.send`: see member/composing/relay.ts. */
-export interface Relay {
-  readonly links: Map<SendLog, RelayLink>;
+export class Relay {
+  readonly links: Map<SendLog, RelayLink> = new Map();
   /** The number of its own `kindRelayed` multicast that has not been applied yet; 0 if there is none. */
-  marker: number;
+  marker = 0;
   /** What that marker releases. */
-  listed: readonly (readonly [RelayLink, number])[];
+  listed: readonly (readonly [RelayLink, number])[] = [];
   /** Releases that wait until their position is `synced`. Oldest first. */
   readonly unsynced: {
     readonly position: number;
-    readonly ends: readonly (readonly [RelayLink, number])[];
-  }[];
+    readonly ends: Relay['listed'];
+  }[] = [];
   /** The replicas agree up to this position on which messages are left out: see member/comparing/omissions.ts. */
-  agreed: number;
+  agreed = 0;
   /** Those that this replica had left out at a later position. */
   doubted?: { readonly position: number; readonly ids: readonly string[] } | undefined;
   /** The group cannot lose anything up to this position. */
-  synced: number;
+  synced = 0;
   /** True while a timer waits to send the next marker, and while one waits to look for vanished sources. */
-  isDelaying: boolean;
-  isSweeping: boolean;
+  isDelaying = false;
+  isSweeping = false;
   /** The sources that the next marker tells the group to forget. */
-  vanished: readonly string[];
+  vanished: readonly string[] = [];
   /** The group that the relay probes, and the same once it has said that its sends pile up. */
   suspect?: string | undefined;
   heldBy?: string | undefined;
 }
 
 /** A member's wait for its group's next deadline: see member/composing/alarm.ts. */
-export interface Alarm {
+export class Alarm {
   /** The deadline for which `timer` is set. */
-  at: number;
+  at = Infinity;
   timer: object | undefined;
   /** The number of the last multicast that the alarm has sent. */
-  sent: number;
+  sent = 0;
   /** How often in a row the function has thrown at the message of `deadline`, and the group's time of the next attempt. */
-  failures: number;
-  retryAt: number;
+  failures = 0;
+  retryAt = -Infinity;
   /** The number of the last multicast with such a message, until it fails. */
-  attempt: number;
+  attempt = 0;
 }
 
 /** A call that waits for a slow target. */

@@ -40,7 +40,7 @@ import type { ShardRoute } from './shard-route.js';
 import type { Ticker } from './ticker.js';
 import type { Disk } from './journal.js';
 import type { Merging } from './merging.js';
-import type { LazyMap, SparseMap } from '../../lib/lazy-map.js';
+import type { SparseMap } from '../../lib/lazy-map.js';
 
 /** A `query` to an actor of another node that waits for its answer. */
 export interface RemoteQuery {
@@ -254,7 +254,7 @@ export interface Digests {
 }
 
 /** A transfer of the state from this member to a new one. */
-export interface OutgoingTransfer {
+interface OutgoingTransfer {
   readonly encoder: SnapshotEncoder;
   /** The number of bytes sent so far. */
   bytes: number;
@@ -322,7 +322,7 @@ export interface LocalMember {
   blame: string | undefined;
   /** Only member/stepping.ts assigns it. */
   readonly phase: MemberPhase;
-  readonly left: Deferred;
+  readonly left: Omit<Deferred, 'reject'>;
   outbox: Outbox;
   /** Multicasts that wait until the member has joined the group, or joined it again. */
   held: NodeEvent[];

@@ -18,17 +18,17 @@ import type { Outbox } from '../queues/receipts.js';
 export type MergedContents = Map<string, number>;
 
 /** The part of a group's state that the library keeps. It is the same at all members. */
-export interface Ancestry {
-  contents: MergedContents;
+export class Ancestry {
+  contents: MergedContents = new Map();
   /** The names of members that were lost and have not come back. */
-  missing: readonly string[];
+  missing: readonly string[] = [];
   /** The keys in `contents` of this view's members, by rank, as far as they have sent something. */
-  senders: string[];
+  senders: string[] = [];
   /** A hash of the order in this view so far, and what it was at each sender's last multicast, by rank. */
-  order: number;
-  orders: number[];
+  order = 0;
+  orders: number[] = [];
   /** The marks of this member's own multicasts in its latest views. Only this field differs between members. */
-  own: readonly string[];
+  own: readonly string[] = [];
 }
 
 /** The last state of a component that has ended. */
@@ -42,15 +42,16 @@ export interface CarriedState {
 }
 
 /** A member's part in merges. */
-export interface Merging {
-  /** The user's `merge`. */
-  readonly merge: (state: unknown, other: unknown, ctx: unknown) => unknown;
+export class Merging {
   /** The states that this member has brought along and that the group's state does not contain yet, oldest first. */
-  carried: readonly CarriedState[];
+  carried: readonly CarriedState[] = [];
   /** The outboxes of former incarnations whose deliveries the actor has not finished, oldest first. Their receipts stay open. */
-  readonly outboxes: Outbox[];
+  readonly outboxes: Outbox[] = [];
   /** Set while the member waits for an older member of its component to send the same states. */
   timer: Timer | undefined;
   /** The status that the member shows once its states are merged. */
   status: { readonly status: GroupStatus; readonly why: string } | undefined;
+
+  /** Takes the user's `merge`. */
+  constructor(readonly merge: (state: unknown, other: unknown, ctx: unknown) => unknown) {}
 }

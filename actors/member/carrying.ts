@@ -10,7 +10,7 @@
  * Only messages of the user are carried over. Messages among the members, questions, and requests of other nodes belong
  * to one stay.
  */
-import type { NodeEvent } from '../../lib/events.js';
+import type { GroupItem, NodeEvent } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { isGone, isLeaving } from '../../lib/member/phase.js';
 import type { LocalMember, Waiter } from '../host/host.js';
@@ -46,16 +46,10 @@ function lastBeforeHeld({ held, outbox }: LocalMember): number {
  * Called when a stay is over. The core reports the multicasts that it had not made stable. Those that were not sent
  * count as failed only if this member will not join again.
  */
-export function noteEnd(member: LocalMember, end: Parameters<typeof failed>[1]): void {
-  const { first, last, maybeDelivered } = end;
+export function noteEnd(member: LocalMember, end: Extract<GroupItem, { kind: 'failed' }>): void {
+  const { first, maybeDelivered, why } = end;
   const isOver = isLeaving(member) || isGone(member);
-  failed(member, isOver ? end : { ...end, last: Math.min(last, first - 1 + maybeDelivered) });
-}
-
-function failed(
-  member: LocalMember,
-  { first, last, maybeDelivered, why }: { first: number; last: number; maybeDelivered: number; why: string },
-): void {
+  const last = isOver ? end.last : Math.min(end.last, first - 1 + maybeDelivered);
   if (last < first) return;
   const { outbox, log, group } = member;
   noteFailed(outbox, first, last, maybeDelivered, why);

@@ -10,6 +10,7 @@
 import type { ViewInfo } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { withEntry } from '../../lib/lazy-map.js';
+import { entryOf } from '../../lib/lists.js';
 import type { LocalMember } from '../host/host.js';
 import type { Deferred } from '../queues/deferred.js';
 import type { Outbox } from '../queues/receipts.js';
@@ -39,9 +40,7 @@ interface Account {
 const accounts = new WeakMap<LocalMember, Account>();
 
 function accountOf(member: LocalMember): Account {
-  const account = accounts.get(member) ?? {};
-  accounts.set(member, account);
-  return account;
+  return entryOf(accounts, member, () => ({}));
 }
 
 /** The token of the last flush. Tokens are unique in the process. */

@@ -21,7 +21,7 @@ import type { LocalMember } from '../host/host.js';
 import { clearOmissions } from '../host/member-stay.js';
 import { emitStatus } from '../host/observables.js';
 import { noteOf } from '../host/registry.js';
-import { isInternal, waitingMessages } from '../messages/payload.js';
+import { isInternal } from '../messages/payload.js';
 import { excuse, querierOf } from '../messages/unanswered.js';
 import type { Taken, Undelivered } from '../queues/mailbox.js';
 import { failRest, noteStable, noteDurable } from '../queues/receipts.js';
@@ -157,7 +157,7 @@ export function crash(member: LocalMember, item: Taken, message: unknown, error:
   }
   const { comparing } = member.membership;
   comparing.isDeciding = true;
-  const decided = faulted(member, item, message, error, () => waiting(member)).then(() => {
+  const decided = faulted(member, item, message, error).then(() => {
     comparing.isDeciding = false;
     refuse?.(threw);
     if (item.kind === 'delivery') noteLeftOut(member, item, 'thrown');
@@ -172,14 +172,6 @@ export function crash(member: LocalMember, item: Taken, message: unknown, error:
     // a member without a state cannot go on, whatever the supervisor decided
     if (member.phase.replica === 'awaited' && isJoined(member)) beginLeave(member, `it has no state: ${textOf(error)}`);
   });
-}
-
-/** The messages that wait, for the supervisor. */
-function waiting(member: LocalMember): unknown[] {
-  return waitingMessages(
-    member,
-    member.mailbox.deliveries().filter(({ request }) => !request?.repeated),
-  );
 }
 
 /** Drops a message that cannot be decoded. The same bytes fail at every replica, so this keeps them equal. */

@@ -89,17 +89,15 @@ export function lendToDirect(member: LocalMember, run: (state: unknown) => unkno
   keep(member, mutationGuard);
   const end = () => {
     check(member, mutationGuard, true);
-    forget(member);
+    mutationGuard.kept = undefined;
   };
   let result: unknown;
   try {
     result = run(member.membership.state);
-  } catch (error) {
-    end();
-    throw error;
+    return isPromise(result) ? Promise.resolve(result).finally(end) : result;
+  } finally {
+    if (!isPromise(result)) end();
   }
-  if (!isPromise(result)) end();
-  return isPromise(result) ? Promise.resolve(result).finally(end) : result;
 }
 
 /** Returns undefined if the state needs no protection. */
@@ -121,12 +119,8 @@ export function takeBack(member: LocalMember): void {
   const { mutationGuard } = member;
   if (!mutationGuard) return;
   check(member, mutationGuard, false);
-  forget(member);
-}
-
-/** Called when the function gets the state. The function may change it, so the record is dropped. */
-function forget({ mutationGuard }: LocalMember): void {
-  if (mutationGuard) mutationGuard.kept = undefined;
+  // the function may change the state
+  mutationGuard.kept = undefined;
 }
 
 /** Called when the function has finished for now. Records the state again if a reader may still have a part of it. */

@@ -25,30 +25,18 @@ export function beginsUndefined(
 
 /** The state after a message for which the function returned nothing. */
 export function stateWithout(member: LocalMember, item: Delivery, message: unknown): unknown {
-  const { settings, behavior, membership } = member;
+  const { settings, behavior, membership, host, group, ref } = member;
   const { state } = membership;
   if (state === undefined || settings.kind === 'plain') return undefined;
-  member.returnedNothing += 1;
-  if (behavior.mayBeUndefined) {
-    if (member.returnedNothing === 1)
-      say(member, item, message, `its state is undefined again, as in the beginning; ${remedy}`);
-    return undefined;
+  const count = ++member.returnedNothing;
+  const { mayBeUndefined } = behavior;
+  // logs only when the count has doubled, because the function may return nothing for every message
+  if (mayBeUndefined ? count === 1 : (count & (count - 1)) === 0) {
+    const remedy = "to keep the state in such cases, give the actor an 'initialState'";
+    const outcome = mayBeUndefined ? `is undefined again, as in the beginning; ${remedy}` : 'stays as it was';
+    const times = count === 1 ? '' : `, ${count} times so far`;
+    const line = `the function of '${group}' has returned nothing${times}, though it should return the state`;
+    host.log.warn(`${line}: its state ${outcome}`, { ...logFieldsOf(ref), ...placeOf(item), received: brief(message) });
   }
-  say(member, item, message, 'its state stays as it was');
-  return state;
-}
-
-const remedy = "to keep the state in such cases, give the actor an 'initialState'";
-
-/** Logs only when the count has doubled, because the function may return nothing for every message. */
-function say(
-  { host, group, ref, returnedNothing }: LocalMember,
-  item: Delivery,
-  message: unknown,
-  outcome: string,
-): void {
-  if ((returnedNothing & (returnedNothing - 1)) !== 0) return;
-  const times = returnedNothing === 1 ? '' : `, ${returnedNothing} times so far`;
-  const line = `the function of '${group}' has returned nothing${times}, though it should return the state: ${outcome}`;
-  host.log.warn(line, { ...logFieldsOf(ref), ...placeOf(item), received: brief(message) });
+  return mayBeUndefined ? undefined : state;
 }

@@ -34,7 +34,6 @@ import { mergingFor } from './merging/settings.js';
 import { noEntries } from '../../lib/lazy-map.js';
 import { none } from '../../lib/lists.js';
 import { upgraded, type Version, versionsIn } from '../host/versioning.js';
-import type { VersionProps } from '../types/versions.js';
 import { rolloutOf } from './versions/rollout.js';
 
 const groupOrders: readonly GroupOrder[] = ['fifo', 'causal', 'total'];
@@ -91,24 +90,7 @@ export function spawnMember<State, Msg, Answer = unknown>(
 }
 
 type AnyProps = CommonProps<unknown, unknown> &
-  Pick<
-    ReplicatedProps<unknown, unknown>,
-    | 'snapshot'
-    | 'summary'
-    | 'deadline'
-    | 'isEmpty'
-    | 'setAside'
-    | 'waitForHolders'
-    | 'onTransfer'
-    | 'immutable'
-    | 'durable'
-    | 'snapshotEvery'
-    | 'digests'
-    | 'digest'
-    | 'whenCut'
-    | 'merge'
-  > &
-  VersionProps<unknown> &
+  Omit<ReplicatedProps<unknown, unknown>, keyof CommonProps<unknown, unknown> | keyof Loose> &
   Loose;
 /** Props that differ between the two kinds of members, or whose types only the user knows. */
 interface Loose {

@@ -11,6 +11,7 @@ import { pagesOf } from './composing/hidden-pages.js';
 import { traceSaved } from './composing/tracing.js';
 import { packTable, unpackTable } from '../codec/structures.js';
 import type { LocalMember } from '../host/host.js';
+import { Ancestry } from '../host/merging.js';
 import { NotDecodable } from '../types/errors.js';
 import { asContents, asNames } from './merging/ancestry.js';
 import { decode } from '../codec/decoder.js';
@@ -77,14 +78,7 @@ export function takeHead({ membership, merging }: LocalMember, chunk: Uint8Array
   const [block, state] = firstBlock(rest);
   const said = decode(block, noRefs);
   const [contents, missing] = Array.isArray(said) ? (said as unknown[]) : [];
-  membership.ancestry = {
-    contents: asContents(contents),
-    missing: asNames(missing),
-    senders: [],
-    order: 0,
-    orders: [],
-    own: [],
-  };
+  membership.ancestry = Object.assign(new Ancestry(), { contents: asContents(contents), missing: asNames(missing) });
   return state;
 }
 

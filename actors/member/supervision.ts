@@ -22,6 +22,7 @@ import type { LocalMember } from '../host/host.js';
 import type { NactActor, NactRef } from '../host/nact-internals.js';
 import { memberOf } from '../host/registry.js';
 import { purgesFirst } from '../host/shard-route.js';
+import { waitingMessages } from '../messages/payload.js';
 import type { Taken } from '../queues/mailbox.js';
 import { cancelAll } from './composing/effects.js';
 import { faultLine, items, kindCharsMax, textOf } from './fault-log.js';
@@ -31,16 +32,10 @@ import { installState } from './stepping.js';
 import { adoptVersion } from './versions/switching.js';
 
 /** Called when a user's function threw at an item. Resolves when the supervisor's decision is carried out. */
-export async function faulted(
-  member: LocalMember,
-  item: Taken,
-  message: unknown,
-  error: unknown,
-  mailbox: () => readonly unknown[],
-): Promise<void> {
+export async function faulted(member: LocalMember, item: Taken, message: unknown, error: unknown): Promise<void> {
   const { actor } = member;
   const ctx = actor.createSupervisionContext(message, undefined, error);
-  Object.defineProperty(ctx, 'mailbox', { get: mailbox, enumerable: true });
+  Object.defineProperty(ctx, 'mailbox', { get: () => waitingMessages(member), enumerable: true });
   items.set(ctx, item);
   let decision: unknown;
   try {

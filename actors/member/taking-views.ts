@@ -36,20 +36,13 @@ export function takeView(member: LocalMember, info: ViewInfo): Promise<void> | u
   const { onView } = member.behavior;
   const ctx = contextOf(member, info, view.coordinator, view.rank === 0, undefined);
   const result = onView ? call(member, onView, member.membership.state, view, ctx) : undefined;
-  if (isPromise(result)) {
-    return result.then((state) => {
-      adoptFromView(member, info, state);
-    });
-  }
-  adoptFromView(member, info, result);
-  return undefined;
-}
-
-function adoptFromView(member: LocalMember, info: ViewInfo, state: unknown): void {
-  if (state !== undefined) member.membership.state = state;
-  if (state !== undefined || member.membership.staged) noteViewApplied(member, info);
-  endCall(member);
-  viewTaken(member);
+  const adopt = (state: unknown): undefined => {
+    if (state !== undefined) member.membership.state = state;
+    if (state !== undefined || member.membership.staged) noteViewApplied(member, info);
+    endCall(member);
+    viewTaken(member);
+  };
+  return isPromise(result) ? result.then(adopt) : adopt(result);
 }
 
 /** Called when `onView` has ended, even if it threw: only then do subscribers see the view. */

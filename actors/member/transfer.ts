@@ -25,7 +25,7 @@ import {
   type SnapshotEncoder,
   stateEncoder,
 } from '../codec/snapshot.js';
-import { type LocalMember, type OutgoingTransfer, tell } from '../host/host.js';
+import { type LocalMember, tell } from '../host/host.js';
 import { noteOf } from '../host/registry.js';
 import { Budget, nextRound } from '../host/run-loop.js';
 import { purgesFirst } from '../host/shard-route.js';
@@ -224,9 +224,17 @@ export function startInstead(
 export function continueSnapshot(member: LocalMember, token: TransferToken): void {
   const outgoing = member.outgoing.get(keyOf(token));
   if (!outgoing) return;
+  const { host, group, settings } = member;
+  const send = ({ chunk, last }: SnapshotChunk): void => {
+    if (member.outgoing.get(keyOf(token)) !== outgoing) return;
+    outgoing.bytes += chunk.length;
+    const awaitsRestore = last && isVolatile(settings) && host.releases.areCurrent([{ id: token.joiner }]);
+    tell(host, { kind: 'snapshot', group, token, chunk, last, awaitsRestore });
+    if (settings.kind === 'replicated') reportProgress(member, token, outgoing.bytes, last);
+  };
   const next = outgoing.encoder.next();
-  if (next instanceof Promise) void next.then((chunk) => send(member, token, outgoing, chunk));
-  else send(member, token, outgoing, next);
+  if (next instanceof Promise) void next.then(send);
+  else send(next);
 }
 
 /** Called when the joiner needs nothing more from this donor, perhaps before the donor has begun. */
@@ -235,17 +243,4 @@ export function endSnapshot(member: LocalMember, token: TransferToken): void {
   const outgoing = member.outgoing.get(key);
   if (member.outgoing.delete(key)) outgoing?.encoder.cancel();
   else member.outgoing = withEntry(member.outgoing, key, undefined);
-}
-
-function send(
-  member: LocalMember,
-  token: TransferToken,
-  outgoing: OutgoingTransfer,
-  { chunk, last }: SnapshotChunk,
-): void {
-  if (member.outgoing.get(keyOf(token)) !== outgoing) return;
-  outgoing.bytes += chunk.length;
-  const awaitsRestore = last && isVolatile(member.settings) && member.host.releases.areCurrent([{ id: token.joiner }]);
-  tell(member.host, { kind: 'snapshot', group: member.group, token, chunk, last, awaitsRestore });
-  if (member.settings.kind === 'replicated') reportProgress(member, token, outgoing.bytes, last);
 }

@@ -29,7 +29,7 @@ import {
 } from './requesting.js';
 import { endRequest, openRequest, type RequestEnd, type PendingRequest } from '../queues/requests.js';
 import type { Timer } from '../host/runtime.js';
-import { sendAsk } from './sending.js';
+import { commit } from './sending.js';
 import type { AskOptions, Asked, Replies, Reply, Unanswered } from '../types/questions.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { Member as ViewMember } from '../types/views.js';
@@ -97,7 +97,8 @@ function askAsMember(member: LocalMember, message: unknown, options: AskOptions)
     const { order = member.order, uniform = false } = options;
     const until = host.runtime.now() + timeout;
     const go = (question: unknown): void => {
-      sendAsk(member, question, order, uniform, { replies, until, renewal: renewalOf(options) }, asking.span?.context);
+      const ask = { replies, until, renewal: renewalOf(options) };
+      commit(member, question, order, uniform, false, { ask, context: asking.span?.context });
       const number = openRequest(host.incarnation.requests, group, asking);
       asking.span?.sent(`${host.incarnation.id}:${number}`);
       if (!isSending(member) || !host.incarnation.core) asking.watch(number, true);

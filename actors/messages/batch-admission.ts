@@ -3,7 +3,7 @@
  * (codec/send-batch.ts). The target's counters drop repetitions, so it does no harm if the contact gets only half-way.
  */
 import type { RequestHead } from '../../lib/events.js';
-import { nameOf } from '../../lib/ids.js';
+import { nameOf, type NodeId } from '../../lib/ids.js';
 import { messageOf } from '../../transport/errors.js';
 import { internal, kindClose, kindOpen, kindSent } from '../codec/internal.js';
 import { packHeader, prefixBytes, type SendBatch, unpackBatch } from '../codec/send-batch.js';
@@ -27,7 +27,7 @@ export class AdmittedBatch {
 const nothing = new Uint8Array(0);
 
 /** Checks a batch. Returns the reason if the group cannot take it now; the source tries again later. */
-export function judgeBatch(member: LocalMember, client: RequestHead['client'], payload: Uint8Array): BatchVerdict {
+export function judgeBatch(member: LocalMember, client: NodeId, payload: Uint8Array): BatchVerdict {
   if (member.merging) return "a group with whenCut: 'both' takes no sends";
   try {
     return judgeRest(member, client, new AdmittedBatch(unpackBatch(payload)));
@@ -39,7 +39,7 @@ export function judgeBatch(member: LocalMember, client: RequestHead['client'], p
 type BatchVerdict = AdmittedBatch | string | Promise<AdmittedBatch | string>;
 
 /** Judges the sends that are not admitted yet, one after the other. */
-function judgeRest(member: LocalMember, client: RequestHead['client'], admitted: AdmittedBatch): BatchVerdict {
+function judgeRest(member: LocalMember, client: NodeId, admitted: AdmittedBatch): BatchVerdict {
   const { payloads, header } = admitted.batch;
   const take = (verdict: unknown): boolean => {
     if (verdict instanceof GroupFull) return false;
@@ -57,11 +57,7 @@ function judgeRest(member: LocalMember, client: RequestHead['client'], admitted:
   return admitted;
 }
 
-function judgeSend(
-  { behavior: { accept }, host }: LocalMember,
-  id: RequestHead['client'],
-  payload: Uint8Array,
-): unknown {
+function judgeSend({ behavior: { accept }, host }: LocalMember, id: NodeId, payload: Uint8Array): unknown {
   if (!accept || payload.length === prefixBytes) return true;
   try {
     const message = decodePart(payload, host.refs, messageAt(payload, prefixBytes, payload.length), payload.length);

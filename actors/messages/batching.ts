@@ -93,7 +93,7 @@ export function appendEntry(head: BatchHead, payload: Uint8Array): NumberedBatch
   return batch;
 }
 
-/** As {@link couple}, for a byte array that is not encoded yet. It saves an array for the payload. */
+/** As {@link appendEntry}, for a byte array that is not encoded yet. It saves an array for the payload. */
 export function appendBytes(head: BatchHead, message: Uint8Array): NumberedBatch {
   const batch = extended(head, message.length + 1);
   const at = batch.end - message.length;

@@ -132,12 +132,12 @@ export function takeInternal(member: LocalMember, { payload }: Delivery): void {
 }
 
 /** Decodes messages that wait for the actor, in their order. Leaves out those that cannot be decoded, as the actor will do later. */
-export function waitingMessages(member: LocalMember, deliveries: readonly Delivery[]): unknown[] {
+export function waitingMessages(member: LocalMember): unknown[] {
   const { membership } = member;
   const structures = membership.structures && copyTable(membership.structures);
   const ahead = { ...member, membership: { ...membership, structures } };
   const messages: unknown[] = [];
-  for (const item of deliveries) {
+  for (const item of member.mailbox.deliveries().filter(({ request }) => !request?.repeated)) {
     try {
       if (!isInternal(item)) messages.push(decodePayload(ahead, item, true));
       else takeInternal(ahead, item);

@@ -10,7 +10,6 @@
  */
 import { Nobody, type ActorPath } from 'nact';
 import type { MemberInfo } from '../../lib/events.js';
-import { assertNever } from '../../lib/assert.js';
 import type { NodeId } from '../../lib/ids.js';
 import { isJoined } from '../../lib/member/phase.js';
 import { codecOf } from '../codec/codec.js';
@@ -238,30 +237,16 @@ function pack(host: Host | undefined, ref: NactRef): unknown {
   const owner = ownerOf(host, ref);
   if (!owner || ref.type === 'nobody') return ['nobody'];
   const node = owner.incarnation.id;
-  switch (ref.type) {
-    case 'temp':
-      return packed(node, { kind: 'temp', id: ref.id as number });
-    case 'system':
-      return packed(node, { kind: 'system' });
-    default: {
-      const member = memberBehind(ref);
-      return member ? ['group', member.group] : packed(node, { kind: 'actor', parts: ref.path.parts });
-    }
-  }
+  if (ref.type === 'temp') return packed(node, { kind: 'temp', id: ref.id as number });
+  if (ref.type === 'system') return packed(node, { kind: 'system' });
+  const member = memberBehind(ref);
+  return member ? ['group', member.group] : packed(node, { kind: 'actor', parts: ref.path.parts });
 }
 
 /** The packed form of a ref to an actor. All nodes make the same one, so that replicas whose states contain the ref are equal. */
 function packed(node: NodeId, place: RemoteTarget): unknown {
-  switch (place.kind) {
-    case 'actor':
-      return ['actor', node, place.parts];
-    case 'temp':
-      return ['temp', node, place.id];
-    case 'system':
-      return ['system', node];
-    default:
-      return assertNever(place);
-  }
+  if (place.kind === 'system') return [place.kind, node];
+  return [place.kind, node, place.kind === 'actor' ? place.parts : place.id];
 }
 
 function unpack(host: Host, packed: unknown): unknown {

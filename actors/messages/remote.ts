@@ -11,7 +11,6 @@
  * actor, or this node sees that the domain goes on without the other node.
  */
 import { Nobody, type ActorPath } from 'nact';
-import { assertNever } from '../../lib/assert.js';
 import type { NodeId } from '../../lib/ids.js';
 import { heldBytes } from '../../lib/inspection/inspect.js';
 import {
@@ -264,31 +263,17 @@ export function receiveRemote(host: Host, from: NodeId, payload: Uint8Array): vo
     deadLetter(host, 'call', from, `it came from there, and this node cannot read it: ${String(error)}`);
     return;
   }
-  switch (call.kind) {
-    case 'dead': {
-      const query = host.queries.get(call.query);
-      if (query?.node === from) query.reject(new Unreachable(query.target, call.why, false));
-      return;
-    }
-    case 'stop':
-    case 'dispatch': {
-      const target = call.target as NactRef;
-      const why = call.kind === 'stop' ? stopHere(host, target) : dispatchHere(host, target, call);
-      if (why === undefined) return;
-      deadLetter(
-        host,
-        `${call.kind} from ${from}`,
-        spelled(host, target),
-        why,
-        target.type === 'temp' ? 'debug' : 'warn',
-      );
-      if (call.kind === 'dispatch' && call.query > 0) {
-        post(host, { kind: 'remote', to: from, payload: encodeCall(host, { kind: 'dead', query: call.query, why }) });
-      }
-      return;
-    }
-    default:
-      assertNever(call);
+  if (call.kind === 'dead') {
+    const query = host.queries.get(call.query);
+    if (query?.node === from) query.reject(new Unreachable(query.target, call.why, false));
+    return;
+  }
+  const target = call.target as NactRef;
+  const why = call.kind === 'stop' ? stopHere(host, target) : dispatchHere(host, target, call);
+  if (why === undefined) return;
+  deadLetter(host, `${call.kind} from ${from}`, spelled(host, target), why, target.type === 'temp' ? 'debug' : 'warn');
+  if (call.kind === 'dispatch' && call.query > 0) {
+    post(host, { kind: 'remote', to: from, payload: encodeCall(host, { kind: 'dead', query: call.query, why }) });
   }
 }
 

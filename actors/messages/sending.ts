@@ -13,7 +13,7 @@ import { type Host, type LocalMember, tell } from '../host/host.js';
 import { internal, kindStructure } from '../codec/internal.js';
 import { encodePayload } from './payload.js';
 import { BatchHead, appendEntry, appendBytes, headIn, mayFollow } from './batching.js';
-import { classOf, closeAll, createOutbox, nextNumber, queuedBytes, type Outbox } from '../queues/receipts.js';
+import { classOf, closeAll, nextNumber, Outbox, queuedBytes } from '../queues/receipts.js';
 import { contextIfFits } from '../codec/trace-context.js';
 import { definition, takeWanted, type StructureTable } from '../codec/structures.js';
 import { isBytes } from '../codec/values.js';
@@ -48,18 +48,19 @@ export function send(
   }
 }
 
-/** What a question waits for. */
-type Question = Omit<Ask, 'number'>;
-
 /** What a member's message may have besides its content. */
 interface SendExtras {
   /** Set if the message is a question that waits for replies. */
-  readonly ask?: Question;
+  readonly ask?: Omit<Ask, 'number'>;
   /** The trace that the message is part of. */
   readonly context?: Uint8Array | undefined;
 }
 
-function commit(
+/**
+ * As {@link send}, without a span of its own. A question has the number of the request that the node opens next, so the
+ * caller has to open it at once.
+ */
+export function commit(
   member: LocalMember,
   message: unknown,
   order: Order,
@@ -79,15 +80,11 @@ function commit(
         })
       : handPlain(member, payload, order, uniform);
   }
-  keep(member, number, message);
+  // kept until it is stable: if it fails, `restore` gets it among the messages that were not sent
+  if (member.behavior.restore && !member.merging) member.outbox.kept.push({ number, message });
   const { structures } = member.membership;
   if (structures && structures.wanted.length > 0) propose(member, structures);
   return number;
-}
-
-/** Keeps a message until it is stable. If it fails, the member's `restore` gets it in the list of messages that were not sent. */
-function keep({ behavior, outbox, merging }: LocalMember, number: number, message: unknown): void {
-  if (behavior.restore && !merging) outbox.kept.push({ number, message });
 }
 
 /** Sends the other members definitions for the structures that occur often in messages. If the queue is too full now, tries again later. */
@@ -102,31 +99,14 @@ function propose(member: LocalMember, structures: StructureTable): void {
 }
 
 /**
- * As {@link send}, for a question that waits for replies. `context` is the trace that it is part of.
- *
- * The question has the number of the request that the node opens next, so the caller has to open it at once.
- */
-export function sendAsk(
-  member: LocalMember,
-  message: unknown,
-  order: Order,
-  uniform: boolean,
-  ask: Question,
-  context?: Uint8Array,
-): number {
-  return commit(member, message, order, uniform, false, { ask, context });
-}
-
-/**
  * Multicasts a request of another node, which is not a member. Throws {@link GroupFull}, {@link GroupWedged}, {@link MessageTooLarge},
  * {@link NotAMember}.
  */
-export function passOn(member: LocalMember, request: RequestHead, payload: Uint8Array): number {
+export function passOn(member: LocalMember, request: RequestHead, payload: Uint8Array): void {
   checkReady(member, 'total');
   checkLength(member, payload);
   const message = takeNumber(member, payload.length, classOf('total', true));
   post(member, { kind: 'multicast', group: member.group, message, payload, order: 'total', uniform: true, request });
-  return message;
 }
 
 /** Multicasts an internal message, which the members' functions do not see. Throws {@link GroupFull}. */
@@ -189,7 +169,8 @@ export function checkReady(member: LocalMember, order: Order, isDispatch = false
   if (phase.kind === 'leaving')
     throw new NotAMember(group, phase.fault ?? host.diskFailure?.message ?? 'it is leaving');
   refuseWedged(member, isDispatch);
-  if (order !== member.order && member.settings.kind === 'replicated') refuseWeakerOrder(member, order);
+  const isWeaker = order !== member.order && orders.indexOf(order) < orders.indexOf(member.order);
+  if (isWeaker && member.settings.kind === 'replicated') throw new OrderTooWeak(group, order, member.order);
   if (outbox.last - outbox.accepted >= member.queueLengthMax) throw full(member);
 }
 
@@ -216,16 +197,13 @@ export function checkLength({ host }: LocalMember, { length }: Uint8Array): void
   if (length > messageBytesMax) throw new MessageTooLarge(length, messageBytesMax);
 }
 
-/** Set if a multicast carries this member's question (`ask`) or the request of another node (`request`). */
-type CarriedRequest = Pick<Extract<NodeEvent, { kind: 'multicast' }>, 'ask' | 'request'>;
-
 /** Numbers a multicast that is no plain message of the user, and hands it to the core. */
 function hand(
   member: LocalMember,
   payload: Uint8Array,
   order: Order,
   uniform: boolean,
-  carried?: CarriedRequest,
+  carried?: { ask: Ask },
 ): number {
   const message = takeNumber(member, payload.length, classOf(order, uniform));
   post(member, { kind: 'multicast', group: member.group, message, payload, order, uniform, ...carried });
@@ -283,15 +261,11 @@ function full({ outbox, group }: LocalMember): GroupFull {
   return new GroupFull(group, outbox.last - outbox.accepted, queuedBytes(outbox));
 }
 
-function refuseWeakerOrder(member: LocalMember, order: Order): void {
-  if (orders.indexOf(order) < orders.indexOf(member.order)) throw new OrderTooWeak(member.group, order, member.order);
-}
-
 /** Returns the outbox of a group in this incarnation of the node. Creates it on first use. */
 export function outboxOf(host: Host, group: string, isDurable = false): Outbox {
   let outbox = host.incarnation.outboxes.get(group);
   if (!outbox) {
-    outbox = createOutbox(host.incarnation.id, group, guardOf(host));
+    outbox = new Outbox(host.incarnation.id, group, guardOf(host));
     outbox.last = host.incarnation.lastLeft;
     closeAll(outbox);
     host.incarnation.outboxes.set(group, outbox);

@@ -30,22 +30,14 @@ export function unwatched(): Deferred {
 }
 
 /** As {@link unwatched}, but it makes its promise on first use. */
-export class LateDeferred implements Deferred {
+export class LateDeferred {
   #made: Deferred | undefined;
 
   get promise(): Promise<void> {
-    return this.#whole().promise;
+    return (this.#made ??= unwatched()).promise;
   }
 
-  get resolve(): () => void {
-    return this.#whole().resolve;
-  }
-
-  get reject(): (error: Error) => void {
-    return this.#whole().reject;
-  }
-
-  #whole(): Deferred {
-    return (this.#made ??= unwatched());
+  resolve(): void {
+    (this.#made ??= unwatched()).resolve();
   }
 }

@@ -73,13 +73,11 @@ export class OwnReceipt implements Receipt {
   private onDisk: true | Failure | undefined = undefined;
   private failure: Failure | undefined = undefined;
   private promises: Promises | undefined = undefined;
-  private outbox: Issuer;
-  number: number;
 
-  constructor(outbox: Issuer, number: number) {
-    this.outbox = outbox;
-    this.number = number;
-  }
+  constructor(
+    private outbox: Issuer,
+    public number: number,
+  ) {}
 
   /** Moves the receipt of a multicast that was never sent to its new number. */
   move(outbox: Issuer, number: number): void {

@@ -31,46 +31,31 @@ export function ofClass(kind: number): { readonly order: Order; readonly uniform
   return { order: (['fifo', 'causal', 'total'] as const)[kind % 3] as Order, uniform: kind >= 3 };
 }
 
-/** This node's multicasts in one group during one incarnation of the node. */
-export interface Outbox extends Issuer {
-  /** All up to this number are stable or have failed. */
-  stable: number;
-  /** Receipts that are still in use, oldest first. */
-  readonly receipts: NumberRing<OwnReceipt>;
-  /** The last number in use. */
-  last: number;
-  /** All up to this number are finished, in whichever way. */
-  failed: number;
-  /** The last multicast that was never sent because its member had ended. */
-  unsent: number;
-  /** By class: the last number in use, and the last that was delivered here. */
-  sentByClass: number[];
-  deliveredByClass: number[];
-  /** Total bytes up to and including a number, in a ring whose length is a power of two. It grows with the queue. */
-  sizes: number[];
-  /** nact's senders of own messages, to whom replies go, by number. */
-  senders: SparseMap<number, unknown>;
-  /** The user's multicasts that flow control holds back; a new incarnation may still send them. */
-  readonly waiting: WaitingRoom;
-  /** Messages that are not stable yet, oldest first, if their member wants to know what was not sent. */
-  readonly kept: Queue<{ readonly number: number; readonly message: unknown }>;
-}
-
 /** All outboxes share these zeros until their first multicast. */
 const unused = zeros(classes);
 
-/** An outbox that makes its containers on first use: a node may have thousands, and send in few of them. */
-class LateOutbox implements Outbox {
-  last = 0;
+/**
+ * This node's multicasts in one group during one incarnation of the node. It makes its containers on first use: a node
+ * may have thousands, and send in few of them.
+ */
+export class Outbox implements Issuer {
   accepted = 0;
+  /** All up to this number are stable or have failed. */
   stable = 0;
+  /** The last number in use. */
+  last = 0;
+  /** All up to this number are finished, in whichever way. */
   failed = 0;
+  /** The last multicast that was never sent because its member had ended. */
   unsent = 0;
+  /** By class: the last number in use, and the last that was delivered here. */
   sentByClass = unused;
   deliveredByClass = unused;
+  /** Total bytes up to and including a number, in a ring whose length is a power of two. It grows with the queue. */
   sizes = unused;
-  unconfirmed: Outbox['unconfirmed'] = undefined;
-  senders: Outbox['senders'] = noEntries;
+  /** nact's senders of own messages, to whom replies go, by number. */
+  senders: SparseMap<number, unknown> = noEntries;
+  unconfirmed: Issuer['unconfirmed'] = undefined;
   #receipts: Outbox['receipts'] | undefined;
   #waiting: WaitingRoom | undefined;
   #kept: Outbox['kept'] | undefined;
@@ -81,22 +66,20 @@ class LateOutbox implements Outbox {
     readonly guard: Guard,
   ) {}
 
-  get receipts(): Outbox['receipts'] {
+  /** Receipts that are still in use, oldest first. */
+  get receipts(): NumberRing<OwnReceipt> {
     return (this.#receipts ??= new NumberRing());
   }
 
+  /** The user's multicasts that flow control holds back; a new incarnation may still send them. */
   get waiting(): WaitingRoom {
     return (this.#waiting ??= new WaitingRoom());
   }
 
-  get kept(): Outbox['kept'] {
+  /** Messages that are not stable yet, oldest first, if their member wants to know what was not sent. */
+  get kept(): Queue<{ readonly number: number; readonly message: unknown }> {
     return (this.#kept ??= new Queue());
   }
-}
-
-/** An outbox at the start of an incarnation. */
-export function createOutbox(node: string, group: string, guard: Guard): Outbox {
-  return new LateOutbox(node, group, guard);
 }
 
 /** Bytes of multicasts that flow control holds back. */
@@ -106,16 +89,12 @@ export function queuedBytes(outbox: Outbox): number {
   return (sizes[last & mask] as number) - (sizes[accepted & mask] as number);
 }
 
-/** Doubles the ring. With two copies in a row, each number finds its total at its new place. */
-function growSizes(outbox: Outbox): void {
-  outbox.sizes = outbox.sizes.concat(outbox.sizes);
-}
-
 /** Assigns the next number. */
 export function nextNumber(outbox: Outbox, bytes: number, kind: number): number {
   if (outbox.sizes === unused)
     [outbox.sizes, outbox.sentByClass, outbox.deliveredByClass] = [zeros(2), zeros(classes), zeros(classes)];
-  if (outbox.last + 1 - outbox.accepted >= outbox.sizes.length) growSizes(outbox);
+  // doubles the ring: with two copies in a row, each number finds its total at its new place
+  if (outbox.last + 1 - outbox.accepted >= outbox.sizes.length) outbox.sizes = outbox.sizes.concat(outbox.sizes);
   const { sizes } = outbox;
   const before = sizes[outbox.last & (sizes.length - 1)] as number;
   outbox.last += 1;

@@ -7,6 +7,7 @@ import { claimsFrom } from '../host/claims.js';
 import type { Host } from '../host/host.js';
 import { checkedFlag, checkKeys } from '../host/options.js';
 import { InvalidOption } from '../types/errors.js';
+import type { Terms } from './placement/state.js';
 import type { KeyedFunc, ShardedProps } from './types.js';
 import { type Version, versionsIn } from '../host/versioning.js';
 
@@ -16,19 +17,14 @@ const replicasMax = 9;
 const nameLengthMax = 200;
 
 /** The props with their defaults. */
-export interface Settings extends Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc' | 'snapshotEvery'> {
+export interface Settings
+  extends Terms, Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc' | 'snapshotEvery'> {
   /** The oldest first. */
   readonly versions: readonly Version<ShardedProps<unknown>>[];
   readonly name: string;
-  readonly shards: number;
-  readonly replicas: number;
   readonly isHost: boolean;
-  readonly isDurable: boolean;
   readonly isImmutable: boolean;
-  readonly waitsForHolders: boolean;
   readonly digests: number;
-  readonly moves: number;
-  readonly rebalanceAfter: number;
   readonly label: (key: string) => string;
   /** The failure domains of this node. */
   readonly zone: string;

@@ -20,7 +20,7 @@ import { KeyMeter } from './node/key-meter.js';
 import { offerActors, offerShards } from './node/operating.js';
 import { Reconciler } from './node/reconciling.js';
 import { command, Route } from './node/routes.js';
-import { currentPlacement, knownPlacement, type LocalShard, shardFor, type Sharding } from './node/sharding.js';
+import { currentPlacement, knownPlacement, LocalShard, shardFor, type Sharding } from './node/sharding.js';
 import { takeSlowCall, timed } from './node/slow-keys.js';
 import { shardedStatus } from './node/status.js';
 import { giveUp, handOver, untilReady } from './node/waiting.js';
@@ -87,18 +87,8 @@ export function spawnSharded<State, Msg, Answer = unknown>(
 function createSharding(placement: LocalMember, settings: Settings, given: ShardedProps<unknown>): Sharding {
   const { host, actor } = placement;
   const { version, switchWhen, compare } = given;
-  const shards = Array.from({ length: settings.shards }, (_, number): LocalShard => ({
-    number,
-    group: shardGroup(settings.name, number, settings.shards),
-    member: undefined,
-    flushed: undefined,
-    isFlushing: false,
-    pausedUntil: 0,
-    avoidedUntil: 0,
-    wasShut: true,
-    lostSince: undefined,
-    isRefusing: false,
-  }));
+  const { name, shards: length } = settings;
+  const shards = Array.from({ length }, (_, number) => new LocalShard(number, shardGroup(name, number, length)));
   const rollout = new Rollout(placement, {
     runs: settings.versions.map((each) => each.version),
     waitsForWord: settings.isHost && switchWhen === 'told',

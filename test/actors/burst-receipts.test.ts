@@ -3,20 +3,19 @@ import test from 'ava';
 import type { MulticastFailed, Receipt } from '../../actors/index.js';
 import {
   classOf,
-  createOutbox,
   failRest,
   nextNumber,
   noteAccepted,
   noteDelivered,
   noteStable,
-  type Outbox,
+  Outbox,
   receiptFor,
 } from '../../actors/queues/receipts.js';
 
 const total = classOf('total', false);
 
 function burstOf(length: number): { outbox: Outbox; receipts: Receipt[] } {
-  const outbox = createOutbox('a#1', 'g', { isOn: () => false, check: () => undefined });
+  const outbox = new Outbox('a#1', 'g', { isOn: () => false, check: () => undefined });
   return { outbox, receipts: Array.from({ length }, () => receiptFor(outbox, nextNumber(outbox, 1, total))) };
 }
 

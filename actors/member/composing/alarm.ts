@@ -9,7 +9,7 @@ import type { Delivery } from '../../../lib/events.js';
 import { hasState, isSending, isSettled } from '../../../lib/member/phase.js';
 import { messageOf } from '../../../transport/errors.js';
 import { internal, kindFire } from '../../codec/internal.js';
-import type { Alarm } from '../../host/effect-state.js';
+import { Alarm } from '../../host/effect-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { isShut } from '../../host/shard-route.js';
@@ -38,14 +38,7 @@ export function keepTime(member: LocalMember): void {
   const own = dueOf(member, deadlineOf(member));
   const at = membership.hidden ? Math.min(nextTimerOf(member), own) : own;
   if (at >= (membership.alarm?.at ?? Infinity) || !isSettled(member) || !isSending(member)) return;
-  const alarm = (membership.alarm ??= {
-    at: Infinity,
-    timer: undefined,
-    sent: 0,
-    failures: 0,
-    retryAt: -Infinity,
-    attempt: 0,
-  });
+  const alarm = (membership.alarm ??= new Alarm());
   if (alarm.sent > (outbox.deliveredByClass[classOf('total', true)] ?? 0)) return;
   setAlarm(member, alarm, at, at <= membership.time ? 0 : Math.max(waitMillisMin, at - groupTimeOf(member)));
 }

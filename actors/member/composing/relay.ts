@@ -12,7 +12,7 @@ import { encode } from '../../codec/encoder.js';
 import { decode } from '../../codec/decoder.js';
 import { bodyOf, internal, kindRelayed } from '../../codec/internal.js';
 import { noRefs } from '../../codec/wire-format.js';
-import type { Relay, RelayLink } from '../../host/effect-state.js';
+import { Relay, RelayLink } from '../../host/effect-state.js';
 import type { HiddenState } from '../../host/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { isShut } from '../../host/shard-route.js';
@@ -51,17 +51,7 @@ export function relay(member: LocalMember, isDelayOver = false): void {
   const { membership } = member;
   const { hidden } = membership;
   if (!hidden || !isOldest(member)) return;
-  const state: Relay = (membership.relay ??= {
-    links: new Map(),
-    marker: 0,
-    listed: [],
-    unsynced: [],
-    agreed: 0,
-    synced: 0,
-    isDelaying: false,
-    isSweeping: false,
-    vanished: [],
-  });
+  const state = (membership.relay ??= new Relay());
   release(state);
   agreedPosition(member, state);
   if (hidden.counters.size > 0 && !state.isSweeping) sweepLater(member, hidden, state);
@@ -105,19 +95,7 @@ function linkOf({ host }: LocalMember, { links }: Relay, log: SendLog): RelayLin
   let link = links.get(log);
   if (link) return link;
   const { confirmed } = log;
-  const progress = { marked: confirmed, released: confirmed, sent: confirmed, confirmed };
-  link = {
-    ...progress,
-    isCompared: log.end === undefined,
-    displaced: 0,
-    reported: undefined,
-    underway: 0,
-    round: 0,
-    failures: 0,
-    isPaused: false,
-    why: undefined,
-    since: host.runtime.now(),
-  };
+  link = new RelayLink(confirmed, log.end === undefined, host.runtime.now());
   links.set(log, link);
   return link;
 }

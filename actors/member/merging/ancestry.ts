@@ -5,14 +5,14 @@
 import type { Delivery, ViewInfo } from '../../../lib/events.js';
 import { missingMax } from '../../../lib/limits.js';
 import type { LocalMember } from '../../host/host.js';
-import type { Ancestry, MergedContents } from '../../host/merging.js';
+import { Ancestry, type MergedContents } from '../../host/merging.js';
 import { NotDecodable } from '../../types/errors.js';
 import { traceAt } from './tracing.js';
 import { keyOf, raise, shorten, unite } from './contents.js';
 
 /** The ancestry of the member's present state. */
 export function ancestryOf({ membership }: LocalMember): Ancestry {
-  return (membership.ancestry ??= { contents: new Map(), missing: [], senders: [], order: 0, orders: [], own: [] });
+  return (membership.ancestry ??= new Ancestry());
 }
 
 /** Notes a view, before a joiner gets the state for it: the joiner does not know who has left. */

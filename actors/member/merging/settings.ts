@@ -1,7 +1,7 @@
 /** Checks the props `whenCut` and `merge`. */
 import { inspect } from 'node:util';
 import type { Host } from '../../host/host.js';
-import type { Merging } from '../../host/merging.js';
+import { Merging } from '../../host/merging.js';
 import { InvalidOption } from '../../types/errors.js';
 import type { ReplicatedProps } from '../../types/props.js';
 
@@ -24,11 +24,5 @@ export function mergingFor({ options }: Host, kind: string, group: string, props
   if (durable === true) throw needs('a group without durable: true, since a log on disk holds only one history');
   if (options.rekey) throw needs('a domain without rekey: true, since only a quorum can draw a group key');
   if (!options.rejoin) throw needs('a node that comes back after a cut: leave out rejoin: false');
-  return {
-    merge: merge as Merging['merge'],
-    carried: [],
-    outboxes: [],
-    timer: undefined,
-    status: undefined,
-  };
+  return new Merging(merge as Merging['merge']);
 }

@@ -46,31 +46,34 @@ export interface Sharding {
 }
 
 /** A shard, as this node sees it. */
-export interface LocalShard {
-  readonly number: number;
-  readonly group: string;
+export class LocalShard {
   /** This node's member, until it has ended. */
   member: LocalMember | undefined;
   /** The history of the member's state as of its last flush, which all members have and cannot lose. */
   flushed: History | undefined;
-  isFlushing: boolean;
+  isFlushing = false;
   /** The node spawns no member before this time. Infinity while it removes the shard's logs. */
-  pausedUntil: number;
+  pausedUntil = 0;
   /** Until when the node asks not to get the shard, because its member has failed. */
-  avoidedUntil: number;
+  avoidedUntil = 0;
   /** True if its last member has failed. */
   hasFailed?: boolean;
   /** Set if its last member has met another group of its name, until the shard has a holder. */
   clash?: Error | undefined;
   /** True if the member's state did not count in the last round. */
-  wasShut: boolean;
+  wasShut = true;
   /** Since when the placement says that the shard is lost, and whether calls fail for that. */
   lostSince: number | undefined;
-  isRefusing: boolean;
+  isRefusing = false;
   /** The call that awaits something, with the time that it had taken when it was last noted as slow. */
   running?: { readonly key: string; readonly since: number; noted: number } | undefined;
   /** The holders' last slow calls, the latest first, and when this node has heard of each. */
   slow?: readonly (SlowCall & { readonly at: number })[];
+
+  constructor(
+    readonly number: number,
+    readonly group: string,
+  ) {}
 }
 
 /** The placement, if this node's member has its current state. */

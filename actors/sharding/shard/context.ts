@@ -54,8 +54,8 @@ export class KeyedCall implements KeyedContext<unknown> {
     }
   }
 
-  /** Stores what the function has returned. */
-  static commit(call: KeyedCall, actor: unknown): ShardState {
+  /** Stores what the function has returned, or the state before the call if that is nothing. */
+  static commit(call: KeyedCall, before: unknown, result: unknown): ShardState {
     const { key } = call;
     const { actors, timers } = call.#state;
     for (const [name, isSet] of call.#timers ?? []) (isSet ? addTimer : dropTimer)(timers, key, name);
@@ -63,7 +63,7 @@ export class KeyedCall implements KeyedContext<unknown> {
       for (const name of timersOf(timers, key)) call.#ctx.cancel(nameInShard(key, name));
       timers.delete(key);
       actors.delete(key);
-    } else if (actors.size < actors.set(key, actor).size) noteAdded(actors, key);
+    } else if (actors.size < actors.set(key, result === undefined ? before : result).size) noteAdded(actors, key);
     call.#phase = 'ended';
     return call.#state;
   }

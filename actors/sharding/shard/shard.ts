@@ -65,7 +65,7 @@ export function shardFunction(
       );
     }
     const result = f.call(call, actor, given, call);
-    return isPromise(result) ? commitLater(call, actor, result) : commit(call, actor, result);
+    return isPromise(result) ? commitLater(call, actor, result) : KeyedCall.commit(call, actor, result);
   };
 }
 
@@ -73,12 +73,8 @@ function isKeyed(message: unknown): message is KeyedMessage {
   return Array.isArray(message) && typeof message[0] === 'string';
 }
 
-function commit(call: KeyedCall, before: unknown, result: unknown): ShardState {
-  return KeyedCall.commit(call, result === undefined ? before : result);
-}
-
 async function commitLater(call: KeyedCall, before: unknown, result: unknown): Promise<ShardState> {
-  return commit(call, before, await result);
+  return KeyedCall.commit(call, before, await result);
 }
 
 /** Removes those of these actors whose states cannot be sent. Each later message is checked too, until a joiner has come. */
@@ -97,7 +93,7 @@ async function purge(
     for (const name of timersOf(state.timers, key)) cancelTimer(member, nameInShard(key, name));
     const call = new KeyedCall(state, ctx, key);
     call.remove();
-    KeyedCall.commit(call, undefined);
+    KeyedCall.commit(call, undefined, undefined);
   }
   if (state.history && !state.history.isPurging) state.history = { ...state.history, isPurging: true };
   if (!ctx.recovering) setKeysAside(member, step.value, settings);

@@ -7,18 +7,12 @@ import { upgraded, type Version } from '../../host/versioning.js';
 import type { ReplicatedProps } from '../../types/props.js';
 import type { Previous } from '../../types/versions.js';
 import type { Settings } from '../settings.js';
-import type { KeyedFunc, ShardedProps } from '../types.js';
+import type { KeyedFunc } from '../types.js';
 import { type ShardMessage, shardProps } from './shard.js';
 import type { ShardState } from './state.js';
 
 /** The function and the props of a shard in one version. */
 export type ShardVersion = Version<ReplicatedProps<ShardState, ShardMessage>>;
-
-/** The settings that one version has of its own. */
-function settingsIn(settings: Settings, props: ShardedProps<unknown>): Settings {
-  const { initialState, initialStateFunc, immutable = false } = props;
-  return { ...settings, initialState, initialStateFunc, isImmutable: immutable };
-}
 
 /** A shard's versions, the oldest first. `wrap` makes a shard's function of a keyed one. */
 export function shardVersions(
@@ -27,8 +21,8 @@ export function shardVersions(
   wrap: (f: KeyedFunc<unknown, unknown>, own: Settings) => Previous<unknown>['f'],
 ): ShardVersion[] {
   return settings.versions.map((props) => {
-    const { version, f, restore } = props;
-    const own = settingsIn(settings, props);
+    const { version, f, restore, initialState, initialStateFunc, immutable = false } = props;
+    const own = { ...settings, initialState, initialStateFunc, isImmutable: immutable };
     return {
       ...shardProps(own),
       ...{ version, f: wrap(f as KeyedFunc<unknown, unknown>, own) },
