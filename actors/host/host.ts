@@ -254,7 +254,7 @@ export interface Digests {
 }
 
 /** A transfer of the state from this member to a new one. */
-export interface OutgoingTransfer {
+interface OutgoingTransfer {
   readonly encoder: SnapshotEncoder;
   /** The number of bytes sent so far. */
   bytes: number;
@@ -322,7 +322,7 @@ export interface LocalMember {
   blame: string | undefined;
   /** Only member/stepping.ts assigns it. */
   readonly phase: MemberPhase;
-  readonly left: Deferred;
+  readonly left: Omit<Deferred, 'reject'>;
   outbox: Outbox;
   /** Multicasts that wait until the member has joined the group, or joined it again. */
   held: NodeEvent[];
