@@ -3,11 +3,7 @@
 /** The items by their keys, in the order in which they come. */
 export function listsBy<T, K>(items: readonly T[], keyOf: (item: T) => K): Map<K, T[]> {
   const lists = new Map<K, T[]>();
-  for (const item of items) {
-    const list = lists.get(keyOf(item));
-    if (list) list.push(item);
-    else lists.set(keyOf(item), [item]);
-  }
+  for (const item of items) entryOf(lists, keyOf(item), () => []).push(item);
   return lists;
 }
 

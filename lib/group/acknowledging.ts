@@ -7,12 +7,11 @@
  * members that lag. Once everything is stable and everybody knows it, the group is silent. In a large view most vectors
  * go to the sequencer alone (`ack-aggregation.ts`).
  */
-import type { Millis, Rank } from '../ids.js';
+import { type Millis, type Rank, incarnationOf } from '../ids.js';
 import { must } from '../assert.js';
 import { ackDelay, ackDelayMax, repeatDelay, repeatDelayMax, repeatEveryWay, ackVectorsAskedFor } from '../limits.js';
 import { measureAgain } from '../links/distances.js';
 import { addBesides, addSection, toNode } from '../links/outbox.js';
-import { incarnationOf } from '../ids.js';
 import type { Node } from '../state/node.js';
 import { Section } from '../wire/packet.js';
 import { countAckVector, aggregationOf, isForSequencer, noteReminder } from './ack-aggregation.js';
@@ -51,13 +50,14 @@ function sendAcknowledgement(node: Node, group: Group, state: ViewState, isUrgen
 }
 
 function sendToSequencer(node: Node, group: Group, state: ViewState, asked: readonly Rank[], flags: number): void {
-  const { node: peer } = must(state.view.members[state.sequencer], 'sequencer');
-  const address = node.addresses.get(peer);
-  if (address !== undefined) {
-    const ackVector = ackVectorOf(node, group, state, asked, aggregatedFlag | flags);
-    addSection(node.out, toNode(node.out, incarnationOf(peer), address), Section.ackVector, ackVector);
-  }
+  unicast(node, state, state.sequencer, ackVectorOf(node, group, state, asked, aggregatedFlag | flags));
   noteWholeAckVector(node, state);
+}
+
+function unicast({ out, addresses }: Node, { view }: ViewState, to: Rank, ackVector: Uint8Array): void {
+  const { node: peer } = must(view.members[to], 'member');
+  const address = addresses.get(peer);
+  if (address !== undefined) addSection(out, toNode(out, incarnationOf(peer), address), Section.ackVector, ackVector);
 }
 
 function noteWholeAckVector(node: Node, state: ViewState): void {
@@ -74,22 +74,14 @@ function sendAckVectorTo(node: Node, group: Group, state: ViewState, to: Rank, f
   const address = node.addresses.get(peer);
   if (address === undefined) return;
   const ackVector = ackVectorOf(node, group, state, [to], flags);
-  addBesides(node.out, incarnationOf(peer), address, Section.ackVector, ackVector);
+  addBesides(node.out, peer, address, Section.ackVector, ackVector);
 }
 
 /** Sends the ack vector to the one member that waits for it, unless all have just been told. */
 export function tellWaiter(node: Node, group: Group, state: ViewState): void {
   if (state.owedTo === null) return;
-  const peer = must(state.view.members[state.owedTo], 'member').node;
+  unicast(node, state, state.owedTo, ackVectorOf(node, group, state, [], 0));
   state.owedTo = null;
-  const address = node.addresses.get(peer);
-  if (address === undefined) return;
-  addSection(
-    node.out,
-    toNode(node.out, incarnationOf(peer), address),
-    Section.ackVector,
-    ackVectorOf(node, group, state, [], 0),
-  );
 }
 
 /**

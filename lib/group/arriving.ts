@@ -83,15 +83,10 @@ export function scan(node: Node, group: Group, state: ViewState, rank: Rank, chu
   if (open !== null) takeMulticasts(node, group, state, open);
 }
 
-function takeFragment(
-  { options: { messageBytesMax } }: Node,
-  group: Group,
-  stream: Stream,
-  fragment: Uint8Array,
-): void {
+function takeFragment({ options }: Node, group: Group, stream: Stream, fragment: Uint8Array): void {
   if (stream.partial !== null) return addFragment(stream.partial, fragment);
   // the states of a component travel as one multicast
-  const bytesMax = Math.max(messageBytesMax, isPartitionable(group.settings) ? 2 * carriedBytesMax : 0);
+  const bytesMax = Math.max(options.messageBytesMax, isPartitionable(group.settings) ? 2 * carriedBytesMax : 0);
   stream.partial = beginAssembly(fragment, bytesMax);
 }
 

@@ -1,7 +1,6 @@
 /** Direct messages: point-to-point messages from one member to another. They arrive in FIFO and causal order. */
 import { type Node, log } from '../state/node.js';
-import type { NodeId } from '../ids.js';
-import { nameOf } from '../ids.js';
+import { type NodeId, nameOf } from '../ids.js';
 import { postP2pMessage } from '../p2p/sending.js';
 import type { P2pMessage } from '../links/messages.js';
 import { emit } from './replica.js';
@@ -17,7 +16,7 @@ export function sendDirect(node: Node, group: Group, to: NodeId, payload: Uint8A
     return;
   }
   const p2pMessage = { kind: 'direct', group: group.name, from: group.joined, to: member.joined } as const;
-  if (to === node.self) receiveDirect(node, group, to, p2pMessage, payload);
+  if (to === node.self) receiveDirect(node, to, p2pMessage, payload);
   else if (!postP2pMessage(node, to, p2pMessage, payload))
     logDropped(node, group, to, 'too much waits to be sent to it');
 }
@@ -27,13 +26,9 @@ function logDropped(node: Node, { name }: Group, to: NodeId, why: string): void 
 }
 
 /** Takes in a message for this node's member. A message to an earlier membership of this node is dropped. */
-export function receiveDirect(
-  node: Node,
-  group: Group,
-  from: NodeId,
-  p2pMessage: DirectMessage,
-  payload: Uint8Array,
-): void {
+export function receiveDirect(node: Node, from: NodeId, p2pMessage: DirectMessage, payload: Uint8Array): void {
+  const group = node.groups.get(p2pMessage.group);
+  if (!group || group.ended) return;
   if (p2pMessage.to === group.joined) {
     emit(node, group, { kind: 'direct', from: { id: from, name: nameOf(from), joined: p2pMessage.from }, payload });
   } else log(node, 'info', 'a direct message to a member that has left is dropped', { group: group.name, from });

@@ -1,9 +1,8 @@
 /** Sends the messages of a flush: by datagram, and after some retries also by stream and by multicast. */
 import type { Node } from '../state/node.js';
-import type { NodeId } from '../ids.js';
+import { type NodeId, incarnationOf } from '../ids.js';
 import { flushRepeatEveryWay, flushRepeatOverStream } from '../limits.js';
 import { addEveryWay, addSection, overStream, toNode, addBesides } from '../links/outbox.js';
-import { incarnationOf } from '../ids.js';
 import { Writer } from '../wire/bytes.js';
 import { Section } from '../wire/packet.js';
 import { type FlushMessage, flushFormOf } from '../wire/flush-messages.js';
@@ -24,7 +23,7 @@ export function sendTo(node: Node, group: Group, to: NodeId, message: FlushMessa
   const delay = group.flush?.repeatDelay ?? flushRepeatOverStream;
   if (inVain || delay >= flushRepeatEveryWay) {
     const add = !node.domain || mayTryEveryWay(node.membership, node.domain) ? addEveryWay : addBesides;
-    add(node.out, incarnation, address, Section.flush, body);
+    add(node.out, to, address, Section.flush, body);
     return;
   }
   addSection(node.out, toNode(node.out, incarnation, address), Section.flush, body);

@@ -21,7 +21,7 @@
  * - An install counts only at members whose view is the one that the flush started from.
  */
 import { sendTo, sendToAll } from './flush-sending.js';
-import { checkReport, holderOf, isNewer, participants, wasIn } from './reports.js';
+import { type Reports, checkReport, holderOf, isNewer, participants, wasIn } from './reports.js';
 import { type Node, trace } from '../state/node.js';
 import type { NodeId, Seqno, ViewId } from '../ids.js';
 import { assert, assertNever, must } from '../assert.js';
@@ -31,7 +31,7 @@ import { install } from './install.js';
 import type { FlushMessage, InstallRecord, FlushReport } from '../wire/flush-messages.js';
 import { holdersOf } from '../membership/roster.js';
 import { updateStatus } from './replica.js';
-import { fetchFrom } from './repair.js';
+import { fetchCut } from './repair.js';
 import { type Coordination, type Flush, type Group, selfIn } from '../state/group.js';
 import { freeze } from '../multicasts/stream.js';
 import { assignTransfers } from './transfer.js';
@@ -102,7 +102,7 @@ export function continueFlush(node: Node, group: Group): void {
   flush.repeatAt = node.now + flush.repeatDelay + loadDelay(node, flush.target);
   flush.repeatDelay = Math.min(flush.repeatDelay * 2, flushRepeatMax);
   if (holdersOf(node.domain).length > 0) updateStatus(node, group);
-  if (flush.cut && !holdsCut(group)) fetch(node, group);
+  if (flush.cut && !holdsCut(group)) fetchCut(node, group);
   else if (flush.cut) sayHaveAll(node, group);
   if (flush.coordination) {
     onReport(node, group, node.self, report(node, group, flush));
@@ -171,62 +171,25 @@ function coordinate(node: Node, group: Group): void {
   }
   const newest = heard.reduce((max, [, { installed }]) => Math.max(max, installed), 0);
   if (newest === 0) {
-    bootstrapGroup(node, group, flush.target);
-    return;
+    // nobody has ever installed a view, so the oldest member's initial state becomes the group's
+    return sendInstall(node, group, 0, [], []);
   }
   const record = must(heard.find(([, { installed }]) => installed === newest)?.[1].install, 'install record');
   const behind = heard.filter(([id, { installed }]) => installed < newest && wasIn(flush.target, id, newest));
   if (behind.length > 0) {
+    // another member has installed an earlier target, which these have to finish before anything else
+    const message = { kind: 'finish', target: flush.target.id, record } as const;
+    for (const [id] of behind) if (id !== node.self) sendTo(node, group, id, message);
     // this node comes last, since it begins the flush anew
-    const others = behind.filter(([id]) => id !== node.self);
-    for (const [id] of [...others, ...behind.filter(([id]) => id === node.self)]) {
-      finishAt(node, group, id, flush.target, record);
-    }
+    if (behind.some(([id]) => id === node.self)) onFinish(node, group, node.self, message);
     return;
   }
-  settleCut(
-    node,
-    group,
-    flush.target,
-    coordination,
-    newest,
-    heard.filter(([, { installed }]) => installed === newest),
-  );
+  const survivors = heard.filter(([, { installed }]) => installed === newest);
+  settleCut(node, group, flush, newest, survivors);
 }
 
-/**
- * Has a node finish an earlier target before anything else. Another member has installed that target, and the node `to`
- * has not.
- */
-function finishAt(node: Node, group: Group, to: NodeId, target: AgreedView, record: InstallRecord): void {
-  const message = { kind: 'finish', target: target.id, record } as const;
-  if (to === node.self) onFinish(node, group, node.self, message);
-  else sendTo(node, group, to, message);
-}
-
-/** Nobody in the target has ever installed a view, so the oldest member's initial state becomes the group's. */
-function bootstrapGroup(node: Node, group: Group, target: AgreedView): void {
-  const first = Math.floor(group.id / groupIdsPerConfig) === target.id;
-  sendInstall(node, group, target, {
-    target: target.id,
-    base: 0,
-    cut: [],
-    position: 0,
-    time: 0,
-    bootstrapper: 0,
-    loud: !first,
-    transfers: target.members.slice(1).map((_, i) => ({ joiner: i + 1, donor: 0, view: target.id })),
-  });
-}
-
-function settleCut(
-  node: Node,
-  group: Group,
-  target: AgreedView,
-  coordination: Coordination,
-  base: ViewId,
-  survivors: readonly [NodeId, FlushReport][],
-): void {
+function settleCut(node: Node, group: Group, flush: Flush, base: ViewId, survivors: Reports): void {
+  const coordination = must(flush.coordination, 'coordination');
   const current = must(group.current, 'the coordinator is in the base');
   assert(current.view.id === base, 'the coordinator is in the base');
   const cut = current.streams.map((_, rank) =>
@@ -234,32 +197,30 @@ function settleCut(
   );
   const allEqual = survivors.every(([, { ackVector }]) => cut.every((seqno, rank) => ackVector[rank] === seqno));
   if (allEqual) {
-    installFrom(node, group, target, base, cut, survivors);
+    sendInstall(node, group, base, cut, survivors);
     return;
   }
   if (coordination.cut) {
     if (survivors.every(([id]) => coordination.haveAll.has(id))) {
-      installFrom(node, group, target, base, coordination.cut.cut, survivors);
+      sendInstall(node, group, base, coordination.cut.cut, survivors);
     }
     return;
   }
   coordination.cut = { base, cut };
   const holders = cut.map((seqno, rank) => holderOf(group, survivors, rank, seqno));
-  const message = { kind: 'cut', target: target.id, base, cut, holders } as const;
-  sendToAll(node, group, target, message);
+  const message = { kind: 'cut', target: flush.target.id, base, cut, holders } as const;
+  sendToAll(node, group, flush.target, message);
   onCut(node, group, node.self, message);
 }
 
 function repeatCut(node: Node, group: Group, coordination: Coordination): void {
-  const cut = group.flush?.cut;
-  if (coordination.cut && cut) {
-    const flush = must(group.flush, 'flush');
-    const message = { kind: 'cut', target: flush.target.id, ...cut } as const;
-    sendToAll(node, group, flush.target, message);
-    if (flush.repeatDelay < flushRepeatEveryWay) return;
-    const lacking = participants(flush.target).filter((id) => !coordination.haveAll.has(id));
-    for (const id of lacking) if (id !== node.self) sendTo(node, group, id, message);
-  }
+  const { flush } = group;
+  if (!coordination.cut || !flush?.cut) return;
+  const message = { kind: 'cut', target: flush.target.id, ...flush.cut } as const;
+  sendToAll(node, group, flush.target, message);
+  if (flush.repeatDelay < flushRepeatEveryWay) return;
+  const lacking = participants(flush.target).filter((id) => !coordination.haveAll.has(id));
+  for (const id of lacking) if (id !== node.self) sendTo(node, group, id, message);
 }
 
 function onCut(node: Node, group: Group, source: NodeId, message: FlushMessage & { kind: 'cut' }): void {
@@ -274,25 +235,13 @@ function onCut(node: Node, group: Group, source: NodeId, message: FlushMessage &
   must(group.current, 'current').streams.forEach((stream, rank) => {
     stream.known = Math.max(stream.known, must(message.cut[rank], 'cut'));
   });
-  if (!holdsCut(group)) fetch(node, group);
+  if (!holdsCut(group)) fetchCut(node, group);
   checkCut(node, group);
 }
 
 function holdsCut(group: Group): boolean {
   const cut = must(group.flush?.cut, 'cut').cut;
   return must(group.current, 'current').streams.every((stream, rank) => stream.received >= must(cut[rank], 'cut'));
-}
-
-/** Asks the holders for what is missing of the cut. */
-function fetch(node: Node, group: Group): void {
-  const current = must(group.current, 'current');
-  const flush = must(group.flush, 'flush');
-  const { cut, holders } = must(flush.cut, 'cut');
-  current.streams.forEach((stream, rank) => {
-    const to = must(cut[rank], 'cut');
-    if (stream.received >= to) return;
-    fetchFrom(node, group, current, must(holders[rank], 'holder'), rank, to, flush.target.id);
-  });
 }
 
 /** Says `have-all` once this member holds the whole cut. To be called whenever something was received. */
@@ -315,30 +264,14 @@ function onHaveAll(node: Node, group: Group, source: NodeId, message: FlushMessa
   coordinate(node, group);
 }
 
-function installFrom(
-  node: Node,
-  group: Group,
-  target: AgreedView,
-  base: ViewId,
-  cut: readonly Seqno[],
-  survivors: readonly [NodeId, FlushReport][],
-): void {
-  const { bootstrapper, transfers } = assignTransfers(group, target, new Map(survivors));
-  sendInstall(node, group, target, {
-    target: target.id,
-    base,
-    cut,
-    position: 0,
-    time: 0,
-    bootstrapper,
-    loud: bootstrapper !== null,
-    transfers,
-  });
-}
-
 /** Installs the target here first, which shows at which position the cut ends, and then everywhere. */
-function sendInstall(node: Node, group: Group, target: AgreedView, planned: InstallRecord): void {
-  const { reports } = must(group.flush?.coordination, 'coordination');
+function sendInstall(node: Node, group: Group, base: ViewId, cut: readonly Seqno[], survivors: Reports): void {
+  const { target, coordination } = must(group.flush, 'flush');
+  const { reports } = must(coordination, 'coordination');
+  const { bootstrapper, transfers } = assignTransfers(group, target, new Map(survivors));
+  const isFirstView = base === 0 && Math.floor(group.id / groupIdsPerConfig) === target.id;
+  const loud = bootstrapper !== null && !isFirstView;
+  const planned = { target: target.id, base, cut, position: 0, time: 0, bootstrapper, loud, transfers };
   const record = (group.durability ? durableInstall : installFromCopies)(node, group, target, planned, reports);
   if (record === null) {
     if (!group.durability) return tellHolderWait(node, group);

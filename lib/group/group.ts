@@ -4,7 +4,7 @@
  * the membership ends.
  */
 import { acknowledge, remind, tellWaiter, askForSyncs } from './acknowledging.js';
-import { askToLeave, mayGo } from './leaving.js';
+import { askToLeave } from './leaving.js';
 import type { Node } from '../state/node.js';
 import type { NodeEvent } from '../events.js';
 import { assert } from '../assert.js';
@@ -115,11 +115,7 @@ export function serveGroup(node: Node, group: Group): void {
   if (state?.isQuiet === false) serveView(node, group, state);
   if (node.options.trace) traceQueued(node, group);
   if (group.giving.size > 0) continueGiving(node, group);
-  if (mayGo(node, group)) {
-    const hasSuccessors = group.leaving === 'draining';
-    group.leaving = hasSuccessors ? 'asked' : 'aborted';
-    askToLeave(node, group, hasSuccessors);
-  }
+  askToLeave(node, group);
   tellProgress(node, group);
   endSettling(node, group);
 }

@@ -62,7 +62,7 @@ export function install(
   if (group.replica.kind === 'transferring') group.replica.held.push({ kind: 'nodes', nodes });
   else forgetGone(group, nodes);
   const waited = group.replica;
-  const snapshots = beginTransfers(node, group, target, record, rank);
+  const snapshots = beginTransfers(node, group, target, record);
   const isSequel = waited.kind === 'present' || waited === group.replica;
   const view = describe(group, target, record, rank, isSequel ? before : null);
   if (group.settings.kind === 'replicated')

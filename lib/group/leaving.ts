@@ -52,7 +52,7 @@ function isDrained(node: Node, group: Group): boolean {
  * True if it is time to ask for the configuration change by which this member leaves. The last member of a group may
  * have to hand over its state first.
  */
-export function mayGo(node: Node, group: Group): boolean {
+function mayGo(node: Node, group: Group): boolean {
   const { leaving, settings, current, replica } = group;
   if ((leaving !== 'draining' && leaving !== 'aborting') || !isDrained(node, group)) return false;
   if (!hasHandedOver(group)) return false;
@@ -78,8 +78,11 @@ function mayHandOff(node: Node, group: Group): boolean {
   return node.now - since < timeoutsToHandOver * timeout && mayHaveSuccessor(node.membership, group.name, node.now);
 }
 
-/** Asks for the configuration change by which this member leaves. The member has nothing left to do. */
-export function askToLeave(node: Node, group: Group, hasSuccessors: boolean): void {
+/** Asks for the configuration change by which this member leaves, once it has nothing left to do. */
+export function askToLeave(node: Node, group: Group): void {
+  if (!mayGo(node, group)) return;
+  const hasSuccessors = group.leaving === 'draining';
+  group.leaving = hasSuccessors ? 'asked' : 'aborted';
   node.handingOff.delete(group);
   node.lastReplies.delete(group);
   // a member that is not in yet has no state to hand over, and will not be there to ask again

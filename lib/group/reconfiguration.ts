@@ -1,9 +1,9 @@
 /** What a new configuration of the domain means for a group of this node. */
 import { endGroup } from './leaving.js';
 import type { Node } from '../state/node.js';
-import type { ConfigNumber, NodeId } from '../ids.js';
+import type { NodeId } from '../ids.js';
 import { must } from '../assert.js';
-import type { Change, ConfigChange, GroupState, LeaveCause } from '../membership/configuration.js';
+import type { Change, ConfigChange, LeaveCause } from '../membership/configuration.js';
 import { addTarget } from './flush.js';
 import { grown } from '../lists.js';
 import { updateStatus } from './replica.js';
@@ -11,21 +11,17 @@ import type { Group } from '../state/group.js';
 import { rankIn, type AgreedView, viewOf } from '../state/view.js';
 
 /**
- * Follows a configuration change that was installed; `configChange` is null when this node learned the configuration as
+ * Follows a configuration change that was installed; `change` is null when this node learned the configuration as
  * a whole.
  *
  * A node that joins again ignores its former membership, which the configuration may still show: the node counts as a
  * member only by a configuration change later than `after`.
  */
-export function followConfigChange(
-  node: Node,
-  group: Group,
-  state: GroupState | undefined,
-  configChange: ConfigChange | null,
-  nodes: ReadonlySet<NodeId>,
-  after: ConfigNumber,
-): void {
+export function followConfigChange(node: Node, group: Group, change: ConfigChange | null, nodes: Set<NodeId>): void {
   if (group.ended || group.durability?.logs === null) return;
+  const config = must(node.domain, 'the state that is followed');
+  const state = config.groups.get(group.name);
+  const after = node.membership.pendingChanges.wanted.get(group.name)?.after ?? 0;
   const me = state?.members.find((member) => member.node === node.self);
   if (group.id !== 0 && (!state || state.id !== group.id || me?.joined !== group.joined)) {
     endGroup(node, group, 'left', 'left the group');
@@ -33,9 +29,10 @@ export function followConfigChange(
   }
   const isNew = group.id === 0;
   if (!state || !me || (isNew && me.joined <= after)) return;
-  if (!isNew && state.view <= latestView(group)) return;
-  const target = viewOf(state, nodes, must(node.domain, 'the state that is followed'));
-  if (!isNew && configChange) noteDepartures(group, target, configChange);
+  const latest = group.targets.at(-1) ?? group.current?.view;
+  if (!isNew && state.view <= (latest?.id ?? 0)) return;
+  const target = viewOf(state, nodes, config);
+  if (!isNew && change) noteDepartures(group, must(latest, 'view before the decree'), target, change);
   group.id = state.id;
   group.joined = me.joined;
   // others may need this member's state in the new view: it asks to leave again when they have the state
@@ -44,12 +41,7 @@ export function followConfigChange(
   updateStatus(node, group);
 }
 
-function latestView(group: Group): number {
-  return (group.targets.at(-1) ?? group.current?.view)?.id ?? 0;
-}
-
-function noteDepartures(group: Group, target: AgreedView, configChange: ConfigChange): void {
-  const before = must(group.targets.at(-1) ?? group.current?.view, 'view before the decree');
+function noteDepartures(group: Group, before: AgreedView, target: AgreedView, configChange: ConfigChange): void {
   for (const member of before.members) {
     if (rankIn(target, member) === undefined)
       group.departed = grown(group.departed, { member, cause: causeOf(configChange.changes, member.node, group.name) });

@@ -2,7 +2,7 @@
  * Retransmission by negative acknowledgements (NAKs): a member requests the frames that it lacks, and any member that
  * has them answers. The timers here only cause retransmissions, so safety does not depend on them.
  */
-import type { Millis, NodeId, Rank, Seqno, ViewId } from '../ids.js';
+import { type Millis, type NodeId, type Rank, type Seqno, type ViewId, incarnationOf } from '../ids.js';
 import { must } from '../assert.js';
 import {
   answerRoundTrips,
@@ -18,7 +18,6 @@ import {
 } from '../limits.js';
 import { measureAgain, roundTripTo } from '../links/distances.js';
 import { type Packer, byMulticast, overStream, room, shrinkDatagrams, toNode } from '../links/outbox.js';
-import { incarnationOf } from '../ids.js';
 import { isSuspected } from '../membership/suspicion.js';
 import { type Node, log } from '../state/node.js';
 import { Malformed, type Reader } from '../wire/bytes.js';
@@ -70,21 +69,20 @@ function askFarSender(node: Node, group: Group, state: ViewState, rank: Rank): v
   }
 }
 
-/** For a flush: asks a member for what is missing of a stream up to `to`, unless its answer may still be under way. */
-export function fetchFrom(
-  node: Node,
-  group: Group,
-  state: ViewState,
-  from: Rank,
-  rank: Rank,
-  to: Seqno,
-  tag: ViewId,
-): void {
-  const stream = must(state.streams[rank], 'stream');
-  if (node.now < stream.fetchingUntil) return;
-  requestFrom(node, group, state, from, rank, { from: stream.received + 1, to, tries: stream.nakTries++ }, tag);
-  const roundTrip = roundTripOf(node, state, from);
-  if (roundTrip > 0) stream.fetchingUntil = node.now + answerRoundTrips * roundTrip;
+/** For a flush: asks each holder for what is missing of the cut, unless its answer may still be under way. */
+export function fetchCut(node: Node, group: Group): void {
+  const state = must(group.current, 'current');
+  const flush = must(group.flush, 'flush');
+  const { cut, holders } = must(flush.cut, 'cut');
+  state.streams.forEach((stream, rank) => {
+    const to = must(cut[rank], 'cut');
+    if (stream.received >= to || node.now < stream.fetchingUntil) return;
+    const holder = must(holders[rank], 'holder');
+    const wanted = { from: stream.received + 1, to, tries: stream.nakTries++ };
+    requestFrom(node, group, state, holder, rank, wanted, flush.target.id);
+    const roundTrip = roundTripOf(node, state, holder);
+    if (roundTrip > 0) stream.fetchingUntil = node.now + answerRoundTrips * roundTrip;
+  });
 }
 
 /**
@@ -168,7 +166,8 @@ export function receiveNak(node: Node, group: Group, source: NodeId, view: ViewI
   const asker = state?.view.ranks.get(source);
   if (!state || view !== state.view.id || asker === undefined) return;
   const tag = r.varint();
-  const way = readWay(r);
+  const way = r.u8() as RepairRoute;
+  if (way > AnswerBy.datagram) throw new Malformed(`a way of answering ${way}`);
   const rank = r.varint();
   const count = r.varint();
   if (rank >= state.size || count > nakRangesMax) throw new Malformed(`request for rank ${rank}, ${count} ranges`);
@@ -187,18 +186,14 @@ export function receiveNak(node: Node, group: Group, source: NodeId, view: ViewI
   const whole = Math.min(most, nakAnswerBytesMax - before);
   let budget = whole;
   for (const { from, to } of ranges) {
-    budget = answer(node, group, state, source, packer, { rank, from, to, tag, way }, budget);
+    budget = answer(node, group, state, { source, packer, rank, from, to, tag, way }, budget);
   }
   state.answered = withEntry(state.answered, source, before + whole - budget);
 }
 
-function readWay(r: Reader): RepairRoute {
-  const way = r.u8();
-  if (way > AnswerBy.datagram) throw new Malformed(`a way of answering ${way}`);
-  return way as RepairRoute;
-}
-
 interface RepairRequest {
+  readonly source: NodeId;
+  readonly packer: Packer;
   readonly way: RepairRoute;
   readonly rank: Rank;
   readonly from: Seqno;
@@ -206,15 +201,8 @@ interface RepairRequest {
   readonly tag: ViewId;
 }
 
-function answer(
-  node: Node,
-  group: Group,
-  state: ViewState,
-  source: NodeId,
-  packer: Packer,
-  asked: RepairRequest,
-  budget: number,
-): number {
+function answer(node: Node, group: Group, state: ViewState, asked: RepairRequest, budget: number): number {
+  const { source, packer } = asked;
   for (const chunk of must(state.streams[asked.rank], 'stream').chunks) {
     if (lastOf(chunk) < asked.from) continue;
     if (chunk.first > asked.to || budget <= 0) break;

@@ -90,9 +90,9 @@ function traceDeliveries(node: Node, group: Group, deliveries: Deliveries): void
 }
 
 /** Tells the actor its member's status if that has changed, or if other nodes than before are missing. */
-export function setStatus(node: Node, group: Group, status: GroupStatus, why: string): void {
+function setStatus(node: Node, group: Group, status: GroupStatus, why: string): void {
   const isNews = group.status !== status || ((status === 'wedged' || status === 'joining') && group.why !== why);
-  if (!isNews || group.ended) return;
+  if (!isNews) return;
   group.status = status;
   group.why = why;
   pass(node, group, { kind: 'status', status, why });

@@ -6,6 +6,9 @@ import type { FlushReport } from '../wire/flush-messages.js';
 import type { Group } from '../state/group.js';
 import type { AgreedView } from '../state/view.js';
 
+/** Members and their reports, by rank. */
+export type Reports = readonly [NodeId, FlushReport][];
+
 /**
  * Refuses a report unless a member of the target sent it, with the record of its last install and an ack vector for all
  * senders of that view.
@@ -55,7 +58,7 @@ export function wasIn(target: AgreedView, id: NodeId, view: ViewId): boolean {
 }
 
 /** The rank of a survivor that holds a stream up to the cut: the sender itself, if it is a survivor. */
-export function holderOf(group: Group, survivors: readonly [NodeId, FlushReport][], rank: Rank, seqno: Seqno): Rank {
+export function holderOf(group: Group, survivors: Reports, rank: Rank, seqno: Seqno): Rank {
   const { view } = must(group.current, 'current view');
   const sender = must(view.members[rank], 'member').node;
   const holder =

@@ -67,13 +67,7 @@ export function assignTransfers(
  * A transfer may have been completed after this member reported it as under way. The transfer then stays complete,
  * unless the group is bootstrapped anew.
  */
-export function beginTransfers(
-  node: Node,
-  group: Group,
-  target: AgreedView,
-  record: InstallRecord,
-  rank: Rank,
-): TransferToken[] {
+export function beginTransfers(node: Node, group: Group, target: AgreedView, record: InstallRecord): TransferToken[] {
   const tokens = record.transfers.map(({ joiner, donor, view }) => ({
     view,
     joiner: must(target.members[joiner], 'joiner').node,
@@ -85,7 +79,8 @@ export function beginTransfers(
   else if (group.replica.kind !== 'present') {
     group.replica = present;
     forgetServed(group);
-    if (record.bootstrapper === rank) pass(node, group, bootstrapItem(node, group, target, record));
+    if (record.bootstrapper === target.ranks.get(node.self))
+      pass(node, group, bootstrapItem(node, group, target, record));
   }
   for (const { token } of [...group.giving.values()]) {
     if (tokens.some(({ joiner, view }) => joiner === token.joiner && view === token.view)) continue;

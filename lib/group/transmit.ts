@@ -176,7 +176,8 @@ function writeRecords(
   const restBytes = hasRest(node, group) ? safeDatagramBytes : 0;
   const bytesMax = isOpen ? packetBytesMax : Math.min(packetBytesMax, w.length + restBytes);
   if (state.unassigned.length > 0) {
-    writePairs(w, RecordKind.assignment, takeUnassigned(state, packetBytesMax - w.length));
+    const fitting = Math.max(1, Math.floor((packetBytesMax - w.length - recordHeaderBytesMax) / pairBytesMax));
+    writePairs(w, RecordKind.assignment, state.unassigned.splice(0, fitting));
     count++;
   }
   const time = stampOf(node, group);
@@ -208,23 +209,25 @@ function writeRecords(
     }
     const end = left > space ? next.offset + space : next.payload.length;
     packer.payloadBytes += end - next.offset;
-    writeMulticast(node, group, state, w, next, end);
+    writeMulticast(node, group, w, next, end);
     count++;
     if (end < next.payload.length) break;
     if (next.offset > 0 || end >= largeMulticastBytes) wholes.push(next);
     if (next.order === 'barrier') break;
     if (next.request && next.offset === 0 && node.formerNodes.size === 0) {
       const start = w.length;
-      count += writeRequestsAfter(node, group, state, w, next, bytesMax, countMax - 1 - count);
+      count += writeRequestsAfter(node, group, w, next, bytesMax, countMax - 1 - count);
       packer.payloadBytes += w.length - start;
     }
     if (!next.batch) continue;
     // after the rest of a fragmented head, the dependencies have to come before its batch
     const bytesLeft = next.order === 'fifo' || untold.length === 0 ? bytesMax - w.length : 0;
     const front = frontOf(next.batch, bytesLeft, countMax - 1 - count);
-    if (front.count > 0) packer.payloadBytes += payloadBytesOf(front);
-    writeFront(node, group, state, w, next, front);
-    requeueRest(group, next, next.batch, front);
+    if (front.count > 0) {
+      packer.payloadBytes += payloadBytesOf(front);
+      w.raw(front.bytes.subarray(front.start, front.end));
+    }
+    acceptFront(node, group, next, front);
     count += front.count;
   }
   return count;
@@ -234,7 +237,6 @@ function writeRecords(
 function writeRequestsAfter(
   node: Node,
   group: Group,
-  state: ViewState,
   w: Writer,
   last: QueuedMulticast,
   bytesMax: number,
@@ -246,50 +248,25 @@ function writeRequestsAfter(
     if (!request || !last.request || !mayShareHead(last.request, request)) break;
     if (order !== last.order || uniform !== last.uniform) break;
     if (payload.length >= largeMulticastBytes || w.length + recordHeaderBytesMax + payload.length > bytesMax) break;
-    writeMulticast(node, group, state, w, next, payload.length);
+    writeMulticast(node, group, w, next, payload.length);
   }
   return count;
 }
 
-/** Writes the front of the batch whose head was just written. */
-function writeFront(
-  node: Node,
-  group: Group,
-  state: ViewState,
-  w: Writer,
-  head: QueuedMulticast,
-  front: MulticastBatch,
-): void {
-  if (front.count === 0) return;
-  w.raw(front.bytes.subarray(front.start, front.end));
+/** Counts the front of a batch as sent, and puts the rest back into the queue. Its first entry becomes the new head. */
+function acceptFront(node: Node, group: Group, sent: QueuedMulticast, front: MulticastBatch): void {
+  const { order, uniform, traced, batch } = sent;
   group.acceptedMessage += front.count;
   group.undelivered += front.count;
-  if (!node.options.trace) return;
-  for (const each of entriesOf(head, front)) traceSent(node, group, each, head.traced, state.view.id);
-}
-
-/** Puts what is left of a batch back at the front of the queue. Its first entry becomes the new head. */
-function requeueRest(
-  group: Group,
-  { order, uniform, traced }: QueuedMulticast,
-  batch: MulticastBatch,
-  front: MulticastBatch,
-): void {
-  const rest = behind(batch, front);
+  if (node.options.trace) for (const each of entriesOf(sent, front)) traceSent(node, group, each, traced);
+  const rest = behind(must(batch, 'batch'), front);
   if (!rest) return;
   const head = new QueuedMulticast(group.acceptedMessage + 1, order, uniform, rest.payload, null, rest.batch);
   head.traced = traced;
   group.queue.unshift(head);
 }
 
-function writeMulticast(
-  node: Node,
-  group: Group,
-  state: ViewState,
-  w: Writer,
-  next: QueuedMulticast,
-  end: number,
-): void {
+function writeMulticast(node: Node, group: Group, w: Writer, next: QueuedMulticast, end: number): void {
   const more = end < next.payload.length;
   const first =
     firstByteOf(next.order, next.uniform) | (next.headBytes > 0 ? requestFlag : next.request ? nextFlag : 0);
@@ -307,8 +284,8 @@ function writeMulticast(
   group.queue.shift();
   group.acceptedMessage = next.message;
   group.undelivered++;
-  if (next.order === 'barrier') state.barrier = 'sent';
-  if (node.options.trace) traceSent(node, group, next, next.traced, state.view.id);
+  if (next.order === 'barrier') must(group.current, 'current').barrier = 'sent';
+  if (node.options.trace) traceSent(node, group, next, next.traced);
 }
 
 /** What this member has delivered since its last causal or total multicast, that is, the new part of its past. */
@@ -319,11 +296,6 @@ function newDependencies(state: ViewState): RankCount[] {
     if (rank !== state.rank && seqno !== state.dependenciesSent[rank]) changed.push({ rank, count: seqno });
   }
   return changed;
-}
-
-function takeUnassigned(state: ViewState, space: number): RankCount[] {
-  const fitting = Math.max(1, Math.floor((space - recordHeaderBytesMax) / pairBytesMax));
-  return state.unassigned.splice(0, fitting);
 }
 
 function writeFrameHeader(

@@ -7,9 +7,8 @@
  * keeps a route that works for a while, with a small window. A receiver that gets a duplicate acknowledges on all
  * routes.
  */
-import type { Millis, NodeId } from '../ids.js';
+import { type Millis, type NodeId, incarnationOf } from '../ids.js';
 import { must } from '../assert.js';
-import { incarnationOf } from '../ids.js';
 import { type P2pQueues, createP2pQueues } from './p2p-queues.js';
 import {
   linkDatagramsBytesMax,
@@ -200,13 +199,8 @@ export function takeLinkAck(link: Link, r: Reader, now: Millis): void {
   link.repeats = 0;
   link.breaks = 0;
   link.mayBeSlow = received >= (link.unacknowledged.first?.number ?? 0);
-  for (
-    let oldest = link.unacknowledged.first;
-    oldest && oldest.number <= received;
-    oldest = link.unacknowledged.first
-  ) {
-    link.unacknowledged.shift();
-    link.bytes -= oldest.message.length;
+  while (link.unacknowledged.first && link.unacknowledged.first.number <= received) {
+    link.bytes -= must(link.unacknowledged.shift(), 'oldest message').message.length;
     link.repeatAt = now + repeatOf(link);
     if (link.way === 'stream') link.streamAfter = smallDatagramsFor;
   }
@@ -236,14 +230,13 @@ function acknowledge(out: PacketOutbox, link: Link): void {
   link.owesAck = false;
   const w = new Writer(8);
   w.varint(link.received);
-  const incarnation = incarnationOf(link.peer);
   if (link.acksEveryWay > 0) {
     link.acksEveryWay--;
-    addEveryWay(out, incarnation, link.address, Section.linkAck, w.take());
+    addEveryWay(out, link.peer, link.address, Section.linkAck, w.take());
   } else if (link.roundTrip > 0) {
     // a far peer would wait many round trips for a lost acknowledgement
-    addBesides(out, incarnation, link.address, Section.linkAck, w.take());
-  } else addSection(out, toNode(out, incarnation, link.address), Section.linkAck, w.take());
+    addBesides(out, link.peer, link.address, Section.linkAck, w.take());
+  } else addSection(out, toNode(out, incarnationOf(link.peer), link.address), Section.linkAck, w.take());
 }
 
 /** Waits once for a large packet on a stream that has not broken. A retransmission would only queue behind it. */

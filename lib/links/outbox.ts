@@ -1,6 +1,6 @@
 /** Coalesces the sections that a batch of steps makes for one destination into shared packets. */
+import { type NodeId, type ConfigNumber, type Incarnation, type Millis, incarnationOf } from '../ids.js';
 import type { Effect } from '../events.js';
-import type { ConfigNumber, Incarnation, Millis } from '../ids.js';
 import {
   largeAudienceMin,
   nodesMax,
@@ -242,27 +242,15 @@ export function addSection(
 }
 
 /** Adds a section by all three routes to a node, in pieces that every path carries. */
-export function addEveryWay(
-  out: PacketOutbox,
-  destination: Incarnation,
-  address: string,
-  kind: number,
-  body: Uint8Array,
-): void {
-  addBesides(out, destination, address, kind, body);
-  addSection(out, byMulticast(out, destination), kind, body);
+export function addEveryWay(out: PacketOutbox, to: NodeId, address: string, kind: number, body: Uint8Array): void {
+  addBesides(out, to, address, kind, body);
+  addSection(out, byMulticast(out, incarnationOf(to)), kind, body);
 }
 
 /** Adds a section by two routes to a node: unicast and stream. */
-export function addBesides(
-  out: PacketOutbox,
-  destination: Incarnation,
-  address: string,
-  kind: number,
-  body: Uint8Array,
-): void {
-  addSection(out, toNode(out, destination, address), kind, body, safeDatagramBytes);
-  addSection(out, overStream(out, destination, address), kind, body);
+export function addBesides(out: PacketOutbox, to: NodeId, address: string, kind: number, body: Uint8Array): void {
+  addSection(out, toNode(out, incarnationOf(to), address), kind, body, safeDatagramBytes);
+  addSection(out, overStream(out, incarnationOf(to), address), kind, body);
 }
 
 function addWhole(out: PacketOutbox, packer: Packer, kind: number, body: Uint8Array): void {

@@ -16,7 +16,7 @@ interface SenderProgress {
 }
 
 /** An outgoing message. It leaves once this node has sent its own multicasts in these groups, up to the given ones. */
-interface HeldP2pMessage {
+export interface HeldP2pMessage {
   readonly p2pMessage: P2pMessage;
   readonly payload: Uint8Array;
   readonly after: readonly { readonly group: SenderProgress; readonly message: MessageNumber }[];

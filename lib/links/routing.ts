@@ -6,8 +6,7 @@
  * *detour*, until a unicast ping is answered again. A node that is dead, stalled or slow answers both kinds or neither,
  * so it causes no detour.
  */
-import type { Millis, NodeId } from '../ids.js';
-import { incarnationOf } from '../ids.js';
+import { type Millis, type NodeId, incarnationOf } from '../ids.js';
 import { pingDelayMax, pingsBeforeDetour, repeatDelay } from '../limits.js';
 import { Section } from '../wire/packet.js';
 import { type RoutingMessage, routingMessage } from '../wire/routing-messages.js';

@@ -7,7 +7,7 @@
  * - `ahead` lies above `received + 1`, sorted and without overlap.
  * - A frozen stream belongs to a member that the next view lacks. Only what the flush asks for still enters it.
  */
-import { type Arena, type Slab, keep, letGo } from './arena.js';
+import { type Arena, type Kept, keep, letGo } from './arena.js';
 import type { Seqno, WallTime } from '../ids.js';
 import { aheadBytesMax, frameOverheadBytes, nakDelay } from '../limits.js';
 import { Queue } from '../queue.js';
@@ -16,11 +16,6 @@ import { type Chunk, lastOf, slice } from './record.js';
 import type { Assembly } from './assembly.js';
 import type { ReceivedMulticasts } from './pending.js';
 import type { RequestHead } from '../events.js';
-
-/** A chunk that is kept for retransmission. */
-export interface KeptChunk extends Chunk {
-  readonly slab: Slab | null;
-}
 
 /** Seqnos of a far sender whose gaps a member requests together: see `spans.ts`. */
 export interface Span {
@@ -38,7 +33,7 @@ export interface Stream {
   /** The highest seqno that is known to exist. */
   known: Seqno;
   /** Unstable chunks, oldest first. */
-  readonly chunks: Queue<KeptChunk>;
+  readonly chunks: Queue<Chunk & Kept>;
   /** Bytes in `chunks`, the kernel's overhead per frame included. */
   unstableBytes: number;
   ahead: Chunk[];

@@ -3,14 +3,13 @@
  * ends every group when this node's membership ends.
  */
 import { followNodes } from '../links/distances.js';
-import type { NodeId } from '../ids.js';
+import { type NodeId, incarnationOf } from '../ids.js';
 import { endAllAsks, endAsksOf } from '../requests/answers.js';
 import { followAsks } from '../requests/asking.js';
 import { assertNever } from '../assert.js';
 import { followConfigChange } from '../group/reconfiguration.js';
 import { endGroup } from '../group/leaving.js';
 import { updateStatus } from '../group/replica.js';
-import { incarnationOf } from '../ids.js';
 import { safeDatagramBytes, messageBytesMax, configBytesMax } from '../limits.js';
 import { followPasts } from '../p2p/past.js';
 import {
@@ -21,21 +20,19 @@ import {
   isQuorate,
   noteWritten,
 } from '../membership/membership.js';
-import type { ConfigChange, Config, LeaveCause } from '../membership/configuration.js';
+import { type ConfigChange, type Config, type LeaveCause, hasFolder } from '../membership/configuration.js';
 import { weightOf, isVoter, votersOf } from '../membership/quorum.js';
-import { hasFolder } from '../membership/configuration.js';
 import type { Group } from '../state/group.js';
 import { type Node, log, trace } from '../state/node.js';
 import { addBesides, addSection, byMulticast, overStream, sectionBytesMax, speak, toNode } from '../links/outbox.js';
 import { Section } from '../wire/packet.js';
-import { isPartitionable } from '../wire/capabilities.js';
+import { isPartitionable, isFormerNode } from '../wire/capabilities.js';
 import { isComponent } from '../membership/domain-ids.js';
 import { groupsTouchedBy } from '../membership/config-change.js';
 import { isVolatile } from '../membership/roster.js';
 import { encode } from '../wire/schema.js';
 import { holdSends } from './resuming-sends.js';
 import { keepCopy, judgeCopies } from './former.js';
-import { isFormerNode } from '../wire/capabilities.js';
 
 /** Carries out the outputs of the control plane. To be called whenever a part of that plane has run. */
 export function carryOut(node: Node): void {
@@ -115,7 +112,7 @@ function sendControl(node: Node, to: Destination, body: Uint8Array): void {
   }
   const addressees = to.kind === 'node' ? [to] : (node.domain?.nodes ?? []).filter(({ id }) => id !== node.self);
   if (to.again) {
-    for (const { id, address } of addressees) addBesides(out, incarnationOf(id), address, Section.control, body);
+    for (const { id, address } of addressees) addBesides(out, id, address, Section.control, body);
     const byMulticasts = to.kind === 'all' ? out.all : byMulticast(out, incarnationOf(to.id));
     addSection(out, byMulticasts, Section.control, body, safeDatagramBytes);
     return;
@@ -199,8 +196,7 @@ function followConfig(node: Node, config: Config, configChange: ConfigChange | n
   // first the groups that change, so that each flush knows how many begin with it
   for (const group of groups) if (config.groups.get(group.name)?.view !== group.current?.view.id) node.dirty.add(group);
   for (const group of groups) {
-    const after = node.membership.pendingChanges.wanted.get(group.name)?.after ?? 0;
-    followConfigChange(node, group, config.groups.get(group.name), configChange, nodes, after);
+    followConfigChange(node, group, configChange, nodes);
     if (group.id !== 0) node.groupsById.set(group.id, group);
   }
   for (const group of groups) node.dirty.add(group);

@@ -97,11 +97,8 @@ function handOutEarly(node: Node, link: Link): boolean {
 
 function handOut(node: Node, from: NodeId, p2pMessage: P2pMessage, payload: Uint8Array): void {
   switch (p2pMessage.kind) {
-    case 'direct': {
-      const group = node.groups.get(p2pMessage.group);
-      if (group && !group.ended) receiveDirect(node, group, from, p2pMessage, payload);
-      return;
-    }
+    case 'direct':
+      return receiveDirect(node, from, p2pMessage, payload);
     case 'batches': {
       let at = 0;
       const take = (length: number): Uint8Array => (length > 0 ? payload.subarray(at, (at += length)) : nothing);

@@ -50,7 +50,7 @@ export function takeRouting(node: Node, source: NodeId, r: Reader): void {
     case 'pong':
       return takePong(routing, source, now);
     case 'detour-ping':
-      return addEveryWay(out, incarnation, address, Section.routing, encode(routingMessage, { kind: 'detour-pong' }));
+      return addEveryWay(out, source, address, Section.routing, encode(routingMessage, { kind: 'detour-pong' }));
     case 'detour-pong':
       return takeDetourPong(routing, source, now);
     case 'invite':

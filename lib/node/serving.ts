@@ -1,5 +1,5 @@
 /** The end of a batch of steps: runs each group that has work, and collects the output for the members' actors. */
-import type { Effect, GroupItem } from '../events.js';
+import type { Effect } from '../events.js';
 import { groupDue, serveGroup } from '../group/group.js';
 import type { Group } from '../state/group.js';
 import { keepPast } from '../p2p/past.js';
@@ -22,7 +22,8 @@ export function serveGroups(node: Node): Effect[] {
     if (group.giving.size > 0) node.donors.add(group);
     else if (node.donors.size > 0) node.donors.delete(group);
     if (group.items.length > 0) {
-      deliveries.push({ kind: 'deliver', group: group.name, items: takeItems(group) });
+      deliveries.push({ kind: 'deliver', group: group.name, items: group.items });
+      group.items = none;
     }
     if (group.ended) retire(node, group);
   }
@@ -79,12 +80,6 @@ export function firstDue({ timed, timedFrom }: Node): Millis {
   let due = Infinity;
   for (const group of timed) due = Math.min(due, groupDue(group));
   return due;
-}
-
-function takeItems(group: Group): readonly GroupItem[] {
-  const { items } = group;
-  group.items = none;
-  return items;
 }
 
 /** Takes a group out of the node. */

@@ -17,6 +17,7 @@
  * State transfers share the link but carry no past. They wait for nothing, and point-to-point messages may wait for
  * them.
  */
+import type { HeldP2pMessage, P2pQueues } from '../links/p2p-queues.js';
 import { roundTripTo } from '../links/distances.js';
 import type { Group } from '../state/group.js';
 import type { NodeId } from '../ids.js';
@@ -102,9 +103,7 @@ export function sendHeld(node: Node, link: Link): boolean {
   return moved;
 }
 
-type Held = NonNullable<Link['p2pMessages']['held']['first']>;
-
-function mayLeave(next: Held | undefined): next is Held {
+function mayLeave(next: HeldP2pMessage | undefined): next is HeldP2pMessage {
   return next?.after.every(({ group, message }) => group.ended || group.acceptedMessage >= message) ?? false;
 }
 
@@ -114,9 +113,9 @@ function mayShare(message: P2pMessage): message is P2pMessage & { kind: 'batches
 }
 
 /** Takes the first held message. Batches take those behind them along (R10). */
-function takeHeld(queues: Link['p2pMessages']): Omit<Held, 'after'> {
+function takeHeld(queues: P2pQueues): Omit<HeldP2pMessage, 'after'> {
   const { held, heldBytes } = queues;
-  const first = held.shift() as Held;
+  const first = held.shift() as HeldP2pMessage;
   queues.heldBytes -= first.payload.length + p2pOverheadBytes;
   if (held.length === 0 || !mayShare(first.p2pMessage)) return first;
   const [batches, payloads] = [[...first.p2pMessage.batches], [first.payload]];
@@ -124,7 +123,7 @@ function takeHeld(queues: Link['p2pMessages']): Omit<Held, 'after'> {
     if (batches.length === batchesMax || heldBytes - queues.heldBytes + next.payload.length > pieceBytesMax) break;
     queues.heldBytes -= next.payload.length + p2pOverheadBytes;
     batches.push(...next.p2pMessage.batches);
-    payloads.push((held.shift() as Held).payload);
+    payloads.push((held.shift() as HeldP2pMessage).payload);
   }
   const last = payloads.pop() as Uint8Array;
   return payloads.length === 0 ? first : { p2pMessage: { kind: 'batches', batches }, payload: concat(payloads, last) };

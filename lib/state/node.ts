@@ -160,16 +160,11 @@ export function trace({ options, effects }: Node, record: TraceRecord): void {
 }
 
 /** Adds a line to the log. */
-export function log(
-  { effects }: Node,
-  level: LogLevel,
-  message: string,
-  fields: Readonly<Record<string, string | number | boolean>>,
-): void {
+export function log({ effects }: Node, level: LogEffect['level'], message: string, fields: LogEffect['fields']): void {
   effects.push({ kind: 'log', level, message, fields });
 }
 
-type LogLevel = (Effect & { kind: 'log' })['level'];
+type LogEffect = Effect & { kind: 'log' };
 
 /** The core that runs this node's member of a group: that of its component during a partition, otherwise its own. */
 export function coreOf(node: Node, group: string): Node {

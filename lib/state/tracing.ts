@@ -1,6 +1,5 @@
 /** Trace records of when a node takes in its multicasts and when it sends them. */
 import { must } from '../assert.js';
-import type { ViewId } from '../ids.js';
 import type { Group } from './group.js';
 import { type QueuedMulticast, entriesOf } from '../multicasts/queued.js';
 import { type Node, trace } from './node.js';
@@ -29,9 +28,9 @@ export function traceQueuedOne(node: Node, group: Group, next: QueuedMulticast):
   next.traced = true;
 }
 
-/** Records that a multicast has gone out in this view. `isTraced`: the trace has its `send` record already. */
-export function traceSent(node: Node, group: Group, sent: QueuedMulticast, isTraced: boolean, view: ViewId): void {
-  const v = String(view);
+/** Records that a multicast has gone out in the current view. `isTraced`: the trace has its `send` record already. */
+export function traceSent(node: Node, group: Group, sent: QueuedMulticast, isTraced: boolean): void {
+  const v = String(must(group.current, 'current').view.id);
   if (isTraced) trace(node, { e: 'xmit', g: group.name, id: `${node.self}:${sent.message}`, v });
   else traceSend(node, group, sent, v);
 }

@@ -1354,8 +1354,8 @@ const ways: readonly Mutant[] = [
     rule: 'W1',
     why: 'A path may carry nothing else: heartbeats look well, and all waits for votes and reports.',
     file: 'links/outbox.js',
-    find: `    addSection(out, byMulticast(out, destination), kind, body);`,
-    replace: `    if (!hit()) addSection(out, byMulticast(out, destination), kind, body);`,
+    find: `    addSection(out, byMulticast(out, incarnationOf(to)), kind, body);`,
+    replace: `    if (!hit()) addSection(out, byMulticast(out, incarnationOf(to)), kind, body);`,
     foundBy: 'lib/eaten',
   },
   {
