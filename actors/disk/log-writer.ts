@@ -16,13 +16,15 @@ import {
   syncedOffsetSlots,
   recordsOffset,
 } from './format.js';
-import { readBatches, readLog, readStart, type LogExtent, type LogIdentity } from './log-reader.js';
+import { readBatches, readLog, readStart, type LogExtent, type LogIdentity, type SharedTail } from './log-reader.js';
 import { LogTail } from './log-tail.js';
-import { draftOf, freePath, logName } from './names.js';
+import { asidePath, draftOf, freePath, logName } from './names.js';
 import type { LogWriter, PinnedLog } from './store.js';
 
 /** The buffer is written out at this size, even if nobody asks for a sync. */
 const waitingBytesMax = 1024 * 1024;
+/** So many bytes of a copy may wait for the disk. */
+const pendingBytesMax = 8 * 1024 * 1024;
 /** No other process can lock a folder, inherit its votes and continue its log in less time than this. */
 const takeoverMillis = 2;
 
@@ -47,6 +49,8 @@ export interface SyncSharing {
   sync(log: LogFileWriter, head: Uint8Array, records: Uint8Array): Promise<boolean>;
   /** The log is detached, or will write nothing more. */
   release(log: LogFileWriter, hasFailed: boolean): void;
+  /** What the shared logs of the directory have of the log at this path. */
+  tailOf(path: string, key: string): Promise<SharedTail | undefined>;
 }
 
 /** The log of an earlier incarnation that a writer continues. */
@@ -134,16 +138,20 @@ export class LogFileWriter implements LogWriter {
   #reopen(former: FormerLog): void {
     this.#file = this.home.files.open(this.path, 'write');
     const { salt, synced } = readStart(this.#file, this.path, { ...this.identity, incarnation: former.incarnation });
-    const { end } = former;
+    const { end, lacking } = former;
     if (salt !== former.salt || synced > end) throw vanished(this.path);
     void this.#enqueue(async (file) => {
+      if (lacking?.length) await file.write(lacking, end - lacking.length);
       const range = { salt, from: synced, synced: end, to: end };
       for await (const { bytes, offset } of readBatches(file, this.path, range)) await file.write(bytes, offset);
-      // a head that was raised may be only in the page cache too
-      if (this.#formatInHead > 1) file.writeNow(this.#head(), 0);
+      // an attached log is whole on disk before its head says so
+      if (lacking) await file.sync();
+      // a head that has changed may be only in the page cache too
+      file.writeNow(this.#head(), 0);
       file.resize(end);
       await file.sync();
       this.#writeSyncedOffset(file);
+      this.home.shared?.release(this, false);
     });
   }
 
@@ -316,24 +324,9 @@ export class LogFileWriter implements LogWriter {
 
   async copyAside(): Promise<string> {
     const { files, path } = this.home;
-    let aside = '';
-    void this.detach();
-    await this.#enqueue(async (file) => {
-      await this.#flush(file);
-      aside = freePath(files, path, (n) => `${logName(this.identity.group, this.identity.incarnation)}.${n}.aside`);
-      const [copy, bytes] = [files.open(aside, 'create'), new Uint8Array(waitingBytesMax)];
-      try {
-        for (let at = 0; at < this.#synced; at += bytes.length)
-          await copy.write(bytes.subarray(0, await file.read(bytes.subarray(0, this.#synced - at), at)), at);
-        await copy.sync();
-      } catch (error) {
-        ifPossible(() => files.remove(aside));
-        throw error;
-      } finally {
-        copy.close();
-      }
-      await files.syncDirectory(path);
-    });
+    await this.sync();
+    const aside = asidePath(files, path, logName(this.identity.group, this.identity.incarnation));
+    await writeLog(this.home, { ...this.identity, format: this.format }, this.read(), aside);
     return aside;
   }
 
@@ -390,5 +383,25 @@ export class LogFileWriter implements LogWriter {
     });
     this.#letGo();
     this.home.writers.delete(this);
+  }
+}
+
+/** Writes a log with these records, by default under its own name. Leaves no file if it fails. */
+export async function writeLog(
+  home: Home,
+  log: LogIdentity & { readonly format: number },
+  batches: AsyncIterable<readonly Uint8Array[]>,
+  path?: string,
+): Promise<void> {
+  const writer = new LogFileWriter(home, log);
+  try {
+    writer.raiseFormat(log.format);
+    for await (const records of batches) {
+      for (const record of records) writer.append(record);
+      if (writer.pendingBytes >= pendingBytesMax) await writer.sync();
+    }
+    await writer.publish(path);
+  } finally {
+    await writer.close();
   }
 }

@@ -12,15 +12,8 @@ import { epochOf, latestEpoch, open } from './group-keys.js';
 import { groupKeyMessage, type GroupKeyMessage } from './messages.js';
 import type { ReceivedPacket, Keying, Encrypted } from './state.js';
 
-const nothing = new Uint8Array(0);
-
-/** Takes in a packet. */
-export function receive(keying: Keying, arrival: ReceivedPacket, now: Millis): void {
-  unlessMalformed(keying, () => takeIn(keying, arrival, now));
-}
-
 /** Counts malformed bytes and goes on. They may show whenever this node reads a section, also after it has waited. */
-function unlessMalformed({ counts }: Keying, take: () => void): void {
+export function unlessMalformed({ counts }: Keying, take: () => void): void {
   try {
     take();
   } catch (error) {
@@ -29,7 +22,8 @@ function unlessMalformed({ counts }: Keying, take: () => void): void {
   }
 }
 
-function takeIn(keying: Keying, { by, bytes, from }: ReceivedPacket, now: Millis): void {
+/** Takes in a packet. Throws `Malformed`. */
+export function receive(keying: Keying, { by, bytes, from }: ReceivedPacket, now: Millis): void {
   const whole = takeApart(bytes);
   const { header, head, parts } = whole;
   if (parts.every(({ purpose }) => purpose === 'plain')) {
@@ -46,7 +40,7 @@ function takeIn(keying: Keying, { by, bytes, from }: ReceivedPacket, now: Millis
     const plain = openOrWait(keying, { by, from, header, head, section: part }, now);
     if (plain !== null) opened.push(plain);
   }
-  if (opened.length > 0) keying.effects.push({ kind: 'take', by, bytes: concat([head, ...opened], nothing), from });
+  if (opened.length > 0) keying.effects.push({ kind: 'take', by, bytes: concat([head, ...opened]), from });
 }
 
 function hearAll(keying: Keying, { header, parts }: PacketParts, now: Millis): void {

@@ -5,14 +5,7 @@ import { NotDecodable } from '../../../actors/types/errors.js';
 import { PacketTap, followDomain, followedMax, hear } from '../../../actors/inspector/packet-tap.js';
 import { createSampling } from '../../../actors/inspector/sampling.js';
 import { snapshotDecoder, stateEncoder, StateRefused } from '../../../actors/codec/snapshot.js';
-import {
-  createTable,
-  define,
-  definition,
-  bootstrapTable,
-  openTable,
-  type StructureTable,
-} from '../../../actors/codec/structures.js';
+import { bootstrapTable, define, definition, openTable, StructureTable } from '../../../actors/codec/structures.js';
 import { parseAsk } from '../../../actors/cli/member-ask.js';
 import { parseSend } from '../../../actors/cli/member-send.js';
 import { contextBytes, contextIfFits, messageAt } from '../../../actors/codec/trace-context.js';
@@ -26,7 +19,7 @@ import { nodeId, type DomainId } from '../../../lib/ids.js';
 import { controlMessage } from '../../../lib/membership/messages.js';
 import type { Config, NodeInfo } from '../../../lib/membership/configuration.js';
 import { versions } from '../../../lib/membership/protocol.js';
-import { createObserver, overhearPacket } from '../../../lib/inspection/observer.js';
+import { overhearPacket, Observer } from '../../../lib/inspection/observer.js';
 import { answer, question } from '../../../lib/inspection/node-reports.js';
 import { check } from '../../../lib/trace/check.js';
 import { parseTrace } from '../../../lib/trace/parse.js';
@@ -48,7 +41,7 @@ import { RecordReader, RecordWriter } from '../../../transport/encryption/record
 import { Rekeying } from '../../../transport/encryption/rekeying.js';
 import { EncryptedDatagrams } from '../../../transport/encryption/encrypted-datagrams.js';
 import { AcceptingHandshake, ConnectingHandshake } from '../../../transport/connections/encrypted-handshake.js';
-import { diskFiles } from '../../actors/disk/fuzz-target.js';
+import { diskFiles, sharedCopies } from '../../actors/disk/fuzz-target.js';
 import { durableTargets } from '../durable/fuzz-targets.js';
 import { natsPieces } from '../../transport/nats/fuzz-target.js';
 import { goodTrace } from '../../lib/trace/good.js';
@@ -102,7 +95,7 @@ const overheard: Target = {
     if (node.domain === null) return;
     const packetTap = new PacketTap(node.self, createSampling(now));
     followDomain(packetTap, node.domain);
-    const observer = createObserver(
+    const observer = new Observer(
       { domain: node.options.domain, name: 'eye', incarnation: 7, metadata: '', versions },
       now,
     );
@@ -386,7 +379,7 @@ let table: StructureTable | undefined;
 
 function tableOfThree(): StructureTable {
   if (table) return table;
-  table = createTable();
+  table = new StructureTable();
   bootstrapTable(table);
   openTable(table, 3);
   for (const keys of [['type', 'n'], ['a'], ['bytes', 'more', 'set']]) define(table, definition(table, keys));
@@ -578,6 +571,7 @@ export const targets: readonly Target[] = [
   orders,
   rosters,
   diskFiles,
+  sharedCopies,
   natsPieces,
   ...durableTargets,
   ...partitionTargets,
