@@ -44,6 +44,10 @@ module.exports = {
       'inspector',
       '.',
     ]),
+    ...upwards('actors/host', [
+      ...['nact', 'runtime', 'logging', 'options', 'incarnation', 'journal', 'replica'],
+      ...['.', 'shards', 'callbacks', 'reports'],
+    ]),
     ...upwards('lib', [
       ...['member', 'wire', 'membership', 'keying', 'trace', 'links', 'multicasts'],
       ...['state', 'p2p', 'requests', 'durable', 'group', 'inspection', 'node', 'partitions'],

@@ -3,7 +3,7 @@
  *
  * The compiler's own declarations would not do. A file that declares a public function also declares internal ones, and
  * their imports lead to half of the library. So this follows names, not files. A module keeps its name, with dots for
- * slashes: `actors/host/options.d.ts` becomes `actors.host.options.d.ts`.
+ * slashes: `actors/types/props.d.ts` becomes `actors.types.props.d.ts`.
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -69,7 +69,7 @@ function convert(source) {
 
 /** `logFormat` loads winston at its first call, perhaps when Jest has torn down the test's environment and refuses a `require`. */
 const winston = require('winston');
-const loaded = new Map([[path.resolve(__dirname, '../actors/host/winston.cjs'), () => winston]]);
+const loaded = new Map([[path.resolve(__dirname, '../actors/host/logging/winston.cjs'), () => winston]]);
 
 /** The exports of a module, which runs at the first call. */
 function load(file) {
@@ -77,7 +77,7 @@ function load(file) {
   const $require = (name) => (name.startsWith('.') ? load(path.resolve(path.dirname(file), name)) : require(name));
   // without a flag Jest has no `import()` either
   const $import = async (name) => ({ default: $require(name), ...$require(name) });
-  // a module finds the files beside it by its URL; only the one with host/copies.ts asks which copy of the library it is
+  // a module finds the files beside it by its URL; only the one with host/nact/copies.ts asks which copy of the library it is
   const $url = pathToFileURL(file.endsWith(path.join('actors', 'joined.js')) ? __filename : file).href;
   const scope = { ...globals, $require, $import, $url };
   const body = convert(readFileSync(file, 'utf8'));

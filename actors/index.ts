@@ -3,7 +3,7 @@
  *
  * @module nact-groups
  */
-import './host/nact-types.js';
+import './nact-types.js';
 
 export { domain, leaveDomain, ready } from './domain.js';
 export type { Domain, LeaveDomainOptions } from './domain.js';
@@ -22,7 +22,7 @@ export { backup, restore } from './backups.js';
 export type * from './types/backups.js';
 export { serveOperators } from './serve-operators.js';
 export type * from './types/operating.js';
-export { logFormat } from './host/logging.js';
+export { logFormat } from './host/logging/logging.js';
 export * from './types/errors/composing.js';
 export * from './types/errors/membership.js';
 export * from './types/errors/messages.js';

@@ -1,8 +1,8 @@
 /** What happens in a group, as observables. */
 import type { Observable } from 'rxjs';
 import type { GroupStatus } from '../lib/events.js';
-import { changesOf, deliveriesOf, eventsOf, statusOf, viewsOf } from './host/observables.js';
-import { checkedFlag, checkKeys } from './host/options.js';
+import { changesOf, deliveriesOf, eventsOf, statusOf, viewsOf } from './host/replica/observables.js';
+import { checkedFlag, checkKeys } from './host/options/options.js';
 import { memberOf } from './host/registry.js';
 import type { DeliveryEvent, GroupEvent } from './types/group-events.js';
 import type { GroupRef } from './types/group-ref.js';

@@ -7,7 +7,7 @@ import { coreOf } from '../lib/state/node.js';
 import { followClock } from './host/clock.js';
 import type { Host, LocalMember } from './host/host.js';
 import { hostOf, memberBehind } from './host/registry.js';
-import { shardedStatuses } from './host/sharded-status.js';
+import { shardedStatuses } from './host/shards/sharded-status.js';
 import { unsendableStates } from './member/state-checks.js';
 import { InvalidOption } from './types/errors.js';
 

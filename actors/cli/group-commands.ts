@@ -4,7 +4,7 @@ import { listsBy } from '../../lib/lists.js';
 import { hasFolder } from '../../lib/membership/configuration.js';
 import { isDurable } from '../../lib/wire/capabilities.js';
 import type { GroupState } from '../../lib/membership/configuration.js';
-import { foldedName } from '../host/sharded-status.js';
+import { foldedName } from '../host/shards/sharded-status.js';
 import { valueIn } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
 import { placedShard, storedShard } from '../../lib/membership/shards.js';

@@ -11,7 +11,7 @@ import { Option, type Command } from 'commander';
 import { patiently } from '../disk/busy-files.js';
 import { keyBytes } from '../../transport/keyring.js';
 import { withUsed, without } from '../node/domain-keys.js';
-import { keyFrom, keyLinesIn, keysFrom, keysIn, readKeyFile } from '../host/keys.js';
+import { keyFrom, keyLinesIn, keysFrom, keysIn, readKeyFile } from '../host/options/keys.js';
 import { printEvent } from './output.js';
 
 interface KeyFlags {

@@ -2,7 +2,7 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { votersMax } from '../../lib/limits.js';
 import { defaults } from '../../lib/state/options.js';
-import { keySource } from '../host/keys.js';
+import { keySource } from '../host/options/keys.js';
 import type { GroupsOptions } from '../index.js';
 import { endpoint, weight, wholeNumber } from './arguments.js';
 import { transportOf, type TransportFlags } from './transport-flags.js';

@@ -1,7 +1,7 @@
 /** `nact-groups shards`: where the shards of sharded actors are, and how an operator gives up a lost one. */
 import { nodeOf } from '../../lib/membership/configuration.js';
 import { placedShard } from '../../lib/membership/shards.js';
-import type { ShardCounts } from '../host/sharded-status.js';
+import type { ShardCounts } from '../host/shards/sharded-status.js';
 import { type AdminActions, RequestFailed, type ShardRow } from '../operating/requests.js';
 import { confirm } from './confirming.js';
 import { type CommandContext, printTable } from './operating.js';

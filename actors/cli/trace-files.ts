@@ -35,7 +35,7 @@ export function readTexts(files: readonly string[]): TracesRead {
   const before = files.map((file) => statSync(file));
   const folder = files.find((_, i) => before[i]?.isDirectory() === true);
   if (folder !== undefined) throw new Error(`'${folder}' is a folder: give the trace files in it`);
-  // the same clock as in traces: see actors/host/runtime.ts
+  // the same clock as in traces: see actors/host/runtime/runtime.ts
   const moment = Number(process.hrtime.bigint());
   // parsing takes longer than reading: all files are read first, so that few records are left out
   const read = files.map((file) => readFileSync(file));

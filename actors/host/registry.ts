@@ -1,8 +1,8 @@
 /** Finds the host or the member that a ref belongs to. */
 import { NotAMember, NotInDomain, NotLocal } from '../types/errors.js';
-import { claimSystem, otherCopy } from './copies.js';
+import { claimSystem, otherCopy } from './nact/copies.js';
 import type { Host, LocalMember } from './host.js';
-import { inside, type NactRef } from './nact-internals.js';
+import { inside, type NactRef } from './nact/nact-internals.js';
 
 /** The running systems that are in a domain, by the name of the nact system. */
 export const hosts = new Map<string, Host>();

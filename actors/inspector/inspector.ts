@@ -3,12 +3,12 @@
  * after `groups`.
  */
 import type { Plugin } from 'nact';
-import { checkedFlag, checkKeys, count, optional } from '../host/options.js';
+import { checkedFlag, checkKeys, count, optional } from '../host/options/options.js';
 import { messageOf } from '../../transport/errors.js';
 import { InvalidOption } from '../types/errors.js';
 import { hosts } from '../host/registry.js';
 import type { Host } from '../host/host.js';
-import type { NactSystem } from '../host/nact-internals.js';
+import type { NactSystem } from '../host/nact/nact-internals.js';
 import { RequestFailed } from '../operating/requests.js';
 import { chooseToken, type Data } from './asking.js';
 import { answerPage } from './data.js';

@@ -1,9 +1,9 @@
 /** Builds snapshots for pages and terminals: a domain's nodes, groups and waits, as a monitor knows them now. */
 import type { GroupState } from '../../lib/membership/configuration.js';
-import { claimsFrom } from '../host/claims.js';
+import { claimsFrom } from '../host/options/claims.js';
 import { placedShard } from '../../lib/membership/shards.js';
-import { allShardsOf } from '../host/sharded-status.js';
-import type { StateReport } from '../host/summaries.js';
+import { allShardsOf } from '../host/shards/sharded-status.js';
+import type { StateReport } from '../host/reports/summaries.js';
 import { foldGroups, foldWaits, ownersIn } from './folding.js';
 import { heardView } from './packet-tap.js';
 import type { GroupSeen, MatrixSeen, NodeSeen, DomainSnapshot } from './format.js';

@@ -4,10 +4,10 @@
  */
 import { hasState } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
-import { isPromise } from '../host/calls.js';
-import { noteBreak } from '../host/hidden-state.js';
+import { isPromise } from '../host/callbacks/calls.js';
+import { noteBreak } from '../host/replica/hidden-state.js';
 import type { LocalMember } from '../host/host.js';
-import type { MemberStay } from '../host/member-stay.js';
+import type { MemberStay } from '../host/replica/member-stay.js';
 import type { Undelivered } from '../queues/mailbox.js';
 import { abortCall } from './composing/effects.js';
 import { noteBegunAnew } from './flushes.js';

@@ -1,5 +1,5 @@
 /**
- * Carries multicasts over from one stay in a group (host/member-stay.ts) to the next: those that a member has accepted
+ * Carries multicasts over from one stay in a group (host/replica/member-stay.ts) to the next: those that a member has accepted
  * from its user, but flow control has not let in yet.
  *
  * No other member can have seen these. So the member sends them once it is in its group again, in a new incarnation of
@@ -28,7 +28,7 @@ import {
 import { endRequest } from '../queues/requests.js';
 import { noteDrop, noteLoss } from './flushes.js';
 import { stopWaiting } from './merging/holding.js';
-import type { Merging } from '../host/merging.js';
+import type { Merging } from '../host/replica/merging.js';
 
 /** A multicast on its way to the core. */
 type CarriedMulticast = Extract<NodeEvent, { kind: 'multicast' }>;

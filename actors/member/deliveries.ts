@@ -1,8 +1,8 @@
 /** Calls the actor's function for each message and stores the new state. */
 import type { Delivery, GroupItem } from '../../lib/events.js';
-import { call, isPromise } from '../host/calls.js';
+import { call, isPromise } from '../host/callbacks/calls.js';
 import type { LocalMember, Tracing } from '../host/host.js';
-import { deliveryEvent } from '../host/observables.js';
+import { deliveryEvent } from '../host/replica/observables.js';
 import { noteOf } from '../host/registry.js';
 import { isInternal, traceContextOf } from '../messages/payload.js';
 import { memberMaker } from '../messages/references.js';

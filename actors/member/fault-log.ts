@@ -1,7 +1,7 @@
 /** What the log says about an actor that throws: the message, the error, and what becomes of the actor. */
 import { inspect } from 'node:util';
 import type { Host } from '../host/host.js';
-import type { NactActor, NactParent, NactRef } from '../host/nact-internals.js';
+import type { NactActor, NactParent, NactRef } from '../host/nact/nact-internals.js';
 import { logFieldsOf } from '../host/registry.js';
 import type { Taken } from '../queues/mailbox.js';
 

@@ -9,9 +9,9 @@
 import type { GroupItem, RequestId } from '../../lib/events.js';
 import { isCurrent, isGone } from '../../lib/member/phase.js';
 import { consumeQuietly } from '../../lib/node/group-events.js';
-import { hasPending } from '../host/hidden-state.js';
+import { hasPending } from '../host/replica/hidden-state.js';
 import { type LocalMember, schedule, tell } from '../host/host.js';
-import type { Budget } from '../host/run-loop.js';
+import type { Budget } from '../host/runtime/run-loop.js';
 import { takeRequest } from '../messages/admission.js';
 import { admitHeld } from '../messages/backpressure.js';
 import type { Item, Undelivered } from '../queues/mailbox.js';

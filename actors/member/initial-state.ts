@@ -1,7 +1,7 @@
 /** The state with which the bootstrapper of a group or a plain member begins. */
 import { copyOfValue } from '../codec/copying.js';
 import { sizeOf } from '../codec/snapshot.js';
-import { isPromise } from '../host/calls.js';
+import { isPromise } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
 
 /**

@@ -16,10 +16,10 @@ import {
   kindVersions,
 } from '../codec/internal.js';
 import { bootstrapTable, openTable } from '../codec/structures.js';
-import { isPromise } from '../host/calls.js';
+import { isPromise } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
-import { clearOmissions } from '../host/member-stay.js';
-import { emitStatus } from '../host/observables.js';
+import { clearOmissions } from '../host/replica/member-stay.js';
+import { emitStatus } from '../host/replica/observables.js';
 import { noteOf } from '../host/registry.js';
 import { isInternal } from '../messages/payload.js';
 import { excuse, querierOf } from '../messages/unanswered.js';

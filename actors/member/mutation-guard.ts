@@ -31,7 +31,7 @@ import {
   partsOf,
   sizeOf,
 } from '../codec/contents.js';
-import { isPromise } from '../host/calls.js';
+import { isPromise } from '../host/callbacks/calls.js';
 import type { MutationGuard, LocalMember } from '../host/host.js';
 import { noteOf } from '../host/registry.js';
 import { beginRejoin } from './lifecycle.js';

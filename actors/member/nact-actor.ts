@@ -3,9 +3,9 @@
  * thousands.
  */
 import { Nobody } from 'nact';
-import { isRepeating, warnIfRepeated } from '../host/calls.js';
+import { isRepeating, warnIfRepeated } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
-import { type NactActor, type NactParent, slim } from '../host/nact-internals.js';
+import { type NactActor, type NactParent, slim } from '../host/nact/nact-internals.js';
 import { memberOf } from '../host/registry.js';
 import { holdMessage, mustWait } from '../messages/backpressure.js';
 import { send } from '../messages/sending.js';

@@ -12,7 +12,7 @@ import { canRelieve, isBehind, isDispensable } from '../../lib/inspection/inspec
 import { isGone, isSettled } from '../../lib/member/phase.js';
 import { coreOf } from '../../lib/state/node.js';
 import { tell, type LocalMember } from '../host/host.js';
-import type { MemberStay } from '../host/member-stay.js';
+import type { MemberStay } from '../host/replica/member-stay.js';
 import { noteQuickDisk, tryOwnDisk } from './durable/stalls.js';
 import { beginRejoin } from './lifecycle.js';
 

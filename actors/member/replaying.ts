@@ -1,7 +1,7 @@
 /** Applies a view or a message for the state alone: there are no events, replies or receipts. */
 import { must } from '../../lib/assert.js';
 import type { Delivery, ViewInfo } from '../../lib/events.js';
-import { call, isPromise } from '../host/calls.js';
+import { call, isPromise } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
 import { decodePayload, isInternal, takeInternal } from '../messages/payload.js';
 import { kindOf } from '../codec/internal.js';

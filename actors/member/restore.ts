@@ -14,7 +14,7 @@ import { Feed } from '../codec/feed.js';
 import { isPage } from '../codec/page-mark.js';
 import { snapshotDecoder, StateRefused } from '../codec/snapshot.js';
 import { type LocalMember, tell } from '../host/host.js';
-import type { IncomingTransfer } from '../host/member-stay.js';
+import type { IncomingTransfer } from '../host/replica/member-stay.js';
 import { nameClash } from '../host/shard-route.js';
 import { GroupRefused, NotDecodable, TransferInterrupted } from '../types/errors.js';
 import type { Earlier } from '../types/props.js';

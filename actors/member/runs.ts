@@ -8,7 +8,7 @@
 import type { Deliveries } from '../../lib/events.js';
 import { isDiscarding } from '../../lib/member/phase.js';
 import { Marker } from '../codec/wire-format.js';
-import { callTrusted, isPromise, isTrusted } from '../host/calls.js';
+import { callTrusted, isPromise, isTrusted } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
 import { isShared } from '../codec/pool.js';
 import { decodePayload } from '../messages/payload.js';

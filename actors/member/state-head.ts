@@ -11,7 +11,7 @@ import { pagesOf } from './composing/hidden-pages.js';
 import { traceSaved } from './composing/tracing.js';
 import { packTable, unpackTable } from '../codec/structures.js';
 import type { LocalMember } from '../host/host.js';
-import { Ancestry } from '../host/merging.js';
+import { Ancestry } from '../host/replica/merging.js';
 import { NotDecodable } from '../types/errors.js';
 import { asContents, asNames } from './merging/ancestry.js';
 import { decode } from '../codec/decoder.js';

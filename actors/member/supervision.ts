@@ -17,9 +17,9 @@
 import { groupsLeftMax } from '../../lib/limits.js';
 import { setRecent } from '../../lib/lists.js';
 import { hasState } from '../../lib/member/phase.js';
-import { isPromise } from '../host/calls.js';
+import { isPromise } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
-import type { NactActor, NactRef } from '../host/nact-internals.js';
+import type { NactActor, NactRef } from '../host/nact/nact-internals.js';
 import { memberOf } from '../host/registry.js';
 import { purgesFirst } from '../host/shard-route.js';
 import { waitingMessages } from '../messages/payload.js';

@@ -27,7 +27,7 @@ import {
 } from '../codec/snapshot.js';
 import { type LocalMember, tell } from '../host/host.js';
 import { noteOf } from '../host/registry.js';
-import { Budget, nextRound } from '../host/run-loop.js';
+import { Budget, nextRound } from '../host/runtime/run-loop.js';
 import { purgesFirst } from '../host/shard-route.js';
 import { reportProgress } from './restore.js';
 import { watchSnapshot } from './state-checks.js';

@@ -5,7 +5,7 @@
 import type { Deliveries } from '../../lib/events.js';
 import { hasState, isCurrent } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
-import { hasPending } from '../host/hidden-state.js';
+import { hasPending } from '../host/replica/hidden-state.js';
 import { type LocalMember, tell } from '../host/host.js';
 import { isInternal } from '../messages/payload.js';
 import { isIndirect } from './composing/receiving.js';

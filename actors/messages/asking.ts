@@ -9,12 +9,12 @@ import type { Wanted } from '../../lib/events.js';
 import { nameOf, type NodeId } from '../../lib/ids.js';
 import { isSending } from '../../lib/member/phase.js';
 import type { Order } from '../../lib/membership/configuration.js';
-import { guard } from '../host/calls.js';
+import { guard } from '../host/callbacks/calls.js';
 import { seemsMute } from '../../lib/requests/answers.js';
 import { AskFailed, AskTimedOut, cannotReply, InvalidOption, notYet, RequestRefused } from '../types/errors.js';
 import { memberOf } from '../host/registry.js';
 import type { Host, LocalMember, SendSpan } from '../host/host.js';
-import { checkKeys } from '../host/options.js';
+import { checkKeys } from '../host/options/options.js';
 import { holdMessage, mustWait, whyHeld } from './backpressure.js';
 import { memberMaker, outsideOf } from './references.js';
 import { readReply } from './replies.js';
@@ -28,7 +28,7 @@ import {
   type RequestTarget,
 } from './requesting.js';
 import { endRequest, openRequest, type RequestEnd, type PendingRequest } from '../queues/requests.js';
-import type { Timer } from '../host/runtime.js';
+import type { Timer } from '../host/runtime/runtime.js';
 import { commit } from './sending.js';
 import type { AskOptions, Asked, Replies, Reply, Unanswered } from '../types/questions.js';
 import type { GroupRef } from '../types/group-ref.js';

@@ -4,8 +4,8 @@
 import type { Ref } from 'nact';
 import { InvalidOption } from '../types/errors.js';
 import { hostOf } from '../host/registry.js';
-import { outside } from '../host/nact-internals.js';
-import { checkKeys } from '../host/options.js';
+import { outside } from '../host/nact/nact-internals.js';
+import { checkKeys } from '../host/options/options.js';
 import { refToGroup } from './references.js';
 import type { Codec } from '../types/props.js';
 import type { GroupRef } from '../types/group-ref.js';

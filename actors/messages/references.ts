@@ -16,7 +16,7 @@ import { codecOf } from '../codec/codec.js';
 import { NotAMember, NotDecodable, NotInDomain } from '../types/errors.js';
 import { hosts, memberBehind, remoteType } from '../host/registry.js';
 import { tell, type Host } from '../host/host.js';
-import { outside, pathLike, pathOf, refWith, type NactActor, type NactRef } from '../host/nact-internals.js';
+import { outside, pathLike, pathOf, refWith, type NactActor, type NactRef } from '../host/nact/nact-internals.js';
 import { deadLetter, reach, RemoteRef, temporaryRef, type RemoteTarget } from './remote.js';
 import { dispatchFromOutside, type OutsideGroup } from './requesting.js';
 import { sendTo, type SendTarget } from '../types/composing.js';

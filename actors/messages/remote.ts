@@ -24,8 +24,8 @@ import type { Config } from '../../lib/membership/configuration.js';
 import { MessageTooLarge, NotDecodable, NotEncodable, NotLocal, Unreachable } from '../types/errors.js';
 import { remoteType } from '../host/registry.js';
 import { tell, type Host } from '../host/host.js';
-import type { RemoteEvent } from '../host/incarnation-state.js';
-import { pathOf, refWith, type NactActor, type NactRef } from '../host/nact-internals.js';
+import type { RemoteEvent } from '../host/incarnation/incarnation-state.js';
+import { pathOf, refWith, type NactActor, type NactRef } from '../host/nact/nact-internals.js';
 import { decodeValue, encodeValue } from '../codec/values.js';
 
 /** The place on its node that a remote ref leads to: an actor, the asker of a query, or the whole system. */

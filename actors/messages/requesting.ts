@@ -9,7 +9,7 @@ import type { OpenRequests } from '../../lib/state/asks.js';
 import type { Wanted } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { parseShardGroup } from '../../lib/shard-names.js';
-import { guard, isInTarget, warnIfRepeated } from '../host/calls.js';
+import { guard, isInTarget, warnIfRepeated } from '../host/callbacks/calls.js';
 import { deferred, type Deferred } from '../queues/deferred.js';
 import {
   GroupFull,

@@ -8,7 +8,7 @@ import type { Order } from '../../lib/membership/configuration.js';
 import { wedgedFor } from '../../lib/inspection/inspect.js';
 import { isOnlyDelayed } from '../../lib/membership/sole-survivor.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, NotEncodable, OrderTooWeak } from '../types/errors.js';
-import { guardOf } from '../host/calls.js';
+import { guardOf } from '../host/callbacks/calls.js';
 import { type Host, type LocalMember, tell } from '../host/host.js';
 import { internal, kindStructure } from '../codec/internal.js';
 import { encodePayload } from './payload.js';

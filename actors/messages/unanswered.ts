@@ -8,7 +8,7 @@ import type { Delivery } from '../../lib/events.js';
 import { seemsMute } from '../../lib/requests/answers.js';
 import { AskFailed, notYet } from '../types/errors.js';
 import { tell, type LocalMember } from '../host/host.js';
-import type { NactRef } from '../host/nact-internals.js';
+import type { NactRef } from '../host/nact/nact-internals.js';
 import { sendFailure } from './replies.js';
 
 /** An asker of release 0.3.0 stops waiting when it is told. So a late reply first gets this long, in milliseconds. */

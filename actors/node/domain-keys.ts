@@ -3,7 +3,7 @@ import { messageOf } from '../../transport/errors.js';
 import type { DomainKey } from '../../transport/keyring.js';
 import { InvalidOption } from '../types/errors.js';
 import type { Host } from '../host/host.js';
-import { keyFrom, type HeldKeys } from '../host/keys.js';
+import { keyFrom, type HeldKeys } from '../host/options/keys.js';
 import type { Key } from '../types/options.js';
 
 /**

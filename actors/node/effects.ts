@@ -24,7 +24,7 @@ import { conclude, restart, stopForDisk } from './restart.js';
 import { followsRefusal } from './starting.js';
 import { warnOfSetup } from './setup-warnings.js';
 import { keepVotes } from './folder.js';
-import { isWritten } from '../host/logging.js';
+import { isWritten } from '../host/logging/logging.js';
 
 /**
  * Carries out the effects. Stops early if one of them ends this incarnation of the node, because the rest belong to

@@ -9,7 +9,7 @@ import { finish } from '../member/lifecycle.js';
 import { leaveMillisMax } from './leave-domain.js';
 import { isInternal } from '../messages/payload.js';
 import { failUndelivered } from '../queues/receipts.js';
-import type { Timer } from '../host/runtime.js';
+import type { Timer } from '../host/runtime/runtime.js';
 
 /** The part of the time to leave that members get to apply what was delivered to them. In milliseconds. */
 const applyMillis = 1000;

@@ -2,9 +2,9 @@
  * The grace period of `leaveDomain`: the node works as usual while the toolkit's leaders, lock holders and jobs end,
  * and while targets confirm what its groups have sent. Beyond it, the node stays only to hand over a last copy.
  */
-import { isSource } from '../host/hidden-state.js';
+import { isSource } from '../host/replica/hidden-state.js';
 import type { Host } from '../host/host.js';
-import type { Timer } from '../host/runtime.js';
+import type { Timer } from '../host/runtime/runtime.js';
 import { untilConfirmed } from '../member/composing/draining.js';
 import { closeAdmission } from '../messages/admission.js';
 import type { Leftover } from '../types/domain.js';

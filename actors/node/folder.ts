@@ -10,7 +10,7 @@ import { isOutside } from '../../lib/membership/phase.js';
 import { step, type Node } from '../../lib/node/node.js';
 import { openFolder } from '../disk/folder.js';
 import type { Host } from '../host/host.js';
-import type { Disk } from '../host/journal.js';
+import type { Disk } from '../host/journal/journal.js';
 import { watchDisk } from '../member/durable/stalls.js';
 
 const votesRemedy =

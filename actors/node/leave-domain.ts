@@ -5,7 +5,7 @@ import { failRest } from '../queues/receipts.js';
 import { endRequests } from '../queues/requests.js';
 import { CannotForce, NotAMember } from '../types/errors.js';
 import { hosts } from '../host/registry.js';
-import { announceStop } from '../host/stop-listeners.js';
+import { announceStop } from '../host/nact/stop-listeners.js';
 import { type Host, tell } from '../host/host.js';
 import { endForcing } from './forcing.js';
 import { closeDisk } from './folder.js';

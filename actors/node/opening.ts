@@ -4,7 +4,7 @@ import { turnAway } from '../../lib/partitions/node.js';
 import { messageOf } from '../../transport/errors.js';
 import type { Transport, TransportHandlers } from '../../transport/transport.js';
 import { type Host, tell } from '../host/host.js';
-import { holdKeys } from '../host/keys.js';
+import { holdKeys } from '../host/options/keys.js';
 import { InvalidOption } from '../types/errors.js';
 import { streamDown, take } from './input.js';
 import { endHost } from './leave-domain.js';

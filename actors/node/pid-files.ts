@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ifPossible } from '../disk/failures.js';
 import type { Host } from '../host/host.js';
-import { isDead, ownProcess } from '../host/process-identity.js';
+import { isDead, ownProcess } from '../host/runtime/process-identity.js';
 
 const folderStart = 'nact-groups-nodes-';
 /** A node writes its file again at this interval, in milliseconds, in case a program clears up temporary files. */

@@ -3,20 +3,20 @@
  */
 import { spawn, type Plugin } from 'nact';
 import { BehaviorSubject } from 'rxjs';
-import { refuseForeignNact } from '../host/copies.js';
+import { refuseForeignNact } from '../host/nact/copies.js';
 import { SystemNameTaken } from '../types/errors.js';
 import { unwatched } from '../queues/deferred.js';
 import { hosts, logFieldsOf, registerHost } from '../host/registry.js';
 import { Releases } from '../host/releases.js';
 import type { Host } from '../host/host.js';
 import { beginLeaveDomain, wrapSystem } from './leave-domain.js';
-import { outside, type NactActor, type NactSystem } from '../host/nact-internals.js';
-import { actorLogger, withFields } from '../host/logging.js';
-import { limitedLog } from '../host/log-limit.js';
-import { resolveOptions } from '../host/options.js';
+import { outside, type NactActor, type NactSystem } from '../host/nact/nact-internals.js';
+import { actorLogger, withFields } from '../host/logging/logging.js';
+import { limitedLog } from '../host/logging/log-limit.js';
+import { resolveOptions } from '../host/options/options.js';
 import { logFaults } from '../member/fault-log.js';
-import { systemRuntime, type Runtime } from '../host/runtime.js';
-import { Ticker } from '../host/ticker.js';
+import { systemRuntime, type Runtime } from '../host/runtime/runtime.js';
+import { Ticker } from '../host/runtime/ticker.js';
 import { patchFind, refCodec } from '../messages/references.js';
 import { openHost } from './opening.js';
 import { newIncarnation } from './starting.js';

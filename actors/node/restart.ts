@@ -7,7 +7,7 @@ import { isLeaving } from '../../lib/member/phase.js';
 import type { Forced } from '../../lib/membership/outputs.js';
 import { formerNodeOf } from '../../lib/node/node.js';
 import type { Host, LocalMember } from '../host/host.js';
-import { textOf } from '../host/logging.js';
+import { textOf } from '../host/logging/logging.js';
 import { carryOver } from '../member/carrying.js';
 import { enqueueRestarted, takeLastWords } from '../member/group-actor.js';
 import { endFlushes } from '../member/flushes.js';

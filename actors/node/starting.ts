@@ -9,13 +9,13 @@ import type { FormerNode } from '../../lib/state/options.js';
 import { KeyPair } from '../../transport/encryption/key-agreement.js';
 import { Rekeying } from '../../transport/encryption/rekeying.js';
 import type { Transport } from '../../transport/transport.js';
-import { authorizeFor } from '../host/authorizing.js';
-import { writeSummaries } from '../host/summaries.js';
+import { authorizeFor } from '../host/callbacks/authorizing.js';
+import { writeSummaries } from '../host/reports/summaries.js';
 import { reportOf } from '../member/composing/describing.js';
 import type { Host } from '../host/host.js';
-import type { IncarnationState } from '../host/incarnation-state.js';
-import { noticesStalls } from '../host/options.js';
-import { openTrace } from '../host/trace-writer.js';
+import type { IncarnationState } from '../host/incarnation/incarnation-state.js';
+import { noticesStalls } from '../host/options/options.js';
+import { openTrace } from '../host/incarnation/trace-writer.js';
 import { createRequests } from '../queues/requests.js';
 import { streamDown, take } from './input.js';
 

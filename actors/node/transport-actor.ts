@@ -6,12 +6,12 @@
 import { gauge } from '../../lib/inspection/inspect.js';
 import { nextTick, ready, step } from '../../lib/partitions/node.js';
 import type { Node } from '../../lib/state/node.js';
-import { apart, releaseStorage } from '../host/calls.js';
+import { apart, releaseStorage } from '../host/callbacks/calls.js';
 import { followClock } from '../host/clock.js';
 import type { Host, LocalMember } from '../host/host.js';
-import { RunLoop } from '../host/run-loop.js';
-import type { Runtime } from '../host/runtime.js';
-import type { TraceWriter } from '../host/trace-writer.js';
+import { RunLoop } from '../host/runtime/run-loop.js';
+import type { Runtime } from '../host/runtime/runtime.js';
+import type { TraceWriter } from '../host/incarnation/trace-writer.js';
 import { runBatch } from '../member/group-actor.js';
 import { perform } from './effects.js';
 import { consentDeadline } from './ending.js';

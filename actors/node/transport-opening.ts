@@ -6,7 +6,7 @@ import { ExposedError } from '../../transport/encryption/exposure.js';
 import type { Keyring } from '../../transport/keyring.js';
 import type { Transport, TransportHandlers } from '../../transport/transport.js';
 import { InvalidOption } from '../types/errors.js';
-import type { ResolvedOptions } from '../host/options.js';
+import type { ResolvedOptions } from '../host/options/options.js';
 
 /**
  * Opens the transport with the node's keys. Throws {@link InvalidOption} if the transport would carry unencrypted

@@ -4,10 +4,10 @@
 import type { Effect } from '../../lib/events.js';
 import type { Incarnation } from '../../lib/ids.js';
 import { type AdminRpc, adminRpcPacket, isOfOperator } from '../../lib/inspection/admin-rpc.js';
-import { objectionToOperator } from '../host/authorizing.js';
+import { objectionToOperator } from '../host/callbacks/authorizing.js';
 import type { Host, LocalMember } from '../host/host.js';
-import type { IncarnationState } from '../host/incarnation-state.js';
-import { shardedStatusOf } from '../host/sharded-status.js';
+import type { IncarnationState } from '../host/incarnation/incarnation-state.js';
+import { shardedStatusOf } from '../host/shards/sharded-status.js';
 import { confirmDeletion, deleteGroup, storedGroups } from './deleting.js';
 import { AdminServer } from './admin-server.js';
 import { backupActions } from './backup/pinning.js';

@@ -10,7 +10,7 @@ import type { Said } from '../../lib/inspection/admin-rpc.js';
 import { reasonOf } from '../../lib/membership/authorizing.js';
 import type { ObserverIdentity } from '../../lib/state/options.js';
 import { drawShare } from '../../transport/encryption/key-agreement.js';
-import type { Runtime } from '../host/runtime.js';
+import type { Runtime } from '../host/runtime/runtime.js';
 import { PartialMessage, partOf, encryptMessage, sessionKey, decryptMessage } from './encryption.js';
 
 /** The interval of the sweep, in milliseconds. A session that was idle for a whole interval is forgotten. */

@@ -5,7 +5,7 @@ import { bodyOf, internal, kindOf, kindOpen, kindSent } from '../codec/internal.
 import { packHeader, prefixBytes } from '../codec/send-batch.js';
 import { messageAt } from '../codec/trace-context.js';
 import { encodeValue } from '../codec/values.js';
-import type { FailedMessage } from '../host/hidden-state.js';
+import type { FailedMessage } from '../host/replica/hidden-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { isShut } from '../host/shard-route.js';
 import { whyHeld } from '../messages/backpressure.js';

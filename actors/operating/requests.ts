@@ -5,7 +5,7 @@
  * milliseconds since 1970.
  */
 import type { NodeId } from '../../lib/ids.js';
-import type { ShardCounts, ShardStatus } from '../host/sharded-status.js';
+import type { ShardCounts, ShardStatus } from '../host/shards/sharded-status.js';
 import type { Versions } from '../types/versions.js';
 
 /** A user's value in the library's codec. */

@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import type { ObserverIdentity } from '../../lib/state/options.js';
 import { decodeValue, encodeValue } from '../codec/values.js';
-import { objectionToOperator } from '../host/authorizing.js';
+import { objectionToOperator } from '../host/callbacks/authorizing.js';
 import type { Host } from '../host/host.js';
 import { InvalidOption, MulticastFailed } from '../types/errors.js';
 import type { OperatorAction } from '../types/operating.js';

@@ -1,7 +1,7 @@
 /** The client end of the admin RPC (`lib/inspection/admin-rpc.ts`): an operator's session with one node. */
 import type { Said } from '../../lib/inspection/admin-rpc.js';
 import { drawShare } from '../../transport/encryption/key-agreement.js';
-import type { Runtime } from '../host/runtime.js';
+import type { Runtime } from '../host/runtime/runtime.js';
 import { RequestFailed } from './requests.js';
 import { PartialMessage, partOf, encryptMessage, sessionKey, decryptMessage } from './encryption.js';
 

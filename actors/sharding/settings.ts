@@ -3,13 +3,13 @@ import { hostname } from 'node:os';
 import { inspect } from 'node:util';
 import { messageOf } from '../../transport/errors.js';
 import { encodeValue } from '../codec/values.js';
-import { claimsFrom } from '../host/claims.js';
+import { claimsFrom } from '../host/options/claims.js';
 import type { Host } from '../host/host.js';
-import { checkedFlag, checkKeys } from '../host/options.js';
+import { checkedFlag, checkKeys } from '../host/options/options.js';
 import { InvalidOption } from '../types/errors.js';
 import type { Terms } from './placement/state.js';
 import type { KeyedFunc, ShardedProps } from './types.js';
-import { type Version, versionsIn } from '../host/versioning.js';
+import { type Version, versionsIn } from '../host/callbacks/versioning.js';
 
 const shardsMax = 4096;
 const replicasMax = 9;

@@ -2,11 +2,11 @@
 import type { Ref } from 'nact';
 import { distinctUntilChanged, filter, map, startWith, Subject } from 'rxjs';
 import type { LocalMember } from '../host/host.js';
-import { outside } from '../host/nact-internals.js';
+import { outside } from '../host/nact/nact-internals.js';
 import { hostOf, memberOf } from '../host/registry.js';
 import { shardGroup } from '../../lib/shard-names.js';
 import { asShard, nameClash } from '../host/shard-route.js';
-import { shardedStatuses } from '../host/sharded-status.js';
+import { shardedStatuses } from '../host/shards/sharded-status.js';
 import { Reloads } from '../member/reloading.js';
 import { reloadMember, spawnReplicated } from '../member/spawn.js';
 import { multicast } from '../members.js';

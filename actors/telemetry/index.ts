@@ -7,7 +7,7 @@
  */
 import type { MeterProvider, TracerProvider } from '@opentelemetry/api';
 import type { Ref } from 'nact';
-import { checkKeys } from '../host/options.js';
+import { checkKeys } from '../host/options/options.js';
 import { hostOf } from '../host/registry.js';
 import { offerMetrics } from './open-telemetry.js';
 import { traceMessages } from './tracing.js';

@@ -9,8 +9,8 @@ import type { GroupItem } from '../../lib/events.js';
 import { groupsLeftMax } from '../../lib/limits.js';
 import { entryOf } from '../../lib/lists.js';
 import type { Host, LocalMember, Meter } from '../host/host.js';
-import { foldedAt } from '../host/shard-owners.js';
-import { allShardsOf } from '../host/sharded-status.js';
+import { foldedAt } from '../host/shards/shard-owners.js';
+import { allShardsOf } from '../host/shards/sharded-status.js';
 import type { Outbox } from '../queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
 

@@ -23,9 +23,9 @@ import {
 } from '@opentelemetry/api';
 import { inspect } from 'node:util';
 import type { Delivery } from '../../lib/events.js';
-import { isPromise } from '../host/calls.js';
+import { isPromise } from '../host/callbacks/calls.js';
 import type { Host, LocalMember, SendSpan, Tracing } from '../host/host.js';
-import { foldedAt } from '../host/shard-owners.js';
+import { foldedAt } from '../host/shards/shard-owners.js';
 import { contextBytes } from '../codec/trace-context.js';
 import { scope } from './open-telemetry.js';
 

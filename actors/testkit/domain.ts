@@ -15,7 +15,7 @@ import { leaveDomain, ready } from '../domain.js';
 import { hostOf } from '../host/registry.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { endHost } from '../node/leave-domain.js';
-import type { NactActor, NactParent } from '../host/nact-internals.js';
+import type { NactActor, NactParent } from '../host/nact/nact-internals.js';
 import { groupsIn } from '../node/plugin.js';
 import type { GroupsOptions } from '../types/options.js';
 import { differenceOf, lostShard, membersByGroup, missing, movingShards, stopped, unconfirmed } from './convergence.js';

@@ -20,8 +20,8 @@ import {
 import { isStreamCut } from '../../transport/simulation/network.js';
 import { integer, type SimulationRandom } from '../../transport/simulation/random.js';
 import type { FileSystem } from '../disk/file-system.js';
-import { afterCallback } from '../host/run-loop.js';
-import type { Runtime, Timer } from '../host/runtime.js';
+import { afterCallback } from '../host/runtime/run-loop.js';
+import type { Runtime, Timer } from '../host/runtime/runtime.js';
 import type { VirtualTimer, VirtualTimers } from './virtual-timers.js';
 
 /** A process with all its mutable state. It does not run until {@link begin}. */

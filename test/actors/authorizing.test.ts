@@ -19,7 +19,7 @@ import {
   status,
   type AuthorizeRequest,
 } from '../../actors/index.js';
-import { claimsFrom, claimsOption } from '../../actors/host/claims.js';
+import { claimsFrom, claimsOption } from '../../actors/host/options/claims.js';
 import { hostOf } from '../../actors/host/registry.js';
 import { first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 

@@ -4,7 +4,7 @@
  */
 import { randomInt } from 'node:crypto';
 import test from 'ava';
-import { createIncarnations } from '../../actors/host/incarnations.js';
+import { createIncarnations } from '../../actors/host/runtime/incarnations.js';
 
 const day = 86_400_000;
 const today = Date.UTC(2027, 5, 1);

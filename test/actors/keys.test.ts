@@ -17,7 +17,7 @@ import {
   type DomainKeys,
   type GroupRef,
 } from '../../actors/index.js';
-import { holdKeys, keySource, type KeySource } from '../../actors/host/keys.js';
+import { holdKeys, keySource, type KeySource } from '../../actors/host/options/keys.js';
 import type { KeyOption } from '../../actors/types/options.js';
 import { savedAs } from '../harness/saved-text.js';
 import { system, viewOf } from '../harness/systems.js';

@@ -52,7 +52,7 @@ test('an import and a start load a few files, and neither winston nor a server n
   );
   const [imported, started] = JSON.parse(stdout) as [string[], string[]];
   t.deepEqual(ownOf(started), [
-    'actors/host/winston.cjs',
+    'actors/host/logging/winston.cjs',
     'actors/index.js',
     'actors/joined.js',
     'actors/toolkit/index.js',
@@ -112,7 +112,7 @@ test('the first line is written before the process exits, without winston', asyn
 
 test('a bundler finds winston', async (t) => {
   const survey = { bundle: true, platform: 'node', format: 'esm', write: false, metafile: true } as const;
-  const entryPoints = ['dist/actors/host/logging.js'];
+  const entryPoints = ['dist/actors/host/logging/logging.js'];
   const { metafile } = await build({ ...survey, packages: 'external', entryPoints, absWorkingDir: root });
   t.true(Object.values(metafile.inputs).some((input) => input.imports.some((each) => each.path === 'winston')));
 });

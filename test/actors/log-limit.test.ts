@@ -1,7 +1,7 @@
 /** Others may go wrong however often: for each kind of mistake the log gets one line at once and one with the count. */
 import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
-import { limitedLog } from '../../actors/host/log-limit.js';
+import { limitedLog } from '../../actors/host/logging/log-limit.js';
 import { rememberingLogger } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 

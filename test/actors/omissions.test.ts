@@ -21,7 +21,7 @@ import { encode } from '../../actors/codec/encoder.js';
 import { memberOf } from '../../actors/host/registry.js';
 import type { LocalMember } from '../../actors/host/host.js';
 import { internal, kindVerdict } from '../../actors/codec/internal.js';
-import { clearOmissions, MemberStay, omissionsOf } from '../../actors/host/member-stay.js';
+import { clearOmissions, MemberStay, omissionsOf } from '../../actors/host/replica/member-stay.js';
 import { takeVerdicts } from '../../actors/member/comparing/omissions.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
 import type { Delivery } from '../../lib/events.js';

@@ -5,7 +5,7 @@
 import test from 'ava';
 import { hosts } from '../../actors/host/registry.js';
 import { memoryHub, multicast, read, spawnReplicated, status } from '../../actors/index.js';
-import { inside } from '../../actors/host/nact-internals.js';
+import { inside } from '../../actors/host/nact/nact-internals.js';
 import { append, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 

@@ -26,7 +26,7 @@ import {
   type Packet,
 } from '../../actors/index.js';
 import { hosts } from '../../actors/host/registry.js';
-import { inside } from '../../actors/host/nact-internals.js';
+import { inside } from '../../actors/host/nact/nact-internals.js';
 import { receiveRemote } from '../../actors/messages/remote.js';
 import { encodeValue } from '../../actors/codec/values.js';
 import type { NodeId } from '../../lib/ids.js';

@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../actors/host/registry.js';
-import { Budget, RunLoop, type Scheduler } from '../../actors/host/run-loop.js';
+import { Budget, RunLoop, type Scheduler } from '../../actors/host/runtime/run-loop.js';
 import { explain, memoryHub, multicast, read, ready, spawnReplicated, deliveries } from '../../actors/index.js';
 import { nextTick } from '../../lib/partitions/node.js';
 import { append, patient, system, viewOf } from '../harness/systems.js';

@@ -3,7 +3,7 @@ import test from 'ava';
 import { spawnStateless, stop, type Ref } from 'nact';
 import { lastValueFrom, toArray } from 'rxjs';
 import { events, leave, multicast, read, spawnMember, spawnReplicated, views } from '../../actors/index.js';
-import { inside } from '../../actors/host/nact-internals.js';
+import { inside } from '../../actors/host/nact/nact-internals.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import type { Context, GroupRef } from '../../actors/index.js';
 

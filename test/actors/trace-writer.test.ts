@@ -9,8 +9,8 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { memoryHub, spawnReplicated } from '../../actors/index.js';
-import { systemRuntime } from '../../actors/host/runtime.js';
-import { openTrace, type TraceWriter } from '../../actors/host/trace-writer.js';
+import { systemRuntime } from '../../actors/host/runtime/runtime.js';
+import { openTrace, type TraceWriter } from '../../actors/host/incarnation/trace-writer.js';
 import { parseTrace } from '../../lib/trace/parse.js';
 import { append, rememberingLogger, system, viewOf } from '../harness/systems.js';
 

@@ -26,7 +26,7 @@ import {
 } from '../../actors/index.js';
 import { forceOn } from '../../actors/node/forcing.js';
 import type { Host } from '../../actors/host/host.js';
-import { systemRuntime } from '../../actors/host/runtime.js';
+import { systemRuntime } from '../../actors/host/runtime/runtime.js';
 import { append, first, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 

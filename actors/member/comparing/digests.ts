@@ -20,7 +20,7 @@ import { encode } from '../../codec/encoder.js';
 import { bodyOf, kindDigest } from '../../codec/internal.js';
 import { sizeOf } from '../../codec/snapshot.js';
 import { noRefs } from '../../codec/wire-format.js';
-import { outlineOf } from '../../host/hidden-state.js';
+import { outlineOf } from '../../host/replica/hidden-state.js';
 import type { Digests, LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { sendInternal } from '../../messages/sending.js';
@@ -32,7 +32,7 @@ import { nameOf } from '../../../lib/ids.js';
 import { setLosingAside } from '../written.js';
 import { printOfWhole } from './whole.js';
 import { basisOf } from './recording.js';
-import type { MemberPoll } from '../../host/member-stay.js';
+import type { MemberPoll } from '../../host/replica/member-stay.js';
 
 /**
  * A larger state gets a digest only if the user gives a `digest` function. The default digest would hold up the node

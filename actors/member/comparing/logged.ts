@@ -5,7 +5,7 @@
 import { isSettled } from '../../../lib/member/phase.js';
 import { mayBeEqual, type Path, type Print, printAt, printsOf } from '../../codec/fingerprint.js';
 import type { LocalMember } from '../../host/host.js';
-import type { OpenLog } from '../../host/journal.js';
+import type { OpenLog } from '../../host/journal/journal.js';
 import { firstMismatch, Results } from '../../queues/results.js';
 import { handOver, takeBack } from '../mutation-guard.js';
 import { Allowance, basisOf, comparedIn, hintsOf, isOpaque, placeOf } from './recording.js';

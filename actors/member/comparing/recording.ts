@@ -1,9 +1,9 @@
 /** Notes the results of a member's function, for the other replicas (rounds.ts) and for its log (logged.ts). */
 import { inspect } from 'node:util';
 import { hashOfBytes, hashOfText, hintsIn, mixed, type Path, type Print } from '../../codec/fingerprint.js';
-import type { StagedEffect } from '../../host/effect-state.js';
+import type { StagedEffect } from '../../host/replica/effect-state.js';
 import type { Host, LocalMember } from '../../host/host.js';
-import type { Comparing } from '../../host/member-stay.js';
+import type { Comparing } from '../../host/replica/member-stay.js';
 
 /** A member keeps its last message of up to this size, since that may name keys of the state. */
 export const hintBytesMax = 4096;

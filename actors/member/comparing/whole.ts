@@ -2,7 +2,7 @@
 import { hashOfText, mixed, printsOf } from '../../codec/fingerprint.js';
 import { contentOf } from '../../codec/snapshot.js';
 import type { LocalMember } from '../../host/host.js';
-import { Budget, nextRound } from '../../host/run-loop.js';
+import { Budget, nextRound } from '../../host/runtime/run-loop.js';
 import { comparedIn, isOpaque } from './recording.js';
 import { isSettled } from '../../../lib/member/phase.js';
 

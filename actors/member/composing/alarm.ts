@@ -9,7 +9,7 @@ import type { Delivery } from '../../../lib/events.js';
 import { hasState, isSending, isSettled } from '../../../lib/member/phase.js';
 import { messageOf } from '../../../transport/errors.js';
 import { internal, kindFire } from '../../codec/internal.js';
-import { Alarm } from '../../host/effect-state.js';
+import { Alarm } from '../../host/replica/effect-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { isShut } from '../../host/shard-route.js';

@@ -7,7 +7,7 @@
  */
 import { listsBy } from '../../../lib/lists.js';
 import { blocksOf, isCount, prefixBytes } from '../../codec/send-batch.js';
-import type { HiddenState } from '../../host/hidden-state.js';
+import type { HiddenState } from '../../host/replica/hidden-state.js';
 import { causeIn, SendLog, tagOf } from '../../queues/send-log.js';
 
 /**

@@ -1,6 +1,6 @@
 /** Tells `explain`, the metrics and the inspector about pending timers and unconfirmed sends. */
 import type { LocalMember } from '../../host/host.js';
-import { type PendingReport, targetsMax } from '../../host/pending-report.js';
+import { type PendingReport, targetsMax } from '../../host/reports/pending-report.js';
 import type { Explanation, PendingSends, PendingTimers } from '../../types/domain.js';
 import { groupTimeOf } from './group-time.js';
 import { absenceOf } from './transmitting.js';

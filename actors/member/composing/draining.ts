@@ -3,7 +3,7 @@ import { waitsForAbsent } from '../../../lib/group/leaving.js';
 import { isJoined, isSettled } from '../../../lib/member/phase.js';
 import { internal, kindProbe } from '../../codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../../codec/send-batch.js';
-import { hasPending } from '../../host/hidden-state.js';
+import { hasPending } from '../../host/replica/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { hold, ownCaller, ownHeld } from '../../messages/backpressure.js';
 import { markSent, sentBefore } from '../../queues/receipts.js';

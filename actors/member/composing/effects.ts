@@ -1,6 +1,6 @@
 /**
  * `ctx.send`, `ctx.after` and `ctx.cancel`. A call only stages its effect. When the user's function has returned, the
- * effects go into the hidden state (host/hidden-state.ts); if it throws, they are dropped.
+ * effects go into the hidden state (host/replica/hidden-state.ts); if it throws, they are dropped.
  *
  * Invariant: whether a call throws depends only on the replicated state and the call's arguments.
  */
@@ -19,10 +19,10 @@ import {
 import { contextIfFits } from '../../codec/trace-context.js';
 import { encodeValue } from '../../codec/values.js';
 import { isWellFormed } from '../../codec/wire-format.js';
-import type { Staged, StagedEffect } from '../../host/effect-state.js';
-import { followView, HiddenState } from '../../host/hidden-state.js';
+import type { Staged, StagedEffect } from '../../host/replica/effect-state.js';
+import { followView, HiddenState } from '../../host/replica/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
-import { checkKeys } from '../../host/options.js';
+import { checkKeys } from '../../host/options/options.js';
 import { traceContextOf } from '../../messages/payload.js';
 import { groupBehind } from '../../messages/references.js';
 import { SendLog, tagOf, weightOf } from '../../queues/send-log.js';

@@ -10,7 +10,7 @@ import { retrySource } from '../../../lib/trace/format.js';
 import { internal, kindFire, kindMessage, kindOf, kindSent, unguarded } from '../../codec/internal.js';
 import { messageAt } from '../../codec/trace-context.js';
 import { encodeValue } from '../../codec/values.js';
-import { addFailed, FailedMessages } from '../../host/hidden-state.js';
+import { addFailed, FailedMessages } from '../../host/replica/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { decodePayload } from '../../messages/payload.js';

@@ -10,8 +10,8 @@ import { createHash } from 'node:crypto';
 import { spansKept } from '../../../lib/limits.js';
 import { blocksOf, isCount, prefixBytes } from '../../codec/send-batch.js';
 import { messageAt } from '../../codec/trace-context.js';
-import type { RelayLink } from '../../host/effect-state.js';
-import type { BatchCursor, Span } from '../../host/hidden-state.js';
+import type { RelayLink } from '../../host/replica/effect-state.js';
+import type { BatchCursor, Span } from '../../host/replica/hidden-state.js';
 import type { SendLog } from '../../queues/send-log.js';
 
 /** One reply tells of so many sends. */

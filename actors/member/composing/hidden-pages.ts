@@ -11,7 +11,13 @@ import { encode } from '../../codec/encoder.js';
 import { pageMark as mark } from '../../codec/page-mark.js';
 import { blocksOf, isCount, lengthAt, lengthBytes, prefixBytes } from '../../codec/send-batch.js';
 import { noRefs } from '../../codec/wire-format.js';
-import { addFailed, type FailedMessage, FailedMessages, HiddenState, type Span } from '../../host/hidden-state.js';
+import {
+  addFailed,
+  type FailedMessage,
+  FailedMessages,
+  HiddenState,
+  type Span,
+} from '../../host/replica/hidden-state.js';
 import { SendLog, weightOf } from '../../queues/send-log.js';
 import { PendingTimer } from '../../queues/timers.js';
 import { NotDecodable } from '../../types/errors.js';

@@ -6,7 +6,7 @@
 import { isGone } from '../../../lib/member/phase.js';
 import { internal, kindProbe } from '../../codec/internal.js';
 import { probeAnswers } from '../../codec/send-batch.js';
-import type { Relay } from '../../host/effect-state.js';
+import type { Relay } from '../../host/replica/effect-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { absenceOf, relayRequest } from './transmitting.js';
 

@@ -14,7 +14,7 @@ import { isCount, prefixBytes, unpackHeader } from '../../codec/send-batch.js';
 import { messageAt } from '../../codec/trace-context.js';
 import { decodePart } from '../../codec/values.js';
 import { Marker, noRefs } from '../../codec/wire-format.js';
-import type { BatchCursor, HiddenState } from '../../host/hidden-state.js';
+import type { BatchCursor, HiddenState } from '../../host/replica/hidden-state.js';
 import { isCongested } from '../../messages/backpressure.js';
 import { type LocalMember, tell } from '../../host/host.js';
 import type { SendLog } from '../../queues/send-log.js';

@@ -3,7 +3,7 @@
  * old sends again, so every state that it had must be gone.
  */
 import { tombstoneOf } from '../../../lib/membership/restart/ledger.js';
-import type { Counter, HiddenState } from '../../host/hidden-state.js';
+import type { Counter, HiddenState } from '../../host/replica/hidden-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { groupTimeOf } from './group-time.js';
 

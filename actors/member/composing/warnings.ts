@@ -1,5 +1,5 @@
 /**
- * Warns of replicas that differ in their effects. host/calls.ts warns of a plain `dispatch`
+ * Warns of replicas that differ in their effects. host/callbacks/calls.ts warns of a plain `dispatch`
  * inside a replicated function.
  */
 import type { LocalMember } from '../../host/host.js';

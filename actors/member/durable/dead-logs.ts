@@ -10,7 +10,7 @@ import { readRecord } from '../../../lib/durable/records.js';
 import { isBefore, type ConfigId, momentOf, tombstoneOf } from '../../../lib/membership/restart/ledger.js';
 import type { Fate, LogFile } from '../../disk/store.js';
 import type { Host } from '../../host/host.js';
-import type { Disk } from '../../host/journal.js';
+import type { Disk } from '../../host/journal/journal.js';
 
 /** The end of the last sweep of each disk. One runs at a time. */
 const sweeps = new WeakMap<Disk, Promise<unknown>>();

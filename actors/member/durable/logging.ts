@@ -7,7 +7,7 @@ import type { GroupItem } from '../../../lib/events.js';
 import { must } from '../../../lib/assert.js';
 import { hasState, isCurrent, isGone } from '../../../lib/member/phase.js';
 import { type LocalMember, schedule, tell } from '../../host/host.js';
-import { append, Journal, type Disk } from '../../host/journal.js';
+import { append, Journal, type Disk } from '../../host/journal/journal.js';
 import { takeMissed } from './catching-up.js';
 import { giveUpLog, stopNode } from './failing.js';
 import {

@@ -9,7 +9,7 @@
 import { fieldsOf } from '../../../lib/durable/records.js';
 import type { DomainId } from '../../../lib/ids.js';
 import type { LogFile } from '../../disk/store.js';
-import type { Disk, Journal, Look } from '../../host/journal.js';
+import type { Disk, Journal, Look } from '../../host/journal/journal.js';
 
 /** More groups would hold up the event loop while they create their files. */
 const batchMax = 128;

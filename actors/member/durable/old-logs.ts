@@ -10,14 +10,14 @@ import { Malformed } from '../../../lib/wire/bytes.js';
 import type { StateCopy, HistoryId } from '../../../lib/wire/durable-messages.js';
 import type { LogFile } from '../../disk/store.js';
 import { tell, type LocalMember } from '../../host/host.js';
-import type { Journal, OldLog } from '../../host/journal.js';
+import type { Journal, OldLog } from '../../host/journal/journal.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { deletionOf, isDeadLog, sweepLogs } from './dead-logs.js';
 import { stopNode } from './failing.js';
 import { lookForLogs } from './looks.js';
 import { failedSwitchAt, switchIn } from '../../codec/version-marks.js';
-import { internalsIn, versionAt } from '../../host/log-format.js';
-import { lackOf } from '../../host/versioning.js';
+import { internalsIn, versionAt } from '../../host/journal/log-format.js';
+import { lackOf } from '../../host/callbacks/versioning.js';
 import { runnable } from '../versions/switching.js';
 
 /** A log that is more generations behind has missed a restore, which raises the generation to the clock (P13). */

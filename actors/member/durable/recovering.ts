@@ -8,9 +8,9 @@ import type { Deliveries, Delivery, TransferToken, ViewInfo } from '../../../lib
 import { isDiscarding } from '../../../lib/member/phase.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
 import type { LocalMember } from '../../host/host.js';
-import type { Journal, OpenLog } from '../../host/journal.js';
-import { emitStatus } from '../../host/observables.js';
-import { Budget, nextRound } from '../../host/run-loop.js';
+import type { Journal, OpenLog } from '../../host/journal/journal.js';
+import { emitStatus } from '../../host/replica/observables.js';
+import { Budget, nextRound } from '../../host/runtime/run-loop.js';
 import { memberMaker } from '../../messages/references.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { abortCall } from '../composing/effects.js';

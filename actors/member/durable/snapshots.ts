@@ -7,10 +7,10 @@ import { servedAt, type Cursor } from '../../../lib/durable/cursor.js';
 import { upToDate, type LogRecordOf } from '../../../lib/durable/records.js';
 import { hasState, isCurrent, isDiscarding, isLeaving } from '../../../lib/member/phase.js';
 import { snapshotEncoder, stateEncoder, type SnapshotEncoder } from '../../codec/snapshot.js';
-import { outlineOf } from '../../host/hidden-state.js';
+import { outlineOf } from '../../host/replica/hidden-state.js';
 import { type LocalMember, schedule } from '../../host/host.js';
-import { append, type Journal, type OpenLog } from '../../host/journal.js';
-import { nextRound } from '../../host/run-loop.js';
+import { append, type Journal, type OpenLog } from '../../host/journal/journal.js';
+import { nextRound } from '../../host/runtime/run-loop.js';
 import { withHeads } from '../state-head.js';
 
 /** A snapshot that has to wait for another tries again after so many milliseconds. */

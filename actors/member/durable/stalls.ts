@@ -9,9 +9,9 @@
  */
 import type { NodeId } from '../../../lib/ids.js';
 import { isCurrent, isDiscarding, isGone, isJoined, isLeaving } from '../../../lib/member/phase.js';
-import { DiskWatch, type OpenCall } from '../../host/disk-watch.js';
+import { DiskWatch, type OpenCall } from '../../host/journal/disk-watch.js';
 import { tell, type Host, type LocalMember } from '../../host/host.js';
-import type { Journal } from '../../host/journal.js';
+import type { Journal } from '../../host/journal/journal.js';
 import { giveUpLog, othersOf } from './failing.js';
 
 /** A disk stalls if something has waited for it this long, in milliseconds. Healthy disks need a hundredth of that. */

@@ -1,11 +1,11 @@
 /**
  * Keeps track of what has gone into a state, so that no component is merged twice and none is left out (X7).
- * host/merging.ts describes the data.
+ * host/replica/merging.ts describes the data.
  */
 import type { Delivery, ViewInfo } from '../../../lib/events.js';
 import { missingMax } from '../../../lib/limits.js';
 import type { LocalMember } from '../../host/host.js';
-import { Ancestry, type MergedContents } from '../../host/merging.js';
+import { Ancestry, type MergedContents } from '../../host/replica/merging.js';
 import { NotDecodable } from '../../types/errors.js';
 import { traceAt } from './tracing.js';
 import { keyOf, raise, shorten, unite } from './contents.js';

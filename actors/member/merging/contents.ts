@@ -1,10 +1,10 @@
 /**
- * Compares, unites and bounds the version vectors that say what has gone into states (see host/merging.ts). In doubt a
+ * Compares, unites and bounds the version vectors that say what has gone into states (see host/replica/merging.ts). In doubt a
  * state counts as not contained, so it is merged.
  */
 import { createHash } from 'node:crypto';
 import { ancestorsMax } from '../../../lib/limits.js';
-import type { MergedContents } from '../../host/merging.js';
+import type { MergedContents } from '../../host/replica/merging.js';
 
 /** A short key for a text of any length. */
 export function keyOf(text: string): string {

@@ -1,6 +1,6 @@
 /** What becomes of the states and multicasts that a merging member holds: it sends them, or reports their loss (X9). */
 import { type LocalMember, tell } from '../../host/host.js';
-import type { Merging } from '../../host/merging.js';
+import type { Merging } from '../../host/replica/merging.js';
 import { failRest } from '../../queues/receipts.js';
 import { packCarried, reportLoss } from './carried.js';
 

@@ -1,10 +1,10 @@
 /** Calls the user's `merge` for the states that a member has brought back from its component. */
 import type { Delivery } from '../../../lib/events.js';
 import { isGone } from '../../../lib/member/phase.js';
-import { call } from '../../host/calls.js';
+import { call } from '../../host/callbacks/calls.js';
 import type { LocalMember } from '../../host/host.js';
-import { textOf } from '../../host/logging.js';
-import type { CarriedState, Merging } from '../../host/merging.js';
+import { textOf } from '../../host/logging/logging.js';
+import type { CarriedState, Merging } from '../../host/replica/merging.js';
 import { endCall } from '../composing/effects.js';
 import { contextOf } from '../context.js';
 import { account } from '../deliveries.js';

@@ -7,8 +7,8 @@
  */
 import { hasState, isCurrent } from '../../../lib/member/phase.js';
 import type { LocalMember } from '../../host/host.js';
-import type { Merging } from '../../host/merging.js';
-import { emitStatus } from '../../host/observables.js';
+import type { Merging } from '../../host/replica/merging.js';
+import { emitStatus } from '../../host/replica/observables.js';
 import { ancestryOf } from './ancestry.js';
 import { traceAt } from './tracing.js';
 import { advance } from '../lifecycle.js';

@@ -1,7 +1,7 @@
 /** Checks the props `whenCut` and `merge`. */
 import { inspect } from 'node:util';
 import type { Host } from '../../host/host.js';
-import { Merging } from '../../host/merging.js';
+import { Merging } from '../../host/replica/merging.js';
 import { InvalidOption } from '../../types/errors.js';
 import type { ReplicatedProps } from '../../types/props.js';
 

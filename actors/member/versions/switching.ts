@@ -5,7 +5,7 @@
 import type { Delivery } from '../../../lib/events.js';
 import { switchIn } from '../../codec/version-marks.js';
 import { type LocalMember, schedule } from '../../host/host.js';
-import { lackOf } from '../../host/versioning.js';
+import { lackOf } from '../../host/callbacks/versioning.js';
 import { GroupRefused } from '../../types/errors.js';
 import { kindOf, kindSwitch } from '../../codec/internal.js';
 import { isInternal } from '../../messages/payload.js';

@@ -15,7 +15,7 @@ import { isPage } from '../../codec/page-mark.js';
 import { versionIn } from '../../codec/version-marks.js';
 import { noRefs } from '../../codec/wire-format.js';
 import { ifPossible } from '../../disk/failures.js';
-import { followView, HiddenState, foundingAt } from '../../host/hidden-state.js';
+import { followView, HiddenState, foundingAt } from '../../host/replica/hidden-state.js';
 import { isListing } from '../../member/composing/aligning.js';
 import { PageReader } from '../../member/composing/hidden-pages.js';
 import { countSent, type MarkerBody, openBatch } from '../../member/composing/receiving.js';

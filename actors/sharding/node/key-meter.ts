@@ -2,7 +2,7 @@
  * Counts the messages of each key at the oldest holder of its shard, and reports the busiest keys to the placement.
  * Without messages it runs no timer and sends nothing.
  */
-import { outside } from '../../host/nact-internals.js';
+import { outside } from '../../host/nact/nact-internals.js';
 import { multicast } from '../../members.js';
 import type { Context } from '../../types/context.js';
 import { busyKeysMax, isNews } from '../placement/busy-keys.js';

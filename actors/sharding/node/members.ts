@@ -1,8 +1,8 @@
 /** Spawns and ends this node's members of the shards, as the placement says (rule Z3). */
 import { hasState, isJoined, isLeaving } from '../../../lib/member/phase.js';
 import type { LocalMember } from '../../host/host.js';
-import { outside } from '../../host/nact-internals.js';
-import { changesOf } from '../../host/observables.js';
+import { outside } from '../../host/nact/nact-internals.js';
+import { changesOf } from '../../host/replica/observables.js';
 import { memberOf } from '../../host/registry.js';
 import { isShut, nameClash } from '../../host/shard-route.js';
 import { keepTime } from '../../member/composing/alarm.js';

@@ -1,7 +1,7 @@
 /** What `nact-groups shards` and `nact-groups actor` can ask of a node. */
 import { decodeValue, encodeValue } from '../../codec/values.js';
 import type { LocalMember } from '../../host/host.js';
-import { outside } from '../../host/nact-internals.js';
+import { outside } from '../../host/nact/nact-internals.js';
 import { isShut } from '../../host/shard-route.js';
 import { groupTimeOf } from '../../member/composing/group-time.js';
 import { multicast, readMember } from '../../members.js';

@@ -6,9 +6,9 @@
  * it is about to count as a holder.
  */
 import { tell } from '../../host/host.js';
-import { outside } from '../../host/nact-internals.js';
-import { eventsOf } from '../../host/observables.js';
-import type { Timer } from '../../host/runtime.js';
+import { outside } from '../../host/nact/nact-internals.js';
+import { eventsOf } from '../../host/replica/observables.js';
+import type { Timer } from '../../host/runtime/runtime.js';
 import { parseShardGroup, shardGroup } from '../../../lib/shard-names.js';
 import { nameClash } from '../../host/shard-route.js';
 import { beginLeave } from '../../member/lifecycle.js';
@@ -20,7 +20,7 @@ import { ShardLogs } from './logs.js';
 import { follow } from './members.js';
 import { reportOf } from './reporting.js';
 import { currentPlacement, historyOf, isOnDisk, type LocalShard, type Sharding } from './sharding.js';
-import { lackOf } from '../../host/versioning.js';
+import { lackOf } from '../../host/callbacks/versioning.js';
 
 /** Calls to a lost shard wait this long before they fail: a node may be just about to report it. In milliseconds. */
 const graceMillis = 2000;

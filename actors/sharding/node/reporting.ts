@@ -1,7 +1,7 @@
 /** Finds what the placement does not know yet of this node. */
 import { holderWait } from '../../../lib/group/copies.js';
 import { isJoined } from '../../../lib/member/phase.js';
-import { outside } from '../../host/nact-internals.js';
+import { outside } from '../../host/nact/nact-internals.js';
 import { flush } from '../../members.js';
 import { storedGroups } from '../../operating/deleting.js';
 import { continues, endOf, type History, isInFounding } from '../history.js';

@@ -1,5 +1,5 @@
 /** What calls need to know of a shard: whether it is lost, and where to read (see host/shard-route.ts). */
-import { outside } from '../../host/nact-internals.js';
+import { outside } from '../../host/nact/nact-internals.js';
 import type { ShardRoute } from '../../host/shard-route.js';
 import { readMember } from '../../members.js';
 import { ask } from '../../messages/asking.js';
@@ -14,7 +14,7 @@ import { initialOf, type ReadReply } from '../shard/shard.js';
 import type { ShardCommand, ShardState } from '../shard/state.js';
 import { historyOf, isOnDisk, knownPlacement, labelOf, type LocalShard, type Sharding } from './sharding.js';
 import { whyLate } from './slow-keys.js';
-import { lackOf, upgraded } from '../../host/versioning.js';
+import { lackOf, upgraded } from '../../host/callbacks/versioning.js';
 
 type Reader = (state: unknown, at: ReadContext) => unknown;
 

@@ -2,7 +2,7 @@
 import type { Subject } from 'rxjs';
 import { isSettled } from '../../../lib/member/phase.js';
 import type { Host, LocalMember } from '../../host/host.js';
-import type { Timer } from '../../host/runtime.js';
+import type { Timer } from '../../host/runtime/runtime.js';
 import type { ReplicatedFunc } from '../../types/composing.js';
 import type { ReplicatedProps } from '../../types/props.js';
 import type { History } from '../history.js';

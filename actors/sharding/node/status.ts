@@ -1,5 +1,5 @@
-/** Tells `explain`, the metrics and the test kit what this node knows of its sharded actors (see host/sharded-status.ts). */
-import type { ShardedStatus } from '../../host/sharded-status.js';
+/** Tells `explain`, the metrics and the test kit what this node knows of its sharded actors (see host/shards/sharded-status.ts). */
+import type { ShardedStatus } from '../../host/shards/sharded-status.js';
 import { endOf, isInFounding } from '../history.js';
 import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus, statusOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';

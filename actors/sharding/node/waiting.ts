@@ -4,7 +4,7 @@ import { must } from '../../../lib/assert.js';
 import { incarnationOf, nameOf, type NodeId } from '../../../lib/ids.js';
 import { hasState } from '../../../lib/member/phase.js';
 import { mayHaveSuccessor } from '../../../lib/membership/last-copy.js';
-import { outside } from '../../host/nact-internals.js';
+import { outside } from '../../host/nact/nact-internals.js';
 import { multicast, read } from '../../members.js';
 import { deleteGroup, storedGroups } from '../../operating/deleting.js';
 import { InvalidOption } from '../../types/errors.js';

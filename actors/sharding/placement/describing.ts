@@ -1,6 +1,6 @@
 /** The placement as users and operators see it. */
 import { type NodeId, nameOf } from '../../../lib/ids.js';
-import { type ShardCounts, type ShardStatus, shardStatuses } from '../../host/sharded-status.js';
+import { type ShardCounts, type ShardStatus, shardStatuses } from '../../host/shards/sharded-status.js';
 import type { SummaryTable } from '../../types/summary.js';
 import type { Placement } from '../types.js';
 import { busyKeysOf } from './busy-keys.js';

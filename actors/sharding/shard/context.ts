@@ -1,8 +1,8 @@
 /** The context of a keyed actor's function. It adds the key to that of the shard's group. */
 import type { ActorPath, Ref } from 'nact';
 import type { LocalMember } from '../../host/host.js';
-import { outside } from '../../host/nact-internals.js';
-import { checkKeys } from '../../host/options.js';
+import { outside } from '../../host/nact/nact-internals.js';
+import { checkKeys } from '../../host/options/options.js';
 import { memberOf } from '../../host/registry.js';
 import { checkedName } from '../../member/composing/effects.js';
 import { KeyedRef } from '../../messages/references.js';

@@ -2,8 +2,8 @@
 import { inspect } from 'node:util';
 import { must } from '../../../lib/assert.js';
 import { copyOfValue } from '../../codec/copying.js';
-import { isPromise } from '../../host/calls.js';
-import { nextRound } from '../../host/run-loop.js';
+import { isPromise } from '../../host/callbacks/calls.js';
+import { nextRound } from '../../host/runtime/run-loop.js';
 import { cancelAll, cancelTimer, hiddenOf } from '../../member/composing/effects.js';
 import { memberOfCall } from '../../member/context.js';
 import type { ReplicatedContext, ReplicatedFunc } from '../../types/composing.js';

@@ -2,8 +2,8 @@
 import { inspect } from 'node:util';
 import { messageOf } from '../../../transport/errors.js';
 import type { Host } from '../../host/host.js';
-import { Budget, nextRound } from '../../host/run-loop.js';
-import { upgraded, type Version } from '../../host/versioning.js';
+import { Budget, nextRound } from '../../host/runtime/run-loop.js';
+import { upgraded, type Version } from '../../host/callbacks/versioning.js';
 import type { ReplicatedProps } from '../../types/props.js';
 import type { Previous } from '../../types/versions.js';
 import type { Settings } from '../settings.js';

@@ -5,7 +5,7 @@ import type { Ref } from 'nact';
 import { plain } from '../../../actors/cli/terminal.js';
 import { pendingChanges } from '../../../actors/cli/watch-changes.js';
 import { changeLine, watchScreen } from '../../../actors/cli/watch-screen.js';
-import { readSummaries } from '../../../actors/host/summaries.js';
+import { readSummaries } from '../../../actors/host/reports/summaries.js';
 import { groupRef, memory, memoryHub, type MemoryHub, multicast, udpMulticast } from '../../../actors/index.js';
 import { spellDue } from '../../../lib/inspection/due.js';
 import { openInspector } from '../../../actors/inspector/inspector.js';

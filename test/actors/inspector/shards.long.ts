@@ -2,7 +2,7 @@
 import test from 'ava';
 import { dispatch } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
-import { readSummaries, writeSummaries } from '../../../actors/host/summaries.js';
+import { readSummaries, writeSummaries } from '../../../actors/host/reports/summaries.js';
 import { memory } from '../../../actors/index.js';
 import { openInspector } from '../../../actors/inspector/inspector.js';
 import { lookFromOutside } from '../../../actors/inspector/outside.js';

@@ -19,7 +19,7 @@ import {
   status,
   type GroupRef,
 } from '../../../actors/index.js';
-import { inside } from '../../../actors/host/nact-internals.js';
+import { inside } from '../../../actors/host/nact/nact-internals.js';
 import { first, viewOf } from '../../harness/systems.js';
 import { eventually } from '../../harness/waiting.js';
 

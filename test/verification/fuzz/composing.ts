@@ -4,7 +4,7 @@ import { encode } from '../../../actors/codec/encoder.js';
 import { pageMark } from '../../../actors/codec/page-mark.js';
 import { packBatch, unpackBatch } from '../../../actors/codec/send-batch.js';
 import { noRefs } from '../../../actors/codec/wire-format.js';
-import { HiddenState, outlineOf, type Span } from '../../../actors/host/hidden-state.js';
+import { HiddenState, outlineOf, type Span } from '../../../actors/host/replica/hidden-state.js';
 import { PageReader, pagesOf } from '../../../actors/member/composing/hidden-pages.js';
 import { applyMarker } from '../../../actors/member/composing/receiving.js';
 import { SendLog, tagOf } from '../../../actors/queues/send-log.js';

@@ -11,7 +11,7 @@ import { parseSend } from '../../../actors/cli/member-send.js';
 import { contextBytes, contextIfFits, messageAt } from '../../../actors/codec/trace-context.js';
 import { decodeWith, encodeValue, encodeWith } from '../../../actors/codec/values.js';
 import { noRefs } from '../../../actors/codec/wire-format.js';
-import { readSummaries } from '../../../actors/host/summaries.js';
+import { readSummaries } from '../../../actors/host/reports/summaries.js';
 import { flushMessage } from '../../../lib/wire/flush-messages.js';
 import { routingMessage } from '../../../lib/wire/routing-messages.js';
 import { linkContext, linkMessage } from '../../../lib/links/messages.js';

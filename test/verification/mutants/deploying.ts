@@ -157,7 +157,7 @@ export const deployMutants: readonly Mutant[] = [
     name: 'results wait for the next sync',
     rule: 'U5',
     why: 'A replay after a kill goes unchecked.',
-    file: '../actors/host/journal.js',
+    file: '../actors/host/journal/journal.js',
     find: 'current.writer.writeSoon();',
     replace: 'hit();',
     foundBy: 'actors/deploying/killed',

@@ -1,0 +1,141 @@
+/**
+ * Logging: the library's logger, and a nact logger that writes to it, for actors whose system has no logging.
+ */
+import { inspect } from 'node:util';
+import type { Logger as ActorLogger } from 'nact';
+import type winston from 'winston';
+import type { Logger } from 'winston';
+import type { NactRef } from '../nact/nact-internals.js';
+import loadWinston from './winston.cjs';
+
+/**
+ * Creates a logger that writes warnings and errors to standard error, one line each. It has those of winston's methods
+ * that the library calls. `own` are the fields of each line.
+ */
+export function consoleLogger(own: object = {}): Logger {
+  const isLevelEnabled = (level: string): boolean => level === 'error' || level === 'warn';
+  const log = (level: string, message: string, fields: object = {}): void => {
+    if (!isLevelEnabled(level)) return;
+    process.stderr.write(`${line({ ...own, ...fields, level, message, timestamp: new Date().toISOString() })}\n`);
+  };
+  const at = (level: string) => (message: string, fields?: object) => log(level, message, fields);
+  const methods = { error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug') };
+  return { ...methods, log, isLevelEnabled, child: consoleLogger } as unknown as Logger;
+}
+
+/**
+ * A winston format that writes each entry on one line: `time level message key=value ...`. All lines of the library have the fields
+ * `domain` and `node`. Lines of a member, and those that its function writes to `ctx.log`, also have `actor`, `group` and `view`. If
+ * programs read your log, use `winston.format.json()` instead: it has the same fields.
+ *
+ * @example
+ * ```ts
+ * import winston from 'winston';
+ * const logger = winston.createLogger({ format: logFormat(), transports: [new winston.transports.Console()] });
+ * start(groups({ domain: 'shop', logger }));
+ * ```
+ */
+export function logFormat(): winston.Logform.Format {
+  const { format } = loadWinston();
+  return format.combine(format.timestamp(), format.printf(line));
+}
+
+/**
+ * Returns the same logger, but one that writes each message as it is, even with a `%`. All log lines of the library go through here.
+ *
+ * Log lines contain text from other nodes and from users. If such text has a `%d` in it, winston takes the fields of the line for an
+ * argument of the message, and drops them.
+ *
+ * If the logger is not winston's, this returns it unchanged: only its author knows what a `%` means there.
+ */
+export function literalLogger(logger: Logger): Logger {
+  const { levels, write } = logger as Partial<Logger>;
+  if (levels === undefined || typeof write !== 'function') return logger;
+  const log = logger.log as (...entry: unknown[]) => Logger;
+  return Object.create(logger, {
+    // winston's `info`, `warn` and so on, and those of child loggers, call this method for every entry with fields
+    log: {
+      value(this: Logger, ...entry: unknown[]): Logger {
+        const [level, message, fields] = entry;
+        if (typeof message !== 'string' || !message.includes('%')) return log.apply(this, entry);
+        this.write({ ...this.defaultMeta, ...(fields as object | undefined), level, message });
+        return this;
+      },
+    },
+  }) as Logger;
+}
+
+/** Returns a logger that adds these fields to each line. It reads getters among them anew for each line. */
+export function withFields(logger: Logger, fields: object): Logger {
+  // a logger that only looks like winston's may have no `child`
+  return typeof (logger as Partial<Logger>).child === 'function' ? logger.child(fields) : logger;
+}
+
+/** False if no transport takes lines of this level. winston would format such a line before it drops it. */
+export function isWritten(logger: Logger, level: string): boolean {
+  return (logger as Partial<Logger>).isLevelEnabled?.(level) ?? true;
+}
+
+/** `time level message key=value ...` */
+function line(info: winston.Logform.TransformableInfo): string {
+  const { level, message, timestamp, ...fields } = info;
+  const rest = Object.entries(fields)
+    .filter(([, value]) => value !== undefined && value !== '')
+    .map(([key, value]) => ` ${key}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
+    .join('');
+  return `${String(timestamp)} ${level} ${String(message)}${rest}`;
+}
+
+/** Creates a nact logger that writes to a winston logger. `fieldsOf` returns the fields of each line. */
+export function actorLogger(logger: Logger, fieldsOf: (ref: NactRef) => object, ref: NactRef): ActorLogger {
+  const lazy: object = { [source]: { logger, fieldsOf, ref, made: undefined } } satisfies LazyLogger;
+  return Object.defineProperties(lazy, lazyFunctions) as ActorLogger;
+}
+
+const source = Symbol('source');
+
+/** A logger that makes its functions when one is first used. They take a kilobyte, and most actors never log. */
+interface LazyLogger {
+  readonly [source]: {
+    readonly logger: Logger;
+    readonly fieldsOf: (ref: NactRef) => object;
+    readonly ref: NactRef;
+    made: ActorLogger | undefined;
+  };
+}
+
+/** Own properties of each logger, so that users may copy or replace them. */
+const lazyFunctions: PropertyDescriptorMap = Object.fromEntries(
+  ['trace', 'debug', 'info', 'warn', 'error', 'critical', 'event', 'exception', 'metric'].map((name) => {
+    function get(this: LazyLogger): unknown {
+      const own = this[source];
+      return Reflect.get((own.made ??= functionsOf(own.logger, () => own.fieldsOf(own.ref))), name);
+    }
+    function set(this: LazyLogger, value: unknown): void {
+      Object.defineProperty(this, name, { value, writable: true, enumerable: true, configurable: true });
+    }
+    return [name, { get, set, enumerable: true, configurable: true }];
+  }),
+);
+
+function functionsOf(logger: Logger, fields: () => object): ActorLogger {
+  // nact's loggers take any value as a message
+  const at = (level: string) => (message: unknown) => void logger.log(level, textOf(message), fields());
+  return {
+    trace: at('silly'),
+    debug: at('debug'),
+    info: at('info'),
+    warn: at('warn'),
+    error: at('error'),
+    critical: at('error'),
+    event: (name, properties: unknown) => void logger.info(name, { ...fields(), properties }),
+    exception: (exception: unknown) => void logger.error(textOf(exception), fields()),
+    metric: (name, values: unknown) => void logger.info(name, { ...fields(), values }),
+  };
+}
+
+/** A value as text for the log: the stack of an error, a string as it is, and anything else as `console.log` prints it. */
+export function textOf(value: unknown): string {
+  if (value instanceof Error) return value.stack ?? String(value);
+  return typeof value === 'string' ? value : inspect(value, { depth: 4, breakLength: Infinity });
+}

@@ -1,0 +1,149 @@
+/**
+ * Calls the prop `summary`, and carries its tables to observers.
+ *
+ * A summary is a part of the state. So an observer gets it only if it could get the state by joining the group. No
+ * summary harms its member, whatever the user's function does.
+ */
+import { inspect } from 'node:util';
+import { summariesBytesMax } from '../../../lib/limits.js';
+import { listsBy } from '../../../lib/lists.js';
+import { hasState } from '../../../lib/member/phase.js';
+import type { ObserverIdentity } from '../../../lib/state/options.js';
+import type { ShownTable, SummaryTable } from '../../types/summary.js';
+import { mayEnter } from '../callbacks/authorizing.js';
+import { isPromise } from '../callbacks/calls.js';
+import type { Host, LocalMember } from '../host.js';
+import { textOf } from '../logging/logging.js';
+import { type PendingReport, readPendingReport } from './pending-report.js';
+import { sumOfReports } from './shard-reports.js';
+import { ownerOfGroup } from '../../../lib/shard-names.js';
+import { allShardsOf, shardedStatuses } from '../shards/sharded-status.js';
+
+const tablesMax = 4;
+const columnsMax = 8;
+const rowsMax = 20;
+const charsMax = 80;
+/** A placement may have a thousand members with the same tables. So many of them tell an observer. */
+const tellersMax = 8;
+
+/** The tables of a member; none while it has no state. If the user's function fails, one table says why. */
+export function summaryOf(member: LocalMember): readonly ShownTable[] {
+  const { behavior, membership } = member;
+  if (behavior.summary === undefined || !hasState(member)) return [];
+  try {
+    const tables = behavior.summary(membership.state);
+    // a promise is refused below, and its rejection must not end the process
+    if (isPromise(tables)) tables.then(undefined, () => undefined);
+    return cutTables(tables);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : textOf(error);
+    return [{ title: 'The summary failed', columns: ['error'], rows: [[cutText(why)]], total: 1 }];
+  }
+}
+
+/**
+ * The summaries that an observer may see, as JSON; '' if there are none. When the room runs short, tables lose their
+ * rows. With `rekey` there are none, since an observer has no group key.
+ *
+ * A group's entry ends with the report of its timers and sends, if it has one.
+ */
+export function writeSummaries(
+  host: Host,
+  observerIdentity: ObserverIdentity,
+  reportOf: (member: LocalMember) => PendingReport | undefined,
+): string {
+  if (host.options.rekey) return '';
+  const entries: string[] = [];
+  let room = summariesBytesMax - '[]'.length;
+  for (const [group, { tables, pending: report }] of reportsFor(host, observerIdentity, reportOf)) {
+    if (tables.length === 0 && !report) continue;
+    const entry = [tables, tables.map((table) => ({ ...table, rows: [] }))]
+      .map((each) => JSON.stringify(report ? [group, each, report] : [group, each]))
+      .find((text) => Buffer.byteLength(text) < room);
+    if (entry === undefined) break;
+    entries.push(entry);
+    room -= Buffer.byteLength(entry) + ','.length;
+  }
+  return entries.length === 0 ? '' : `[${entries.join()}]`;
+}
+
+/** The reports by group. Shards have one together, with those of which this node is the oldest member. */
+function* reportsFor(
+  host: Host,
+  observerIdentity: ObserverIdentity,
+  reportOf: (member: LocalMember) => PendingReport | undefined,
+): Iterable<[string, StateReport]> {
+  const shards: LocalMember[] = [];
+  for (const [group, member] of host.members) {
+    if (member.behavior.summary === undefined && !member.membership.hidden) continue;
+    const rank = member.membership.view?.rank ?? Infinity;
+    if (host.routes.has(group)) {
+      if (rank === 0) shards.push(member);
+    } else if (mayEnter(host, observerIdentity, group)) {
+      const isSilent = shardedStatuses.has(member) && rank >= tellersMax && member.stream.status !== 'wedged';
+      yield [group, { tables: isSilent ? [] : summaryOf(member), pending: reportOf(member) }];
+    }
+  }
+  for (const [name, members] of listsBy(shards, ({ group }) => ownerOfGroup(group))) {
+    if (!mayEnter(host, observerIdentity, name)) continue;
+    yield [
+      allShardsOf(name),
+      {
+        tables: [],
+        pending: sumOfReports(
+          members.flatMap((each) => reportOf(each) ?? []),
+          host,
+        ),
+      },
+    ];
+  }
+}
+
+/** What a member tells observers about its group's state. */
+export interface StateReport {
+  readonly tables: readonly ShownTable[];
+  readonly pending: PendingReport | undefined;
+}
+
+/** Reads what another node's {@link writeSummaries} wrote, by group. Malformed text gives nothing. */
+export function readSummaries(text: string): ReadonlyMap<string, StateReport> {
+  try {
+    const entries = JSON.parse(text) as readonly (readonly [unknown, unknown, unknown?])[];
+    return new Map(
+      entries.map(([group, tables, pending]) => [
+        String(group),
+        { tables: cutTables(tables), pending: readPendingReport(pending) },
+      ]),
+    );
+  } catch {
+    return new Map();
+  }
+}
+
+function cutTables(tables: unknown): ShownTable[] {
+  return arrayOf(tables, 'the result').slice(0, tablesMax).map(cutTable);
+}
+
+function cutTable(table: unknown): ShownTable {
+  const { title, columns, rows, total = Array.isArray(rows) ? rows.length : 0 } = table as SummaryTable;
+  const heads = arrayOf(columns, 'columns').slice(0, columnsMax).map(cutText);
+  const shown: (string | number)[][] = [];
+  for (const row of rows) {
+    const cells = arrayOf(row, 'a row');
+    shown.push(heads.map((_, i) => (Number.isFinite(cells[i]) ? (cells[i] as number) : cutText(cells[i] ?? ''))));
+    if (shown.length === rowsMax) break;
+  }
+  const all = Math.max(Number.isSafeInteger(total) ? total : 0, shown.length);
+  return { title: cutText(title), columns: heads, rows: shown, total: all };
+}
+
+function arrayOf(value: unknown, what: string): readonly unknown[] {
+  if (Array.isArray(value)) return value;
+  throw new TypeError(`${what} must be an array, not ${inspect(value, { depth: -1 })}`);
+}
+
+function cutText(value: unknown): string {
+  // a character takes two code units at most
+  const chars = Array.from(String(value).slice(0, 2 * charsMax + 1));
+  return chars.length > charsMax ? `${chars.slice(0, charsMax - 1).join('')}…` : chars.join('');
+}

@@ -1,0 +1,56 @@
+/** How sharded actors tell `explain`, the metrics and the test kit about themselves. These load nothing of sharding/. */
+import type { ShownTable } from '../../types/summary.js';
+import type { Host, LocalMember } from '../host.js';
+
+/** The statuses of a shard, the worst first. */
+export const shardStatuses = ['lost', 'starting', 'short', 'moving', 'ok'] as const;
+
+/** The status of a shard. */
+export type ShardStatus = (typeof shardStatuses)[number];
+
+/** The number of shards with each status. */
+export type ShardCounts = Record<ShardStatus, number>;
+
+/** What one node knows of the sharded actors of one name. */
+export interface ShardedStatus {
+  /** Undefined until the node knows the placement. */
+  counts(): ShardCounts | undefined;
+  /** Lost, short and slow shards, and hand-overs, in words. */
+  waiting(): string[];
+  /** The same for one shard, with its place. */
+  shard(number: number): { status: ShardStatus; waiting: string[]; table: ShownTable } | undefined;
+  /** What is still going to happen by itself, in words. A lost shard is at rest, and so is a calm after a departure. */
+  unrest(): string | undefined;
+  /** False until the node has compared its settings with those of the others. */
+  isAccepted(): boolean;
+  /** In words: the copies that a host waits for before it is ready, and the shards that are lost. */
+  shortages(): { readonly awaited: string[]; readonly others: string[] };
+  /** For a node that leaves: the groups of its shards that no host has that stays, and that one could take. */
+  lastCopies(): string[];
+  /** Rises with each report of a host. */
+  reports(): number;
+}
+
+/** By the node's member of the placement. */
+export const shardedStatuses = new WeakMap<LocalMember, ShardedStatus>();
+
+/** Undefined unless the node has sharded actors of this name. */
+export function shardedStatusOf({ members }: Host, name: string): ShardedStatus | undefined {
+  const placement = members.get(name);
+  return placement && shardedStatuses.get(placement);
+}
+
+/** The name for all shards of some actors together. */
+export function allShardsOf(name: string): string {
+  return `${name}+*`;
+}
+
+/** True for such a name. */
+export function isAllShards(name: string): boolean {
+  return name.endsWith(allShardsOf(''));
+}
+
+/** The name under which a group is counted: the shards of one owner are counted together. */
+export function foldedName(group: string, owner: string): string {
+  return owner === group ? group : allShardsOf(owner);
+}
