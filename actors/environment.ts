@@ -1,10 +1,10 @@
 /** What code on top of groups needs from its node: clocks, timers, the codec, the log, and notice of its stop. */
 import type { Ref } from 'nact';
 import { isOnlyDelayed } from '../lib/membership/sole-survivor.js';
-import { restoreLead } from '../lib/group/clock.js';
+import { restoreClockOffset } from '../lib/group/clock.js';
 import { defaultCodec } from './codec/codec.js';
 import { applyingMember } from './host/callbacks/calls.js';
-import { followClock, leadIn, withGroup } from './host/clock.js';
+import { followClock, clockOffsetIn, withGroup } from './host/clock.js';
 import type { Host } from './host/host.js';
 import { hasLease, readIndexFor } from './lease.js';
 import { inside, type NactParent, outside } from './host/nact/nact-internals.js';
@@ -133,8 +133,8 @@ function create(host: Host, ref: Ref<never>): Environment {
     messageBytesMax: host.options.messageBytesMax,
     reload: host.options.reload,
     now: () => host.runtime.wall(),
-    leadOf: (group) => leadIn(host, group),
-    restoreLead: (group, lead) => withGroup(host, group, (_, found) => restoreLead(found, lead)),
+    leadOf: (group) => clockOffsetIn(host, group),
+    restoreLead: (group, offset) => withGroup(host, group, (_, found) => restoreClockOffset(found, offset)),
     after: (millis, run) => after(host, millis, run),
     soon: (run) => host.runtime.scheduler.defer(run),
     inRealTime: (promise) => inRealTime(host, promise),

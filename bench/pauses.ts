@@ -3,7 +3,7 @@ import { monitorEventLoopDelay, PerformanceObserver } from 'node:perf_hooks';
 
 /**
  * Times between two checks of the clock by the event loop, in milliseconds. Without pauses they would be
- * {@link lookMillis}.
+ * {@link pollMillis}.
  */
 export interface Pauses {
   readonly p50: number;
@@ -17,7 +17,7 @@ export interface Pauses {
 /**
  * Short enough to detect pauses of 50 ms, and long enough to cost nothing. The figures are upper bounds for the pauses.
  */
-export const lookMillis = 5;
+export const pollMillis = 5;
 
 /** Starts to watch. Call the result to stop. */
 export function watchPauses(): () => Pauses {
@@ -28,7 +28,7 @@ export function watchPauses(): () => Pauses {
   };
   const observer = new PerformanceObserver((list) => note(list.getEntries()));
   observer.observe({ entryTypes: ['gc'] });
-  const loop = monitorEventLoopDelay({ resolution: lookMillis });
+  const loop = monitorEventLoopDelay({ resolution: pollMillis });
   loop.enable();
   return () => {
     loop.disable();

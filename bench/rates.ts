@@ -16,7 +16,7 @@ import {
   UsageError,
 } from './options.js';
 import { openOutput } from './output.js';
-import { lookMillis } from './pauses.js';
+import { pollMillis } from './pauses.js';
 import { messageBytesMin } from './payload.js';
 import { measurementsOf, objectBytes, orders, senderChoices, throughChoices, ways, valueChoices } from './plan.js';
 import type { Choices, Plan } from './plan.js';
@@ -54,7 +54,7 @@ The user's function counts the messages and touches each one. A lost, repeated o
 error. The raw baseline sends one datagram for each message, and limits the unacknowledged ones to a window; the best window
 without a loss counts. It sends a message above ${datagramBytesMax} bytes in several datagrams.
 
-A pause is the time between two checks of the clock by the event loop, which happen every ${lookMillis} ms without pauses. Protocol
+A pause is the time between two checks of the clock by the event loop, which happen every ${pollMillis} ms without pauses. Protocol
 bytes are all bytes in datagrams except those of the encoded messages.
 `;
 

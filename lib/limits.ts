@@ -214,13 +214,13 @@ export const echoesInVainMax = 8;
 /** The longest round trip that timers reckon with: more than two hops by satellite. */
 export const roundTripMax = 2000;
 /** How often in a round trip a member looks for new gaps in the stream of a far sender. */
-export const looksPerRoundTrip = 32;
+export const pollsPerRoundTrip = 32;
 /** Datagrams overtake each other by up to this share of the round trip. A gap counts as a loss after that. */
 export const overtakingShare = 1 / 10;
 /** The answer of a far node is overdue after this many round trips. */
 export const answerRoundTrips = 1.25;
 /** Spans of one stream that have gaps: those of four round trips. Later gaps wait. */
-export const spansMax = 4 * looksPerRoundTrip;
+export const spansMax = 4 * pollsPerRoundTrip;
 /** A connection stalls for up to this many round trips if a segment is lost, and then its repetition. */
 export const stallRoundTrips = 4;
 /** A new connection needs up to this many round trips for its handshakes and, starting slowly, for a chunk of state. */
@@ -359,10 +359,10 @@ export const departuresShownMax = 64;
 /** The most bytes of summaries of states that a node shows to an observer. */
 export const summariesBytesMax = 32 * 1024;
 /** How often an observer asks, and how long it relies on what a node has shown, in milliseconds. */
-export const lookEvery = 500;
+export const pollEvery = 500;
 export const shownKeptFor = 3000;
 /** An inspector or an observer gets a copy of all groups' packets for this long after it has asked. */
-export const tappedFor = 3 * lookEvery;
+export const tappedFor = 3 * pollEvery;
 /** After so many unanswered pings by unicast, a node also pings by multicast. */
 export const pingsBeforeDetour = 3;
 /** The longest time between two pings, and the least time from an answer to the next ping. */
@@ -594,7 +594,7 @@ export const restartToldEvery = 30_000;
 export const resumeToldAfter = 2000;
 /** A node gives up after so many timeouts without a word from a living process that shares its directory. */
 export const timeoutsToHearNeighbour = 8;
-/** A node that waits looks this often for folders of processes that have died, in milliseconds. */
+/** A node that waits polls this often for folders of processes that have died, in milliseconds. */
 export const inheritEvery = 300;
 
 /** Lineages of which a node remembers that it has split off from them. No packet of an older one is still under way. */
@@ -636,9 +636,9 @@ export const sendsBytesMax = 128 * 1024 * 1024;
 export const effectBytesMax = 4 * 1024 * 1024;
 /** The name of a timer, in characters. */
 export const timerNameLengthMax = 1024;
-/** A target remembers this many foundings of a source. A source transmits only the oldest that it still has. */
-export const foundingsKept = 8;
-/** For each founding it remembers this many views of the source in which sends came. */
+/** A target remembers this many epochs of a source. A source transmits only the oldest that it still has. */
+export const epochsKept = 8;
+/** For each epoch it remembers this many views of the source in which sends came. */
 export const spansKept = 32;
 /** From so many unconfirmed sends, or bytes of them, a group holds back its outside callers. */
 export const backlogHigh = sendsMax / 16;

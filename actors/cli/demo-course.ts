@@ -16,8 +16,8 @@ const portionLengthMax = 500;
 const portionsMin = 24;
 /** Share of the stream that is kept back until the late joiner can send too. */
 const keptShare = 1 / 8;
-/** Time between two looks at the processes, in milliseconds. */
-const lookMillis = 5;
+/** Time between two polls of the processes, in milliseconds. */
+const pollMillis = 5;
 
 /** The boards of the living processes. */
 export type Boards = readonly (BoardReport & { readonly name: string })[];
@@ -53,7 +53,7 @@ export function boardsOf(demo: Demo): Promise<Boards> {
 
 /** Waits for a result. In the main act it hands out events meanwhile, apart from the share that is `kept`. */
 async function until<T>(demo: Demo, look: () => T | undefined, kept = keptShare): Promise<T> {
-  for (; demo.act !== 'over'; await sleep(lookMillis)) {
+  for (; demo.act !== 'over'; await sleep(pollMillis)) {
     if (demo.act === 'entering') for (const child of living(demo).reverse()) feed(demo, child, kept);
     const result = look();
     if (result) return result;

@@ -39,23 +39,23 @@ export function acceptAnyTarget(ctx: object): void {
 }
 
 /** Drops the sends to unknown targets, which no logged confirmation would remove. Returns their number. */
-export function dropUnknownSends({ membership: { hidden } }: LocalMember): number {
-  const [log] = hidden?.outboxes.get(unknownTarget) ?? [];
-  if (!hidden || !log) return 0;
-  hidden.outboxes.delete(unknownTarget);
-  hidden.unconfirmed -= log.count;
-  hidden.unconfirmedWeight -= log.weight;
+export function dropUnknownSends({ membership: { systemState } }: LocalMember): number {
+  const [log] = systemState?.outboxes.get(unknownTarget) ?? [];
+  if (!systemState || !log) return 0;
+  systemState.outboxes.delete(unknownTarget);
+  systemState.unconfirmed -= log.count;
+  systemState.unconfirmedWeight -= log.weight;
   return log.count;
 }
 
 /** A line for each pending timer, in the order in which they fire, and for each unconfirmed send. */
-export function* pendingLines({ membership: { hidden }, codec }: LocalMember): Iterable<object> {
-  if (!hidden) return;
-  for (const { at, name, message } of hidden.timers.all().toSorted((a, b) => a.at - b.at || a.number - b.number)) {
+export function* pendingLines({ membership: { systemState }, codec }: LocalMember): Iterable<object> {
+  if (!systemState) return;
+  for (const { at, name, message } of systemState.timers.all().toSorted((a, b) => a.at - b.at || a.number - b.number)) {
     const value = codec.decode(new Uint8Array(Buffer.from(message, 'latin1')));
     yield { event: 'pending-timer', ...(at < 0 ? { delay: -1 - at } : { at }), name: name ?? null, value };
   }
-  for (const [target, logs] of hidden.outboxes) {
+  for (const [target, logs] of systemState.outboxes) {
     for (const payload of logs.flatMap(({ entries }) => blocksOf(entries))) {
       // it only keeps the number of a send that this function has not made
       if (payload.length === prefixBytes) continue;

@@ -11,10 +11,10 @@ import { kindFire, kindOf, kindSent } from '../codec/internal.js';
 import { codecName } from '../codec/values.js';
 import { readLog } from '../disk/log-reader.js';
 import { systemFiles } from '../disk/system-files.js';
-import { followView } from '../host/replica/hidden-state.js';
+import { followView } from '../host/replica/system-state.js';
 import type { LocalMember } from '../host/host.js';
-import { hiddenFormat } from '../host/journal/log-format.js';
-import { MemberStay } from '../host/replica/member-stay.js';
+import { systemStateFormat } from '../host/journal/log-format.js';
+import { Membership } from '../host/replica/membership.js';
 import { registerMember } from '../host/registry.js';
 import { abortCall, endCall } from '../member/composing/effects.js';
 import { isIndirect, noMessage } from '../member/composing/receiving.js';
@@ -57,7 +57,7 @@ function memberWithoutNode({ group, cursor }: WholeLog, { restore, codec }: Func
     order: 'total',
     behavior: { restore },
     codec: cursor.codec === codecName ? codecOf(undefined, shownRefs) : codec ? codecOf(codec, shownRefs) : asBytes,
-    membership: { ...new MemberStay(cursor.codec !== codecName), isRecovering: true },
+    membership: { ...new Membership(cursor.codec !== codecName), isRecovering: true },
     host: {
       runtime: { scheduler: { defer: setImmediate } },
       refs: shownRefs,
@@ -143,7 +143,7 @@ class Playback {
     if (kind === 'start') return;
     const { id, time, members } = info;
     const { onView } = this.functions;
-    if (membership.hidden) followView(membership.hidden, info);
+    if (membership.systemState) followView(membership.systemState, info);
     if (!this.#apply) await printLine({ event: 'view', id, position, time, members: members.map(({ name }) => name) });
     else if (onView)
       await this.#call(onView, membership.view, info, 0).catch((error) => this.#leaveOut(error, position + 1));
@@ -171,7 +171,7 @@ class Playback {
       const value = messageIn(this.#member, item);
       if (value === noMessage) return;
       if (this.#apply) return await this.#call(this.#apply, value, item, fromRank);
-      const batch = kind === kindSent ? this.#member.membership.hidden?.cursors.get(from.id) : undefined;
+      const batch = kind === kindSent ? this.#member.membership.systemState?.cursors.get(from.id) : undefined;
       const source = batch && { source: batch.counter.source };
       await printLine({ event: 'message', position, time, from: from.name, ...source, value });
     } catch (error) {
@@ -217,7 +217,7 @@ class Playback {
   #unknown(): string | undefined {
     if (this.#unknownSends > 0)
       return `whether ${this.#unknownSends} of the sends since the snapshot are pending: the module has no ref to their targets`;
-    if (this.#apply || this.log.format < hiddenFormat || this.log.cursor.messages === 0) return undefined;
+    if (this.#apply || this.log.format < systemStateFormat || this.log.cursor.messages === 0) return undefined;
     return 'what the function has sent and set since the snapshot, and which timers have fired: give --module, without --messages';
   }
 }

@@ -3,7 +3,7 @@
  * all nodes how things stand, shows what would be given up, and then gives one node the order.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { lookEvery } from '../../lib/limits.js';
+import { pollEvery } from '../../lib/limits.js';
 import { giveOrder, hearsNode, planOf, progressOf } from '../../lib/inspection/operator.js';
 import { type Situation, orderHoldsFor } from '../../lib/inspection/force-orders.js';
 import { type ObserverRunner, openObserverRunner } from '../inspector/observer-runner.js';
@@ -21,9 +21,9 @@ export interface ForceCommand extends NodeFlags {
 }
 
 /** After the first node, the others get this long to answer, in milliseconds: three rounds of polls. */
-const gatherMillis = 3 * lookEvery;
-/** Time between two looks at the answers, in milliseconds. */
-const lookMillis = 25;
+const gatherMillis = 3 * pollEvery;
+/** Time between two polls of the answers, in milliseconds. */
+const pollMillis = 25;
 
 /** Forces the domain on with the nodes `named`, or with those that wait. Throws if the domain does not go on. */
 export async function runForce(named: readonly string[], options: ForceCommand): Promise<void> {
@@ -51,7 +51,7 @@ export async function runForce(named: readonly string[], options: ForceCommand):
 /** Waits until a condition holds, or until the time is over. */
 async function until({ now }: ObserverRunner, millis: number, holds: () => boolean): Promise<void> {
   const end = now() + millis;
-  while (!holds() && now() < end) await sleep(lookMillis);
+  while (!holds() && now() < end) await sleep(pollMillis);
 }
 
 async function findTarget(
@@ -75,10 +75,10 @@ async function order(observerRunner: ObserverRunner, target: Situation, millis: 
   const { observer, now } = observerRunner;
   const notForced = `domain '${observer.options.domain}' is not forced on`;
   if (!giveOrder(observer, target, now())) throw new Error(`${notForced}: ${target.id} does not answer any more`);
-  const look = () => progressOf(observer, target, now());
+  const poll = () => progressOf(observer, target, now());
   // the command does not give up while its order may still take effect
-  await until(observerRunner, Math.max(millis, orderHoldsFor), () => ['going', 'refused'].includes(look().kind));
-  const progress = look();
+  await until(observerRunner, Math.max(millis, orderHoldsFor), () => ['going', 'refused'].includes(poll().kind));
+  const progress = poll();
   if (progress.kind === 'refused') throw new Error(`${notForced}: ${target.id} refuses: ${progress.why}`);
   if (progress.kind === 'taken')
     throw new Error(`the order was taken, but not all nodes go on yet: ${situationText(progress.situation)}`);

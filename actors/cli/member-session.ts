@@ -21,8 +21,8 @@ export interface MemberCommand extends NodeFlags {
   readonly trace?: string;
 }
 
-/** Time between two looks at a member that has no state, in milliseconds. */
-const lookMillis = 1000;
+/** Time between two polls of a member that has no state, in milliseconds. */
+const pollMillis = 1000;
 
 /** After so many milliseconds a graceful leave is given up. */
 const leaveMillisMax = 15_000;
@@ -99,7 +99,7 @@ function printWaiting({ ref, print }: MemberSession): void {
     const waiting = now.status === 'active' ? [] : lasting(now.waiting);
     if (waiting.length > 0 && waiting.join() !== shown) print({ event: 'waiting', waiting });
     shown = waiting.join();
-  }, lookMillis).unref();
+  }, pollMillis).unref();
   status(ref).subscribe({ complete: () => clearInterval(timer) });
 }
 
@@ -114,13 +114,13 @@ function lasting(causes: readonly string[]): string[] {
 
 /** Ends the command with an error once its node has stopped by itself, or for its disk. */
 export function failWithNode(session: MemberSession): void {
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     // a member that has ended rejects a flush with the cause
     const cause: unknown = await flush(session.ref).catch((error: unknown) => error);
     if (cause instanceof DiskFailed) fail(session, cause);
     else if (!session.exiting) fail(session, 'the node has stopped; its log says why');
   };
-  domain(session.system).views.subscribe({ complete: () => void look() });
+  domain(session.system).views.subscribe({ complete: () => void poll() });
 }
 
 /** Ends the command with the first error. */

@@ -24,7 +24,7 @@ export interface BatchHeader {
   /** The group that has sent them. */
   readonly source: string;
   /** Names the part of the source's history in which these numbers count. */
-  readonly founding: string;
+  readonly epoch: string;
   readonly isDurable: boolean;
   /** The source never transmits a send up to this number again. */
   readonly floor: number;
@@ -32,7 +32,7 @@ export interface BatchHeader {
   readonly first: number;
   readonly count: number;
   /**
-   * The source's view in which the batch leaves, or the successor of an ended founding; and the last send that was made
+   * The source's view in which the batch leaves, or the successor of an ended epoch; and the last send that was made
    * before that. Release 0.3.0 gives neither. See member/composing/forks.ts.
    */
   readonly origin?: number | string;
@@ -44,7 +44,7 @@ export const probeAnswers = { backlogged: 'its sends pile up', free: 'its sends 
 
 /**
  * The first byte of a leaving node's probe: does a replica stay, or how many sends has the target applied? The latter goes
- * on with the source's name and founding, as text. A probe without a body asks whether sends pile up.
+ * on with the source's name and epoch, as text. A probe without a body asks whether sends pile up.
  */
 export const ProbeQuestion = {
   stays: 1,
@@ -73,22 +73,22 @@ export function writeLength(bytes: Uint8Array, at: number, length: number): void
 
 /** Encodes a header. */
 export function packHeader(header: BatchHeader): Uint8Array {
-  const { source, founding, isDurable, floor, first, count, origin, inherited } = header;
-  return encode([source, founding, isDurable, floor, first, count, origin, inherited], noRefs);
+  const { source, epoch, isDurable, floor, first, count, origin, inherited } = header;
+  return encode([source, epoch, isDurable, floor, first, count, origin, inherited], noRefs);
 }
 
-/** No name of a group or a founding is longer. */
+/** No name of a group or an epoch is longer. */
 const nameLengthMax = 2048;
 
 /** Decodes a header. Throws {@link NotDecodable}. */
 export function unpackHeader(bytes: Uint8Array): Required<BatchHeader> {
   const said = decode(bytes, noRefs);
-  const [source, founding, isDurable, floor, first, count, origin = 0, inherited = 0] = Array.isArray(said)
+  const [source, epoch, isDurable, floor, first, count, origin = 0, inherited = 0] = Array.isArray(said)
     ? (said as unknown[])
     : [];
-  if (isName(source) && isName(founding) && typeof isDurable === 'boolean' && (isCount(origin) || isName(origin))) {
+  if (isName(source) && isName(epoch) && typeof isDurable === 'boolean' && (isCount(origin) || isName(origin))) {
     if (isCount(floor) && isCount(first) && isCount(count) && isCount(inherited))
-      return { source, founding, isDurable, floor, first, count, origin, inherited };
+      return { source, epoch, isDurable, floor, first, count, origin, inherited };
   }
   throw new NotDecodable('malformed header of sends');
 }

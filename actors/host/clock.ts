@@ -1,5 +1,5 @@
 /** Keeps the core's wall clock in step with the system's. That one jumps when it is set, or after the machine slept. */
-import { leadOf, setClock } from '../../lib/group/clock.js';
+import { clockOffsetOf, setClock } from '../../lib/group/clock.js';
 import { clockSkewMax } from '../../lib/limits.js';
 import { wake } from '../../lib/membership/control.js';
 import { hasStalled, noteSleep } from '../../lib/membership/detector.js';
@@ -68,6 +68,6 @@ export function withGroup<T>(host: Host, name: string, f: (core: Node, group: Gr
 }
 
 /** How far a group's time is ahead of this node's clock; 0 if the node has no member of it. */
-export function leadIn(host: Host, name: string): number {
-  return withGroup(host, name, leadOf) ?? 0;
+export function clockOffsetIn(host: Host, name: string): number {
+  return withGroup(host, name, clockOffsetOf) ?? 0;
 }

@@ -25,11 +25,11 @@ import type { Outbox } from '../queues/receipts.js';
 import type { Codec, Earlier } from '../types/props.js';
 import type { Behavior, Versioning } from './replica/behavior.js';
 import type { Gate } from './replica/effect-state.js';
-import type { FailedMessages, HiddenState } from './replica/hidden-state.js';
+import type { FailedMessages, SystemState } from './replica/system-state.js';
 import type { HeldKeys } from './options/keys.js';
 import type { IncarnationState } from './incarnation/incarnation-state.js';
 import type { LimitedLog } from './logging/log-limit.js';
-import type { MemberStay } from './replica/member-stay.js';
+import type { Membership } from './replica/membership.js';
 import type { NactActor, NactParent, NactRef, NactSystem } from './nact/nact-internals.js';
 import type { GroupStream } from './replica/observables.js';
 import type { ResolvedOptions } from './options/options.js';
@@ -186,13 +186,13 @@ export interface Host {
 export interface FormerState extends Earlier<unknown, unknown> {
   readonly hadState: boolean;
   readonly version: number;
-  readonly hidden: HiddenState | undefined;
+  readonly systemState: SystemState | undefined;
   readonly failed: FailedMessages | undefined;
   readonly forced: boolean;
   /** True if the state belongs to a history that has lost against another. */
   readonly isDisplaced: boolean;
-  /** The stay in which the member had the state, if it left multicasts undelivered. */
-  readonly stay: MemberStay | undefined;
+  /** The membership in which the member had the state, if it left multicasts undelivered. */
+  readonly membership: Membership | undefined;
   /** True if the member was alone in its group, so that nobody else can have changed the state since. */
   readonly wasAlone: boolean;
   readonly dispatched: readonly unknown[];
@@ -281,7 +281,7 @@ export interface RequestAdmission {
   readonly handled: Map<NodeId, number>;
 }
 
-/** This node's member of a group. Its {@link MemberStay} holds what belongs to one stay in the group; the rest lasts longer. */
+/** This node's member of a group. Its {@link Membership} holds what belongs to one membership in the group; the rest lasts longer. */
 export interface LocalMember {
   readonly host: Host;
   readonly group: string;
@@ -297,7 +297,7 @@ export interface LocalMember {
   readonly snapshotEvery: number | undefined;
   /** Set if the group is partitionable (`whenCut: 'both'`): see member/merging/. */
   readonly merging: Merging | undefined;
-  membership: MemberStay;
+  membership: Membership;
   /** The member's state before the node's present incarnation. Set until the member has a state again. */
   former: FormerState | undefined;
   /** That of the group's version. */

@@ -42,6 +42,12 @@ export interface ShardRoute {
 }
 
 /** True if a member has a state of a shard that must not count: it lets no request in, fires no timer and sends nothing. */
-export function isShut({ host, group }: { host: { routes: ReadonlyMap<string, ShardRoute> }; group: string }): boolean {
+export function isFenced({
+  host,
+  group,
+}: {
+  host: { routes: ReadonlyMap<string, ShardRoute> };
+  group: string;
+}): boolean {
   return host.routes.get(group)?.isOpen() === false;
 }

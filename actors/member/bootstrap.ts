@@ -5,9 +5,9 @@
 import { hasState } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
 import { isPromise } from '../host/callbacks/calls.js';
-import { noteBreak } from '../host/replica/hidden-state.js';
+import { noteBreak } from '../host/replica/system-state.js';
 import type { LocalMember } from '../host/host.js';
-import type { MemberStay } from '../host/replica/member-stay.js';
+import type { Membership } from '../host/replica/membership.js';
 import type { Undelivered } from '../queues/mailbox.js';
 import { abortCall } from './composing/effects.js';
 import { noteBegunAnew } from './flushes.js';
@@ -40,14 +40,14 @@ export function bootstrapState(member: LocalMember, resumes: boolean): Promise<v
     member.log[isSoleSurvivor ? 'warn' : 'error'](
       `'${group}' goes on with the state of ${member.host.incarnation.id}: ${why}`,
     );
-    const resume = (from: Pick<MemberStay, 'state' | 'hidden' | 'failed' | 'version'>): undefined => {
-      const { state, hidden, failed, version } = from;
+    const resume = (from: Pick<Membership, 'state' | 'systemState' | 'failed' | 'version'>): undefined => {
+      const { state, systemState, failed, version } = from;
       adoptVersion(member, version);
-      if (hidden) noteBreak(hidden);
-      Object.assign(member.membership, { hidden, failed });
+      if (systemState) noteBreak(systemState);
+      Object.assign(member.membership, { systemState, failed });
       installState(member, state);
     };
-    if (resumes && former.stay) return withRest(member, former.stay).then(resume);
+    if (resumes && former.membership) return withRest(member, former.membership).then(resume);
     return resume({ ...former, state: former.previous });
   }
   if (former?.hadState) {
@@ -68,11 +68,11 @@ export function bootstrapState(member: LocalMember, resumes: boolean): Promise<v
   return undefined;
 }
 
-/** The state of an earlier stay, with the multicasts that the stay has left undelivered. They have no other effect. */
-async function withRest(member: LocalMember, stay: MemberStay): Promise<MemberStay> {
-  const earlier = { ...member, membership: { ...stay, isRecovering: true } };
-  adoptVersion(earlier, stay.version);
-  for (const item of (stay.rest ?? []).flatMap(eachOf)) {
+/** The state of an earlier membership, with the multicasts that the membership has left undelivered. They have no other effect. */
+async function withRest(member: LocalMember, membership: Membership): Promise<Membership> {
+  const earlier = { ...member, membership: { ...membership, isRecovering: true } };
+  adoptVersion(earlier, membership.version);
+  for (const item of (membership.rest ?? []).flatMap(eachOf)) {
     try {
       await applyMessage(earlier, item);
     } catch (error) {
@@ -95,7 +95,7 @@ export function rememberFormer(member: LocalMember, undelivered: Undelivered): v
     // if the last incarnation never got a state, the state from the incarnation before it still counts
     previous: isUsable ? state : former?.previous,
     version: isUsable ? membership.version : (former?.version ?? 0),
-    hidden: isUsable ? membership.hidden : former?.hidden,
+    systemState: isUsable ? membership.systemState : former?.systemState,
     failed: isUsable ? membership.failed : former?.failed,
     hadState: isUsable || former?.hadState === true,
     unsent: [...(former?.unsent ?? []), ...unsent],
@@ -103,7 +103,7 @@ export function rememberFormer(member: LocalMember, undelivered: Undelivered): v
     dispatched: [...(former?.dispatched ?? []), ...dispatched],
     forced: forced || (former?.forced === true && !isUsable),
     isDisplaced: isDisplaced || (former?.isDisplaced === true && !isUsable),
-    stay: isUsable ? membership.rest && { ...membership } : former?.stay,
+    membership: isUsable ? membership.rest && { ...membership } : former?.membership,
     wasAlone: isUsable ? view?.members.length === 1 : former?.wasAlone === true,
   };
 }

@@ -1,6 +1,6 @@
 /**
- * Carries multicasts over from one stay in a group (host/replica/member-stay.ts) to the next: those that a member has accepted
- * from its user, but flow control has not let in yet.
+ * Carries multicasts over from one membership in a group (host/replica/membership.ts) to the next: those that a member
+ * has accepted from its user, but flow control has not let in yet.
  *
  * No other member can have seen these. So the member sends them once it is in its group again, in a new incarnation of
  * its node or after fetching the state anew. It sends them once, in the same order, and before anything that it has
@@ -8,7 +8,7 @@
  * was let in but is not stable may have been delivered, and is never sent again.
  *
  * Only messages of the user are carried over. Messages among the members, questions, and requests of other nodes belong
- * to one stay.
+ * to one membership.
  */
 import type { GroupItem, NodeEvent } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
@@ -43,8 +43,8 @@ function lastBeforeHeld({ held, outbox }: LocalMember): number {
 }
 
 /**
- * Called when a stay is over. The core reports the multicasts that it had not made stable. Those that were not sent
- * count as failed only if this member will not join again.
+ * Called when a membership is over. The core reports the multicasts that it had not made stable. Those that were not
+ * sent count as failed only if this member will not join again.
  */
 export function noteEnd(member: LocalMember, end: Extract<GroupItem, { kind: 'failed' }>): void {
   const { first, maybeDelivered, why } = end;
@@ -57,7 +57,7 @@ export function noteEnd(member: LocalMember, end: Extract<GroupItem, { kind: 'fa
   log.warn(`multicasts ${first} to ${last} of '${group}' failed: ${why}`);
 }
 
-/** Puts what is left of an earlier stay in this incarnation ahead of what the member has held back since. */
+/** Puts what is left of an earlier membership in this incarnation ahead of what the member has held back since. */
 export function carryAcrossJoin(member: LocalMember): void {
   const { outbox, host, held, merging } = member;
   const before = lastBeforeHeld(member);
@@ -132,8 +132,8 @@ export function sendDispatched(member: LocalMember): void {
 }
 
 /**
- * The user's messages with these numbers, as bytes that do not depend on a stay or an incarnation. `node`: the id under
- * which this node's own refs were written.
+ * The user's messages with these numbers, as bytes that do not depend on a membership or an incarnation. `node`: the id
+ * under which this node's own refs were written.
  */
 function neverSent(
   member: LocalMember,

@@ -5,7 +5,7 @@
  * A flush covers all that its member has sent and delivered before. If some of that is lost, or may be, the next flush
  * rejects, even if it begins long afterwards. It does so once: later flushes cover only later messages.
  *
- * A *stay* is one unbroken membership in a group, from a join to a leave or an exclusion.
+ * A *membership* is one unbroken time in a group, from a join to a leave or an exclusion.
  */
 import type { ViewInfo } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
@@ -24,13 +24,13 @@ interface Loss {
 
 /** What the flushes of a member have to know. */
 interface Account {
-  /** What the end of a stay has lost, unless a flush has reported it. */
+  /** What the end of a membership has lost, unless a flush has reported it. */
   loss?: Loss | undefined;
   /** The same for dropped dispatches. */
   drop?: Loss | undefined;
-  /** The last multicast that a flush covers. `isRejected`: that flush has ended with its stay. */
+  /** The last multicast that a flush covers. `isRejected`: that flush has ended with its membership. */
   covered?: { readonly outbox: Outbox; readonly last: number; isRejected: boolean } | undefined;
-  /** The last view of a stay that has ended with its node's incarnation, until the member is back. */
+  /** The last view of a membership that has ended with its node's incarnation, until the member is back. */
   view?: ViewInfo | undefined;
   /** The other members of which it had delivered messages that were not stable. */
   unsettled?: readonly NodeId[] | undefined;
@@ -55,7 +55,7 @@ export function beginFlush(member: LocalMember, done: Deferred): number | undefi
   return token;
 }
 
-/** The group says that all before this flush is stable, as far as it is part of the present stay. */
+/** The group says that all before this flush is stable, as far as it is part of the present membership. */
 export function settleFlush(member: LocalMember, token: number): void {
   const done = member.flushes.get(token);
   member.flushes.delete(token);
@@ -97,12 +97,12 @@ export function noteLoss(member: LocalMember, why: string, outbox?: Outbox): voi
   account.loss ??= { why, after: 0 };
 }
 
-/** The stay has ended while messages of these other members were not stable. */
+/** The membership has ended while messages of these other members were not stable. */
 export function noteUnsettled(member: LocalMember, senders: readonly NodeId[]): void {
   accountOf(member).unsettled = senders;
 }
 
-/** The member's node has begun a new incarnation. Call this before its stay ends. */
+/** The member's node has begun a new incarnation. Call this before its membership ends. */
 export function noteAway(member: LocalMember): void {
   const { viewInfo, position } = member.membership;
   // in a component, the merge brings everything back
@@ -114,7 +114,7 @@ export function noteBegunAnew(member: LocalMember): void {
   if (accounts.get(member)?.view) noteLoss(member, 'its node was excluded, and the group has begun anew');
 }
 
-/** The member has the first view of a stay. Checks whether that continues what it had before. */
+/** The member has the first view of a membership. Checks whether that continues what it had before. */
 export function noteBack(member: LocalMember, view: ViewInfo): void {
   const account = accounts.get(member);
   if (!account) return;
@@ -138,7 +138,7 @@ export function endFlushes(member: LocalMember, why: Error): void {
   member.flushes.clear();
 }
 
-/** Rejects the flushes that the core knows of. Those that the member still holds back count from its next stay. */
+/** Rejects the flushes that the core knows of. Those that the member still holds back count from its next membership. */
 export function endToldFlushes(member: LocalMember, why: Error): void {
   if (member.flushes.size === 0) return;
   const held = new Set(member.held.flatMap((event) => (event.kind === 'flush' ? [event.token] : [])));

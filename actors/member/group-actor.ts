@@ -9,7 +9,7 @@
 import type { GroupItem, RequestId } from '../../lib/events.js';
 import { isCurrent, isGone } from '../../lib/member/phase.js';
 import { consumeQuietly } from '../../lib/node/group-events.js';
-import { hasPending } from '../host/replica/hidden-state.js';
+import { hasPending } from '../host/replica/system-state.js';
 import { type LocalMember, schedule, tell } from '../host/host.js';
 import type { Budget } from '../host/runtime/run-loop.js';
 import { takeRequest } from '../messages/admission.js';
@@ -149,14 +149,14 @@ function endBatch(member: LocalMember): void {
   answerReads(member);
   if (isGone(member)) return;
   watchState(member);
-  if (member.membership.hidden) relay(member);
-  if (member.membership.hidden || member.behavior.deadline) keepTime(member);
+  if (member.membership.systemState) relay(member);
+  if (member.membership.systemState || member.behavior.deadline) keepTime(member);
   if (member.actor.shutdownPeriod !== undefined && isIdle(member)) member.actor.setTimeout();
   schedule(member);
 }
 
-function isIdle({ mailbox, gate, membership: { hidden, failed } }: LocalMember): boolean {
-  return mailbox.isEmpty && !gate && !hasPending(hidden) && !failed?.messages.size;
+function isIdle({ mailbox, gate, membership: { systemState, failed } }: LocalMember): boolean {
+  return mailbox.isEmpty && !gate && !hasPending(systemState) && !failed?.messages.size;
 }
 
 /**

@@ -18,7 +18,7 @@ import {
 import { bootstrapTable, openTable } from '../codec/structures.js';
 import { isPromise } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
-import { clearOmissions } from '../host/replica/member-stay.js';
+import { clearOmissions } from '../host/replica/membership.js';
 import { emitStatus } from '../host/replica/observables.js';
 import { noteOf } from '../host/registry.js';
 import { isInternal } from '../messages/payload.js';
@@ -224,7 +224,7 @@ export function apply(
       clearOmissions(comparing, 0);
       if (structures) bootstrapTable(structures);
       // a transfer that broke off may have brought that of another state
-      member.membership.hidden = member.membership.failed = undefined;
+      member.membership.systemState = member.membership.failed = undefined;
       if (member.settings.kind === 'plain') return undefined;
       member.membership.bootstrapper = true;
       // a transfer that broke off may have brought the ancestry of another state

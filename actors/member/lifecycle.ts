@@ -11,7 +11,7 @@ import { none, setRecent } from '../../lib/lists.js';
 import { faultOf, isSending, type MemberEffect, type MemberEvent } from '../../lib/member/phase.js';
 import { coreOf } from '../../lib/state/node.js';
 import { type LocalMember, tell } from '../host/host.js';
-import { MemberStay } from '../host/replica/member-stay.js';
+import { Membership } from '../host/replica/membership.js';
 import type { NactParent } from '../host/nact/nact-internals.js';
 import { emitStatus, endStream } from '../host/replica/observables.js';
 import { endHolding, returnRequests } from '../messages/backpressure.js';
@@ -80,7 +80,7 @@ function perform(member: LocalMember, effect: MemberEffect): void {
       host.members.set(group, member);
       host.faults.delete(group);
       host.refusals.delete(group);
-      // comes first, because it reads messages that were encoded in the last stay
+      // comes first, because it reads messages that were encoded in the last membership
       carryAcrossJoin(member);
       return renewMembership(member);
     case 'end-membership':
@@ -117,7 +117,7 @@ function joinGroup(member: LocalMember): void {
   if (isSending(member)) for (const event of held.splice(0)) tell(host, event);
 }
 
-/** Ends what waits for a stay that is over: a `restore`, and flushes, which covered what was delivered in it. */
+/** Ends what waits for a membership that is over: a `restore`, and flushes, which covered what was delivered in it. */
 function endMembership(member: LocalMember, why: string): void {
   const { membership, stream, group } = member;
   membership.view = membership.viewInfo = stream.view = undefined;
@@ -130,7 +130,7 @@ function endMembership(member: LocalMember, why: string): void {
 /** Only the state stays. A plain member goes on with it, and a replicated one keeps it for `afterStop`. */
 function renewMembership(member: LocalMember): void {
   const { structures, state } = member.membership;
-  member.membership = new MemberStay(structures === undefined, state);
+  member.membership = new Membership(structures === undefined, state);
 }
 
 /** A member that was in its group for at least this long joins again at once. In milliseconds. */

@@ -12,12 +12,12 @@ import { canRelieve, isBehind, isDispensable } from '../../lib/inspection/inspec
 import { isGone, isSettled } from '../../lib/member/phase.js';
 import { coreOf } from '../../lib/state/node.js';
 import { tell, type LocalMember } from '../host/host.js';
-import type { MemberStay } from '../host/replica/member-stay.js';
+import type { Membership } from '../host/replica/membership.js';
 import { noteQuickDisk, tryOwnDisk } from './durable/stalls.js';
 import { beginRejoin } from './lifecycle.js';
 
 /** How often the member is checked within `behindMax`. */
-const looks = 8;
+const polls = 8;
 
 /** Checks a member regularly until it is gone. */
 export function watchPace(member: LocalMember): void {
@@ -26,11 +26,11 @@ export function watchPace(member: LocalMember): void {
   if (behindMax === undefined) return;
   const { runtime } = host;
   const [own, oldest] = [lasting(behindMax), lasting(behindMax)];
-  /** The stay in which this member has offered relief. */
-  let relieving: MemberStay | undefined;
-  const look = (): void => {
+  /** The membership in which this member has offered relief. */
+  let relieving: Membership | undefined;
+  const poll = (): void => {
     if (isGone(member)) return;
-    runtime.after(behindMax / looks, look, 'background');
+    runtime.after(behindMax / polls, poll, 'background');
     const core = isSettled(member) && host.incarnation.core ? coreOf(host.incarnation.core, group) : undefined;
     const now = runtime.now();
     const isSlow = own(core !== undefined && isBehind(core, group), now);
@@ -40,7 +40,7 @@ export function watchPace(member: LocalMember): void {
       tell(host, { kind: 'notice', group, notice: 'relief' });
     } else if (isSlow && core && isDispensable(core, group) && relieving !== member.membership) stepOut(member);
   };
-  runtime.after(behindMax / looks, look, 'background');
+  runtime.after(behindMax / polls, poll, 'background');
 }
 
 /** Handles another member's notice about a slow disk or a slow actor. */

@@ -14,13 +14,13 @@ import { Feed } from '../codec/feed.js';
 import { isPage } from '../codec/page-mark.js';
 import { snapshotDecoder, StateRefused } from '../codec/snapshot.js';
 import { type LocalMember, tell } from '../host/host.js';
-import type { IncomingTransfer } from '../host/replica/member-stay.js';
+import type { IncomingTransfer } from '../host/replica/membership.js';
 import { nameClash } from '../host/shard-route.js';
 import { GroupRefused, NotDecodable, TransferInterrupted } from '../types/errors.js';
 import type { Earlier } from '../types/props.js';
 import { installState, noteReplica } from './stepping.js';
 import { setAside } from './written.js';
-import { PageReader } from './composing/hidden-pages.js';
+import { PageReader } from './composing/system-pages.js';
 import { traceLoaded, tracePage } from './composing/tracing.js';
 import { watchSnapshot } from './state-checks.js';
 import { takeHead } from './state-head.js';
@@ -60,7 +60,7 @@ export function restoreChunk(member: LocalMember, item: StateItem): Promise<void
     return void pages.push(item.chunk);
   }
   membership.pages = undefined;
-  membership.hidden = pages.hidden;
+  membership.systemState = pages.systemState;
   membership.failed = pages.failed;
   traceLoaded(member, pages);
   const chunk = takeHead(member, item.chunk);

@@ -8,7 +8,7 @@ import type { Behavior, Versioning } from '../host/replica/behavior.js';
 import { isPromise } from '../host/callbacks/calls.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { actorLogger } from '../host/logging/logging.js';
-import { MemberStay } from '../host/replica/member-stay.js';
+import { Membership } from '../host/replica/membership.js';
 import { inside, type NactActor, type NactParent, type NactRef, outside } from '../host/nact/nact-internals.js';
 import { GroupStream } from '../host/replica/observables.js';
 import { checkKeys } from '../host/options/options.js';
@@ -279,7 +279,7 @@ function createMember(
     order,
     codec,
     digests: props.digests ? { every: props.digests, warned: false } : undefined,
-    membership: new MemberStay(props.codec !== undefined, state),
+    membership: new Membership(props.codec !== undefined, state),
     isCompared: kind === 'replicated' && order === 'total' && !merging && props.compare !== false,
     isDurable,
     snapshotEvery: props.snapshotEvery,

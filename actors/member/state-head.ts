@@ -2,12 +2,12 @@
  * The head of a state transfer, at the start of the first chunk: its length, and the structures that the group has
  * agreed on (codec/structures.ts). A plain member sends no state, but it sends the head too.
  *
- * The version and a hidden state come before that chunk: see composing/hidden-pages.ts.
+ * The version and a system state come before that chunk: see composing/system-pages.ts.
  *
  * In a partitionable group, the ancestry of the state follows, with a length of its own.
  */
 import type { SnapshotChunk, SnapshotEncoder } from '../codec/snapshot.js';
-import { pagesOf } from './composing/hidden-pages.js';
+import { pagesOf } from './composing/system-pages.js';
 import { traceSaved } from './composing/tracing.js';
 import { packTable, unpackTable } from '../codec/structures.js';
 import type { LocalMember } from '../host/host.js';
@@ -21,11 +21,11 @@ import { versionPage } from '../codec/version-marks.js';
 
 const lengthBytes = 4;
 
-/** Puts the hidden state and the head before the chunks of an encoder. Both are those of this moment. */
+/** Puts the system state and the head before the chunks of an encoder. Both are those of this moment. */
 export function withHeads(member: LocalMember, encoder: SnapshotEncoder): SnapshotEncoder {
-  const { hidden, failed, version } = member.membership;
-  const pages = pagesOf(hidden, failed);
-  const whole = behind(headOf(member), encoder, hidden ? traceSaved(member, hidden, pages) : pages);
+  const { systemState, failed, version } = member.membership;
+  const pages = pagesOf(systemState, failed);
+  const whole = behind(headOf(member), encoder, systemState ? traceSaved(member, systemState, pages) : pages);
   return version === 0 ? whole : behind(new Uint8Array(0), whole, [versionPage(version)]);
 }
 

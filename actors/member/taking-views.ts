@@ -11,7 +11,7 @@ import type { LocalMember } from '../host/host.js';
 import { emitView } from '../host/replica/observables.js';
 import { memberMaker } from '../messages/references.js';
 import { noteViewApplied } from './comparing/omissions.js';
-import { withHidden } from './comparing/digests.js';
+import { withSystemState } from './comparing/digests.js';
 import { endCall, enterView } from './composing/effects.js';
 import { contextOf } from './context.js';
 import { viewOf } from './views.js';
@@ -50,7 +50,7 @@ export function viewTaken(member: LocalMember): void {
   const { view } = member.membership;
   if (!view) return;
   traceDigest(member, view.id);
-  rollouts.get(member)?.look();
+  rollouts.get(member)?.poll();
   emitView(member.stream, view);
   if (member.merging) offerInTurn(member, member.merging);
 }
@@ -69,7 +69,7 @@ function traceDigest(member: LocalMember, v: string): void {
     ...(member.merging && { dom: member.membership.viewInfo?.domain ?? '' }),
     v,
     pos: member.membership.position,
-    h: withHidden(member, digestWith(member.host.refs, member.membership.state).slice(0, 16)),
+    h: withSystemState(member, digestWith(member.host.refs, member.membership.state).slice(0, 16)),
   });
   trace.flush();
 }

@@ -5,7 +5,7 @@
 import type { Deliveries } from '../../lib/events.js';
 import { hasState, isCurrent } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
-import { hasPending } from '../host/replica/hidden-state.js';
+import { hasPending } from '../host/replica/system-state.js';
 import { type LocalMember, tell } from '../host/host.js';
 import { isInternal } from '../messages/payload.js';
 import { isIndirect } from './composing/receiving.js';
@@ -26,7 +26,7 @@ export function tellOfWrites(member: LocalMember): void {
   const { membership, behavior, host } = member;
   if (!membership.hasMessages || !hasState(member)) return;
   if (isWatched(member) && isCurrent(member)) {
-    if (!hasPending(membership.hidden) && isEmpty(behavior.isEmpty, membership.state)) return;
+    if (!hasPending(membership.systemState) && isEmpty(behavior.isEmpty, membership.state)) return;
     tell(host, { kind: 'written' });
   }
   membership.hasMessages = false;

@@ -17,7 +17,7 @@ import { apart, isPromise } from '../host/callbacks/calls.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember } from '../types/errors.js';
 import { noteOf } from '../host/registry.js';
 import { tell, type RequestAdmission, type LocalMember, type RequestItem } from '../host/host.js';
-import { isShut } from '../host/shard-route.js';
+import { isFenced } from '../host/shard-route.js';
 import { bodyOf, kindBatch, kindOf, kindProbe } from '../codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../codec/send-batch.js';
 import { admitUrgent, hold, isCongested, mustWait, returnRequests } from './backpressure.js';
@@ -92,7 +92,7 @@ class Later {
 function judge(member: LocalMember, { previous, request, payload, incarnation }: RequestItem): unknown {
   const { behavior, host } = member;
   if (incarnation !== host.incarnation || !isJoined(member)) return new Later(contactLeft);
-  if (isShut(member)) return new Later('its contact does not hold the shard');
+  if (isFenced(member)) return new Later('its contact does not hold the shard');
   const { client } = request;
   const kind = kindOf(payload);
   if (admissionOf(member).isClosed && client !== incarnation.id && kind !== kindProbe) return new Later(contactLeft);
@@ -123,7 +123,7 @@ function answerProbe(member: LocalMember, client: RequestItem['request']['client
   const {
     host,
     group,
-    membership: { hidden },
+    membership: { systemState },
   } = member;
   if (body.length === 0) return probeAnswers[isCongested(member) ? 'backlogged' : 'free'];
   if (body[0] === ProbeQuestion.stays) {
@@ -140,7 +140,7 @@ function answerProbe(member: LocalMember, client: RequestItem['request']['client
     return 'noted';
   }
   const gap = text.lastIndexOf('\n');
-  const counter = hidden?.counters.get(text.slice(0, gap))?.find(({ founding }) => founding === text.slice(gap + 1));
+  const counter = systemState?.counters.get(text.slice(0, gap))?.find(({ epoch }) => epoch === text.slice(gap + 1));
   return objectionTo(host, group, client) ?? String(counter?.last ?? 0);
 }
 

@@ -11,9 +11,9 @@ import { Queue } from '../../lib/queue.js';
 import { copyOf } from '../codec/pool.js';
 import { applyingMember, isInTarget } from '../host/callbacks/calls.js';
 import type { Gate, HeldCall } from '../host/replica/effect-state.js';
-import { isBacklogged, isSource } from '../host/replica/hidden-state.js';
+import { isBacklogged, isSource } from '../host/replica/system-state.js';
 import type { LocalMember } from '../host/host.js';
-import { isShut } from '../host/shard-route.js';
+import { isFenced } from '../host/shard-route.js';
 import { OwnReceipt, Failure } from '../queues/own-receipt.js';
 import { markSent, queuedBytes, sentBefore } from '../queues/receipts.js';
 import { GroupFull, NotAMember } from '../types/errors.js';
@@ -39,10 +39,10 @@ export function whyHeld(member: LocalMember): string | undefined {
 }
 
 /** True if the group's own sends hold back callers, here and up the chain. */
-export function isCongested({ membership: { hidden, failed }, host }: LocalMember): boolean {
-  if (!hidden || !isBacklogged(hidden)) return false;
+export function isCongested({ membership: { systemState, failed }, host }: LocalMember): boolean {
+  if (!systemState || !isBacklogged(systemState)) return false;
   let [count, bytes] = [0, 0];
-  for (const [target, logs] of hidden.outboxes) {
+  for (const [target, logs] of systemState.outboxes) {
     // the callers may be the ones who spawn the target later, so they go on until a message fails
     if (logs[0]?.confirmed === 0 && !host.domain.value?.groups.has(target) && !failed?.messages.size) continue;
     for (const log of logs) [count, bytes] = [count + log.count, bytes + log.weight];
@@ -54,7 +54,7 @@ export function isCongested({ membership: { hidden, failed }, host }: LocalMembe
 /** True if a new call has to wait. So has the rest of a large burst: the queue of multicasts could not stop it. */
 export function mustWait(member: LocalMember): boolean {
   const { gate, membership, outbox } = member;
-  if (!gate && !isSource(membership.hidden)) return false;
+  if (!gate && !isSource(membership.systemState)) return false;
   const isBusy = gate !== undefined || queuedBytes(outbox) >= backlogBytesHigh || whyHeld(member) !== undefined;
   return isBusy && applyingMember() !== member && !isInTarget();
 }
@@ -89,7 +89,7 @@ function watchStall(member: LocalMember, gate: Gate): void {
   gate.isWatched = lane !== undefined;
   if (!lane) return;
   const { admitted } = gate;
-  const look = (): void => {
+  const poll = (): void => {
     if (member.gate !== gate) return;
     if (gate.admitted === admitted) {
       const error = new GroupFull(member.group, lane.length, gate.ownBytes);
@@ -98,7 +98,7 @@ function watchStall(member: LocalMember, gate: Gate): void {
     }
     watchStall(member, gate);
   };
-  member.host.runtime.after(stallMillis, look, 'background');
+  member.host.runtime.after(stallMillis, poll, 'background');
 }
 
 /** Lets a client's requests go up to this number, because the function of a target waits for that one. */
@@ -164,7 +164,7 @@ export function ownHeld({ gate }: LocalMember): number {
  */
 export function admitHeld(member: LocalMember, gate: Gate): void {
   if (!canAdmit(member)) return;
-  if (isShut(member)) return returnRequests(member);
+  if (isFenced(member)) return returnRequests(member);
   if (member.membership.heldBy !== undefined) gate.pace ??= 'ready';
   if (whyHeld(member) !== undefined) return void (gate.window = 1);
   const { outbox } = member;

@@ -15,7 +15,7 @@ import { textOf } from '../host/logging/logging.js';
 import { noteOf } from '../host/registry.js';
 import { queuedBytes } from '../queues/receipts.js';
 import { GroupFull } from '../types/errors.js';
-import { roomOf, sendForStay } from './sending.js';
+import { roomOf, sendInMembership } from './sending.js';
 
 /** The sends of a batch that may go to the group. A refused one has lost its message, and only takes its number. */
 export class AdmittedBatch {
@@ -95,7 +95,7 @@ export function passOnBatch(member: LocalMember, request: RequestHead, { batch, 
     const { length } = payloads[count] as Uint8Array;
     if (length > messageBytesMax || queued + 2 * (bytes += length) > queueBytesMax) break;
   }
-  sendForStay(member, internal(kindOpen, packHeader({ ...batch.header, count })));
-  for (let i = 0; i < count; i++) sendForStay(member, payloads[i] as Uint8Array);
-  sendForStay(member, internal(kindClose, nothing), request);
+  sendInMembership(member, internal(kindOpen, packHeader({ ...batch.header, count })));
+  for (let i = 0; i < count; i++) sendInMembership(member, payloads[i] as Uint8Array);
+  sendInMembership(member, internal(kindClose, nothing), request);
 }

@@ -57,9 +57,9 @@ export function decodePayload(member: LocalMember, item: Delivery, isShown = fal
 }
 
 /**
- * Re-encodes an own multicast that was never sent, for another stay or another incarnation of this node. The result
- * uses no structures of the former stay. Its refs to this node's actors lead to the present incarnation, where they led
- * to the incarnation `former`. Most payloads need no change.
+ * Re-encodes an own multicast that was never sent, for another membership or another incarnation of this node. The result
+ * uses no structures of the former membership. Its refs to this node's actors lead to the present incarnation, where
+ * they led to the incarnation `former`. Most payloads need no change.
  *
  * Throws {@link NotDecodable}, {@link NotEncodable}, {@link MessageTooLarge}.
  */

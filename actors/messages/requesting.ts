@@ -129,7 +129,7 @@ export function sendRequest(
 /** Tells the contact not to hold a request back, by probes that name it, until the group has it (rule M11). */
 function urge(outside: OutsideGroup, pending: PendingRequest, pause: number): void {
   const { host, route } = outside;
-  const look = (): void => {
+  const poll = (): void => {
     if (pending.phase === 'over' || !pending.event || host.phase !== 'running' || route?.refusal()) return;
     const { number } = pending.event;
     const { core, requests } = host.incarnation;
@@ -143,7 +143,7 @@ function urge(outside: OutsideGroup, pending: PendingRequest, pause: number): vo
     // the number holds in this incarnation only
     probe.event = undefined;
   };
-  host.runtime.after(pause, look, 'background');
+  host.runtime.after(pause, poll, 'background');
 }
 
 /**

@@ -130,10 +130,10 @@ export function roomOf(member: LocalMember): number {
 
 /**
  * Multicasts a payload of the library in total order, uniform, and returns its number. It may go in a batch, and no
- * later stay sends it. The caller minds the bytes in the queue, and the member's own limit. Throws {@link GroupFull}
+ * later membership sends it. The caller minds the bytes in the queue, and the member's own limit. Throws {@link GroupFull}
  * at the node's limit, and {@link MessageTooLarge}.
  */
-export function sendForStay(member: LocalMember, payload: Uint8Array, request?: RequestHead): number {
+export function sendInMembership(member: LocalMember, payload: Uint8Array, request?: RequestHead): number {
   const { host, outbox, group } = member;
   if (outbox.last - outbox.accepted >= host.options.queueLengthMax) throw full(member);
   checkLength(member, payload);
@@ -210,7 +210,7 @@ function hand(
   return message;
 }
 
-/** As {@link hand}, for a multicast that a later stay sends if this one does not. It may go in a batch. */
+/** As {@link hand}, for a multicast that a later membership sends if this one does not. It may go in a batch. */
 function handPlain(member: LocalMember, payload: Uint8Array, order: Order, uniform: boolean): number {
   const { host, outbox, group } = member;
   const kind = classOf(order, uniform);

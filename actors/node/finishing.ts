@@ -2,7 +2,7 @@
  * The grace period of `leaveDomain`: the node works as usual while the toolkit's leaders, lock holders and jobs end,
  * and while targets confirm what its groups have sent. Beyond it, the node stays only to hand over a last copy.
  */
-import { isSource } from '../host/replica/hidden-state.js';
+import { isSource } from '../host/replica/system-state.js';
 import type { Host } from '../host/host.js';
 import type { Timer } from '../host/runtime/runtime.js';
 import { untilConfirmed } from '../member/composing/draining.js';
@@ -17,8 +17,8 @@ type Finish = () => Promise<unknown> | undefined;
 /** The time that work gets by default, in milliseconds. It is part of the time to leave. */
 export const graceMillis = 5000;
 
-/** The time between two looks at the hand-overs, in milliseconds. */
-const lookMillis = 100;
+/** The time between two polls of the hand-overs, in milliseconds. */
+const pollMillis = 100;
 /** The log waits so long for another replica to say that it stays, in milliseconds. */
 const answerMillis = 500;
 
@@ -72,14 +72,14 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
   for (let round = 0; round <= sendRoundsMax; round++) {
     if (round > 0 && unconfirmedOf(host, handOvers).length === 0) break;
     const busy = [...handOvers.sending.keys()];
-    const sources = busy.filter(({ membership }) => isSource(membership.hidden));
+    const sources = busy.filter(({ membership }) => isSource(membership.systemState));
     // any group may yet send, but hand-overs and targets may need the others until now
     for (const member of round > 0 && sources.length === 0 ? busy : sources) closeAdmission(member);
     for (let groups; (groups = handOvers.awaited()).length > 0;) {
       // the process may be killed before it can say more
       if (!isTold && (isTold = runtime.now() >= since + grace + answerMillis))
         host.log.warn(`this node stays to hand over the last copy of '${groups.join("', '")}': do not kill it`);
-      await new Promise<void>((resolve) => runtime.after(lookMillis, resolve));
+      await new Promise<void>((resolve) => runtime.after(pollMillis, resolve));
     }
   }
   watchLeave(host, handOvers);
@@ -95,12 +95,12 @@ function watchLeave(host: Host, handOvers: HandOvers): void {
   if (!core) return;
   const members = [...host.members.values()];
   const sending = new Set(handOvers.sending.keys());
-  const look = (): void => {
+  const poll = (): void => {
     if (handOvers.awaited().length > 0)
       host.leaveBy = Math.max(host.leaveBy, runtime.now() + leaveMillisMax - graceMillis);
-    timer = runtime.after(lookMillis, look, 'background');
+    timer = runtime.after(pollMillis, poll, 'background');
   };
-  let timer = runtime.after(lookMillis, look, 'background');
+  let timer = runtime.after(pollMillis, poll, 'background');
   host.domain.subscribe({
     complete() {
       runtime.cancel(timer);

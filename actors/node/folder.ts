@@ -25,7 +25,7 @@ export async function openDisk(host: Host, directory: string): Promise<void> {
     after: (millis: number, run: () => void) => void host.runtime.after(millis, run, 'background'),
   };
   const folder = await openFolder(watch.files, { directory, domain, name, node });
-  host.disk = { folder, watch, stalls: new Map(), votes: undefined, journals: new Map(), looks: [] };
+  host.disk = { folder, watch, stalls: new Map(), votes: undefined, journals: new Map(), scans: [] };
   if (host.phase !== 'opening') await folder.close();
 }
 
@@ -36,7 +36,7 @@ export async function openDisk(host: Host, directory: string): Promise<void> {
 export function inheritVotes(host: Host, disk: Disk, core: Node, fail: (error: Error) => void): void {
   const { runtime, log } = host;
   const told = new Set<string>();
-  const look = (own: readonly Uint8Array[]): void => {
+  const poll = (own: readonly Uint8Array[]): void => {
     if (host.incarnation.core !== core || !isOutside(core.membership)) return;
     try {
       const { taken, others, damaged } = disk.folder.inheritVotes();
@@ -54,9 +54,9 @@ export function inheritVotes(host: Host, disk: Disk, core: Node, fail: (error: E
       return fail(error as Error);
     }
     host.loop.wake();
-    runtime.after(inheritEvery, () => look([]), 'background');
+    runtime.after(inheritEvery, () => poll([]), 'background');
   };
-  look(disk.votes ? [disk.votes] : []);
+  poll(disk.votes ? [disk.votes] : []);
 }
 
 /** Writes and fsyncs the votes. Returns the error if that fails: the node must then send nothing more. */

@@ -4,7 +4,7 @@ import { hasState, isSettled } from '../../lib/member/phase.js';
 import { isVolatile } from '../../lib/membership/roster.js';
 import type { DonorTransfer, Group } from '../../lib/state/group.js';
 import { coreOf, type Node } from '../../lib/state/node.js';
-import { hasPending, isSource } from '../host/replica/hidden-state.js';
+import { hasPending, isSource } from '../host/replica/system-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { shardedStatuses } from '../host/shards/sharded-status.js';
 import { hasStayer } from '../member/composing/draining.js';
@@ -54,7 +54,7 @@ export class HandOvers {
       return isOnlyReplica(group) || (!isRunning && now < this.#steppedAt + movingMillis);
     });
     const senders = [...this.sending].filter(([member, steppedAt]) => {
-      const hasSent = isSource(member.membership.hidden);
+      const hasSent = isSource(member.membership.systemState);
       // a group that has never sent may yet do so, but only while its function returns
       if (!isRunning || (!hasSent && now >= steppedAt + hungMillis)) return false;
       return isAlone(member) || (now < this.graceEnd && hasSent) || !hasStayer(member);
@@ -90,7 +90,7 @@ function isAlone({ membership }: LocalMember): boolean {
 }
 
 function sendsOf({ membership }: LocalMember): number {
-  return membership.hidden?.unconfirmed ?? 0;
+  return membership.systemState?.unconfirmed ?? 0;
 }
 
 /** True if the member has a state that is worth keeping, if only from before an exclusion. */
@@ -98,7 +98,7 @@ function holdsData(member: LocalMember): boolean {
   const { settings, behavior, membership, former } = member;
   if (settings.kind !== 'replicated' || !(hasState(member) || former?.hadState)) return false;
   return (
-    hasPending(membership.hidden) ||
+    hasPending(membership.systemState) ||
     Boolean(membership.failed?.messages.size) ||
     !isEmpty(behavior.isEmpty, membership.state)
   );

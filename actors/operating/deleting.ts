@@ -19,7 +19,7 @@ const markerSettings: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'no
 const deletedText = 'an operator has deleted the group; open it again to begin anew';
 /** How long a node waits for each step, and how often it polls, in milliseconds. */
 const patienceMillis = 10_000;
-const lookMillis = 10;
+const pollMillis = 10;
 
 /** For each group: when the members that a deletion has ended here have closed their files. */
 const endings = new WeakMap<Host, Map<string, Promise<unknown>>>();
@@ -93,7 +93,7 @@ async function until(host: Host, holds: () => boolean): Promise<boolean> {
   const { incarnation, runtime } = host;
   for (const end = runtime.now() + patienceMillis; !holds();) {
     if (runtime.now() >= end || incarnation.core === undefined) return false;
-    await new Promise<void>((resolve) => runtime.after(lookMillis, resolve));
+    await new Promise<void>((resolve) => runtime.after(pollMillis, resolve));
   }
   return true;
 }

@@ -5,24 +5,24 @@ import { bodyOf, internal, kindOf, kindOpen, kindSent } from '../codec/internal.
 import { packHeader, prefixBytes } from '../codec/send-batch.js';
 import { messageAt } from '../codec/trace-context.js';
 import { encodeValue } from '../codec/values.js';
-import type { FailedMessage } from '../host/replica/hidden-state.js';
+import type { FailedMessage } from '../host/replica/system-state.js';
 import type { Host, LocalMember } from '../host/host.js';
-import { isShut } from '../host/shard-route.js';
+import { isFenced } from '../host/shard-route.js';
 import { whyHeld } from '../messages/backpressure.js';
-import { checkLength, checkReady, sendForStay } from '../messages/sending.js';
+import { checkLength, checkReady, sendInMembership } from '../messages/sending.js';
 import { OwnReceipt } from '../queues/own-receipt.js';
 import { type AdminActions, type FailedRow, RequestFailed } from './requests.js';
 
 /** A page of the list is full at about this size. */
 const pageBytes = 256 * 1024;
 
-/** The stay that has sent each retry. */
+/** The membership that has sent each retry. */
 const underway = new WeakMap<FailedMessage, object>();
 
 /** Only the oldest member serves, so that two operators cannot retry one message twice. */
 function oldestOf(host: Host, group: string | null): LocalMember {
   const member = host.members.get(group ?? '');
-  if (member?.membership.view?.rank === 0 && isSettled(member) && !isShut(member)) return member;
+  if (member?.membership.view?.rank === 0 && isSettled(member) && !isFenced(member)) return member;
   throw new RequestFailed('missing', `the oldest member of '${String(group)}' is not ready, or runs release 0.3.0`);
 }
 
@@ -59,9 +59,9 @@ export async function settleFailed(
   if (outbox.last - outbox.accepted + 2 > host.options.queueLengthMax) return 'busy';
   if (step === 'retry' && whyHeld(member) !== undefined) return 'busy';
   underway.set(failed, membership);
-  const header = { source: retrySource, founding: id, isDurable: false, floor: 0, first: 1, count: 1 };
-  sendForStay(member, internal(kindOpen, packHeader(header)));
-  const receipt = new OwnReceipt(outbox, sendForStay(member, payload));
+  const header = { source: retrySource, epoch: id, isDurable: false, floor: 0, first: 1, count: 1 };
+  sendInMembership(member, internal(kindOpen, packHeader(header)));
+  const receipt = new OwnReceipt(outbox, sendInMembership(member, payload));
   outbox.receipts.add(receipt.number, receipt);
   await (member.isDurable ? receipt.durable : receipt.delivered);
   return 'done';

@@ -24,7 +24,7 @@ const waitMillis = 20_000;
 /** A node gets this long to answer a handshake before the next one is asked, in milliseconds. */
 const handshakeMillis = 2000;
 /** The interval for polling the configuration, in milliseconds. */
-const lookMillis = 25;
+const pollMillis = 25;
 /** A session that was idle for this many milliseconds is not reused, since the node may forget it at any time. */
 const staleMillis = 20_000;
 
@@ -126,7 +126,7 @@ export class Operator {
   }
 
   #pause(): Promise<void> {
-    return new Promise((resolve) => this.channel.clock.after(lookMillis, resolve));
+    return new Promise((resolve) => this.channel.clock.after(pollMillis, resolve));
   }
 
   /** The nodes that may take a request, the best first. Throws if there are none. */

@@ -6,7 +6,7 @@ import { checkReady, sendInternal } from '../messages/sending.js';
 import { RequestFailed } from './requests.js';
 import { repairMillisMax } from '../member/comparing/digests.js';
 
-const lookMillis = 20;
+const pollMillis = 20;
 
 /** Resolves with the nodes whose replicas give way: to that of the node `keep`, or else to most. */
 export async function repairGroup(member: LocalMember, keep = ''): Promise<readonly string[]> {
@@ -19,7 +19,7 @@ export async function repairGroup(member: LocalMember, keep = ''): Promise<reado
   sendInternal(member, kindRepair, Buffer.from(keep), 'total', true);
   const [id, until] = [`${outbox.node}:${outbox.last}`, host.runtime.now() + repairMillisMax];
   for (;;) {
-    await new Promise<void>((resolve) => host.runtime.after(lookMillis, resolve));
+    await new Promise<void>((resolve) => host.runtime.after(pollMillis, resolve));
     const end = membership.comparing.repairs?.find((repair) => repair.id === id)?.end;
     if (typeof end === 'string') throw new RequestFailed('failed', `'${group}' is not repaired: ${end}`);
     if (end) return end;

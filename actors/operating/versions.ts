@@ -5,9 +5,9 @@ import { rollouts } from '../member/versions/rollout.js';
 import { InvalidOption, NotAMember } from '../types/errors.js';
 import type { Versions } from '../types/versions.js';
 
-/** A switch looks at its progress so often, and gives announcements that are under way so many looks. */
-const lookMillis = 50;
-const looksOfGrace = 20;
+/** A switch looks at its progress so often, and gives announcements that are under way so many polls. */
+const pollMillis = 50;
+const pollsOfGrace = 20;
 
 /** See `versions`. */
 export function describeVersions(member: LocalMember): Versions {
@@ -20,16 +20,16 @@ export function describeVersions(member: LocalMember): Versions {
 export async function switchNow(member: LocalMember): Promise<number> {
   const rollout = rollouts.get(member);
   if (!rollout) throw new InvalidOption(`'${member.group}' has no other version: give it version and previous`);
-  for (let looks = 0; !isGone(member); looks++) {
+  for (let polls = 0; !isGone(member); polls++) {
     const version = rollout.newest();
     const refusal = rollout.refusalOf(version);
     if (rollout.describe().current === version) return version;
     if (refusal === undefined) rollout.allow(version);
-    else if (looks >= looksOfGrace) {
+    else if (polls >= pollsOfGrace) {
       rollout.allow(0);
       throw new InvalidOption(`'${member.group}' cannot switch: ${refusal}`);
     }
-    await new Promise<void>((resolve) => member.host.runtime.after(lookMillis, resolve));
+    await new Promise<void>((resolve) => member.host.runtime.after(pollMillis, resolve));
   }
   throw new NotAMember(member.group, 'it has left');
 }

@@ -42,7 +42,7 @@ export class SendLog {
   last: number;
   /** The sum of {@link weightOf} over the messages. */
   weight = 0;
-  /** Set once the founding has ended: its last view in this state, and the founding that follows. */
+  /** Set once the epoch has ended: its last view in this state, and the epoch that follows. */
   end: { readonly view: number; readonly successor: string } | undefined;
   #bytes = new Uint8Array(0);
   /** Ends with the tag of the last send. */
@@ -53,7 +53,7 @@ export class SendLog {
   #read = { number: -1, at: 0 };
 
   constructor(
-    public founding: string,
+    public epoch: string,
     /** All sends up to this number are confirmed, and not in the log any more. */
     public confirmed: number,
   ) {

@@ -2,18 +2,18 @@
  * Tells a shard's true state from an empty or outdated one (rule Z6).
  *
  * A group whose members have all gone begins again, from its initial state or from an older copy. So a shard's state
- * records its *foundings*, the unbroken runs of its views (rule M5), and the placement records how far they have come.
+ * records its *epochs*, the unbroken runs of its views (rule M5), and the placement records how far they have come.
  * A state counts only if it passes through that point, as a Raft log must match its leader's.
  */
 
-/** A founding, and the last view of it that is known. */
-export type Point = readonly [founding: string, view: number];
+/** An epoch, and the last view of it that is known. */
+export type Point = readonly [epoch: string, view: number];
 
 /** Where a state comes from. */
 export interface History {
-  /** Its first founding. */
+  /** Its first epoch. */
   readonly origin: string;
-  /** Its last foundings, oldest first; never empty. */
+  /** Its last epochs, oldest first; never empty. */
   readonly points: readonly Point[];
   /** Set from a purge until the next joiner (rule Z8). It is here because release 0.3.0 too drops it at a view. */
   readonly isPurging?: true;
@@ -28,9 +28,9 @@ export interface Recorded {
 const pointsMax = 8;
 
 /** The history of a state that has entered a view. */
-export function afterView(history: History | undefined, founding: string, view: number): History {
-  const earlier = history?.points.filter(([each]) => each !== founding) ?? [];
-  return { origin: history?.origin ?? founding, points: [...earlier, [founding, view] as const].slice(-pointsMax) };
+export function afterView(history: History | undefined, epoch: string, view: number): History {
+  const earlier = history?.points.filter(([each]) => each !== epoch) ?? [];
+  return { origin: history?.origin ?? epoch, points: [...earlier, [epoch, view] as const].slice(-pointsMax) };
 }
 
 /** The point at which a history ends. */
@@ -38,8 +38,8 @@ export function endOf({ points }: History): Point {
   return points.at(-1) as Point;
 }
 
-/** True if a state is in the recorded founding. It then has, or is about to apply, all that the shard has confirmed. */
-export function isInFounding(history: History | undefined, recorded: Recorded | undefined): boolean {
+/** True if a state is in the recorded epoch. It then has, or is about to apply, all that the shard has confirmed. */
+export function isInEpoch(history: History | undefined, recorded: Recorded | undefined): boolean {
   return history !== undefined && endOf(history)[0] === recorded?.point[0];
 }
 
@@ -48,8 +48,8 @@ export function isInFounding(history: History | undefined, recorded: Recorded | 
  * operator has forced, so any state of the same origin counts there.
  */
 export function continues(history: History, recorded: Recorded | undefined, isDurable: boolean): boolean {
-  if (recorded === undefined || isInFounding(history, recorded)) return true;
+  if (recorded === undefined || isInEpoch(history, recorded)) return true;
   if (isDurable) return history.origin === recorded.origin;
-  const [founding, view] = recorded.point;
-  return history.points.some((point) => point[0] === founding && point[1] >= view);
+  const [epoch, view] = recorded.point;
+  return history.points.some((point) => point[0] === epoch && point[1] >= view);
 }

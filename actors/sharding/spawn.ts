@@ -126,7 +126,7 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
   sharding.rounds.subscribe({ complete: onLeave(host, () => handOver(sharding)) });
   sharding.rounds.subscribe({ complete: offerShards(sharding) });
   sharding.rounds.subscribe({ complete: offerActors(sharding) });
-  sharding.rounds.subscribe(() => rollout.look());
+  sharding.rounds.subscribe(() => rollout.poll());
   reloads.add(placement, given, (next) => {
     if (sharding.isLeaving) throw new DuplicateMember(settings.name, String(placement.ref.path));
     Object.assign(settings, next);

@@ -176,7 +176,7 @@ export class Readings {
 
   /** Only for a group that has had a timer or a send. A series goes to 0: an exporter may repeat the last value of one that ends. */
   #ofPending(member: LocalMember, name: string): Reading[] {
-    if (!member.membership.hidden && !this.#targets.has(member)) return [];
+    if (!member.membership.systemState && !this.#targets.has(member)) return [];
     // only its oldest member counts those of a shard, so that the sum over all nodes is right
     const isCounted = name === member.group || member.membership.view?.rank === 0;
     const { timers, sends = [] }: ReturnType<typeof pendingOf> = isCounted ? pendingOf(member) : {};

@@ -5,7 +5,7 @@ import { listsBy } from '../../lib/lists.js';
 import { hasState, isJoined } from '../../lib/member/phase.js';
 import type { Node } from '../../lib/node/node.js';
 import { digestWith } from '../codec/digest.js';
-import { isBacklogged, outlineOf } from '../host/replica/hidden-state.js';
+import { isBacklogged, outlineOf } from '../host/replica/system-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { shardedStatuses } from '../host/shards/sharded-status.js';
 import { sendsOf } from '../member/composing/describing.js';
@@ -83,12 +83,12 @@ export function unrestOf(member: LocalMember, hosts: readonly Host[]): string | 
 }
 
 function isHeldForGood({ group, membership: { heldBy = group } }: LocalMember, hosts: readonly Host[]): boolean {
-  return hosts.some(({ members }) => isBacklogged(members.get(heldBy)?.membership.hidden));
+  return hosts.some(({ members }) => isBacklogged(members.get(heldBy)?.membership.systemState));
 }
 
 /** The sends that a target has not confirmed although it exists, in words; undefined if there are none. */
 export function unconfirmed(hosts: readonly Host[]): string | undefined {
-  const sources = hosts.flatMap(({ members }) => [...members.values()]).filter((each) => each.membership.hidden);
+  const sources = hosts.flatMap(({ members }) => [...members.values()]).filter((each) => each.membership.systemState);
   // the oldest member transmits the sends, and knows best what holds them up
   const rankOf = ({ membership }: LocalMember): number => membership.view?.rank ?? 0;
   for (const member of sources.sort((one, other) => rankOf(one) - rankOf(other))) {
@@ -182,7 +182,7 @@ export function membersByGroup(hosts: readonly Host[]): Map<string, LocalMember[
 export function differenceOf(group: string, members: readonly LocalMember[]): Difference | undefined {
   members.forEach(renewRecord);
   if (members[0]?.settings.kind !== 'replicated') return undefined;
-  for (const partOf of [({ membership }: LocalMember) => membership.state, hiddenPartOf]) {
+  for (const partOf of [({ membership }: LocalMember) => membership.state, systemPartOf]) {
     if (new Set(members.map((member) => digestWith(member.host.refs, partOf(member)))).size === 1) continue;
     return { group, states: Object.fromEntries(members.map((member) => [member.host.options.name, partOf(member)])) };
   }
@@ -190,11 +190,11 @@ export function differenceOf(group: string, members: readonly LocalMember[]): Di
 }
 
 /** The outline decides. The other fields tell a reader what it is about. */
-function hiddenPartOf({ membership: { hidden } }: LocalMember): unknown {
+function systemPartOf({ membership: { systemState } }: LocalMember): unknown {
   return {
-    pendingTimers: hidden?.timers.size ?? 0,
-    nextTimerAt: hidden?.timers.first?.at,
-    sendsByTarget: Object.fromEntries(hidden?.numbers ?? []),
-    outline: hidden && outlineOf(hidden),
+    pendingTimers: systemState?.timers.size ?? 0,
+    nextTimerAt: systemState?.timers.first?.at,
+    sendsByTarget: Object.fromEntries(systemState?.numbers ?? []),
+    outline: systemState && outlineOf(systemState),
   };
 }

@@ -44,11 +44,11 @@ export class CycleWatch {
   }
 }
 
-const hasOutboxes = ({ membership }: LocalMember): boolean => Boolean(membership.hidden?.outboxes.size);
+const hasOutboxes = ({ membership }: LocalMember): boolean => Boolean(membership.systemState?.outboxes.size);
 
 function outboxesOf(member: LocalMember): (() => boolean)[] {
   const { membership, host } = member;
-  return [...(membership.hidden?.outboxes ?? [])].flatMap(([target, logs]) =>
+  return [...(membership.systemState?.outboxes ?? [])].flatMap(([target, logs]) =>
     logs
       .map((log) => {
         const { last } = log;

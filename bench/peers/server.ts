@@ -29,7 +29,7 @@ function redis(port: number): readonly string[] {
 }
 
 const startMillisMax = 10_000;
-const lookMillis = 20;
+const pollMillis = 20;
 /** Clock ticks a second in /proc; the same on every Linux. */
 const ticksPerSecond = 100;
 
@@ -83,7 +83,7 @@ export async function reachable(port: number): Promise<void> {
     });
     if (isOpen) return;
     if (performance.now() > until) throw new Error(`nothing listens at port ${port} after ${startMillisMax} ms`);
-    await sleep(lookMillis);
+    await sleep(pollMillis);
   }
 }
 

@@ -26,7 +26,7 @@ export interface Row extends Readonly<Record<SideName, number[]>> {
   readonly name: WorkName;
 }
 
-const lookMillis = 5;
+const pollMillis = 5;
 /** A measurement fails if messages or jobs are missing, and none is handled for this long. */
 const silenceMillisMax = 30_000;
 
@@ -96,7 +96,7 @@ async function allHandled(crew: Crew, name: WorkName, expected: number): Promise
     const more = sum(await Promise.all(crew.map((node) => node.call('handled', null))));
     if (more > 0) last = performance.now();
     handled += more;
-    if (handled < expected) await sleep(lookMillis);
+    if (handled < expected) await sleep(pollMillis);
   }
   if (handled !== expected) throw new MeasurementFailed(`${name}: ${handled} were handled instead of ${expected}`);
 }

@@ -2,11 +2,11 @@
  * The clock by which a member stamps its multicasts (rule O7).
  *
  * A group's time never goes back. So it would stop for as long as all wall clocks are behind it: after a clock was set
- * back, or when the member whose clock was ahead has gone. Instead, a member adds a *lead* to its wall clock, and the
+ * back, or when the member whose clock was ahead has gone. Instead, a member adds a *clock offset* to its wall clock, and the
  * group's time runs on from where it is. Only the stamps change. The rule that turns stamps into the agreed time is the
  * same in all releases, and so are the replicas.
  *
- * In doubt a lead is too small, never too large: what waits for a time then happens late, never early.
+ * In doubt a clock offset is too small, never too large: what waits for a time then happens late, never early.
  */
 import type { NodeId, WallTime } from '../ids.js';
 import { clockSkewMax } from '../limits.js';
@@ -15,38 +15,38 @@ import type { Group } from '../state/group.js';
 import { type Node, log } from '../state/node.js';
 
 /** The time that this member gives to a multicast that it sends now. */
-export function stampOf({ wall, now }: Node, { lead }: Group): WallTime {
-  return Math.max(0, Math.floor(wall + now + lead));
+export function stampOf({ wall, now }: Node, { clockOffset }: Group): WallTime {
+  return Math.max(0, Math.floor(wall + now + clockOffset));
 }
 
 /** How far the group's time is ahead of the wall clock, in whole milliseconds. A joiner knows only its view's time. */
-export function leadOf(node: Node, group: Group): number {
-  return Math.round(group.timeAt === null ? leadTo(node, group.time) : group.lead);
+export function clockOffsetOf(node: Node, group: Group): number {
+  return Math.round(group.timeAt === null ? offsetTo(node, group.time) : group.clockOffset);
 }
 
 /**
  * Follows the group's time at the next position. `stamp` is the time that the sender gave.
  *
- * A joiner stamps without a lead. Its multicast gets the time of the position before, which may be long ago. All
- * members then go on from that time, or else a deadline that the multicast sets could be over at once.
+ * A joiner stamps without a clock offset. Its multicast gets the time of the position before, which may be long ago.
+ * All members then go on from that time, or else a deadline that the multicast sets could be over at once.
  */
 export function followTime(node: Node, group: Group, stamp: WallTime, from: NodeId): void {
-  const { lead, time } = group;
-  const lacksLead = lead > 0 && stamp < node.wall + node.now + lead / 2;
-  if (lacksLead || stamp === time || group.timeAt === null) group.timeAt = Math.floor(node.now);
-  const seen = leadTo(node, time);
-  if (lacksLead || seen > lead) group.lead = seen;
-  if (lead > 0 || seen === 0) return;
-  group.isLeadOwn = false;
-  logLead(node, group, from);
+  const { clockOffset, time } = group;
+  const lacksOffset = clockOffset > 0 && stamp < node.wall + node.now + clockOffset / 2;
+  if (lacksOffset || stamp === time || group.timeAt === null) group.timeAt = Math.floor(node.now);
+  const seen = offsetTo(node, time);
+  if (lacksOffset || seen > clockOffset) group.clockOffset = seen;
+  if (clockOffset > 0 || seen === 0) return;
+  group.isOffsetOwn = false;
+  logOffset(node, group, from);
 }
 
 /** Goes on from the time at which a durable group has stopped. */
 export function resumeTime(node: Node, group: Group): void {
   group.timeAt = Math.floor(node.now);
-  group.lead = leadTo(node, group.time);
-  group.isLeadOwn = true;
-  if (group.lead > 0) logLead(node, group, 'its log on disk');
+  group.clockOffset = offsetTo(node, group.time);
+  group.isOffsetOwn = true;
+  if (group.clockOffset > 0) logOffset(node, group, 'its log on disk');
 }
 
 /** What the group's time was when the node's own time was zero. The node's next incarnation can go on from it. */
@@ -57,13 +57,14 @@ export function timeOriginOf({ time, timeAt }: Group): WallTime {
 /** Goes on from the time of an earlier incarnation, whose state this member bootstraps the group with. */
 export function continueTime(node: Node, group: Group, origin: WallTime): void {
   group.timeAt = Math.floor(node.now);
-  group.lead = leadTo(node, origin + node.now);
-  group.isLeadOwn = true;
+  group.clockOffset = offsetTo(node, origin + node.now);
+  group.isOffsetOwn = true;
 }
 
-/** Counts the time for which a durable group was down. `lead` is the lead that the group had before. */
-export function restoreLead(group: Group, lead: number): void {
-  if (group.lead > 0 && group.isLeadOwn && isTimePassed(lead - group.lead, lead)) group.lead = lead;
+/** Counts the time for which a durable group was down. `clockOffset` is the offset that the group had before. */
+export function restoreClockOffset(group: Group, clockOffset: number): void {
+  if (group.clockOffset > 0 && group.isOffsetOwn && isTimePassed(clockOffset - group.clockOffset, clockOffset))
+    group.clockOffset = clockOffset;
 }
 
 /** The time of a multicast without a position. Members need not agree on it, so it runs on by this member's timer. */
@@ -83,34 +84,34 @@ export function setClock(node: Node, wall: WallTime): void {
   for (const group of node.groups.values()) {
     if (group.timeAt === null) continue;
     if (step < -clockSkewMax) {
-      group.lead = leadTo(node, group.time + node.now - group.timeAt);
-      group.isLeadOwn = true;
-    } else if (step > 0 && group.lead > 0 && !keepsTime(group, step)) {
-      group.lead = leadTo(node, wall + node.now + group.lead - step);
+      group.clockOffset = offsetTo(node, group.time + node.now - group.timeAt);
+      group.isOffsetOwn = true;
+    } else if (step > 0 && group.clockOffset > 0 && !keepsTime(group, step)) {
+      group.clockOffset = offsetTo(node, wall + node.now + group.clockOffset - step);
     }
   }
 }
 
 /**
- * True if a step of the wall clock moves the group's time too. A member that has its lead from others may just have had
- * a slow clock. It leaves the time to them.
+ * True if a step of the wall clock moves the group's time too. A member that has its clock offset from others may just
+ * have had a slow clock. It leaves the time to them.
  */
-function keepsTime({ isLeadOwn, current, lead }: Group, step: number): boolean {
-  return (isLeadOwn || current?.size === 1) && isTimePassed(step, lead);
+function keepsTime({ isOffsetOwn, current, clockOffset }: Group, step: number): boolean {
+  return (isOffsetOwn || current?.size === 1) && isTimePassed(step, clockOffset);
 }
 
-/** A step forward is time that has passed, as in a sleep. But one that makes up most of the lead corrects the clock. */
-function isTimePassed(step: number, lead: number): boolean {
-  return step > 0 && step < lead / 2;
+/** A step forward is time that has passed, as in a sleep. But one that makes up most of the offset corrects the clock. */
+function isTimePassed(step: number, clockOffset: number): boolean {
+  return step > 0 && step < clockOffset / 2;
 }
 
-/** The lead that makes this member's clock show a time now. Clocks that nearly agree need none, and so never drift. */
-function leadTo({ wall, now }: Node, time: WallTime): number {
-  const lead = time - wall - now;
-  return lead > clockSkewMax ? lead : 0;
+/** The offset that makes this member's clock show a time now. Clocks that nearly agree need none, and so never drift. */
+function offsetTo({ wall, now }: Node, time: WallTime): number {
+  const clockOffset = time - wall - now;
+  return clockOffset > clockSkewMax ? clockOffset : 0;
 }
 
-function logLead(node: Node, { name, lead }: Group, from: string): void {
+function logOffset(node: Node, { name, clockOffset }: Group, from: string): void {
   const message = "a group's time is ahead of this node's clock, and runs on from there: check the machines' clocks";
-  log(node, 'warn', message, { group: name, aheadMs: Math.round(lead), from });
+  log(node, 'warn', message, { group: name, aheadMs: Math.round(clockOffset), from });
 }

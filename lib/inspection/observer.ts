@@ -5,7 +5,7 @@
  * reported, what each node waits for, and when each was last heard. See `node-reports.ts` for the nodes' end.
  */
 import { type Incarnation, type Millis, type NodeId, incarnationOf } from '../ids.js';
-import { lookEvery, nodesMax, shownKeptFor } from '../limits.js';
+import { pollEvery, nodesMax, shownKeptFor } from '../limits.js';
 import { entryOf, setRecent } from '../lists.js';
 import { applyConfigChange, departuresIn } from '../membership/config-change.js';
 import { controlMessage, domainTag } from '../membership/membership.js';
@@ -95,7 +95,7 @@ export interface ObserverQuestion {
 export function ask(observer: Observer, now: Millis): readonly ObserverQuestion[] {
   forgetPieces(observer.pieces, now);
   if (now < observer.askAt) return [];
-  observer.askAt = now + lookEvery;
+  observer.askAt = now + pollEvery;
   const alone = [...observer.nodes].filter(([to, { proof }]) => proof !== 0 || to === observer.order?.to);
   return [
     { to: null, bytes: questionOf(observer, 0, 0) },

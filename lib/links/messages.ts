@@ -39,7 +39,7 @@ const calls = {
   /** The contact's answer: it refuses the request. */
   refused: struct({ number: uint(), why: text(4096), again: bool }),
   /** The contact's answer: it has delivered the request, in a view with these members. */
-  shown: struct({ number: uint(), members: list(struct({ node: nodeName, joined: configChange }), membersMax) }),
+  applied: struct({ number: uint(), members: list(struct({ node: nodeName, joined: configChange }), membersMax) }),
   /** A member's reply, or the reason why there is none (`silent`). */
   reply: struct({ number: uint(), silent: nullable(text(4096)) }),
 };

@@ -369,15 +369,15 @@ export function onReply(
       return endOrLeave(m, { kind: 'restart', why: 'this incarnation may have been in the domain already' }, out);
     case 'welcome':
       // a configuration without this node is an old one
-      if (isOfEarlierStay(m, reply.config) || nodeOf(reply.config, m.id) === undefined) return;
+      if (isOfEarlierMembership(m, reply.config) || nodeOf(reply.config, m.id) === undefined) return;
       return takeConfigSnapshot(m, { ...reply, ledger: createLedger() }, now, out);
     default:
       assertNever(reply);
   }
 }
 
-/** True if a component's configuration names this node for an earlier stay, whose promises it has forgotten (X2). */
-function isOfEarlierStay({ options: { stays }, id }: Control, config: Config): boolean {
-  if (stays === undefined) return false;
-  return isInGroup(config, id) || (nodeOf(config, id)?.joined ?? 0) <= (stays.get(domainTag(config.id)) ?? 0);
+/** True if a component's configuration names this node for an earlier membership, whose promises it has forgotten (X2). */
+function isOfEarlierMembership({ options: { memberships }, id }: Control, config: Config): boolean {
+  if (memberships === undefined) return false;
+  return isInGroup(config, id) || (nodeOf(config, id)?.joined ?? 0) <= (memberships.get(domainTag(config.id)) ?? 0);
 }

@@ -85,7 +85,7 @@ export interface ControlOptions {
   /** Only for the core of a component: the id of the component, should this core bootstrap one. */
   readonly lineage?: DomainId;
   /** Only for the core of a component: this incarnation's last configuration in each earlier lineage, by tag. */
-  readonly stays?: ReadonlyMap<number, ConfigNumber>;
+  readonly memberships?: ReadonlyMap<number, ConfigNumber>;
   /** The seed for the few things that the node draws by chance (who retries first). */
   readonly seed: number;
 }

@@ -7,7 +7,7 @@
  * is in flight.
  */
 import type { Millis, Seqno } from '../ids.js';
-import { looksPerRoundTrip, overtakingShare, spansMax, stallRoundTrips } from '../limits.js';
+import { pollsPerRoundTrip, overtakingShare, spansMax, stallRoundTrips } from '../limits.js';
 import { type Span, type Stream, missing } from './stream.js';
 
 /**
@@ -17,7 +17,7 @@ import { type Span, type Stream, missing } from './stream.js';
  * paths may be quicker, so that counts only if the sender shows nothing for long.
  */
 export function dueSpans(stream: Stream, shown: Seqno, roundTrip: Millis, now: Millis): Span[] {
-  stream.nakAt = now + roundTrip / looksPerRoundTrip;
+  stream.nakAt = now + roundTrip / pollsPerRoundTrip;
   if (shown > stream.received) stream.rumouredAt = Infinity;
   else stream.rumouredAt = Math.min(stream.rumouredAt, now);
   const to = now >= stream.rumouredAt + stallRoundTrips * roundTrip ? stream.known : shown;

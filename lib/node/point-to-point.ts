@@ -108,7 +108,7 @@ function handOut(node: Node, from: NodeId, p2pMessage: P2pMessage, payload: Uint
     }
     case 'request':
     case 'refused':
-    case 'shown':
+    case 'applied':
     case 'reply':
       return takeBatch(node, from, p2pMessage, [payload], false);
     case 'remote':

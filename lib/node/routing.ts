@@ -1,7 +1,7 @@
 /** Takes in the messages about the routes of groups, and sends those that are due (A2 to A4). */
 import { assertNever } from '../assert.js';
 import { type Millis, type NodeId, incarnationOf } from '../ids.js';
-import { channelSavingMin, lookEvery } from '../limits.js';
+import { channelSavingMin, pollEvery } from '../limits.js';
 import { confirm, serveChannels, subscribe, unsubscribeIdle } from '../links/channels.js';
 import { addEveryWay, addTap, toNode } from '../links/outbox.js';
 import { addRouting, ping, takeDetourPong, takePong } from '../links/routing.js';
@@ -20,7 +20,7 @@ export function tickRouting(node: Node, now: Millis): void {
   if (unsubscribeIdle(routing, now)) tellSubscriptions(node);
   for (const [tap, { until }] of out.shares.taps) if (now >= until) out.shares.taps.delete(tap);
   if (now < routing.tapAt || node.addresses.size < 2 || options.isTapped?.() !== true) return;
-  routing.tapAt = now + lookEvery;
+  routing.tapAt = now + pollEvery;
   addRouting(out, out.all, { kind: 'tap' });
 }
 

@@ -109,7 +109,7 @@ function mayLeave(next: HeldP2pMessage | undefined): next is HeldP2pMessage {
 
 function mayShare(message: P2pMessage): message is P2pMessage & { kind: 'batches' } {
   const first = message.kind === 'batches' ? message.batches[0]?.first : undefined;
-  return first !== undefined && (first.kind !== 'shown' || first.members.length <= batchMembersMax);
+  return first !== undefined && (first.kind !== 'applied' || first.members.length <= batchMembersMax);
 }
 
 /** Takes the first held message. Batches take those behind them along (R10). */

@@ -3,7 +3,7 @@
  *
  * An incarnation is in one domain for ever, but it may be in many components, and in one component twice. All these
  * number their configurations, views and links alike. So the core of a component gets only packets that belong to the
- * present *stay* of both ends: their latest time in that component.
+ * present *membership* of both ends: their latest time in that component.
  */
 import type { NodeEvent } from '../events.js';
 import type { Millis } from '../ids.js';
@@ -57,11 +57,11 @@ function isTaken({ core, closing }: Component<Node>, { lineage, number, source }
   const { domain, membership, options, out } = core;
   if (domain === null) return true;
   const sender = nodeByIncarnation(domain, source);
-  // a node that looks for a component anew is no sign of life of its earlier stay
+  // a node that looks for a component anew is no sign of life of its earlier membership
   if (lineage === 0)
     return !closing && (!sender || (membership.peers.get(source)?.tag === 0 && !isInGroup(domain, sender.id)));
   if (lineage !== out.lineage) return false;
-  const since = options.stays?.has(lineage) ? nodeByIncarnation(domain, options.incarnation)?.joined : 0;
+  const since = options.memberships?.has(lineage) ? nodeByIncarnation(domain, options.incarnation)?.joined : 0;
   return sender === undefined || number >= Math.max(sender.joined, since ?? 0);
 }
 

@@ -80,7 +80,7 @@ function openComponent(node: Node, lineage: DomainId, split: Split | null, boots
     lineage,
     bootstraps,
     former: undefined,
-    stays: new Map(partition.splitOff),
+    memberships: new Map(partition.splitOff),
     discoveryMax: options.discovery,
     seed: options.seed + partition.cores,
   };

@@ -121,7 +121,7 @@ export function questionDelivered(node: Node, group: Group, number: number, { vi
   const members = membersOf(view);
   for (let i = 0; i < count; i++) {
     const ask = node.asks.open.get(number + i);
-    // a durable group shows a request only when it is on all disks, even to the contact's own node
+    // a durable group reports a request as applied only when it is on all disks, even to the contact's own node
     if (ask && !(ask.payload && group.durability)) expect(node, ask, members);
   }
 }

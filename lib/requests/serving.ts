@@ -76,7 +76,7 @@ function answerClient(
   node: Node,
   { durability, position }: Group,
   client: NodeId,
-  answer: CallMessage & { kind: 'shown' | 'reply' },
+  answer: CallMessage & { kind: 'applied' | 'reply' },
   payloads: Payloads,
 ): void {
   const isDurable =
@@ -100,7 +100,7 @@ export function serve(node: Node, group: Group, item: Deliveries): void {
   // a void request has taken no effect here: the client hears of the delivery that did, or is told to ask again
   if (item.fromRank === item.view.rank && !isVoid) {
     const payloads = new Array<Uint8Array>(item.count).fill(nothing);
-    answerClient(node, group, client, { kind: 'shown', number, members: membersOf(item.view) }, payloads);
+    answerClient(node, group, client, { kind: 'applied', number, members: membersOf(item.view) }, payloads);
   }
   if (!repeated || !wantsReply) return;
   const reply = replyIn(group.served.get(client), number);

@@ -9,7 +9,7 @@ import type { Obstacle } from '../wire/durable-messages.js';
 interface HeldAnswer {
   readonly position: Position;
   readonly client: NodeId;
-  readonly answer: LinkMessage & { readonly kind: 'shown' | 'reply' };
+  readonly answer: LinkMessage & { readonly kind: 'applied' | 'reply' };
   readonly payloads: readonly Uint8Array[];
 }
 

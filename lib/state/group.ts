@@ -304,9 +304,9 @@ export interface Group {
   /** When this member saw the group reach `time`; null until it has delivered or resumed a position. */
   timeAt: Millis | null;
   /** What this member adds to its wall clock, since the group's time is ahead of it: see `group/clock.ts`. */
-  lead: number;
-  /** True if the lead comes from this node's clock or disk, and not from the multicasts of others. */
-  isLeadOwn: boolean;
+  clockOffset: number;
+  /** True if the clock offset comes from this node's clock or disk, and not from the multicasts of others. */
+  isOffsetOwn: boolean;
   /** False if the group would rather begin anew than wait for a node that is cut off with its state (H1). */
   waitsForHolders: boolean;
   /** True for a shard of keyed actors. Point-to-point messages name only its view, and only to its members (L7). */

@@ -14,7 +14,7 @@ export interface Closing {
   readonly stages: Map<Incarnation, number>;
 }
 
-/** This node's stay in a component. */
+/** This node's membership in a component. */
 export interface Component<Core> {
   /** Runs the partitionable groups, while the node's own core waits for a quorum. */
   readonly core: Core;

@@ -1,5 +1,5 @@
 /**
- * The histories of hidden states: the timers, outboxes and counters of `ctx.after` and `ctx.send`.
+ * The histories of system states: the timers, outboxes and counters of `ctx.after` and `ctx.send`.
  *
  * A *copy* is such a state in one process's memory. It begins empty, or with the bytes that another copy has saved for
  * a transfer or a snapshot. So the copies of a group form trees, and the path to a copy is all that its state has been
@@ -13,7 +13,7 @@ import type { History, Of } from './history.js';
 /** A record of something that happens to a copy. */
 export type Step = Of<'posted' | 'taken' | 'timer' | 'outbox' | 'entered' | 'keyed'>;
 
-/** One copy of a group's hidden state. */
+/** One copy of a group's system state. */
 export interface Copy {
   readonly group: string;
   /** In their order. A trace may lack some. */

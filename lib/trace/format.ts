@@ -7,7 +7,7 @@
 import type { LeaveCause, Order } from '../membership/configuration.js';
 
 /**
- * Where something happens to a group's hidden state: its timers, outbox and counters. `c` names one copy of that state
+ * Where something happens to a group's system state: its timers, outbox and counters. `c` names one copy of that state
  * in one process's memory, and `i` counts the records of the copy from 0. `replayed`: the member applies a log again.
  */
 export interface CallPlace {
@@ -194,7 +194,7 @@ export type TraceRecord = {
   | { readonly e: 'unmerged'; readonly g: string; readonly c: string; readonly why: string }
   /**
    * The replica has put a `ctx.send` to the group `to` into its outbox, or has taken one of the group `from`. A send is
-   * named by its source, the founding `f`, its target and the number `n`. `h` is '' if the target has refused it.
+   * named by its source, the epoch `f`, its target and the number `n`. `h` is '' if the target has refused it.
    */
   | (CallPlace & {
       readonly e: 'posted';
@@ -228,16 +228,16 @@ export type TraceRecord = {
       readonly f: string;
       readonly n: number;
     })
-  /** The copy of a hidden state goes on in view `v`. `prev`: its member's view before. */
+  /** The copy of a system state goes on in view `v`. `prev`: its member's view before. */
   | (CallPlace & { readonly e: 'entered'; readonly prev: string | null })
   /** A shard's replica hands a message or a read to a keyed actor. `k` is a hash of the key. */
   | (CallPlace & { readonly e: 'keyed'; readonly k: string })
   /** An actor that states a version takes the message or the view at this position with version `n`. */
   | (Omit<CallPlace, 'c' | 'i' | 'time'> & { readonly e: 'version'; readonly n: number })
-  /** The shard was given up, and the node offers the state of the founding `f` in its place. */
+  /** The shard was given up, and the node offers the state of the epoch `f` in its place. */
   | { readonly e: 'given-up'; readonly g: string; readonly f: string }
   /**
-   * The copy `c` of a hidden state, as it was after `i` records, has gone into a transfer or a snapshot; or it begins
+   * The copy `c` of a system state, as it was after `i` records, has gone into a transfer or a snapshot; or it begins
    * with the bytes of one. `h` is the hash of these bytes.
    */
   | { readonly e: 'saved'; readonly g: string; readonly c: string; readonly i: number; readonly h: string }
@@ -284,5 +284,5 @@ export type Traced = TraceRecord & { readonly t: number; readonly p: string };
 /** The source of the sends by which an operator retries failed messages. No group can have this name. */
 export const retrySource = '#failed';
 
-/** A send whose number a lost history has used travels under its founding, this mark, and the next founding. */
+/** A send whose number a lost history has used travels under its epoch, this mark, and the next epoch. */
 export const forkMark = ' then ';

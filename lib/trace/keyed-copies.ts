@@ -1,5 +1,5 @@
 /**
- * Tells the saves of a shard apart. Their hash covers only the hidden state (copies.ts), which most messages to keyed
+ * Tells the saves of a shard apart. Their hash covers only the system state (copies.ts), which most messages to keyed
  * actors leave as it is. So a copy comes from the latest save with its hash that lies before its own first step.
  */
 import { entryOf } from '../lists.js';

@@ -21,7 +21,7 @@ import { encode } from '../../actors/codec/encoder.js';
 import { memberOf } from '../../actors/host/registry.js';
 import type { LocalMember } from '../../actors/host/host.js';
 import { internal, kindVerdict } from '../../actors/codec/internal.js';
-import { clearOmissions, MemberStay, omissionsOf } from '../../actors/host/replica/member-stay.js';
+import { clearOmissions, Membership, omissionsOf } from '../../actors/host/replica/membership.js';
 import { takeVerdicts } from '../../actors/member/comparing/omissions.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
 import type { Delivery } from '../../lib/events.js';
@@ -291,7 +291,7 @@ test.serial('thousands of messages that all replicas refuse cause little traffic
 });
 
 test('a joiner says that it never had the messages from before its time, and waits for no reports on them', (t) => {
-  const membership = new MemberStay(false);
+  const membership = new Membership(false);
   clearOmissions(membership.comparing, 5);
   const omissions = omissionsOf(membership);
   const view = { members: ['a#1', 'b#2', 'c#3'].map((id) => ({ id, joined: 1 })) };

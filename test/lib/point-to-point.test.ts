@@ -268,7 +268,7 @@ const messages: fc.Arbitrary<LinkMessage> = fc.oneof(
     { kind: fc.constant('request'), group, number, previous: number, lowest: number, wantsReply: fc.boolean() },
     { kind: fc.constant('refused'), number, why: name, again: fc.boolean() },
     {
-      kind: fc.constant('shown'),
+      kind: fc.constant('applied'),
       number,
       members: fc.array(fc.record({ node, joined: number }, plainRecord), { maxLength: 3 }),
     },

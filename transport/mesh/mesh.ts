@@ -22,8 +22,8 @@ import { flush } from './sending.js';
 import type { Mesh } from './state.js';
 import { Targets } from './targets.js';
 
-/** How often a node looks whether there are peers to connect to. */
-const lookMillis = 100;
+/** How often a node polls for peers to connect to. */
+const pollMillis = 100;
 
 /** What a mesh needs from its transport. */
 export interface MeshOptions extends Omit<ListenerOptions, 'magic'> {
@@ -41,7 +41,7 @@ export function openMesh(options: MeshOptions): Mesh {
   const timer = setInterval(() => {
     dialDue(mesh);
     peers.tellOfParts();
-  }, lookMillis).unref();
+  }, pollMillis).unref();
   const unwatch = keyring?.watch(() => {
     for (const { link } of peers.all()) link?.rekey();
   });

@@ -41,9 +41,9 @@ export class Audience {
   readonly #listeners = new Map<string, NatsSubscriber>();
   /** The clogged nodes, each with its ticks so far, and whether this node has seen it itself. */
   readonly #clogged = new Map<string, { ticks: number; readonly isSeen: boolean }>();
-  /** The bytes of all nodes on the common subject, and their count at the last look. */
+  /** The bytes of all nodes on the common subject, and their count at the last poll. */
   #bytes = 0;
-  #lookedAt = 0;
+  #polledAt = 0;
 
   constructor(private readonly actions: AudienceActions) {}
 
@@ -88,9 +88,9 @@ export class Audience {
   /** Counts bytes that any node has published to the common subject. */
   countCommon(bytes: number): void {
     this.#bytes += bytes;
-    if (this.#bytes - this.#lookedAt < probeBytes / 4) return;
-    this.#lookedAt = this.#bytes;
-    for (const [id, listener] of this.#listeners) this.#look(id, listener);
+    if (this.#bytes - this.#polledAt < probeBytes / 4) return;
+    this.#polledAt = this.#bytes;
+    for (const [id, listener] of this.#listeners) this.#poll(id, listener);
   }
 
   /** Counts bytes that have gone to one node alone. */
@@ -98,7 +98,7 @@ export class Audience {
     const listener = this.#listeners.get(id);
     if (listener === undefined) return;
     listener.heardAt -= bytes;
-    this.#look(id, listener);
+    this.#poll(id, listener);
   }
 
   /** Repeats the unanswered probes, and the announcements of clogged nodes. */
@@ -113,7 +113,7 @@ export class Audience {
     }
   }
 
-  #look(id: string, listener: NatsSubscriber): void {
+  #poll(id: string, listener: NatsSubscriber): void {
     const unanswered = this.#bytes - listener.heardAt;
     if (unanswered >= probeBytes) listener.probe ??= this.actions.probe(id);
     if (unanswered < cloggedBytes || this.isClogged(id)) return;

@@ -169,7 +169,7 @@ export class NatsStreams {
   }
 
   #tick(weight: number): void {
-    for (const writer of [...this.#writers.values()]) this.#look(writer, weight);
+    for (const writer of [...this.#writers.values()]) this.#poll(writer, weight);
     for (const [from, reader] of this.#readers) {
       reader.silentTicks += weight;
       if (reader.silentTicks <= silentTicksMax) continue;
@@ -183,7 +183,7 @@ export class NatsStreams {
     }
   }
 
-  #look(writer: StreamWriter, weight: number): void {
+  #poll(writer: StreamWriter, weight: number): void {
     const { to, number } = writer;
     writer.silentTicks += weight;
     if (writer.silentTicks > silentTicksMax) return this.#break(writer, silent);

@@ -18,7 +18,7 @@ import { closeSocket, openGroup, setBuffer } from './udp-sockets.js';
  * How often to look at the interface, in milliseconds. That is well within the time of discovery: otherwise a node whose interface is back would
  * bootstrap a domain of its own before it hears the others. Looking costs some tens of microseconds.
  */
-const lookMillis = 200;
+const pollMillis = 200;
 
 /** What keeping the IP multicast membership needs. */
 export interface GroupMembershipOptions {
@@ -29,7 +29,7 @@ export interface GroupMembershipOptions {
   readonly received: (bytes: Buffer, from: RemoteInfo) => void;
   /** The node has joined the group anew. From now on it must send by this interface. */
   readonly joinedAnew: (on: Interface) => void;
-  /** This node's address is gone, and its interface has another. Told at each look. */
+  /** This node's address is gone, and its interface has another. Told at each poll. */
   readonly moved: (from: Interface, to: Interface) => void;
 }
 
@@ -39,7 +39,7 @@ export interface GroupMembership {
   readonly receiveBufferBytes: number;
   /** How often the node has joined the group anew. */
   readonly rejoined: number;
-  /** A multicast could not be sent: at the next look the node joins the group anew, whatever the interface looks like. */
+  /** A multicast could not be sent: at the next poll the node joins the group anew, whatever the interface looks like. */
   suspect(): void;
   close(): Promise<void>;
 }
@@ -53,7 +53,7 @@ export function keepMembership(first: Socket, options: GroupMembershipOptions): 
   let isSuspect = false;
   let fault = '';
   let rejoined = 0;
-  let looking: Promise<void> | undefined;
+  let polling: Promise<void> | undefined;
   let closing = false;
 
   function listenTo(next: Socket): number {
@@ -62,7 +62,7 @@ export function keepMembership(first: Socket, options: GroupMembershipOptions): 
     return setBuffer(next, 'Recv');
   }
 
-  async function look(): Promise<void> {
+  async function poll(): Promise<void> {
     const looks = looksOf(options.on);
     if (looks === known && !isSuspect) return;
     const hasChanged = looks !== known;
@@ -117,8 +117,8 @@ export function keepMembership(first: Socket, options: GroupMembershipOptions): 
   const timer = options.on.loopback
     ? undefined
     : setInterval(() => {
-        looking ??= look().finally(() => (looking = undefined));
-      }, lookMillis).unref();
+        polling ??= poll().finally(() => (polling = undefined));
+      }, pollMillis).unref();
   return {
     receiveBufferBytes,
     get rejoined() {
@@ -130,7 +130,7 @@ export function keepMembership(first: Socket, options: GroupMembershipOptions): 
     async close() {
       closing = true;
       clearInterval(timer);
-      await looking;
+      await polling;
       await closeSocket(socket);
     },
   };

@@ -11,7 +11,7 @@ import { rateLimit, type RateLimit, type RateLimitOptions } from '../../toolkit/
 const first = 'express-rate-limit-1';
 const numbered = /^express-rate-limit-\d+$/;
 /** The names of the limits are read this often at most, in milliseconds. */
-const lookMillis = 100;
+const pollMillis = 100;
 /** Clocks may differ by this much, in milliseconds. */
 export const skewMillis = 1000;
 
@@ -20,7 +20,7 @@ export class FormerCounts {
   readonly #limit: RateLimit;
   readonly #now: () => number;
   readonly #window: number;
-  #lookedAt = -Infinity;
+  #polledAt = -Infinity;
   #wereSeen = false;
 
   constructor(system: Ref<never>, options: RateLimitOptions & { readonly window: number }) {
@@ -40,9 +40,9 @@ export class FormerCounts {
   }
 
   #exist(): boolean {
-    if (Math.abs(this.#now() - this.#lookedAt) < lookMillis) return this.#wereSeen;
+    if (Math.abs(this.#now() - this.#polledAt) < pollMillis) return this.#wereSeen;
     const names = this.#limit.explain().summary?.[0]?.rows.map(([name]) => String(name)) ?? [];
-    this.#lookedAt = this.#now();
+    this.#polledAt = this.#now();
     return (this.#wereSeen = names.filter((name) => numbered.test(name)).join() === first);
   }
 

@@ -169,7 +169,7 @@ export function applyingMember(): LocalMember | undefined {
 
 /** True if the caller is in the function of a group that gets sends. A backlog may be waiting for that function. */
 export function isInTarget(): boolean {
-  return (applyingMember()?.membership.hidden?.counters.size ?? 0) > 0;
+  return (applyingMember()?.membership.systemState?.counters.size ?? 0) > 0;
 }
 
 /** The members that have been warned of {@link warnIfRepeated}. */

@@ -11,7 +11,7 @@ import type { Runtime } from '../runtime/runtime.js';
 /** The callbacks of a watch. */
 export interface DiskListener {
   /** Called regularly while calls are open. */
-  look(): void;
+  poll(): void;
   /** A blocking call has held up the whole process. */
   blocked(millis: number): void;
 }
@@ -34,11 +34,11 @@ export class DiskWatch {
   readonly files: FileSystem;
   /** The open calls, oldest first. */
   readonly #open = new Set<{ since: number; readonly bytes: number }>();
-  #isLooking = false;
+  #isPolling = false;
 
   constructor(
     private readonly runtime: Runtime,
-    private readonly lookEvery: number,
+    private readonly pollEvery: number,
     private readonly listener: DiskListener,
   ) {
     this.files = around(runtime.files, (name, call) => {
@@ -78,20 +78,20 @@ export class DiskWatch {
     };
     this.#open.add(open);
     result.then(end, end);
-    this.#keepLooking();
+    this.#keepPolling();
     return result;
   }
 
-  #keepLooking(): void {
-    if (this.#isLooking) return;
-    this.#isLooking = true;
-    const look = (): void => {
-      this.#isLooking = false;
+  #keepPolling(): void {
+    if (this.#isPolling) return;
+    this.#isPolling = true;
+    const poll = (): void => {
+      this.#isPolling = false;
       if (this.#open.size === 0) return;
-      this.#keepLooking();
-      this.listener.look();
+      this.#keepPolling();
+      this.listener.poll();
     };
-    this.runtime.after(this.lookEvery, look, 'background');
+    this.runtime.after(this.pollEvery, poll, 'background');
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * The journal: the write-ahead log of a durable member during one stay in its group (see member-stay.ts).
+ * The journal: the write-ahead log of a durable member during one membership in its group (see membership.ts).
  *
  * A log file holds a snapshot, and the views and messages after it. One file is the *current* log. Beside it there may
  * be a *draft*, which is *published* and replaces it once it holds a whole state. Views and messages go into both, so
@@ -13,7 +13,7 @@ import type { SnapshotDecoder } from '../../codec/snapshot.js';
 import type { Folder, LogFile, LogWriter } from '../../disk/store.js';
 import type { DiskWatch } from './disk-watch.js';
 import type { IncarnationState } from '../incarnation/incarnation-state.js';
-import { formatFor, hiddenFormat, versionAt } from './log-format.js';
+import { formatFor, systemStateFormat, versionAt } from './log-format.js';
 
 /** The open folder and journals of a node with the option `directory`. */
 export interface Disk {
@@ -25,12 +25,12 @@ export interface Disk {
   votes: Uint8Array | undefined;
   /** The latest journal of each group. The next one waits until it is closed. */
   readonly journals: Map<string, Journal>;
-  /** The running and waiting scans of the directory: see member/durable/looks.ts. */
-  readonly looks: Look[];
+  /** The running and waiting scans of the directory: see member/durable/scans.ts. */
+  readonly scans: Scan[];
 }
 
 /** A group's request to scan the directory for its logs. */
-export interface Look {
+export interface Scan {
   readonly journal: Journal;
   readonly domain: DomainId;
   readonly resolve: (files: readonly LogFile[] | undefined) => void;
@@ -65,7 +65,7 @@ interface Stall {
   answeredAt: number;
   /** True while it probes its own disk, to answer another member. */
   isTrying: boolean;
-  /** How many stays in a row have ended with a stall before the state was on disk. */
+  /** How many memberships in a row have ended with a stall before the state was on disk. */
   joinsInVain: number;
 }
 
@@ -73,7 +73,7 @@ interface Stall {
 export interface JournalListener {
   now(): number;
   synced(progress: Pick<NodeEvent & { kind: 'synced' }, 'view' | 'position' | 'bytes'>): void;
-  /** The last position that the actor's function has applied in this stay. */
+  /** The last position that the actor's function has applied in this membership. */
   applied(): number;
   /** Called once. The journal writes nothing more. */
   failed(error: unknown): void;
@@ -88,16 +88,16 @@ export function append(log: OpenLog, record: LogRecord): void {
   writer.append(fieldsOf(record), record.body);
 }
 
-/** The log files of one stay. */
+/** The log files of one membership. */
 export class Journal {
-  /** The logs of earlier stays, by path. */
+  /** The logs of earlier memberships, by path. */
   readonly old = new Map<string, OldLog>();
   /** The log that a restart would read; undefined until the first draft is published. */
   current: OpenLog | undefined;
   draft: OpenLog | undefined;
   /** Set while a donor sends what an old log lacks. */
   suffix: { readonly decoder: SnapshotDecoder; readonly values: unknown[] } | undefined;
-  /** What this stay has to do with its first view: take the first snapshot, or publish a log that it continues. */
+  /** What this membership has to do with its first view: take the first snapshot, or publish a log that it continues. */
   atFirstView: 'snapshot' | 'publish' | undefined;
   /** The log takes no snapshot before it has this many messages, because the last snapshot has failed. */
   snapshotFrom = 0;
@@ -184,7 +184,7 @@ export class Journal {
     this.#isDraftWhole = false;
   }
 
-  /** The draft holds a whole state and a view of this stay. The next sync makes it the current log. */
+  /** The draft holds a whole state and a view of this membership. The next sync makes it the current log. */
   publish(draft: OpenLog | undefined): void {
     if (this.isOver || draft !== this.draft) return;
     this.#isDraftWhole = true;
@@ -200,12 +200,12 @@ export class Journal {
   }
 
   /**
-   * The group has got a hidden state. Its logs may show that in no record yet, but an earlier release would lose the
+   * The group has got a system state. Its logs may show that in no record yet, but an earlier release would lose the
    * timers and sends of the logged messages.
    */
-  noteHidden(): void {
+  noteSystemState(): void {
     if (this.isOver) return;
-    for (const log of [this.current, this.draft]) log?.writer.raiseFormat(hiddenFormat);
+    for (const log of [this.current, this.draft]) log?.writer.raiseFormat(systemStateFormat);
     this.#syncSoon();
   }
 

@@ -9,7 +9,7 @@ import { versionIn } from '../../codec/version-marks.js';
 import { Marker } from '../../codec/wire-format.js';
 
 /** The format of a log with timers or sends. */
-export const hiddenFormat = 3;
+export const systemStateFormat = 3;
 /** The format of a log with a version above 0. */
 export const versionedFormat = 4;
 
@@ -22,11 +22,11 @@ export function versionAt({ snapshotBytes }: Cursor, { kind, body }: LogRecord):
 export function formatFor(cursor: Cursor, record: LogRecord, format: number): number {
   const version = versionAt(cursor, record);
   if (version !== undefined)
-    return version > 0 ? versionedFormat : record.body && isPage(record.body) ? hiddenFormat : format;
-  const counts = format < hiddenFormat ? isOfNewerFormat : isSwitch;
+    return version > 0 ? versionedFormat : record.body && isPage(record.body) ? systemStateFormat : format;
+  const counts = format < systemStateFormat ? isOfNewerFormat : isSwitch;
   const found = format < versionedFormat ? internalsIn(record, counts) : none;
   if (found.length === 0) return format;
-  return found.some(([, payload]) => payload[1] === kindSwitch) ? versionedFormat : hiddenFormat;
+  return found.some(([, payload]) => payload[1] === kindSwitch) ? versionedFormat : systemStateFormat;
 }
 
 function isSwitch(kind: number): boolean {

@@ -20,7 +20,7 @@ const form = `${keyBytes} bytes, or text of 64 hexadecimal digits or of base64; 
 const fileBytesMax = 16 * 1024;
 
 /** The time between two checks whether the key file has changed, in milliseconds. */
-const lookMillis = 1000;
+const pollMillis = 1000;
 
 /** The keys of a running node. */
 export interface HeldKeys {
@@ -75,7 +75,7 @@ export async function holdKeys(source: KeySource, failed: (why: string) => void)
   let last = await stampOf(file);
   const ring = new Keyring(await keysIn(file));
   let isReading = false;
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     if (isReading) return;
     isReading = true;
     try {
@@ -91,7 +91,7 @@ export async function holdKeys(source: KeySource, failed: (why: string) => void)
       isReading = false;
     }
   };
-  const timer = setInterval(() => void look(), lookMillis).unref();
+  const timer = setInterval(() => void poll(), pollMillis).unref();
   return { ring, file, close: () => clearInterval(timer) };
 }
 

@@ -1,6 +1,6 @@
 /**
- * What one member keeps for `ctx.send` and `ctx.after` during a stay: the effects of its open call, its work as the
- * relay, and its alarm. None of it is replicated, so a successor begins without it. hidden-state.ts has the rest.
+ * What one member keeps for `ctx.send` and `ctx.after` during a membership: the effects of its open call, its work as
+ * the relay, and its alarm. None of it is replicated, so a successor begins without it. system-state.ts has the rest.
  */
 import type { Queue } from '../../../lib/queue.js';
 import type { Outbox, ReadMark } from '../../queues/receipts.js';
@@ -120,7 +120,7 @@ export interface HeldCall {
   readonly fail: (error: Error) => void;
 }
 
-/** The calls that a member holds back: see messages/backpressure.ts. They outlast a stay. */
+/** The calls that a member holds back: see messages/backpressure.ts. They outlast a membership. */
 export interface Gate {
   /** By caller. */
   readonly lanes: Map<string, Queue<HeldCall>>;

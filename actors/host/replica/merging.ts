@@ -10,7 +10,7 @@ import type { Outbox } from '../../queues/receipts.js';
 
 /**
  * A version vector of what has gone into a state: the last multicast of each sender, and each component or lineage that
- * has had a view. A sender counts anew in each of its stays, so that its numbers have no gaps. Insertion order is age.
+ * has had a view. A sender counts anew in each of its memberships, so that its numbers have no gaps. Insertion order is age.
  *
  * Keys that begin with `~` are *marks*: each stands for the order of a view up to the last multicast of one sender. The
  * value is 1 if that sender has brought the mark, and 0 otherwise. A merged state as a whole has a mark too.

@@ -75,7 +75,7 @@ function* reportsFor(
 ): Iterable<[string, StateReport]> {
   const shards: LocalMember[] = [];
   for (const [group, member] of host.members) {
-    if (member.behavior.summary === undefined && !member.membership.hidden) continue;
+    if (member.behavior.summary === undefined && !member.membership.systemState) continue;
     const rank = member.membership.view?.rank ?? Infinity;
     if (host.routes.has(group)) {
       if (rank === 0) shards.push(member);

@@ -20,7 +20,7 @@ export type Timer = object;
  * What a timer is for, if it is no timeout. The test kit needs that to skip idle time.
  *
  * - `tick`: the core's next tick.
- * - `background`: a regular look or a retry, which may come late. It does not keep the process alive.
+ * - `background`: a regular poll or a retry, which may come late. It does not keep the process alive.
  * - `user`: a timer of `environment().after`. It does not keep the process alive either.
  */
 export type TimerKind = 'tick' | 'background' | 'user';

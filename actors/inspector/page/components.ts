@@ -6,7 +6,7 @@ import { type PageHistory, type Merge, nameOf } from './history.js';
 import { endFor, installedAt, type DrawnView } from './views.js';
 
 /** A time that a process spent in a component without a quorum. */
-export interface ComponentStay {
+export interface ComponentMembership {
   readonly process: string;
   readonly from: number;
   /** Infinity while it lasts. */
@@ -17,25 +17,28 @@ export interface ComponentStay {
   readonly isSeen: boolean;
 }
 
-/** A merge with the stays whose state it takes in. */
+/** A merge with the memberships whose state it takes in. */
 export interface Meeting {
   readonly merge: Merge;
-  readonly stays: readonly ComponentStay[];
+  readonly memberships: readonly ComponentMembership[];
 }
 
-/** All stays and merges of a group that has these views. */
+/** All memberships and merges of a group that has these views. */
 export function componentsOf(
   history: PageHistory,
   group: string,
   views: readonly DrawnView[],
-): { stays: ComponentStay[]; meetings: Meeting[] } {
+): { memberships: ComponentMembership[]; meetings: Meeting[] } {
   const merges = [...history.merges.values()].filter((merge) => merge.group === group);
   const meetings = [...merges, ...views.flatMap((view) => missedMerge(view, merges))].map((merge) => ({
     merge,
-    stays: staysBefore(merge, views),
+    memberships: membershipsBefore(merge, views),
   }));
-  const seen = views.filter(({ isPrimary }) => !isPrimary).flatMap((view) => staysIn(view, views));
-  return { stays: [...seen, ...meetings.flatMap(({ stays }) => stays.filter(({ isSeen }) => !isSeen))], meetings };
+  const seen = views.filter(({ isPrimary }) => !isPrimary).flatMap((view) => membershipsIn(view, views));
+  return {
+    memberships: [...seen, ...meetings.flatMap(({ memberships }) => memberships.filter(({ isSeen }) => !isSeen))],
+    meetings,
+  };
 }
 
 /** A member that comes back late sees no merge, but finds its component's state contained in the group's. */
@@ -46,7 +49,7 @@ function missedMerge({ group, members, ended, contained }: DrawnView, merges: re
   return isSeen ? [] : [{ group, names, at: contained }];
 }
 
-function staysIn(view: DrawnView, views: readonly DrawnView[]): ComponentStay[] {
+function membershipsIn(view: DrawnView, views: readonly DrawnView[]): ComponentMembership[] {
   const names = view.members.map(nameOf);
   return view.members.map((process) => ({
     process,
@@ -58,10 +61,10 @@ function staysIn(view: DrawnView, views: readonly DrawnView[]): ComponentStay[] 
 }
 
 /** A node of the majority sees no view of a component. It knows only when it lost that component's members. */
-function staysBefore({ names, at }: Merge, views: readonly DrawnView[]): ComponentStay[] {
+function membershipsBefore({ names, at }: Merge, views: readonly DrawnView[]): ComponentMembership[] {
   const to = Math.min(...at.values());
   const last = views.findLast(({ ended, members }) => ended <= to && members.map(nameOf).join() === names.join());
-  if (last) return staysIn(last, views);
+  if (last) return membershipsIn(last, views);
   return names.flatMap((name) => {
     const isNamed = (id: string) => nameOf(id) === name;
     const loss = views.findLast(({ known, left }) => known <= to && left.some(isNamed));

@@ -13,7 +13,7 @@ import {
   type DrawnProcess,
   viewsOf,
 } from './history.js';
-import { type Meeting, componentsOf, type ComponentStay } from './components.js';
+import { type Meeting, componentsOf, type ComponentMembership } from './components.js';
 import { type DrawCandidate, type Room, thinOut } from './thinning.js';
 import { endFor, endOf, installedAt, type DrawnView } from './views.js';
 
@@ -51,7 +51,7 @@ export interface Lane {
   /** The parts where it is a member. */
   readonly member: readonly { readonly from: number; readonly to: number }[];
   /** The parts where it is in a component without a quorum, in pixels. */
-  readonly apart: readonly ComponentStay[];
+  readonly apart: readonly ComponentMembership[];
   /** Its end within the picture, and the kind of end. */
   readonly end: { readonly u: number; readonly how: string } | null;
 }
@@ -156,9 +156,9 @@ export function layOut(
 ): Diagram {
   const scale = (t: number): number => ((t - frame.from) / (frame.to - frame.from)) * frame.length;
   const views = viewsOf(history, frame.group);
-  const { stays, meetings } = componentsOf(history, frame.group, views);
+  const { memberships, meetings } = componentsOf(history, frame.group, views);
   const scene = { history, frame, views, scale };
-  const lanes = layLanes(scene, stays, colours);
+  const lanes = layLanes(scene, memberships, colours);
   const places = new Map(lanes.map((lane) => [lane.process, lane]));
   const { arrows, sent } = layArrows(scene, places);
   return {
@@ -188,11 +188,11 @@ export function processesIn(
   const views = viewsOf(history, frame.group);
   const ids = new Set(views.filter((view) => reaches(views, view, frame)).flatMap(({ members }) => members));
   for (const { group, sender } of history.multicasts.values()) if (group === frame.group) ids.add(sender);
-  const { stays } = componentsOf(history, frame.group, views);
-  for (const { process, from, to } of stays) if (from <= frame.to && to >= frame.from) ids.add(process);
+  const { memberships } = componentsOf(history, frame.group, views);
+  for (const { process, from, to } of memberships) if (from <= frame.to && to >= frame.from) ids.add(process);
   const runsInFrame = (id: string): boolean =>
     (history.processes.get(id)?.first ?? -Infinity) <= frame.to &&
-    (endOfProcess(history, id, stays, frame.origin === null)?.t ?? Infinity) >= frame.from;
+    (endOfProcess(history, id, memberships, frame.origin === null)?.t ?? Infinity) >= frame.from;
   return [...ids].filter(runsInFrame).slice(0, lanesMax);
 }
 
@@ -200,23 +200,23 @@ export function processesIn(
 function endOfProcess(
   history: PageHistory,
   id: string,
-  stays: readonly ComponentStay[],
+  memberships: readonly ComponentMembership[],
   isLive: boolean,
 ): DrawnProcess['end'] {
   const end = history.processes.get(id)?.end ?? null;
-  // in a trace, a stay without an end means that the process crashed in that component
-  const own = stays.filter(({ process, to }) => process === id && (isLive || to < Infinity));
+  // in a trace, a membership without an end means that the process crashed in that component
+  const own = memberships.filter(({ process, to }) => process === id && (isLive || to < Infinity));
   return end && { ...end, t: Math.max(end.t, ...own.map(({ to }) => to)) };
 }
 
-function layLanes(scene: Scene, stays: readonly ComponentStay[], colours: Map<string, number>): Lane[] {
+function layLanes(scene: Scene, memberships: readonly ComponentMembership[], colours: Map<string, number>): Lane[] {
   const { history, frame, scale } = scene;
   const shown = processesIn(history, frame);
   const gap = frame.breadth / Math.max(1, shown.length);
   return shown.map((id, i) => {
     if (!colours.has(id)) colours.set(id, colours.size);
     const { first = frame.from } = history.processes.get(id) ?? {};
-    const end = endOfProcess(history, id, stays, frame.origin === null);
+    const end = endOfProcess(history, id, memberships, frame.origin === null);
     const to = Math.min(frame.to, end?.t ?? frame.to);
     const isEndShown = end !== null && isWithin(frame, end.t);
     return {
@@ -226,10 +226,10 @@ function layLanes(scene: Scene, stays: readonly ComponentStay[], colours: Map<st
       index: colours.get(id) ?? 0,
       from: scale(Math.max(frame.from, first)),
       to: scale(to),
-      member: memberships(scene, id, to),
-      apart: stays
-        .filter((stay) => stay.process === id && stay.from < to && stay.to > frame.from)
-        .map((stay) => ({ ...stay, from: scale(Math.max(frame.from, stay.from)), to: scale(Math.min(to, stay.to)) })),
+      member: spansAsMember(scene, id, to),
+      apart: memberships
+        .filter((each) => each.process === id && each.from < to && each.to > frame.from)
+        .map((each) => ({ ...each, from: scale(Math.max(frame.from, each.from)), to: scale(Math.min(to, each.to)) })),
       end: isEndShown ? { u: scale(end.t), how: end.how } : null,
     };
   });
@@ -240,7 +240,7 @@ function reaches(views: readonly DrawnView[], view: DrawnView, frame: Pick<Diagr
   return view.known <= frame.to && endOf(views, view) >= frame.from;
 }
 
-function memberships({ views, frame, scale }: Scene, id: string, to: number): Lane['member'] {
+function spansAsMember({ views, frame, scale }: Scene, id: string, to: number): Lane['member'] {
   const spans: { from: number; to: number }[] = [];
   const own = views.filter(({ members }) => members.includes(id));
   for (const view of own.sort((a, b) => installedAt(a, id) - installedAt(b, id))) {
@@ -325,13 +325,13 @@ function layTransfers({ history, frame, scale }: Scene, places: Lanes): Transfer
   });
 }
 
-function layJunction({ frame, scale }: Scene, { merge, stays }: Meeting, lanes: readonly Lane[]): Junction[] {
+function layJunction({ frame, scale }: Scene, { merge, memberships }: Meeting, lanes: readonly Lane[]): Junction[] {
   const points = (times: ReadonlyMap<string, number>): DiagramPoint[] =>
     lanes
       .filter(({ process }) => times.has(process))
       .map(({ process, v }) => ({ u: scale(times.get(process) ?? 0), v }));
   const to = points(new Map([...merge.at].filter(([, t]) => isWithin(frame, t))));
-  const from = points(new Map(stays.map((stay) => [stay.process, stay.to])));
+  const from = points(new Map(memberships.map((each) => [each.process, each.to])));
   return to.length > 0 ? [{ names: merge.names, from, to }] : [];
 }
 

@@ -20,7 +20,7 @@ import { encode } from '../../codec/encoder.js';
 import { bodyOf, kindDigest } from '../../codec/internal.js';
 import { sizeOf } from '../../codec/snapshot.js';
 import { noRefs } from '../../codec/wire-format.js';
-import { outlineOf } from '../../host/replica/hidden-state.js';
+import { outlineOf } from '../../host/replica/system-state.js';
 import type { Digests, LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { sendInternal } from '../../messages/sending.js';
@@ -32,7 +32,7 @@ import { nameOf } from '../../../lib/ids.js';
 import { setLosingAside } from '../written.js';
 import { printOfWhole } from './whole.js';
 import { basisOf } from './recording.js';
-import type { MemberPoll } from '../../host/replica/member-stay.js';
+import type { MemberPoll } from '../../host/replica/membership.js';
 
 /**
  * A larger state gets a digest only if the user gives a `digest` function. The default digest would hold up the node
@@ -49,7 +49,7 @@ export function noteApplied(member: LocalMember, digests: Digests, { position, v
   if (position % digests.every !== 0) return;
   // the message may belong to an earlier incarnation of the node
   if (!isSettled(member) || viewInfo?.id !== view.id) return;
-  const digest = withHidden(member, digestOfState(member, digests));
+  const digest = withSystemState(member, digestOfState(member, digests));
   traceDigest(member, view, position, digest);
   if (view.members.length > 1) submit(member, view, position, digest);
 }
@@ -64,7 +64,7 @@ export async function takeRepair(member: LocalMember, item: Delivery): Promise<v
   const print = isSecond ? undefined : await printOfWhole(member).catch(() => undefined);
   if (!isSettled(member)) return;
   repairs.push({ id: `${from.id}:${message}`, position, time, keep: Buffer.from(bodyOf(payload)).toString() });
-  const digest = print === undefined ? 'none' : `${basisOf(member)} ${withHidden(member, String(print))}`;
+  const digest = print === undefined ? 'none' : `${basisOf(member)} ${withSystemState(member, String(print))}`;
   submit(member, view, position, isSecond ? 'busy' : digest);
 }
 
@@ -95,9 +95,9 @@ function submit(member: LocalMember, view: ViewInfo, position: number, digest: s
   }
 }
 
-/** Lets a digest of the user's state cover the hidden state too. */
-export function withHidden({ membership: { hidden } }: LocalMember, digest: string): string {
-  return hidden ? digestWith(noRefs, [digest, outlineOf(hidden)]).slice(0, 16) : digest;
+/** Lets a digest of the user's state cover the system state too. */
+export function withSystemState({ membership: { systemState } }: LocalMember, digest: string): string {
+  return systemState ? digestWith(noRefs, [digest, outlineOf(systemState)]).slice(0, 16) : digest;
 }
 
 function digestOfState(member: LocalMember, digests: Digests): string {

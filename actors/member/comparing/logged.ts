@@ -38,7 +38,7 @@ export function logResults(member: LocalMember, results: Results, isLate = false
 function logWhenQuiet(member: LocalMember, results: Results): void {
   const { membership, host } = member;
   const { comparing, position } = membership;
-  const look = (): void => {
+  const poll = (): void => {
     comparing.isLogDue = false;
     if (member.membership !== membership || !isSettled(member)) return;
     if (member.batch !== 'none' || membership.position !== position) return logWhenQuiet(member, results);
@@ -47,7 +47,7 @@ function logWhenQuiet(member: LocalMember, results: Results): void {
     handOver(member);
   };
   comparing.isLogDue = true;
-  host.runtime.after(delayMillis, look, 'background');
+  host.runtime.after(delayMillis, poll, 'background');
 }
 
 function sampleOf(member: LocalMember): Print[] {

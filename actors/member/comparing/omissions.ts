@@ -24,12 +24,7 @@ import { encode } from '../../codec/encoder.js';
 import { bodyOf, kindVerdict } from '../../codec/internal.js';
 import { noRefs } from '../../codec/wire-format.js';
 import type { LocalMember } from '../../host/host.js';
-import {
-  omissionsOf,
-  type MemberPoll,
-  type SaidVerdict,
-  type OmissionVerdict,
-} from '../../host/replica/member-stay.js';
+import { omissionsOf, type MemberPoll, type SaidVerdict, type OmissionVerdict } from '../../host/replica/membership.js';
 import { noteOf } from '../../host/registry.js';
 import { sendInternal } from '../../messages/sending.js';
 import { GroupFull, NotDecodable } from '../../types/errors.js';

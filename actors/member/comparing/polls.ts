@@ -4,7 +4,7 @@
  * result.
  */
 import type { MemberInfo, ViewInfo } from '../../../lib/events.js';
-import type { MemberPoll } from '../../host/replica/member-stay.js';
+import type { MemberPoll } from '../../host/replica/membership.js';
 import { nameOf } from '../../../lib/ids.js';
 
 /** Identifies a member among all that the group ever had. */

@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import { hashOfBytes, hashOfText, hintsIn, mixed, type Path, type Print } from '../../codec/fingerprint.js';
 import type { StagedEffect } from '../../host/replica/effect-state.js';
 import type { Host, LocalMember } from '../../host/host.js';
-import type { Comparing } from '../../host/replica/member-stay.js';
+import type { Comparing } from '../../host/replica/membership.js';
 
 /** A member keeps its last message of up to this size, since that may name keys of the state. */
 export const hintBytesMax = 4096;

@@ -90,12 +90,12 @@ function stopFor(member: LocalMember, plan: Plan, own: Results, answer: (report:
     );
   };
   const stop = (comparing.stop = { time, run });
-  const look = (position: number): void => {
+  const poll = (position: number): void => {
     if (comparing.stop !== stop || member.membership !== membership || !isSettled(member)) return;
     if (member.batch === 'none' && position === membership.position) run();
-    else host.runtime.after(lead, look.bind(undefined, membership.position), 'background');
+    else host.runtime.after(lead, poll.bind(undefined, membership.position), 'background');
   };
-  look(-1);
+  poll(-1);
 }
 
 async function hashesOf(member: LocalMember, { basis, paths, isWhole }: Plan): Promise<number[]> {

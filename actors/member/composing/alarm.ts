@@ -12,8 +12,8 @@ import { internal, kindFire } from '../../codec/internal.js';
 import { Alarm } from '../../host/replica/effect-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
-import { isShut } from '../../host/shard-route.js';
-import { roomOf, send, sendForStay } from '../../messages/sending.js';
+import { isFenced } from '../../host/shard-route.js';
+import { roomOf, send, sendInMembership } from '../../messages/sending.js';
 import { classOf } from '../../queues/receipts.js';
 import type { Deadline } from '../../types/composing.js';
 import { GroupFull, GroupWedged } from '../../types/errors.js';
@@ -21,7 +21,7 @@ import { groupTimeOf } from './group-time.js';
 import { later } from './relay.js';
 
 /** The alarm reads the clock at least this often, in milliseconds: timers stop while a machine sleeps. */
-const lookMillis = 500;
+const pollMillis = 500;
 /** The least wait for a time that is still to come, and the wait after a full queue, in milliseconds. */
 const waitMillisMin = 2;
 const retryMillis = 20;
@@ -36,7 +36,7 @@ export function keepTime(member: LocalMember): void {
   if (!hasState(member) || membership.view?.rank !== 0) return;
   // most batches bring no earlier deadline, so that comes first
   const own = dueOf(member, deadlineOf(member));
-  const at = membership.hidden ? Math.min(nextTimerOf(member), own) : own;
+  const at = membership.systemState ? Math.min(nextTimerOf(member), own) : own;
   if (at >= (membership.alarm?.at ?? Infinity) || !isSettled(member) || !isSending(member)) return;
   const alarm = (membership.alarm ??= new Alarm());
   if (alarm.sent > (outbox.deliveredByClass[classOf('total', true)] ?? 0)) return;
@@ -46,14 +46,14 @@ export function keepTime(member: LocalMember): void {
 function setAlarm(member: LocalMember, alarm: Alarm, at: number, millis: number): void {
   member.host.runtime.cancel(alarm.timer);
   alarm.at = at;
-  alarm.timer = later(member, Math.min(millis, lookMillis), () => ring(member, alarm));
+  alarm.timer = later(member, Math.min(millis, pollMillis), () => ring(member, alarm));
 }
 
 /** The deadline of the next timer, if it is up to this member. */
 function nextTimerOf(member: LocalMember): number {
-  const { hidden, view } = member.membership;
-  const at = view?.rank === 0 ? hidden?.timers.first?.at : undefined;
-  return at === undefined || isShut(member) ? Infinity : at;
+  const { systemState, view } = member.membership;
+  const at = view?.rank === 0 ? systemState?.timers.first?.at : undefined;
+  return at === undefined || isFenced(member) ? Infinity : at;
 }
 
 function dueOf({ membership }: LocalMember, own: Deadline<unknown> | undefined): number {
@@ -112,13 +112,13 @@ function ring(member: LocalMember, alarm: Alarm): void {
       `the message for a deadline of '${member.group}' cannot be sent: ${messageOf(error)}`,
     );
   }
-  if (at < Infinity) setAlarm(member, alarm, at, at <= now ? lookMillis : Math.max(waitMillisMin, at - now));
+  if (at < Infinity) setAlarm(member, alarm, at, at <= now ? pollMillis : Math.max(waitMillisMin, at - now));
 }
 
 function fireDue(member: LocalMember, alarm: Alarm, now: number): void {
   // half of the room stays for the member's own multicasts
   const most = Math.min(firesMax, Math.ceil(roomOf(member) / 2));
   const fire = internal(kindFire, new Uint8Array(0));
-  for (let left = member.membership.hidden?.timers.countDue(now, most) ?? 0; left > 0; left--)
-    alarm.sent = sendForStay(member, fire);
+  for (let left = member.membership.systemState?.timers.countDue(now, most) ?? 0; left > 0; left--)
+    alarm.sent = sendInMembership(member, fire);
 }

@@ -7,18 +7,18 @@
  */
 import { listsBy } from '../../../lib/lists.js';
 import { blocksOf, isCount, prefixBytes } from '../../codec/send-batch.js';
-import type { HiddenState } from '../../host/replica/hidden-state.js';
+import type { SystemState } from '../../host/replica/system-state.js';
 import { causeIn, SendLog, tagOf } from '../../queues/send-log.js';
 
 /**
  * The sends after the number `after` that positions up to `position` have caused. Tags count backwards from the end of
- * that position, which keeps them short. The founding is the present one by default.
+ * that position, which keeps them short. The epoch is the present one by default.
  */
-export type Listing = readonly [target: string, after: number, position: number, tags: number[], founding?: string];
+export type Listing = readonly [target: string, after: number, position: number, tags: number[], epoch?: string];
 
 /** The last number of the next sends of a log, and their listing unless they lack tags. It ends between two causes. */
 export function listingOf(
-  { founding }: Pick<HiddenState, 'founding'>,
+  { epoch }: Pick<SystemState, 'epoch'>,
   [target, log]: readonly [string, SendLog],
   after: number,
   position: number,
@@ -26,24 +26,23 @@ export function listingOf(
 ): [last: number, listing?: Listing] {
   const whole = after + most < log.last ? causeIn(log.tagAt(after + most + 1)) - 1 : causeIn(log.tagAt(log.last));
   const cause = Math.max(whole, causeIn(log.tagAt(after + 1)));
-  // positions may begin anew with a founding
+  // positions may begin anew with an epoch
   const end = log.end ? cause : Math.min(position, cause);
   const tags = log.tagsAfter(after, end).map((tag) => tagOf(end + 1, 0) - tag);
-  const listing: Listing =
-    log.founding === founding ? [target, after, end, tags] : [target, after, end, tags, log.founding];
+  const listing: Listing = log.epoch === epoch ? [target, after, end, tags] : [target, after, end, tags, log.epoch];
   return log.tagAt(after + 1) === 0 || tags.length === 0 ? [after + tags.length] : [after + tags.length, listing];
 }
 
 /** The last position, up to the given one, whose sends are all confirmed once these confirmations count. */
 export function settledAt(
-  hidden: HiddenState,
+  systemState: SystemState,
   confirmed: readonly (readonly [string, string, number])[],
   position: number,
 ): number {
   const numbers = new Map(confirmed.map(([target, , number]) => [target, number]));
-  for (const [target, logs] of hidden.outboxes)
+  for (const [target, logs] of systemState.outboxes)
     for (const log of logs) {
-      if (log.founding !== hidden.founding) return 0;
+      if (log.epoch !== systemState.epoch) return 0;
       const next = (numbers.get(target) ?? log.confirmed) + 1;
       if (next <= log.last) position = Math.min(position, causeIn(log.tagAt(next)) - 1);
     }
@@ -51,11 +50,11 @@ export function settledAt(
 }
 
 /** Drops the sends of positions that the relay has settled without them. Returns such positions. */
-export function dropUnlisted(hidden: HiddenState, settled: number): number[] {
-  return [...hidden.outboxes].flatMap(([target, [log]]) => {
-    if (log?.founding !== hidden.founding) return [];
-    const position = align(hidden, [target, log.confirmed, settled, []]);
-    if (log.count === 0) hidden.outboxes.delete(target);
+export function dropUnlisted(systemState: SystemState, settled: number): number[] {
+  return [...systemState.outboxes].flatMap(([target, [log]]) => {
+    if (log?.epoch !== systemState.epoch) return [];
+    const position = align(systemState, [target, log.confirmed, settled, []]);
+    if (log.count === 0) systemState.outboxes.delete(target);
     return position ?? [];
   });
 }
@@ -73,22 +72,22 @@ export function isListing(row: unknown): row is Listing {
   );
 }
 
-/** A first founding begins with the first send or timer, so a replica with another function may have another. */
-export function adoptFounding(hidden: HiddenState, founding: unknown): void {
-  if (typeof founding !== 'string' || founding === hidden.founding) return;
-  for (const log of [...hidden.outboxes.values()].flat()) if (log.founding === hidden.founding) log.founding = founding;
-  hidden.founding = founding;
+/** A first epoch begins with the first send or timer, so a replica with another function may have another. */
+export function adoptEpoch(systemState: SystemState, epoch: unknown): void {
+  if (typeof epoch !== 'string' || epoch === systemState.epoch) return;
+  for (const log of [...systemState.outboxes.values()].flat()) if (log.epoch === systemState.epoch) log.epoch = epoch;
+  systemState.epoch = epoch;
 }
 
 /** Makes a log fit the relay's listing. Returns the position of the first send that did not. */
 export function align(
-  hidden: HiddenState,
-  [target, after, position, listed, founding = hidden.founding]: Listing,
+  systemState: SystemState,
+  [target, after, position, listed, epoch = systemState.epoch]: Listing,
 ): number | undefined {
-  const logs = hidden.outboxes.get(target) ?? [];
-  const known = logs.find((each) => each.founding === founding);
-  const log = known ?? new SendLog(founding, after);
-  if (known ? after < log.confirmed || after > log.last : founding !== hidden.founding) return undefined;
+  const logs = systemState.outboxes.get(target) ?? [];
+  const known = logs.find((each) => each.epoch === epoch);
+  const log = known ?? new SendLog(epoch, after);
+  if (known ? after < log.confirmed || after > log.last : epoch !== systemState.epoch) return undefined;
   const [own, base] = [log.tagsAfter(after, position), tagOf(position + 1, 0)];
   const first = listed.findIndex((tag, i) => base - tag !== own[i]);
   if (own[0] === 0 || (first < 0 && own.length === listed.length)) return undefined;
@@ -97,10 +96,10 @@ export function align(
   const { bytes } = log.after(after, after + own.length, Infinity);
   const sends = blocksOf(bytes).map((payload, i) => ({ tag: own[i] ?? 0, message: payload.subarray(prefixBytes) }));
   log.replace(after, own.length, paired(tags, sends));
-  hidden.unconfirmed += log.count - count;
-  hidden.unconfirmedWeight += log.weight - weight;
-  if (founding === hidden.founding) hidden.numbers.set(target, log.last);
-  if (!known) hidden.outboxes.set(target, [...logs, log]);
+  systemState.unconfirmed += log.count - count;
+  systemState.unconfirmedWeight += log.weight - weight;
+  if (epoch === systemState.epoch) systemState.numbers.set(target, log.last);
+  if (!known) systemState.outboxes.set(target, [...logs, log]);
   return causeIn(first < 0 ? (own[tags.length] ?? 0) : Math.min(tags[first] ?? 0, own[first] ?? Infinity));
 }
 

@@ -23,8 +23,8 @@ export function pendingOf(member: LocalMember): Pick<Explanation, 'timers' | 'se
 
 /** The same for observers. Undefined if the group has never had a timer or a send. */
 export function reportOf(member: LocalMember): PendingReport | undefined {
-  const { hidden, view } = member.membership;
-  if (!hidden) return undefined;
+  const { systemState, view } = member.membership;
+  if (!systemState) return undefined;
   const { timers, sends = [] } = pendingOf(member);
   return {
     ...(timers && { timers: { count: timers.count, bytes: timers.bytes, nextIn: timers.nextIn } }),
@@ -35,7 +35,7 @@ export function reportOf(member: LocalMember): PendingReport | undefined {
 }
 
 function timersOf(member: LocalMember): PendingTimers | undefined {
-  const timers = member.membership.hidden?.timers;
+  const timers = member.membership.systemState?.timers;
   if (!timers?.first) return undefined;
   const { at, name } = timers.first;
   const nextIn = Math.round(at < 0 ? -1 - at : at - groupTimeOf(member));
@@ -44,8 +44,8 @@ function timersOf(member: LocalMember): PendingTimers | undefined {
 
 /** The group's unconfirmed sends, the target with the most first. */
 export function sendsOf(member: LocalMember): PendingSends[] {
-  const { hidden, relay } = member.membership;
-  const all = [...(hidden?.outboxes ?? [])].map(([target, logs]): PendingSends => {
+  const { systemState, relay } = member.membership;
+  const all = [...(systemState?.outboxes ?? [])].map(([target, logs]): PendingSends => {
     const link = logs[0] && relay?.links.get(logs[0]);
     const waited = link ? member.host.runtime.now() - link.since : 0;
     const silence = waited >= slowMillis ? `it has confirmed nothing for ${Math.floor(waited / 1000)} s` : undefined;

@@ -3,15 +3,15 @@ import { waitsForAbsent } from '../../../lib/group/leaving.js';
 import { isJoined, isSettled } from '../../../lib/member/phase.js';
 import { internal, kindProbe } from '../../codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../../codec/send-batch.js';
-import { hasPending } from '../../host/replica/hidden-state.js';
+import { hasPending } from '../../host/replica/system-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { hold, ownCaller, ownHeld } from '../../messages/backpressure.js';
 import { markSent, sentBefore } from '../../queues/receipts.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { absenceOf, relayRequest } from './transmitting.js';
 
-/** The wait looks this often, in milliseconds. */
-const lookMillis = 5;
+/** The wait polls this often, in milliseconds. */
+const pollMillis = 5;
 /** The time between two probes of a group, in milliseconds. */
 const probeMillis = 1000;
 
@@ -64,8 +64,8 @@ export function untilConfirmed(member: LocalMember, stepped: () => void): Promis
   };
   if (isDone()) return undefined;
   return new Promise((resolve) => {
-    const look = (): void => (isDone() ? resolve() : void host.runtime.after(lookMillis, look, 'background'));
-    look();
+    const poll = (): void => (isDone() ? resolve() : void host.runtime.after(pollMillis, poll, 'background'));
+    poll();
   });
 }
 
@@ -88,8 +88,8 @@ function* remaining(member: LocalMember): Generator<number, undefined> {
   }
 }
 
-function endsOf({ membership: { hidden } }: LocalMember): { target: string; log: SendLog; last: number }[] {
-  return [...(hidden?.outboxes ?? [])].flatMap(([target, logs]) =>
+function endsOf({ membership: { systemState } }: LocalMember): { target: string; log: SendLog; last: number }[] {
+  return [...(systemState?.outboxes ?? [])].flatMap(([target, logs]) =>
     logs.map((log) => ({ target, log, last: log.last })),
   );
 }
@@ -104,7 +104,7 @@ function unapplied(member: LocalMember, ends: ReturnType<typeof endsOf>): number
     sum += Math.max(0, last - Math.max(log.confirmed, probe.applied));
     if (runtime.now() < probe.at) continue;
     probe.at = Infinity;
-    ask(member, target, [ProbeQuestion.applied, ...Buffer.from(`${member.group}\n${log.founding}`)], (answer) => {
+    ask(member, target, [ProbeQuestion.applied, ...Buffer.from(`${member.group}\n${log.epoch}`)], (answer) => {
       probe.applied = Math.max(probe.applied, Number(answer) || 0);
       probe.at = runtime.now() + probeMillis;
     });
@@ -113,14 +113,14 @@ function unapplied(member: LocalMember, ends: ReturnType<typeof endsOf>): number
 }
 
 /** Called when a member ends. Logs what is lost with the last replica of a group in memory. */
-export function warnOfLost({ membership: { hidden, failed, view }, isDurable, group, log }: LocalMember): void {
+export function warnOfLost({ membership: { systemState, failed, view }, isDurable, group, log }: LocalMember): void {
   if (isDurable || view?.members.length !== 1) return;
   if (failed?.messages.size)
     log.error(`the last member of '${group}' leaves with ${failed.messages.size} failed messages`);
-  if (!hidden || !hasPending(hidden)) return;
-  const targets = hidden.unconfirmed > 0 ? ` (to ${[...hidden.outboxes.keys()].slice(0, 5).join(', ')})` : '';
+  if (!systemState || !hasPending(systemState)) return;
+  const targets = systemState.unconfirmed > 0 ? ` (to ${[...systemState.outboxes.keys()].slice(0, 5).join(', ')})` : '';
   log.warn(
-    `the last member of '${group}' leaves with ${hidden.timers.size} pending timers and ${hidden.unconfirmed} ` +
+    `the last member of '${group}' leaves with ${systemState.timers.size} pending timers and ${systemState.unconfirmed} ` +
       `unconfirmed sends${targets}; give it durable: true to keep them`,
   );
 }

@@ -1,6 +1,6 @@
 /**
  * `ctx.send`, `ctx.after` and `ctx.cancel`. A call only stages its effect. When the user's function has returned, the
- * effects go into the hidden state (host/replica/hidden-state.ts); if it throws, they are dropped.
+ * effects go into the system state (host/replica/system-state.ts); if it throws, they are dropped.
  *
  * Invariant: whether a call throws depends only on the replicated state and the call's arguments.
  */
@@ -20,7 +20,7 @@ import { contextIfFits } from '../../codec/trace-context.js';
 import { encodeValue } from '../../codec/values.js';
 import { isWellFormed } from '../../codec/wire-format.js';
 import type { Staged, StagedEffect } from '../../host/replica/effect-state.js';
-import { followView, HiddenState } from '../../host/replica/hidden-state.js';
+import { followView, SystemState } from '../../host/replica/system-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { checkKeys } from '../../host/options/options.js';
 import { traceContextOf } from '../../messages/payload.js';
@@ -68,22 +68,22 @@ function obstacleTo(member: LocalMember, ctx: object, isDirect: boolean): string
 }
 
 /** True while the member replays a part of its log in which release 0.2.0 ruled out sends and timers. */
-export function replaysLegacy({ membership: { hidden, view } }: LocalMember): boolean {
-  return hidden === undefined && (view === undefined || isLegacy(view));
+export function replaysLegacy({ membership: { systemState, view } }: LocalMember): boolean {
+  return systemState === undefined && (view === undefined || isLegacy(view));
 }
 
-/** The group's hidden state. Creates it on first use. */
-export function hiddenOf({ membership, host, group, isDurable }: LocalMember): HiddenState {
-  if (membership.hidden) return membership.hidden;
-  if (isDurable) host.disk?.journals.get(group)?.noteHidden();
-  return (membership.hidden = new HiddenState(must(membership.viewInfo, 'the view of a call')));
+/** The group's system state. Creates it on first use. */
+export function systemStateOf({ membership, host, group, isDurable }: LocalMember): SystemState {
+  if (membership.systemState) return membership.systemState;
+  if (isDurable) host.disk?.journals.get(group)?.noteSystemState();
+  return (membership.systemState = new SystemState(must(membership.viewInfo, 'the view of a call')));
 }
 
-/** Lets the hidden state, if there is one, take a view before `onView` does. */
+/** Lets the system state, if there is one, take a view before `onView` does. */
 export function enterView(member: LocalMember, info: ViewInfo): void {
-  if (!member.membership.hidden) return;
-  followView(member.membership.hidden, info);
-  member.membership.inherited = new Map(member.membership.hidden.numbers);
+  if (!member.membership.systemState) return;
+  followView(member.membership.systemState, info);
+  member.membership.inherited = new Map(member.membership.systemState.numbers);
   // the relay of this view says it anew
   member.membership.heldBy = undefined;
   traceEntered(member, info);
@@ -91,15 +91,15 @@ export function enterView(member: LocalMember, info: ViewInfo): void {
 
 /** Removes a timer at once, even if the open call then throws. */
 export function cancelTimer(member: LocalMember, name: string): void {
-  const timer = member.membership.hidden?.timers.named(name);
+  const timer = member.membership.systemState?.timers.named(name);
   if (!timer) return;
-  hiddenOf(member).timers.remove(timer);
+  systemStateOf(member).timers.remove(timer);
   traceTimer(member, 'cancel', timer);
 }
 
 /** Removes all pending timers. */
 export function cancelAll(member: LocalMember): void {
-  const timers = member.membership.hidden?.timers;
+  const timers = member.membership.systemState?.timers;
   for (let first = timers?.first; first; first = timers?.first) {
     timers?.remove(first);
     traceTimer(member, 'cancel', first);
@@ -117,10 +117,13 @@ export function stageSend(member: LocalMember, staged: Staged, to: unknown, give
   }
   // not in the target's codec: a replica without a member of the target does not know it
   const message = checked(encodeValue(redirected ? redirected.message : given, host.refs));
-  const count = (membership.hidden?.unconfirmed ?? 0) + staged.sends;
-  const weight = (membership.hidden?.unconfirmedWeight ?? 0) + staged.sendsWeight;
+  const count = (membership.systemState?.unconfirmed ?? 0) + staged.sends;
+  const weight = (membership.systemState?.unconfirmedWeight ?? 0) + staged.sendsWeight;
   if (count >= sendsMax || weight + message.length > sendsBytesMax)
-    throw noted(staged, new BacklogFull(group, 'sends', count, weight, slowestTarget(membership.hidden) ?? target));
+    throw noted(
+      staged,
+      new BacklogFull(group, 'sends', count, weight, slowestTarget(membership.systemState) ?? target),
+    );
   checkTarget(member, staged, target, message.length);
   staged.sends += 1;
   staged.sendsWeight += message.length;
@@ -135,7 +138,7 @@ export function stageSend(member: LocalMember, staged: Staged, to: unknown, give
 /** One target may take half of the outbox, so that it cannot block the others. All sends of the call count for it. */
 function checkTarget({ group, membership }: LocalMember, staged: Staged, target: string, bytes: number): void {
   let { sends: count, sendsWeight: weight } = staged;
-  for (const log of membership.hidden?.outboxes.get(target) ?? none) {
+  for (const log of membership.systemState?.outboxes.get(target) ?? none) {
     count += log.count;
     weight += log.weight;
   }
@@ -171,9 +174,9 @@ function checked(message: Uint8Array): Uint8Array {
 }
 
 /** The target with the most unconfirmed sends. */
-function slowestTarget(hidden: HiddenState | undefined): string | undefined {
+function slowestTarget(systemState: SystemState | undefined): string | undefined {
   let slowest: { readonly target: string; readonly weight: number } | undefined;
-  for (const [target, logs] of hidden?.outboxes ?? []) {
+  for (const [target, logs] of systemState?.outboxes ?? []) {
     const weight = logs.reduce((sum, log) => sum + log.weight, 0);
     if (weight > (slowest?.weight ?? 0)) slowest = { target, weight };
   }
@@ -192,7 +195,7 @@ export function stageTimer(
   if (options !== undefined) checkKeys('ctx.after', options, ['name']);
   const name = options?.name === undefined ? undefined : checkedName('ctx.after', options.name);
   const bytes = checked(codec.encode(given));
-  const timers = membership.hidden?.timers;
+  const timers = membership.systemState?.timers;
   const replaced = name === undefined ? undefined : timers?.named(name);
   const count = (timers?.size ?? 0) + staged.timers;
   const weight = (timers?.weight ?? 0) + staged.timersWeight;
@@ -248,23 +251,23 @@ function commit(member: LocalMember, effect: StagedEffect, position: number): vo
   if (effect.kind === 'send') return commitSend(member, effect.target, effect.message, tagOf(position, effect.hash));
   if (effect.name !== undefined) cancelTimer(member, effect.name);
   if (effect.kind === 'cancel') return;
-  const { timers } = hiddenOf(member);
+  const { timers } = systemStateOf(member);
   const timer = new PendingTimer(effect.at, ++timers.made, effect.name, effect.message);
   timers.add(timer);
   traceTimer(member, 'set', timer);
 }
 
 function commitSend(member: LocalMember, target: string, message: Uint8Array, tag: number): void {
-  const hidden = hiddenOf(member);
-  const { founding, numbers, outboxes } = hidden;
+  const systemState = systemStateOf(member);
+  const { epoch, numbers, outboxes } = systemState;
   let log = outboxes.get(target)?.at(-1);
-  if (log?.founding !== founding) {
-    log = new SendLog(founding, numbers.get(target) ?? 0);
+  if (log?.epoch !== epoch) {
+    log = new SendLog(epoch, numbers.get(target) ?? 0);
     outboxes.set(target, [...(outboxes.get(target) ?? []), log]);
   }
   log.append(message, tag);
   numbers.set(target, log.last);
-  hidden.unconfirmed += 1;
-  hidden.unconfirmedWeight += weightOf(message);
+  systemState.unconfirmed += 1;
+  systemState.unconfirmedWeight += weightOf(message);
   traceSend(member, target, log, message);
 }

@@ -2,7 +2,7 @@
  * Keeps the messages that `BacklogFull` has stopped, until an operator retries or removes them (rule M12).
  *
  * Replicas of release 0.3.0 keep none. So digests leave the list out, and no call of the user's function depends on it:
- * a retry brings its message along, as a batch of one send whose founding is the message's id.
+ * a retry brings its message along, as a batch of one send whose epoch is the message's id.
  */
 import type { Delivery } from '../../../lib/events.js';
 import { failedBytesMax, failedMax } from '../../../lib/limits.js';
@@ -10,7 +10,7 @@ import { retrySource } from '../../../lib/trace/format.js';
 import { internal, kindFire, kindMessage, kindOf, kindSent, unguarded } from '../../codec/internal.js';
 import { messageAt } from '../../codec/trace-context.js';
 import { encodeValue } from '../../codec/values.js';
-import { addFailed, FailedMessages } from '../../host/replica/hidden-state.js';
+import { addFailed, FailedMessages } from '../../host/replica/system-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { decodePayload } from '../../messages/payload.js';
@@ -50,8 +50,8 @@ function payloadOf(member: LocalMember, item: Delivery): Uint8Array {
 
 /** Forgets the failed message that this multicast retries or removes, if it does. */
 export function noteRetried({ membership }: LocalMember, failed: FailedMessages, { from, message }: Delivery): void {
-  const cursor = membership.hidden?.cursors.get(from.id);
+  const cursor = membership.systemState?.cursors.get(from.id);
   if (cursor?.counter.source !== retrySource || message + cursor.offset !== 1) return;
-  failed.bytes -= failed.messages.get(cursor.counter.founding)?.[4].length ?? 0;
-  failed.messages.delete(cursor.counter.founding);
+  failed.bytes -= failed.messages.get(cursor.counter.epoch)?.[4].length ?? 0;
+  failed.messages.delete(cursor.counter.epoch);
 }

@@ -1,7 +1,7 @@
 /**
  * A source that goes on from an older replica may have other sends under the numbers that its lost replicas have used
  * (rule M10). The target's counter would drop them as repetitions. So the target remembers from which view of the source
- * each send came, and the relay compares before it transmits the log of an ended founding.
+ * each send came, and the relay compares before it transmits the log of an ended epoch.
  *
  * Sends that left in a view which the older replica had are common to both histories, and those that were made later are
  * not. That leaves the few which were unconfirmed at a change of views. The target keeps a checksum of each of those.
@@ -11,7 +11,7 @@ import { spansKept } from '../../../lib/limits.js';
 import { blocksOf, isCount, prefixBytes } from '../../codec/send-batch.js';
 import { messageAt } from '../../codec/trace-context.js';
 import type { RelayLink } from '../../host/replica/effect-state.js';
-import type { BatchCursor, Span } from '../../host/replica/hidden-state.js';
+import type { BatchCursor, Span } from '../../host/replica/system-state.js';
 import type { SendLog } from '../../queues/send-log.js';
 
 /** One reply tells of so many sends. */

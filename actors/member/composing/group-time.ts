@@ -1,9 +1,9 @@
 /** A group's time between its messages, by which `ctx.time` will go on. */
-import { leadIn } from '../../host/clock.js';
+import { clockOffsetIn } from '../../host/clock.js';
 import type { LocalMember } from '../../host/host.js';
 
 /** The time that a multicast of this member would get now. */
 export function groupTimeOf(member: LocalMember): number {
-  const lead = leadIn(member.host, member.group);
-  return Math.max(member.membership.time, member.host.runtime.wall() + lead);
+  const clockOffset = clockOffsetIn(member.host, member.group);
+  return Math.max(member.membership.time, member.host.runtime.wall() + clockOffset);
 }

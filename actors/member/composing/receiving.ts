@@ -1,12 +1,12 @@
 /**
- * Applies the internal multicasts that change the hidden state: sends that arrive, timers that fire, and the relay's
+ * Applies the internal multicasts that change the system state: sends that arrive, timers that fire, and the relay's
  * markers. A log replays them in the same way.
  *
  * A send counts as received, and a timer as fired, before the user's function sees its message. So a message at which
  * the function throws does not come again.
  */
 import type { Delivery } from '../../../lib/events.js';
-import { foundingsKept } from '../../../lib/limits.js';
+import { epochsKept } from '../../../lib/limits.js';
 import { decode } from '../../codec/decoder.js';
 import { encode } from '../../codec/encoder.js';
 import { bodyOf, kindFire, kindOpen, kindRelayed, kindSent } from '../../codec/internal.js';
@@ -14,19 +14,19 @@ import { isCount, prefixBytes, unpackHeader } from '../../codec/send-batch.js';
 import { messageAt } from '../../codec/trace-context.js';
 import { decodePart } from '../../codec/values.js';
 import { Marker, noRefs } from '../../codec/wire-format.js';
-import type { BatchCursor, HiddenState } from '../../host/replica/hidden-state.js';
+import type { BatchCursor, SystemState } from '../../host/replica/system-state.js';
 import { isCongested } from '../../messages/backpressure.js';
 import { type LocalMember, tell } from '../../host/host.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { PendingTimer, type Timers } from '../../queues/timers.js';
 import { NotDecodable } from '../../types/errors.js';
-import { hiddenOf, replaysLegacy } from './effects.js';
+import { systemStateOf, replaysLegacy } from './effects.js';
 import { noteOrigin, spansFrom } from './forks.js';
 import { traceOutbox, traceReceived, traceTimer } from './tracing.js';
 import { isSilent } from './vanished.js';
 import { placeOf } from '../comparing/recording.js';
 import { noteDifference } from '../comparing/rounds.js';
-import { adoptFounding, align, dropUnlisted, isListing } from './aligning.js';
+import { adoptEpoch, align, dropUnlisted, isListing } from './aligning.js';
 
 /** The result of {@link takeIndirect} if the user's function has nothing to do. */
 export const noMessage = Symbol('no message');
@@ -42,16 +42,16 @@ export function isIndirect({ among: { bytes }, start, end }: Delivery): boolean 
 
 /** Takes such a multicast, and returns the message for the user's function. Throws {@link NotDecodable}. */
 export function takeIndirect(member: LocalMember, item: Delivery): unknown {
-  const { hidden } = member.membership;
-  if (!hidden) return noMessage;
+  const { systemState } = member.membership;
+  if (!systemState) return noMessage;
   return item.among.bytes[item.start + 1] === kindSent
-    ? takeSent(member, hidden, item)
-    : fire(member, hidden.timers, item);
+    ? takeSent(member, systemState, item)
+    : fire(member, systemState.timers, item);
 }
 
 /** Counts a send, and returns its batch; undefined if it does not count. */
-export function countSent(hidden: HiddenState, item: Delivery): BatchCursor | undefined {
-  const cursor = cursorAt(hidden, item);
+export function countSent(systemState: SystemState, item: Delivery): BatchCursor | undefined {
+  const cursor = cursorAt(systemState, item);
   // anything but the next number is a repetition, or follows a batch that was lost
   if (!cursor || item.message + cursor.offset !== cursor.counter.last + 1) return undefined;
   noteOrigin(cursor, item);
@@ -59,8 +59,8 @@ export function countSent(hidden: HiddenState, item: Delivery): BatchCursor | un
   return cursor;
 }
 
-function takeSent(member: LocalMember, hidden: HiddenState, item: Delivery): unknown {
-  const cursor = countSent(hidden, item);
+function takeSent(member: LocalMember, systemState: SystemState, item: Delivery): unknown {
+  const cursor = countSent(systemState, item);
   if (!cursor) return noMessage;
   traceReceived(member, cursor.counter, item);
   const { among, start, end } = item;
@@ -70,7 +70,7 @@ function takeSent(member: LocalMember, hidden: HiddenState, item: Delivery): unk
 }
 
 /** The batch to which a multicast belongs, if its header has counted. */
-function cursorAt({ cursors }: HiddenState, { from, message }: Delivery): BatchCursor | undefined {
+function cursorAt({ cursors }: SystemState, { from, message }: Delivery): BatchCursor | undefined {
   const cursor = cursors.get(from.id);
   return cursor && message <= cursor.closing ? cursor : undefined;
 }
@@ -90,23 +90,23 @@ function fire(member: LocalMember, timers: Timers, item: Delivery): unknown {
 
 /** Takes an internal multicast that is no message for the user's function. Throws {@link NotDecodable}. */
 export function takeBookkeeping(member: LocalMember, kind: number, item: Delivery): void {
-  if (kind === kindOpen && !replaysLegacy(member)) openBatch(hiddenOf(member), item);
+  if (kind === kindOpen && !replaysLegacy(member)) openBatch(systemStateOf(member), item);
   else if (kind === kindRelayed && !replaysLegacy(member)) {
     const told = (target: string, log: SendLog): void => traceOutbox(member, 'confirmed', target, log);
-    const position = applyMarker(hiddenOf(member), bodyOf(item.payload), item.time, told);
+    const position = applyMarker(systemStateOf(member), bodyOf(item.payload), item.time, told);
     if (position !== undefined && member.isCompared && !member.membership.isRecovering)
       noteDifference(member, item.from.id, `the sends ${placeOf(member, position)}`);
   }
 }
 
 /** Takes the header of a batch. Throws {@link NotDecodable}. */
-export function openBatch({ counters, cursors }: HiddenState, { payload, from, message, view, time }: Delivery): void {
-  const { source, founding, isDurable, floor, first, count, origin, inherited } = unpackHeader(bodyOf(payload));
+export function openBatch({ counters, cursors }: SystemState, { payload, from, message, view, time }: Delivery): void {
+  const { source, epoch, isDurable, floor, first, count, origin, inherited } = unpackHeader(bodyOf(payload));
   const known = counters.get(source) ?? [];
-  let counter = known.find((each) => each.founding === founding);
+  let counter = known.find((each) => each.epoch === epoch);
   if (!counter) {
-    counter = { source, founding, isDurable, last: 0, time, spans: [] };
-    counters.set(source, [...known, counter].slice(-foundingsKept));
+    counter = { source, epoch, isDurable, last: 0, time, spans: [] };
+    counters.set(source, [...known, counter].slice(-epochsKept));
     for (const [id, cursor] of cursors)
       if (!counters.get(cursor.counter.source)?.includes(cursor.counter)) cursors.delete(id);
   }
@@ -123,10 +123,10 @@ export function openBatch({ counters, cursors }: HiddenState, { payload, from, m
 /** Tells the source's relay how far the group has its sends. The core holds the reply until that is on all disks. */
 export function answerBatch(member: LocalMember, item: Delivery): void {
   const { host, group } = member;
-  const { hidden, me, heldBy } = member.membership;
+  const { systemState, me, heldBy } = member.membership;
   const { request } = item;
   if (!request || me?.id !== host.incarnation.id) return;
-  const cursor = hidden && cursorAt(hidden, item);
+  const cursor = systemState && cursorAt(systemState, item);
   const last = cursor?.counter.last ?? 0;
   const spans =
     typeof cursor?.origin === 'string' ? spansFrom(cursor.counter.spans, cursor.closing + cursor.offset) : [];
@@ -140,12 +140,12 @@ export function answerBatch(member: LocalMember, item: Delivery): void {
 }
 
 /**
- * What a marker says: up to which number targets have confirmed a founding, and which sources are gone for good. The
+ * What a marker says: up to which number targets have confirmed an epoch, and which sources are gone for good. The
  * relay's counts (warnings.ts) and the result of its probes (probing.ts) follow, which change no state. Then come the
- * listings of the sends that it releases, the relay's founding, and the position that it has settled (aligning.ts).
+ * listings of the sends that it releases, the relay's epoch, and the position that it has settled (aligning.ts).
  */
 export type MarkerBody = readonly [
-  confirmed: readonly (readonly [target: string, founding: string, number: number])[],
+  confirmed: readonly (readonly [target: string, epoch: string, number: number])[],
   vanished: readonly string[],
 ];
 
@@ -154,7 +154,7 @@ export type MarkerBody = readonly [
  * sends, if there is one. Throws {@link NotDecodable}.
  */
 export function applyMarker(
-  hidden: HiddenState,
+  systemState: SystemState,
   body: Uint8Array,
   time: number,
   told: (target: string, log: SendLog) => void,
@@ -163,23 +163,23 @@ export function applyMarker(
   if (!isMarkerBody(said)) throw new NotDecodable('malformed marker of sends');
   const [confirmed, vanished] = said;
   const [listings, present, settled] = (said as readonly unknown[]).slice(4);
-  adoptFounding(hidden, present);
+  adoptEpoch(systemState, present);
   const misfits = [listings]
     .flat()
     .filter(isListing)
-    .flatMap((listing) => align(hidden, listing) ?? []);
-  for (const [target, founding, number] of confirmed) {
-    const log = hidden.outboxes.get(target)?.[0];
-    if (log?.founding !== founding) continue;
-    confirm(hidden, target, log, number);
+    .flatMap((listing) => align(systemState, listing) ?? []);
+  for (const [target, epoch, number] of confirmed) {
+    const log = systemState.outboxes.get(target)?.[0];
+    if (log?.epoch !== epoch) continue;
+    confirm(systemState, target, log, number);
     told(target, log);
   }
-  if (isCount(settled)) misfits.push(...dropUnlisted(hidden, settled));
+  if (isCount(settled)) misfits.push(...dropUnlisted(systemState, settled));
   for (const source of vanished) {
     // it may have come back since the relay looked
-    if (!isSilent(hidden.counters.get(source) ?? [], time)) continue;
-    hidden.counters.delete(source);
-    for (const [id, { counter }] of hidden.cursors) if (counter.source === source) hidden.cursors.delete(id);
+    if (!isSilent(systemState.counters.get(source) ?? [], time)) continue;
+    systemState.counters.delete(source);
+    for (const [id, { counter }] of systemState.cursors) if (counter.source === source) systemState.cursors.delete(id);
   }
   return misfits[0];
 }
@@ -193,13 +193,13 @@ function isMarkerBody(said: unknown): said is MarkerBody {
   );
 }
 
-function confirm(hidden: HiddenState, target: string, log: SendLog, number: number): void {
+function confirm(systemState: SystemState, target: string, log: SendLog, number: number): void {
   const { count, weight } = log;
   log.confirm(number);
-  hidden.unconfirmed -= count - log.count;
-  hidden.unconfirmedWeight -= weight - log.weight;
+  systemState.unconfirmed -= count - log.count;
+  systemState.unconfirmedWeight -= weight - log.weight;
   if (log.count > 0) return;
-  const later = hidden.outboxes.get(target)?.slice(1) ?? [];
-  if (later.length > 0) hidden.outboxes.set(target, later);
-  else hidden.outboxes.delete(target);
+  const later = systemState.outboxes.get(target)?.slice(1) ?? [];
+  if (later.length > 0) systemState.outboxes.set(target, later);
+  else systemState.outboxes.delete(target);
 }

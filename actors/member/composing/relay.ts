@@ -13,10 +13,10 @@ import { decode } from '../../codec/decoder.js';
 import { bodyOf, internal, kindRelayed } from '../../codec/internal.js';
 import { noRefs } from '../../codec/wire-format.js';
 import { Relay, RelayLink } from '../../host/replica/effect-state.js';
-import type { HiddenState } from '../../host/replica/hidden-state.js';
+import type { SystemState } from '../../host/replica/system-state.js';
 import type { LocalMember } from '../../host/host.js';
-import { isShut } from '../../host/shard-route.js';
-import { sendForStay } from '../../messages/sending.js';
+import { isFenced } from '../../host/shard-route.js';
+import { sendInMembership } from '../../messages/sending.js';
 import { causeIn, type SendLog } from '../../queues/send-log.js';
 import { GroupFull, MessageTooLarge } from '../../types/errors.js';
 import { probe } from './probing.js';
@@ -37,10 +37,10 @@ const callTagBytes = 5;
 
 /** True if this member acts for its group now. */
 function isOldest(member: LocalMember): boolean {
-  return member.membership.view?.rank === 0 && isSettled(member) && isSending(member) && !isShut(member);
+  return member.membership.view?.rank === 0 && isSettled(member) && isSending(member) && !isFenced(member);
 }
 
-/** Calls `run` after a while, if the member is in the same stay then. */
+/** Calls `run` after a while, if the member is in the same membership then. */
 export function later(member: LocalMember, millis: number, run: () => void): object {
   const { membership } = member;
   return member.host.runtime.after(millis, () => member.membership === membership && run(), 'background');
@@ -49,14 +49,14 @@ export function later(member: LocalMember, millis: number, run: () => void): obj
 /** Does what the relay has to do now. Called after each batch of the member. */
 export function relay(member: LocalMember, isDelayOver = false): void {
   const { membership } = member;
-  const { hidden } = membership;
-  if (!hidden || !isOldest(member)) return;
+  const { systemState } = membership;
+  if (!systemState || !isOldest(member)) return;
   const state = (membership.relay ??= new Relay());
   release(state);
   agreedPosition(member, state);
-  if (hidden.counters.size > 0 && !state.isSweeping) sweepLater(member, hidden, state);
+  if (systemState.counters.size > 0 && !state.isSweeping) sweepLater(member, systemState, state);
   let need: Need = state.vanished.length > 0 || state.heldBy !== membership.heldBy ? Need.now : Need.none;
-  for (const [target, [log]] of hidden.outboxes) if (log) need = Math.max(need, serve(member, state, target, log));
+  for (const [target, [log]] of systemState.outboxes) if (log) need = Math.max(need, serve(member, state, target, log));
   askMarker(member, state, isDelayOver && need === Need.soon ? Need.now : need);
 }
 
@@ -85,9 +85,9 @@ function resume(member: LocalMember, target: string, log: SendLog): void {
 }
 
 function askMarker(member: LocalMember, state: Relay, need: Need): void {
-  const { hidden } = member.membership;
-  if (!hidden || state.marker > 0) return;
-  if (need === Need.now) sendMarker(member, hidden, state);
+  const { systemState } = member.membership;
+  if (!systemState || state.marker > 0) return;
+  if (need === Need.now) sendMarker(member, systemState, state);
   else if (need === Need.soon) delay(member, state);
 }
 
@@ -109,29 +109,33 @@ function delay(member: LocalMember, state: Relay): void {
   });
 }
 
-function sweepLater(member: LocalMember, hidden: HiddenState, state: Relay): void {
+function sweepLater(member: LocalMember, systemState: SystemState, state: Relay): void {
   state.isSweeping = true;
   later(member, sweepMillis, () => {
     state.isSweeping = false;
-    state.vanished = vanishedSources(member, hidden);
+    state.vanished = vanishedSources(member, systemState);
     relay(member);
   });
 }
 
-function sendMarker(member: LocalMember, hidden: HiddenState, state: Relay): void {
+function sendMarker(member: LocalMember, systemState: SystemState, state: Relay): void {
   const confirmed: MarkerBody[0][number][] = [];
   // what does not fit goes with the next marker
   let room = Math.min(markerBytesMax, member.host.options.messageBytesMax / 2);
-  for (const [target, [log]] of hidden.outboxes) {
+  for (const [target, [log]] of systemState.outboxes) {
     const number = (log && state.links.get(log)?.confirmed) ?? 0;
     if (!log || number <= log.confirmed) continue;
-    if ((room -= Buffer.byteLength(target + log.founding) + 16) < 0 && confirmed.length > 0) break;
-    confirmed.push([target, log.founding, number]);
+    if ((room -= Buffer.byteLength(target + log.epoch) + 16) < 0 && confirmed.length > 0) break;
+    confirmed.push([target, log.epoch, number]);
   }
   const body: MarkerBody = [confirmed, state.vanished];
-  const aligning = [list(member, hidden, state, room), hidden.founding, settledAt(hidden, confirmed, state.agreed)];
+  const aligning = [
+    list(member, systemState, state, room),
+    systemState.epoch,
+    settledAt(systemState, confirmed, state.agreed),
+  ];
   try {
-    state.marker = sendForStay(
+    state.marker = sendInMembership(
       member,
       internal(kindRelayed, encode([...body, member.membership.atMarker, state.heldBy, ...aligning], noRefs)),
     );
@@ -144,19 +148,19 @@ function sendMarker(member: LocalMember, hidden: HiddenState, state: Relay): voi
 }
 
 /** Chooses the sends that the next marker releases, the oldest first, and lists them in so many bytes. */
-function list(member: LocalMember, hidden: HiddenState, state: Relay, room: number): Listing[] {
+function list(member: LocalMember, systemState: SystemState, state: Relay, room: number): Listing[] {
   const position = agreedPosition(member, state);
-  // only the oldest founding: its successor leaves when the source cannot transmit that one again
-  const open = [...hidden.outboxes].flatMap(([target, [log]]) => {
+  // only the oldest epoch: its successor leaves when the source cannot transmit that one again
+  const open = [...systemState.outboxes].flatMap(([target, [log]]) => {
     const after = log ? Math.max(linkOf(member, state, log).marked, log.confirmed) : 0;
     return log && after < log.last ? { target, log, after, tag: log.tagAt(after + 1) } : [];
   });
   const listings: Listing[] = [];
   const ends: [RelayLink, number][] = (state.listed = []);
   for (const { target, log, after } of open.sort((a, b) => a.tag - b.tag)) {
-    room -= Buffer.byteLength(log.end ? target + log.founding : target) + 32;
+    room -= Buffer.byteLength(log.end ? target + log.epoch : target) + 32;
     const most = Math.max(1, Math.floor(room / tagBytes / 2));
-    const [last, listing] = listingOf(hidden, [target, log], after, position, most);
+    const [last, listing] = listingOf(systemState, [target, log], after, position, most);
     if ((room -= tagBytes * (last - after)) < 0 && ends.length > 0) break;
     ends.push([linkOf(member, state, log), last]);
     // the first call's listing may overrun the room; only a lowered limit makes its sends leave without one
@@ -172,8 +176,8 @@ export function markerApplied(member: LocalMember, { from, message, position, pa
   const [, , counts, heldBy] = Array.isArray(said) ? (said as unknown[]) : [];
   compareAtMarker(member, position, counts);
   member.membership.heldBy = typeof heldBy === 'string' ? heldBy : undefined;
-  const { relay: state, hidden, me } = member.membership;
-  if (!state || !hidden || from.id !== me?.id || message !== state.marker) return;
+  const { relay: state, systemState, me } = member.membership;
+  if (!state || !systemState || from.id !== me?.id || message !== state.marker) return;
   state.marker = 0;
   for (const log of state.links.keys()) if (log.count === 0) state.links.delete(log);
   const ends = state.listed;

@@ -6,34 +6,34 @@ import type { CallPlace } from '../../../lib/trace/format.js';
 import { prefixBytes } from '../../codec/send-batch.js';
 import { isTraced, tracedBytes } from '../../codec/trace-context.js';
 import type { OpenCall } from '../../host/replica/effect-state.js';
-import type { Counter, HiddenState } from '../../host/replica/hidden-state.js';
+import type { Counter, SystemState } from '../../host/replica/system-state.js';
 import type { LocalMember } from '../../host/host.js';
 import type { SendLog } from '../../queues/send-log.js';
 import type { PendingTimer } from '../../queues/timers.js';
 
-/** The name of a hidden state in the trace, and the number of its records. It keeps both in a new incarnation. */
+/** The name of a system state in the trace, and the number of its records. It keeps both in a new incarnation. */
 interface TracedCopy {
   readonly name: string;
   records: number;
 }
 
-const copies = new WeakMap<HiddenState, TracedCopy>();
+const copies = new WeakMap<SystemState, TracedCopy>();
 /** The number of copies that each incarnation has named. */
 const named = new WeakMap<object, number>();
 
-function copyOf({ host: { incarnation } }: LocalMember, hidden: HiddenState): TracedCopy {
-  let copy = copies.get(hidden);
+function copyOf({ host: { incarnation } }: LocalMember, systemState: SystemState): TracedCopy {
+  let copy = copies.get(systemState);
   if (copy) return copy;
   const number = (named.get(incarnation) ?? 0) + 1;
   named.set(incarnation, number);
-  copies.set(hidden, (copy = { name: `${incarnation.id}/${number}`, records: 0 }));
+  copies.set(systemState, (copy = { name: `${incarnation.id}/${number}`, records: 0 }));
   return copy;
 }
 
 /** The fields that say where something happens. Each call counts as a record. */
 export function placeOf(member: LocalMember, reason: OpenCall | undefined = member.membership.call): CallPlace {
-  const { viewInfo, isRecovering, hidden, position, time } = member.membership;
-  const copy = copyOf(member, must(hidden, 'the hidden state of a record'));
+  const { viewInfo, isRecovering, systemState, position, time } = member.membership;
+  const copy = copyOf(member, must(systemState, 'the system state of a record'));
   return {
     g: member.group,
     c: copy.name,
@@ -53,24 +53,24 @@ function hashOf(message: Uint8Array): string {
 }
 
 /** Notes the last send of a log. */
-export function traceSend(member: LocalMember, to: string, { founding, last }: SendLog, message: Uint8Array): void {
+export function traceSend(member: LocalMember, to: string, { epoch, last }: SendLog, message: Uint8Array): void {
   member.host.incarnation.trace?.record({
     e: 'posted',
     ...placeOf(member),
     to,
-    f: founding,
+    f: epoch,
     n: last,
     h: hashOf(message),
   });
 }
 
 /** Notes the send that a counter has just counted. */
-export function traceReceived(member: LocalMember, { source, founding, last }: Counter, item: Delivery): void {
+export function traceReceived(member: LocalMember, { source, epoch, last }: Counter, item: Delivery): void {
   member.host.incarnation.trace?.record({
     e: 'taken',
     ...placeOf(member, item),
     from: source,
-    f: founding,
+    f: epoch,
     n: last,
     h: hashOf(item.payload.subarray(prefixBytes)),
   });
@@ -91,26 +91,26 @@ export function traceOutbox(
   member: LocalMember,
   op: 'confirmed' | 'held' | 'moving',
   to: string,
-  { founding, confirmed }: SendLog,
+  { epoch, confirmed }: SendLog,
 ): void {
-  member.host.incarnation.trace?.record({ e: 'outbox', ...placeOf(member), op, to, f: founding, n: confirmed });
+  member.host.incarnation.trace?.record({ e: 'outbox', ...placeOf(member), op, to, f: epoch, n: confirmed });
 }
 
-/** Notes that the member's hidden state has taken a view. */
+/** Notes that the member's system state has taken a view. */
 export function traceEntered(member: LocalMember, view: ViewInfo): void {
   const prev = view.previous === null ? null : String(view.previous);
   member.host.incarnation.trace?.record({ e: 'entered', ...placeOf(member, view), prev });
 }
 
-/** Passes on the chunks of a hidden state. After the last it notes their hash, by which the checker finds their origin. */
+/** Passes on the chunks of a system state. After the last it notes their hash, by which the checker finds their origin. */
 export function traceSaved(
   member: LocalMember,
-  hidden: HiddenState,
+  systemState: SystemState,
   chunks: Iterable<Uint8Array>,
 ): Iterable<Uint8Array> {
   const { host, group } = member;
   if (!host.incarnation.trace) return chunks;
-  const { name, records } = copyOf(member, hidden);
+  const { name, records } = copyOf(member, systemState);
   return hashing(chunks, (h) => host.incarnation.trace?.record({ e: 'saved', g: group, c: name, i: records, h }));
 }
 
@@ -130,15 +130,15 @@ export function tracePage({ host }: LocalMember, reader: object, chunk: Uint8Arr
   if (host.incarnation.trace) loading.set(reader, (loading.get(reader) ?? createHash('sha256')).update(chunk));
 }
 
-/** Notes that the member's hidden state, if it has one, is the result of this reader. */
+/** Notes that the member's system state, if it has one, is the result of this reader. */
 export function traceLoaded(member: LocalMember, reader: object): void {
-  const { hidden } = member.membership;
+  const { systemState } = member.membership;
   const hash = loading.get(reader);
-  if (!hidden || !hash) return;
+  if (!systemState || !hash) return;
   member.host.incarnation.trace?.record({
     e: 'loaded',
     g: member.group,
-    c: copyOf(member, hidden).name,
+    c: copyOf(member, systemState).name,
     h: textOf(hash),
   });
 }

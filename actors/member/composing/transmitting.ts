@@ -12,7 +12,7 @@ import { type BatchHeader, isCount, packBatch } from '../../codec/send-batch.js'
 import { noRefs } from '../../codec/wire-format.js';
 import { messageOf } from '../../../transport/errors.js';
 import type { RelayLink } from '../../host/replica/effect-state.js';
-import { isBacklogged } from '../../host/replica/hidden-state.js';
+import { isBacklogged } from '../../host/replica/system-state.js';
 import { type Host, type LocalMember, tell } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { sendRequest } from '../../messages/requesting.js';
@@ -58,10 +58,10 @@ export function absenceOf({ host }: LocalMember, target: string): string | undef
 
 /** Fills the window. Calls `wake` whenever the link has changed. */
 export function transmit(member: LocalMember, target: string, log: SendLog, link: RelayLink, wake: Wake): void {
-  const channel = { member, stay: member.membership, target, log, link, wake };
+  const channel = { member, membership: member.membership, target, log, link, wake };
   while (!link.isPaused && link.sent < link.released && link.underway < windowOf(member, link)) {
     const hold = holdOn(member);
-    if (hold) return void hold.set(link, () => member.membership === channel.stay && wake(member, target, log));
+    if (hold) return void hold.set(link, () => member.membership === channel.membership && wake(member, target, log));
     const absence = absenceOf(member, target);
     if (absence !== undefined) return goBack(channel, absence);
     try {
@@ -84,7 +84,7 @@ type Wake = (member: LocalMember, target: string, log: SendLog) => void;
 /** A log on its way to its target. */
 interface Channel {
   readonly member: LocalMember;
-  readonly stay: LocalMember['membership'];
+  readonly membership: LocalMember['membership'];
   readonly target: string;
   readonly log: SendLog;
   readonly link: RelayLink;
@@ -101,7 +101,7 @@ function sendBatch(channel: Channel): void {
   const { bytes, count } = log.after(link.sent, link.failures > 0 ? Math.min(end, trialEnd(log, link)) : end, bytesMax);
   const header = {
     source: group,
-    founding: link.isCompared || count === 0 ? log.founding : `${log.founding}${forkMark}${String(log.end?.successor)}`,
+    epoch: link.isCompared || count === 0 ? log.epoch : `${log.epoch}${forkMark}${String(log.end?.successor)}`,
     isDurable,
     floor: link.confirmed,
     first: link.sent + 1,
@@ -133,11 +133,11 @@ function trialEnd(log: SendLog, { sent }: RelayLink): number {
 }
 
 /** See forks.ts. A view's last multicasts may be applied when others are already out of it, so the domain's word counts. */
-function originOf({ member, stay, target, log }: Channel): Pick<BatchHeader, 'origin' | 'inherited'> {
+function originOf({ member, membership, target, log }: Channel): Pick<BatchHeader, 'origin' | 'inherited'> {
   if (log.end) return { origin: log.end.successor, inherited: log.last };
-  const applied = stay.viewInfo?.id ?? 0;
+  const applied = membership.viewInfo?.id ?? 0;
   const origin = member.host.incarnation.core?.domain?.groups.get(member.group)?.view ?? applied;
-  return { origin, inherited: origin === applied ? (stay.inherited?.get(target) ?? 0) : log.last };
+  return { origin, inherited: origin === applied ? (membership.inherited?.get(target) ?? 0) : log.last };
 }
 
 /** Sends a request of the relay. `end` gets the cells of the first reply, or none. */
@@ -171,8 +171,8 @@ function cellsIn(reply: Uint8Array): readonly unknown[] | undefined {
 
 function batchEnded(channel: Channel, header: BatchHeader, reply: readonly unknown[], ended: RequestEnd): void {
   const { why, outcome, maybeDone } = ended;
-  const { member, stay, target, log, link, wake } = channel;
-  if (member.membership !== stay) return;
+  const { member, membership, target, log, link, wake } = channel;
+  if (member.membership !== membership) return;
   link.underway -= 1;
   if (outcome === 'timeout' && !maybeDone) clearWay(member, target);
   const [taken, reported, spans] = reply;
@@ -196,12 +196,12 @@ function batchEnded(channel: Channel, header: BatchHeader, reply: readonly unkno
 function clearWay({ host, group, membership }: LocalMember, target: string): void {
   const { core, requests } = host.incarnation;
   const lowest = [...(core?.asks.queues.get(target) ?? [])].find(({ expected }) => !expected)?.number ?? Infinity;
-  if (isBacklogged(membership.hidden) && rangeOf(requests, target).next - lowest > requestsMax)
+  if (isBacklogged(membership.systemState) && rangeOf(requests, target).next - lowest > requestsMax)
     tell(host, { kind: 'abandon', group: target, why: `too many calls wait ahead of the sends of '${group}'` });
 }
 
 /** Gives up the batches under way. With a reason, the next attempt waits. */
-function goBack({ member, stay, target, log, link, wake }: Channel, why: string | undefined): void {
+function goBack({ member, membership, target, log, link, wake }: Channel, why: string | undefined): void {
   Object.assign(link, { round: link.round + 1, underway: 0, sent: link.confirmed, why });
   if (why === undefined) return;
   const { runtime } = member.host;
@@ -213,7 +213,7 @@ function goBack({ member, stay, target, log, link, wake }: Channel, why: string 
   link.isPaused = true;
   const resume = (): void => {
     link.isPaused = false;
-    if (member.membership === stay) wake(member, target, log);
+    if (member.membership === membership) wake(member, target, log);
   };
   runtime.after(Math.min(pauseMillisMax, pauseMillisMin * 2 ** link.failures++), resume, 'background');
 }

@@ -3,11 +3,11 @@
  * old sends again, so every state that it had must be gone.
  */
 import { tombstoneOf } from '../../../lib/membership/restart/ledger.js';
-import type { Counter, HiddenState } from '../../host/replica/hidden-state.js';
+import type { Counter, SystemState } from '../../host/replica/system-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { groupTimeOf } from './group-time.js';
 
-/** The oldest member looks this often, in milliseconds. */
+/** The oldest member polls this often, in milliseconds. */
 export const sweepMillis = 10 * 60_000;
 /** A source must have been silent for this long, in milliseconds. */
 const silenceMillis = 24 * 60 * 60_000;
@@ -21,7 +21,7 @@ export function isSilent(counters: readonly Counter[], now: number): boolean {
  * The silent sources that have no member, and whose state no excluded node may hold. A durable one may come back from
  * any disk, so it counts only once an operator has deleted it.
  */
-export function vanishedSources(member: LocalMember, { counters }: HiddenState): string[] {
+export function vanishedSources(member: LocalMember, { counters }: SystemState): string[] {
   const { domain, incarnation } = member.host;
   const config = domain.value;
   const ledger = incarnation.core?.membership.ledger;

@@ -11,7 +11,7 @@ import { noteOf } from '../../host/registry.js';
  */
 export function compareAtMarker(member: LocalMember, position: number, relays: unknown): void {
   const { membership, group } = member;
-  const { hidden, atMarker } = membership;
+  const { systemState, atMarker } = membership;
   if (Array.isArray(relays) && atMarker !== undefined && relays[0] === atMarker[0] && relays[1] !== atMarker[1]) {
     const what =
       `this replica of '${group}' has other timers or sends than the oldest at position ${atMarker[0]}, so some get lost. ` +
@@ -20,6 +20,6 @@ export function compareAtMarker(member: LocalMember, position: number, relays: u
   }
   membership.atMarker = [
     position,
-    `${hidden?.timers.made ?? 0} ${hidden?.timers.size ?? 0} ${hidden?.unconfirmed ?? 0}`,
+    `${systemState?.timers.made ?? 0} ${systemState?.timers.size ?? 0} ${systemState?.unconfirmed ?? 0}`,
   ];
 }

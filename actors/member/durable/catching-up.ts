@@ -9,7 +9,7 @@ import type { StateCopy } from '../../../lib/wire/durable-messages.js';
 import { sizeOf, snapshotDecoder, stateEncoder } from '../../codec/snapshot.js';
 import { tell, type LocalMember } from '../../host/host.js';
 import { append, type Journal } from '../../host/journal/journal.js';
-import { clearOmissions } from '../../host/replica/member-stay.js';
+import { clearOmissions } from '../../host/replica/membership.js';
 import { reportProgress } from '../restore.js';
 import { withHead } from '../state-head.js';
 import { startInstead, startSnapshots } from '../transfer.js';

@@ -45,7 +45,7 @@ export function sweepLogs(
     const fateOf = (group: string, file: LogFile) =>
       judge(host, group, deletions.get(group) as ConfigId, file, isWitness);
     for (const path of await disk.folder.discardLogs({ groups: deleted, withAside: isWitness, fateOf }))
-      host.log.warn(`a log of a deleted group is from an earlier founding of the domain, and was set aside as ${path}`);
+      host.log.warn(`a log of a deleted group is from an earlier lineage of the domain, and was set aside as ${path}`);
   };
   const done = (sweeps.get(disk) ?? Promise.resolve()).then(sweep, sweep);
   sweeps.set(disk, done);

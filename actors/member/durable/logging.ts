@@ -55,7 +55,7 @@ function openJournal(member: LocalMember, { folder, journals }: Disk): Journal {
       applied: () => (hasState(member) && isCurrent(member) ? member.membership.position : 0),
       failed(error) {
         if (host.incarnation !== incarnation) return;
-        // in the mailbox, because the actor may still be busy with an earlier stay
+        // in the mailbox, because the actor may still be busy with an earlier membership
         mailbox.put({ kind: 'task', run: () => void giveUpLog(member, error) });
         schedule(member);
       },
@@ -83,7 +83,7 @@ function take(member: LocalMember, journal: Journal, item: GroupItem): void {
   if (!isGone(member)) member.mailbox.put(item);
 }
 
-/** Takes the items that say where the state of this stay comes from. */
+/** Takes the items that say where the state of this membership comes from. */
 function takeBeginning(member: LocalMember, journal: Journal, item: GroupItem): void {
   if (item.kind === 'found') journal.atFirstView = 'snapshot';
   else if (item.kind === 'resume') {
@@ -132,7 +132,7 @@ function takeState(member: LocalMember, journal: Journal, item: GroupItem & { ki
   member.mailbox.put({ kind: 'task', run });
 }
 
-/** Closes the journal when the stay is over. After a last snapshot, the end of the member closes it. */
+/** Closes the journal when the membership is over. After a last snapshot, the end of the member closes it. */
 function takeStatus(member: LocalMember, journal: Journal, { status }: GroupItem & { kind: 'status' }): void {
   if (status === 'excluded' || (status === 'left' && !snapshotAtEnd(member, journal))) void journal.close();
 }

@@ -1,4 +1,4 @@
-/** The logs of earlier stays: a member reads them before it joins, and removes them once they are useless (rule P6). */
+/** The logs of earlier memberships: a member reads them before it joins, and removes them once they are useless (rule P6). */
 import { compareOrigins, isRestored } from '../../../lib/durable/choosing.js';
 import { advance, createCursor, foundAt } from '../../../lib/durable/cursor.js';
 import { isSameLog } from '../../../lib/durable/bootstrap.js';
@@ -14,7 +14,7 @@ import type { Journal, OldLog } from '../../host/journal/journal.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { deletionOf, isDeadLog, sweepLogs } from './dead-logs.js';
 import { stopNode } from './failing.js';
-import { lookForLogs } from './looks.js';
+import { scanForLogs } from './scans.js';
 import { failedSwitchAt, switchIn } from '../../codec/version-marks.js';
 import { internalsIn, versionAt } from '../../host/journal/log-format.js';
 import { lackOf } from '../../host/callbacks/versioning.js';
@@ -32,7 +32,7 @@ export function survey(member: LocalMember, journal: Journal, domain: DomainId):
   journal.later(async () => {
     const { group, incarnation, old } = journal;
     if (deletionOf(member.host, group)) await sweepLogs(member.host, [group]);
-    const files = await lookForLogs(must(member.host.disk, 'the disk of a durable member'), journal, domain);
+    const files = await scanForLogs(must(member.host.disk, 'the disk of a durable member'), journal, domain);
     journal.isSurveying = files !== undefined;
     if (!files) return;
     for (const file of files.filter(({ path }) => !old.has(path))) old.set(file.path, await readOld(member, file));

@@ -7,7 +7,7 @@ import { servedAt, type Cursor } from '../../../lib/durable/cursor.js';
 import { upToDate, type LogRecordOf } from '../../../lib/durable/records.js';
 import { hasState, isCurrent, isDiscarding, isLeaving } from '../../../lib/member/phase.js';
 import { snapshotEncoder, stateEncoder, type SnapshotEncoder } from '../../codec/snapshot.js';
-import { outlineOf } from '../../host/replica/hidden-state.js';
+import { outlineOf } from '../../host/replica/system-state.js';
 import { type LocalMember, schedule } from '../../host/host.js';
 import { append, type Journal, type OpenLog } from '../../host/journal/journal.js';
 import { nextRound } from '../../host/runtime/run-loop.js';
@@ -137,9 +137,9 @@ function encoderOf({ behavior, membership: { state }, host }: LocalMember): Snap
 export async function checksumOf(member: LocalMember): Promise<string> {
   const encoder = encoderOf(member);
   const hash = createHash('sha256');
-  const { hidden, version } = member.membership;
+  const { systemState, version } = member.membership;
   if (version > 0) hash.update(String(version));
-  if (hidden) hash.update(JSON.stringify(outlineOf(hidden)));
+  if (systemState) hash.update(JSON.stringify(outlineOf(systemState)));
   for (;;) {
     const { chunk, last } = await encoder.next();
     hash.update(chunk);
@@ -148,7 +148,7 @@ export async function checksumOf(member: LocalMember): Promise<string> {
   }
 }
 
-/** Writes the state into the draft. False if the stay ends first. */
+/** Writes the state into the draft. False if the membership ends first. */
 async function encode(member: LocalMember, journal: Journal, draft: OpenLog): Promise<boolean> {
   const encoder = withHeads(member, encoderOf(member));
   try {

@@ -25,8 +25,8 @@ const nameEveryMillis = 60_000;
 /** A watch for the disk of this node. */
 export function watchDisk(host: Host): DiskWatch {
   return new DiskWatch(host.runtime, stallOf(host) / 4, {
-    look() {
-      for (const journal of host.disk?.journals.values() ?? []) look(host, journal);
+    poll() {
+      for (const journal of host.disk?.journals.values() ?? []) poll(host, journal);
     },
     blocked(millis) {
       const text = `the disk of ${host.incarnation.id} is slow: one call has held up the process for ${Math.round(millis)} ms`;
@@ -52,7 +52,7 @@ function journalOf(member: LocalMember): Journal | undefined {
   return isIn && journal?.incarnation === host.incarnation && !journal.isOver ? journal : undefined;
 }
 
-function look(host: Host, journal: Journal): void {
+function poll(host: Host, journal: Journal): void {
   const member = host.members.get(journal.group);
   const call = host.disk?.watch.oldest;
   if (!member || !call || journalOf(member) !== journal || !(journal.isBusy || member.outgoing.size > 0)) return;
@@ -87,7 +87,7 @@ function stepOut(member: LocalMember, journal: Journal, why: string): void {
   const others = othersOf(member);
   if (others.length === 0) return;
   journal.stall.joinsInVain = journal.current ? 0 : journal.stall.joinsInVain + 1;
-  // the next stay begins after this one's work
+  // the next membership begins after this one's work
   journal.later(() => awaitQuickDisk(member, journal, others));
   journal.abandon();
   giveUpLog(member, new Error(`${why}; the member comes back when the disk is quick again`));

@@ -46,8 +46,8 @@ function markOrders(member: LocalMember): void {
 }
 
 /**
- * The contents at the end of a stay. The group may have applied this member's multicasts in another order, with other
- * results than those that the member has told its user. Its own marks show that (X10).
+ * The contents at the end of a membership. The group may have applied this member's multicasts in another order, with
+ * other results than those that the member has told its user. Its own marks show that (X10).
  */
 export function finalContents(member: LocalMember): MergedContents {
   markOrders(member);

@@ -18,7 +18,7 @@ import { traceAt } from './tracing.js';
 import { contains } from './contents.js';
 import { noteLoss } from '../flushes.js';
 
-/** Keeps the state of a member whose stay has ended. Never rejects: the log says if the state cannot be kept. */
+/** Keeps the state of a member whose membership has ended. Never rejects: the log says if the state cannot be kept. */
 export async function carryState(member: LocalMember, merging: Merging): Promise<void> {
   const { membership } = member;
   const { viewInfo: view, position: pos } = membership;

@@ -18,8 +18,8 @@ import { GroupFull } from '../../types/errors.js';
 import type { Versions } from '../../types/versions.js';
 import { rehearse, runnable } from './switching.js';
 
-/** A member looks this often whether it has something to do. In milliseconds, as the next. */
-const lookMillis = 250;
+/** A member polls this often, to see whether it has something to do. In milliseconds, as the next. */
+const pollMillis = 250;
 /** A switch waits so long after a view, and longer if a process of the old program may be about to return. */
 const calmMillis = { usual: 500, missing: 30_000 };
 
@@ -60,7 +60,7 @@ export class Rollout {
   #dueAt = Infinity;
   #said = '';
   #told = 0;
-  #isLooking = false;
+  #isPolling = false;
 
   constructor(
     private readonly member: LocalMember,
@@ -73,22 +73,22 @@ export class Rollout {
     this.#heard.set(from.id, { ...said, joined: from.joined });
     const lacking = said.uses.find((version) => !this.subject.runs.includes(version));
     if (lacking !== undefined && fromRank < view.rank) this.subject.lacks?.(lacking);
-    this.look();
+    this.poll();
   }
 
   /** Does what is due. Call it after each view, and when the replicas have changed. */
-  look(): void {
+  poll(): void {
     const { member, subject } = this;
     const view = member.membership.viewInfo;
     if (!view || isGone(member) || (subject.runs.join() === '0' && this.#heard.size === 0)) return;
     if (view !== this.#view) this.#enter(view);
-    if (this.#act() || this.#isLooking) return;
-    this.#isLooking = true;
+    if (this.#act() || this.#isPolling) return;
+    this.#isPolling = true;
     const again = (): void => {
-      this.#isLooking = false;
-      this.look();
+      this.#isPolling = false;
+      this.poll();
     };
-    member.host.runtime.after(lookMillis, again, 'background');
+    member.host.runtime.after(pollMillis, again, 'background');
   }
 
   #enter(view: ViewInfo): void {
@@ -200,7 +200,7 @@ export class Rollout {
   /** Allows the switch to this version at once. With 0 it takes that back. */
   allow(version: number): void {
     this.#told = version;
-    this.look();
+    this.poll();
   }
 
   /** Where the rollout stands. */

@@ -1,7 +1,7 @@
 /**
  * Tells from logs alone whether the sends between groups fit: a target has taken at least what its source knows to be
  * confirmed, and at most what the source has made. No function is needed, since a send leaves only after a marker that
- * lists it is on the source's disks. Only a source's present founding counts: `force` may have cut an earlier one short.
+ * lists it is on the source's disks. Only a source's present epoch counts: `force` may have cut an earlier one short.
  */
 import type { LoggedView, LogRecord } from '../../../lib/durable/records.js';
 import { replayOf } from '../../../lib/durable/replay.js';
@@ -15,18 +15,18 @@ import { isPage } from '../../codec/page-mark.js';
 import { versionIn } from '../../codec/version-marks.js';
 import { noRefs } from '../../codec/wire-format.js';
 import { ifPossible } from '../../disk/failures.js';
-import { followView, HiddenState, foundingAt } from '../../host/replica/hidden-state.js';
+import { followView, SystemState, epochAt } from '../../host/replica/system-state.js';
 import { isListing } from '../../member/composing/aligning.js';
-import { PageReader } from '../../member/composing/hidden-pages.js';
+import { PageReader } from '../../member/composing/system-pages.js';
 import { countSent, type MarkerBody, openBatch } from '../../member/composing/receiving.js';
 import { isInternal } from '../../messages/payload.js';
 
 /** What a log says about sends at its end. */
 export interface Sends {
   view?: LoggedView;
-  counters?: HiddenState['counters'] | undefined;
-  /** The names that the present founding may have: only the function knows in which view it first sent. */
-  readonly foundings: Set<string>;
+  counters?: SystemState['counters'] | undefined;
+  /** The names that the present epoch may have: only the function knows in which view it first sent. */
+  readonly epochs: Set<string>;
   /** By target: the last send that is known to be made, and to be confirmed. */
   readonly made: Map<string, number>;
   readonly confirmed: Map<string, number>;
@@ -34,7 +34,7 @@ export interface Sends {
   isListed: boolean;
 }
 
-const noSends = (): Sends => ({ foundings: new Set(), made: new Map(), confirmed: new Map(), isListed: true });
+const noSends = (): Sends => ({ epochs: new Set(), made: new Map(), confirmed: new Map(), isListed: true });
 
 function raise(numbers: Map<string, number>, target: string, number: number): void {
   numbers.set(target, Math.max(number, numbers.get(target) ?? 0));
@@ -57,70 +57,70 @@ export class SendsReader {
   }
 
   end(): Sends {
-    return { ...this.#sends, counters: this.#pages.hidden?.counters };
+    return { ...this.#sends, counters: this.#pages.systemState?.counters };
   }
 
   #takeChunk(chunk: Uint8Array): void {
-    const { hidden } = this.#pages;
+    const { systemState } = this.#pages;
     if (this.#hasPages || versionIn(chunk) > 0) return;
     if (isPage(chunk)) return this.#pages.push(chunk);
     this.#hasPages = true;
-    for (const [target, last] of hidden?.numbers ?? []) {
-      const pending = hidden?.outboxes.get(target)?.find(({ founding }) => founding === hidden.founding);
+    for (const [target, last] of systemState?.numbers ?? []) {
+      const pending = systemState?.outboxes.get(target)?.find(({ epoch }) => epoch === systemState.epoch);
       this.#sends.made.set(target, last);
       this.#sends.confirmed.set(target, pending?.confirmed ?? last);
     }
   }
 
   #enter(view: LoggedView, info: ViewInfo): void {
-    const hidden = (this.#pages.hidden ??= new HiddenState(view));
-    const { founding } = hidden;
-    followView(hidden, info);
-    if (hidden.founding !== founding) this.#sends = noSends();
-    this.#sends.foundings.add(hidden.founding).add(foundingAt(view));
+    const systemState = (this.#pages.systemState ??= new SystemState(view));
+    const { epoch } = systemState;
+    followView(systemState, info);
+    if (systemState.epoch !== epoch) this.#sends = noSends();
+    this.#sends.epochs.add(systemState.epoch).add(epochAt(view));
     this.#sends.view = view;
   }
 
   #takeMessage(item: Delivery): void {
-    const { hidden } = this.#pages;
-    if (!hidden || !isInternal(item) || item.request?.repeated) return;
+    const { systemState } = this.#pages;
+    if (!systemState || !isInternal(item) || item.request?.repeated) return;
     const kind = kindOf(item.payload);
-    if (kind === kindOpen) openBatch(hidden, item);
-    if (kind === kindSent) countSent(hidden, item);
+    if (kind === kindOpen) openBatch(systemState, item);
+    if (kind === kindSent) countSent(systemState, item);
     if (kind !== kindRelayed) return;
-    const { foundings, made, confirmed } = this.#sends;
+    const { epochs, made, confirmed } = this.#sends;
     const [rows, , , , listings] = decode(bodyOf(item.payload), noRefs) as [...MarkerBody, ...unknown[][]];
-    for (const [target, founding, number] of rows) if (foundings.has(founding)) raise(confirmed, target, number);
+    for (const [target, epoch, number] of rows) if (epochs.has(epoch)) raise(confirmed, target, number);
     for (const [target, after, , tags, ended] of listings?.filter(isListing) ?? [])
       if (ended === undefined) raise(made, target, after + tags.length);
     if (!listings || listings.length + rows.length === 0) this.#sends.isListed = false;
   }
 }
 
-/** When a founding began; undefined for the counter of displaced sends. */
-function beginningOf(founding = ''): ConfigId | undefined {
-  const [, domain, view] = /^([^#]*#\d+)\/\d+\/(\d+)$/.exec(founding) ?? [];
+/** When an epoch began; undefined for the counter of displaced sends. */
+function beginningOf(epoch = ''): ConfigId | undefined {
+  const [, domain, view] = /^([^#]*#\d+)\/\d+\/(\d+)$/.exec(epoch) ?? [];
   return domain === undefined ? undefined : momentOf(domain as DomainId, Number(view));
 }
 
 /** Compares the logs of all groups. `doubts` are differences that the directory of a healthy node may have too. */
 export function compareSends(all: ReadonlyMap<string, Sends>): Record<'misfits' | 'doubts', string[]> {
   const [misfits, doubts]: [string[], string[]] = [[], []];
-  for (const [source, { view, foundings, made, confirmed, isListed }] of all) {
+  for (const [source, { view, epochs, made, confirmed, isListed }] of all) {
     for (const [target, { view: theirs, counters }] of all) {
       if (!view || !theirs || !(counters?.has(source) || confirmed.has(target))) continue;
       const known = counters?.get(source) ?? [];
-      const taken = known.find(({ founding }) => foundings.has(founding))?.last ?? 0;
+      const taken = known.find(({ epoch }) => epochs.has(epoch))?.last ?? 0;
       const least = confirmed.get(target) ?? 0;
       const most = Math.max(least, made.get(target) ?? 0);
       // an operator may have deleted the target since, or given up its last log
       const { domain, view: first, forced } = theirs.history;
-      const isYounger = isBefore(beginningOf([...foundings][0]), momentOf(domain, first));
+      const isYounger = isBefore(beginningOf([...epochs][0]), momentOf(domain, first));
       const lacks = forced > 0 || (taken === 0 && isYounger) ? doubts : misfits;
       if (taken < least) lacks.push(`'${target}' lacks ${least - taken} confirmed sends of '${source}'`);
       const extras = isListed ? misfits : doubts;
       if (taken > most) extras.push(`'${target}' has ${taken - most} sends that the log of '${source}' does not show`);
-      const later = known.map(({ founding }) => beginningOf(founding));
+      const later = known.map(({ epoch }) => beginningOf(epoch));
       if (later.some((moment) => isBefore(momentOf(view.domain, view.id), moment)))
         misfits.push(`'${target}' has sends that '${source}' made after the end of its log`);
     }

@@ -10,8 +10,8 @@ import type { Fate, LogFile } from '../../disk/store.js';
 import { isAssigned, type PlacementState } from '../placement/state.js';
 import type { LocalShard, Sharding } from './sharding.js';
 
-/** While a shard has no holder, the node looks this often for logs that a dead node has left. In milliseconds. */
-const lookMillis = 1000;
+/** While a shard has no holder, the node polls this often for logs that a dead node has left. In milliseconds. */
+const pollMillis = 1000;
 
 /** Finds and removes logs, in one scan of the directory at a time. */
 export class ShardLogs {
@@ -34,7 +34,7 @@ export class ShardLogs {
     if (this.#isScanning) return;
     const obsolete = [...this.#unjudged].filter((shard) => this.#isObsolete(state, shard));
     const isMissing = state.slots.some(({ holders, phase }) => holders.length === 0 && phase === 'begun');
-    const wait = this.found ? this.#scannedAt + lookMillis - host.runtime.now() : 0;
+    const wait = this.found ? this.#scannedAt + pollMillis - host.runtime.now() : 0;
     if (obsolete.length > 0 || (wait <= 0 && (isMissing || !this.found))) void this.#scan(state, obsolete);
     else if (isMissing) this.sharding.wake(wait);
   }
@@ -48,7 +48,7 @@ export class ShardLogs {
     const slot = slots[number];
     if (!slot || member || isLeaving || isAssigned(slot, host.incarnation.id)) return false;
     if (host.disk?.journals.has(group)) {
-      this.sharding.wake(lookMillis);
+      this.sharding.wake(pollMillis);
       return false;
     }
     const view = host.domain.value?.groups.get(group)?.view;
@@ -88,7 +88,7 @@ export class ShardLogs {
     }
     this.#scannedAt = host.runtime.now();
     this.#isScanning = false;
-    this.sharding.wake(this.found ? 0 : lookMillis);
+    this.sharding.wake(this.found ? 0 : pollMillis);
   }
 
   /** A log that is damaged, or of another lineage, stays. So does that of a node that has died since the decision. */

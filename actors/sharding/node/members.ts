@@ -4,7 +4,7 @@ import type { LocalMember } from '../../host/host.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import { changesOf } from '../../host/replica/observables.js';
 import { memberOf } from '../../host/registry.js';
-import { isShut, nameClash } from '../../host/shard-route.js';
+import { isFenced, nameClash } from '../../host/shard-route.js';
 import { keepTime } from '../../member/composing/alarm.js';
 import { relay } from '../../member/composing/relay.js';
 import { beginLeave } from '../../member/lifecycle.js';
@@ -33,12 +33,12 @@ export function follow(sharding: Sharding, shard: LocalShard, slot: Slot): void 
   }
 }
 
-/** Timers and sends wait until the placement has the founding on record (rule Z6), and no message tells of that. */
+/** Timers and sends wait until the placement has the epoch on record (rule Z6), and no message tells of that. */
 function resumeEffects(shard: LocalShard, member: LocalMember): void {
-  const { wasShut } = shard;
-  shard.wasShut = isShut(member);
+  const { wasFenced } = shard;
+  shard.wasFenced = isFenced(member);
   // the end of a batch does the same
-  if (!wasShut || shard.wasShut || member.batch === 'running') return;
+  if (!wasFenced || shard.wasFenced || member.batch === 'running') return;
   keepTime(member);
   relay(member);
 }
@@ -67,7 +67,7 @@ function spawnWhenDue(sharding: Sharding, shard: LocalShard, { phase }: Slot): v
   const member = memberOf(
     spawnReplicated(outside(host.system.reference), f, shard.group, { ...props, waitForHolders }),
   );
-  Object.assign(shard, { member, wasShut: true });
+  Object.assign(shard, { member, wasFenced: true });
   changesOf(member.stream).subscribe({
     next: () => sharding.wake(),
     complete() {

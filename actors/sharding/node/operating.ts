@@ -2,7 +2,7 @@
 import { decodeValue, encodeValue } from '../../codec/values.js';
 import type { LocalMember } from '../../host/host.js';
 import { outside } from '../../host/nact/nact-internals.js';
-import { isShut } from '../../host/shard-route.js';
+import { isFenced } from '../../host/shard-route.js';
 import { groupTimeOf } from '../../member/composing/group-time.js';
 import { multicast, readMember } from '../../members.js';
 import { ask } from '../../messages/asking.js';
@@ -65,7 +65,7 @@ async function readShard(
   f: (state: ShardState, member: LocalMember) => object,
 ): Promise<object> {
   const missing = new RequestFailed('missing', `no holder of '${group}' is ready; try again`);
-  if (!member || isShut(member)) throw missing;
+  if (!member || isFenced(member)) throw missing;
   const isCurrent = member.host.incarnation.core?.quorate !== false;
   const read = readMember(member, (state: ShardState) => ({ isCurrent, ...f(state, member) }), undefined, isCurrent);
   return read.catch((error: Error) => Promise.reject(error instanceof NotAMember ? missing : error));
@@ -78,9 +78,9 @@ function keysIn({ actors }: ShardState, { after, prefix }: AdminActions['actor.k
 
 function actorIn(member: LocalMember, state: ShardState, key: string): ActorRow | null {
   if (!state.actors.has(key)) return null;
-  const { hidden, version } = member.membership;
+  const { systemState, version } = member.membership;
   const timers = [...timersOf(state.timers, key)].flatMap((name) => {
-    const timer = hidden?.timers.named(nameInShard(key, name));
+    const timer = systemState?.timers.named(nameInShard(key, name));
     if (!timer) return [];
     const dueIn = Math.round(timer.at - groupTimeOf(member));
     return { name: typeof name === 'string' ? name : null, dueIn, message: Buffer.from(timer.message, 'latin1') };

@@ -4,13 +4,13 @@ import { isJoined } from '../../../lib/member/phase.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import { flush } from '../../members.js';
 import { storedGroups } from '../../operating/deleting.js';
-import { continues, endOf, type History, isInFounding } from '../history.js';
-import type { PlacementState, Report, Slot, Standing } from '../placement/state.js';
+import { continues, endOf, type History, isInEpoch } from '../history.js';
+import type { PlacementState, Report, Slot, ReplicaStatus } from '../placement/state.js';
 import { traceGivenUp } from '../tracing.js';
 import { historyOf, type LocalShard, type Sharding } from './sharding.js';
 
 /** A member without a state is looked at this often, since nothing tells when it is stuck. In milliseconds. */
-const lookMillis = 250;
+const pollMillis = 250;
 /** While a host leaves, the others report this often that their transfers move. */
 const pulseMillis = 3000;
 
@@ -52,13 +52,13 @@ function helloOf({ host, settings, shards: all }: Sharding): NonNullable<Report[
   return { terms: { shards, isDurable, replicas, waitsForHolders, moves, rebalanceAfter }, zone, machine, begun };
 }
 
-/** The standing of this node in a shard, if the placement has another. */
-function newsOf(sharding: Sharding, shard: LocalShard, slot: Slot): Standing | undefined {
+/** The replica status of this node in a shard, if the placement has another. */
+function newsOf(sharding: Sharding, shard: LocalShard, slot: Slot): ReplicaStatus | undefined {
   const node = sharding.host.incarnation.id;
   const history = historyOf(shard);
   const isHolder = slot.holders.includes(node);
   if (history && continues(history, slot.recorded, sharding.settings.isDurable)) {
-    const isAhead = !isInFounding(history, slot.recorded) || endOf(history)[1] > (slot.recorded?.point[1] ?? 0);
+    const isAhead = !isInEpoch(history, slot.recorded) || endOf(history)[1] > (slot.recorded?.point[1] ?? 0);
     const isOldest = shard.member?.membership.view?.rank === 0;
     return !isHolder || (isAhead && isOldest) ? flushedHistory(sharding, shard, history) : undefined;
   }
@@ -72,7 +72,7 @@ function isWaiting(sharding: Sharding, { member, group: name }: LocalShard): boo
   const { core } = sharding.host.incarnation;
   const group = member && isJoined(member) ? core?.groups.get(name) : undefined;
   if (!core || !group) return false;
-  sharding.wake(lookMillis);
+  sharding.wake(pollMillis);
   return Boolean(group.durability?.obstacle ?? holderWait(core, group));
 }
 
@@ -92,7 +92,7 @@ function flushedHistory(sharding: Sharding, shard: LocalShard, history: History)
   shard.isFlushing = true;
   const ended = (flushed: History | undefined): void => {
     Object.assign(shard, { isFlushing: false, flushed });
-    sharding.wake(flushed ? 0 : lookMillis);
+    sharding.wake(flushed ? 0 : pollMillis);
   };
   flush(outside(member.ref)).then(
     () => ended(history),

@@ -7,7 +7,7 @@ import { outsideOf, refToGroup } from '../../messages/references.js';
 import { send } from '../../messages/sending.js';
 import { GroupRefused, NotAMember, ShardLost } from '../../types/errors.js';
 import type { ReadContext, ReadOptions } from '../../types/reading.js';
-import { isInFounding } from '../history.js';
+import { isInEpoch } from '../history.js';
 import { namesOf } from '../placement/describing.js';
 import { isLost } from '../placement/state.js';
 import { initialOf, type ReadReply } from '../shard/shard.js';
@@ -76,9 +76,9 @@ export class Route implements ShardRoute {
     return knownPlacement(this.sharding)?.slots[this.shard.number]?.recorded !== undefined;
   }
 
-  /** A state serves calls only in a founding that the placement has on record (rule Z6). */
+  /** A state serves calls only in an epoch that the placement has on record (rule Z6). */
   isOpen(): boolean {
-    return isInFounding(historyOf(this.shard), knownPlacement(this.sharding)?.slots[this.shard.number]?.recorded);
+    return isInEpoch(historyOf(this.shard), knownPlacement(this.sharding)?.slots[this.shard.number]?.recorded);
   }
 
   /**

@@ -61,7 +61,7 @@ export class LocalShard {
   /** Set if its last member has met another group of its name, until the shard has a holder. */
   clash?: Error | undefined;
   /** True if the member's state did not count in the last round. */
-  wasShut = true;
+  wasFenced = true;
   /** Since when the placement says that the shard is lost, and whether calls fail for that. */
   lostSince: number | undefined;
   isRefusing = false;

@@ -1,6 +1,6 @@
 /** Tells `explain`, the metrics and the test kit what this node knows of its sharded actors (see host/shards/sharded-status.ts). */
 import type { ShardedStatus } from '../../host/shards/sharded-status.js';
-import { endOf, isInFounding } from '../history.js';
+import { endOf, isInEpoch } from '../history.js';
 import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus, statusOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
 import { currentPlacement, historyOf, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
@@ -150,6 +150,6 @@ function unrestOfShard(node: string, shard: LocalShard, slot: Slot, hasHosts: bo
   if (shard.pausedUntil === Infinity) return 'has a log to remove';
   const history = historyOf(shard);
   const isRecorded =
-    !history || (isInFounding(history, slot.recorded) && endOf(history)[1] <= (slot.recorded?.point[1] ?? 0));
+    !history || (isInEpoch(history, slot.recorded) && endOf(history)[1] <= (slot.recorded?.point[1] ?? 0));
   return isRecorded ? undefined : 'has a view that the placement does not know yet';
 }

@@ -12,8 +12,8 @@ import { placementOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isLost, type PlacementMessage, type PlacementState } from '../placement/state.js';
 import { currentPlacement, knownPlacement, type Sharding } from './sharding.js';
 
-/** A node that leaves looks this often at what no event tells: its open calls, and its quorum. In milliseconds. */
-const lookMillis = 10;
+/** A node that leaves polls this often for what no event tells: its open calls, and its quorum. In milliseconds. */
+const pollMillis = 10;
 /** The longest wait for a successor, and how long a node counts as a newcomer. In milliseconds. */
 const successorMillisMax = 3000;
 const newMillis = 1000;
@@ -21,10 +21,10 @@ const newMillis = 1000;
 /** Resolves after the first round in which the condition holds. Rejects if the node's part ends first. */
 function until(sharding: Sharding, holds: () => boolean): Promise<void> {
   return new Promise((resolve, reject) => {
-    const looking = sharding.rounds.subscribe({
+    const polling = sharding.rounds.subscribe({
       next() {
         if (!holds()) return;
-        looking.unsubscribe();
+        polling.unsubscribe();
         resolve();
       },
       complete: () => reject(must(sharding.end, 'the cause of the end')),
@@ -56,7 +56,7 @@ export function handOver(sharding: Sharding): Promise<void> | undefined {
   const since = (sharding.leavingSince ??= host.runtime.now());
   const isDone = (): boolean => {
     if (sharding.end || host.phase === 'leaving' || host.incarnation.core?.quorate === false) return true;
-    sharding.wake(lookMillis);
+    sharding.wake(pollMillis);
     const state = currentPlacement(sharding);
     const hasCalls = calls.some(([route, begun]) => route.ended < begun);
     // its calls may need shards that only this node can begin

@@ -5,7 +5,7 @@ import { asPlacement } from '../../host/shard-route.js';
 import type { Context } from '../../types/context.js';
 import { InvalidOption } from '../../types/errors.js';
 import type { ReplicatedProps } from '../../types/props.js';
-import { continues, endOf, type History, isInFounding } from '../history.js';
+import { continues, endOf, type History, isInEpoch } from '../history.js';
 import { withReport } from './busy-keys.js';
 import { plan } from './planning.js';
 import {
@@ -109,12 +109,12 @@ function takeReport(state: PlacementState, { node, hello, isLeaving, logs, shard
   host.isLeaving ||= isLeaving;
   host.logs = logs ?? host.logs;
   for (const shard of logs ?? []) markBegun(state.slots[shard]);
-  for (const [shard, standing] of shards) {
+  for (const [shard, status] of shards) {
     const slot = state.slots[shard];
     if (!slot) continue;
-    noteStuck(state, slot, node, standing === 'stuck');
-    if (standing === null || standing === 'stuck') dropHolders(state, slot, [node]);
-    else addHolder(state, slot, node, standing);
+    noteStuck(state, slot, node, status === 'stuck');
+    if (status === null || status === 'stuck') dropHolders(state, slot, [node]);
+    else addHolder(state, slot, node, status);
   }
 }
 
@@ -145,9 +145,9 @@ function addHolder(state: PlacementState, slot: Slot, node: string, history: His
   if (!continues(history, recorded, state.terms?.isDurable === true)) return;
   // balance has left the shard out so far
   if (slot.holders.length === 0) state.isBalanced = false;
-  const isSame = isInFounding(history, recorded);
-  const [founding, view] = endOf(history);
-  slot.recorded = { origin: history.origin, point: [founding, Math.max(view, (isSame && recorded?.point[1]) || 0)] };
+  const isSame = isInEpoch(history, recorded);
+  const [epoch, view] = endOf(history);
+  slot.recorded = { origin: history.origin, point: [epoch, Math.max(view, (isSame && recorded?.point[1]) || 0)] };
   slot.holders = [...(isSame ? without(slot.holders, node) : []), node];
   slot.phase = 'begun';
   slot.last = [];

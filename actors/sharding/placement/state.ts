@@ -67,11 +67,11 @@ export interface Report {
   readonly hello?: { terms: Terms; zone: string; machine: string; begun: readonly number[] };
   readonly isLeaving: boolean;
   readonly logs?: readonly number[];
-  readonly shards: readonly (readonly [shard: number, standing: Standing])[];
+  readonly shards: readonly (readonly [shard: number, status: ReplicaStatus])[];
 }
 
 /** The history of the state that a host has, or `stuck` if it cannot get one, or null. */
-export type Standing = History | 'stuck' | null;
+export type ReplicaStatus = History | 'stuck' | null;
 
 /** A call of a keyed actor that holds its shard up at one node. `label` and `hash` stand for the key. */
 export interface SlowCall extends Omit<BusyKey, 'rate'> {

@@ -4,7 +4,7 @@ import { must } from '../../../lib/assert.js';
 import { copyOfValue } from '../../codec/copying.js';
 import { isPromise } from '../../host/callbacks/calls.js';
 import { nextRound } from '../../host/runtime/run-loop.js';
-import { cancelAll, cancelTimer, hiddenOf } from '../../member/composing/effects.js';
+import { cancelAll, cancelTimer, systemStateOf } from '../../member/composing/effects.js';
 import { memberOfCall } from '../../member/context.js';
 import type { ReplicatedContext, ReplicatedFunc } from '../../types/composing.js';
 import { InvalidOption } from '../../types/errors.js';
@@ -143,7 +143,7 @@ export function shardProps(settings: Settings): ReplicatedProps<ShardState, Shar
       const { id } = must(member.membership.viewInfo, 'the view of a call');
       // a joiner knows no earlier keys
       if (digests > 0) touched.set(state.timers, new Set());
-      const history = afterView(state.history, hiddenOf(member).founding, id);
+      const history = afterView(state.history, systemStateOf(member).epoch, id);
       state.history = state.history?.isPurging && joined.length === 0 ? { ...history, isPurging: true } : history;
       return state;
     },

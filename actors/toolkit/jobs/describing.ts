@@ -17,7 +17,7 @@ export function failureOf(codec: Codec, details: Packed | undefined): { stack?: 
 }
 
 /** Describes a job. */
-export function infoOf({ env: { codec }, lead }: ToolLink<JobState>, job: Described): JobInfo<unknown, unknown> {
+export function infoOf({ env: { codec }, clockOffset }: ToolLink<JobState>, job: Described): JobInfo<unknown, unknown> {
   const { id, data, stage, attempt, priority, addedAt, dueAt, outcome, details, progress } = job;
   const isDone = stage === 'done';
   return {
@@ -26,8 +26,8 @@ export function infoOf({ env: { codec }, lead }: ToolLink<JobState>, job: Descri
     state: stage,
     attempt,
     priority,
-    addedAt: addedAt - lead,
-    dueAt: dueAt - lead,
+    addedAt: addedAt - clockOffset,
+    dueAt: dueAt - clockOffset,
     result: isDone ? unpack(codec, outcome) : undefined,
     // a job that is done has details only if its result could not be sent: they say why
     error: isDone

@@ -52,7 +52,7 @@ export const planFor = onePerLink((link: ToolLink<JobState>) => {
     const now = link.env.now();
     try {
       const tick = tickAfter(timing, now - last > catchUpMillis ? now : last);
-      if (tick !== undefined) link.tell(['plan', name, last, tick, tick + link.lead, timing]);
+      if (tick !== undefined) link.tell(['plan', name, last, tick, tick + link.clockOffset, timing]);
     } catch (error) {
       link.env.warn('schedule', `this process cannot follow schedule '${name}' of '${link.group}': ${String(error)}`);
     }

@@ -115,7 +115,7 @@ class Limit extends Handle<LimitState> implements RateLimit {
   #allowance(count: WindowCount | Full, isExact: boolean): Allowance {
     const { limit } = this.#terms;
     const [used, end, allowed = used < limit] = this.unlessFull(count);
-    const resetAt = end - this.link.lead;
+    const resetAt = end - this.link.clockOffset;
     return { allowed, left: Math.max(0, limit - used), used, resetAt, offBy: isExact ? 0 : this.#offBy() };
   }
 

@@ -1,5 +1,5 @@
 /**
- * Sends results and notices (*notes*) from the oldest replica to the clients, the processes without a replica. A node
+ * Sends results (replies and notices) from the oldest replica to the clients, the processes without a replica. A node
  * drops messages to an actor beyond a limit, so each client has a window of unacknowledged bytes.
  */
 import { dispatch, type Ref } from 'nact';
@@ -9,31 +9,31 @@ import { type ToolClient, type ClientUpdate, weightOf } from './sessions.js';
 /** The most bytes, by `weightOf`, that a client may leave unacknowledged. */
 const windowWeight = 4 * 1024 * 1024;
 
-/** How many notes this replica has sent to each client, and their weight. */
+/** How many results this replica has sent to each client, and their weight. */
 const written = new WeakMap<ToolClient, readonly [count: number, weight: number]>();
 
-/** The notes that a client gets next. From then on they count as sent. */
+/** The results that a client gets next. From then on they count as sent. */
 export function updateFor(session: string, client: ToolClient | undefined): ClientUpdate {
   if (!client) return [session, 0, null];
-  const { confirmed, confirmedWeight, notes } = client;
+  const { confirmed, confirmedWeight, notes: results } = client;
   const [count = 0, before = 0] = written.get(client) ?? [];
   const from = Math.max(0, count - confirmed);
   let [to, weight] = [from, Math.max(before, confirmedWeight)];
-  while (to < notes.length && weight - confirmedWeight < windowWeight) weight += weightOf(notes[to++]);
+  while (to < results.length && weight - confirmedWeight < windowWeight) weight += weightOf(results[to++]);
   written.set(client, [confirmed + to, weight]);
-  return [session, confirmed + from, notes.slice(from, to)];
+  return [session, confirmed + from, results.slice(from, to)];
 }
 
-/** Sends an update, in parts if it is large. A note that no message can hold ends the client's session. */
+/** Sends an update, in parts if it is large. A result that no message can hold ends the client's session. */
 export function post(ref: Ref<ClientUpdate>, update: ClientUpdate, time: number): void {
-  const [session, first, notes] = update;
-  if (notes === null) return dispatch(ref, update);
+  const [session, first, results] = update;
+  if (results === null) return dispatch(ref, update);
   try {
-    if (notes.length > 0) dispatch(ref, [session, first, notes, time]);
+    if (results.length > 0) dispatch(ref, [session, first, results, time]);
   } catch (error) {
-    if (!(error instanceof MessageTooLarge) || notes.length === 1) return post(ref, [session, first, null], time);
-    const half = notes.length >> 1;
-    post(ref, [session, first, notes.slice(0, half)], time);
-    post(ref, [session, first + half, notes.slice(half)], time);
+    if (!(error instanceof MessageTooLarge) || results.length === 1) return post(ref, [session, first, null], time);
+    const half = results.length >> 1;
+    post(ref, [session, first, results.slice(0, half)], time);
+    post(ref, [session, first + half, results.slice(half)], time);
   }
 }

@@ -25,7 +25,7 @@ import type { ClientUpdate, ToolMessage } from './sessions.js';
 const patienceMillis = 10_000;
 /** The pause before another attempt to begin a session, in milliseconds. */
 const pauseMillis = 500;
-/** Notes are confirmed with the next batch, or after this time, in milliseconds. */
+/** Results are confirmed with the next batch, or after this time, in milliseconds. */
 const confirmMillis = 20;
 /** The most bytes that are sent and have no result yet. It leaves most of the node's queue to other requests. */
 const sentBytesMax = 16 * 1024 * 1024;
@@ -45,7 +45,7 @@ export class ClientLink<M extends Machine> extends BatchLink<M> {
   #received = 0;
   #isConfirming = false;
   /** The group's time in the last update, less this process's clock then. */
-  #lead = 0;
+  #clockOffset = 0;
 
   constructor(
     env: Environment,
@@ -68,8 +68,8 @@ export class ClientLink<M extends Machine> extends BatchLink<M> {
     this.listeners.add({ confirmed: () => this.#confirmSoon(), ended: () => watching.unsubscribe() });
   }
 
-  override get lead(): number {
-    return this.#lead > skewMillisMax ? this.#lead : 0;
+  override get clockOffset(): number {
+    return this.#clockOffset > skewMillisMax ? this.#clockOffset : 0;
   }
 
   protected override get hasRoom(): boolean {
@@ -146,12 +146,12 @@ export class ClientLink<M extends Machine> extends BatchLink<M> {
     else this.#confirmSoon();
   }
 
-  #read([session, first, notes, time]: ClientUpdate): void {
+  #read([session, first, results, time]: ClientUpdate): void {
     if (session !== this.session) return;
-    if (time !== undefined) this.#lead = time - this.env.now();
-    if (notes === null) return this.#beginAnew('the group has begun anew, or too much has waited for this process');
+    if (time !== undefined) this.#clockOffset = time - this.env.now();
+    if (results === null) return this.#beginAnew('the group has begun anew, or too much has waited for this process');
     if (first > this.#received) return this.#beginAnew('this process has fallen too far behind');
-    const fresh = notes.slice(this.#received - first);
+    const fresh = results.slice(this.#received - first);
     this.#received += fresh.length;
     this.receive(session, fresh);
     this.#confirmSoon();

@@ -31,7 +31,7 @@ import { type ToolCall, Calls } from './calls.js';
 import type { ToolListener } from './listener.js';
 import type { Machine, Operation } from './machine.js';
 import { bytesAtMost } from './operations.js';
-import type { SessionNote } from './sessions.js';
+import type { SessionResult } from './sessions.js';
 
 /** Calls that were under way at a partition fail after this time, unless they may wait. In milliseconds. */
 const graceMillis = 1000;
@@ -60,7 +60,7 @@ export abstract class ToolLink<M extends Machine = Machine> {
   members = 0;
   /** Set from a partition until this process is connected again. */
   cutOff: Error | undefined;
-  /** True while this replica hands out notes, if the updates that it has just sent to clients have not left yet. */
+  /** True while this replica hands out results, if the updates that it has just sent to clients have not left yet. */
   hasPosted = false;
   /** Set when the link takes no more calls. */
   over: Error | undefined;
@@ -73,7 +73,7 @@ export abstract class ToolLink<M extends Machine = Machine> {
   /** Undefined while a link has yet to load what it needs. */
   protected abstract readonly member: GroupRef<never> | undefined;
   /** Notices that came during a partition. A grant among them is valid only if the session survives. */
-  readonly #held: SessionNote[] = [];
+  readonly #held: SessionResult[] = [];
   /** Why this link has left its group by itself. */
   #fault: Error | undefined;
   #isScheduled = false;
@@ -106,7 +106,7 @@ export abstract class ToolLink<M extends Machine = Machine> {
   }
 
   /** How far the group's time is ahead of this process's clock. Users get times by their own clock. */
-  get lead(): number {
+  get clockOffset(): number {
     return this.env.leadOf(this.group);
   }
 
@@ -245,8 +245,8 @@ export abstract class ToolLink<M extends Machine = Machine> {
     this.schedule();
   }
 
-  /** Ends the session, after handing out its last notes. */
-  protected close(why: string, last: readonly SessionNote[] = []): void {
+  /** Ends the session, after handing out its last results. */
+  protected close(why: string, last: readonly SessionResult[] = []): void {
     const { session } = this;
     if (session === undefined) return;
     this.#cut(this.#wedged(why));
@@ -275,13 +275,13 @@ export abstract class ToolLink<M extends Machine = Machine> {
   }
 
   /** Hands out the results and notices of a session, unless that session is over. */
-  protected receive(session: string | undefined, notes: readonly SessionNote[]): void {
+  protected receive(session: string | undefined, results: readonly SessionResult[]): void {
     detached.runInAsyncScope(() => {
-      for (const note of notes) {
-        const { 0: isResult, 1: value } = note;
+      for (const result of results) {
+        const { 0: isReply, 1: value } = result;
         if (session !== this.session) return;
-        if (isResult) this.calls.answer(this.calls.sent.first as ToolCall, value);
-        else if (this.cutOff && this.observers === 0) this.#held.push(note);
+        if (isReply) this.calls.answer(this.calls.sent.first as ToolCall, value);
+        else if (this.cutOff && this.observers === 0) this.#held.push(result);
         else for (const listener of this.listeners) listener.notice?.(value as never);
       }
     });

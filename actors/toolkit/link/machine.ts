@@ -90,8 +90,8 @@ export const skewMillisMax = 1000;
 export const dueMax = 5000;
 
 /** The time of a link's group now, as far as this process knows. */
-export function timeOf({ env, lead }: { readonly env: Environment; readonly lead: number }): number {
-  return env.now() + lead;
+export function timeOf({ env, clockOffset }: { readonly env: Environment; readonly clockOffset: number }): number {
+  return env.now() + clockOffset;
 }
 
 /** The next version, fence or message number. It follows the clock, so it grows even if a group loses its state. */

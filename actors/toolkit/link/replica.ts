@@ -30,7 +30,7 @@ import { SendGate } from './send-gate.js';
 import {
   type ClientUpdate,
   type ToolMessage,
-  type SessionNote,
+  type SessionResult,
   type EffectSink,
   type ToolState,
   ToolReducer,
@@ -44,12 +44,12 @@ const underLease = { lease: true };
 /** The member asks for a deadline after each batch, but seldom sends it. So only its message reads the clock. */
 class TickDeadline implements Deadline<ToolMessage> {
   constructor(
-    private readonly link: { readonly lead: number },
+    private readonly link: { readonly clockOffset: number },
     readonly at: number,
   ) {}
 
   get message(): ToolMessage {
-    return ['tick', this.link.lead];
+    return ['tick', this.link.clockOffset];
   }
 }
 
@@ -59,9 +59,9 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
   #shared: ToolState<M> | undefined;
   #origin: string | undefined;
   #isOldest = false;
-  #notes: SessionNote[] = [];
-  /** Notes that wait for the disks, oldest first, and the functions that release them. */
-  readonly #unsynced = new Map<SessionNote[], () => void>();
+  #results: SessionResult[] = [];
+  /** Results that wait for the disks, oldest first, and the functions that release them. */
+  readonly #unsynced = new Map<SessionResult[], () => void>();
   readonly #addressees = new Map<string, Ref<ClientUpdate>>();
   #isReleasing = false;
   /** Ends the reads under a lease that wait. */
@@ -123,8 +123,8 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
     return this.observers > 0 && this.session !== undefined ? (notice) => this.take([false, notice]) : undefined;
   }
 
-  take(note: SessionNote): void {
-    this.#notes.push(note);
+  take(result: SessionResult): void {
+    this.#results.push(result);
   }
 
   writeTo(session: string, ref: Ref<ClientUpdate>): void {
@@ -168,7 +168,7 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
     this.#isOldest = view.rank === 0;
     if (view.previous === null && this.durable) this.env.restoreLead(this.group, shared.lead ?? 0);
     // the time of a view may be long ago, and a joiner has to learn the present one before its first write
-    if (this.#isOldest || (view.previous === null && this.lead > 0)) this.announce(['tick', this.lead]);
+    if (this.#isOldest || (view.previous === null && this.clockOffset > 0)) this.announce(['tick', this.clockOffset]);
     this.enter(view, shared);
     for (const [session, { ref }] of shared.clients) this.writeTo(session, ref);
     this.#dismissClients();
@@ -190,19 +190,19 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
   protected stepped(_state: ToolState<M>): void {}
 
   protected override close(why: string): void {
-    const notes = [...this.#unsynced.keys(), this.#notes.splice(0)].flat();
+    const results = [...this.#unsynced.keys(), this.#results.splice(0)].flat();
     this.#unsynced.clear();
     this.#isOldest = false;
     this.#addressees.clear();
     // notices only report what this replica has applied, but a result promises that the write is on disk
-    super.close(why, this.durable ? notes.filter(([isResult]) => !isResult) : notes);
+    super.close(why, this.durable ? results.filter(([isReply]) => !isReply) : results);
   }
 
   /** Begins a step. Its effects follow when the group's function has returned. */
   #step(state: ToolState<M>, time: number): ToolReducer {
     this.#shared = state;
     this.#steps += 1;
-    this.time = Math.max(0, time - this.lead);
+    this.time = Math.max(0, time - this.clockOffset);
     if (!this.#isReleasing) this.env.beforeSend(this.#release);
     this.#isReleasing = true;
     return new ToolReducer(state, this, time);
@@ -212,11 +212,11 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
   readonly #release = (): void => {
     this.#isReleasing = false;
     this.stepped(this.#shared as ToolState<M>);
-    if (this.#notes.length === 0 && this.#addressees.size === 0) return;
+    if (this.#results.length === 0 && this.#addressees.size === 0) return;
     const { session } = this;
-    const notes = this.#notes;
-    this.#notes = [];
-    if (this.#addressees.size === 0 && !this.durable) return this.receive(session, notes);
+    const results = this.#results;
+    this.#results = [];
+    if (this.#addressees.size === 0 && !this.durable) return this.receive(session, results);
     const updates = [...this.#addressees].map(
       ([client, ref]) => [ref, updateFor(client, this.#shared?.clients.get(client))] as const,
     );
@@ -224,34 +224,35 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
     const letOut = () => {
       for (const [ref, update] of updates) if (!this.over) post(ref, update, timeOf(this));
       this.hasPosted = updates.length > 0;
-      this.receive(session, notes);
+      this.receive(session, results);
       this.hasPosted = false;
     };
     if (!this.durable) return letOut();
-    this.#unsynced.set(notes, letOut);
-    this.#sync(notes);
+    this.#unsynced.set(results, letOut);
+    this.#sync(results);
   };
 
-  /** Releases these notes and all earlier ones, once their steps are on the disks. */
-  #sync(notes: SessionNote[]): void {
+  /** Releases these results and all earlier ones, once their steps are on the disks. */
+  #sync(results: SessionResult[]): void {
     const synced = () => {
       for (const [earlier, letOut] of this.#unsynced) {
-        if (!this.#unsynced.has(notes)) return;
+        if (!this.#unsynced.has(results)) return;
         this.#unsynced.delete(earlier);
         letOut();
       }
     };
     // a loss belongs to an earlier session. Otherwise a flush fails only with the session, whose end fails the calls
-    const failed = (error: unknown) => error instanceof FlushFailed && this.#unsynced.has(notes) && this.#sync(notes);
+    const failed = (error: unknown) =>
+      error instanceof FlushFailed && this.#unsynced.has(results) && this.#sync(results);
     flush(this.member).then(synced, failed);
   }
 
-  /** When the next tick is due: at once if `lead` has changed, and the logs must record that. */
+  /** When the next tick is due: at once if `clockOffset` has changed, and the logs must record that. */
   #deadline({ machine, lead: logged = 0 }: ToolState<M>): Deadline<ToolMessage> | undefined {
     const due = machine.due?.();
     if (due === undefined) return undefined;
-    const isLeadNew = this.durable && this.#isOldest && Math.abs(this.lead - logged) > skewMillisMax;
-    return new TickDeadline(this, isLeadNew ? 0 : due);
+    const isOffsetNew = this.durable && this.#isOldest && Math.abs(this.clockOffset - logged) > skewMillisMax;
+    return new TickDeadline(this, isOffsetNew ? 0 : due);
   }
 
   /** Ends the sessions of clients whose nodes are out of the domain. */

@@ -1,7 +1,7 @@
 /**
  * The replicated state of a tool's group: its state machine, and a table of sessions like that of Raft's clients.
  *
- * A replica takes its results and notices from its own state machine. Those for a *client*, a process without a
+ * A replica takes its results from its own state machine. Those for a *client*, a process without a
  * replica, stay in the replicated state until the client has acknowledged them, so any replica can send them again.
  *
  * A session numbers its batches. The member's own numbers cannot serve: they also count other messages, and a client
@@ -12,19 +12,19 @@ import type { View } from '../../index.js';
 import { type Machine, nodeOf, type SentMessage, type Turn } from './machine.js';
 import { type EncodedOperations, forEachOperation } from './operations.js';
 
-/** The result of a session's next operation, or a notice. */
-export type SessionNote = readonly [isResult: boolean, value: unknown];
+/** The reply to a session's next operation, or a notice. */
+export type SessionResult = readonly [isReply: boolean, value: unknown];
 
-const noResult: SessionNote = [true, undefined];
+const emptyReply: SessionResult = [true, undefined];
 
 /**
- * Notes for a client, beginning with its note number `first`. Null says that the group does not know the session.
+ * Results for a client, beginning with its result number `first`. Null says that the group does not know the session.
  * `time` is the group's time at the sending.
  */
 export type ClientUpdate = readonly [
   session: string,
   first: number,
-  notes: readonly SessionNote[] | null,
+  results: readonly SessionResult[] | null,
   time?: number,
 ];
 
@@ -45,25 +45,25 @@ export type ToolMessage =
   | readonly [kind: 'hello', session: string, ref: Ref<ClientUpdate>, domainView: number, durable: boolean]
   | readonly [kind: 'begin', session: string]
   | readonly [kind: 'end', sessions: readonly string[]]
-  | readonly [kind: 'tick', lead?: number];
+  | readonly [kind: 'tick', clockOffset?: number];
 
 /** What the group keeps for a client. */
 export interface ToolClient {
   readonly ref: Ref<ClientUpdate>;
   /** The number of a view of the domain that had the client's node. */
   readonly domainView: number;
-  /** The number of the first of `notes`. */
+  /** The number of the first of its results. Snapshots have them under the name `notes`. */
   confirmed: number;
-  readonly notes: SessionNote[];
-  /** The weight of all notes so far, and of the confirmed ones. */
+  readonly notes: SessionResult[];
+  /** The weight of all results so far, and of the confirmed ones. */
   weight: number;
   confirmedWeight: number;
 }
 
-/** A client loses its session when the notes that wait for it weigh more than this. */
+/** A client loses its session when the results that wait for it weigh more than this. */
 const backlogWeightMax = 256 * 1024 * 1024;
 
-/** Roughly the bytes of a note, or of a part of one. */
+/** Roughly the bytes of a result, or of a part of one. */
 export function weightOf(value: unknown): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return 16 + value.length;
   if (typeof value !== 'object' || value === null) return 16;
@@ -93,7 +93,7 @@ export interface EffectSink {
   /** This process's session. */
   readonly session: string | undefined;
   readonly emit: ((notice: unknown) => void) | undefined;
-  take(note: SessionNote): void;
+  take(result: SessionResult): void;
   /** Notes that a client needs an update. */
   writeTo(session: string, ref: Ref<ClientUpdate>): void;
 }
@@ -174,7 +174,7 @@ export class ToolReducer implements Turn<unknown> {
     const receive = this.#receiverFor(session);
     forEachOperation(ops, (op) => {
       const result = op && machine.apply(op, session, this);
-      receive?.(result === undefined ? noResult : [true, result]);
+      receive?.(result === undefined ? emptyReply : [true, result]);
     });
   }
 
@@ -199,19 +199,19 @@ export class ToolReducer implements Turn<unknown> {
     if (known.length > 0) machine.drop?.(new Set(known), this);
   }
 
-  #receiverFor(session: string): ((note: SessionNote) => void) | undefined {
-    if (session === this.sink.session) return (note) => this.sink.take(note);
+  #receiverFor(session: string): ((result: SessionResult) => void) | undefined {
+    if (session === this.sink.session) return (result) => this.sink.take(result);
     const client = this.state.clients.get(session);
     if (!client) return undefined;
     this.sink.writeTo(session, client.ref);
-    return (note) => {
-      client.notes.push(note);
-      client.weight += weightOf(note);
+    return (result) => {
+      client.notes.push(result);
+      client.weight += weightOf(result);
     };
   }
 }
 
 function confirm(client: ToolClient, count: number): void {
-  for (const note of client.notes.splice(0, count - client.confirmed)) client.confirmedWeight += weightOf(note);
+  for (const result of client.notes.splice(0, count - client.confirmed)) client.confirmedWeight += weightOf(result);
   client.confirmed = count;
 }

@@ -45,7 +45,7 @@ class LockClaims implements ToolListener {
   /** Ends the waits for releases that are not complete yet. */
   readonly #releasing = new Set<() => void>();
   #tickets = 0;
-  #isLooking = false;
+  #isPolling = false;
   /** Set when the node leaves. From its second call of `#finish` on, nobody gets a lock. */
   #leaving: { readonly why: Error; isFinal: boolean } | undefined;
 
@@ -71,7 +71,7 @@ class LockClaims implements ToolListener {
     this.#send(request, ticket);
     this.#waiting.set(ticket, request);
     this.#latest.set(name, ticket);
-    if (!this.#isLooking) this.#lookLater(ticket - 1);
+    if (!this.#isPolling) this.#pollLater(ticket - 1);
   }
 
   /** Takes back a claim that waits. The same message releases the lock if a grant is on its way. */
@@ -197,11 +197,11 @@ class LockClaims implements ToolListener {
    * Warns of a likely self-deadlock. Only `run` knows which code holds a lock, so after `acquire` only a long wait
    * shows one.
    */
-  #lookLater(seen: number): void {
+  #pollLater(seen: number): void {
     const { env } = this.link;
     const last = this.#tickets;
-    this.#isLooking = this.#waiting.size > 0;
-    if (!this.#isLooking) return;
+    this.#isPolling = this.#waiting.size > 0;
+    if (!this.#isPolling) return;
     const before = [...this.#granted.values()];
     env.after(ownWaitMillis, () => {
       const held = new Set(before.filter(({ uses, permits }) => uses.size > 0 && permits <= 1).map(({ name }) => name));
@@ -209,7 +209,7 @@ class LockClaims implements ToolListener {
         if (ticket <= seen || ticket > last || !held.has(name)) continue;
         env.warn('own lock', `this process waits for ${name}, which it holds itself; is a release missing?`);
       }
-      this.#lookLater(last);
+      this.#pollLater(last);
     });
   }
 }

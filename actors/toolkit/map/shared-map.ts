@@ -103,7 +103,7 @@ class Local<Value> extends MapClient<Value> implements SharedMap<Value> {
     return {
       value: entry.read(this.env.codec) as Value,
       version: entry.version,
-      expiresAt: entry.expiresAt === 0 ? undefined : entry.expiresAt - this.link.lead,
+      expiresAt: entry.expiresAt === 0 ? undefined : entry.expiresAt - this.link.clockOffset,
     };
   }
 

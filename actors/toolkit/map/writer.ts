@@ -164,7 +164,7 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
 
   #entryOf(row: EntryMessage | null | undefined): MapEntry<Value> | undefined {
     if (!row) return undefined;
-    const expiresAt = row[3] === 0 ? undefined : row[3] - this.link.lead;
+    const expiresAt = row[3] === 0 ? undefined : row[3] - this.link.clockOffset;
     return { value: unpack(this.env.codec, row[1]) as Value, version: row[2], expiresAt };
   }
 

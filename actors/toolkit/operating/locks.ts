@@ -26,11 +26,15 @@ async function revoke(link: ToolLink<LockState>, title: string): Promise<string[
 
 async function list(link: ToolLink<LockState>) {
   await link.drained();
-  const { machine, isCurrent, lead } = link;
+  const { machine, isCurrent, clockOffset } = link;
   if (!machine) throw new Error('this process does not have the state of the locks yet');
   const locks = [...machine.locks.values()].map((lock) => ({
     title: lock.name,
-    holders: lock.holders.map(({ session, fence, since }) => ({ node: nameOf(session), fence, since: since - lead })),
+    holders: lock.holders.map(({ session, fence, since }) => ({
+      node: nameOf(session),
+      fence,
+      since: since - clockOffset,
+    })),
     waiting: lock.queue.map(({ session }) => nameOf(session)),
     ...(seemsKept(lock) && { isKept: true }),
   }));

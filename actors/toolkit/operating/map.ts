@@ -73,7 +73,7 @@ function encoded({ env: { codec } }: OperatedMap, data: Packed): Uint8Array {
 
 /** The expiry of an entry by this process's clock. */
 function endOf({ link }: OperatedMap, expiresAt: number): number | null {
-  return expiresAt === 0 ? null : expiresAt - link.lead;
+  return expiresAt === 0 ? null : expiresAt - link.clockOffset;
 }
 
 async function describe(map: OperatedMap) {
@@ -164,7 +164,11 @@ async function importRows(map: OperatedMap, rows: readonly OperatedEntry[]) {
   const entries = rows.map(([key, value, expiresAt]) => {
     checkKey(key);
     if (expiresAt !== null) checkMillis('expiresAt', expiresAt, 0);
-    return [key, pack(codec, codec.decode(value)), expiresAt === null ? Infinity : expiresAt + map.link.lead] as const;
+    return [
+      key,
+      pack(codec, codec.decode(value)),
+      expiresAt === null ? Infinity : expiresAt + map.link.clockOffset,
+    ] as const;
   });
   const now = timeOf(map.link);
   const living = entries.filter(([, , end]) => end > now);

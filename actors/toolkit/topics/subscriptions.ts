@@ -70,7 +70,7 @@ class Subscriptions implements ToolListener {
   #begin(subscription: Subscription): void {
     const { link } = this;
     const { pattern, last, since, after } = subscription;
-    const start = after === undefined ? { last, since: since + nextStamp(-1, link.lead) } : { after };
+    const start = after === undefined ? { last, since: since + nextStamp(-1, link.clockOffset) } : { after };
     const take = ({ posts, number, hasGap }: TopicBacklog) => {
       if (!this.#byPattern.get(pattern)?.has(subscription)) return;
       subscription.after = number;

@@ -105,7 +105,7 @@ export function inherit(m: Control, { taken, others, isDamaged }: Inheritance, n
   recovered.hadWrites ||= taken.some(({ config, isUnwritten }) => config && votersOf(config) > 0 && !isUnwritten);
   m.isWritten ||= taken.some(({ ledger, isUnwritten }) => ledger.groupRecords.size > 0 && !isUnwritten);
   if (m.phase.kind === 'joining' && recovered.config !== null && recovered.config.id !== m.phase.domain) {
-    end(m, { kind: 'restart', why: `it has taken over votes of the founding ${recovered.config.id}` }, out);
+    end(m, { kind: 'restart', why: `it has taken over votes of the lineage ${recovered.config.id}` }, out);
   }
 }
 

@@ -79,7 +79,7 @@ function along(path: Path, records: readonly Traced[]): Traced[] {
   });
 }
 
-/** The nodes that were in the component twice. Each stay numbers its messages anew, so they cannot be paired. */
+/** The nodes that were in the component twice. Each membership numbers its messages anew, so they cannot be paired. */
 function comebacks({ component }: Path, records: readonly Traced[]): Set<string> {
   const states = records.filter(
     (one): one is Of<'view'> => one.e === 'view' && one.g === domainGroup && one.side === component,

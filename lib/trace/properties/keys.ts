@@ -3,7 +3,7 @@
  *
  * A confirmed message *follows* the last confirmed one that its state had been through. If two follow the same, the
  * history *forks*: the later one has met a state without the earlier one. Each loss that is allowed excuses one fork,
- * between a message from before that loss and one of a later founding.
+ * between a message from before that loss and one of a later send epoch.
  */
 import { ownerOfGroup } from '../../shard-names.js';
 import { entryOf } from '../../lists.js';

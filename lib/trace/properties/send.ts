@@ -1,6 +1,6 @@
 /**
  * Checks the messages of `ctx.send`, along the history of each replica's state (../copies.ts). A *stream* is the sends
- * of one founding of a source to one target.
+ * of one epoch of a source to one target.
  */
 import { entryOf } from '../../lists.js';
 import { Agreement, type Copies, type Copy, follow, keyOf, mayBeLost, type Step } from '../copies.js';
@@ -40,7 +40,7 @@ class Mail {
   /** The first send of each stream under whose number the target has taken another. */
   readonly displaced = new Map<Stream, Posted>();
   last: Taken | null = null;
-  /** The last displaced send that it has taken, by source and founding. Such numbers may have gaps. */
+  /** The last displaced send that it has taken, by source and epoch. Such numbers may have gaps. */
   readonly retaken = new Map<string, Taken>();
 
   constructor(readonly isKnown: boolean) {}
@@ -185,9 +185,9 @@ function take(judging: Judging, mail: Mail, step: Taken): void {
   else if (step.n > last + 1 && !isGapExcused(judging, mail, stream, step))
     violate(found, `${nameOf(step)} is taken, and send ${step.n - 1} is left out`, before, step);
   const later = mail.closed.get(stream);
-  // a source that has gone back in its history may repeat an earlier founding
+  // a source that has gone back in its history may repeat an earlier epoch
   if (later && !isExcused(judging, streamOf(judging, later).posted.get(later.n)))
-    violate(found, `${nameOf(step)} is taken after a send of a later founding`, later, step);
+    violate(found, `${nameOf(step)} is taken after a send of a later epoch`, later, step);
   if (stream.after && !before) mail.closed.set(streamOf(judging, stream.after), step);
   if (step.n > last) mail.taken.set(stream, step);
 }
@@ -228,7 +228,7 @@ function checkCausesKept(judging: Judging, mail: Mail, end: Step): void {
 function checkNothingWaits(judging: Judging, mail: Mail): void {
   const busy = new Set<string>();
   for (const [stream, last] of mail.isKnown ? mail.posted : []) {
-    // a founding leaves a moment after the one before it is confirmed
+    // an epoch leaves a moment after the one before it is confirmed
     if (busy.has(last.to) || mail.confirmed.get(stream) === last.n) continue;
     busy.add(last.to);
     if (judging.copies.living.has(last.to) && !judging.held.has(stream) && isUntaken(judging, stream, last.n))

@@ -215,7 +215,7 @@ test('M4: a burst of timers fires in steps', async (t) => {
   t.is(most, 1000);
 });
 
-test('M5: a founding outlasts joins and crashes, and the views of other groups', async (t) => {
+test('M5: an epoch outlasts joins and crashes, and the views of other groups', async (t) => {
   const { domain, source, order, got } = await stage(t, { source: 'abd', target: 'ce' });
   for (const [send, change] of ['d', 'e', 'a', 'f'].entries()) {
     order('b', { send });
@@ -390,7 +390,7 @@ test('M8: the outbox for an absent target is full at the same send in all replic
   }
 });
 
-test('M9: the sends of an earlier founding come first', async (t) => {
+test('M9: the sends of an earlier epoch come first', async (t) => {
   const homes = { source: 'a', target: 'b' };
   const { domain, source, order, got } = await stage(t, homes, { source: { durable: true } }, { nodes: 1 });
   for (const send of upTo(3)) {

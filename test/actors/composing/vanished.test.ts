@@ -22,27 +22,27 @@ async function afterOneSend(t: ExecutionContext, nodes: number, durable = false)
   dispatch(source, 1);
   await drained(domain, source);
   const target = memberOf(domain.node('a').actors!);
-  const hidden = target.membership.hidden!;
+  const systemState = target.membership.systemState!;
   const vanishedAfter = async (millis: number): Promise<string[]> => {
     haveLagged(domain, 'a', -millis);
     await domain.advance(10);
-    return vanishedSources(target, hidden);
+    return vanishedSources(target, systemState);
   };
-  return { domain, source, hidden, target, vanishedAfter };
+  return { domain, source, systemState, target, vanishedAfter };
 }
 
 test('M9: a target forgets a source that is gone, after a day', async (t) => {
-  const { domain, source, hidden, vanishedAfter } = await afterOneSend(t, 1);
+  const { domain, source, systemState, vanishedAfter } = await afterOneSend(t, 1);
   await domain.until(leave(source));
   t.deepEqual(await vanishedAfter(day - 60_000), []);
   t.deepEqual(await vanishedAfter(60_000), ['source']);
-  t.is(hidden.counters.size, 1);
+  t.is(systemState.counters.size, 1);
   await domain.advance(sweepMillis);
-  t.deepEqual([hidden.counters.size, hidden.cursors.size], [0, 0]);
+  t.deepEqual([systemState.counters.size, systemState.cursors.size], [0, 0]);
 });
 
 test('M9: a target remembers a source that comes back while the word of its end is under way', async (t) => {
-  const { domain, source, hidden, target, vanishedAfter } = await afterOneSend(t, 1);
+  const { domain, source, systemState, target, vanishedAfter } = await afterOneSend(t, 1);
   await domain.until(leave(source));
   const vanished = await vanishedAfter(2 * day);
   const { system } = domain.node('a');
@@ -54,7 +54,7 @@ test('M9: a target remembers a source that comes back while the word of its end 
   dispatch(domain.node('a').actors!, 3);
   await domain.advance(100);
   t.deepEqual([vanished, target.membership.relay!.vanished], [['source'], []]);
-  t.is(hidden.counters.get('source')?.at(-1)?.last, 1);
+  t.is(systemState.counters.get('source')?.at(-1)?.last, 1);
 });
 
 test('M9: a target remembers a silent source that has a member', async (t) => {

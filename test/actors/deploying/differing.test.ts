@@ -159,7 +159,7 @@ for (const [keep, losers, state] of [
 /** Each message causes these sends to 'books'. */
 function paying(...types: string[]): Program {
   return (system) => {
-    // with a notice, the hidden state begins in another view
+    // with a notice, the system state begins in another view
     const onView = (_sum: number, _view: unknown, ctx: ReplicatedContext<number>) =>
       void (types.length > 1 && ctx.after(1e9, -1));
     const books = groupRef<string>(system, 'books');
@@ -368,7 +368,7 @@ test('a relay that alone throws drops no send of the others while its supervisor
   t.is(await fleet.domain.until(read(all, Number)), 101);
 });
 
-test('a replay whose hidden state begins in an earlier view does not repeat an unconfirmed send', async (t) => {
+test('a replay whose system state begins in an earlier view does not repeat an unconfirmed send', async (t) => {
   const fleet = await Fleet.open(t, paying('book'), 1);
   await fleet.domain.join('b');
   await fleet.domain.advance(2000);
@@ -427,7 +427,7 @@ test('a batch or a listing of sends ends between two messages, unless one fills 
     [1, 2, 2, 2, 5, 6],
   );
   t.deepEqual(
-    [1, 3, 5].map((most) => listingOf({ founding: 'f' }, ['books', log], 0, 3, most)[0]),
+    [1, 3, 5].map((most) => listingOf({ epoch: 'f' }, ['books', log], 0, 3, most)[0]),
     [2, 2, 5],
   );
 });

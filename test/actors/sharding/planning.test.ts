@@ -124,7 +124,7 @@ test('Z4: after a departure, balance waits for the calm', (t) => {
 
 const history = (origin: string, ...points: History['points']): History => ({ origin, points });
 
-/** A shard whose only holder has reported view 5 of the founding `f`, and has died. */
+/** A shard whose only holder has reported view 5 of the epoch `f`, and has died. */
 function lostShard(isDurable = false): { planner: Planner; takes: (offered: History) => boolean } {
   const planner = settledOn('ab', { shards: 1, replicas: 1, isDurable });
   planner.report('a', { shards: [[0, history('f', ['f', 5])]] });

@@ -16,7 +16,7 @@ test('shards that begin only after the calm are spread too', (t) => {
     applyToPlacement(state, { kind: 'report', node, isLeaving: false, shards: [], ...news }, ctx);
   };
   for (const node of ['a#1', 'b#2']) report(node, { hello: { terms, zone: '', machine: node, begun: [] } });
-  report('a#1', { shards: [0, 1].map((shard) => [shard, afterView(undefined, `founding ${shard}`, 1)]) });
+  report('a#1', { shards: [0, 1].map((shard) => [shard, afterView(undefined, `epoch ${shard}`, 1)]) });
   const { isSettled, shards } = placementOf(state);
   t.deepEqual([isSettled, shards.flatMap(({ incoming }) => incoming)], [false, ['b']]);
 });

@@ -1,4 +1,4 @@
-/** The tools keep time by the prop `deadline`: with few messages, whoever is the oldest, and without a hidden state. */
+/** The tools keep time by the prop `deadline`: with few messages, whoever is the oldest, and without a system state. */
 import test from 'ava';
 import type { Ref } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
@@ -17,7 +17,7 @@ function memberAt(system: Ref<unknown>) {
   return member;
 }
 
-test.serial('a deadline costs one multicast, the wait for it none, and the group has no hidden state', async (t) => {
+test.serial('a deadline costs one multicast, the wait for it none, and the group has no system state', async (t) => {
   const { shop, a, b, now } = await trio(t, opening({}));
   const members = shop.nodes.map(({ system }) => memberAt(system));
   const multicasts = () => members.reduce((sum, { outbox }) => sum + outbox.last, 0);
@@ -28,7 +28,7 @@ test.serial('a deadline costs one multicast, the wait for it none, and the group
   t.is(multicasts(), before);
   await shop.advance(4000);
   t.deepEqual([[...a.keys()], multicasts()], [['late'], before + 1]);
-  t.true(members.every(({ membership }) => membership.hidden === undefined));
+  t.true(members.every(({ membership }) => membership.systemState === undefined));
 });
 
 test.serial('the next replica ticks when the oldest has crashed', async (t) => {
@@ -59,7 +59,7 @@ test.serial('each side of a partition ticks, and so does the merged group', asyn
   t.false(c.has('after'));
 });
 
-test.serial('a durable group logs a new lead, so the time for which it is down counts', async (t) => {
+test.serial('a durable group logs a new clock offset, so the time for which it is down counts', async (t) => {
   let wrong = 0;
   const open = (system: Ref<unknown>) => {
     const { runtime } = hostOf(system);

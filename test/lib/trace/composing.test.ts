@@ -4,7 +4,7 @@ import { check } from '../../../lib/trace/check.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { parseTrace } from '../../../lib/trace/parse.js';
 
-/** Writes the records of one copy of a hidden state. */
+/** Writes the records of one copy of a system state. */
 class Replica {
   #count = 0;
   #view = 1;
@@ -255,7 +255,7 @@ test(
   ['b', 'c'],
 );
 
-test('a later founding overtakes', breaks, /after a send of a later founding/, (at) => {
+test('a later epoch overtakes', breaks, /after a send of a later epoch/, (at) => {
   const { source, target } = pair(at);
   source.post(1, 'new', 'g');
   target.take(1).take(1, 2, 'new', 'g').take(2, 3);

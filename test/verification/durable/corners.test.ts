@@ -67,7 +67,7 @@ scenario(
   },
 );
 
-scenario('P10: a restart of a younger founding gives way to the older one', { nodes: 'a' }, async (_, cluster) => {
+scenario('P10: a restart of a younger lineage gives way to the older one', { nodes: 'a' }, async (_, cluster) => {
   cluster.crash('a');
   cluster.start('b', 'c', 'd');
   await cluster.domain.expectConverged();

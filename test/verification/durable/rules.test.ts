@@ -139,7 +139,7 @@ scenario('P8: a member leaves only when its multicasts are durable', { nodes: 'a
   t.true(await sent);
 });
 
-scenario('P9: a log of another founding needs all members of its view', { nodes: 'a b' }, async (t, cluster) => {
+scenario('P9: a log of another lineage needs all members of its view', { nodes: 'a b' }, async (t, cluster) => {
   cluster.crash('b');
   await cluster.put('a');
   cluster.crash('a');

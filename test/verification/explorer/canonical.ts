@@ -38,7 +38,7 @@ const ignored: ReadonlySet<string> = new Set([
   // they only say where to look
   ...['moved', 'queueing', 'untold'],
   // they only choose the times of multicasts
-  ...['timeAt', 'lead', 'isLeadOwn', 'unorderedAt'],
+  ...['timeAt', 'clockOffset', 'isOffsetOwn', 'unorderedAt'],
   // what people are told
   ...['waits', 'tellAt', 'holdersToldAt'],
   // counters

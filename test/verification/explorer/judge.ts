@@ -46,22 +46,22 @@ export function findUnsafe(judge: Judge, state: State): Violation | null {
 export function findStuck(model: Model, state: State): Violation | null {
   const { locals, size } = model;
   const living = Array.from({ length: size }, (_, who) => who).filter((who) => (state.alive & (1 << who)) !== 0);
-  const standings = living.map((who) => locals.states[state.locals[who]!]!);
-  const newest = standings.reduce<(typeof standings)[number]['standing'] | null>(
-    (best, { standing }) => (best === null || standing.number > best.number ? standing : best),
+  const statuses = living.map((who) => locals.states[state.locals[who]!]!);
+  const newest = statuses.reduce<(typeof statuses)[number]['status'] | null>(
+    (best, { status }) => (best === null || status.number > best.number ? status : best),
     null,
   );
   const isToGoOn = (nodes: number, oldest: number): boolean =>
     (isQuorum(nodes, oldest, state.alive) && (!model.hasVoters || 2 * countBits(nodes & state.alive) > size)) ||
     (model.isVerified && state.mistakes === 0);
   if (newest === null || !isToGoOn(newest.nodes, newest.oldest)) return null;
-  const members = standings.reduce((mask, { isMember, who }) => (isMember ? mask | (1 << who) : mask), 0);
-  for (const { who, isMember, standing } of standings) {
+  const members = statuses.reduce((mask, { isMember, who }) => (isMember ? mask | (1 << who) : mask), 0);
+  for (const { who, isMember, status } of statuses) {
     const detail = (what: string): Violation => ({ property: stuck, detail: `${locals.ids[who] ?? ''}: ${what}` });
-    if (standing.nodes !== state.alive) return detail(`the domain is not of those who live, and nothing happens`);
-    if (isMember && standing.members !== members)
+    if (status.nodes !== state.alive) return detail(`the domain is not of those who live, and nothing happens`);
+    if (isMember && status.members !== members)
       return detail(`the view is not of the members who live, and nothing happens`);
-    if (isMember && !standing.calm) return detail(`something is left to do, and nothing happens`);
+    if (isMember && !status.calm) return detail(`something is left to do, and nothing happens`);
   }
   return null;
 }

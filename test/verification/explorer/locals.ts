@@ -57,11 +57,11 @@ export interface LocalState {
   readonly confirmable: number;
   /** What is about a configuration change or a view up to these is about the past. */
   readonly past: Subjects;
-  readonly standing: Standing;
+  readonly status: ReplicaStatus;
 }
 
 /** Where a process stands, to see whether it has come to a good end. */
-export interface Standing {
+export interface ReplicaStatus {
   /** Its domain's configuration: number, nodes as bits, and the oldest. */
   readonly number: number;
   readonly nodes: number;
@@ -234,7 +234,7 @@ function intern(locals: Locals, who: number, process: Process, parent: number, e
     suspectable: suspectableBy(locals, process),
     confirmable: confirmableBy(locals, process),
     past: pastOf(locals, process),
-    standing: standingOf(locals, process),
+    status: statusOf(locals, process),
   });
   if (parent >= 0) keepWhole(locals, number);
   return number;
@@ -271,7 +271,7 @@ function confirmableBy(locals: Locals, { node, over }: Process): number {
   );
 }
 
-function standingOf(locals: Locals, { node, replica, sent }: Process): Standing {
+function statusOf(locals: Locals, { node, replica, sent }: Process): ReplicaStatus {
   const { config } = node.membership;
   const group = node.groups.get(locals.setting.group);
   const { unstable, queued, reorder, reassembly } = gauge(node);

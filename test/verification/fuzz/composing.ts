@@ -1,11 +1,11 @@
-/** The parsers of `ctx.send` and `ctx.after`: batches, markers, and the pages of a hidden state. */
+/** The parsers of `ctx.send` and `ctx.after`: batches, markers, and the pages of a system state. */
 import { deepStrictEqual, ok, strictEqual } from 'node:assert/strict';
 import { encode } from '../../../actors/codec/encoder.js';
 import { pageMark } from '../../../actors/codec/page-mark.js';
 import { packBatch, unpackBatch } from '../../../actors/codec/send-batch.js';
 import { noRefs } from '../../../actors/codec/wire-format.js';
-import { HiddenState, outlineOf, type Span } from '../../../actors/host/replica/hidden-state.js';
-import { PageReader, pagesOf } from '../../../actors/member/composing/hidden-pages.js';
+import { SystemState, outlineOf, type Span } from '../../../actors/host/replica/system-state.js';
+import { PageReader, pagesOf } from '../../../actors/member/composing/system-pages.js';
 import { applyMarker } from '../../../actors/member/composing/receiving.js';
 import { SendLog, tagOf } from '../../../actors/queues/send-log.js';
 import { PendingTimer } from '../../../actors/queues/timers.js';
@@ -22,30 +22,30 @@ export function unlessRefused<T>(parse: () => T): T | undefined {
   }
 }
 
-function logOf(founding: string, confirmed: number): SendLog {
-  const log = new SendLog(founding, confirmed);
+function logOf(epoch: string, confirmed: number): SendLog {
+  const log = new SendLog(epoch, confirmed);
   for (const [i, message] of ['one', 'two', 'three'].entries()) log.append(encode(message, noRefs), tagOf(i + 1, i));
   return log;
 }
 
-/** A hidden state with something of every kind. */
-function fullState(): HiddenState {
-  const hidden = new HiddenState({ domain: 'd', groupId: 1, id: 2 });
-  const logs = [logOf('e', 4), logOf(hidden.founding, 0)];
-  const counter = { source: 's', founding: 'f', isDurable: true, last: 3, time: 9, spans: [[1, 1, [7]] as Span] };
-  hidden.outboxes.set('t', logs);
-  hidden.numbers.set('t', 3);
-  hidden.unconfirmed = 6;
-  hidden.unconfirmedWeight = logs.reduce((sum, { weight }) => sum + weight, 0);
-  hidden.counters.set('s', [counter]);
-  hidden.cursors.set('a#1', { counter, offset: -2, closing: 6, origin: 1, inherited: 1 });
-  hidden.timers.add(new PendingTimer(50, ++hidden.timers.made, 'x', 'a'));
-  hidden.timers.add(new PendingTimer(-8, ++hidden.timers.made, undefined, 'b'));
-  return hidden;
+/** A system state with something of every kind. */
+function fullState(): SystemState {
+  const systemState = new SystemState({ domain: 'd', groupId: 1, id: 2 });
+  const logs = [logOf('e', 4), logOf(systemState.epoch, 0)];
+  const counter = { source: 's', epoch: 'f', isDurable: true, last: 3, time: 9, spans: [[1, 1, [7]] as Span] };
+  systemState.outboxes.set('t', logs);
+  systemState.numbers.set('t', 3);
+  systemState.unconfirmed = 6;
+  systemState.unconfirmedWeight = logs.reduce((sum, { weight }) => sum + weight, 0);
+  systemState.counters.set('s', [counter]);
+  systemState.cursors.set('a#1', { counter, offset: -2, closing: 6, origin: 1, inherited: 1 });
+  systemState.timers.add(new PendingTimer(50, ++systemState.timers.made, 'x', 'a'));
+  systemState.timers.add(new PendingTimer(-8, ++systemState.timers.made, undefined, 'b'));
+  return systemState;
 }
 
 /** Throws unless the relay and the alarm can work with this state. */
-function checkSound({ outboxes, unconfirmed, unconfirmedWeight, timers, counters }: HiddenState): void {
+function checkSound({ outboxes, unconfirmed, unconfirmedWeight, timers, counters }: SystemState): void {
   const logs = [...outboxes.values()].flat();
   const total = (amountOf: (log: SendLog) => number) => logs.reduce((sum, log) => sum + amountOf(log), 0);
   deepStrictEqual([total(({ count }) => count), total(({ weight }) => weight)], [unconfirmed, unconfirmedWeight]);
@@ -63,7 +63,7 @@ const batches: Target = {
   bytesMax: 512,
   words: [],
   seeds: () => [
-    packBatch({ source: 's', founding: 'f', isDurable: true, floor: 4, first: 5, count: 3 }, logOf('f', 4).entries),
+    packBatch({ source: 's', epoch: 'f', isDurable: true, floor: 4, first: 5, count: 3 }, logOf('f', 4).entries),
   ],
   run(input) {
     const batch = unlessRefused(() => unpackBatch(input));
@@ -106,16 +106,16 @@ const markers: Target = {
       ],
     ].map((body) => encode(body, noRefs)),
   run(input) {
-    const hidden = fullState();
-    unlessRefused(() => applyMarker(hidden, input, Date.UTC(2030), () => undefined));
-    checkSound(hidden);
+    const systemState = fullState();
+    unlessRefused(() => applyMarker(systemState, input, Date.UTC(2030), () => undefined));
+    checkSound(systemState);
   },
 };
 
-function read(chunks: Iterable<Uint8Array>): HiddenState | undefined {
+function read(chunks: Iterable<Uint8Array>): SystemState | undefined {
   const reader = new PageReader();
   for (const chunk of chunks) reader.push(chunk);
-  return reader.hidden;
+  return reader.systemState;
 }
 
 /** Splits the input before each mark of a page. */
@@ -126,7 +126,7 @@ function chunksIn(input: Uint8Array): Uint8Array[] {
 
 const pages: Target = {
   name: 'pages',
-  shows: 'the pages of a hidden state: what is read is sound, and is written and read again as the same',
+  shows: 'the pages of a system state: what is read is sound, and is written and read again as the same',
   bytesMax: 1024,
   words: [
     [...pageMark, 0],
@@ -147,10 +147,10 @@ const pages: Target = {
     return [[], ...senseless].map((more) => new Uint8Array(Buffer.concat([...good, ...more])));
   },
   run(input) {
-    const hidden = unlessRefused(() => read(chunksIn(input)));
-    if (!hidden) return;
-    checkSound(hidden);
-    deepStrictEqual(outlineOf(read(pagesOf(hidden))!), outlineOf(hidden));
+    const systemState = unlessRefused(() => read(chunksIn(input)));
+    if (!systemState) return;
+    checkSound(systemState);
+    deepStrictEqual(outlineOf(read(pagesOf(systemState))!), outlineOf(systemState));
   },
 };
 

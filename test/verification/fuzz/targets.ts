@@ -69,7 +69,7 @@ function onlyRefused(error: unknown, by: abstract new (...args: never[]) => Erro
 const datagrams: Target = {
   name: 'datagrams',
   shows:
-    'packets of every kind, and noise, to a node: founding, joining, in a group, in a view change, giving a state, alone',
+    'packets of every kind, and noise, to a node: bootstrapping, joining, in a group, in a view change, giving a state, alone',
   bytesMax: 4096,
   words: [],
   seeds: () => recorded(),

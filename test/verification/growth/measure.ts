@@ -49,7 +49,7 @@ const idleMillis = 10 * heartbeat;
 /** Nothing here takes longer, in simulated milliseconds. */
 const patience = 60_000;
 /** So often it is looked whether a group is at rest. */
-const lookEvery = 1;
+const pollEvery = 1;
 
 /** Counts every situation with so many members, each in a group of its own that is at rest before. */
 export function measure(members: number): Growth {
@@ -105,7 +105,7 @@ function begin(world: World, process: Process): void {
 function rest(world: World, members: number): void {
   const until = world.now + patience;
   for (let since = world.now; world.now < since + heartbeat;) {
-    pass(world, lookEvery);
+    pass(world, pollEvery);
     if (!isAtRest(world, members)) since = world.now;
     if (world.now > until) throw new Error(`${members} members are not at rest within ${patience} ms`);
   }
@@ -149,7 +149,7 @@ function countChange(world: World, members: number, change: () => void): Counts 
     change();
     const until = world.now + patience;
     do {
-      pass(world, lookEvery);
+      pass(world, pollEvery);
       if (world.now > until) throw new Error(`no view of ${members} members within ${patience} ms`);
     } while (!isAtRest(world, members));
   });

@@ -124,14 +124,14 @@ export const deployMutants: readonly Mutant[] = [
     title: 'a deploy from',
   },
   {
-    name: 'a replica keeps its own founding',
+    name: 'a replica keeps its own epoch',
     rule: 'U6',
     why: 'A target takes all sends again.',
     file: '../actors/member/composing/receiving.js',
-    find: 'adoptFounding(hidden, present)',
+    find: 'adoptEpoch(systemState, present)',
     replace: 'hit()',
     foundBy: 'actors/deploying/differing',
-    title: 'a replay whose hidden',
+    title: 'a replay whose system',
   },
   {
     name: 'a replica keeps sends that the relay has settled without',

@@ -14,7 +14,7 @@ export const partitionMutants: readonly Mutant[] = [
     title: 'X1',
   },
   {
-    name: 'a component takes the packets of an earlier stay',
+    name: 'a component takes the packets of an earlier membership',
     rule: 'X2',
     why: 'An old point-to-point message arrives again, in the place of a new one.',
     file: 'partitions/packets.js',

@@ -519,12 +519,12 @@ export const toolMutants: readonly Mutant[] = [
     foundBy: 'actors/toolkit/sends',
   },
   {
-    name: 'a durable tool does not log a new lead',
+    name: 'a durable tool does not log a new clock offset',
     rule: 'TTL',
     why: 'The time for which the group is down would not count.',
     file: '../actors/toolkit/link/replica.js',
-    find: 'isLeadNew ? 0 : due',
-    replace: 'isLeadNew && !hit() ? 0 : due',
+    find: 'isOffsetNew ? 0 : due',
+    replace: 'isOffsetNew && !hit() ? 0 : due',
     foundBy: 'actors/toolkit/ticks',
   },
   {
@@ -532,8 +532,8 @@ export const toolMutants: readonly Mutant[] = [
     rule: 'O7',
     why: 'After a clock was set back, nothing would expire.',
     file: 'group/clock.js',
-    find: 'Math.floor(wall + now + lead)',
-    replace: 'Math.floor(wall + now + (lead > 0 && hit() ? 0 : lead))',
+    find: 'Math.floor(wall + now + clockOffset)',
+    replace: 'Math.floor(wall + now + (clockOffset > 0 && hit() ? 0 : clockOffset))',
     foundBy: 'actors/toolkit/clocks',
   },
   {
@@ -541,8 +541,8 @@ export const toolMutants: readonly Mutant[] = [
     rule: 'O7',
     why: 'Entries would expire early.',
     file: 'group/clock.js',
-    find: 'step < lead / 2',
-    replace: '(step < lead / 2 || hit())',
+    find: 'step < clockOffset / 2',
+    replace: '(step < clockOffset / 2 || hit())',
     foundBy: 'actors/toolkit/clocks',
   },
   {

@@ -10,7 +10,7 @@ import { boardAt, partition, formed, healed, office, pin, viewAt } from './board
 import { contains, shorten, unite } from '../../../actors/member/merging/contents.js';
 import { ancestorsMax } from '../../../lib/limits.js';
 
-test('X2: a node enters the same component again, and the packets of its first stay come once more', async (t) => {
+test('X2: a node enters the same component again, and the packets of its first membership come once more', async (t) => {
   const p2pMessages: unknown[] = [];
   const domain = await office(6, { onDirect: (_, p2pMessage) => void p2pMessages.push(p2pMessage) });
   const { simulation } = domain;

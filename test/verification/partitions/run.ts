@@ -100,12 +100,12 @@ function forceIfBereft(world: World): void {
 /** Counts what the faults have brought about. */
 function noteComponents({ domain, counts }: World): void {
   const count = (what: string) => counts.set(what, (counts.get(what) ?? 0) + 1);
-  const stays = new Set<string>();
+  const memberships = new Set<string>();
   for (const record of domain.trace) {
     if (['part', 'merge', 'adopt', 'transitional', 'unmerged'].includes(record.e)) count(`records '${record.e}'`);
     if (record.e !== 'view' || record.g !== '$domain' || record.prev !== null) continue;
-    if (stays.has(record.p + record.dom)) count('a node enters the same side again');
-    stays.add(record.p + record.dom);
+    if (memberships.has(record.p + record.dom)) count('a node enters the same side again');
+    memberships.add(record.p + record.dom);
   }
 }
 

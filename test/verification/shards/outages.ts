@@ -17,7 +17,7 @@ interface Watched {
 }
 
 /** The time between two looks, and the time in which all nodes learn that a shard is back. In milliseconds. */
-const lookMillis = 20;
+const pollMillis = 20;
 const newsMillis = 1500;
 /** Calls wait at least so long for a disk. */
 const diskMillis = 19_000;
@@ -28,17 +28,17 @@ export class Outages {
   #inQuorum = new Map<string, { readonly node: string; readonly since: number }>();
   /** By shard: its last time without a replica. */
   readonly #missing = new Map<number, { readonly from: number; readonly to: number }>();
-  #lookedAt = 0;
+  #polledAt = 0;
 
   constructor(private readonly world: Watched) {
     world.domain.simulation.onSend.add(() => {
-      if (world.domain.now >= this.#lookedAt + lookMillis) this.#look();
+      if (world.domain.now >= this.#polledAt + pollMillis) this.#poll();
     });
   }
 
   /** Why a call may have failed by now; undefined if it may not. */
   excuseOf({ caller, keyed, key, at }: Call, error?: Error): string | undefined {
-    this.#look();
+    this.#poll();
     if ((this.#inQuorum.get(caller.id)?.since ?? Infinity) > at && error?.name !== 'ShardLost') return excuses.noQuorum;
     const { from = 0, to = -Infinity } = this.#missing.get(keyed.shardOf(key)) ?? {};
     const isEarly = error?.name === 'ShardLost' && this.world.plan.isDurable && to - from < diskMillis;
@@ -47,7 +47,7 @@ export class Outages {
     return this.#inQuorum.has(caller.id) ? undefined : excuses.noQuorum;
   }
 
-  #look(): void {
+  #poll(): void {
     const { domain, plan, doomed } = this.world;
     const { now } = domain;
     const before = this.#inQuorum;
@@ -65,8 +65,8 @@ export class Outages {
       const members = hosts.flatMap((host) => host.members.get(shardGroup(name, shard, plan.shards)) ?? []);
       if (members.some(isSettled) && !doomed.has(shard)) continue;
       const last = this.#missing.get(shard);
-      this.#missing.set(shard, { from: last?.to === this.#lookedAt ? last.from : now, to: now });
+      this.#missing.set(shard, { from: last?.to === this.#polledAt ? last.from : now, to: now });
     }
-    this.#lookedAt = now;
+    this.#polledAt = now;
   }
 }

@@ -70,7 +70,7 @@ const livenessBound = 30_000;
 /** What is still missing so long after the healing counts as a wait. */
 const waitsAfter = 5000;
 /** How often it is looked for. */
-const lookEvery = 50;
+const pollEvery = 50;
 /** Repetitions whose acknowledgement was lost may go on for so long. */
 const calmBeforeSilence = 1500;
 /** Unstable order assignments of one sequencer, generously. */
@@ -173,7 +173,7 @@ function converge(world: World, faults: Faults, random: ReturnType<typeof create
         fail(world, property, what);
         return false;
       }
-      runUntil(world, world.now + lookEvery);
+      runUntil(world, world.now + pollEvery);
       if (world.now <= deadline - livenessBound + waitsAfter) continue;
       const covers = replaceHolders(world);
       if (covers.length > 0) excused.push({ name: excuses.holder, covers });

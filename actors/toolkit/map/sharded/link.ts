@@ -55,7 +55,7 @@ export class ShardedLink extends ToolLink<MapState> {
   }
 
   /** {@link Shards} gives times by this process's clock. */
-  override get lead(): number {
+  override get clockOffset(): number {
     return 0;
   }
 

@@ -15,7 +15,7 @@ const underLease = { lease: true };
 /** The shards of one map. Each call sends all its messages before it returns, so calls keep their order. */
 export class Shards {
   /** How far the shards' time was ahead of this process's clock in the last reply that told it. */
-  #lead: number | undefined;
+  #clockOffset: number | undefined;
 
   constructor(
     private readonly env: Environment,
@@ -47,7 +47,7 @@ export class Shards {
     const entry = await read(this.entries.of(key), (state) => state, underLease);
     if (!entry) return null;
     const [data, version, end = 0] = entry;
-    if (end !== 0 && end - (this.#lead ?? Infinity) <= this.env.now()) return undefined;
+    if (end !== 0 && end - (this.#clockOffset ?? Infinity) <= this.env.now()) return undefined;
     return this.#rowOf(key, data, version, end);
   }
 
@@ -65,13 +65,13 @@ export class Shards {
   #found(key: string, replies: Replies): EntryMessage | undefined {
     const found = replies[0]?.value as FoundEntry | undefined;
     if (!found) return undefined;
-    const lead = found[3] - this.env.now();
-    this.#lead = lead > skewMillisMax ? lead : 0;
+    const clockOffset = found[3] - this.env.now();
+    this.#clockOffset = clockOffset > skewMillisMax ? clockOffset : 0;
     return this.#rowOf(key, found[0], found[1], found[2]);
   }
 
   #rowOf(key: string, data: Packed, version: number, end: number): EntryMessage {
-    return [key, data, version, end === 0 ? 0 : end - (this.#lead ?? 0)];
+    return [key, data, version, end === 0 ? 0 : end - (this.#clockOffset ?? 0)];
   }
 
   #result(replies: Replies): unknown {

@@ -27,8 +27,8 @@ const innerPort = tcpPort + 1;
 const stopWithin = 15_000;
 /** A process that has halted goes on within so many milliseconds after the contact. */
 const wakeMillis = 50;
-/** Time between two looks at a condition, in milliseconds. */
-const lookMillis = 5;
+/** Time between two polls of a condition, in milliseconds. */
+const pollMillis = 5;
 
 /** Directions that carry nothing. */
 export type Cuts = Fields['network']['cuts'];
@@ -250,7 +250,7 @@ export class Deployment {
   /** Lets so many milliseconds pass, or fewer if the condition comes true. */
   async wait(millis: number, isOver = (): boolean => false): Promise<void> {
     const end = this.now + millis;
-    while (!isOver() && this.now < end) await sleep(lookMillis);
+    while (!isOver() && this.now < end) await sleep(pollMillis);
   }
 
   /** True if the machine's process has printed a line of this kind, about something that began after that time. */

@@ -40,7 +40,7 @@ const everyMachine = [...row(1), ...row(2), ...row(3), client];
 const program = fileURLToPath(new URL('./node.js', import.meta.url));
 const patience = 180_000;
 /** Between two looks at a condition: the processes need the processor more. */
-const lookMillis = 20;
+const pollMillis = 20;
 
 interface Life {
   readonly process: EventProcess;
@@ -180,7 +180,7 @@ export class Cluster {
   /** Waits for a condition. Rejects at once if a process ends by itself. */
   async until(holds: () => boolean | Promise<boolean>, what: () => string): Promise<void> {
     const isOver = async (): Promise<boolean> => {
-      await sleep(lookMillis);
+      await sleep(pollMillis);
       for (const { process } of this.#running.values())
         if (process.child.exitCode !== null) throw new Error(`${process.name} has ended:\n${process.log.join('\n')}`);
       return holds();

@@ -40,7 +40,7 @@ const longWait = 12 * timeout;
 const restlessMax = 30 * timeout;
 /** A majority has to go on within this time from the calm. */
 const resumesWithin = 15 * timeout;
-const lookEvery = timeout / 4;
+const pollEvery = timeout / 4;
 
 export function createTrial(setup: Setup): Trial {
   const world = createWorld(setup);
@@ -97,9 +97,9 @@ export function settle(trial: Trial, fault: Fault, { onChange, isKnown }: Observ
     onRound?.();
     look();
     while (trial.violation === null && world.now < Math.min(changedAt + calmAfter, from + restlessMax)) {
-      run(trial, lookEvery, onRound);
+      run(trial, pollEvery, onRound);
       const parts = look();
-      if (world.now === changedAt + lookEvery && isKnown?.(parts)) return;
+      if (world.now === changedAt + pollEvery && isKnown?.(parts)) return;
     }
     if (trial.violation === null) judgeCalm(trial);
   });
@@ -149,7 +149,7 @@ function judgeCalm(trial: Trial): void {
   let waits: readonly (string | null)[];
   do {
     tryWrites(world);
-    run(trial, lookEvery);
+    run(trial, pollEvery);
     trial.violation ??= findMinority(world, since);
     if (trial.excuse === null) trial.violation ??= findTwoQuorums(world);
     waits = findStuck(world, since).map((majority) => excuseForWait(trial, majority));

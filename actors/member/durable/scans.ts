@@ -1,5 +1,5 @@
 /**
- * Scans the directory for the logs of groups. A scan (a {@link Look}) lists whole folders and blocks the event loop,
+ * Scans the directory for the logs of groups. A {@link Scan} lists whole folders and blocks the event loop,
  * and each group that is ready asks for a configuration change. So groups that start together share scans, a batch at a
  * time.
  *
@@ -9,7 +9,7 @@
 import { fieldsOf } from '../../../lib/durable/records.js';
 import type { DomainId } from '../../../lib/ids.js';
 import type { LogFile } from '../../disk/store.js';
-import type { Disk, Journal, Look } from '../../host/journal/journal.js';
+import type { Disk, Journal, Scan } from '../../host/journal/journal.js';
 
 /** More groups would hold up the event loop while they create their files. */
 const batchMax = 128;
@@ -18,33 +18,33 @@ const batchMax = 128;
  * Takes over the group's logs of dead nodes, and resolves with all its logs in the folder. One of them is of this
  * incarnation. Resolves with undefined if the journal has no use for them any more.
  */
-export function lookForLogs(disk: Disk, journal: Journal, domain: DomainId): Promise<readonly LogFile[] | undefined> {
+export function scanForLogs(disk: Disk, journal: Journal, domain: DomainId): Promise<readonly LogFile[] | undefined> {
   return new Promise((resolve, reject) => {
-    if (disk.looks.push({ journal, domain, resolve, reject }) === 1) void serve(disk);
+    if (disk.scans.push({ journal, domain, resolve, reject }) === 1) void serve(disk);
   });
 }
 
 /** A batch stays in the list until it is done, so that only one call of this runs at a time. */
 async function serve(disk: Disk): Promise<void> {
-  while (disk.looks.length > 0) {
+  while (disk.scans.length > 0) {
     await new Promise(setImmediate);
-    const batch = disk.looks.slice(0, batchMax);
+    const batch = disk.scans.slice(0, batchMax);
     try {
-      await lookTogether(disk, batch.filter(isStillWanted));
+      await scanTogether(disk, batch.filter(isStillWanted));
     } catch (error) {
       for (const { reject } of batch) reject(error);
     }
-    disk.looks.splice(0, batch.length);
+    disk.scans.splice(0, batch.length);
   }
 }
 
-function isStillWanted({ journal, resolve }: Look): boolean {
+function isStillWanted({ journal, resolve }: Scan): boolean {
   const isWanted = !journal.isOver && !journal.draft && !journal.current;
   if (!isWanted) resolve(undefined);
   return isWanted;
 }
 
-async function lookTogether({ folder, journals }: Disk, batch: readonly Look[]): Promise<void> {
+async function scanTogether({ folder, journals }: Disk, batch: readonly Scan[]): Promise<void> {
   if (batch.length === 0) return;
   const groups = batch.map(({ journal }) => journal.group);
   const along = (): string[] =>
@@ -54,18 +54,18 @@ async function lookTogether({ folder, journals }: Disk, batch: readonly Look[]):
     ({ journal: { incarnation } }, at) => !found[at]?.some((file) => file.incarnation === incarnation.number),
   );
   if (blank.length > 0) {
-    await Promise.all(blank.map((look) => writeBlank(look).catch(look.reject)));
+    await Promise.all(blank.map((scan) => writeBlank(scan).catch(scan.reject)));
     found = folder.inheritLogs(groups);
   }
   // a group may have resumed meanwhile, from a log that is about to get another name
-  for (const [at, look] of batch.entries()) if (isStillWanted(look)) look.resolve(found[at]);
+  for (const [at, scan] of batch.entries()) if (isStillWanted(scan)) scan.resolve(found[at]);
 }
 
 /**
  * Writes a blank log, which says that this incarnation has no state yet. Without that, nobody could tell it from an
  * incarnation whose log is lost.
  */
-async function writeBlank({ journal: { folder, group, incarnation }, domain }: Look): Promise<void> {
+async function writeBlank({ journal: { folder, group, incarnation }, domain }: Scan): Promise<void> {
   const writer = folder.createLog(group, incarnation.number);
   writer.append(fieldsOf({ kind: 'blank', domain }));
   try {

@@ -1,5 +1,5 @@
 /**
- * The hidden state in a transfer or a snapshot. It goes in chunks of its own, *pages*, before the first chunk of the
+ * The system state in a transfer or a snapshot. It goes in chunks of its own, *pages*, before the first chunk of the
  * user's state. A chunk begins with four bytes that no head of a state has (../state-head.ts). The next byte is 1 if the
  * page goes on in the next chunk. A page is the CBOR of `[kind, rows]`; docs/disk-format.md lists the rows.
  *
@@ -15,9 +15,9 @@ import {
   addFailed,
   type FailedMessage,
   FailedMessages,
-  HiddenState,
+  SystemState,
   type Span,
-} from '../../host/replica/hidden-state.js';
+} from '../../host/replica/system-state.js';
 import { SendLog, weightOf } from '../../queues/send-log.js';
 import { PendingTimer } from '../../queues/timers.js';
 import { NotDecodable } from '../../types/errors.js';
@@ -30,37 +30,35 @@ const pageBytes = 128 * 1024;
 type Row = readonly unknown[];
 type Table = readonly [kind: number, rows: Iterable<Row>];
 
-/** The chunks for the hidden state as of this call. The group may go on while they are read. */
-export function pagesOf(hidden: HiddenState | undefined, failed?: FailedMessages): Iterable<Uint8Array> {
+/** The chunks for the system state as of this call. The group may go on while they are read. */
+export function pagesOf(systemState: SystemState | undefined, failed?: FailedMessages): Iterable<Uint8Array> {
   return chunksOf([
-    ...(hidden ? tablesOf(hidden) : []),
+    ...(systemState ? tablesOf(systemState) : []),
     [Page.failed, [...(failed?.messages.values() ?? [])]],
     [Page.dropped, failed?.dropped ? [[failed.dropped]] : []],
   ]);
 }
 
-function tablesOf(hidden: HiddenState): Table[] {
-  const { view, founding, timers } = hidden;
-  const counters = [...hidden.counters.values()].flat();
-  const logs = [...hidden.outboxes].flatMap(([target, all]) =>
-    all.map(
-      (log) => [target, log.founding, log.confirmed, log.entries, log.end, log.tagsAfter(log.confirmed)] as const,
-    ),
+function tablesOf(systemState: SystemState): Table[] {
+  const { view, epoch, timers } = systemState;
+  const counters = [...systemState.counters.values()].flat();
+  const logs = [...systemState.outboxes].flatMap(([target, all]) =>
+    all.map((log) => [target, log.epoch, log.confirmed, log.entries, log.end, log.tagsAfter(log.confirmed)] as const),
   );
   const spansOf = ({ spans }: { spans: Span[] }) => spans.map(([origin, first, sums]) => [origin, first, [...sums]]);
   return [
-    [Page.start, [[view.domain, view.groupId, view.id, founding, timers.made]]],
-    [Page.numbers, [...hidden.numbers]],
+    [Page.start, [[view.domain, view.groupId, view.id, epoch, timers.made]]],
+    [Page.numbers, [...systemState.numbers]],
     [
       Page.counters,
-      counters.map((each) => [each.source, each.founding, each.isDurable, each.last, each.time, spansOf(each)]),
+      counters.map((each) => [each.source, each.epoch, each.isDurable, each.last, each.time, spansOf(each)]),
     ],
     [
       Page.cursors,
-      [...hidden.cursors].map(([id, { counter, offset, closing, origin, inherited }]) => [
+      [...systemState.cursors].map(([id, { counter, offset, closing, origin, inherited }]) => [
         id,
         counter.source,
-        counter.founding,
+        counter.epoch,
         offset,
         closing,
         origin,
@@ -75,19 +73,11 @@ function tablesOf(hidden: HiddenState): Table[] {
 function* rowsOfSends(
   logs: readonly (readonly [string, string, number, Uint8Array, SendLog['end'], number[]])[],
 ): Iterable<Row> {
-  for (const [target, founding, confirmed, entries, end, tags] of logs) {
+  for (const [target, epoch, confirmed, entries, end, tags] of logs) {
     for (let from = 0, to = 0, count = 0; from < entries.length; from = to) {
       const first = count;
       for (; to < entries.length && to - from < pageBytes; count++) to += lengthBytes + lengthAt(entries, to);
-      yield [
-        target,
-        founding,
-        confirmed,
-        entries.subarray(from, to),
-        end?.view,
-        end?.successor,
-        tags.slice(first, count),
-      ];
+      yield [target, epoch, confirmed, entries.subarray(from, to), end?.view, end?.successor, tags.slice(first, count)];
     }
   }
 }
@@ -126,9 +116,9 @@ function* partsOf(kind: number, rows: readonly Row[]): Iterable<Uint8Array> {
   }
 }
 
-/** Builds a hidden state from its chunks. */
+/** Builds a system state from its chunks. */
 export class PageReader {
-  hidden: HiddenState | undefined;
+  systemState: SystemState | undefined;
   failed: FailedMessages | undefined;
   #parts: Uint8Array[] = [];
 
@@ -141,10 +131,10 @@ export class PageReader {
     const tests = typeof kind === 'number' ? cellTests[kind] : undefined;
     if (!tests || !Array.isArray(rows) || !rows.every((row) => fits(row, tests))) throw malformed();
     for (const row of rows as never[]) {
-      if (kind === Page.start) this.hidden = startOf(row);
+      if (kind === Page.start) this.systemState = startOf(row);
       else if (kind === Page.failed) addFailed((this.failed ??= new FailedMessages()), row as FailedMessage);
       else if (kind === Page.dropped) (this.failed ??= new FailedMessages()).dropped = row[0];
-      else if (this.hidden) loaders[kind as keyof typeof loaders](this.hidden, row);
+      else if (this.systemState) loaders[kind as keyof typeof loaders](this.systemState, row);
       else throw malformed();
     }
   }
@@ -182,28 +172,28 @@ function fits(row: unknown, tests: readonly CellTest[]): boolean {
   return Array.isArray(row) && tests.every((test, i) => test(row[i]));
 }
 
-function startOf([domain, groupId, id, founding, made]: [string, number, number, string, number]): HiddenState {
-  const hidden = new HiddenState({ domain, groupId, id });
-  hidden.founding = founding;
-  hidden.timers.made = made;
-  return hidden;
+function startOf([domain, groupId, id, epoch, made]: [string, number, number, string, number]): SystemState {
+  const systemState = new SystemState({ domain, groupId, id });
+  systemState.epoch = epoch;
+  systemState.timers.made = made;
+  return systemState;
 }
 
 type SendsRow = [string, string, number, Uint8Array, number?, string?, number[]?];
 
 const loaders = {
-  [Page.numbers]({ numbers }: HiddenState, [target, number]: [string, number]): void {
+  [Page.numbers]({ numbers }: SystemState, [target, number]: [string, number]): void {
     numbers.set(target, number);
   },
   [Page.counters](
-    { counters }: HiddenState,
-    [source, founding, isDurable, last, time, spans = []]: [string, string, boolean, number, number, Span[]?],
+    { counters }: SystemState,
+    [source, epoch, isDurable, last, time, spans = []]: [string, string, boolean, number, number, Span[]?],
   ): void {
-    counters.set(source, [...(counters.get(source) ?? []), { source, founding, isDurable, last, time, spans }]);
+    counters.set(source, [...(counters.get(source) ?? []), { source, epoch, isDurable, last, time, spans }]);
   },
   [Page.cursors](
-    { counters, cursors }: HiddenState,
-    [id, source, founding, offset, closing, origin = 0, inherited = 0]: [
+    { counters, cursors }: SystemState,
+    [id, source, epoch, offset, closing, origin = 0, inherited = 0]: [
       string,
       string,
       string,
@@ -213,24 +203,27 @@ const loaders = {
       number?,
     ],
   ): void {
-    const counter = counters.get(source)?.find((each) => each.founding === founding);
+    const counter = counters.get(source)?.find((each) => each.epoch === epoch);
     if (!counter) throw malformed();
     cursors.set(id, { counter, offset, closing, origin, inherited });
   },
-  [Page.sends](hidden: HiddenState, [target, founding, confirmed, entries, view = 0, successor, tags]: SendsRow): void {
-    const logs = hidden.outboxes.get(target) ?? [];
-    if (logs.at(-1)?.founding !== founding) logs.push(new SendLog(founding, confirmed));
+  [Page.sends](
+    systemState: SystemState,
+    [target, epoch, confirmed, entries, view = 0, successor, tags]: SendsRow,
+  ): void {
+    const logs = systemState.outboxes.get(target) ?? [];
+    if (logs.at(-1)?.epoch !== epoch) logs.push(new SendLog(epoch, confirmed));
     if (successor !== undefined) (logs.at(-1) as SendLog).end = { view, successor };
-    hidden.outboxes.set(target, logs);
+    systemState.outboxes.set(target, logs);
     for (const [i, payload] of blocksOf(entries).entries()) {
       const message = payload.subarray(prefixBytes);
       logs.at(-1)?.append(message, tags?.[i]);
-      hidden.unconfirmed += 1;
-      hidden.unconfirmedWeight += weightOf(message);
+      systemState.unconfirmed += 1;
+      systemState.unconfirmedWeight += weightOf(message);
     }
   },
   [Page.timers](
-    { timers }: HiddenState,
+    { timers }: SystemState,
     [at, number, name, message]: [number, number, string | undefined, string],
   ): void {
     if (name !== undefined && timers.named(name)) throw malformed();

@@ -1,8 +1,8 @@
 /**
- * The state of a member during one stay in its group. A stay begins when the member joins. It ends when the member is out of the group, or
- * when its node begins a new incarnation.
+ * The state of a member during one membership in its group. A membership begins when the member joins. It ends when the
+ * member is out of the group, or when its node begins a new incarnation.
  *
- * Each stay has a new object (see member/lifecycle.ts), so that nothing of the previous one remains by mistake.
+ * Each membership has a new object (see member/lifecycle.ts), so that nothing of the previous one remains by mistake.
  * {@link LocalMember} holds what lasts longer: the actor, its settings and what the user has sent.
  */
 import type { Deliveries, TransferToken, ViewInfo } from '../../../lib/events.js';
@@ -11,20 +11,20 @@ import type { SnapshotDecoder } from '../../codec/snapshot.js';
 import { StructureTable } from '../../codec/structures.js';
 import type { Member as ViewMember, View } from '../../types/views.js';
 import type { Alarm, OpenCall, Relay, Staged } from './effect-state.js';
-import type { FailedMessages, HiddenState } from './hidden-state.js';
+import type { FailedMessages, SystemState } from './system-state.js';
 import type { Ancestry } from './merging.js';
 import { LazyMap, noEntries, type SparseMap } from '../../../lib/lazy-map.js';
 import type { Results } from '../../queues/results.js';
 
-/** One stay of a member in its group. */
-export class MemberStay {
+/** One unbroken membership of a node in a group. */
+export class Membership {
   /** The actor's state. In a replicated group it is the group's state only if its phase says so. */
   state: unknown;
   /** The version of that state, and the last attempt to upgrade it: see member/versions/switching.ts. */
   version = 0;
   rehearsal?: { readonly version: number; readonly endedAt: number; readonly failure?: string | undefined } | undefined;
   /** The replicated timers, outbox and counters; undefined until the group needs them. */
-  hidden: HiddenState | undefined;
+  systemState: SystemState | undefined;
   failed: FailedMessages | undefined;
   /** The message of the timer that has fired last. */
   fired: string | undefined;
@@ -41,7 +41,7 @@ export class MemberStay {
   /** The position of the last marker, and the counts of timers and sends there: see member/composing/warnings.ts. */
   atMarker: readonly [position: number, counts: string] | undefined;
   /** Set from the first chunk of a transfer or snapshot until the chunk with which the user's state begins. */
-  pages: (Pick<MemberStay, 'hidden' | 'failed'> & { push(chunk: Uint8Array): void }) | undefined;
+  pages: (Pick<Membership, 'systemState' | 'failed'> & { push(chunk: Uint8Array): void }) | undefined;
   /** True if the group's state began as the initial state of this member. */
   bootstrapper = false;
   /** True while the actor applies its log again. */
@@ -157,13 +157,13 @@ export class Omissions {
   readonly viewsApplied: string[] = [];
 }
 
-/** The start of a stay, when no multicast has been left out. The member sees all multicasts from the view `since` on. */
+/** The start of a membership, when no multicast has been left out. The member sees all multicasts from the view `since` on. */
 export function clearOmissions(comparing: Comparing, since: number): void {
   comparing.since = since;
   comparing.omissions = undefined;
 }
 
-/** The omissions of a stay. Most groups never have any, so they are made on first use. */
-export function omissionsOf({ comparing }: MemberStay): Omissions {
+/** The omissions of a membership. Most groups never have any, so they are made on first use. */
+export function omissionsOf({ comparing }: Membership): Omissions {
   return (comparing.omissions ??= new Omissions());
 }

@@ -10,8 +10,8 @@ import { backlogBytesHigh, backlogHigh } from '../../../lib/limits.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { Timers } from '../../queues/timers.js';
 
-/** The hidden state of a group. */
-export class HiddenState {
+/** The system state of a group. */
+export class SystemState {
   readonly timers = new Timers();
   /** The last view that this state has seen. */
   view: ViewPlace;
@@ -19,23 +19,23 @@ export class HiddenState {
    * Names the unbroken run of views in which sends are numbered now. A state that goes on after a break may lack sends
    * that a target has, so it must not use their numbers again.
    */
-  founding: string;
-  /** The number of the last send of this founding, by target. */
+  epoch: string;
+  /** The number of the last send of this epoch, by target. */
   readonly numbers = new Map<string, number>();
-  /** The unconfirmed sends by target, the oldest founding first. No log is empty. */
+  /** The unconfirmed sends by target, the oldest epoch first. No log is empty. */
   readonly outboxes = new Map<string, SendLog[]>();
   /** The number of all unconfirmed sends, and the sum of their logs' weights. */
   unconfirmed = 0;
   unconfirmedWeight = 0;
-  /** By source, the latest founding last. */
+  /** By source, the latest epoch last. */
   readonly counters = new Map<string, Counter[]>();
   /** The last batch that each member has begun to multicast, by the member's id. */
   readonly cursors = new Map<string, BatchCursor>();
 
-  /** A hidden state that begins in this view. */
+  /** A system state that begins in this view. */
   constructor({ domain, groupId, id }: ViewPlace) {
     this.view = { domain, groupId, id };
-    this.founding = foundingAt(this.view);
+    this.epoch = epochAt(this.view);
   }
 }
 
@@ -46,10 +46,10 @@ export interface ViewPlace {
   readonly id: number;
 }
 
-/** What a target has received from one founding of a source. */
+/** What a target has received from one epoch of a source. */
 export interface Counter {
   readonly source: string;
-  readonly founding: string;
+  readonly epoch: string;
   readonly isDurable: boolean;
   /** The number of the last send. */
   last: number;
@@ -77,7 +77,7 @@ export interface BatchCursor {
 /** A message that `BacklogFull` has stopped, with the payload that retries it. */
 export type FailedMessage = readonly [id: string, time: number, why: string, wasAsked: boolean, payload: Uint8Array];
 
-/** A group's failed messages. They travel with the hidden state, but a group may have them without one. */
+/** A group's failed messages. They travel with the system state, but a group may have them without one. */
 export class FailedMessages {
   /** By id, the oldest first. */
   readonly messages = new Map<string, FailedMessage>();
@@ -92,18 +92,21 @@ export function addFailed(failed: FailedMessages, message: FailedMessage): void 
   failed.bytes += message[4].length;
 }
 
-/** True if the group has used `ctx.send` in this founding, or has sends left of an earlier one. */
-export function isSource(hidden: HiddenState | undefined): boolean {
-  return hidden !== undefined && hidden.numbers.size + hidden.unconfirmed > 0;
+/** True if the group has used `ctx.send` in this epoch, or has sends left of an earlier one. */
+export function isSource(systemState: SystemState | undefined): boolean {
+  return systemState !== undefined && systemState.numbers.size + systemState.unconfirmed > 0;
 }
 
 /** True if so many sends are unconfirmed that callers should wait. */
-export function isBacklogged(hidden: HiddenState | undefined): boolean {
-  return hidden !== undefined && (hidden.unconfirmed >= backlogHigh || hidden.unconfirmedWeight >= backlogBytesHigh);
+export function isBacklogged(systemState: SystemState | undefined): boolean {
+  return (
+    systemState !== undefined &&
+    (systemState.unconfirmed >= backlogHigh || systemState.unconfirmedWeight >= backlogBytesHigh)
+  );
 }
 
-/** The name of a founding that begins in this view. */
-export function foundingAt({ domain, groupId, id }: ViewPlace): string {
+/** The name of an epoch that begins in this view. */
+export function epochAt({ domain, groupId, id }: ViewPlace): string {
   return `${domain}/${groupId}/${id}`;
 }
 
@@ -111,29 +114,30 @@ export function foundingAt({ domain, groupId, id }: ViewPlace): string {
  * Takes a view, before `onView` does. The ids of a group's views have gaps, and `previous` is each member's own. So a
  * break shows in a view whose members are all new, as when a durable group resumes, or by {@link noteBreak}.
  */
-export function followView(hidden: HiddenState, { domain, groupId, id, members, joined }: ViewInfo): void {
-  const last = hidden.view;
-  hidden.view = { domain, groupId, id };
+export function followView(systemState: SystemState, { domain, groupId, id, members, joined }: ViewInfo): void {
+  const last = systemState.view;
+  systemState.view = { domain, groupId, id };
   const isSameGroup = domain === last.domain && groupId === last.groupId;
   if (isSameGroup && (id === last.id || joined.length < members.length)) return;
-  hidden.founding = foundingAt(hidden.view);
-  hidden.numbers.clear();
-  for (const log of [...hidden.outboxes.values()].flat()) log.end ??= { view: last.id, successor: hidden.founding };
+  systemState.epoch = epochAt(systemState.view);
+  systemState.numbers.clear();
+  for (const log of [...systemState.outboxes.values()].flat())
+    log.end ??= { view: last.id, successor: systemState.epoch };
 }
 
-/** Notes that others may have gone on without this state. With its next view a founding begins, also at joiners. */
-export function noteBreak(hidden: HiddenState): void {
-  hidden.view = { ...hidden.view, domain: '' };
+/** Notes that others may have gone on without this state. With its next view an epoch begins, also at joiners. */
+export function noteBreak(systemState: SystemState): void {
+  systemState.view = { ...systemState.view, domain: '' };
 }
 
 /** True if the group still has something to do without a further message. */
-export function hasPending(hidden: HiddenState | undefined): boolean {
-  return hidden !== undefined && hidden.timers.size + hidden.unconfirmed > 0;
+export function hasPending(systemState: SystemState | undefined): boolean {
+  return systemState !== undefined && systemState.timers.size + systemState.unconfirmed > 0;
 }
 
-/** A small value that is equal for equal hidden states, for digests. */
-export function outlineOf({ timers, founding, numbers, counters, ...hidden }: HiddenState): unknown {
-  const received = [...counters.values()].flat().map((counter) => [counter.source, counter.founding, counter.last]);
-  const sent = [founding, [...numbers], hidden.unconfirmed, hidden.unconfirmedWeight];
+/** A small value that is equal for equal system states, for digests. */
+export function outlineOf({ timers, epoch, numbers, counters, ...systemState }: SystemState): unknown {
+  const received = [...counters.values()].flat().map((counter) => [counter.source, counter.epoch, counter.last]);
+  const sent = [epoch, [...numbers], systemState.unconfirmed, systemState.unconfirmedWeight];
   return [timers.made, timers.size, timers.weight, timers.checksum, sent, received];
 }
