@@ -103,7 +103,7 @@ test('R10: the rest of a batch has its head, although it comes apart from it', (
   const [a, b] = [at(net, 'a'), at(net, 'b')];
   for (const number of [7, 8, 9]) {
     const event = { ...multicastEvent(a, 'x', { uniform: true }), ask: { number, replies: 1, until: Infinity } };
-    step(a.node, event as NodeEvent, net.now);
+    step(a.node, event, net.now);
   }
   ready(a.node, net.now);
   const { rank, streams } = a.node.groups.get('g')!.current!;
