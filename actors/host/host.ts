@@ -281,7 +281,7 @@ export interface RequestAdmission {
   readonly handled: Map<NodeId, number>;
 }
 
-/** This node's member of a group. Its {@link Membership} holds what belongs to one membership in the group; the rest lasts longer. */
+/** This node's member of a group. Its {@link Membership} lasts from a join until it is out of the group; the rest lasts longer. */
 export interface LocalMember {
   readonly host: Host;
   readonly group: string;

@@ -5,7 +5,7 @@ import { rollouts } from '../member/versions/rollout.js';
 import { InvalidOption, NotAMember } from '../types/errors.js';
 import type { Versions } from '../types/versions.js';
 
-/** A switch looks at its progress so often, and gives announcements that are under way so many polls. */
+/** A switch polls its progress so often, and gives announcements that are under way so many polls. */
 const pollMillis = 50;
 const pollsOfGrace = 20;
 

@@ -112,9 +112,10 @@ ${outstanding} calls under way each. The contenders take short turns.
 
   ask-1, ask-12, ask-64  ask of keyed actors in so many shards
   group-ref              ask of one replicated actor through a groupRef
+  outsider               ask-12 from a fourth process alone, which holds nothing
   map-64                 increment of a map with 64 shards
   disk-64                ask-64 on disk
-  single                 the median time of one call at a time, from each process in turn
+  single                 the median time of one call at a time, as a mean over the three processes
   no-replica             the same from a fourth process; the goal is five hops against three
   hosts                  processor time for a call at one of 12 hosts, against one of 3
   hosts-shared           the same if the hosts share ${outstanding} calls under way

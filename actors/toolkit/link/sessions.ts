@@ -52,8 +52,9 @@ export interface ToolClient {
   readonly ref: Ref<ClientUpdate>;
   /** The number of a view of the domain that had the client's node. */
   readonly domainView: number;
-  /** The number of the first of its results. Snapshots have them under the name `notes`. */
+  /** The number of the first of its results. */
   confirmed: number;
+  /** Its results, under the name that snapshots have. */
   readonly notes: SessionResult[];
   /** The weight of all results so far, and of the confirmed ones. */
   weight: number;

@@ -73,6 +73,10 @@ export const contests = {
   'group-ref': rate({ label: 'ask of a groupRef', system: 'groupRef' }, 1),
   'ask-12': rate({ ...keyed, shards: 12 }, 0.6),
   'ask-64': rate(keyed, 0.35),
+  outsider: {
+    kind: 'rate',
+    contenders: [{ ...keyed, shards: 12 }, bare].map((each) => ({ ...each, caller: 'outsider' as const })),
+  },
   'map-64': rate({ ...map, shards: 64 }, 0.35),
   'disk-64': onDisk(rate(keyed, 0.3)),
   single: { kind: 'time', contenders: [keyed, { ...map, goal: 1.2 }, bare] },

@@ -102,6 +102,17 @@ for (const when of ['after', 'without'])
     t.deepEqual(await recordsOf(file), crowd.logs[0]!.records);
   });
 
+test('a folder that cannot be listed does not make a log count as damaged', async (t) => {
+  const { disk } = await busy();
+  disk.losePower();
+  const files = processOn(disk);
+  const file = (await open(files, 'b')).inheritLogs(['g0']).flat()[0]!;
+  files.list = () => {
+    throw Object.assign(new Error('EMFILE: too many open files'), { code: 'EMFILE' });
+  };
+  t.like(await t.throwsAsync(recordsOf(file)), { name: 'DiskFailed', offset: undefined });
+});
+
 /** A process for which these files cannot be opened, and once seem not to exist. */
 function blindTo(files: FileSystem, pattern: RegExp): FileSystem {
   const [open, exists] = [files.open.bind(files), files.exists.bind(files)];

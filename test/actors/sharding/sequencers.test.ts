@@ -38,3 +38,18 @@ test('beside the last release the oldest member orders, unless that node only ca
   };
   t.deepEqual(['a', 'b', 'c'].map(beside), [0, 0, 1]);
 });
+
+test('64 idle shards send no more packets than one, and wait for no timer of the core', async (t) => {
+  const packetsWith = async (shards: number): Promise<number> => {
+    const domain = await started(t, { spawn: (system) => lists(system, { shards }) });
+    await writeAll(domain, keysUpTo(200), 'a');
+    await domain.advance(30_000);
+    const core = hostOf(domain.node('a').system).incarnation.core!;
+    const before = core.packetsOut;
+    await domain.advance(10_000);
+    t.is(core.timed.size, 0);
+    return core.packetsOut - before;
+  };
+  const [one, many] = [await packetsWith(1), await packetsWith(64)];
+  t.true(many <= one + 2, `${many} packets against ${one}`);
+});

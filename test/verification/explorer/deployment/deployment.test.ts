@@ -50,7 +50,7 @@ for (const [title, course] of [
   ],
   ['a majority that falls apart while it listens gives way', `cut a|bc +0; ${boot}; cut b|c; crash a; start a; heal`],
   [
-    'a voter that has missed a lineage does not go on from its old copy',
+    'a voter that has missed a bootstrap does not go on from its old copy',
     `cut a|bc +0; ${boot}; cut b|c; cut a|b|c; restart c; cut a|bc; heal`,
   ],
   [
