@@ -50,7 +50,8 @@ export function sendFailure(member: LocalMember, me: string, request: RequestId,
 export function encodedReply(member: LocalMember, value: unknown): Uint8Array {
   const bytes = member.codec.encode(value);
   const limit = Math.min(member.host.options.messageBytesMax, replyBytesMax) - 1;
-  if (bytes.length > limit) throw new MessageTooLarge(bytes.length, limit);
+  if (bytes.length > limit)
+    throw new MessageTooLarge(bytes.length, limit, bytes.length < replyBytesMax ? undefined : 'effect');
   if (bytes.length === 0) throw new NotEncodable('reply', 'the codec gave no bytes');
   return withFirst(valueMark, bytes);
 }

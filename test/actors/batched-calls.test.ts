@@ -85,3 +85,9 @@ test.serial('R12: large replies wait for room', async (t) => {
   t.deepEqual(new Set(lengths), new Set([large.length]));
   t.true(heldBytes <= 2 ** 26, `${heldBytes} bytes`);
 });
+
+test.serial('the error for a reply beyond the fixed limit advises no option', async (t) => {
+  const f = (n: number, _: unknown, ctx: Context): number => (ctx.reply(new Uint8Array(2 ** 24)), n);
+  const ref = spawnReplicated(system(t, memoryHub(), 'a', patient), f, 'g', { initialState: 0 });
+  await t.throwsAsync(ask(ref, 0, one), { message: /send it in parts, or keep it in the state/ });
+});

@@ -80,7 +80,7 @@ export class MessageTooLarge extends Error {
   constructor(
     readonly bytes: number,
     readonly limit: number,
-    /** `effect`: the message is for `ctx.send` or `ctx.after`, whose limit is fixed. */
+    /** `effect`: the message is for `ctx.send`, `ctx.after` or `ctx.reply`, and exceeds a fixed limit. */
     what?: 'effect',
   ) {
     const remedy = what ? 'keep it in the state' : 'raise limits.messageBytesMax at all nodes';
