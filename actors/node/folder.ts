@@ -12,6 +12,10 @@ import { openFolder } from '../disk/folder.js';
 import type { Host } from '../host/host.js';
 import type { Disk } from '../host/journal/journal.js';
 import { watchDisk } from '../member/durable/stalls.js';
+import { isFormerNode } from '../../lib/wire/capabilities.js';
+
+/** The last node of 0.3.0 may only be restarting. For so long after it has gone, a crash leaves files that it can read. */
+const rollbackMillis = 600_000;
 
 const votesRemedy =
   'If the restart waits for the node that wrote them, run nact-groups force. Once all durable groups run again, delete the file';
@@ -20,8 +24,13 @@ const votesRemedy =
 export async function openDisk(host: Host, directory: string): Promise<void> {
   const { domain, name } = host.options;
   const watch = watchDisk(host);
+  let sharesFrom = -Infinity;
+  host.domain.subscribe((config) => {
+    if (config?.nodes.some(isFormerNode)) sharesFrom = Infinity;
+    else sharesFrom = Math.min(sharesFrom, host.runtime.now() + rollbackMillis);
+  });
   const node = {
-    mayShare: () => host.releases.areCurrent(host.domain.value?.nodes ?? []),
+    mayShare: () => host.runtime.now() >= sharesFrom,
     after: (millis: number, run: () => void) => void host.runtime.after(millis, run, 'background'),
   };
   const folder = await openFolder(watch.files, { directory, domain, name, node });
