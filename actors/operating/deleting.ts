@@ -16,7 +16,8 @@ import { RequestFailed } from './requests.js';
 
 const markerSettings: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
 /** What `NotAMember` says. The toolkit recognizes it by its prefix. */
-const deletedText = 'an operator has deleted the group; open it again to begin anew';
+/** Why a member of a deleted group has ended. */
+export const deletedText = 'an operator has deleted the group; open it again to begin anew';
 /** How long a node waits for each step, and how often it polls, in milliseconds. */
 const patienceMillis = 10_000;
 const pollMillis = 10;

@@ -12,6 +12,7 @@ import { spawnReplicated } from '../../member/spawn.js';
 import { GroupRefused } from '../../types/errors.js';
 import { isAssigned, type Slot } from '../placement/state.js';
 import { historyOf, type LocalShard, type Sharding } from './sharding.js';
+import { deletedText } from '../../operating/deleting.js';
 
 /** The pause after a member has ended by a fault, in milliseconds. */
 const retryMillis = 1000;
@@ -76,12 +77,14 @@ function spawnWhenDue(sharding: Sharding, shard: LocalShard, { phase }: Slot): v
       const why = nameClash(shard.group);
       const cause = host.refusals.get(shard.group) ?? host.faults.get(shard.group);
       shard.clash = cause?.includes(why) ? new GroupRefused(settings.name, why) : undefined;
+      // a give-up follows the deletion, and its founder would wait for the log of a member that had begun meanwhile
+      const isDeleted = member.phase.kind === 'gone' && member.phase.fault === deletedText;
       // the holders may have dropped a key that kept the shard from being sent
       const triesAgain = hasFailed && !shard.hasFailed && member.membership.view === undefined;
       shard.hasFailed = hasFailed;
-      if (triesAgain) return sharding.wake();
+      if (triesAgain && !isDeleted) return sharding.wake();
       if (hasFailed || member.membership.view === undefined) shard.pausedUntil = host.runtime.now() + retryMillis;
-      if (hasFailed) shard.avoidedUntil = host.runtime.now() + avoidMillis;
+      if (hasFailed && !triesAgain) shard.avoidedUntil = host.runtime.now() + avoidMillis;
       sharding.wake();
     },
   });

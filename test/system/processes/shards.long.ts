@@ -78,10 +78,8 @@ for (const durable of [false, true]) {
     t.is(placementOf(actors)?.shards[shard]?.status, 'lost');
 
     const all = giveUp.with(3, 'all');
-    t.like(await feedCli('lists\n', ...(durable ? all : giveUp)), {
-      code: 0,
-      stdout: `Gave up shard ${shard} of 'lists'. It works again.\n`,
-    });
+    const given = await feedCli('lists\n', ...(durable ? all : giveUp));
+    t.like(given, { code: 0, stdout: `Gave up shard ${shard} of 'lists'. It works again.\n` }, given.stderr);
     t.regex((await runCli(...all, '--yes')).stderr, /no shard of 'lists' is lost/);
     await multicast(ref, 'anew').delivered;
     t.regex(lines.join('\n'), /gives up shard \d of 'lists'/);
