@@ -10,20 +10,17 @@
  * The admin RPC cannot replace this: release 0.3.0 forces by no other way, and a node outside a domain shows no
  * configuration in which a client could find it.
  */
-import {
-  groupNameBytesMax,
-  membersShownMax,
-  markedMetadataBytesMax,
-  nameBytesMax,
-  nodesMax,
-  reasonBytesMax,
-  waitsShownMax,
-} from '../limits.js';
+import { membersShownMax, nodesMax, waitsShownMax } from '../limits.js';
 import { forms } from '../membership/forms.js';
-import { type Of, list, nullable, oneOf, struct, text, uint } from '../wire/schema.js';
+import { type Of, list, nullable, oneOf, struct, uint } from '../wire/schema.js';
 
 /** An order holds for this long after the situation that it quotes, in milliseconds: several rounds of questions. */
 export const orderHoldsFor = 3000;
+
+/** What an observer or an operator says of itself. */
+export const identityFields = { name: forms.name, metadata: forms.metadata };
+/** A wait, as `explain` tells of it. */
+export const waitFields = { what: forms.reason, who: list(forms.id, nodesMax), millis: uint() };
 
 const order = struct({ at: uint(), digest: uint(0xffff_ffff) });
 
@@ -31,14 +28,9 @@ const order = struct({ at: uint(), digest: uint(0xffff_ffff) });
 export type ForceOrder = Of<typeof order>;
 
 /** An operator's message. `proof` is as in an observer's question. Without `order` it only asks for the situation. */
-export const instruction = struct({
-  name: text(nameBytesMax),
-  metadata: text(markedMetadataBytesMax),
-  proof: uint(),
-  order: nullable(order),
-});
+export const instruction = struct({ ...identityFields, proof: uint(), order: nullable(order) });
 
-const groupNames = list(text(groupNameBytesMax), membersShownMax);
+const groupNames = list(forms.groupName, membersShownMax);
 
 /** A node's answer to an operator. */
 export const situation = struct({
@@ -53,24 +45,21 @@ export const situation = struct({
    */
   place: oneOf('going', 'incomplete', 'logs', 'holders', 'wedged', 'outside'),
   /** The names of the nodes that would go on. */
-  nodes: list(text(nameBytesMax), nodesMax),
+  nodes: list(forms.name, nodesMax),
   /** The nodes, folders or logs that would be given up. */
   missing: list(forms.id, nodesMax),
   /** The groups whose state only the missing nodes have. */
   lost: groupNames,
   /** What `explain` says. `groups`: those that wait so; none if the node itself does. */
-  waits: list(
-    struct({ what: text(reasonBytesMax), who: list(forms.id, nodesMax), millis: uint(), groups: groupNames }),
-    waitsShownMax,
-  ),
+  waits: list(struct({ ...waitFields, groups: groupNames }), waitsShownMax),
   /** The addresses of the domain's nodes, so that the operator reaches those too that its seeds do not name. */
-  addresses: list(text(reasonBytesMax), nodesMax),
+  addresses: list(forms.reason, nodesMax),
   /** The time of this answer, by the node's own clock. */
   at: uint(),
   /** Changes when a `force` would give up something else. */
   digest: uint(0xffff_ffff),
   /** What became of the order that this answers; null if there was none. `refusal` is empty unless it has failed. */
-  outcome: nullable(struct({ refusal: text(reasonBytesMax) })),
+  outcome: nullable(struct({ refusal: forms.reason })),
 });
 
 /** How things stand at a node. */

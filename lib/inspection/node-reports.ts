@@ -12,14 +12,10 @@ import { busyGroups, explain } from './explain.js';
 import { type Incarnation, nodeId } from '../ids.js';
 import {
   departuresShownMax,
-  groupNameBytesMax,
   lagMax,
   membersShownMax,
-  markedMetadataBytesMax,
-  nameBytesMax,
   nodesMax,
   observersMax,
-  reasonBytesMax,
   showEvery,
   summariesBytesMax,
   waitsShownMax,
@@ -30,7 +26,7 @@ import { lagOf } from '../membership/detector.js';
 import { domainTag, lackOf } from '../membership/membership.js';
 import { forms } from '../membership/forms.js';
 import type { Config } from '../membership/configuration.js';
-import { situation } from './force-orders.js';
+import { identityFields, waitFields, situation } from './force-orders.js';
 import { departures } from './inspect.js';
 import type { Node, KnownObserver } from '../state/node.js';
 import { addSection, addTap, toNode } from '../links/outbox.js';
@@ -42,26 +38,20 @@ import { list, nullable, oneOf, struct, text, uint, union, type Of, encode } fro
  * An observer's question to all nodes: what do you see? `lineage` and `number` name the latest configuration that the
  * observer has. `proof` echoes the node's nonce, or is 0.
  */
-export const question = struct({
-  name: text(nameBytesMax),
-  metadata: text(markedMetadataBytesMax),
-  lineage: uint(0xffff_ffff),
-  number: uint(),
-  proof: uint(),
-});
+export const question = struct({ ...identityFields, lineage: uint(0xffff_ffff), number: uint(), proof: uint() });
 
 const departure = struct({ node: forms.id, cause: oneOf('left', 'failed', 'excluded') });
 const member = struct({
-  group: text(groupNameBytesMax),
+  group: forms.groupName,
   status: oneOf('joining', 'transferring', 'active', 'changing', 'wedged', 'excluded', 'left', 'disconnected'),
-  waiting: list(struct({ what: text(reasonBytesMax), who: list(forms.id, nodesMax), millis: uint() }), waitsShownMax),
+  waiting: list(struct(waitFields), waitsShownMax),
 });
 
 /** The answer of one node. */
 export const answer = union({
   /** Ask again, with this nonce. This answer is as small as the question, so it amplifies nothing. */
   prove: struct({ number: uint() }),
-  refused: struct({ why: text(reasonBytesMax) }),
+  refused: struct({ why: forms.reason }),
   /**
    * What the node sees. `config`: null if the observer has this configuration or a later one. `lack`: what a quorum is
    * missing, empty if nothing. `members`: the node's own members that wait for something. `departed`: the nodes that
@@ -70,7 +60,7 @@ export const answer = union({
   shown: struct({
     id: forms.id,
     config: nullable(forms.config),
-    lack: text(reasonBytesMax),
+    lack: forms.reason,
     suspected: list(forms.id, nodesMax),
     lag: uint(lagMax),
     departed: list(departure, departuresShownMax),

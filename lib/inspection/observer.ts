@@ -8,9 +8,8 @@ import { type Incarnation, type Millis, type NodeId, incarnationOf } from '../id
 import { pollEvery, nodesMax, shownKeptFor } from '../limits.js';
 import { entryOf, setRecent } from '../lists.js';
 import { applyConfigChange, departuresIn } from '../membership/config-change.js';
-import { controlMessage, domainTag } from '../membership/membership.js';
-import type { ControlMessage } from '../membership/messages.js';
-import { type Versions, speaks } from '../membership/protocol.js';
+import { controlMessage, domainTag, type ControlMessage, type ControlOptions } from '../membership/membership.js';
+import { speaks } from '../membership/protocol.js';
 import type { Config, LeaveCause } from '../membership/configuration.js';
 import { type AdminRpc, adminRpc, adminRpcPacket } from './admin-rpc.js';
 import { type ForceOrder, type Situation, instruction } from './force-orders.js';
@@ -20,15 +19,10 @@ import { Section, readHeader, tagOf, whose, packetOf, sectionsIn } from '../wire
 import { forgetPieces, takePiece, Pieces } from '../wire/pieces.js';
 import { encode } from '../wire/schema.js';
 
-/** The observer's identity, and the domain that it watches. */
-export interface ObserverOptions {
+/** The observer's identity, which `authorize` judges like that of a joiner, and the domain that it watches. */
+export interface ObserverOptions extends Pick<ControlOptions, 'name' | 'incarnation' | 'metadata' | 'versions'> {
   /** The domain's name. */
   readonly domain: string;
-  /** The name that the observer gives itself. `authorize` judges it like that of a joiner. */
-  readonly name: string;
-  readonly incarnation: Incarnation;
-  readonly metadata: string;
-  readonly versions: Versions;
   /** True for an operator, who asks for the nodes' situations: see `force-orders.ts`. */
   readonly isOperator?: boolean;
 }

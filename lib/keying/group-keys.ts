@@ -45,22 +45,20 @@ interface HeldKey {
 }
 
 /** The group keys that one incarnation of a node holds. */
-export interface GroupKeys {
-  readonly cipher: Cipher;
-  /** What one key may encrypt, in blocks. */
-  readonly blocksMax: number;
+export class GroupKeys {
   /** The latest first. */
-  held: readonly HeldKey[];
+  held: readonly HeldKey[] = [];
   /** Packets that this incarnation has encrypted. */
-  counter: number;
+  counter = 0;
   /** How often this incarnation has renewed its key in the present epoch, and the blocks encrypted since. */
-  renewals: number;
-  blocks: number;
-}
+  renewals = 0;
+  blocks = 0;
 
-/** No keys yet. */
-export function createGroupKeys(cipher: Cipher, blocksMax: number): GroupKeys {
-  return { cipher, blocksMax, held: [], counter: 0, renewals: 0, blocks: 0 };
+  constructor(
+    readonly cipher: Cipher,
+    /** What one key may encrypt, in blocks. */
+    readonly blocksMax: number,
+  ) {}
 }
 
 /** The latest epoch of which the node has the key; 0 if it has none. */

@@ -4,7 +4,7 @@ import { domainTag } from '../membership/membership.js';
 import type { Config, NodeInfo } from '../membership/configuration.js';
 import { type PacketHeader, tagOf } from '../wire/packet.js';
 import type { Cipher } from './cipher.js';
-import { type Epoch, type GroupKeys, latestEpoch, createGroupKeys } from './group-keys.js';
+import { type Epoch, GroupKeys, latestEpoch } from './group-keys.js';
 import type { GroupKeyMessage } from './messages.js';
 
 /** How a packet travels. `to`: an address. */
@@ -96,7 +96,7 @@ export class Keying {
 
   constructor(readonly options: KeyingOptions) {
     this.domain = tagOf(options.domain);
-    this.keys = createGroupKeys(options.cipher, options.blocksMax);
+    this.keys = new GroupKeys(options.cipher, options.blocksMax);
   }
 }
 

@@ -59,7 +59,7 @@ export function discover(m: Control, phase: Discovering, now: Millis, out: Outpu
     return bootstrapDomain(m, now, out);
   }
   const found = bestDiscoveredDomain(m);
-  if (found !== null) return join(m, becomeJoining(m, phase, found.id, found.discoveredDomain.number, now), now, out);
+  if (found !== null) return join(m, becomeJoining(m, phase, found, now), now, out);
   // a process that stalls hears nobody, and nobody hears it: so that time does not count, and afterwards the
   // process first reads what it has missed
   const { heartbeat } = m.options;
@@ -152,23 +152,19 @@ function isMassStart({ peers }: Control): boolean {
 }
 
 /** Of the domains whose proposer is known, the one with the highest precedence. */
-function bestDiscoveredDomain(m: Control): { id: DomainId; discoveredDomain: DiscoveredDomain } | null {
-  let best: { id: DomainId; discoveredDomain: DiscoveredDomain } | null = null;
-  for (const [id, discoveredDomain] of m.discoveredDomains) {
-    if (discoveredDomain.contact === null || id !== (m.recovered?.config?.id ?? id)) continue;
-    if (discoveredDomain.hasOutdatedNode) continue;
+function bestDiscoveredDomain({ discoveredDomains, recovered }: Control): DiscoveredDomain | null {
+  let best: DiscoveredDomain | null = null;
+  for (const [id, other] of discoveredDomains) {
+    if (other.contact === null || other.hasOutdatedNode || id !== (recovered?.config?.id ?? id)) continue;
     // a directory that is ahead of the running nodes could never enter their configuration
-    if (m.recovered?.isOnDisk && discoveredDomain.strongerSince !== null && id === m.recovered.config?.id) continue;
-    if (best === null || isBetter(id, discoveredDomain, best.id, best.discoveredDomain))
-      best = { id, discoveredDomain };
+    if (recovered?.isOnDisk && other.strongerSince !== null && id === recovered.config?.id) continue;
+    if (best === null || isBetter(other, best)) best = other;
   }
   return best;
 }
 
-function isBetter(a: DomainId, ofA: DiscoveredDomain, b: DomainId, ofB: DiscoveredDomain): boolean {
-  return ofA.precedence && ofB.precedence
-    ? outranks(a, ofA.precedence, b, ofB.precedence)
-    : isStronger(a, ofA.size, b, ofB.size);
+function isBetter(a: DiscoveredDomain, b: DiscoveredDomain): boolean {
+  return a.precedence && b.precedence ? outranks(a.id, a.precedence, b.id, b.precedence) : isStronger(a, b);
 }
 
 /**

@@ -5,14 +5,13 @@
 import { assert } from '../assert.js';
 import type { ConfigNumber, Incarnation } from '../ids.js';
 import { configChangesPerMessageMax, logLengthMax, messageBytesMax } from '../limits.js';
-import { configChangeBytes } from './forms.js';
+import { bytesOf, forms } from './forms.js';
 import type { Change, ConfigChange } from './configuration.js';
 
-/** Configuration changes without a gap. */
-export type ConfigChangeLog = ConfigChange[];
+type Log = readonly ConfigChange[];
 
 /** Appends the next configuration change and forgets the oldest above the limit. */
-export function append(log: ConfigChangeLog, configChange: ConfigChange): void {
+export function append(log: ConfigChange[], configChange: ConfigChange): void {
   const last = log.at(-1);
   assert(last === undefined || configChange.number === last.number + 1, 'the log has no gap');
   log.push(configChange);
@@ -20,19 +19,19 @@ export function append(log: ConfigChangeLog, configChange: ConfigChange): void {
 }
 
 /** True if the log has every configuration change after `number`, up to `current`. */
-export function covers(log: ConfigChangeLog, number: ConfigNumber, current: ConfigNumber): boolean {
+export function covers(log: Log, number: ConfigNumber, current: ConfigNumber): boolean {
   return number >= current || (log[0] !== undefined && log[0].number <= number + 1);
 }
 
 /** The configuration changes after `number`, as many as one message takes. None if the log has dropped the next. */
-export function configChangesAfter(log: ConfigChangeLog, number: ConfigNumber): readonly ConfigChange[] {
+export function configChangesAfter(log: Log, number: ConfigNumber): readonly ConfigChange[] {
   const first = log[0];
   if (first === undefined || number + 1 < first.number) return [];
   return forOneMessage(log.slice(number + 1 - first.number));
 }
 
 /** The latest configuration changes, as many as one message takes. */
-export function tail(log: ConfigChangeLog): readonly ConfigChange[] {
+export function tail(log: Log): readonly ConfigChange[] {
   return forOneMessage(log.slice(-configChangesPerMessageMax).reverse()).reverse();
 }
 
@@ -41,7 +40,7 @@ function forOneMessage(configChanges: readonly ConfigChange[]): ConfigChange[] {
   const found: ConfigChange[] = [];
   let bytes = 0;
   for (const configChange of configChanges.slice(0, configChangesPerMessageMax)) {
-    bytes += configChangeBytes(configChange);
+    bytes += bytesOf(forms.configChange, configChange);
     if (found.length > 0 && bytes > messageBytesMax) break;
     found.push(configChange);
   }
@@ -49,11 +48,7 @@ function forOneMessage(configChanges: readonly ConfigChange[]): ConfigChange[] {
 }
 
 /** True if a configuration change after `number` makes a change of this sort. */
-export function changedSince(
-  log: readonly ConfigChange[],
-  number: ConfigNumber,
-  sort: (change: Change) => boolean,
-): boolean {
+export function changedSince(log: Log, number: ConfigNumber, sort: (change: Change) => boolean): boolean {
   for (let i = log.length - 1; i >= 0; i--) {
     const configChange = log[i] as ConfigChange;
     if (configChange.number <= number) return false;
@@ -63,6 +58,6 @@ export function changedSince(
 }
 
 /** True if a configuration change after `number` admits this incarnation. */
-export function hasJoined(log: readonly ConfigChange[], number: ConfigNumber, incarnation: Incarnation): boolean {
+export function hasJoined(log: Log, number: ConfigNumber, incarnation: Incarnation): boolean {
   return changedSince(log, number, (change) => change.kind === 'join' && change.incarnation === incarnation);
 }

@@ -11,10 +11,11 @@ import type { Capabilities } from '../wire/capabilities.js';
 
 /** What a node says of itself when it joins. `address` is where its transport takes unicast datagrams and streams. */
 export interface Profile {
+  /** Unique among the living of the domain. */
   readonly name: string;
   readonly incarnation: Incarnation;
   readonly address: string;
-  /** The node's weight, which counts beside the number of nodes: see {@link Rules}. */
+  /** The node's weight, a whole number, which counts beside the number of nodes: see {@link Rules}. */
   readonly weight: number;
   /** Identifies the node's process on its machine, so that the system can say whether it lives; '' if nothing does. */
   readonly process: string;

@@ -7,7 +7,6 @@ import { nodeId, type DomainId, type Incarnation, type Millis, type NodeId } fro
 import { peersMax } from '../limits.js';
 import { capabilitiesOf } from '../wire/capabilities.js';
 import { createInstance, type Instance } from './consensus.js';
-import type { ConfigChangeLog } from './config-change-log.js';
 import { Detector } from './detector.js';
 import type { ControlMessage } from './messages.js';
 import type { ControlOptions } from './options.js';
@@ -16,7 +15,7 @@ import type { Outputs, Sender } from './outputs.js';
 import {
   type BallotBackoff,
   type Beats,
-  type Deaths,
+  Deaths,
   type Fates,
   type Learner,
   Admission,
@@ -32,7 +31,7 @@ import { createRandom, draw, type Random } from './random.js';
 import type { RecoveredState } from './restart/recovered-state.js';
 import { createLedger, type Ledger } from './restart/ledger.js';
 import { isLarge, nodeByIncarnation, profileOf } from './configuration.js';
-import type { Config, NodeInfo, Profile, Seat } from './configuration.js';
+import type { Config, NodeInfo, Profile, Seat, ConfigChange } from './configuration.js';
 
 /** The control plane of one node. */
 export class Control {
@@ -47,7 +46,7 @@ export class Control {
   // what is agreed
   /** The domain as this node knows it. For a departing node, the first configuration without it. */
   config: Config | null = null;
-  readonly log: ConfigChangeLog = [];
+  readonly log: ConfigChange[] = [];
   /** The past of the domain's durable groups. The data plane reads and shortens it. */
   ledger: Ledger = createLedger();
   /** True if this node knows that the domain has had its minimum of nodes. */
@@ -64,7 +63,7 @@ export class Control {
   recovered: RecoveredState | null = null;
 
   // what waits for a change
-  readonly pendingChanges: PendingChanges;
+  readonly pendingChanges = new PendingChanges();
   /** At the proposer: the latest request of each node (`batch.ts`). */
   readonly requests = new Map<NodeId, ChangeRequest>();
   readonly admission: Admission;
@@ -76,11 +75,11 @@ export class Control {
   /** The nodes of the configuration that this node suspects (`suspicion.ts`). */
   readonly suspects = new Set<NodeId>();
   readonly suspicion = new Suspicion();
-  readonly deaths: Deaths;
+  readonly deaths = new Deaths();
   readonly fates: Fates;
   readonly probing = new Probing();
   readonly beats: Beats;
-  readonly relay: Relay;
+  readonly relay = new Relay();
   readonly lease: Leasing;
   /** The other domains of this name that this node hears (`meeting.ts`). */
   readonly discoveredDomains = new Map<DomainId, DiscoveredDomain>();
@@ -101,13 +100,10 @@ export class Control {
     this.phase = new Discovering(now);
     this.learner = { movedAt: now, establishedFrom: Infinity, ask: null, behindSince: null };
     this.backoff = { quietUntil: now, attempts: 0, retryAt: now };
-    this.pendingChanges = new PendingChanges(now);
     this.admission = new Admission(now);
     this.detector = new Detector({ heartbeat, timeout, timeoutMax, judgesMute }, now);
-    this.deaths = { confirmed: new Set(), confirmAt: now, lookAt: -Infinity, lastLook: null };
     this.fates = { known: new Map(options.former?.fates), askAt: now, tellAt: now };
     this.beats = { lastMulticast: now, lastHeartbeat: now, toldLag: 0, news: false };
-    this.relay = new Relay(now);
     this.lease = new Leasing(now);
     this.random = createRandom(options.seed);
     this.wakeAt = this.lastPruned = now;

@@ -24,13 +24,10 @@
  */
 import type { Millis } from '../ids.js';
 import { linkRoundTrips, queueRoundTrips, stallRoundTrips } from '../limits.js';
+import type { Times } from '../wire/capabilities.js';
 
 /** The times of a failure detector. */
-export interface DetectorTimeouts {
-  /** A living node sends a packet at least this often. */
-  readonly heartbeat: Millis;
-  /** A node that is silent for this long becomes a suspect. */
-  readonly timeout: Millis;
+export interface DetectorTimeouts extends Times {
   /** The timeout grows up to this for a node that was silent or late before. */
   readonly timeoutMax: Millis;
   /** True if the detector suspects a node whose packets to all do not arrive, even if its other packets do. */
@@ -101,7 +98,7 @@ export class LivenessSignals {
   /** When the system first confirmed the node's death, and whether its silence until then was explained. */
   declare death?: { readonly at: Millis; readonly isExplained: boolean };
   /** The node's own heartbeat and timeout, if it states them (`timing.ts`). */
-  declare times?: Pick<DetectorTimeouts, 'heartbeat' | 'timeout'> | undefined;
+  declare times?: Times | undefined;
 }
 
 /** The detector suspects a node after this many timeouts without a packet to all. */

@@ -7,6 +7,7 @@ import type { ConfigNumber, DomainId, GroupId, Incarnation, NodeId, ViewId } fro
 import {
   addressBytesMax,
   changesPerProposalMax,
+  configChangesPerMessageMax,
   endedDomainsMax,
   formerMembersMax,
   groupNameBytesMax,
@@ -16,28 +17,20 @@ import {
   nodesMax,
   processBytesMax,
   publicKeyBytesMax,
+  reasonBytesMax,
   weightMax,
 } from '../limits.js';
-import { Malformed, Writer, type Reader } from '../wire/bytes.js';
+import { itemAt, Malformed, Writer, type Reader } from '../wire/bytes.js';
 import { withCapabilities } from '../wire/capabilities.js';
 import { bool, list, oneOf, recurring, struct, text, uint, union, type WireCodec, type Of } from '../wire/schema.js';
 import { versionMax } from './protocol.js';
 import type { Ledger } from './restart/ledger.js';
-import type {
-  Change,
-  ConfigChange,
-  Config,
-  GroupMember,
-  GroupSettings,
-  GroupState,
-  NodeInfo,
-  Roster,
-  Rules,
-} from './configuration.js';
+import type { Change, ConfigChange, Config, GroupState, NodeInfo, Roster, Rules } from './configuration.js';
 
 const name = text(nameBytesMax);
 const address = text(addressBytesMax);
 const groupName = text(groupNameBytesMax);
+const reason = text(reasonBytesMax);
 const number = uint<ConfigNumber>();
 
 const incarnation: WireCodec<Incarnation> = uint(Number.MAX_SAFE_INTEGER, 1);
@@ -59,7 +52,7 @@ const id: WireCodec<NodeId> = recurring(
 /** A domain is named by its bootstrapper. */
 const domain = id as WireCodec<string> as WireCodec<DomainId>;
 
-const settings: WireCodec<GroupSettings> = recurring(
+const settings = recurring(
   struct({
     kind: oneOf('replicated', 'plain'),
     order: oneOf('fifo', 'causal', 'total'),
@@ -92,11 +85,10 @@ const change: WireCodec<Change> = union({
   'group-barrier': struct({ group: groupName, node: id, view: uint<ViewId>() }),
 });
 
+const changes = list(change, changesPerProposalMax);
 /** A configuration change comes three times: in its ballot, as decided, and with the next ballot. */
-const configChange: WireCodec<ConfigChange> = recurring(
-  struct({ number, changes: list(change, changesPerProposalMax) }),
-  2,
-);
+const configChange: WireCodec<ConfigChange> = recurring(struct({ number, changes }), 2);
+const configChanges = list(configChange, configChangesPerMessageMax);
 
 const node = withCapabilities(struct({ ...profileFields, joined: number }));
 /** A group. It names each member by the age rank of its node: groups are many, and names are long. */
@@ -147,11 +139,7 @@ function writeRoster(w: Writer, roster: Roster, groups: Config['groups']): void 
 
 function readRoster(r: Reader, groups: readonly { readonly name: string }[]): Roster {
   const { holders, ...rest } = spelledRoster.read(r);
-  const nameAt = (place: number): string => {
-    const found = groups[place];
-    if (found === undefined) throw new Malformed('a holder of a group that is not in the state');
-    return found.name;
-  };
+  const nameAt = (place: number) => itemAt(groups, place, 'a holder of a group that is not in the state').name;
   return {
     ...rest,
     holders: holders.map(({ places, others, ...who }) => ({ ...who, groups: [...places.map(nameAt), ...others] })),
@@ -161,8 +149,9 @@ function readRoster(r: Reader, groups: readonly { readonly name: string }[]): Ro
 const config: WireCodec<Config> = {
   write: (w, value) => {
     const ranks = new Map(value.nodes.map((info, rank) => [info.id, rank]));
-    const spell = (member: GroupMember) => ({ rank: ranks.get(member.node) ?? 0, joined: member.joined });
-    const groups = [...value.groups.values()].map((one) => ({ ...one, members: one.members.map(spell) }));
+    const spell = ({ members }: GroupState) =>
+      members.map(({ node, joined }) => ({ rank: ranks.get(node) ?? 0, joined }));
+    const groups = [...value.groups.values()].map((one) => ({ ...one, members: spell(one) }));
     const form = quorums.indexOf(value.rules.quorum) + (value.roster ? quorums.length : 0);
     table.write(w, { ...value, form, groups });
     if (value.roster) writeRoster(w, value.roster, value.groups);
@@ -190,11 +179,8 @@ function mustDiffer<T>(otherwise: string, items: readonly T[], keyOf: (item: T) 
 }
 
 function readGroup(spelled: Of<typeof group>, nodes: readonly NodeInfo[]): GroupState {
-  const members = spelled.members.map(({ rank, joined }): GroupMember => {
-    const info = nodes[rank];
-    if (info === undefined) throw new Malformed('a member that is not in the domain');
-    return { node: info.id, joined };
-  });
+  const nodeAt = (rank: number) => itemAt(nodes, rank, 'a member that is not in the domain').id;
+  const members = spelled.members.map(({ rank, joined }) => ({ node: nodeAt(rank), joined }));
   if (members.length === 0) throw new Malformed('a group without members');
   mustDiffer('a member twice', members, ({ node }) => node);
   return { ...spelled, members };
@@ -230,8 +216,8 @@ const ledger: WireCodec<Ledger> = {
 
 /** The forms, by the names that fields have in messages. */
 export const forms = {
-  ...{ name, address, groupName, number, incarnation, id, domain, version, rules },
-  ...{ profileFields, change, configChange, config, ballot, vote, ledger },
+  ...{ name, address, groupName, reason, metadata, number, incarnation, id, domain, version, rules },
+  ...{ profileFields, changes, configChange, configChanges, config, ballot, vote, ledger },
 } as const;
 
 const scratch = new Writer();
@@ -243,16 +229,11 @@ export function bytesOf<T>(form: WireCodec<T>, value: T): number {
   return scratch.length;
 }
 
-/** The size of a configuration change on the wire. */
-export function configChangeBytes(value: ConfigChange): number {
-  return bytesOf(configChange, value);
-}
-
 /** True if two configuration changes say the same. */
 export function isSameConfigChange(one: ConfigChange, other: ConfigChange): boolean {
-  const length = configChangeBytes(one);
+  const length = bytesOf(configChange, one);
   const bytes = scratch.bytes.slice(0, length);
-  return configChangeBytes(other) === length && bytes.every((byte, i) => byte === scratch.bytes[i]);
+  return bytesOf(configChange, other) === length && bytes.every((byte, i) => byte === scratch.bytes[i]);
 }
 
 /** The size of a change on the wire. */

@@ -24,6 +24,7 @@ import type { Presence } from './restart/recovered-state.js';
 import { knownConfig } from './restart/votes.js';
 import { outranks, precedenceOf, winsOver } from './precedence.js';
 import type { Config } from './configuration.js';
+import { entryOf } from '../lists.js';
 
 /** A silence between two heartbeats of a domain with precedence counts as this share of a timeout at most (J11). */
 const silenceShareMax = 2 / 3;
@@ -41,11 +42,8 @@ export function noteDomain(
   // an invitation says nothing but the size
   const isBare = message.kind === 'invitation';
   noteDomainHeard(m, now);
-  const discoveredDomain =
-    m.discoveredDomains.get(domain) ??
-    (m.discoveredDomains.size < discoveredDomainsMax ? createDiscoveredDomain(m, domain) : null);
-  if (discoveredDomain === null) return null;
-  m.discoveredDomains.set(domain, discoveredDomain);
+  if (!m.discoveredDomains.has(domain) && m.discoveredDomains.size >= discoveredDomainsMax) return null;
+  const discoveredDomain = entryOf(m.discoveredDomains, domain, () => createDiscoveredDomain(m, domain));
   discoveredDomain.heardAt = now;
   discoveredDomain.number = Math.max(discoveredDomain.number, number);
   // nodes that are cut off from the rest of their domain say 0, which tells nothing of the rest
@@ -80,7 +78,7 @@ function hasLostMajority(m: Control, config: Config, other: DiscoveredDomain, no
 function createDiscoveredDomain(m: Control, domain: DomainId): DiscoveredDomain {
   const left = m.profile.capabilities.isReturning ? knownConfig(m) : null;
   const hasOutdatedNode = left?.id === domain && left.nodes.some(isOutdatedNode);
-  return Object.assign(new DiscoveredDomain(), { hasOutdatedNode });
+  return Object.assign(new DiscoveredDomain(domain), { hasOutdatedNode });
 }
 
 /** True if a node of that domain has lately been in touch with a quorum. */
@@ -93,7 +91,7 @@ function goesOnInstead(m: Control, config: Config, id: DomainId, other: Discover
   if (isIntruding(m, config, id, other, now)) return true;
   if (id === config.id) return false;
   const own = precedenceOf(m, config, now);
-  if (own === null) return m.config !== null && winsOver(m, config.id, id, other, now);
+  if (own === null) return m.config !== null && winsOver(m, config.id, other, now);
   if (other.precedence === null) return false;
   if (!isRunning(m, other, now) && (isBesideThePoint(m, id, own) || mayBeWrittenElsewhere(m, config, now)))
     return false;

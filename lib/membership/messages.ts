@@ -4,15 +4,7 @@
  * Every message names its domain in full, since the packet header has only a tag of 32 bits. The header also tells the
  * sender's incarnation and the number of its configuration.
  */
-import {
-  changesPerProposalMax,
-  configChangesPerMessageMax,
-  fatesPerMessageMax,
-  helloPaddingBytes,
-  lagMax,
-  nodesMax,
-  reasonBytesMax,
-} from '../limits.js';
+import { fatesPerMessageMax, helloPaddingBytes, lagMax, nodesMax } from '../limits.js';
 import type { Reader } from '../wire/bytes.js';
 import { withCapabilities } from '../wire/capabilities.js';
 import {
@@ -22,7 +14,6 @@ import {
   nullable,
   oneOf,
   struct,
-  text,
   uint,
   union,
   type WireCodec,
@@ -32,16 +23,17 @@ import {
 import { bytesOf, forms } from './forms.js';
 import { scoreMax, scoreOf, precedenceWith, type Precedence } from './peers.js';
 
-const { name, address, groupName, number, incarnation, id, domain, version, rules } = forms;
-const { profileFields, change, configChange, config, ballot, vote, ledger } = forms;
+const { name, address, groupName, reason, number, incarnation, id, domain, version, rules } = forms;
+const { profileFields, changes, configChange, configChanges, config, ballot, vote, ledger } = forms;
+const incarnations = list(incarnation, nodesMax);
 
 const spelledHeartbeat = struct({
   domain,
   number,
   size: uint(nodesMax),
-  suspected: list(incarnation, nodesMax),
+  suspected: incarnations,
   lag: uint(lagMax),
-  strangers: list(incarnation, nodesMax),
+  strangers: incarnations,
 });
 
 /** What a heartbeat says of its domain's precedence (`precedence.ts`). */
@@ -67,13 +59,12 @@ const heartbeat: WireCodec<Of<typeof spelledHeartbeat> & Ranking> = {
     const value = spelledHeartbeat.read(r);
     const said = value.strangers;
     const score = said.find((one) => one >= firstScore && one <= firstScore + scoreMax);
+    const isEstablished = said.includes(established);
     return {
       ...value,
       strangers: said.filter((one) => one < firstScore),
       ...(score !== undefined && { precedence: precedenceWith(score - firstScore) }),
-      ...((said.includes(established) || said.includes(unestablished)) && {
-        isEstablished: said.includes(established),
-      }),
+      ...((isEstablished || said.includes(unestablished)) && { isEstablished }),
     };
   },
 };
@@ -88,7 +79,7 @@ const lasting = {
   /** To a discovering node: here is a domain; `size` as in a heartbeat. Offer yourself to its proposer. */
   invitation: struct({ domain, number, size: uint(nodesMax), proposer: id, address }),
   /** To a joiner: this domain refuses you for good, and why. */
-  refusal: struct({ domain, why: text(reasonBytesMax) }),
+  refusal: struct({ domain, why: reason }),
   /** To a joiner: this incarnation may have been in the domain already. Come back as another one. */
   expired: struct({ domain }),
   /**
@@ -111,7 +102,7 @@ const lasting = {
       least: version,
       rules,
       seen: number,
-      hears: list(incarnation, nodesMax),
+      hears: incarnations,
       proof: uint(),
     }),
   ),
@@ -123,14 +114,14 @@ const lasting = {
  * To joiners, which are members from then on: the configuration, and the configuration changes that led to it. A joiner
  * passes the changes on to nodes that know less.
  */
-const entry = { welcome: struct({ config, configChanges: list(configChange, configChangesPerMessageMax) }) } as const;
+const entry = { welcome: struct({ config, configChanges }) } as const;
 
 /** The messages to the nodes of the domain that they name. */
 const inward = {
   /** To the proposer: changes that concern me; `at` is the configuration that I see. */
-  request: struct({ domain, at: number, changes: list(change, changesPerProposalMax) }),
+  request: struct({ domain, at: number, changes }),
   /** To a node: the domain does not let you into this group, and why. */
-  'group-refusal': struct({ domain, group: groupName, why: text(reasonBytesMax) }),
+  'group-refusal': struct({ domain, group: groupName, why: reason }),
   /**
    * Phase one. Like `accept`, the message brings the previous configuration change. An acceptor learns that change
    * before it votes.
@@ -152,7 +143,7 @@ const inward = {
   /** Which configuration changes come after this number? */
   ask: struct({ domain, after: number }),
   /** The decided configuration changes, in order. */
-  'config-changes': struct({ domain, configChanges: list(configChange, configChangesPerMessageMax) }),
+  'config-changes': struct({ domain, configChanges }),
   /**
    * To a node that is behind: I have forgotten the configuration changes that you lack. `number` is the number of my
    * configuration, and `member` tells whether you are in it.
@@ -167,21 +158,13 @@ const restart = {
   /** To all: I have restarted with this configuration; who is there? With `attempt`, to one: promise or vote. */
   call: struct({ domain, number, who, attempt: nullable(struct({ ballot, configChange: nullable(configChange) })) }),
   /** The answer to a call: my configuration, the incarnations for which I vote, and my votes. */
-  present: struct({
-    domain,
-    number,
-    who,
-    isOutside: bool,
-    incarnations: list(incarnation, nodesMax),
-    promised: ballot,
-    accepted: nullable(vote),
-  }),
+  present: struct({ domain, number, who, isOutside: bool, incarnations, promised: ballot, accepted: nullable(vote) }),
   /** Send me your configuration. */
   fetch: struct({ domain, who, proof: uint() }),
   /** Fetch it again with this number. */
   prove: struct({ domain, proof: uint() }),
   /** A configuration with its ledger. It also takes the place of a `welcome` where the ledger is not empty. */
-  'config-snapshot': struct({ config, configChanges: list(configChange, configChangesPerMessageMax), ledger }),
+  'config-snapshot': struct({ config, configChanges, ledger }),
   /** To a caller or a survivor: nobody will bring this lineage back. */
   ended: struct({ domain }),
 } as const;
@@ -192,12 +175,12 @@ const relayed = {
   poll: struct({
     domain,
     round: uint(),
-    answers: list(struct({ round: uint(), number, nodes: list(incarnation, nodesMax) }), nodesMax),
+    answers: list(struct({ round: uint(), number, nodes: incarnations }), nodesMax),
   }),
   /** To the oldest node: I run and suspect nobody. This is its last poll that I have read, or 0. */
   answer: struct({ domain, round: uint() }),
   /** To all: send heartbeats, and watch these nodes. Unlike a report, it claims no state for the sender (J8). */
-  alarm: struct({ domain, suspected: list(incarnation, nodesMax) }),
+  alarm: struct({ domain, suspected: incarnations }),
 } as const;
 
 /** Leases: see `lease.ts`. */
@@ -255,11 +238,9 @@ export function isLasting(r: Reader): boolean {
   return (r.bytes[r.at] ?? 0xff) < Object.keys(lasting).length;
 }
 
-const welcomeTag = Object.keys(lasting).length;
-
 /** True if the message that comes next is a welcome. */
 export function isWelcome(r: Reader): boolean {
-  return r.left > 0 && r.bytes[r.at] === welcomeTag;
+  return r.left > 0 && r.bytes[r.at] === Object.keys(lasting).length;
 }
 
 /** The size of a message on the wire. */

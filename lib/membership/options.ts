@@ -1,11 +1,12 @@
 /** The options of a node that the control plane reads. */
-import type { ConfigNumber, DomainId, Incarnation, Millis, NodeId } from '../ids.js';
+import type { ConfigNumber, DomainId, Millis, NodeId } from '../ids.js';
 import type { Authorize } from './authorizing.js';
 import type { Fate } from './parts.js';
 import type { Sequel } from './phase.js';
 import type { Versions } from './protocol.js';
 import type { Votes } from './restart/votes-form.js';
-import type { Rules } from './configuration.js';
+import type { Rules, Profile } from './configuration.js';
+import type { DetectorTimeouts } from './detector.js';
 
 /** What one incarnation of a process passes to the next: see `restart/votes.ts`. */
 export interface FormerIncarnation extends Sequel {
@@ -17,22 +18,12 @@ export interface FormerIncarnation extends Sequel {
   readonly fates: ReadonlyMap<NodeId, Fate>;
 }
 
-/** The identity of a node, and how long it waits for others. */
-export interface ControlOptions {
-  /** The node's name, unique among the living of the domain. */
-  readonly name: string;
-  readonly incarnation: Incarnation;
-  /** The address at which this node's transport receives unicasts and streams. */
-  readonly address: string;
-  /** A node that has sent nothing for this long sends a heartbeat. */
-  readonly heartbeat: Millis;
-  /** A node that was not heard for this long is suspected. */
-  readonly timeout: Millis;
-  /**
-   * The longest silence before a node is suspected. `timeout` grows up to this if the node was silent for long before,
-   * or if that node or this one says that its event loop comes late.
-   */
-  readonly timeoutMax: Millis;
+/** The profile of a node, the times of its detector, and the rules that all nodes of its domain have to state alike. */
+export interface ControlOptions
+  extends
+    Omit<Profile, 'capabilities' | 'version'>,
+    Omit<DetectorTimeouts, 'judgesMute'>,
+    Pick<Rules, 'quorum' | 'minimumWeight'> {
   /**
    * In a domain of more nodes than this, with confirmed deaths, the oldest relays the others' signs of life. In a view
    * of more members than this, the sequencer aggregates the ack vectors.
@@ -44,22 +35,8 @@ export interface ControlOptions {
   readonly discoveryMax: Millis;
   /** No group forms before this many nodes are in. */
   readonly minimumNodes: number;
-  /** This node's weight, a whole number. `minimumWeight` bounds the sum of the weights in a domain. */
-  readonly weight: number;
-  /**
-   * A text that tells this process from all others of its machine, for nodes that can ask the system whether the
-   * process lives; '' if there is none.
-   */
-  readonly process: string;
   /** True if the transport reaches only this machine. */
   readonly isLocal?: boolean;
-  /** What this node says of itself, for the `authorize` of the others. */
-  readonly metadata: string;
-  /**
-   * The public key by which this node agrees on secrets with the others; '' if it has none. Either all nodes of a
-   * domain have one, or none has.
-   */
-  readonly publicKey: string;
   /** The versions of the protocol that this node can speak. */
   readonly versions: Versions;
   /** Decides which nodes may join. */
@@ -71,13 +48,6 @@ export interface ControlOptions {
    * Null: no node has to do so. That is right under a key, which proves the address already, and within one machine.
    */
   readonly challenge: (() => number) | null;
-  /** The rule that says which nodes may decide for the domain; the same at all nodes. */
-  readonly quorum: Rules['quorum'];
-  /**
-   * A domain that weighs more than this never shrinks to this weight or below. A whole number of halves, the same at
-   * all nodes.
-   */
-  readonly minimumWeight: number;
   /** True if the node bootstraps its domain at once, without discovery, because an operator has forced it on. */
   readonly bootstraps: boolean;
   /** What the last incarnation of this process has passed on, if there was one. */

@@ -1,7 +1,7 @@
 /** What the control plane asks of its caller: messages to send, probes to make, and news for the data plane. */
-import type { Incarnation, NodeId } from '../ids.js';
+import type { NodeId } from '../ids.js';
 import type { ControlMessage } from './messages.js';
-import type { ConfigChange, Config, Seat } from './configuration.js';
+import type { ConfigChange, Config, Seat, Profile } from './configuration.js';
 
 /**
  * What the next incarnation of a node does after an operator has ended this one: `found` bootstraps the domain anew,
@@ -18,10 +18,7 @@ export type Destination =
   | { readonly kind: 'node'; readonly id: NodeId; readonly address: string; readonly again: boolean };
 
 /** The sender of a packet, as the header and the transport name it. */
-export interface Sender {
-  readonly incarnation: Incarnation;
-  readonly address: string;
-}
+export type Sender = Pick<Profile, 'incarnation' | 'address'>;
 
 /** What the control plane wants its caller to do or to know, in order. */
 export type ControlOutput =
@@ -64,12 +61,10 @@ export type ControlOutput =
    * takes the answer.
    */
   | { readonly kind: 'look' }
-  | {
-      readonly kind: 'log';
-      readonly level: 'error' | 'warn' | 'info' | 'debug';
-      readonly message: string;
-      readonly fields: Readonly<Record<string, string | number | boolean>>;
-    };
+  | { readonly kind: 'log'; readonly level: Level; readonly message: string; readonly fields: Fields };
+
+type Level = 'error' | 'warn' | 'info' | 'debug';
+type Fields = Readonly<Record<string, string | number | boolean>>;
 
 /** The list to which the functions of the control plane add their outputs. */
 export type Outputs = ControlOutput[];
@@ -80,11 +75,6 @@ export function unicast(to: Seat, message: ControlMessage, out: Outputs, again =
 }
 
 /** Adds to the log. */
-export function log(
-  out: Outputs,
-  level: 'error' | 'warn' | 'info' | 'debug',
-  message: string,
-  fields: Readonly<Record<string, string | number | boolean>> = {},
-): void {
+export function log(out: Outputs, level: Level, message: string, fields: Fields = {}): void {
   out.push({ kind: 'log', level, message, fields });
 }

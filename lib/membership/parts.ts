@@ -47,12 +47,8 @@ export class PendingChanges {
   /** True while only the lack of a quorum makes this node stop within its groups. It asks for no leave that skips them. */
   isGivingUp = false;
   /** When this node sends its pending changes again, and how often it has sent them. */
-  requestAt: Millis;
+  requestAt: Millis = 0;
   requestTries = 0;
-
-  constructor(now: Millis) {
-    this.requestAt = now;
-  }
 }
 
 /** A group that this node wants to be in. */
@@ -109,14 +105,14 @@ export class Suspicion {
 }
 
 /** What the operating system has said: `deaths.ts`. */
-export interface Deaths {
+export class Deaths {
   /** The nodes of the configuration whose deaths are confirmed and count. */
-  readonly confirmed: Set<NodeId>;
+  readonly confirmed = new Set<NodeId>();
   /** When this node next asks the system about deaths. */
-  confirmAt: Millis;
+  confirmAt: Millis = -Infinity;
   /** When this node may probe its machine again, and what it found there last. */
-  lookAt: Millis;
-  lastLook: { readonly found: Found; readonly at: Millis } | null;
+  lookAt: Millis = -Infinity;
+  lastLook: { readonly found: Found; readonly at: Millis } | null = null;
 }
 
 /** The connections by which this node tests others: `liveness-connections.ts`. */
@@ -165,7 +161,7 @@ export class Relay {
   /** When this node's next alarm is due; Infinity while it needs no heartbeats. */
   alarmAt: Millis = Infinity;
   /** When this node's next answer is due. */
-  answerAt: Millis;
+  answerAt: Millis = -Infinity;
   /** The time of the latest sign of life that polls have given of this node. */
   namedAt: Millis = -Infinity;
   /** The polls in a row that should have named this node, and the latest round whose answers the last poll named. */
@@ -173,12 +169,8 @@ export class Relay {
   latestNamed = -1;
   /** At the oldest node: its last polls, when the next is due, and the last poll that each node has answered since. */
   readonly polls: LivenessPoll[] = [];
-  pollAt: Millis;
+  pollAt: Millis = -Infinity;
   readonly answers = new Map<Incarnation, number>();
-
-  constructor(now: Millis) {
-    this.answerAt = this.pollAt = now;
-  }
 }
 
 /** This node as a holder and a grantor of leases: `lease.ts`. What it has of each other node is in that one's `Peer`. */

@@ -1,5 +1,5 @@
 /** What the control plane knows of other nodes and other domains, as plain data. */
-import type { ConfigNumber, Incarnation, Millis } from '../ids.js';
+import type { ConfigNumber, Incarnation, Millis, DomainId } from '../ids.js';
 import { nodesMax } from '../limits.js';
 import { LivenessSignals } from './detector.js';
 import type { Change, Profile, Seat } from './configuration.js';
@@ -103,6 +103,8 @@ export class DiscoveredDomain {
   strongerSince: Millis | null = null;
   /** When that domain last showed that it has precedence; -Infinity if it never has. */
   strongerAt: Millis = -Infinity;
+
+  constructor(readonly id: DomainId) {}
 }
 
 /** What counts when domains meet, in this order. At a tie the older domain wins. */

@@ -14,6 +14,7 @@ import type { ConfigNumber, DomainId, Incarnation, Millis } from '../ids.js';
 import type { Found } from './found.js';
 import type { ControlOutput, Outputs } from './outputs.js';
 import type { Holder, NodeInfo } from './configuration.js';
+import type { DiscoveredDomain } from './peers.js';
 
 /** The phase of an incarnation. */
 export type Phase = Discovering | Joining | InDomain | Departing | Over;
@@ -116,14 +117,14 @@ interface Phased {
   readonly leavingSince: Millis | null;
 }
 
-/** The node has chosen a domain, which it has heard in configuration `seen`. */
+/** The node has chosen a domain. */
 export function becomeJoining(
   m: Phased,
   { domainHeardAt }: Discovering,
-  domain: DomainId,
-  seen: ConfigNumber,
+  found: DiscoveredDomain,
   now: Millis,
 ): Joining {
+  const { id: domain, number: seen } = found;
   const contact = { address: '', probeAt: now, found: null, at: now };
   return (m.phase = { kind: 'joining', domain, seen, domainHeardAt, offerAt: now, offers: 0, proof: 0, contact });
 }

@@ -54,14 +54,14 @@ export function runningSizeOf(m: Control): number {
 }
 
 /** True if another component goes on instead of this node's own. */
-export function winsOver(m: Control, own: DomainId, id: DomainId, other: DiscoveredDomain, now: Millis): boolean {
+export function winsOver(m: Control, own: DomainId, other: DiscoveredDomain, now: Millis): boolean {
   const strength = runningSizeOf(m);
   // a component without a quorum does not go on, however old it is
   if (strength > 0 && other.isEstablished !== now >= m.learner.establishedFrom) return other.isEstablished;
-  return isStronger(id, other.size, own, strength);
+  return isStronger(other, { id: own, size: strength });
 }
 
 /** True if domain `a` is larger than `b` or, at the same size, was bootstrapped first. */
-export function isStronger(a: DomainId, sizeOfA: number, b: DomainId, sizeOfB: number): boolean {
-  return sizeOfA > sizeOfB || (sizeOfA === sizeOfB && bootstrapperOf(a) < bootstrapperOf(b));
+export function isStronger(a: DiscoveredDomain, b: Pick<DiscoveredDomain, 'id' | 'size'>): boolean {
+  return (a.size - b.size || bootstrapperOf(b.id) - bootstrapperOf(a.id)) > 0;
 }

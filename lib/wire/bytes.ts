@@ -16,6 +16,12 @@ export function countMalformed(dropped: { malformed: number }, error: unknown): 
   dropped.malformed++;
 }
 
+/** The item at an index that came from outside. Throws {@link Malformed} if there is none. */
+export function itemAt<T>(items: readonly T[], index: number, otherwise: string): T {
+  if (index >= items.length) throw new Malformed(otherwise);
+  return items[index] as T;
+}
+
 /** The bytes that {@link Writer.varint} takes for a number. */
 export function varintBytes(value: number): number {
   let bytes = 1;
@@ -138,10 +144,8 @@ export class Reader {
 
   /** The next `count` bytes, aliased. */
   raw(count: number): Uint8Array {
-    if (count > this.left) throw new Malformed('truncated');
-    const slice = this.bytes.subarray(this.at, this.at + count);
-    this.at += count;
-    return slice;
+    this.skip(count);
+    return this.bytes.subarray(this.at - count, this.at);
   }
 }
 

@@ -16,7 +16,9 @@ import { utf8Length } from './utf8.js';
 
 /** The times of a failure detector. */
 export interface Times {
+  /** A living node sends a packet at least this often. */
   readonly heartbeat: Millis;
+  /** A node that is silent for this long becomes a suspect. */
   readonly timeout: Millis;
 }
 

@@ -4,7 +4,7 @@
  *
  * Whatever a codec reads is within its stated bounds. Anything else is {@link Malformed}.
  */
-import { type Reader, Malformed, Writer } from './bytes.js';
+import { itemAt, type Reader, Malformed, Writer } from './bytes.js';
 import { decodeUtf8, encodeUtf8, isAscii } from './utf8.js';
 
 /** Writes and reads one kind of value. */
@@ -39,11 +39,7 @@ export function uint<T extends number = number>(max = Number.MAX_SAFE_INTEGER, m
 /** True or false, one byte. */
 export const bool: WireCodec<boolean> = {
   write: (w, value) => w.u8(value ? 1 : 0),
-  read: (r) => {
-    const byte = r.u8();
-    if (byte > 1) throw new Malformed('not a boolean');
-    return byte === 1;
-  },
+  read: (r) => itemAt([false, true], r.u8(), 'not a boolean'),
 };
 
 /** Bytes, at most `max`, copied when read. */
@@ -93,19 +89,13 @@ export function recurring<T>(item: WireCodec<T>, most: number): WireCodec<T> {
   };
   return {
     write: (w, value) => {
-      for (let i = 0; i < written.length; i++) {
-        const known = written[i] as Spelled<T>;
-        if (known.value === value) return w.raw(known.bytes);
-      }
+      for (const known of written) if (known.value === value) return w.raw(known.bytes);
       const from = w.length;
       item.write(w, value);
       remember(written, value, w.bytes.subarray(from, w.length));
     },
     read: (r) => {
-      for (let i = 0; i < read.length; i++) {
-        const known = read[i] as Spelled<T>;
-        if (passOver(r, known.bytes)) return known.value;
-      }
+      for (const known of read) if (passOver(r, known.bytes)) return known.value;
       const from = r.at;
       const value = item.read(r);
       remember(read, value, r.bytes.subarray(from, r.at));
@@ -133,11 +123,7 @@ function passOver(r: Reader, bytes: Uint8Array): boolean {
 export function oneOf<const T extends readonly string[]>(...words: T): WireCodec<T[number]> {
   return {
     write: (w, value) => w.u8(words.indexOf(value)),
-    read: (r) => {
-      const word = words[r.u8()];
-      if (word === undefined) throw new Malformed('unknown word');
-      return word;
-    },
+    read: (r) => itemAt(words, r.u8(), 'unknown word'),
   };
 }
 
@@ -204,8 +190,7 @@ export function union<const V extends CodecTable>(variants: V): WireCodec<Tagged
       (variants[value.kind] as WireCodec<unknown>).write(w, value);
     },
     read: (r) => {
-      const kind = kinds[r.u8()];
-      if (kind === undefined) throw new Malformed('unknown kind');
+      const kind = itemAt(kinds, r.u8(), 'unknown kind');
       const body = (variants[kind] as WireCodec<object>).read(r);
       return { kind, ...body } as unknown as Tagged<V>;
     },

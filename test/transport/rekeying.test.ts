@@ -6,13 +6,7 @@ import test from 'ava';
 import { ProtocolBug } from '../../lib/assert.js';
 import type { DomainId, NodeId } from '../../lib/ids.js';
 import { incarnationOf, nodeId } from '../../lib/ids.js';
-import {
-  beginEpoch,
-  createGroupKeys,
-  open as openEncrypted,
-  encrypt,
-  type GroupKeys,
-} from '../../lib/keying/group-keys.js';
+import { beginEpoch, open as openEncrypted, encrypt, GroupKeys } from '../../lib/keying/group-keys.js';
 import { formerKeyMillis, encryptedBlocksMax, streamBacklogBytesMax } from '../../lib/limits.js';
 import type { Config, NodeInfo } from '../../lib/membership/configuration.js';
 import { Reader } from '../../lib/wire/bytes.js';
@@ -509,10 +503,7 @@ test('a sender without a key limits what it holds back: it drops datagrams and r
 
 test('a node accepts a former key only for a while, and uses no nonce twice', (t) => {
   const [a, b] = [new KeyPair(), new KeyPair()];
-  const [ofA, ofB] = [a, b].map((pair) => createGroupKeys(cipherOf(pair), encryptedBlocksMax)) as [
-    GroupKeys,
-    GroupKeys,
-  ];
+  const [ofA, ofB] = [a, b].map((pair) => new GroupKeys(cipherOf(pair), encryptedBlocksMax)) as [GroupKeys, GroupKeys];
   const head = Buffer.from('head');
   const nothing = new Uint8Array(0);
   const keys = [1, 2].map((epoch) => new Uint8Array(32).fill(epoch)) as [Uint8Array, Uint8Array];

@@ -1,6 +1,6 @@
 /** The binary form of an acceptor's persistent state. docs/disk-format.md describes it. */
 import type { Incarnation } from '../../ids.js';
-import { configChangesPerMessageMax, inheritedIncarnationsMax, nodesMax } from '../../limits.js';
+import { inheritedIncarnationsMax, nodesMax } from '../../limits.js';
 import { Reader, Writer } from '../../wire/bytes.js';
 import { bool, list, nullable, struct, uint, type Of } from '../../wire/schema.js';
 import { forms } from '../forms.js';
@@ -10,7 +10,7 @@ const votesForm = struct({
   incarnations: list(uint<Incarnation>(), nodesMax + inheritedIncarnationsMax + 1),
   config: nullable(forms.config),
   /** The configuration changes that led to the configuration. */
-  configChanges: list(forms.configChange, configChangesPerMessageMax),
+  configChanges: forms.configChanges,
   /** The promise and the vote on the configuration change after the configuration. */
   promised: forms.ballot,
   accepted: nullable(forms.vote),

@@ -18,9 +18,10 @@ import { end, type Sequel } from '../phase.js';
 import { namedIn } from '../roster.js';
 import type { ConfigChange, Config } from '../configuration.js';
 import { dropRound, type Presence, RecoveredState } from './recovered-state.js';
-import { addUnknown, closeLedger, noteEnded, type Ledger } from './ledger.js';
+import { addUnknown, closeLedger, noteEnded } from './ledger.js';
 import { votersOf } from '../quorum.js';
 import type { Votes } from './votes-form.js';
+import type { ControlMessageOf } from '../messages.js';
 
 /** The newest configuration that this node knows, whether or not it is in the domain. */
 export function knownConfig(m: Control): Config | null {
@@ -198,11 +199,7 @@ function bounded(incarnations: ReadonlySet<Incarnation>, config: Config | undefi
 }
 
 /** A configuration, with what a node needs to go on from it. */
-export interface ConfigSnapshot {
-  readonly config: Config;
-  readonly configChanges: readonly ConfigChange[];
-  readonly ledger: Ledger;
-}
+export type ConfigSnapshot = Omit<ControlMessageOf<'config-snapshot'>, 'kind'>;
 
 /** The newest configuration of the oldest lineage that has not ended. */
 function newestOf(all: readonly Votes[]): ConfigSnapshot | undefined {
