@@ -160,7 +160,7 @@ export function lack(node: Node): string | null {
 
 /** The nodes that went lately, and why, the latest last, as far back as the log of configuration changes reaches. */
 export function departures({ membership }: Node): ReadonlyMap<NodeId, LeaveCause> {
-  return new Map(membership.log.flatMap(departuresIn));
+  return new Map(membership.log.flatMap((configChange) => [...departuresIn(configChange)]));
 }
 
 /** How much each member has received in one view of a group. */

@@ -162,7 +162,7 @@ function hearControl(observer: Observer, node: HeardNode, message: ControlMessag
   if (message.kind === 'heartbeat') node.lag = message.lag;
   if (message.kind !== 'decided' || message.domain !== config?.id) return;
   const { configChange } = message;
-  const gone = new Map(departuresIn(configChange));
+  const gone = departuresIn(configChange);
   // a configuration change that leaves nobody makes no configuration
   if (configChange.number !== config.number + 1 || config.nodes.every(({ id }) => gone.has(id))) return;
   observer.config = applyConfigChange(config, configChange);

@@ -5,7 +5,7 @@
  * proposer refuses the offer and says why, or adds the node by the next configuration change. No incarnation is ever
  * admitted twice (D10).
  */
-import { nodeId, type DomainId, type Incarnation, type Millis } from '../ids.js';
+import { nodeId, type Incarnation, type Millis } from '../ids.js';
 import {
   challengesMax,
   heartbeatsHeardFor,
@@ -15,9 +15,8 @@ import {
   configBytesMax,
 } from '../limits.js';
 import { reasonOf } from './authorizing.js';
-import { isMember, signalsOf, wake, type Control } from './control.js';
+import { memberOf, isMember, signalsOf, wake, type Control } from './control.js';
 import { covers, hasJoined } from './config-change-log.js';
-import { domainTag } from './domain-ids.js';
 import { believedProposer } from './suspicion.js';
 import { messageBytes, type ControlMessageOf } from './messages.js';
 import type { JoinOffer } from './peers.js';
@@ -28,9 +27,12 @@ import { holdersOf } from './roster.js';
 import { draw } from './random.js';
 import { metadataFault, turnAway } from './releases.js';
 import { runningSizeOf } from './precedence.js';
-import { hasPublicKeys, nodeByIncarnation, nodeOf, profileOf } from './configuration.js';
+import { wayTo, hasPublicKeys, nodeByIncarnation, nodeOf, profileOf } from './configuration.js';
 import type { Change, ConfigChange, Config, NodeInfo, Profile } from './configuration.js';
 import { mayMix, timesFault } from './timing.js';
+import { setRecent } from '../lists.js';
+
+type Offer = ControlMessageOf<'offer'>;
 
 /** Another node looks for a domain. */
 export function onHello(m: Control, from: Sender, message: ControlMessageOf<'hello'>, now: Millis, out: Outputs): void {
@@ -42,22 +44,16 @@ export function onHello(m: Control, from: Sender, message: ControlMessageOf<'hel
   const proposer = believedProposer(m, m.config);
   // one of the other nodes answers as well now and then, in case the proposer has gone
   if (proposer.id !== m.id && draw(m.random) * m.config.nodes.length >= 1) return;
-  const invitation = invitationOf(m, m.config, proposer);
+  const invitation = invitationOf(m, m.config);
   // the sender may have named the address of another node: so no answer is larger than the hello
   if (m.options.challenge !== null && messageBytes(invitation) > messageBytes(message)) return;
   unicast({ id: nodeId(message.name, from.incarnation), address: message.address }, invitation, out);
 }
 
 /** The answer to a hello. */
-export function invitationOf(m: Control, config: Config, { id, address }: NodeInfo): ControlMessageOf<'invitation'> {
-  return {
-    kind: 'invitation',
-    domain: config.id,
-    number: config.number,
-    size: runningSizeOf(m),
-    proposer: id,
-    address,
-  };
+export function invitationOf(m: Control, config: Config): ControlMessageOf<'invitation'> {
+  const { id: proposer, address } = believedProposer(m, config);
+  return { kind: 'invitation', domain: config.id, number: config.number, size: runningSizeOf(m), proposer, address };
 }
 
 /** A node may be about to join. */
@@ -78,83 +74,66 @@ function noteClaim(m: Control, config: Config, claimant: Incarnation, address: s
 }
 
 /** A node outside the domain wants to join. */
-export function onOffer(m: Control, from: Sender, message: ControlMessageOf<'offer'>, now: Millis, out: Outputs): void {
+export function onOffer(m: Control, from: Sender, message: Offer, now: Millis, out: Outputs): void {
   if (!isMember(m) || nodeByIncarnation(m.config, message.incarnation)) return;
-  noteClaim(m, m.config, message.incarnation, message.address, now);
-  const proposer = believedProposer(m, m.config);
-  if (isOver(m, m.config, message)) return;
-  const joiner = { id: nodeId(message.name, message.incarnation), address: message.address };
+  const { config, admission, options } = m;
+  noteClaim(m, config, message.incarnation, message.address, now);
+  if (isOver(m, config, message)) return;
+  const proposer = believedProposer(m, config);
+  const joiner = wayTo(message);
+  const refuse = (why: string): void => {
+    admission.offers.delete(message.incarnation);
+    unicast(joiner, { kind: 'refusal', domain: config.id, why }, out);
+  };
   // an introduction: a transport without multicast connects when it sends
   if (proposer.id !== m.id && from.incarnation === proposer.incarnation)
-    return unicast(joiner, invitationOf(m, m.config, proposer), out);
-  const { challenge } = m.options;
-  if (challenge !== null) {
+    return unicast(joiner, invitationOf(m, config), out);
+  if (options.challenge !== null) {
     // the proposer finds out whether the joiner is at the address that it names: until then the domain tells it nothing
     // else, and remembers nothing of it
-    if (proposer.id !== m.id) {
-      unicast(proposer, message, out);
-      return;
-    }
-    const number = numberFor(m, challenge, message);
-    if (message.proof !== number) {
-      unicast(joiner, { kind: 'challenge', domain: m.config.id, number }, out);
-      return;
-    }
+    if (proposer.id !== m.id) return unicast(proposer, message, out);
+    const number = numberFor(m, options.challenge, message);
+    if (message.proof !== number) return unicast(joiner, { kind: 'challenge', domain: config.id, number }, out);
   }
   if (isWithdrawal(message)) {
     m.admission.offers.delete(message.incarnation);
     if (m.admission.withdrawn.size < nodesMax) m.admission.withdrawn.set(message.incarnation, now);
     if (proposer.id !== m.id) unicast(proposer, message, out);
     // a node that is being let in withdraws its offer once more, and is in the domain by then
-    else if (!isBeingLetIn(m, message))
-      unicast(joiner, { kind: 'refusal', domain: m.config.id, why: 'it has taken its offer back' }, out);
+    else if (!isBeingLetIn(m, message)) refuse('it has taken its offer back');
     return;
   }
-  const denial =
-    m.options.authorize({ ...joiner, kind: 'join', name: message.name, metadata: message.metadata }) ??
-    turnAway(m, message, now, out) ??
-    metadataFault([...m.config.nodes, message]);
-  if (denial !== null) {
-    m.admission.offers.delete(message.incarnation);
-    unicast(joiner, { kind: 'refusal', domain: m.config.id, why: reasonOf(denial) }, out);
-    return;
+  const denial = denialOf(m, message) ?? turnAway(m, message, now, out) ?? metadataFault([...config.nodes, message]);
+  if (denial !== null) return refuse(reasonOf(denial));
+  const known = admission.offers.get(message.incarnation);
+  const renewal = { hears: new Set(message.hears), lastAt: now };
+  if (known !== undefined) Object.assign(known, renewal);
+  else if (admission.offers.size < nodesMax) {
+    admission.offers.set(message.incarnation, { ...profileOf(message), seen: message.seen, firstAt: now, ...renewal });
+    const warn = (text: string): void => log(out, 'warn', text, { from: joiner.id });
+    if (!m.suspicion.quorate) warn('a node waits to be let in, which takes a quorum');
+    if (isHolder(config, message) && namesakeOf(config, message))
+      warn('a node is back, and waits: a living node of this name exists. Stop or rename one of them');
   }
-  const known = m.admission.offers.get(message.incarnation);
-  const hears = new Set(message.hears);
-  if (known !== undefined) {
-    known.lastAt = now;
-    known.hears = hears;
-  } else if (m.admission.offers.size < nodesMax) {
-    m.admission.offers.set(message.incarnation, {
-      ...profileOf(message),
-      seen: message.seen,
-      hears,
-      firstAt: now,
-      lastAt: now,
-    });
-    if (!m.suspicion.quorate) log(out, 'warn', 'a node waits to be let in, which takes a quorum', { from: joiner.id });
-    if (isHolder(m.config, message) && namesakeOf(m.config, message))
-      log(out, 'warn', 'a node is back, and waits: a living node of this name exists. Stop or rename one of them', {
-        from: joiner.id,
-      });
-  }
-  if (proposer.id !== m.id) {
-    unicast(proposer, message, out);
-    return;
-  }
-  const refusal =
-    whyNot(m.config, message) ?? whyTaken(m, m.config, message, known?.firstAt ?? now) ?? whyFull(m, m.config);
-  if (!isNew(m, m.config, message)) unicast(joiner, { kind: 'expired', domain: m.config.id }, out);
-  else if (refusal !== null) unicast(joiner, { kind: 'refusal', domain: m.config.id, why: refusal }, out);
-  else return from.incarnation === message.incarnation && known ? introduce(m, m.config, message, out) : undefined;
-  m.admission.offers.delete(message.incarnation);
+  if (proposer.id !== m.id) return unicast(proposer, message, out);
+  const refusal = whyNot(config, message) ?? whyTaken(m, config, message, known?.firstAt ?? now) ?? whyFull(m, config);
+  if (!isNew(m, config, message)) {
+    admission.offers.delete(message.incarnation);
+    unicast(joiner, { kind: 'expired', domain: config.id }, out);
+  } else if (refusal !== null) refuse(refusal);
+  else if (from.incarnation === message.incarnation && known) introduce(m, config, message, out);
+}
+
+/** Why the user's `authorize` keeps a node out of the domain; null if it does not. */
+export function denialOf({ options }: Control, who: Profile): string | null {
+  return options.authorize({ ...wayTo(who), kind: 'join', name: who.name, metadata: who.metadata });
 }
 
 /**
  * Passes an offer on to the members that the joiner has to hear (E8, J15) and does not. Over TCP it knows only its seeds and
  * the proposer, and the others do not know its address.
  */
-function introduce(m: Control, config: Config, offer: ControlMessageOf<'offer'>, out: Outputs): void {
+function introduce(m: Control, config: Config, offer: Offer, out: Outputs): void {
   if (!m.admission.excludedFrom.has(offer.address) && namesakeOf(config, offer) === undefined) return;
   for (const node of config.nodes) {
     const isUnheard = node.id !== m.id && !m.suspects.has(node.id) && !offer.hears.includes(node.incarnation);
@@ -163,7 +142,7 @@ function introduce(m: Control, config: Config, offer: ControlMessageOf<'offer'>,
 }
 
 /** True if an offer withdraws the earlier ones of its sender. */
-function isWithdrawal({ least, version }: ControlMessageOf<'offer'>): boolean {
+function isWithdrawal({ least, version }: Offer): boolean {
   return least > version;
 }
 
@@ -172,47 +151,33 @@ function isWithdrawal({ least, version }: ControlMessageOf<'offer'>): boolean {
  * missing at once. The incarnation has ended if it has withdrawn its offer, or if a newer incarnation is at its
  * address. Also forgets the offers of older incarnations at the address.
  */
-function isOver(
-  { admission: { offers, withdrawn } }: Control,
-  { nodes }: Config,
-  message: ControlMessageOf<'offer'>,
-): boolean {
+function isOver({ admission: { offers, withdrawn } }: Control, { nodes }: Config, message: Offer): boolean {
   const { address, incarnation } = message;
   if (withdrawn.has(incarnation) && !isWithdrawal(message)) return true;
   for (const other of offers.values()) {
     if (other.address === address && other.incarnation < incarnation) offers.delete(other.incarnation);
   }
-  const isNewer = (other: { address: string; incarnation: Incarnation }) =>
-    other.address === address && other.incarnation > incarnation;
+  const isNewer = (other: Sender) => other.address === address && other.incarnation > incarnation;
   return nodes.some(isNewer) || [...offers.values()].some(isNewer);
 }
 
 /** True if the domain may already have decided a configuration change that lets this node in. */
-function isBeingLetIn({ instance }: Control, { incarnation }: ControlMessageOf<'offer'>): boolean {
+function isBeingLetIn({ instance }: Control, { incarnation }: Offer): boolean {
   const changes = instance.acceptor.accepted?.configChange.changes ?? [];
   return changes.some((change) => change.kind === 'join' && change.incarnation === incarnation);
 }
 
 /** The challenge: a nonce that a joiner has to echo, to prove that it is at this address. */
-export function numberFor(
-  { admission: { challenges } }: Control,
-  draw: () => number,
-  { incarnation, address }: Sender,
-): number {
-  const known = challenges.get(incarnation);
+export function numberFor({ admission }: Control, draw: () => number, { incarnation, address }: Sender): number {
+  const known = admission.challenges.get(incarnation);
   if (known?.address === address) return known.number;
-  const [oldest] = challenges.keys();
-  if (oldest !== undefined && challenges.size >= challengesMax) challenges.delete(oldest);
   const number = draw();
-  challenges.set(incarnation, { address, number });
+  setRecent(admission.challenges, incarnation, { address, number }, challengesMax);
   return number;
 }
 
 /** Why the domain cannot let a node in, or null if it can. */
-function whyNot(
-  config: Config,
-  { rules, least, version, publicKey, capabilities }: ControlMessageOf<'offer'>,
-): string | null {
+function whyNot(config: Config, { rules, least, version, publicKey, capabilities }: Offer): string | null {
   const fault = versionFault(config, { least, most: version });
   if (fault !== null) return fault;
   if (config.nodes.length >= nodesMax) return `the domain has its maximum of ${nodesMax} nodes`;
@@ -328,32 +293,14 @@ function isNew(m: Control, config: Config, { seen, incarnation }: Pick<JoinOffer
   return covers(m.log, seen, config.number) && !hasJoined(m.log, seen, incarnation);
 }
 
-/** The nodes of a domain that this node, which is outside, hears. */
-export function membersHeard(m: Control, domain: DomainId, now: Millis): readonly Incarnation[] {
-  const tag = domainTag(domain);
-  return heardLately(m, now, (peer) => peer.tag === tag);
-}
-
-/** The nodes that this one hears and that look for a domain, or offer themselves to one. */
-export function strangersHeard(m: Control, now: Millis): readonly Incarnation[] {
-  const { config } = m;
-  return heardLately(m, now, ({ tag }, incarnation) => {
-    return tag === 0 && (config === null || nodeByIncarnation(config, incarnation) === undefined);
-  });
-}
-
-function heardLately(
-  m: Control,
-  now: Millis,
-  fits: (peer: { readonly tag: number }, incarnation: Incarnation) => boolean,
-): readonly Incarnation[] {
+/** The nodes outside its configuration that this node hears: those of the domain with this tag, or of none for 0. */
+export function strangersHeard(m: Control, tag: number, now: Millis): readonly Incarnation[] {
   const heard: Incarnation[] = [];
   for (const [incarnation, peer] of m.peers) {
-    if (heard.length < nodesMax && now - peer.heardToAllAt <= m.options.timeout && fits(peer, incarnation)) {
+    if (peer.tag === tag && now - peer.heardToAllAt <= m.options.timeout && !memberOf(m, incarnation))
       heard.push(incarnation);
-    }
   }
-  return heard;
+  return heard.slice(0, nodesMax);
 }
 
 /**
@@ -373,13 +320,9 @@ function isHeardByAll(m: Control, config: Config, offer: JoinOffer, now: Millis)
 }
 
 /** Counts the joins of a configuration change, and remembers the latest {@link nodesMax} excluded addresses. */
-export function followInAdmission(
-  { admission }: Control,
-  before: Config,
-  configChange: ConfigChange,
-  count: number,
-  now: Millis,
-): void {
+export function followInAdmission(m: Control, before: Config, configChange: ConfigChange, now: Millis): void {
+  const { admission, config } = m;
+  const count = config?.nodes.filter(({ joined }) => joined === configChange.number).length ?? 0;
   const { joins, excludedFrom } = admission;
   admission.joins =
     now - joins.since < joinsCountedFor ? { ...joins, count: joins.count + count } : { since: now, count };

@@ -3,13 +3,13 @@
  * exclusions and group changes. It leaves out what would cost the domain its quorum (`quorum.ts`) or the last copy of a
  * state (`last-copy.ts`).
  */
-import type { ConfigNumber, Millis, NodeId } from '../ids.js';
+import type { Millis, NodeId } from '../ids.js';
 import { changesPerProposalMax, configChangeBytesMax, heartbeatsHeardFor } from '../limits.js';
 import { listsBy } from '../lists.js';
 import { ripeJoins } from './admitting.js';
 import { reasonOf } from './authorizing.js';
-import { wake, type Control } from './control.js';
-import { covers } from './config-change-log.js';
+import { memberOf, wake, type Control } from './control.js';
+import { loggedSince, covers } from './config-change-log.js';
 import { applyChange, Draft } from './config-change.js';
 import { domainTag } from './domain-ids.js';
 import { exclusions } from './excluding.js';
@@ -30,15 +30,10 @@ import { unicast, type Outputs, type Sender } from './outputs.js';
 import { canGoOn, confirmsDeaths, keepsQuorum, keepsWeight, roomForJoiners } from './quorum.js';
 import { fitting, pendingChangesOf } from './requesting.js';
 import { whyNoRoom, withinRoom } from './capacity.js';
-import { holdersOf, releaseOf } from './roster.js';
-import {
-  membershipIn,
-  nodeByIncarnation,
-  type Change,
-  type ConfigChange,
-  type Config,
-  type NodeInfo,
-} from './configuration.js';
+import { hasHolder, releaseOf } from './roster.js';
+import { membershipIn, type Change, type ConfigChange, type Config, type NodeInfo } from './configuration.js';
+
+type Leave = Change & { kind: 'leave' };
 
 /** If one change admits at least this many nodes, the proposer waits for their requests. */
 const manyNewcomers = 4;
@@ -77,7 +72,8 @@ export function gather(m: Control, config: Config, now: Millis): ConfigChange | 
     const releases = crashed.map(({ node }) => releaseOf(node));
     const { configChange, nodes } = compose(config, [...departures, ...releases, ...joiners.slice(0, room), ...others]);
     const isAllowed = keepsQuorum(config, configChange) && keepsWeight(config, nodes);
-    if (isAllowed && leavesVoters(m, config, configChange) && leavesTheLiving(m, config, configChange, now)) {
+    const stay = nodes.filter(({ joined }) => joined < configChange.number);
+    if (isAllowed && leavesVoters(m, config, stay) && leavesTheLiving(m, config, stay, configChange, now)) {
       return configChange.changes.length > 0 && !awaitsLeases(m, config, configChange, now) ? configChange : null;
     }
   }
@@ -114,12 +110,6 @@ function isInside(m: Control, config: Config, { id, incarnation }: NodeInfo): bo
   return id === m.id || m.peers.get(incarnation)?.tag === domainTag(config.id);
 }
 
-/** The nodes of a configuration that a configuration change does not take away. */
-function stayersOf(config: Config, { changes }: ConfigChange): readonly NodeInfo[] {
-  const gone = new Set(changes.map((change) => (change.kind === 'leave' || change.kind === 'exclude') && change.node));
-  return config.nodes.filter(({ id }) => !gone.has(id));
-}
-
 /**
  * True if a configuration change takes nobody away, or if a quorum of the nodes that stay know that they are in the
  * domain (J10).
@@ -128,22 +118,17 @@ function stayersOf(config: Config, { changes }: ConfigChange): readonly NodeInfo
  * never learn that it is in. To wait for it costs nothing: the next configuration could decide nothing without it
  * either.
  */
-function leavesVoters(m: Control, config: Config, configChange: ConfigChange): boolean {
-  const stay = stayersOf(config, configChange);
+function leavesVoters(m: Control, config: Config, stay: NodeInfo[]): boolean {
   if (stay.length === config.nodes.length) return true;
   const voters = new Set(stay.filter((node) => isInside(m, config, node)).map(({ id }) => id));
   return canGoOn(config, stay, (id) => voters.has(id));
 }
 
 /** The requests to leave the domain, as many as keep the minimum weight. The proposer's own comes last. */
-function grantableLeaves(
-  m: Control,
-  config: Config,
-  requests: readonly Change[],
-): readonly (Change & { kind: 'leave' })[] {
+function grantableLeaves(m: Control, config: Config, requests: readonly Change[]): readonly Leave[] {
   const leaves = requests.filter((change) => change.kind === 'leave');
   if (config.rules.minimumWeight === 0) return leaves;
-  const chosen: (Change & { kind: 'leave' })[] = [];
+  const chosen: Leave[] = [];
   for (const leave of [...leaves.filter(({ node }) => node !== m.id), ...leaves.filter(({ node }) => node === m.id)]) {
     if (keepsWeight(config, compose(config, [...chosen, leave]).nodes)) chosen.push(leave);
   }
@@ -155,11 +140,10 @@ function grantableLeaves(
  * not, some of those nodes may be dead without being suspected yet. Without the leavers, too few nodes would be left to
  * exclude them.
  */
-function leavesTheLiving(m: Control, config: Config, configChange: ConfigChange, now: Millis): boolean {
-  const leavers = configChange.changes.flatMap((change) => (change.kind === 'leave' ? [change.node] : []));
+function leavesTheLiving(m: Control, config: Config, stay: NodeInfo[], change: ConfigChange, now: Millis): boolean {
+  const leavers = change.changes.flatMap((one) => (one.kind === 'leave' ? [one.node] : []));
   if (leavers.length === 0) return true;
   const askedAt = leavers.map((id) => (id === m.id ? m.leavingSince : m.requests.get(id)?.leavingSince) ?? -Infinity);
-  const stay = stayersOf(config, configChange);
   const recently = Math.max(now - heartbeatsHeardFor * m.options.heartbeat, ...askedAt);
   const heard = new Set(
     stay.filter((node) => (m.peers.get(node.incarnation)?.heardAt ?? now) >= recently).map(({ id }) => id),
@@ -205,21 +189,13 @@ function requestedChanges(m: Control, config: Config): readonly Change[] {
  */
 function stillMeant(m: Control, config: Config, id: NodeId, { at, changes }: ChangeRequest): readonly Change[] {
   if (!covers(m.log, at, config.number)) return [];
-  const settled = settledSince(m, id, at);
+  const moves = loggedSince(m.log, at).flatMap((logged) => logged.changes.filter(isMove));
+  const settled = new Set(moves.filter(({ node }) => node === id).map(({ group }) => group));
   return changes.filter((pendingChange) => {
     if (pendingChange.kind === 'group-leave' && isOutdated(config.groups.get(pendingChange.group), at)) return false;
-    if (pendingChange.kind === 'exclude') return holdersOf(config).some((holder) => holder.id === pendingChange.node);
+    if (pendingChange.kind === 'exclude') return hasHolder(config, pendingChange.node);
     return !isMove(pendingChange) || !settled.has(pendingChange.group);
   });
-}
-
-/** The groups that a node has joined or left by the configuration changes after this number. */
-function settledSince({ log }: Control, id: NodeId, at: ConfigNumber): ReadonlySet<string> {
-  const groups = new Set<string>();
-  for (const { changes } of log.slice(at + 1 - (log[0]?.number ?? 0))) {
-    for (const change of changes) if (isMove(change) && change.node === id) groups.add(change.group);
-  }
-  return groups;
 }
 
 function isMove(change: Change): change is Change & { kind: 'group-join' | 'group-leave' } {
@@ -259,8 +235,10 @@ export function takeRequest(
   now: Millis,
   out: Outputs,
 ): void {
-  const node = m.config === null ? undefined : nodeByIncarnation(m.config, from.incarnation);
-  if (node === undefined || !message.changes.every((change) => concernsOnly(m, change, node.id))) return;
+  const node = memberOf(m, from.incarnation);
+  const isOwn = (one: Change) =>
+    one.kind === 'exclude' ? hasHolder(m.config, one.node) : one.kind !== 'join' && one.node === node?.id;
+  if (node === undefined || !message.changes.every(isOwn)) return;
   // no node of this protocol asks for more at a time than one configuration change takes
   if (fitting(message.changes).length < message.changes.length) return;
   const before = m.requests.get(node.id);
@@ -283,9 +261,4 @@ function isAllowed(m: Control, node: NodeInfo, change: Change, out: Outputs): bo
   const refusal = { kind: 'group-refusal', domain: m.config.id, group, why: reasonOf(denial) } as const;
   unicast(node, refusal, out);
   return false;
-}
-
-function concernsOnly({ config }: Control, change: Change, id: NodeId): boolean {
-  if (change.kind === 'exclude') return holdersOf(config).some((holder) => holder.id === change.node);
-  return change.kind !== 'join' && change.node === id;
 }

@@ -20,14 +20,12 @@ import {
   nodesMax,
   smallDomainMax,
 } from '../limits.js';
-import { isOversize } from '../wire/capabilities.js';
-import { invitationOf, membersHeard } from './admitting.js';
+import { strangersHeard, invitationOf } from './admitting.js';
 import { jittered, multicast, wake, type Control } from './control.js';
 import { noteFirstOffer } from './detector.js';
 import { domainTag } from './domain-ids.js';
 import type { Found } from './found.js';
 import { endWithGoodbye } from './goodbye.js';
-import { believedProposer } from './suspicion.js';
 import { enter } from './learning.js';
 import { noteDomain } from './meeting.js';
 import type { ControlMessageOf } from './messages.js';
@@ -37,7 +35,7 @@ import { log, unicast, type Outputs, type Sender } from './outputs.js';
 import { becomeJoining, end, endOrLeave, isOutside, type Joining, type Discovering } from './phase.js';
 import { versionMax } from './protocol.js';
 import { statedBy } from './quorum.js';
-import { shortenMetadata } from './releases.js';
+import { metadataHint } from './releases.js';
 import { takeConfigSnapshot } from './restart/answering.js';
 import { createLedger } from './restart/ledger.js';
 import { keepsRoster, rosterOf } from './roster.js';
@@ -136,8 +134,7 @@ function bootstrapDomain(m: Control, now: Millis, out: Outputs): void {
  * others have to read.
  */
 function inviteMassStart(m: Control, now: Millis, out: Outputs): void {
-  if (m.config !== null && isMassStart(m))
-    multicast(m, invitationOf(m, m.config, believedProposer(m, m.config)), now, out);
+  if (m.config !== null && isMassStart(m)) multicast(m, invitationOf(m, m.config), now, out);
 }
 
 /** Looks for members of a domain, and for other discovering nodes. */
@@ -217,18 +214,13 @@ export function join(m: Control, phase: Joining, now: Millis, out: Outputs): voi
   if (m.leavingSince !== null) return withdraw(m, phase, m.leavingSince, now, out);
   const discoveredDomain = m.discoveredDomains.get(phase.domain);
   const deadline = discoveredDomain === undefined ? -Infinity : goneFrom(m, phase, discoveredDomain);
-  if (discoveredDomain === undefined || now >= deadline) {
-    end(m, { kind: 'restart', why: `the domain that this node was joining fell silent` }, out);
-    return;
-  }
+  const restart = (why: string): void =>
+    end(m, { kind: 'restart', why: `the domain that this node was joining ${why}` }, out);
+  if (discoveredDomain === undefined || now >= deadline) return restart('fell silent');
   const isInVain = phase.offers > 0 && now >= m.detector.offeredAt + 2 * m.options.timeout;
   // the next incarnation of a node that knows the configuration would wait for the same domain (J13)
-  if (isInVain && !m.recovered?.config && hearsOnlyForming(m)) {
-    const hint = isOversize(m.profile.metadata) ? `; ${shortenMetadata}` : '';
-    const why = `the domain that this node was joining has no majority, and does not answer${hint}`;
-    end(m, { kind: 'restart', why }, out);
-    return;
-  }
+  if (isInVain && !m.recovered?.config && hearsOnlyForming(m))
+    return restart(`has no majority, and does not answer${metadataHint(m.profile)}`);
   lookAtContact(m, phase, discoveredDomain, now, out);
   if (now >= phase.offerAt) {
     if (phase.offers === 0) noteFirstOffer(m.detector, m.recovered === null, now);
@@ -260,12 +252,13 @@ export function join(m: Control, phase: Joining, now: Millis, out: Outputs): voi
 function whyNotIn({ recovered, profile }: Control, { domain, seen }: Joining): string {
   return recovered?.config?.id === domain && recovered.config.number > seen
     ? 'not let in yet: the running nodes are behind this directory. If they run on a copy of it, such as a backup, stop them'
-    : `not let in yet: the domain may have no quorum${isOversize(profile.metadata) ? `; ${shortenMetadata}` : ''}`;
+    : `not let in yet: the domain may have no quorum${metadataHint(profile)}`;
 }
 
 function offerOf(m: Control, { domain, seen, proof }: Joining, now: Millis): ControlMessageOf<'offer'> {
   const who = { ...m.profile, least: m.options.versions.least };
-  return { kind: 'offer', domain, ...who, rules: rulesOf(m), seen, hears: membersHeard(m, domain, now), proof };
+  const hears = strangersHeard(m, domainTag(domain), now);
+  return { kind: 'offer', domain, ...who, rules: rulesOf(m), seen, hears, proof };
 }
 
 /**
@@ -287,19 +280,10 @@ function goneFrom(
 }
 
 /** Probes the proposer of a silent domain, to tell a dead process from a stalled one. */
-function lookAtContact(
-  m: Control,
-  { contact }: Joining,
-  discoveredDomain: DiscoveredDomain,
-  now: Millis,
-  out: Outputs,
-): void {
-  const due = Math.max(discoveredDomain.heardAt + heartbeatsHeardFor * m.options.heartbeat, contact.probeAt);
-  if (discoveredDomain.contact === null || now < due) {
-    wake(m, due);
-    return;
-  }
-  contact.address = discoveredDomain.contact.address;
+function lookAtContact(m: Control, { contact }: Joining, found: DiscoveredDomain, now: Millis, out: Outputs): void {
+  const due = Math.max(found.heardAt + heartbeatsHeardFor * m.options.heartbeat, contact.probeAt);
+  if (found.contact === null || now < due) return wake(m, due);
+  contact.address = found.contact.address;
   contact.probeAt = now + m.options.timeout;
   if (contact.address !== m.options.address) out.push({ kind: 'probe', to: contact.address });
   else {

@@ -29,7 +29,7 @@ export function noteNumber(
   m: Control,
   peer: Peer,
   from: Sender,
-  shown: { tag: number; number: ConfigNumber },
+  shown: Pick<Peer, 'tag' | 'number'>,
   now: Millis,
 ): void {
   // a joiner may have known the node only from polls
@@ -52,7 +52,11 @@ export function noteNumber(
   if (isBehind(peer, config, from)) {
     peer.pushAt ??= Math.max(now + patienceToPush(m, config), peer.pushFrom);
     wake(m, peer.pushAt);
-  } else if (peer.tag === domainTag(config.id) && m.phase.kind === 'member') askSoon(m, from, now);
+  } else if (peer.tag === domainTag(config.id) && m.phase.kind === 'member') {
+    m.learner.behindSince ??= now;
+    m.learner.ask = { to: from.incarnation, at: m.learner.ask?.at ?? now + jittered(m, m.options.heartbeat / 8) };
+    wake(m, m.learner.ask.at);
+  }
 }
 
 /** True if a node lacks configuration changes or, when it was just let in, the whole configuration. */
@@ -77,13 +81,6 @@ function patienceToPush(m: Control, config: Config): Millis {
 function isTurnToPush(m: Control, config: Config): boolean {
   if (!isLarge(config) || m.phase.kind !== 'member' || believedProposer(m, config).id === m.id) return true;
   return draw(m.random) * config.nodes.length < pushersInLargeDomain;
-}
-
-function askSoon(m: Control, from: Sender, now: Millis): void {
-  m.learner.behindSince ??= now;
-  if (m.learner.ask === null) m.learner.ask = { to: from.incarnation, at: now + jittered(m, m.options.heartbeat / 8) };
-  else m.learner.ask.to = from.incarnation;
-  wake(m, m.learner.ask.at);
 }
 
 /** Sends missing configuration changes to the nodes that are behind, and requests those that this node lacks. */
@@ -125,10 +122,9 @@ function askWhenDue(m: Control, config: Config, now: Millis, out: Outputs): void
 
 /** Sends one node the configuration changes or the configuration that it lacks. */
 function supply(m: Control, config: Config, to: Sender, peer: Peer, out: Outputs): void {
-  const member = nodeByIncarnation(config, to.incarnation) !== undefined;
   peer.pushes += 1;
   const isAgain = peer.pushes > datagramsInVain;
-  if (peer.tag === 0 && member) unicast(replyTo(m, to), welcomeOf(m, config), out, isAgain);
+  if (peer.tag === 0) unicast(replyTo(m, to), welcomeOf(m, config), out, isAgain);
   else answer(m, config, to, peer.number, out, isAgain);
 }
 

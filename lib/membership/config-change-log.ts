@@ -23,11 +23,14 @@ export function covers(log: Log, number: ConfigNumber, current: ConfigNumber): b
   return number >= current || (log[0] !== undefined && log[0].number <= number + 1);
 }
 
+/** What the log has after `number`. */
+export function loggedSince(log: Log, number: ConfigNumber): Log {
+  return log.slice(Math.max(0, number + 1 - (log[0]?.number ?? 0)));
+}
+
 /** The configuration changes after `number`, as many as one message takes. None if the log has dropped the next. */
 export function configChangesAfter(log: Log, number: ConfigNumber): readonly ConfigChange[] {
-  const first = log[0];
-  if (first === undefined || number + 1 < first.number) return [];
-  return forOneMessage(log.slice(number + 1 - first.number));
+  return covers(log, number, Infinity) ? forOneMessage(loggedSince(log, number)) : [];
 }
 
 /** The latest configuration changes, as many as one message takes. */
@@ -49,12 +52,7 @@ function forOneMessage(configChanges: readonly ConfigChange[]): ConfigChange[] {
 
 /** True if a configuration change after `number` makes a change of this sort. */
 export function changedSince(log: Log, number: ConfigNumber, sort: (change: Change) => boolean): boolean {
-  for (let i = log.length - 1; i >= 0; i--) {
-    const configChange = log[i] as ConfigChange;
-    if (configChange.number <= number) return false;
-    if (configChange.changes.some(sort)) return true;
-  }
-  return false;
+  return loggedSince(log, number).some(({ changes }) => changes.some(sort));
 }
 
 /** True if a configuration change after `number` admits this incarnation. */

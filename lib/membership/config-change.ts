@@ -11,39 +11,25 @@ import { creationsPerProposalMax, groupIdsPerConfig, groupsMax, joinsPerProposal
 import { bootstrapperOf } from './domain-ids.js';
 import { versionAfter } from './protocol.js';
 import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
-import { profileOf, sameSettings } from './configuration.js';
-import type {
-  Change,
-  ConfigChange,
-  Config,
-  GroupMember,
-  GroupSettings,
-  GroupState,
-  Holder,
-  LeaveCause,
-  NodeInfo,
-} from './configuration.js';
+import { membershipIn, profileOf, sameSettings } from './configuration.js';
+import type { Change, ConfigChange, Config, GroupState, Holder, LeaveCause, NodeInfo } from './configuration.js';
 
 /** The next configuration, while single changes are applied to it. */
 export class Draft {
   readonly number: ConfigNumber;
-  readonly domain: Config['id'];
-  /** The version that the previous configuration's domain speaks. */
-  readonly version: number;
+  /** Views are numbered by the configuration changes that make them. */
+  readonly view: ViewId;
   nodes: NodeInfo[];
   readonly groups: Map<string, GroupState>;
-  /** One member record for each node that joins groups by this configuration change. Those groups share it. */
-  readonly entrants = new Map<NodeId, GroupMember>();
   /** Null if the domain keeps no roster. */
   holders: readonly Holder[] | null;
   joins = 0;
   creations = 0;
 
   /** A draft of the configuration that follows this one. */
-  constructor(config: Config) {
+  constructor(readonly config: Config) {
     this.number = config.number + 1;
-    this.domain = config.id;
-    this.version = config.version;
+    this.view = config.number + 1;
     this.nodes = [...config.nodes];
     this.groups = new Map(config.groups);
     this.holders = keepsRoster(config) ? holdersOf(config) : null;
@@ -73,7 +59,7 @@ export function applyChange(draft: Draft, change: Change): boolean {
     case 'exclude':
       return exclude(draft, change.node);
     case 'group-join':
-      return enter(draft, change.group, change.node, change.settings);
+      return enter(draft, change);
     case 'group-leave':
       return withdraw(draft, change.group, change.node);
     case 'group-barrier':
@@ -90,7 +76,8 @@ export function applyChange(draft: Draft, change: Change): boolean {
  */
 function admit(draft: Draft, change: Change & { kind: 'join' }): boolean {
   const { name, incarnation, address, version } = change;
-  if (draft.nodes.length >= nodesMax || draft.joins >= joinsPerProposalMax || version < draft.version) return false;
+  if (draft.nodes.length >= nodesMax || draft.joins >= joinsPerProposalMax || version < draft.config.version)
+    return false;
   const taken = (node: NodeInfo) => node.name === name || node.address === address || node.incarnation === incarnation;
   if (draft.nodes.some(taken)) return false;
   draft.nodes.push({ id: nodeId(name, incarnation), ...profileOf(change), joined: draft.number });
@@ -107,7 +94,7 @@ function exclude(draft: Draft, id: NodeId): boolean {
     draft.holders = holders.filter((holder) => holder.id !== id);
     return draft.holders.length < holders.length;
   }
-  const end = { bootstrapper: bootstrapperOf(draft.domain), last: draft.number - 1 };
+  const end = { bootstrapper: bootstrapperOf(draft.config.id), last: draft.number - 1 };
   draft.holders = [...holders, ...asHolder(node, draft.groups, end)];
   return remove(draft, id);
 }
@@ -120,26 +107,20 @@ function remove(draft: Draft, id: NodeId): boolean {
   return true;
 }
 
-/** A node as a member that joins by this configuration change; undefined if the node is not in the domain. */
-function newMember({ nodes, entrants, number }: Draft, id: NodeId): GroupMember | undefined {
-  const info = nodes.find((node) => node.id === id);
-  if (info && !entrants.has(id)) entrants.set(id, { node: info.id, joined: number });
-  return info && entrants.get(id);
-}
-
-function enter(draft: Draft, name: string, id: NodeId, settings: GroupSettings): boolean {
-  const member = newMember(draft, id);
-  if (member === undefined) return false;
+function enter(draft: Draft, { group: name, node: id, settings }: Change & { kind: 'group-join' }): boolean {
+  const info = draft.nodes.find((node) => node.id === id);
+  if (info === undefined) return false;
+  const member = { node: info.id, joined: draft.number };
   const group = draft.groups.get(name);
   if (group === undefined) {
     if (draft.creations >= creationsPerProposalMax || draft.groups.size >= groupsMax) return false;
     const groupId = draft.number * groupIdsPerConfig + draft.creations;
     draft.creations += 1;
-    draft.groups.set(name, { id: groupId, name, settings, view: viewOf(draft), members: [member] });
+    draft.groups.set(name, { id: groupId, name, settings, view: draft.view, members: [member] });
     return true;
   }
-  if (!sameSettings(group.settings, settings) || group.members.some(({ node }) => node === id)) return false;
-  draft.groups.set(name, { ...group, view: viewOf(draft), members: group.members.concat(member) });
+  if (!sameSettings(group.settings, settings) || membershipIn(group, id)) return false;
+  draft.groups.set(name, { ...group, view: draft.view, members: group.members.concat(member) });
   return true;
 }
 
@@ -149,10 +130,10 @@ function enter(draft: Draft, name: string, id: NodeId, settings: GroupSettings):
  */
 function withdraw(draft: Draft, name: string, id: NodeId): boolean {
   const group = draft.groups.get(name);
-  if (group === undefined || !group.members.some(({ node }) => node === id)) return false;
+  if (group === undefined || !membershipIn(group, id)) return false;
   const members = group.members.filter(({ node }) => node !== id);
   if (members.length === 0) draft.groups.delete(name);
-  else draft.groups.set(name, { ...group, view: viewOf(draft), members });
+  else draft.groups.set(name, { ...group, view: draft.view, members });
   return true;
 }
 
@@ -163,23 +144,18 @@ function withdraw(draft: Draft, name: string, id: NodeId): boolean {
 function renew(draft: Draft, { group: name, node: id, view }: Change & { kind: 'group-barrier' }): boolean {
   const group = draft.groups.get(name);
   if (group?.view !== view || !group.members.some(({ node }) => node === id)) return false;
-  draft.groups.set(name, { ...group, view: viewOf(draft) });
+  draft.groups.set(name, { ...group, view: draft.view });
   return true;
 }
 
-/** Views are numbered by the configuration changes that make them. */
-function viewOf(draft: Draft): ViewId {
-  return draft.number as number;
-}
-
 /** The nodes that a configuration change removes, each with the cause. */
-export function departuresIn({ changes }: ConfigChange): readonly (readonly [NodeId, LeaveCause])[] {
+export function departuresIn({ changes }: ConfigChange): ReadonlyMap<NodeId, LeaveCause> {
   const causes = new Map<NodeId, LeaveCause>();
   for (const change of changes) {
     if ((change.kind === 'leave' || change.kind === 'exclude') && !causes.has(change.node))
       causes.set(change.node, change.kind === 'leave' ? 'left' : change.cause);
   }
-  return [...causes];
+  return causes;
 }
 
 /** The groups that a configuration change may change. Null if nodes come or go by it, which may concern any group. */

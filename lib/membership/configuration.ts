@@ -4,7 +4,7 @@
  * All values are immutable. Change *k* turns configuration *k - 1* into configuration *k*, the same at every node. A
  * group's views follow from the changes, so the data plane never has to agree on membership, only on the flush's cut.
  */
-import { nameOf } from '../ids.js';
+import { nameOf, nodeId } from '../ids.js';
 import type { ConfigNumber, DomainId, GroupId, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
 import type { Capabilities } from '../wire/capabilities.js';
@@ -176,6 +176,11 @@ export type Change =
 /** A change that excludes a node. */
 export type Exclusion = Change & { readonly kind: 'exclude' };
 
+/** Spells an exclusion. */
+export function exclusionOf(node: NodeId, cause: Exclusion['cause'], dead = false): Exclusion {
+  return { kind: 'exclude', node, cause, dead };
+}
+
 /** One agreed change of the domain. */
 export interface ConfigChange {
   readonly number: ConfigNumber;
@@ -242,4 +247,9 @@ export function hasFolder({ capabilities }: Profile): boolean {
 /** True if a node has the name or the address of an earlier one, and so takes its place. That proves no end (J14). */
 export function succeeds(node: Pick<NodeInfo, 'name' | 'address'>, { id, address }: Seat): boolean {
   return node.name === nameOf(id) || node.address === address;
+}
+
+/** The id and the address of a node that may be in no configuration. */
+export function wayTo({ name, incarnation, address }: Profile): Seat {
+  return { id: nodeId(name, incarnation), address };
 }

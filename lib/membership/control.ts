@@ -139,10 +139,14 @@ export function multicast(m: Control, message: ControlMessage, now: Millis, out:
   out.push({ kind: 'send', to: { kind: 'all', again }, message });
 }
 
+/** The node of this incarnation, if this node's configuration has it. */
+export function memberOf({ config }: Control, incarnation: Incarnation): NodeInfo | undefined {
+  return config === null ? undefined : nodeByIncarnation(config, incarnation);
+}
+
 /** Where to reply to a sender. The name of one outside the configuration is unknown, and a reply does not need it. */
 export function replyTo(m: Control, from: Sender): Seat {
-  const known = m.config === null ? undefined : nodeByIncarnation(m.config, from.incarnation);
-  return known ?? { id: nodeId('', from.incarnation), address: from.address };
+  return memberOf(m, from.incarnation) ?? { id: nodeId('', from.incarnation), address: from.address };
 }
 
 /** What this node knows of another one. If it knows nothing, it begins to keep a record. */
@@ -159,7 +163,7 @@ export function peerOf(m: Control, from: Sender, now: Millis): Peer {
 /** Forgets the node outside the domain that this node has known for longest, to make room. */
 function forgetOneStranger(m: Control): void {
   for (const incarnation of m.peers.keys()) {
-    if (m.config !== null && nodeByIncarnation(m.config, incarnation) !== undefined) continue;
+    if (memberOf(m, incarnation)) continue;
     m.peers.delete(incarnation);
     return;
   }

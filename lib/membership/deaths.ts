@@ -51,6 +51,11 @@ import { nodeOf, type Config, type NodeInfo } from './configuration.js';
 /** Prefixes the identity of a process that is known only by its pid. In another container it means another one. */
 export const bareIdMark = 'pid only ';
 
+/** True if this node's system could take the process for another, which has the same pid on another machine. */
+export function isBare({ options }: Control, process: string): boolean {
+  return process.startsWith(bareIdMark) || options.process.startsWith(bareIdMark);
+}
+
 /** Asks the system about the nodes that have been silent for longer than living nodes are. */
 export function askForDeaths(m: Control, now: Millis, out: Outputs): void {
   if (!isMember(m) || !confirmsDeaths(m.config)) return;
@@ -91,11 +96,10 @@ export function countDeath(m: Control, id: NodeId, now: Millis, out: Outputs): v
   if (!isMember(m)) return;
   const node = nodeOf(m.config, id);
   const peer = node && m.peers.get(node.incarnation);
-  if (peer === undefined || id === m.id || m.deaths.confirmed.has(id)) return;
+  if (!node || !peer || id === m.id || m.deaths.confirmed.has(id)) return;
   // the answer may be from after a stall that the detector has not seen yet: this node asks again
   if (!confirmsDeaths(m.config) || hasStalled(m.detector, now)) return;
-  const isBare = [m.options.process, node?.process].some((process) => process?.startsWith(bareIdMark));
-  if (isBare && peer.goneAt === null) return seekWitness(m, peer, now);
+  if (isBare(m, node.process) && peer.goneAt === null) return seekWitness(m, peer, now);
   peer.goneAt ??= now;
   peer.death ??= { at: now, isExplained: isExplained(m, peer, now) };
   wake(m, now);

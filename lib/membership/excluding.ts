@@ -15,7 +15,7 @@ import { signalsOf, type Control } from './control.js';
 import { silentSince, unheardSince } from './detector.js';
 import { isStranded, isSurelyGone } from './suspicion.js';
 import { isQuorum, votersOf } from './quorum.js';
-import { ageRank, nodeOf, type Config, type Exclusion, type NodeInfo } from './configuration.js';
+import { exclusionOf, ageRank, nodeOf, type Config, type Exclusion, type NodeInfo } from './configuration.js';
 
 /**
  * True if this node may propose: it suspects every older node, and so do most of the nodes that it hears. If they do
@@ -60,12 +60,7 @@ export function exclusions(m: Control, config: Config, now: Millis): readonly Ex
   const suspects = config.nodes.filter((node) => m.suspects.has(node.id));
   const isDeafItself = !hearsMost(m, config, now);
   const dead = isDeafItself ? suspects.filter(({ id }) => isSurelyGone(m, id)) : suspects;
-  const failed = dead.map(({ id }): Exclusion => ({
-    kind: 'exclude',
-    node: id,
-    cause: 'failed',
-    dead: m.deaths.confirmed.has(id),
-  }));
+  const failed = dead.map(({ id }) => exclusionOf(id, 'failed', m.deaths.confirmed.has(id)));
   const accused = new Set<NodeId>();
   for (const report of m.suspicion.reports.values()) for (const id of report.keys()) accused.add(id);
   if (accused.size === 0 || isDeafItself) return failed;
@@ -79,13 +74,8 @@ export function exclusions(m: Control, config: Config, now: Millis): readonly Ex
   const unlucky = rest.some(({ id }) => accused.has(id)) ? losers(m, rest, now) : [];
   return [
     ...failed,
-    ...outvoted.map((node): Exclusion => ({
-      kind: 'exclude',
-      node: node.id,
-      cause: causeOf(m, config, node, now),
-      dead: false,
-    })),
-    ...unlucky.map(({ id }): Exclusion => ({ kind: 'exclude', node: id, cause: 'excluded', dead: false })),
+    ...outvoted.map((node) => exclusionOf(node.id, causeOf(m, config, node, now))),
+    ...unlucky.map(({ id }) => exclusionOf(id, 'excluded')),
   ];
 }
 

@@ -12,7 +12,7 @@
  * operator counts on no node that is gone.
  */
 import { must } from '../assert.js';
-import { nameOf, type Millis, type NodeId } from '../ids.js';
+import { nameOf, type Millis } from '../ids.js';
 import { isMember, wake, type Control } from './control.js';
 import { isQuorate } from './suspicion.js';
 import type { ControlMessageOf } from './messages.js';
@@ -31,15 +31,16 @@ export function force(m: Control, named: readonly string[], now: Millis, out: Ou
   const outsiders = outsidersOf(m).map(({ name }) => name);
   const nodes = named.filter((name) => membersHeard(m).includes(name) || !outsiders.includes(name));
   const why = whyNot(m, nodes);
-  if (why !== null || !isMember(m)) {
-    out.push({ kind: 'force-refused', why: why ?? '' });
-    return;
-  }
+  if (why !== null || !isMember(m)) return refuse(m, why ?? '', out);
   const bootstrapper = oldestOf(m.config, nodes);
   log(out, 'error', 'an operator forces the domain on', { number: m.config.number, nodes: nodes.join(' ') });
   m.phase.forcing = { nodes, bootstrapper, at: now, until: now + 5 * m.options.timeout };
   if (bootstrapper.id === m.id) begin(m, m.config, nodes, out);
   else wake(m, now);
+}
+
+function refuse(_m: Control, why: string, out: Outputs): void {
+  out.push({ kind: 'force-refused', why });
 }
 
 /** The names of the configuration's nodes that this one does not suspect. */
@@ -61,32 +62,20 @@ function forceRestart(
   nodes: readonly string[],
   out: Outputs,
 ): void {
-  const answers = allPresent(m, recovered, config);
+  const heard = allPresent(m, recovered, config).map(({ who }) => who.name);
   const why =
-    m.phase.kind === 'joining'
-      ? 'a node of the domain still runs: force it on there'
-      : misnamed(
-          nodes,
-          answers.map(({ who }) => who.name),
-        );
-  if (why !== null) {
-    out.push({ kind: 'force-refused', why });
-    return;
-  }
-  const absent = absentFrom(config, answers).map(({ id }) => id);
-  carryOutOrder(m, config, nodes, absent, 'found', out);
+    m.phase.kind === 'joining' ? 'a node of the domain still runs: force it on there' : misnamed(nodes, heard);
+  if (why !== null) return refuse(m, why, out);
+  carryOutOrder(m, config, nodes, 'found', out);
 }
 
 /** Gives the lineage up. The next one waits only for the states of the processes that are in reach. */
-function carryOutOrder(
-  m: Control,
-  config: Config,
-  nodes: readonly string[],
-  missing: readonly NodeId[],
-  forced: Forced,
-  out: Outputs,
-): void {
-  const why = `an operator has forced ${nodes.join(', ')} on, without ${missing.join(', ')}`;
+function carryOutOrder(m: Control, config: Config, nodes: readonly string[], forced: Forced, out: Outputs): void {
+  const missing =
+    m.recovered && isOutside(m)
+      ? absentFrom(config, allPresent(m, m.recovered, config))
+      : config.nodes.filter(({ name }) => !nodes.includes(name));
+  const why = `an operator has forced ${nodes.join(', ')} on, without ${missing.map(({ id }) => id).join(', ')}`;
   log(out, 'error', why, { founding: config.id, number: config.number });
   const here = [m.profile, ...(m.config?.nodes ?? []).filter(({ name }) => nodes.includes(name)), ...outsidersOf(m)];
   const goesOn = ({ address }: Seat): boolean => here.some((one) => one.address === address);
@@ -125,11 +114,7 @@ function oldestOf(config: Config, nodes: readonly string[]): NodeInfo {
  */
 function begin(m: Control, config: Config, nodes: readonly string[], out: Outputs): void {
   for (const node of config.nodes) if (node.id !== m.id && nodes.includes(node.name)) tell(config, nodes, node, out);
-  carryOutOrder(m, config, nodes, missingOf(config, nodes), 'found', out);
-}
-
-function missingOf(config: Config, nodes: readonly string[]): NodeId[] {
-  return config.nodes.filter(({ name }) => !nodes.includes(name)).map(({ id }) => id);
+  carryOutOrder(m, config, nodes, 'found', out);
 }
 
 function tell(config: Config, nodes: readonly string[], to: NodeInfo, out: Outputs): void {
@@ -149,8 +134,7 @@ export function keepForcing(m: Control, now: Millis, out: Outputs): void {
     const why = isQuorate(m)
       ? 'a quorum can be heard again'
       : `${nameOf(forcing.bootstrapper.id)}, the oldest of them, does not do it: force it on there, its log says why`;
-    out.push({ kind: 'force-refused', why });
-    return;
+    return refuse(m, why, out);
   }
   if (now >= forcing.at) {
     tell(m.config, forcing.nodes, forcing.bootstrapper, out);
@@ -173,5 +157,5 @@ export function onForce(m: Control, from: Sender, message: ControlMessageOf<'for
     ({ id, incarnation }) => id === bootstrapper && incarnation === from.incarnation,
   );
   if (!isBootstrapper || !nodes.includes(m.options.name)) return;
-  carryOutOrder(m, m.config, nodes, missingOf(m.config, nodes), 'join', out);
+  carryOutOrder(m, m.config, nodes, 'join', out);
 }

@@ -16,7 +16,7 @@ import { isExempt } from './exemptions.js';
 import { isNeeded } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
 import { unicast, type Outputs, type Sender } from './outputs.js';
-import { rankingOf, precedenceOf, runningSizeOf } from './precedence.js';
+import { precedenceOf, runningSizeOf } from './precedence.js';
 import type { Config } from './configuration.js';
 
 /** A heartbeat as of now. */
@@ -27,7 +27,9 @@ export function heartbeatOf(m: Control, now: Millis): ControlMessageOf<'heartbea
     .map((node) => node.incarnation);
   const lag = Math.min(lagMax, lagOf(m.detector, now));
   const said = { domain: config.id, number: config.number, size: runningSizeOf(m), suspected, lag };
-  return { kind: 'heartbeat', ...said, strangers: strangersHeard(m, now), ...rankingOf(m, config, now) };
+  const precedence = precedenceOf(m, config, now) ?? undefined;
+  const isEstablished = now >= m.learner.establishedFrom;
+  return { kind: 'heartbeat', ...said, strangers: strangersHeard(m, 0, now), precedence, isEstablished };
 }
 
 /** A node that waits to rejoin sends no heartbeats. But it answers those of another lineage with its own precedence. */

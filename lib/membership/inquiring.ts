@@ -4,16 +4,16 @@
  */
 import type { Millis, NodeId } from '../ids.js';
 import { fatesPerMessageMax } from '../limits.js';
-import type { Config, Profile, Seat } from './configuration.js';
+import { wayTo, type Config, type Profile, type Seat } from './configuration.js';
 import { isMember, lastResort, type Control } from './control.js';
-import { bareIdMark } from './deaths.js';
+import { isBare } from './deaths.js';
 import { isUnattended } from './liveness-connections.js';
 import type { ControlMessageOf } from './messages.js';
 import { unicast, type Outputs } from './outputs.js';
 import { fateOf, hasEnded, isSuccessor, noteEnd } from './fates.js';
 import { isOutside } from './phase.js';
 import { confirmsDeaths } from './quorum.js';
-import { callerOf, wayTo } from './restart/presence.js';
+import { callerOf } from './restart/presence.js';
 import { knownConfig } from './restart/votes.js';
 import { holdersOf, namedIn } from './roster.js';
 import { believedProposer } from './suspicion.js';
@@ -60,11 +60,6 @@ function isJudgedByPort(m: Control, config: Config, process: string): boolean {
   const isOfThatBoot = (other: string): boolean => other.split(' ')[0] === process.split(' ')[0];
   const predecessors = config.nodes.filter((node) => isSuccessor(m, node));
   return !isOfThatBoot(m.options.process) && predecessors.some((node) => isOfThatBoot(node.process));
-}
-
-/** True if this node's system could take the process for another, which has the same pid on another machine. */
-function isBare({ options }: Control, process: string): boolean {
-  return process.startsWith(bareIdMark) || options.process.startsWith(bareIdMark);
 }
 
 /** The system says that a node's process is dead. */

@@ -3,14 +3,14 @@
  * gap. A change that removes the node begins its departure.
  */
 import { assert } from '../assert.js';
-import type { ConfigNumber, Millis, NodeId } from '../ids.js';
+import { incarnationOf, type ConfigNumber, type Millis, type NodeId } from '../ids.js';
 import { logChangesKept } from '../limits.js';
 import { followInAdmission, noteAdmitted } from './admitting.js';
 import { resetBackoff } from './backoff.js';
 import { createInstance } from './consensus.js';
 import { isMember, lastResort, peerOf, wake, type Control } from './control.js';
 import { append, tail } from './config-change-log.js';
-import { applyConfigChange, groupsTouchedBy } from './config-change.js';
+import { departuresIn, applyConfigChange, groupsTouchedBy } from './config-change.js';
 import { domainTag } from './domain-ids.js';
 import { followInExemptions } from './exemptions.js';
 import { followInFates } from './fates.js';
@@ -64,9 +64,8 @@ export function learn(m: Control, configChange: ConfigChange, now: Millis, out: 
   append(m.log, configChange);
   forgetConfigChanges(m, config, now);
   followInLedger(m.ledger, before, config);
-  const joiners = joinersOf(config);
-  moveTo(m, config, joiners, now);
-  followInAdmission(m, before, configChange, joiners.length, now);
+  moveTo(m, config, joinersOf(config), now);
+  followInAdmission(m, before, configChange, now);
   followInFates(m, before, configChange, now);
   forgetTheGone(m, before, config);
   if (nodeOf(config, m.id) === undefined) {
@@ -132,12 +131,9 @@ function forgetTheGone(m: Control, before: Config, config: Config): void {
 
 /** The domain goes on without this node. The node stays until a quorum of the others knows that. */
 function depart(m: Control, config: Config, configChange: ConfigChange, now: Millis, out: Outputs): void {
-  const change = configChange.changes.find(
-    (one) => (one.kind === 'leave' || one.kind === 'exclude') && one.node === m.id,
-  );
-  if (change?.kind === 'leave') return becomeDeparting(m, 'left', 'left', now);
-  const failed = change?.kind === 'exclude' && change.cause === 'failed';
-  const why = failed ? 'the others did not hear this node' : 'this node and others did not hear each other';
+  const cause = departuresIn(configChange).get(m.id);
+  if (cause === 'left') return becomeDeparting(m, 'left', 'left', now);
+  const why = cause === 'failed' ? 'the others did not hear this node' : 'this node and others did not hear each other';
   becomeDeparting(m, 'excluded', why, now);
   out.push({ kind: 'excluded', why, config });
 }
@@ -170,8 +166,7 @@ function isKnown(m: Control, config: Config, now: Millis): boolean {
   const numbers = [...m.peers.values()].filter((peer) => peer.tag === tag).map((peer) => peer.number);
   if (numbers.some((number) => number > config.number)) return true;
   const knows = (id: NodeId): boolean => {
-    const node = nodeOf(config, id);
-    const peer = node && m.peers.get(node.incarnation);
+    const peer = m.peers.get(incarnationOf(id));
     return peer !== undefined && peer.tag === tag && peer.number >= config.number;
   };
   if (!isQuorum(config, knows)) return false;

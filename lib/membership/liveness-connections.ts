@@ -57,11 +57,8 @@ const reachTimeouts = 5;
 /** Asks for the liveness connections that this node ought to have in the domain's new configuration. */
 export function updateLivenessConnections(m: Control, out: Outputs): void {
   const to = isMember(m) ? livenessConnectionsOf(m, m.config) : [];
-  if (
-    to.length === m.probing.livenessAddresses.length &&
-    to.every((address, i) => address === m.probing.livenessAddresses[i])
-  )
-    return;
+  const before = m.probing.livenessAddresses;
+  if (to.length === before.length && to.every((address, i) => address === before[i])) return;
   m.probing.livenessAddresses = to;
   out.push({ kind: 'tether', to });
 }
@@ -223,11 +220,8 @@ export function isGone(m: Control, peer: Peer, now: Millis): boolean {
  * them for a moment.
  */
 function peersAt(m: Control, address: string): readonly Peer[] {
-  if (!isMember(m) || ageRank(m.config, m.id) < 0) return [];
-  return m.config.nodes.flatMap((node) => {
-    const peer = node.id === m.id || node.address !== address ? undefined : m.peers.get(node.incarnation);
-    return peer === undefined ? [] : [peer];
-  });
+  const nodes = isMember(m) ? m.config.nodes.filter((node) => node.id !== m.id && node.address === address) : [];
+  return nodes.flatMap(({ incarnation }) => m.peers.get(incarnation) ?? []);
 }
 
 /** The answer of a probe counts for so many timeouts. The next probe follows after one. */

@@ -212,16 +212,11 @@ function isSuperseded(m: Control, config: Config, other: DiscoveredDomain, now: 
 }
 
 function tellLoss(m: Control, config: Config, why: string, out: Outputs): void {
-  if (m.isWritten && (m.complete || m.config === null))
-    log(
-      out,
-      'error',
-      `${why}; both have confirmed writes, and those of ${config.id} are set aside${votersOf(config) > 0 ? '' : `. ${remedy}`}`,
-    );
-  else log(out, m.complete ? 'warn' : 'info', why);
+  if (!m.isWritten || (!m.complete && m.config !== null)) return log(out, m.complete ? 'warn' : 'info', why);
+  const remedy =
+    votersOf(config) > 0 ? '' : '. The option voters keeps a part of the machines from beginning a history of its own';
+  log(out, 'error', `${why}; both have confirmed writes, and those of ${config.id} are set aside${remedy}`);
 }
-
-const remedy = 'The option voters keeps a part of the machines from beginning a history of its own';
 
 /** Ends a node whose directory does not belong to the domain that runs. */
 export function refuseDirectory(m: Control, config: Config, running: DomainId, out: Outputs): void {

@@ -28,7 +28,7 @@ import { forgetWithdrawals, noteSought, onHello, onOffer } from './admitting.js'
 import { takeRequest } from './batch.js';
 import { join, noteCandidate, noteContact, noteLocalProbe, onInvitation, onReply, discover } from './bootstrap.js';
 import { catchUp, noteNumber, onAsk, onConfigChanges, onForgotten } from './catching-up.js';
-import { lastResort, peerOf, wake, Control, isMember } from './control.js';
+import { replyTo, memberOf, lastResort, peerOf, wake, Control, isMember } from './control.js';
 import { askForDeaths, countDeath, noteStall } from './deaths.js';
 import { awake, hear, muteFrom, noteBacklog, silentSince } from './detector.js';
 import { noteWanted } from './exemptions.js';
@@ -45,13 +45,13 @@ import { isInward, isRestart } from './messages.js';
 import type { ControlMessage, ControlMessageOf, InwardMessage, RelayedMessage } from './messages.js';
 import type { ControlOptions } from './options.js';
 import { surviveAlone } from './sole-survivor.js';
-import type { Outputs, Sender } from './outputs.js';
+import { unicast, type Outputs, type Sender } from './outputs.js';
 import { noteDomainHeard } from './phase.js';
 import { onBallot, onVote, propose } from './proposing.js';
 import { alarm, answer, onAlarm, onAnswer, onPoll, poll } from './relaying.js';
 import { avoidOutdated } from './releases.js';
 import { onGroupRefusal, request, reviewHolders } from './requesting.js';
-import { receiveRestart, tellSurvivor } from './restart/answering.js';
+import { receiveRestart } from './restart/answering.js';
 import { runRecoveryRound } from './restart/recovery-round.js';
 import { hasForked, takeFormerIncarnation, takeWritten } from './restart/votes.js';
 import { holdersOf } from './roster.js';
@@ -132,9 +132,7 @@ export function receive(m: Control, from: Sender, message: ControlMessage, now: 
     case 'welcome':
       return onReply(m, message, now, out);
     case 'heartbeat':
-      tellSurvivor(m, from, message, out);
-      if (onHeartbeat(m, from, message, now, out)) propose(m, now, out);
-      return;
+      return onHeartbeat(m, from, message, now, out);
     case 'poll':
     case 'answer':
     case 'alarm':
@@ -158,14 +156,11 @@ function receiveRelayed(m: Control, from: Sender, message: RelayedMessage, now: 
 function receiveInward(m: Control, from: Sender, message: InwardMessage, now: Millis, out: Outputs): void {
   if (message.domain !== m.config?.id) return;
   stepInward(m, from, message, now, out);
+  const isCrowd = m.config.nodes.length + m.admission.offers.size > smallDomainMax;
   // among many nodes, the next tick looks once at all that they want
-  if ((message.kind === 'offer' || message.kind === 'request') && isCrowd(m)) wake(m, now);
+  if ((message.kind === 'offer' || message.kind === 'request') && isCrowd) wake(m, now);
   // a vote may have decided, a request may be waiting
   else propose(m, now, out);
-}
-
-function isCrowd({ config, admission }: Control): boolean {
-  return (config?.nodes.length ?? 0) + admission.offers.size > smallDomainMax;
 }
 
 function stepInward(m: Control, from: Sender, message: InwardMessage, now: Millis, out: Outputs): void {
@@ -199,31 +194,33 @@ function stepInward(m: Control, from: Sender, message: InwardMessage, now: Milli
   }
 }
 
-/** Takes in a heartbeat. True if it reports a new suspect, so that there may be something to propose. */
 function onHeartbeat(
   m: Control,
   from: Sender,
   message: ControlMessageOf<'heartbeat'>,
   now: Millis,
   out: Outputs,
-): boolean {
+): void {
   if (m.config === null || message.domain !== m.config.id) {
+    // a survivor without a quorum may still wait for a lineage that this member knows to have ended
+    if (message.size === 0 && m.config !== null && m.ledger.ended.includes(message.domain))
+      unicast(replyTo(m, from), { kind: 'ended', domain: message.domain }, out);
     const discoveredDomain = noteDomain(m, message, now);
     const own = m.config === null ? m.recovered?.config : null;
     const isOfMember = (m.peers.get(from.incarnation)?.tag ?? 0) !== 0;
     if (own && own.id !== message.domain && discoveredDomain?.precedence && isOfMember)
       answerOtherLineage(m, own, from, now, out);
-    return false;
+    return;
   }
   if (!m.isWritten && message.precedence?.isWritten) takeWritten(m);
   const node = nodeByIncarnation(m.config, from.incarnation);
-  if (node !== undefined) {
-    const peer = peerOf(m, node, now);
-    peer.lag = message.lag;
-    peer.strangers = message.strangers;
-    if (node === m.config.nodes[0] && isLarge(m.config) && message.suspected.length === 0) beatAlong(m, now);
-  } else beatBack(m, from, message.number, now, out);
-  return node !== undefined && takeReport(m, node, message.suspected, now, out);
+  if (node === undefined) return beatBack(m, from, message.number, now, out);
+  const peer = peerOf(m, node, now);
+  peer.lag = message.lag;
+  peer.strangers = message.strangers;
+  if (node === m.config.nodes[0] && isLarge(m.config) && message.suspected.length === 0) beatAlong(m, now);
+  // a new suspect may be something to propose
+  if (takeReport(m, node, message.suspected, now, out)) propose(m, now, out);
 }
 
 /**
@@ -320,6 +317,6 @@ function prune(m: Control, now: Millis): void {
   const holders = new Set(holdersOf(m.config).map(({ id }) => incarnationOf(id)));
   for (const [incarnation, peer] of m.peers) {
     if (now - silentSince(peer) < lastResort(m) || holders.has(incarnation)) continue;
-    if (m.config === null || nodeByIncarnation(m.config, incarnation) === undefined) m.peers.delete(incarnation);
+    if (!memberOf(m, incarnation)) m.peers.delete(incarnation);
   }
 }

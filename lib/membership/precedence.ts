@@ -12,7 +12,6 @@ import type { Control } from './control.js';
 import { bootstrapperOf, isComponent } from './domain-ids.js';
 import { hasEnded } from './fates.js';
 import { isQuorate } from './suspicion.js';
-import type { Ranking } from './messages.js';
 import { scoreOf, type DiscoveredDomain, type Precedence } from './peers.js';
 import { isQuorum, votersOf } from './quorum.js';
 import type { Config } from './configuration.js';
@@ -29,11 +28,6 @@ export function precedenceOf(m: Control, config: Config, now: Millis): Precedenc
     isComplete: m.config === null ? config.groups.size > 0 || votersOf(config) > 0 : m.complete,
     nodes: isRunning || mayLive(m, config, now) ? config.nodes.length : 0,
   };
-}
-
-/** What this node's heartbeats say about the precedence of its domain. */
-export function rankingOf(m: Control, config: Config, now: Millis): Ranking {
-  return { precedence: precedenceOf(m, config, now) ?? undefined, isEstablished: now >= m.learner.establishedFrom };
 }
 
 /** True if the nodes that may still run are a quorum. A process cannot vouch for a configuration from disk. */

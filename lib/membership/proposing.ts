@@ -33,6 +33,10 @@ import { refusesFirst } from './releases.js';
 import { isBlank } from './restart/ledger.js';
 import { ageRank, nodeByIncarnation, type ConfigChange, type Config } from './configuration.js';
 
+/** What a proposer asks, and what an acceptor answers. */
+type BallotMessage = ControlMessageOf<'prepare' | 'accept'>;
+type VoteMessage = ControlMessageOf<'promise' | 'accepted' | 'rejected'>;
+
 /** Proposes the waiting changes if it is this node's turn, or repeats a proposal that lacks answers. */
 export function propose(m: Control, now: Millis, out: Outputs): void {
   // a lone node decides at once, and goes on with the changes that did not fit
@@ -118,13 +122,7 @@ function repeat(m: Control, config: Config, now: Millis, out: Outputs): void {
  * At an acceptor: promises a ballot or votes for its configuration change, or rejects it. An excluded node's vote for
  * its own exclusion counts like any other.
  */
-export function onBallot(
-  m: Control,
-  from: Sender,
-  message: ControlMessageOf<'prepare' | 'accept'>,
-  now: Millis,
-  out: Outputs,
-): void {
+export function onBallot(m: Control, from: Sender, message: BallotMessage, now: Millis, out: Outputs): void {
   const config = configToVoteIn(m, from, message, now, out);
   if (config === null || (message.kind === 'accept' && message.configChange.number !== message.number)) return;
   if (message.kind === 'accept' && refusesFirst(m, config, message.configChange, now, out)) return;
@@ -146,13 +144,7 @@ export function onBallot(
  * that the ballot names. The configuration change that led to the configuration comes along, and this node learns it
  * first: a vote for a change vouches that the voter knows the one before.
  */
-function configToVoteIn(
-  m: Control,
-  from: Sender,
-  message: ControlMessageOf<'prepare' | 'accept'>,
-  now: Millis,
-  out: Outputs,
-): Config | null {
+function configToVoteIn(m: Control, from: Sender, message: BallotMessage, now: Millis, out: Outputs): Config | null {
   if (message.previous !== null && message.previous.number === message.number - 1) {
     onConfigChanges(m, [message.previous], now, out);
   }
@@ -163,13 +155,7 @@ function configToVoteIn(
 }
 
 /** At the proposer: takes in an acceptor's answer. Only nodes of a configuration vote on the change that follows it. */
-export function onVote(
-  m: Control,
-  from: Sender,
-  message: ControlMessageOf<'promise' | 'accepted' | 'rejected'>,
-  now: Millis,
-  out: Outputs,
-): void {
+export function onVote(m: Control, from: Sender, message: VoteMessage, now: Millis, out: Outputs): void {
   if (!isMember(m) || message.number !== m.instance.number) return;
   const { proposer } = m.instance;
   const node = nodeByIncarnation(m.config, from.incarnation);

@@ -15,7 +15,7 @@
  */
 import type { ConfigNumber, DomainId, Incarnation, Millis } from '../ids.js';
 import { pollsKept } from '../limits.js';
-import { multicast, peerOf, wake, type Control } from './control.js';
+import { memberOf, multicast, peerOf, wake, type Control } from './control.js';
 import { hear, suspectAt } from './detector.js';
 import { domainTag } from './domain-ids.js';
 import { missesOldest, noteWanted } from './exemptions.js';
@@ -23,9 +23,9 @@ import { beat } from './heartbeat.js';
 import { unsuspect } from './suspicion.js';
 import { isNeeded } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
-import type { Peer, LivenessPoll } from './peers.js';
+import type { LivenessPoll } from './peers.js';
 import { unicast, type Outputs, type Sender } from './outputs.js';
-import { nodeByIncarnation, type Config } from './configuration.js';
+import type { Config } from './configuration.js';
 import { isGone } from './liveness-connections.js';
 
 /** Polls all nodes, if that is this node's task and is due. */
@@ -48,11 +48,6 @@ function remember(polls: LivenessPoll[], latest: LivenessPoll): void {
   if (polls.push(latest) > pollsKept) polls.shift();
 }
 
-/** The poll of this round or, if that was lost, the one before it. */
-function upTo(polls: readonly LivenessPoll[], round: number): LivenessPoll | undefined {
-  return polls.findLast((each) => each.round <= round);
-}
-
 /** The answers since the last poll. Most often they are all alike, and make one entry. */
 function takeAnswers({ relay, peers }: Control): ControlMessageOf<'poll'>['answers'] {
   const entries: { round: number; number: ConfigNumber; nodes: Incarnation[] }[] = [];
@@ -68,10 +63,9 @@ function takeAnswers({ relay, peers }: Control): ControlMessageOf<'poll'>['answe
 }
 
 /** A node answers a poll of this one. */
-export function onAnswer(m: Control, from: Sender, message: ControlMessageOf<'answer'>, now: Millis): void {
-  const { config, relay } = m;
-  const { round } = message;
-  const node = config && nodeByIncarnation(config, from.incarnation);
+export function onAnswer(m: Control, from: Sender, { round }: ControlMessageOf<'answer'>, now: Millis): void {
+  const { relay } = m;
+  const node = memberOf(m, from.incarnation);
   const peer = m.peers.get(from.incarnation);
   if (!node || peer === undefined || round > (relay.polls.at(-1)?.round ?? 0)) return;
   peer.heardToAllAt = now;
@@ -97,7 +91,8 @@ export function onPoll(
   if (config !== null && (latest === -1 || latest > relay.latestNamed)) relay.unnamed += 1;
   relay.latestNamed = latest;
   for (const { round: answered, number, nodes } of answers) {
-    const at = upTo(polls, answered)?.at;
+    // the poll that was answered or, if that was lost, the one before it
+    const at = polls.findLast((each) => each.round <= answered)?.at;
     for (const incarnation of nodes) {
       if (incarnation === m.options.incarnation) [relay.unnamed, relay.namedAt] = [0, at ?? relay.namedAt];
       else if (at !== undefined) hearOf(m, domain, { incarnation, number, at }, now, out);
@@ -137,18 +132,11 @@ function hearOf(m: Control, domain: DomainId, { incarnation, number, at }: Word,
   if (config === null) return;
   if (number <= config.number && at > peer.sameAt) peer.sameAt = at;
   if (peer.claimedAt !== null && at > peer.claimedAt + 2 * m.options.heartbeat) peer.claimedAt = null;
-  if (m.suspicion.reports.size > 0 && at > peer.reportedAt) forgetReport(m, config, incarnation);
-  if (isAlive(m, peer, at, now)) unsuspect(m, incarnation, now, out);
-}
-
-/** The heartbeat by which a node took its report back may be lost, and no other follows. */
-function forgetReport(m: Control, config: Config, reporter: Incarnation): void {
-  const node = nodeByIncarnation(config, reporter);
-  if (node !== undefined) m.suspicion.reports.delete(node.id);
-}
-
-function isAlive(m: Control, peer: Peer, at: Millis, now: Millis): boolean {
-  return !isGone(m, peer, at) && m.suspects.size > 0 && suspectAt(m.detector, peer) > now;
+  // the heartbeat by which a node took its report back may be lost, and no other follows
+  const reporter = m.suspicion.reports.size > 0 && at > peer.reportedAt && memberOf(m, incarnation);
+  if (reporter) m.suspicion.reports.delete(reporter.id);
+  if (!isGone(m, peer, at) && m.suspects.size > 0 && suspectAt(m.detector, peer) > now)
+    unsuspect(m, incarnation, now, out);
 }
 
 /**
@@ -183,7 +171,7 @@ function hasReason(m: Control, config: Config): boolean {
 
 /** Another node wants heartbeats. */
 export function onAlarm(m: Control, from: Sender, { suspected }: ControlMessageOf<'alarm'>, now: Millis): void {
-  if (m.config === null || !nodeByIncarnation(m.config, from.incarnation)) return;
+  if (!memberOf(m, from.incarnation)) return;
   noteWanted(m, now);
   for (const incarnation of suspected) {
     const peer = m.peers.get(incarnation);

@@ -6,17 +6,22 @@
  * name outdated nodes, and so may one that a proposer of release 0.3.0 has made. Such nodes do no harm if they have
  * ended.
  */
-import { nodeId, type Millis } from '../ids.js';
+import type { Millis } from '../ids.js';
 import { heartbeatsHeardFor, restartToldEvery } from '../limits.js';
 import { isOutdatedNode, isOversize, isFormerNode } from '../wire/capabilities.js';
-import { isInGroup, type Config, type ConfigChange, type Profile } from './configuration.js';
+import { wayTo, isInGroup, type Config, type ConfigChange, type Profile } from './configuration.js';
 import { isMember, peerOf, type Control } from './control.js';
 import { domainTag } from './domain-ids.js';
 import { log, unicast, type Outputs } from './outputs.js';
 import { endOrLeave, isOutside } from './phase.js';
 
 /** The remedy for metadata that release 0.3.0 cannot read, or cannot mark. */
-export const shortenMetadata = 'while a node runs release 0.3.0, keep metadata and groups within 500 bytes';
+const shortenMetadata = 'while a node runs release 0.3.0, keep metadata and groups within 500 bytes';
+
+/** Adds that remedy to the reason why a joiner gets no answer, if it may help. */
+export function metadataHint({ metadata }: Profile): string {
+  return isOversize(metadata) ? `; ${shortenMetadata}` : '';
+}
 
 function outdated(who: string): string {
   return `${who} runs release 0.1.0 or 0.2.0: upgrade all nodes to release 0.3.0 before any goes further (${shortenMetadata})`;
@@ -59,8 +64,7 @@ export function refusesFirst(
     if (change.kind !== 'join') continue;
     const why = turnAway(m, change, now, out);
     if (why === null) continue;
-    const joiner = { id: nodeId(change.name, change.incarnation), address: change.address };
-    unicast(joiner, { kind: 'refusal', domain: config.id, why }, out);
+    unicast(wayTo(change), { kind: 'refusal', domain: config.id, why }, out);
     const since = (peerOf(m, change, now).turnedAwayAt ??= now);
     until = Math.max(until, since + heartbeatsHeardFor * m.options.heartbeat);
   }

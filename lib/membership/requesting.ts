@@ -30,7 +30,7 @@ import { log, unicast, type Outputs } from './outputs.js';
 import { endWithGoodbye } from './goodbye.js';
 import { areTooLight, fillAllSeats, isHeavy, votersLacking, votersOf } from './quorum.js';
 import { whyNoRoom } from './capacity.js';
-import { holdersOf, releaseOf } from './roster.js';
+import { hasHolder, holdersOf, releaseOf } from './roster.js';
 import { membershipIn, sameSettings } from './configuration.js';
 import type { Change, Config, GroupSettings, GroupState, Holder } from './configuration.js';
 
@@ -48,11 +48,8 @@ export function joinGroup(
   isShard = false,
 ): void {
   if (utf8Length(group) > groupNameBytesMax || utf8Length(settings.codec) > groupNameBytesMax) {
-    out.push({
-      kind: 'group-refused',
-      group,
-      why: `a group's name and its codec's have at most ${groupNameBytesMax} bytes`,
-    });
+    const why = `a group's name and its codec's have at most ${groupNameBytesMax} bytes`;
+    out.push({ kind: 'group-refused', group, why });
     return;
   }
   if (m.pendingChanges.wanted.has(group)) return;
@@ -209,9 +206,13 @@ export function onGroupRefusal(
 ): void {
   if (!m.pendingChanges.wanted.has(group) || membershipIn(m.config?.groups.get(group), m.id) !== undefined) return;
   if (m.pendingChanges.wanted.get(group)?.isShard && why.startsWith(unplaced)) return;
+  refuse(m, group, why, out);
+  reconsider(m, [group], now, out);
+}
+
+function refuse(m: Control, group: string, why: string, out: Outputs): void {
   m.pendingChanges.wanted.delete(group);
   out.push({ kind: 'group-refused', group, why });
-  reconsider(m, [group], now, out);
 }
 
 /** Asks to release the holders for which no group has to wait any more. */
@@ -231,7 +232,7 @@ export function release(m: Control, { id }: Holder, now: Millis): void {
 
 /** Stops asking for releases that the configuration shows. */
 export function forgetReleases({ pendingChanges: { releases } }: Control, config: Config): void {
-  for (const id of releases) if (!holdersOf(config).some((holder) => holder.id === id)) releases.delete(id);
+  for (const id of releases) if (!hasHolder(config, id)) releases.delete(id);
 }
 
 /** Recomputes this node's pending changes for one group. */
@@ -257,9 +258,8 @@ function refuseBeyondRoom(m: Control, config: Config, out: Outputs): void {
   for (const [group, settings] of m.pendingChanges.joins) {
     const why = whyNoRoom(m, config, group, settings);
     if (why === null) return;
-    m.pendingChanges.wanted.delete(group);
     m.pendingChanges.joins.delete(group);
-    out.push({ kind: 'group-refused', group, why });
+    refuse(m, group, why, out);
   }
 }
 
@@ -309,12 +309,12 @@ function refuseDifferentSettings(m: Control, config: Config, group: string, out:
     : undefined;
   const agreed = config.groups.get(group)?.settings ?? kept ?? keptShards(m, group, settings);
   if (agreed === undefined || sameSettings(agreed, settings)) return;
-  m.pendingChanges.wanted.delete(group);
-  out.push({
-    kind: 'group-refused',
+  refuse(
+    m,
     group,
-    why: `the group is ${spell(agreed)}, this member wants ${spell(settings)}${remedyFor(agreed, settings)}`,
-  });
+    `the group is ${spell(agreed)}, this member wants ${spell(settings)}${remedyFor(agreed, settings)}`,
+    out,
+  );
 }
 
 /** Durable shards keep the name of their actors while no process runs their placement. */

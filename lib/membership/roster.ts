@@ -16,7 +16,7 @@ import { nodesMax } from '../limits.js';
 import { hasTraits, isPartitionable, isDurable } from '../wire/capabilities.js';
 import { isComponent } from './domain-ids.js';
 import { isVoter, statedBy, votersOf } from './quorum.js';
-import { succeeds } from './configuration.js';
+import { exclusionOf, succeeds } from './configuration.js';
 import type { Config, Exclusion, GroupSettings, GroupState, Holder, NodeInfo, Roster, Seat } from './configuration.js';
 
 /** Stands for the last configuration of a holder that may have been in later ones than any present node knows (H4). */
@@ -25,6 +25,11 @@ export const unknownLast: ConfigNumber = Number.MAX_SAFE_INTEGER;
 /** The holders that a configuration knows of. */
 export function holdersOf(config: Config | null): readonly Holder[] {
   return config?.roster?.holders ?? [];
+}
+
+/** True if a configuration knows of this holder. */
+export function hasHolder(config: Config | null, id: NodeId): boolean {
+  return holdersOf(config).some((holder) => holder.id === id);
 }
 
 /** The seats whose votes count in a configuration, by rank: its nodes, then the vacant ones. */
@@ -61,7 +66,7 @@ export function asHolder(
 
 /** The change that releases a holder: the exclusion of a node that is out already. */
 export function releaseOf(node: NodeId): Exclusion {
-  return { kind: 'exclude', node, cause: 'failed', dead: true };
+  return exclusionOf(node, 'failed', true);
 }
 
 /** The roster of the configuration that follows `before`, and has these nodes and holders. */

@@ -173,15 +173,14 @@ export function sayWhetherQuorate(m: Control, config: Config, now: Millis, out: 
   if (quorate === m.suspicion.quorate) return;
   m.suspicion.quorate = quorate;
   out.push({ kind: 'quorate' });
+  if (!quorate)
+    return log(out, 'warn', 'not in touch with a quorum: waiting', { number: config.number, why: lackOf(m) });
   // this node may be about to hear the others as well: it excludes no node for coming back last
-  if (quorate) {
-    // but the domain may have decided an earlier proposal: the sooner this node settles that, the less it surprises the
-    // nodes that come back
-    resetBackoff(m, Math.max(m.backoff.quietUntil, now + 2 * m.options.heartbeat), now);
-    wake(m, now);
-  }
-  if (quorate) log(out, 'warn', 'in touch with a quorum again', { number: config.number });
-  else log(out, 'warn', 'not in touch with a quorum: waiting', { number: config.number, why: lackOf(m) });
+  // but the domain may have decided an earlier proposal: the sooner this node settles that, the less it surprises the
+  // nodes that come back
+  resetBackoff(m, Math.max(m.backoff.quietUntil, now + 2 * m.options.heartbeat), now);
+  wake(m, now);
+  log(out, 'warn', 'in touch with a quorum again', { number: config.number });
 }
 
 /** Takes in a node's report of its suspects. True if the report names a node that the last one did not. */

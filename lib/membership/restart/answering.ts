@@ -4,9 +4,9 @@
  * their snapshot here too.
  */
 import { assertNever } from '../../assert.js';
-import type { ConfigNumber, DomainId, Millis } from '../../ids.js';
+import type { DomainId, Millis } from '../../ids.js';
 import { nodesMax } from '../../limits.js';
-import { numberFor } from '../admitting.js';
+import { denialOf, numberFor } from '../admitting.js';
 import { holdUntil, yieldTurn } from '../backoff.js';
 import { mayAnswer, onConfigChanges, onForgotten } from '../catching-up.js';
 import { accept, promise } from '../consensus.js';
@@ -25,18 +25,20 @@ import { end, isOutside, noteDomainHeard } from '../phase.js';
 import { votersOf } from '../quorum.js';
 import { holdersOf } from '../roster.js';
 import { turnAway } from '../releases.js';
-import { nodeOf } from '../configuration.js';
+import { wayTo, nodeOf } from '../configuration.js';
 import { endLineage, isForming } from './ending.js';
-import { type Caller, RecoveredState } from './recovered-state.js';
-import { addUnknown, followInLedger, type Ledger } from './ledger.js';
-import { callerOf, presenceOf, wayTo } from './presence.js';
+import { RecoveredState } from './recovered-state.js';
+import { addUnknown, followInLedger } from './ledger.js';
+import { callerOf, presenceOf } from './presence.js';
 import { hasForked, knownConfigChanges, knownConfig, moveOn, type ConfigSnapshot } from './votes.js';
 
 /** Takes in a message of a recovery round. */
 export function receiveRestart(m: Control, from: Sender, message: RestartMessage, now: Millis, out: Outputs): void {
-  if ('who' in message && !isAllowed(m, from, message.who)) return;
-  // the domain of an outdated caller is about to come back, so this node bootstraps no other
-  if ('who' in message && turnAway(m, message.who, now, out) !== null) return noteDomainHeard(m, now);
+  if ('who' in message) {
+    if (message.who.incarnation !== from.incarnation || denialOf(m, message.who) !== null) return;
+    // the domain of an outdated caller is about to come back, so this node bootstraps no other
+    if (turnAway(m, message.who, now, out) !== null) return noteDomainHeard(m, now);
+  }
   switch (message.kind) {
     case 'call':
       return onCall(m, message, now, out);
@@ -68,25 +70,6 @@ function onEnded(m: Control, domain: DomainId, out: Outputs): void {
     log(out, m.config === null ? 'info' : 'warn', why, { founding: config.id, number: config.number });
     endLineage(m, config, why, false, out);
   }
-}
-
-/** Tells a survivor without a quorum if it still waits for a lineage that this member knows to have ended. */
-export function tellSurvivor(
-  m: Control,
-  from: Sender,
-  { domain, size }: ControlMessageOf<'heartbeat'>,
-  out: Outputs,
-): void {
-  const senderHasQuorum = size > 0;
-  if (senderHasQuorum || m.config === null || domain === m.config.id || !m.ledger.ended.includes(domain)) return;
-  unicast(replyTo(m, from), { kind: 'ended', domain }, out);
-}
-
-function isAllowed(m: Control, from: Sender, who: Caller): boolean {
-  const { name, metadata, incarnation } = who;
-  return (
-    incarnation === from.incarnation && m.options.authorize({ kind: 'join', ...wayTo(who), name, metadata }) === null
-  );
 }
 
 function onCall(m: Control, message: ControlMessageOf<'call'>, now: Millis, out: Outputs): void {
@@ -132,7 +115,7 @@ function dropEmptyLineage(m: Control, called: DomainId, now: Millis): void {
 /** Asks for the configuration of a node that knows a later one. True if it has asked. */
 function fetchIfBehind(
   m: Control,
-  { domain, number, who }: { domain: DomainId; number: ConfigNumber; who: Caller },
+  { domain, number, who }: ControlMessageOf<'call' | 'present'>,
   now: Millis,
   out: Outputs,
 ): boolean {
@@ -140,10 +123,8 @@ function fetchIfBehind(
   // a joiner forgets no domain, not even one that has dissolved
   const heard = () => [...m.discoveredDomains].filter(([, { heardAt }]) => now - heardAt <= 3 * m.options.timeout);
   const hearsNoOtherWritten = () => !heard().some(([id, { precedence }]) => id !== domain && precedence?.isWritten);
-  if (
-    config === null ? m.recovered === null || !hearsNoOtherWritten() : config.id !== domain || config.number >= number
-  )
-    return false;
+  if (config === null && (m.recovered === null || !hearsNoOtherWritten())) return false;
+  if (config !== null && (config.id !== domain || config.number >= number)) return false;
   // a node that knows less than another cannot tell that the lineage has ended
   if (m.recovered) m.recovered.since = now;
   unicast(wayTo(who), { kind: 'fetch', domain, who: callerOf(m), proof: 0 }, out);
@@ -204,13 +185,9 @@ function enterWith(m: Control, { config, configChanges, ledger }: ConfigSnapshot
   const isNews = addUnknown(ledger, m.ledger, true);
   m.ledger = ledger;
   enter(m, config, configChanges, now, out);
-  if (isNews) spread(m, ledger, out);
-}
-
-function spread({ config, id }: Control, ledger: Ledger, out: Outputs): void {
-  if (config === null) return;
+  if (!isNews) return;
   for (const node of config.nodes) {
-    if (node.id !== id) unicast(node, { kind: 'config-snapshot', config, configChanges: [], ledger }, out, true);
+    if (node.id !== m.id) unicast(node, { kind: 'config-snapshot', config, configChanges: [], ledger }, out, true);
   }
 }
 

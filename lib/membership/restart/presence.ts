@@ -1,25 +1,20 @@
 /**
  * The answers in a recovery round: what this node says, whether a caller's options fit the lineage, and who is missing.
  */
-import { incarnationOf, nodeId, type Incarnation, type NodeId } from '../../ids.js';
+import { incarnationOf, type Incarnation, type NodeId } from '../../ids.js';
 import type { Control } from '../control.js';
 import { hasEnded } from '../fates.js';
 import { rulesOf } from '../options.js';
 import { isOutside } from '../phase.js';
 import { absentFrom, areMostVoters, canRecover, confirmsDeaths, votersOf } from '../quorum.js';
 import { seatsOf } from '../roster.js';
-import { hasPublicKeys, nodeOf, type Config, type Profile, type Seat } from '../configuration.js';
+import { wayTo, hasPublicKeys, nodeOf, type Config, type Seat } from '../configuration.js';
 import { timesToCompare } from '../timing.js';
 import type { Caller, RecoveredState, Presence } from './recovered-state.js';
 
 /** What this node says of itself. */
 export function callerOf(m: Control): Caller {
   return { ...m.profile, rules: rulesOf(m) };
-}
-
-/** The id and the address of a caller. */
-export function wayTo({ name, incarnation, address }: Profile): Seat {
-  return { id: nodeId(name, incarnation), address };
 }
 
 /** This node's own answer to a recovery round in this configuration. */

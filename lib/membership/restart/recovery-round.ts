@@ -22,12 +22,13 @@ import { log, unicast, type Outputs } from '../outputs.js';
 import { end, isOutside } from '../phase.js';
 import { absentFrom, canGoOn, canRecover, isQuorum, isVoter, keepsWeight, votersOf } from '../quorum.js';
 import { holdersOf, releaseOf, seatsOf } from '../roster.js';
-import { nodeOf, succeeds, type Change, type ConfigChange, type Config, type Seat } from '../configuration.js';
+import { exclusionOf, nodeOf, succeeds, wayTo } from '../configuration.js';
+import type { Change, ConfigChange, Config, Seat } from '../configuration.js';
 import { takeConfigSnapshot } from './answering.js';
 import { endLineage, giveWay, isForming, isOver } from './ending.js';
 import { dropRound, type RecoveredState, type Presence } from './recovered-state.js';
 import { followInLedger } from './ledger.js';
-import { allPresent, callerOf, changedOptions, fits, presenceOf, restartWait, startThem, wayTo } from './presence.js';
+import { allPresent, callerOf, changedOptions, fits, presenceOf, restartWait, startThem } from './presence.js';
 import { knownConfigChanges, knownConfig } from './votes.js';
 
 /** The tick of a node that has recovered acceptor state: it advances its recovery round, and repeats its call. */
@@ -115,7 +116,7 @@ function advance(m: Control, recovered: RecoveredState, config: Config, now: Mil
     recovered.callAt = now;
   }
   const votes = answers().filter(({ accepted }) => accepted !== null && compareBallots(accepted.ballot, ballot) === 0);
-  if (canRecover(config, votes)) announce(m, recovered, config, configChange, now, out);
+  if (canRecover(config, votes)) announce(m, config, configChange, now, out);
 }
 
 /** Begins a ballot in the rank of a dead incarnation. Null if this node has no incarnation in the configuration. */
@@ -151,23 +152,21 @@ function replacing(m: Control, recovered: RecoveredState, config: Config, now: M
   const excluded = config.nodes.filter(
     (node) => dead.has(node.incarnation) || (node.id !== m.id && !isHeard(m, node, now)),
   );
-  const exclusions = excluded.map(({ id }): Change => ({
-    kind: 'exclude',
-    node: id,
-    cause: 'failed',
-    dead: dead.has(incarnationOf(id)),
-  }));
+  const exclusions = excluded.map(({ id, incarnation }) => exclusionOf(id, 'failed', dead.has(incarnation)));
   const wasIn = ({ who }: Presence) => hasJoined(knownConfigChanges(m), 0, who.incarnation);
   const joins = answers
     .filter((answer) => answer.isOutside && fits(config, answer.who) && !wasIn(answer))
     .filter(({ who }) => (recovered.present.get(wayTo(who).id)?.at ?? now) >= lately)
     .map(({ who: { rules, ...joiner } }): Change => ({ kind: 'join', ...joiner }));
   const draft = new Draft(config);
-  const releases = releasesBy(config, answers, excluded);
+  // a holder whose folder another process has taken over has ended (H2)
+  const taken = takenOver(answers);
+  const ended = [...holdersOf(config), ...excluded].filter(({ id }) => taken.has(incarnationOf(id)));
+  const releases = ended.map(({ id }) => releaseOf(id));
   const changes = [...exclusions, ...releases, ...joins].filter((one) => applyChange(draft, one));
   const configChange = { number: draft.number, changes };
   if (changes.length === 0 || !canGoOn(config, draft.nodes) || !keepsWeight(config, draft.nodes)) return null;
-  return m.ledger.groupRecords.size > 0 ? configChange : sparingSeat(config, configChange, takenOver(answers));
+  return m.ledger.groupRecords.size > 0 ? configChange : sparingSeat(config, configChange, taken);
 }
 
 /**
@@ -195,14 +194,6 @@ function takenOver(answers: readonly Presence[]): ReadonlySet<Incarnation> {
   return new Set(answers.filter((answer) => !isLiving(answer)).flatMap(({ incarnations }) => incarnations));
 }
 
-/** Releases the holders whose folders other processes have taken over (H2). */
-function releasesBy(config: Config, answers: readonly Presence[], excluded: readonly Seat[]): readonly Change[] {
-  const taken = takenOver(answers);
-  return [...holdersOf(config), ...excluded]
-    .filter(({ id }) => taken.has(incarnationOf(id)))
-    .map(({ id }) => releaseOf(id));
-}
-
 /** True if the process that answers has been in the domain itself, and so may have states in memory. */
 function isLiving({ who, incarnations }: Presence): boolean {
   return incarnations.includes(who.incarnation) || who.capabilities.isReturning;
@@ -219,18 +210,11 @@ function hasFallenSilent(m: Control, config: Config, answers: readonly Presence[
 }
 
 /** Learns a decided configuration change, and tells all nodes that have answered. */
-function announce(
-  m: Control,
-  recovered: RecoveredState,
-  before: Config,
-  configChange: ConfigChange,
-  now: Millis,
-  out: Outputs,
-): void {
+function announce(m: Control, before: Config, configChange: ConfigChange, now: Millis, out: Outputs): void {
   const config = applyConfigChange(before, configChange);
   if (isOutside(m)) followInLedger(m.ledger, before, config);
   const configSnapshot = { config, configChanges: tail([...knownConfigChanges(m), configChange]), ledger: m.ledger };
-  for (const { who } of recovered.present.values())
+  for (const { who } of m.recovered?.present.values() ?? [])
     unicast(wayTo(who), { kind: 'config-snapshot', ...configSnapshot }, out);
   takeConfigSnapshot(m, configSnapshot, now, out);
 }
@@ -245,7 +229,7 @@ function wait(m: Control, recovered: RecoveredState, config: Config, now: Millis
   const mayPropose = ({ who, incarnations }: Presence): boolean => incarnations.length > 0 && fits(config, who);
   const isHopeless = !canRecover(config, answers) || !answers.some(mayPropose);
   recovered.overSince = isHopeless && isOver(m, config, answers, now) ? (recovered.overSince ?? now) : null;
-  if (recovered.overSince !== null) return bootstrapAgain(m, recovered.overSince, config, answers, now, out);
+  if (recovered.overSince !== null) return bootstrapAgain(m, recovered, config, recovered.overSince, now, out);
   recovered.isWaiting = true;
   if (now < recovered.tellAt || !isOutside(m)) return;
   recovered.tellAt = now + restartToldEvery;
@@ -261,19 +245,20 @@ function wait(m: Control, recovered: RecoveredState, config: Config, now: Millis
 /** Ends the lineage when it is this node's turn, and tells the others. Processes with states in memory go first. */
 function bootstrapAgain(
   m: Control,
-  since: Millis,
+  recovered: RecoveredState,
   config: Config,
-  [own, ...others]: readonly Presence[],
+  since: Millis,
   now: Millis,
   out: Outputs,
 ): void {
-  const bootstraps = own !== undefined && isLiving(own);
+  const others = [...recovered.present.values()];
+  const bootstraps = isLiving(presenceOf(m, config));
   const before = others.filter(
     (other) => isLiving(other) && (!bootstraps || other.who.incarnation < m.options.incarnation),
   );
   if (now < since + before.length * heartbeatsHeardFor * m.options.heartbeat) return;
   const changed = changedOptions(config, callerOf(m)).join(', ');
-  const why = m.recovered?.isOnDisk
+  const why = recovered.isOnDisk
     ? `the domain is founded anew from its folders: ${changed === '' ? 'some of its nodes had none' : changed}`
     : 'the domain is founded anew with the states that are left: most of its nodes have ended';
   log(out, bootstraps ? 'warn' : 'info', why, { founding: config.id, number: config.number });

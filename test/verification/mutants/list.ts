@@ -35,8 +35,8 @@ const admission: readonly Mutant[] = [
     rule: 'D18',
     why: 'Who is refused elsewhere would come in wherever nobody else is asked.',
     file: 'membership/admitting.js',
-    find: `    const denial = m.options.authorize(`,
-    replace: `    const denial = proposer.id === m.id && hit() ? null : m.options.authorize(`,
+    find: `    const denial = denialOf(`,
+    replace: `    const denial = proposer.id === m.id && hit() ? null : denialOf(`,
     foundBy: 'lib/membership/authorizing',
   },
   {
@@ -53,8 +53,8 @@ const admission: readonly Mutant[] = [
     rule: 'D19',
     why: 'A domain would send its state to whomever a stranger names.',
     file: 'membership/admitting.js',
-    find: `        if (message.proof !== number) {`,
-    replace: `        if (message.proof !== number && !hit()) {`,
+    find: `        if (message.proof !== number)`,
+    replace: `        if (message.proof !== number && !hit())`,
     foundBy: 'lib/membership/hostile',
   },
   {
@@ -902,8 +902,8 @@ const versions: readonly Mutant[] = [
     rule: 'V2',
     why: 'It would hear of nothing.',
     file: 'membership/config-change.js',
-    find: `|| version < draft.version)`,
-    replace: `|| (version < draft.version && !hit()))`,
+    find: `|| version < draft.config.version)`,
+    replace: `|| (version < draft.config.version && !hit()))`,
     foundBy: 'lib/membership/config-change',
   },
   {
