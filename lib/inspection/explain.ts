@@ -38,9 +38,7 @@ const ackVectorsWait = 'acknowledgements';
 /** The least time between two lines about slow members. */
 const slowNamedEvery: Millis = 60_000;
 
-interface NotedWait {
-  readonly what: string;
-  readonly who: readonly NodeId[];
+interface NotedWait extends Omit<ExplainedWait, 'millis'> {
   readonly keys: readonly string[];
   /** Since when the node has waited, if it knows that otherwise than by its notes. */
   readonly since?: Millis;
@@ -56,12 +54,9 @@ type AddWait = (what: string, who: readonly NodeId[], mark?: string | ((who: Nod
 export function explain(node: Node, name: string): readonly ExplainedWait[] {
   const { now } = node;
   return waitsOf(node, name).flatMap(({ what, who, keys, since: known }) => {
-    const noted = who.map((id, i) => ({
-      id,
-      since: known ?? node.waits.noted.get(name)?.get(keys[i] as string) ?? now,
-    }));
-    const longestFirst = [...listsBy(noted, ({ since }) => since)].sort(([one], [other]) => one - other);
-    return longestFirst.map(([since, same]) => ({ what, who: same.map(({ id }) => id), millis: now - since }));
+    const sinceOf = (i: number) => known ?? node.waits.noted.get(name)?.get(keys[i] as string) ?? now;
+    const longestFirst = [...listsBy([...who.entries()], ([i]) => sinceOf(i))].sort(([one], [other]) => one - other);
+    return longestFirst.map(([since, same]) => ({ what, who: same.map(([, id]) => id), millis: now - since }));
   });
 }
 

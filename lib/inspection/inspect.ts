@@ -75,18 +75,13 @@ export function statistics(node: Node): Readonly<Record<string, number>> {
     suspicions: node.suspicions,
     suspected: node.membership.suspects.size,
     roundTripMillis: Math.round(node.distances.longest),
-    creditBytes: credit(node),
+    creditBytes: Math.max(0, ownWindow(node) - node.window.unstable),
     droppedMalformed: node.dropped.malformed,
     droppedForeign: node.dropped.foreign,
     droppedUnknown: node.dropped.unknown,
     datagramBytesMax: node.out.datagramBytesMax,
     pieces: node.pieces.partial.size,
   };
-}
-
-/** Bytes that this node may send before something of its own is stable. */
-function credit(node: Node): number {
-  return Math.max(0, ownWindow(node) - node.window.unstable);
 }
 
 /**

@@ -173,28 +173,20 @@ function take(observer: Observer, node: HeardNode, said: ReturnType<typeof answe
   if (said.kind === 'prove') {
     if (node.proof !== said.number) observer.askAt = now;
     node.proof = said.number;
-    return;
-  }
-  if (said.kind === 'refused') {
-    observer.refusal = node.refusal = said.why;
-    return;
-  }
-  if (said.kind === 'situation') {
+  } else if (said.kind === 'refused') observer.refusal = node.refusal = said.why;
+  else if (said.kind === 'summaries') node.summaries = { text: said.text, at: now };
+  else if (said.kind === 'situation') {
     // a later answer without the outcome of the order must not hide it
     const outcome = said.outcome ?? node.situation?.said.outcome ?? null;
     if (said.at >= (node.situation?.said.at ?? 0)) node.situation = { said: { ...said, outcome }, at: now };
-    return;
+  } else {
+    observer.refusal = null;
+    node.shown = said;
+    node.shownAt = now;
+    node.lag = said.lag;
+    for (const { node: id, cause } of said.departed) setRecent(observer.departed, id, cause, nodesMax);
+    if (said.config !== null && isBetter(observer, said.config, said.lack === '', now)) observer.config = said.config;
   }
-  if (said.kind === 'summaries') {
-    node.summaries = { text: said.text, at: now };
-    return;
-  }
-  observer.refusal = null;
-  node.shown = said;
-  node.shownAt = now;
-  node.lag = said.lag;
-  for (const { node: id, cause } of said.departed) setRecent(observer.departed, id, cause, nodesMax);
-  if (said.config !== null && isBetter(observer, said.config, said.lack === '', now)) observer.config = said.config;
 }
 
 /**

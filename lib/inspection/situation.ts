@@ -7,7 +7,6 @@ import { isQuorate } from '../membership/suspicion.js';
 import { allPresent, restartWait } from '../membership/restart/presence.js';
 import { absentFrom } from '../membership/quorum.js';
 import { isOutside } from '../membership/phase.js';
-import type { Config } from '../membership/configuration.js';
 import type { Node } from '../state/node.js';
 import { tagOf } from '../wire/packet.js';
 import { busyGroups, explain } from './explain.js';
@@ -43,18 +42,17 @@ function impactOf(node: Node): ForceImpact {
   if (!isQuorate(m)) {
     const nodes = config.nodes.filter(({ id }) => !m.suspects.has(id)).map(({ name }) => name);
     const missing = config.nodes.filter(({ id }) => m.suspects.has(id)).map(({ id }) => id);
-    return { place: 'wedged', nodes, missing, lost: groupsOnlyAt(config, missing), basis: [config.id, config.number] };
+    const lost = [...config.groups.values()].filter(({ members }) => members.every(({ node }) => m.suspects.has(node)));
+    return { place: 'wedged', nodes, missing, lost: lost.map(({ name }) => name), basis: [config.id, config.number] };
   }
   const obstacles = [...node.groups.values()].flatMap(({ name, durability }) =>
     durability?.obstacle
       ? [{ name, missing: durability.obstacle.missing, position: durability.obstacle.position }]
       : [],
   );
-  const held = [...node.groups.values()].map((group) => ({
-    name: group.name,
-    missing: holderWait(node, group)?.who ?? [],
-  }));
-  const lost = held.filter(({ missing }) => missing.length > 0);
+  const lost = [...node.groups.values()]
+    .map((group) => ({ name: group.name, missing: holderWait(node, group)?.who ?? [] }))
+    .filter(({ missing }) => missing.length > 0);
   return {
     place: lost.length > 0 ? 'holders' : obstacles.length > 0 ? 'logs' : m.complete ? 'going' : 'incomplete',
     nodes: config.nodes.map(({ name }) => name),
@@ -76,12 +74,6 @@ function impactOutside({ membership: m }: Node): ForceImpact {
     lost: [],
     basis: [recovered.config.id, recovered.config.number],
   };
-}
-
-function groupsOnlyAt({ groups }: Config, nodes: readonly NodeId[]): string[] {
-  return [...groups.values()]
-    .filter(({ members }) => members.length > 0 && members.every(({ node }) => nodes.includes(node)))
-    .map(({ name }) => name);
 }
 
 /** What the node's groups wait for. Groups that wait for the same share an entry. */

@@ -9,7 +9,7 @@ import { Section, packetOf } from '../wire/packet.js';
 import { beginEpoch, latestEpoch, type Epoch } from './group-keys.js';
 import { contextOf, groupKeyMessage, type GroupKeyMessage } from './messages.js';
 import { sendHeld } from './sending.js';
-import { isReady, oldestOf, stampOf, waitingFor, type Keying, type KeyOffer } from './state.js';
+import { isReady, oldestOf, stampOf, waitingFor, type Keying } from './state.js';
 import { encode } from '../wire/schema.js';
 
 /** True if this node draws the keys of this configuration. */
@@ -95,17 +95,13 @@ export function takeOffered(keying: Keying, now: Millis): boolean {
   // the giver did not know the configuration that let this node in, so it may not know either that a node is gone
   if (offered.at < keying.entered) return false;
   if (offered.epoch <= latestEpoch(keying.keys)) return false;
-  const key = openOffer(keying, config, offered);
+  const { self, cipher } = keying.options;
+  const { publicKey, id } = oldestOf(config);
+  const key = cipher.take(publicKey, contextOf(config, offered.epoch, offered.at, id, self), offered.given);
   if (key === null) {
     keying.counts.payloadsRefused += 1;
     return false;
   }
   begin(keying, offered.epoch, key, now);
   return true;
-}
-
-function openOffer({ options }: Keying, config: Config, { at, epoch, given }: KeyOffer): Uint8Array | null {
-  const { self, cipher } = options;
-  const oldest = oldestOf(config);
-  return cipher.take(oldest.publicKey, contextOf(config, epoch, at, oldest.id, self), given);
 }

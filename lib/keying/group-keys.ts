@@ -127,9 +127,7 @@ export function open(
   now: Millis,
 ): Uint8Array | null {
   const r = new Reader(section, sectionHeaderBytes);
-  const { epoch, renewals } = readEpoch(r);
-  const counter = readCounter(r);
-  const tag = r.raw(authTagBytes);
+  const { epoch, renewals, counter, tag } = readSeal(r);
   forgetFormer(keys, now);
   const held = keys.held.find((each) => each.epoch === epoch);
   if (held === undefined) return null;
@@ -147,25 +145,19 @@ function forgetFormer(keys: GroupKeys, now: Millis): void {
 
 /** The epoch that an encrypted section names. Throws `Malformed` if the section is too short for any key. */
 export function epochOf(section: Uint8Array): Epoch {
-  const r = new Reader(section, sectionHeaderBytes);
-  const { epoch } = readEpoch(r);
-  r.skip(counterBytes + authTagBytes);
-  return epoch;
+  return readSeal(new Reader(section, sectionHeaderBytes)).epoch;
 }
 
-function readEpoch(r: Reader): { readonly epoch: Epoch; readonly renewals: number } {
+/** Reads what comes before the ciphertext. */
+function readSeal(r: Reader): { epoch: Epoch; renewals: number; counter: number; tag: Uint8Array } {
   const value = r.varint();
-  return { epoch: value % renewalUnit, renewals: Math.floor(value / renewalUnit) };
+  let counter = 0;
+  for (let i = 0; i < counterBytes; i += 1) counter = counter * 256 + r.u8();
+  return { epoch: value % renewalUnit, renewals: Math.floor(value / renewalUnit), counter, tag: r.raw(authTagBytes) };
 }
 
 function writeCounter(w: Writer, counter: number): void {
   for (let unit = 2 ** (8 * (counterBytes - 1)); unit >= 1; unit /= 256) w.u8(Math.floor(counter / unit) % 256);
-}
-
-function readCounter(r: Reader): number {
-  let counter = 0;
-  for (let i = 0; i < counterBytes; i += 1) counter = counter * 256 + r.u8();
-  return counter;
 }
 
 function senderKeyOf({ cipher }: GroupKeys, { key, senders }: HeldKey, publicKey: string, renewals: number): SenderKey {

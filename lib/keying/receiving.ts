@@ -72,9 +72,8 @@ function openOrWait(keying: Keying, encrypted: Encrypted, now: Millis): Uint8Arr
     return null;
   }
   const plain = sender === undefined ? null : open(keying.keys, head, section, sender.publicKey, now);
-  if (plain !== null) return plain;
-  keying.counts.payloadsRefused += 1;
-  return null;
+  if (plain === null) keying.counts.payloadsRefused += 1;
+  return plain;
 }
 
 function wait(keying: Keying, encrypted: Encrypted): void {

@@ -21,8 +21,7 @@ export function send(keying: Keying, bytes: Uint8Array, way: PacketRoute): void 
 export function sendHeld(keying: Keying): void {
   const { held, config } = keying;
   keying.held = [];
-  keying.heldDatagramBytes = 0;
-  keying.heldStreamBytes = 0;
+  keying.heldBytes = { datagram: 0, stream: 0 };
   for (const { way, bytes } of held) {
     // a packet shows the configuration in which it leaves
     if (config !== null) stampHeader(bytes, stampOf(config));
@@ -43,28 +42,21 @@ function hold(keying: Keying, { head, parts }: PacketParts, way: PacketRoute): v
   }
   const bytes = concat([head], together(parts, 'payload'));
   keying.counts.payloadsHeld += 1;
-  if (way.kind === 'stream') {
-    if (keying.heldStreamBytes + bytes.length > streamBacklogBytesMax) {
-      breakStream(keying, way.to);
-      return;
-    }
-    keying.heldStreamBytes += bytes.length;
+  const by = way.kind === 'stream' ? 'stream' : 'datagram';
+  if (keying.heldBytes[by] + bytes.length <= (by === 'stream' ? streamBacklogBytesMax : datagramBacklogBytesMax)) {
+    keying.heldBytes[by] += bytes.length;
+    keying.held.push({ way, bytes });
   } else {
-    if (keying.heldDatagramBytes + bytes.length > datagramBacklogBytesMax) {
-      keying.counts.payloadsDropped += 1;
-      return;
-    }
-    keying.heldDatagramBytes += bytes.length;
+    keying.counts.payloadsDropped += 1;
+    if (way.kind === 'stream') breakStream(keying, way.to);
   }
-  keying.held.push({ way, bytes });
 }
 
 /** Too much waits for a stream. Transports then break the stream, so this does the same. */
 function breakStream(keying: Keying, to: string): void {
   const isOfStream = ({ way }: { readonly way: PacketRoute }): boolean => way.kind === 'stream' && way.to === to;
-  for (const { bytes } of keying.held.filter(isOfStream)) keying.heldStreamBytes -= bytes.length;
+  for (const { bytes } of keying.held.filter(isOfStream)) keying.heldBytes.stream -= bytes.length;
   keying.held = keying.held.filter((each) => !isOfStream(each));
-  keying.counts.payloadsDropped += 1;
   const why = `more than ${streamBacklogBytesMax} bytes wait for a group key`;
   keying.effects.push({ kind: 'stream-down', to, why });
 }

@@ -56,9 +56,6 @@ export interface KeyingOptions {
   readonly blocksMax: number;
 }
 
-/** A key that this node was given, until it can judge it. */
-export type KeyOffer = Extract<GroupKeyMessage, { kind: 'give' }>;
-
 /** An encrypted section that this node cannot decrypt yet, with the packet that it came in. */
 export interface Encrypted extends Omit<ReceivedPacket, 'bytes'> {
   readonly header: PacketHeader;
@@ -78,15 +75,14 @@ export class Keying {
   /** This node encrypts nothing under a key of an epoch before this one. */
   needed: Epoch = 0;
   /** The last key that this node was given and could not judge yet. */
-  offered: KeyOffer | null = null;
+  offered: Extract<GroupKeyMessage, { kind: 'give' }> | null = null;
   /** When this node asks for the key; `Infinity` if it lacks none. */
   askAt: Millis = Infinity;
   /** Requests for the key since this node last had the current one. */
   asks = 0;
   /** Packets that wait for a key to encrypt them, the oldest first. */
   held: { readonly way: PacketRoute; readonly bytes: Uint8Array }[] = [];
-  heldDatagramBytes = 0;
-  heldStreamBytes = 0;
+  heldBytes = { datagram: 0, stream: 0 };
   /** Sections that wait for a key to decrypt them, the oldest first. */
   readonly waiting = new Set<Encrypted>();
   waitingBytes = 0;

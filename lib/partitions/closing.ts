@@ -56,10 +56,8 @@ function stageOf(core: Node, { stages }: Closing): number {
   const others = groups
     .flatMap(({ name }) => core.domain?.groups.get(name)?.members ?? [])
     .filter(({ node }) => node !== core.self);
-  const least = others.reduce<number>(
-    (min, { node }) => Math.min(min, stages.get(incarnationOf(node)) ?? 0),
-    Stage.over,
-  );
+  const stagesOfOthers = new Set(others.map(({ node }) => stages.get(incarnationOf(node)) ?? 0));
+  const least = Math.min(Stage.over, ...stagesOfOthers);
   if (!groups.every(isDrained)) return Stage.halted;
   if (least < Stage.drained || !groups.every(hasDeliveredAll)) return Stage.drained;
   return least < Stage.complete ? Stage.complete : Stage.over;

@@ -77,35 +77,27 @@ function steerDomain(node: Node): boolean {
     if (!endTogether(node, node)) endMemberships(node, node, entered, 'the domain has gone on without this node');
     return true;
   }
-  const { kind } = membership.phase;
-  if (groups.length === 0 || kind === 'discovering' || kind === 'over' || hasGroups(node)) {
+  const { phase } = membership;
+  if (groups.length === 0 || phase.kind === 'discovering' || phase.kind === 'over' || hasGroups(node)) {
     partition.lackingSince = null;
-    return groups.length > 0 && discoverWithoutDomain(node);
+    if (groups.length === 0 || phase.kind !== 'discovering') return false;
+    // the node may neither find nor bootstrap a domain, as when it waits for a quorum's folders
+    return findComponentAt(node, phase.since + discoveryOf(membership, phase) + timeoutsToGetIn * options.timeout);
   }
   if (entered.length > 0) return splitOffInTurn(node, node);
   partition.lackingSince ??= now;
-  const hasSplitOff = kind === 'member' && !maySplitOff(node, node);
+  const hasSplitOff = phase.kind === 'member' && !maySplitOff(node, node);
   const isNoQuorumHeard =
-    kind === 'member' || [...membership.discoveredDomains.values()].every(({ size }) => size === 0);
+    phase.kind === 'member' || [...membership.discoveredDomains.values()].every(({ size }) => size === 0);
   // the other nodes of a minimum may be about to start
   const timeouts = isNoQuorumHeard && !isQuorate(membership) ? 1 : timeoutsToGetIn;
-  if (
-    !isDue(
-      node,
-      partition.lackingSince + (hasSplitOff ? heartbeatsToSplit * options.heartbeat : timeouts * options.timeout),
-    )
-  )
-    return false;
-  findComponent(node, node, false);
-  return true;
+  const patience = hasSplitOff ? heartbeatsToSplit * options.heartbeat : timeouts * options.timeout;
+  return findComponentAt(node, partition.lackingSince + patience);
 }
 
-/** Looks for a component if the node neither finds nor bootstraps a domain, as when it waits for a quorum's folders. */
-function discoverWithoutDomain(node: Node): boolean {
-  const { membership, options } = node;
-  const { phase } = membership;
-  if (phase.kind !== 'discovering') return false;
-  if (!isDue(node, phase.since + discoveryOf(membership, phase) + timeoutsToGetIn * options.timeout)) return false;
+/** Looks for a component if this time has come. True if so. */
+function findComponentAt(node: Node, at: Millis): boolean {
+  if (!isDue(node, at)) return false;
   findComponent(node, node, false);
   return true;
 }
@@ -154,12 +146,8 @@ function splitOffInTurn(node: Node, core: Node): boolean {
   partition.lackingSince ??= now;
   const members = membersIn(domain);
   const heard = domain.nodes.filter((one) => one.id === self || !membership.suspects.has(one.id));
-  const elders = heard
-    .slice(
-      0,
-      heard.findIndex(({ id }) => id === self),
-    )
-    .filter(({ id }) => members.has(id));
+  const own = heard.findIndex(({ id }) => id === self);
+  const elders = heard.slice(0, own).filter(({ id }) => members.has(id));
   const turn = (heartbeatsToSplit + elders.length) * options.heartbeat + (elders.length > 0 ? options.timeout : 0);
   if (!isDue(node, partition.lackingSince + turn)) return false;
   const ranks = heard.filter((one) => !elders.includes(one)).map((one) => domain.nodes.indexOf(one));

@@ -61,14 +61,10 @@ export function moveGroups(from: Node, to: Node): void {
 }
 
 function movePendingChanges({ membership: old, now, outputs }: Node, { membership }: Node, { name }: Group): void {
-  const [want, left, barrier] = [
-    old.pendingChanges.wanted.get(name),
-    old.pendingChanges.left.get(name),
-    old.pendingChanges.barriers.get(name),
-  ];
-  if (want) membership.pendingChanges.wanted.set(name, want);
-  if (left !== undefined) membership.pendingChanges.left.set(name, left);
-  if (barrier !== undefined) membership.pendingChanges.barriers.set(name, barrier);
+  const copy = <T>(from: Map<string, T>, to: Map<string, T>) => from.has(name) && to.set(name, from.get(name) as T);
+  copy(old.pendingChanges.wanted, membership.pendingChanges.wanted);
+  copy(old.pendingChanges.left, membership.pendingChanges.left);
+  copy(old.pendingChanges.barriers, membership.pendingChanges.barriers);
   old.lastCopy.lacking.delete(name);
   leaveGroup(old, name, now, outputs);
 }

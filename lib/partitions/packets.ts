@@ -40,17 +40,14 @@ export function receiveOfComponent(node: Node, event: NodeEvent & { kind: 'datag
 }
 
 function takeMessage({ partition, out }: Node, header: PacketHeader, r: Reader): void {
+  const { component } = partition;
   readSection(r);
   const message = componentMessage.read(r);
   r.mustEnd();
   if (message.kind === 'part') {
-    if (message.from === (partition.component?.core.out ?? out).lineage) partition.invitation = message;
-  } else if (
-    partition.component?.core.sources.has(header.source) &&
-    header.lineage !== 0 &&
-    isTaken(partition.component, header)
-  )
-    hearClosing(partition.component, header.source, message.stage);
+    if (message.from === (component?.core.out ?? out).lineage) partition.invitation = message;
+  } else if (component?.core.sources.has(header.source) && header.lineage !== 0 && isTaken(component, header))
+    hearClosing(component, header.source, message.stage);
 }
 
 function isTaken({ core, closing }: Component<Node>, { lineage, number, source }: PacketHeader): boolean {

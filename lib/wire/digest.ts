@@ -27,10 +27,8 @@ export function update(digest: Digest, bytes: Uint8Array): void {
     b = Math.imul(b ^ word, 0x85ebca6b);
     b ^= b >>> 15;
   }
-  a = Math.imul(a ^ bytes.length, 0x01000193);
-  b = Math.imul(b ^ bytes.length, 0x85ebca6b);
-  digest.a = a;
-  digest.b = b;
+  digest.a = Math.imul(a ^ bytes.length, 0x01000193);
+  digest.b = Math.imul(b ^ bytes.length, 0x85ebca6b);
 }
 
 /** Sixteen hexadecimal digits. */

@@ -129,10 +129,8 @@ export function whose(bytes: Uint8Array, domain: number): 'none' | 'other' | 'ou
 
 /** Opens a section; returns what {@link endSection} needs. */
 export function beginSection(w: Writer, kind: number): number {
-  w.u8(kind);
-  w.u8(0);
-  w.u8(0);
-  w.u8(0);
+  // the kind, and a length of 0
+  writeU32(w, kind);
   return w.length;
 }
 

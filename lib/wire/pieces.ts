@@ -9,9 +9,7 @@
  * Piece: digest (8 bytes), section kind (1 byte), length of the whole, offset, bytes.
  */
 import type { Incarnation, Millis } from '../ids.js';
-import { must } from '../assert.js';
 import { pieceOverheadBytes, piecesBytesMax, piecesKeptFor, sectionInPiecesBytesMax } from '../limits.js';
-import { entryOf } from '../lists.js';
 import { createDigest, digest, spellDigest, update } from './digest.js';
 import { type Reader, Malformed, Writer, owned } from './bytes.js';
 import { readU32, writeU32 } from './packet.js';
@@ -71,57 +69,44 @@ export function takePiece(
   if (length > sectionInPiecesBytesMax || at + bytes.length > length || bytes.length === 0) {
     throw new Malformed(`a piece of ${bytes.length} bytes at ${at} of ${length}`);
   }
-  const one = entryOf(all.partial, key, () => ({
+  const one: Partial = all.partial.get(key) ?? {
     kind,
     length,
     pieces: new Map(),
     missing: length,
     bytes: 0,
     lastAt: now,
-  }));
+  };
+  all.partial.set(key, one);
   if (one.kind !== kind || one.length !== length) throw new Malformed('pieces of two sections under one name');
   one.lastAt = now;
   if (one.pieces.has(at)) return null;
-  add(all, one, at, bytes);
+  // memory is taken only for what has come, not for what is announced
+  one.pieces.set(at, owned(bytes));
+  one.missing -= bytes.length;
+  one.bytes += bytes.length + pieceOverheadBytes;
+  all.bytes += bytes.length + pieceOverheadBytes;
   if (one.missing > 0) {
-    makeRoom(all);
+    for (const oldest of all.partial) {
+      if (all.bytes <= piecesBytesMax) break;
+      forget(all, ...oldest);
+    }
     return null;
   }
-  forget(all, key);
-  const body = put(one);
+  forget(all, key, one);
+  const body = new Uint8Array(length);
+  for (const [offset, piece] of one.pieces) body.set(piece, offset);
+  // pieces that overlap may make another section
   if (key !== `${source} ${digest(body)}`) throw new Malformed('pieces that do not make what they name');
   return { kind, body };
 }
 
-/** Adds a piece. Memory is taken only for what has come, not for what is announced. */
-function add(all: Pieces, one: Partial, at: number, bytes: Uint8Array): void {
-  const counted = bytes.length + pieceOverheadBytes;
-  one.pieces.set(at, owned(bytes));
-  one.missing -= bytes.length;
-  one.bytes += counted;
-  all.bytes += counted;
-}
-
-/** Puts the pieces together. If they overlap, the result may be another section than the one that they name. */
-function put({ length, pieces }: Partial): Uint8Array {
-  const body = new Uint8Array(length);
-  for (const [at, bytes] of pieces) body.set(bytes, at);
-  return body;
-}
-
-function makeRoom(all: Pieces): void {
-  for (const oldest of all.partial.keys()) {
-    if (all.bytes <= piecesBytesMax) return;
-    forget(all, oldest);
-  }
-}
-
-function forget(all: Pieces, key: string): void {
-  all.bytes -= must(all.partial.get(key), 'a section that came in part').bytes;
+function forget(all: Pieces, key: string, { bytes }: Partial): void {
+  all.bytes -= bytes;
   all.partial.delete(key);
 }
 
 /** Forgets sections of which nothing more has come for a while. If somebody still wants them, they are sent again. */
 export function forgetPieces(all: Pieces, now: Millis): void {
-  for (const [key, { lastAt }] of all.partial) if (now - lastAt > piecesKeptFor) forget(all, key);
+  for (const [key, one] of all.partial) if (now - one.lastAt > piecesKeptFor) forget(all, key, one);
 }
