@@ -140,7 +140,7 @@ function serveView(node: Node, group: Group, state: ViewState): void {
   transmit(node, group, state);
   if (state.barrier === 'sent') {
     state.barrier = 'asked';
-    endView(node.membership, group.name, state.view.id, node.now, node.outputs);
+    endView(node.membership, group.name, state.view.id, node.now);
   }
   advanceStable(node, group, state);
   if (group.durability) askForSyncs(node, group, group.durability, state);

@@ -87,7 +87,7 @@ export function askToLeave(node: Node, group: Group): void {
   node.lastReplies.delete(group);
   // a member that is not in yet has no state to hand over, and will not be there to ask again
   const asksAgain = hasSuccessors && group.id !== 0;
-  leaveGroupByConfigChange(node.membership, group.name, node.now, node.outputs, asksAgain);
+  leaveGroupByConfigChange(node.membership, group.name, node.now, asksAgain);
   if (group.id === 0) endGroup(node, group, 'left', 'left before it was in');
 }
 

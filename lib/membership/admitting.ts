@@ -15,12 +15,12 @@ import {
   configBytesMax,
 } from '../limits.js';
 import { reasonOf } from './authorizing.js';
-import { memberOf, isMember, signalsOf, wake, type Control } from './control.js';
+import { log, unicast, memberOf, isMember, signalsOf, wake, type Control } from './control.js';
 import { covers, hasJoined } from './config-change-log.js';
 import { believedProposer } from './suspicion.js';
 import { messageBytes, type ControlMessageOf } from './messages.js';
 import type { JoinOffer } from './peers.js';
-import { log, unicast, type Outputs, type Sender } from './outputs.js';
+import type { Sender } from './outputs.js';
 import { versionFault } from './protocol.js';
 import { confirmsDeaths } from './quorum.js';
 import { holdersOf } from './roster.js';
@@ -35,7 +35,7 @@ import { setRecent } from '../lists.js';
 type Offer = ControlMessageOf<'offer'>;
 
 /** Another node looks for a domain. */
-export function onHello(m: Control, from: Sender, message: ControlMessageOf<'hello'>, now: Millis, out: Outputs): void {
+export function onHello(m: Control, from: Sender, message: ControlMessageOf<'hello'>, now: Millis): void {
   if (!isMember(m)) return;
   // this node is the last one and is leaving: the discovering node could join, but would find nobody
   if (m.leavingSince !== null && m.config.nodes.length === 1) return;
@@ -47,7 +47,7 @@ export function onHello(m: Control, from: Sender, message: ControlMessageOf<'hel
   const invitation = invitationOf(m, m.config);
   // the sender may have named the address of another node: so no answer is larger than the hello
   if (m.options.challenge !== null && messageBytes(invitation) > messageBytes(message)) return;
-  unicast({ id: nodeId(message.name, from.incarnation), address: message.address }, invitation, out);
+  unicast(m, { id: nodeId(message.name, from.incarnation), address: message.address }, invitation);
 }
 
 /** The answer to a hello. */
@@ -74,7 +74,7 @@ function noteClaim(m: Control, config: Config, claimant: Incarnation, address: s
 }
 
 /** A node outside the domain wants to join. */
-export function onOffer(m: Control, from: Sender, message: Offer, now: Millis, out: Outputs): void {
+export function onOffer(m: Control, from: Sender, message: Offer, now: Millis): void {
   if (!isMember(m) || nodeByIncarnation(m.config, message.incarnation)) return;
   const { config, admission, options } = m;
   noteClaim(m, config, message.incarnation, message.address, now);
@@ -83,45 +83,45 @@ export function onOffer(m: Control, from: Sender, message: Offer, now: Millis, o
   const joiner = wayTo(message);
   const refuse = (why: string): void => {
     admission.offers.delete(message.incarnation);
-    unicast(joiner, { kind: 'refusal', domain: config.id, why }, out);
+    unicast(m, joiner, { kind: 'refusal', domain: config.id, why });
   };
   // an introduction: a transport without multicast connects when it sends
   if (proposer.id !== m.id && from.incarnation === proposer.incarnation)
-    return unicast(joiner, invitationOf(m, config), out);
+    return unicast(m, joiner, invitationOf(m, config));
   if (options.challenge !== null) {
     // the proposer finds out whether the joiner is at the address that it names: until then the domain tells it nothing
     // else, and remembers nothing of it
-    if (proposer.id !== m.id) return unicast(proposer, message, out);
+    if (proposer.id !== m.id) return unicast(m, proposer, message);
     const number = numberFor(m, options.challenge, message);
-    if (message.proof !== number) return unicast(joiner, { kind: 'challenge', domain: config.id, number }, out);
+    if (message.proof !== number) return unicast(m, joiner, { kind: 'challenge', domain: config.id, number });
   }
   if (isWithdrawal(message)) {
     m.admission.offers.delete(message.incarnation);
     if (m.admission.withdrawn.size < nodesMax) m.admission.withdrawn.set(message.incarnation, now);
-    if (proposer.id !== m.id) unicast(proposer, message, out);
+    if (proposer.id !== m.id) unicast(m, proposer, message);
     // a node that is being let in withdraws its offer once more, and is in the domain by then
     else if (!isBeingLetIn(m, message)) refuse('it has taken its offer back');
     return;
   }
-  const denial = denialOf(m, message) ?? turnAway(m, message, now, out) ?? metadataFault([...config.nodes, message]);
+  const denial = denialOf(m, message) ?? turnAway(m, message, now) ?? metadataFault([...config.nodes, message]);
   if (denial !== null) return refuse(reasonOf(denial));
   const known = admission.offers.get(message.incarnation);
   const renewal = { hears: new Set(message.hears), lastAt: now };
   if (known !== undefined) Object.assign(known, renewal);
   else if (admission.offers.size < nodesMax) {
     admission.offers.set(message.incarnation, { ...profileOf(message), seen: message.seen, firstAt: now, ...renewal });
-    const warn = (text: string): void => log(out, 'warn', text, { from: joiner.id });
+    const warn = (text: string): void => log(m, 'warn', text, { from: joiner.id });
     if (!m.suspicion.quorate) warn('a node waits to be let in, which takes a quorum');
     if (isHolder(config, message) && namesakeOf(config, message))
       warn('a node is back, and waits: a living node of this name exists. Stop or rename one of them');
   }
-  if (proposer.id !== m.id) return unicast(proposer, message, out);
+  if (proposer.id !== m.id) return unicast(m, proposer, message);
   const refusal = whyNot(config, message) ?? whyTaken(m, config, message, known?.firstAt ?? now) ?? whyFull(m, config);
   if (!isNew(m, config, message)) {
     admission.offers.delete(message.incarnation);
-    unicast(joiner, { kind: 'expired', domain: config.id }, out);
+    unicast(m, joiner, { kind: 'expired', domain: config.id });
   } else if (refusal !== null) refuse(refusal);
-  else if (from.incarnation === message.incarnation && known) introduce(m, config, message, out);
+  else if (from.incarnation === message.incarnation && known) introduce(m, config, message);
 }
 
 /** Why the user's `authorize` keeps a node out of the domain; null if it does not. */
@@ -133,11 +133,11 @@ export function denialOf({ options }: Control, who: Profile): string | null {
  * Passes an offer on to the members that the joiner has to hear (E8, J15) and does not. Over TCP it knows only its seeds and
  * the proposer, and the others do not know its address.
  */
-function introduce(m: Control, config: Config, offer: Offer, out: Outputs): void {
+function introduce(m: Control, config: Config, offer: Offer): void {
   if (!m.admission.excludedFrom.has(offer.address) && namesakeOf(config, offer) === undefined) return;
   for (const node of config.nodes) {
     const isUnheard = node.id !== m.id && !m.suspects.has(node.id) && !offer.hears.includes(node.incarnation);
-    if (isUnheard) unicast(node, offer, out);
+    if (isUnheard) unicast(m, node, offer);
   }
 }
 

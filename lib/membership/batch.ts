@@ -8,7 +8,7 @@ import { changesPerProposalMax, configChangeBytesMax, heartbeatsHeardFor } from 
 import { listsBy } from '../lists.js';
 import { ripeJoins } from './admitting.js';
 import { reasonOf } from './authorizing.js';
-import { memberOf, wake, type Control } from './control.js';
+import { unicast, memberOf, wake, type Control } from './control.js';
 import { loggedSince, covers } from './config-change-log.js';
 import { applyChange, Draft } from './config-change.js';
 import { domainTag } from './domain-ids.js';
@@ -26,7 +26,7 @@ import {
 import { awaitsLeases } from './lease.js';
 import type { ControlMessageOf } from './messages.js';
 import type { ChangeRequest } from './peers.js';
-import { unicast, type Outputs, type Sender } from './outputs.js';
+import type { Sender } from './outputs.js';
 import { canGoOn, confirmsDeaths, keepsQuorum, keepsWeight, roomForJoiners } from './quorum.js';
 import { fitting, pendingChangesOf } from './requesting.js';
 import { whyNoRoom, withinRoom } from './capacity.js';
@@ -228,13 +228,7 @@ function inTurns(changes: readonly Change[]): readonly Change[] {
 }
 
 /** Keeps the latest request of each node. A node may ask only for itself, and for the release of holders. */
-export function takeRequest(
-  m: Control,
-  from: Sender,
-  message: ControlMessageOf<'request'>,
-  now: Millis,
-  out: Outputs,
-): void {
+export function takeRequest(m: Control, from: Sender, message: ControlMessageOf<'request'>, now: Millis): void {
   const node = memberOf(m, from.incarnation);
   const isOwn = (one: Change) =>
     one.kind === 'exclude' ? hasHolder(m.config, one.node) : one.kind !== 'join' && one.node === node?.id;
@@ -243,13 +237,13 @@ export function takeRequest(
   if (fitting(message.changes).length < message.changes.length) return;
   const before = m.requests.get(node.id);
   if (before !== undefined && before.at > message.at) return;
-  const changes = message.changes.filter((change) => isAllowed(m, node, change, out));
+  const changes = message.changes.filter((change) => isAllowed(m, node, change));
   const isLeaving = changes.some(({ kind }) => kind === 'leave');
   m.requests.set(node.id, { at: message.at, changes, leavingSince: isLeaving ? (before?.leavingSince ?? now) : null });
 }
 
 /** True if a node may have the change that it asks for. If not, tells the node so. */
-function isAllowed(m: Control, node: NodeInfo, change: Change, out: Outputs): boolean {
+function isAllowed(m: Control, node: NodeInfo, change: Change): boolean {
   if (change.kind !== 'group-join' || m.config === null) return true;
   const { id, name, address, metadata } = node;
   const { group, settings } = change;
@@ -259,6 +253,6 @@ function isAllowed(m: Control, node: NodeInfo, change: Change, out: Outputs): bo
     (isIn ? null : whyNoRoom(m, m.config, group, settings));
   if (denial === null) return true;
   const refusal = { kind: 'group-refusal', domain: m.config.id, group, why: reasonOf(denial) } as const;
-  unicast(node, refusal, out);
+  unicast(m, node, refusal);
   return false;
 }

@@ -21,7 +21,7 @@ import {
   smallDomainMax,
 } from '../limits.js';
 import { strangersHeard, invitationOf } from './admitting.js';
-import { jittered, multicast, wake, type Control } from './control.js';
+import { log, unicast, jittered, multicast, wake, type Control } from './control.js';
 import { noteFirstOffer } from './detector.js';
 import { domainTag } from './domain-ids.js';
 import type { Found } from './found.js';
@@ -31,7 +31,7 @@ import { noteDomain } from './meeting.js';
 import type { ControlMessageOf } from './messages.js';
 import { rulesOf } from './options.js';
 import type { DiscoveredDomain } from './peers.js';
-import { log, unicast, type Outputs, type Sender } from './outputs.js';
+import type { Sender } from './outputs.js';
 import { becomeJoining, end, endOrLeave, isOutside, type Joining, type Discovering } from './phase.js';
 import { versionMax } from './protocol.js';
 import { statedBy } from './quorum.js';
@@ -50,14 +50,14 @@ const crowdedOffers = 16;
 // Discovering -----------------------------------------------------------------------------------------------------
 
 /** The tick of a discovering node: it says hello, bootstraps a domain, or begins to join one. */
-export function discover(m: Control, phase: Discovering, now: Millis, out: Outputs): void {
+export function discover(m: Control, phase: Discovering, now: Millis): void {
   if ((m.options.bootstraps || m.options.former?.bootstraps) && !m.recovered?.config) {
     // the operator knows which other nodes there are
     m.complete = m.options.bootstraps;
-    return bootstrapDomain(m, now, out);
+    return bootstrapDomain(m, now);
   }
   const found = bestDiscoveredDomain(m);
-  if (found !== null) return join(m, becomeJoining(m, phase, found, now), now, out);
+  if (found !== null) return join(m, becomeJoining(m, phase, found, now), now);
   // a process that stalls hears nobody, and nobody hears it: so that time does not count, and afterwards the
   // process first reads what it has missed
   const { heartbeat } = m.options;
@@ -73,8 +73,8 @@ export function discover(m: Control, phase: Discovering, now: Millis, out: Outpu
   // a node that knows of a domain waits for that one (J13, P8)
   const isBound = m.recovered !== null && (m.recovered.config !== null || m.recovered.heldElsewhereSince !== null);
   if (!isBound && now >= foundAt && now >= elderUntil && !isSomebodyThere(m, phase, now)) {
-    bootstrapDomain(m, now, out);
-    inviteMassStart(m, now, out);
+    bootstrapDomain(m, now);
+    inviteMassStart(m, now);
     return;
   }
   if (now >= phase.helloAt) {
@@ -83,8 +83,8 @@ export function discover(m: Control, phase: Discovering, now: Millis, out: Outpu
     const listens = elderUntil > now + 3 * heartbeat && m.discoveredDomains.size === 0 && isMassStart(m);
     if (!listens) {
       // probes the machine first: a process that has not read the last hello by now is stalled
-      out.push({ kind: 'look' });
-      sayHello(m, now, out);
+      m.outputs.push({ kind: 'look' });
+      sayHello(m, now);
     }
     phase.helloAt = now + jittered(m, m.options.heartbeat / 2);
   }
@@ -118,7 +118,7 @@ function isSomebodyThere({ options }: Control, { localProbe }: Discovering, now:
 }
 
 /** Bootstraps a domain whose only node is this one. */
-function bootstrapDomain(m: Control, now: Millis, out: Outputs): void {
+function bootstrapDomain(m: Control, now: Millis): void {
   const { version } = m.profile;
   const bootstrapper = { id: m.id, ...m.profile, joined: 1 };
   const id = m.options.lineage ?? (m.id as string as DomainId);
@@ -126,21 +126,21 @@ function bootstrapDomain(m: Control, now: Millis, out: Outputs): void {
   const roster = keepsRoster(config)
     ? rosterOf({ voters: statedBy(config.nodes, 0), vacant: [], holders: m.options.former?.holders ?? [] })
     : undefined;
-  enter(m, roster ? { ...config, roster } : config, [], now, out);
+  enter(m, roster ? { ...config, roster } : config, [], now);
 }
 
 /**
  * A bootstrapper invites all discovering nodes of a mass start. Otherwise each would say hello again, which all the
  * others have to read.
  */
-function inviteMassStart(m: Control, now: Millis, out: Outputs): void {
-  if (m.config !== null && isMassStart(m)) multicast(m, invitationOf(m, m.config), now, out);
+function inviteMassStart(m: Control, now: Millis): void {
+  if (m.config !== null && isMassStart(m)) multicast(m, invitationOf(m, m.config), now);
 }
 
 /** Looks for members of a domain, and for other discovering nodes. */
-function sayHello(m: Control, now: Millis, out: Outputs): void {
+function sayHello(m: Control, now: Millis): void {
   const { name, address, challenge } = m.options;
-  multicast(m, { kind: 'hello', name, address, padding: challenge === null ? nothing : padding }, now, out);
+  multicast(m, { kind: 'hello', name, address, padding: challenge === null ? nothing : padding }, now);
 }
 
 /** True if this node has heard many others that are in no domain. Each hello then costs all of them time. */
@@ -184,13 +184,13 @@ export function noteCandidate({ candidates }: Discovering, { incarnation }: Send
 }
 
 /** Takes in a probe of the machine. `somebody`: a process has the domain open and has not read the earlier packets. */
-export function noteLocalProbe(m: Control, phase: Discovering, found: Found, now: Millis, out: Outputs): void {
+export function noteLocalProbe(m: Control, phase: Discovering, found: Found, now: Millis): void {
   const { localProbe } = phase;
   if (localProbe.found !== found) phase.localProbe = { found, since: now, isTold: false };
   else if (found === 'somebody' && !localProbe.isTold && now - localProbe.since >= m.options.timeoutMax) {
     localProbe.isTold = true;
     log(
-      out,
+      m,
       'warn',
       'a process of this machine has the domain open and reads nothing: this node waits for it; if it hangs, end it',
     );
@@ -210,36 +210,35 @@ export function onInvitation(m: Control, message: ControlMessageOf<'invitation'>
 // Joining ---------------------------------------------------------------------------------------------------------
 
 /** The tick of a joining node: it repeats its offer, until it is admitted or the domain has gone. */
-export function join(m: Control, phase: Joining, now: Millis, out: Outputs): void {
-  if (m.leavingSince !== null) return withdraw(m, phase, m.leavingSince, now, out);
+export function join(m: Control, phase: Joining, now: Millis): void {
+  if (m.leavingSince !== null) return withdraw(m, phase, m.leavingSince, now);
   const discoveredDomain = m.discoveredDomains.get(phase.domain);
   const deadline = discoveredDomain === undefined ? -Infinity : goneFrom(m, phase, discoveredDomain);
   const restart = (why: string): void =>
-    end(m, { kind: 'restart', why: `the domain that this node was joining ${why}` }, out);
+    end(m, { kind: 'restart', why: `the domain that this node was joining ${why}` });
   if (discoveredDomain === undefined || now >= deadline) return restart('fell silent');
   const isInVain = phase.offers > 0 && now >= m.detector.offeredAt + 2 * m.options.timeout;
   // the next incarnation of a node that knows the configuration would wait for the same domain (J13)
   if (isInVain && !m.recovered?.config && hearsOnlyForming(m))
     return restart(`has no majority, and does not answer${metadataHint(m.profile)}`);
-  lookAtContact(m, phase, discoveredDomain, now, out);
+  lookAtContact(m, phase, discoveredDomain, now);
   if (now >= phase.offerAt) {
     if (phase.offers === 0) noteFirstOffer(m.detector, m.recovered === null, now);
     phase.offers += 1;
     const crowding = isMassStart(m) ? crowdedOffers : 1;
     // a hello now and then: the answers name the current proposer
-    if (phase.offers % 4 === 0 && (phase.offers % crowding === 0 || phase.contact.found === 'nobody'))
-      sayHello(m, now, out);
+    if (phase.offers % 4 === 0 && (phase.offers % crowding === 0 || phase.contact.found === 'nobody')) sayHello(m, now);
     if (discoveredDomain.contact !== null) {
       // among many discovering nodes an offer waits for its turn, and one that goes by every route wakes all of them
       const isAgain = phase.offers > datagramsInVain && phase.offers % crowding === 0;
       // and the proposer has to read them all
       if (isAgain || crowding === 1 || phase.offers % 2 === 1)
-        unicast(discoveredDomain.contact, offerOf(m, phase, now), out, isAgain);
+        unicast(m, discoveredDomain.contact, offerOf(m, phase, now), isAgain);
     }
     const pause = m.options.heartbeat / 2;
     phase.offerAt = now + jittered(m, pause);
     if (phase.offers === Math.ceil(joiningToldAfter / pause)) {
-      log(out, 'warn', whyNotIn(m, phase), {
+      log(m, 'warn', whyNotIn(m, phase), {
         founding: phase.domain,
         peer: discoveredDomain.contact?.id ?? '',
       });
@@ -280,12 +279,12 @@ function goneFrom(
 }
 
 /** Probes the proposer of a silent domain, to tell a dead process from a stalled one. */
-function lookAtContact(m: Control, { contact }: Joining, found: DiscoveredDomain, now: Millis, out: Outputs): void {
+function lookAtContact(m: Control, { contact }: Joining, found: DiscoveredDomain, now: Millis): void {
   const due = Math.max(found.heardAt + heartbeatsHeardFor * m.options.heartbeat, contact.probeAt);
   if (found.contact === null || now < due) return wake(m, due);
   contact.address = found.contact.address;
   contact.probeAt = now + m.options.timeout;
-  if (contact.address !== m.options.address) out.push({ kind: 'probe', to: contact.address });
+  if (contact.address !== m.options.address) m.outputs.push({ kind: 'probe', to: contact.address });
   else {
     // the proposer was an earlier incarnation at this node's own address
     contact.found = 'nobody';
@@ -311,17 +310,17 @@ export function noteContact(m: Control, phase: Joining, address: string, found: 
  * forget the node, and the refusal tells the node so. If the domain has let the node in meanwhile, the node leaves as a
  * member does.
  */
-function withdraw(m: Control, phase: Joining, since: Millis, now: Millis, out: Outputs): void {
+function withdraw(m: Control, phase: Joining, since: Millis, now: Millis): void {
   const contact = m.discoveredDomains.get(phase.domain)?.contact ?? null;
   // after that time no proposer counts the offer any more
   const until = since + m.options.timeout;
   if (phase.offers === 0 || contact === null || now >= until) {
-    endWithGoodbye(m, out);
+    endWithGoodbye(m);
     return;
   }
   if (now >= phase.offerAt) {
     const { versions } = m.options;
-    unicast(contact, { ...offerOf(m, phase, now), version: versions.least, least: versionMax }, out, now > since);
+    unicast(m, contact, { ...offerOf(m, phase, now), version: versions.least, least: versionMax }, now > since);
     phase.offerAt = now + m.options.heartbeat / 2;
   }
   wake(m, Math.min(phase.offerAt, until));
@@ -332,11 +331,10 @@ export function onReply(
   m: Control,
   reply: ControlMessageOf<'challenge' | 'refusal' | 'expired' | 'welcome'>,
   now: Millis,
-  out: Outputs,
 ): void {
   const { phase } = m;
   if (phase.kind !== 'joining' || phase.domain !== (reply.kind === 'welcome' ? reply.config.id : reply.domain)) return;
-  if (reply.kind === 'refusal' && m.leavingSince !== null) return endWithGoodbye(m, out);
+  if (reply.kind === 'refusal' && m.leavingSince !== null) return endWithGoodbye(m);
   switch (reply.kind) {
     case 'challenge':
       if (phase.proof === reply.number) return;
@@ -344,13 +342,13 @@ export function onReply(
       phase.offerAt = now;
       return wake(m, now);
     case 'refusal':
-      return end(m, { kind: 'refused', why: reply.why }, out);
+      return end(m, { kind: 'refused', why: reply.why });
     case 'expired':
-      return endOrLeave(m, { kind: 'restart', why: 'this incarnation may have been in the domain already' }, out);
+      return endOrLeave(m, { kind: 'restart', why: 'this incarnation may have been in the domain already' });
     case 'welcome':
       // a configuration without this node is an old one
       if (isOfEarlierMembership(m, reply.config) || nodeOf(reply.config, m.id) === undefined) return;
-      return takeConfigSnapshot(m, { ...reply, ledger: createLedger() }, now, out);
+      return takeConfigSnapshot(m, { ...reply, ledger: createLedger() }, now);
     default:
       assertNever(reply);
   }

@@ -8,7 +8,7 @@
  */
 import type { ConfigNumber, Millis } from '../ids.js';
 import { answersPerHeartbeat, datagramsInVain } from '../limits.js';
-import { isMember, jittered, lastResort, peerOf, replyTo, wake, type Control } from './control.js';
+import { log, unicast, isMember, jittered, lastResort, peerOf, replyTo, wake, type Control } from './control.js';
 import { configChangesAfter, tail } from './config-change-log.js';
 import { domainTag } from './domain-ids.js';
 import { believedProposer } from './suspicion.js';
@@ -16,7 +16,7 @@ import { learn } from './learning.js';
 import type { ControlMessageOf } from './messages.js';
 import type { Peer } from './peers.js';
 import { isOldExclusion } from './sole-survivor.js';
-import { log, unicast, type Outputs, type Sender } from './outputs.js';
+import type { Sender } from './outputs.js';
 import { endOrLeave } from './phase.js';
 import { draw } from './random.js';
 import { isBlank } from './restart/ledger.js';
@@ -84,22 +84,22 @@ function isTurnToPush(m: Control, config: Config): boolean {
 }
 
 /** Sends missing configuration changes to the nodes that are behind, and requests those that this node lacks. */
-export function catchUp(m: Control, now: Millis, out: Outputs): void {
+export function catchUp(m: Control, now: Millis): void {
   if (m.config === null) return;
   for (const [incarnation, peer] of m.peers) {
     if (peer.pushAt === null) continue;
     if (!isBehind(peer, m.config, { incarnation })) peer.pushAt = null;
     else if (peer.pushAt > now) wake(m, peer.pushAt);
     else {
-      if (isTurnToPush(m, m.config)) supply(m, m.config, { incarnation, address: peer.address }, peer, out);
+      if (isTurnToPush(m, m.config)) supply(m, m.config, { incarnation, address: peer.address }, peer);
       peer.pushAt = null;
       peer.pushFrom = now + 2 * m.options.heartbeat;
     }
   }
-  askWhenDue(m, m.config, now, out);
+  askWhenDue(m, m.config, now);
 }
 
-function askWhenDue(m: Control, config: Config, now: Millis, out: Outputs): void {
+function askWhenDue(m: Control, config: Config, now: Millis): void {
   if (m.learner.ask === null || m.phase.kind !== 'member') return;
   const peer = m.peers.get(m.learner.ask.to);
   // a dead node cannot send its configuration changes; a quorum has to find out whether another node has them
@@ -109,23 +109,23 @@ function askWhenDue(m: Control, config: Config, now: Millis, out: Outputs): void
     return;
   }
   if (m.learner.behindSince !== null && now - m.learner.behindSince >= lastResort(m)) {
-    giveUp(m, config, 'nobody has the decrees that this node lacks', out);
+    giveUp(m, config, 'nobody has the decrees that this node lacks');
     return;
   }
   if (now >= m.learner.ask.at) {
     m.learner.ask.at = now + m.options.heartbeat;
     const to = replyTo(m, { incarnation: m.learner.ask.to, address: peer.address });
-    unicast(to, { kind: 'ask', domain: config.id, after: config.number }, out);
+    unicast(m, to, { kind: 'ask', domain: config.id, after: config.number });
   }
   wake(m, m.learner.ask.at);
 }
 
 /** Sends one node the configuration changes or the configuration that it lacks. */
-function supply(m: Control, config: Config, to: Sender, peer: Peer, out: Outputs): void {
+function supply(m: Control, config: Config, to: Sender, peer: Peer): void {
   peer.pushes += 1;
   const isAgain = peer.pushes > datagramsInVain;
-  if (peer.tag === 0) unicast(replyTo(m, to), welcomeOf(m, config), out, isAgain);
-  else answer(m, config, to, peer.number, out, isAgain);
+  if (peer.tag === 0) unicast(m, replyTo(m, to), welcomeOf(m, config), isAgain);
+  else answer(m, config, to, peer.number, isAgain);
 }
 
 /** Rate limit on large answers, so that small requests cause no flood. A node that gets none asks again later. */
@@ -137,14 +137,14 @@ export function mayAnswer(m: Control, to: Sender, now: Millis): boolean {
 }
 
 /** Sends the configuration changes after a number, or says that this node has forgotten them. */
-function answer(m: Control, config: Config, to: Sender, after: ConfigNumber, out: Outputs, isAgain = false): void {
+function answer(m: Control, config: Config, to: Sender, after: ConfigNumber, isAgain = false): void {
   // includes the last change that the other has, so that it can detect a fork by a copied directory
   const withLast = m.ledger.groupRecords.size > 0 ? configChangesAfter(m.log, after - 1) : [];
   const configChanges = withLast.length > 1 ? withLast : configChangesAfter(m.log, after);
   const member = nodeByIncarnation(config, to.incarnation) !== undefined ? 'in' : 'out';
   if (configChanges.length > 0)
-    unicast(replyTo(m, to), { kind: 'config-changes', domain: config.id, configChanges }, out, isAgain);
-  else unicast(replyTo(m, to), { kind: 'forgotten', domain: config.id, number: config.number, member }, out, isAgain);
+    unicast(m, replyTo(m, to), { kind: 'config-changes', domain: config.id, configChanges }, isAgain);
+  else unicast(m, replyTo(m, to), { kind: 'forgotten', domain: config.id, number: config.number, member }, isAgain);
 }
 
 /** The configuration for a node that was just let in, with the changes that led to it, and the ledger. */
@@ -155,22 +155,22 @@ export function welcomeOf(m: Control, config: Config): ControlMessageOf<'welcome
 }
 
 /** A node requests configuration changes. */
-export function onAsk(m: Control, from: Sender, message: ControlMessageOf<'ask'>, now: Millis, out: Outputs): void {
+export function onAsk(m: Control, from: Sender, message: ControlMessageOf<'ask'>, now: Millis): void {
   if (m.config !== null && message.after < m.config.number && mayAnswer(m, from, now))
-    answer(m, m.config, from, message.after, out);
+    answer(m, m.config, from, message.after);
 }
 
 /** A proposer sends a ballot for a change that is decided already. Sends it the decision at once. */
-export function correct(m: Control, from: Sender, wanted: ConfigNumber, now: Millis, out: Outputs): void {
+export function correct(m: Control, from: Sender, wanted: ConfigNumber, now: Millis): void {
   if (m.config === null || peerOf(m, from, now).number >= m.config.number) return;
-  if (mayAnswer(m, from, now)) answer(m, m.config, from, wanted - 1, out);
+  if (mayAnswer(m, from, now)) answer(m, m.config, from, wanted - 1);
 }
 
 /** Takes in those of the decided configuration changes that come next. */
-export function onConfigChanges(m: Control, configChanges: readonly ConfigChange[], now: Millis, out: Outputs): void {
+export function onConfigChanges(m: Control, configChanges: readonly ConfigChange[], now: Millis): void {
   for (const configChange of configChanges) {
     if (isOldExclusion(m, configChange, now)) return;
-    if (isMember(m) && configChange.number === m.config.number + 1) learn(m, configChange, now, out);
+    if (isMember(m) && configChange.number === m.config.number + 1) learn(m, configChange, now);
   }
 }
 
@@ -179,14 +179,14 @@ export function onConfigChanges(m: Control, configChanges: readonly ConfigChange
  * and this one is not in it, this node is out for good: an identity that is out never comes back in. Otherwise other
  * nodes may still have the changes.
  */
-export function onForgotten(m: Control, message: ControlMessageOf<'forgotten'>, out: Outputs): void {
+export function onForgotten(m: Control, message: ControlMessageOf<'forgotten'>): void {
   if (!isMember(m) || message.number <= m.config.number) return;
-  if (message.member === 'out') giveUp(m, m.config, 'excluded, so long ago that the decree is forgotten', out);
+  if (message.member === 'out') giveUp(m, m.config, 'excluded, so long ago that the decree is forgotten');
 }
 
 /** Ends this incarnation at once. Without the missing configuration change it has nothing to serve to others. */
-function giveUp(m: Control, config: Config, why: string, out: Outputs): void {
-  log(out, 'warn', why, { founding: config.id, number: config.number });
-  out.push({ kind: 'excluded', why, config });
-  endOrLeave(m, { kind: 'restart', why }, out);
+function giveUp(m: Control, config: Config, why: string): void {
+  log(m, 'warn', why, { founding: config.id, number: config.number });
+  m.outputs.push({ kind: 'excluded', why, config });
+  endOrLeave(m, { kind: 'restart', why });
 }

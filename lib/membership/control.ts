@@ -1,5 +1,5 @@
 /**
- * The control plane of one node as plain data, and what all its files need: timers, multicasts and the table of peers.
+ * The control plane of one node as plain data, and what all its files need: timers, outputs and the table of peers.
  * The protocol is the functions on this record. `membership.ts` has a map of them.
  */
 import { must } from '../assert.js';
@@ -11,7 +11,7 @@ import { Detector } from './detector.js';
 import type { ControlMessage } from './messages.js';
 import type { ControlOptions } from './options.js';
 import { type ChangeRequest, type DiscoveredDomain, Peer } from './peers.js';
-import type { Outputs, Sender } from './outputs.js';
+import type { Sender, ControlOutput, LogFields, LogLevel } from './outputs.js';
 import {
   type BallotBackoff,
   type Beats,
@@ -84,6 +84,8 @@ export class Control {
   /** The other domains of this name that this node hears (`meeting.ts`). */
   readonly discoveredDomains = new Map<DomainId, DiscoveredDomain>();
 
+  /** What the caller has to do or to know, in order. The caller takes it out. */
+  readonly outputs: ControlOutput[] = [];
   readonly random: Random;
   /** When `tick` is due next. */
   wakeAt: Millis;
@@ -133,10 +135,20 @@ export function mayTryEveryWay({ random }: Control, config: Config): boolean {
   return !isLarge(config) || draw(random) < 1 / 8;
 }
 
+/** Adds to the log. */
+export function log(m: Control, level: LogLevel, message: string, fields: LogFields = {}): void {
+  m.outputs.push({ kind: 'log', level, message, fields });
+}
+
+/** Sends to one node. */
+export function unicast(m: Control, to: Seat, message: ControlMessage, again = false): void {
+  m.outputs.push({ kind: 'send', to: { kind: 'node', id: to.id, address: to.address, again }, message });
+}
+
 /** Sends to everybody. */
-export function multicast(m: Control, message: ControlMessage, now: Millis, out: Outputs, again = false): void {
+export function multicast(m: Control, message: ControlMessage, now: Millis, again = false): void {
   m.beats.lastMulticast = now;
-  out.push({ kind: 'send', to: { kind: 'all', again }, message });
+  m.outputs.push({ kind: 'send', to: { kind: 'all', again }, message });
 }
 
 /** The node of this incarnation, if this node's configuration has it. */

@@ -39,12 +39,11 @@
  * order of events. `sole-survivor.ts` says what becomes of a node at which deaths do not count.
  */
 import type { Millis, NodeId } from '../ids.js';
-import { isMember, wake, type Control } from './control.js';
+import { log, isMember, wake, type Control } from './control.js';
 import { hasStalled } from './detector.js';
 import { domainTag } from './domain-ids.js';
 import type { Found } from './found.js';
 import type { Peer } from './peers.js';
-import { log, type Outputs } from './outputs.js';
 import { canDoWithout, confirmsDeaths } from './quorum.js';
 import { nodeOf, type Config, type NodeInfo } from './configuration.js';
 
@@ -57,7 +56,7 @@ export function isBare({ options }: Control, process: string): boolean {
 }
 
 /** Asks the system about the nodes that have been silent for longer than living nodes are. */
-export function askForDeaths(m: Control, now: Millis, out: Outputs): void {
+export function askForDeaths(m: Control, now: Millis): void {
   if (!isMember(m) || !confirmsDeaths(m.config)) return;
   if (now < m.deaths.confirmAt) {
     wake(m, m.deaths.confirmAt);
@@ -73,8 +72,8 @@ export function askForDeaths(m: Control, now: Millis, out: Outputs): void {
     const isExempt = peer.exemptUntil === Infinity && m.suspects.size === 0;
     if ((isExempt || silence < 2.5 * heartbeat) && !m.suspects.has(id) && peer.goneAt === null) continue;
     pause = Math.min(pause, silence > 2 * timeout ? heartbeat : heartbeat / 4);
-    if (silence >= timeout / 2 && peer.death === undefined) lookSoon(m, now, out);
-    out.push({ kind: 'confirm', who: id, process });
+    if (silence >= timeout / 2 && peer.death === undefined) lookSoon(m, now);
+    m.outputs.push({ kind: 'confirm', who: id, process });
   }
   if (pause === Infinity) return;
   m.deaths.confirmAt = now + pause;
@@ -92,7 +91,7 @@ export function suspectedFrom(m: Control, config: Config, { id, process }: NodeI
 }
 
 /** The system says that a node's process is dead. So the node has crashed, whether or not its death counts. */
-export function countDeath(m: Control, id: NodeId, now: Millis, out: Outputs): void {
+export function countDeath(m: Control, id: NodeId, now: Millis): void {
   if (!isMember(m)) return;
   const node = nodeOf(m.config, id);
   const peer = node && m.peers.get(node.incarnation);
@@ -107,7 +106,7 @@ export function countDeath(m: Control, id: NodeId, now: Millis, out: Outputs): v
   if (why === null) m.deaths.confirmed.add(id);
   else if (!peer.isDeathLogged) {
     peer.isDeathLogged = true;
-    log(out, 'warn', 'a death is confirmed that does not count', { peer: id, why });
+    log(m, 'warn', 'a death is confirmed that does not count', { peer: id, why });
   }
 }
 
@@ -141,11 +140,11 @@ function whyNot(m: Control, config: Config, peer: Peer, now: Millis): string | n
 }
 
 /** Probes the machine for stalled processes, at most once a heartbeat. */
-export function lookSoon(m: Control, now: Millis, out: Outputs): void {
+export function lookSoon(m: Control, now: Millis): void {
   const { deaths, options } = m;
   if (now < deaths.lookAt) return wake(m, deaths.lookAt);
   deaths.lookAt = now + options.heartbeat;
-  out.push({ kind: 'look' });
+  m.outputs.push({ kind: 'look' });
 }
 
 /**

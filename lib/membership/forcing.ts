@@ -13,10 +13,10 @@
  */
 import { must } from '../assert.js';
 import { nameOf, type Millis } from '../ids.js';
-import { isMember, wake, type Control } from './control.js';
+import { log, unicast, isMember, wake, type Control } from './control.js';
 import { isQuorate } from './suspicion.js';
 import type { ControlMessageOf } from './messages.js';
-import { log, unicast, type Forced, type Outputs, type Sender } from './outputs.js';
+import type { Forced, Sender } from './outputs.js';
 import { isOutside } from './phase.js';
 import { absentFrom } from './quorum.js';
 import { giveUp, holdersAtEnd } from './restart/ending.js';
@@ -25,22 +25,22 @@ import { allPresent } from './restart/presence.js';
 import type { Config, NodeInfo, Profile, Seat } from './configuration.js';
 
 /** An operator says that these nodes, by name, go on by themselves. */
-export function force(m: Control, named: readonly string[], now: Millis, out: Outputs): void {
-  if (m.recovered?.config && isOutside(m)) return forceRestart(m, m.recovered, m.recovered.config, named, out);
+export function force(m: Control, named: readonly string[], now: Millis): void {
+  if (m.recovered?.config && isOutside(m)) return forceRestart(m, m.recovered, m.recovered.config, named);
   // nodes that wait outside join the new lineage, whether the operator names them or not
   const outsiders = outsidersOf(m).map(({ name }) => name);
   const nodes = named.filter((name) => membersHeard(m).includes(name) || !outsiders.includes(name));
   const why = whyNot(m, nodes);
-  if (why !== null || !isMember(m)) return refuse(m, why ?? '', out);
+  if (why !== null || !isMember(m)) return refuse(m, why ?? '');
   const bootstrapper = oldestOf(m.config, nodes);
-  log(out, 'error', 'an operator forces the domain on', { number: m.config.number, nodes: nodes.join(' ') });
+  log(m, 'error', 'an operator forces the domain on', { number: m.config.number, nodes: nodes.join(' ') });
   m.phase.forcing = { nodes, bootstrapper, at: now, until: now + 5 * m.options.timeout };
-  if (bootstrapper.id === m.id) begin(m, m.config, nodes, out);
+  if (bootstrapper.id === m.id) begin(m, m.config, nodes);
   else wake(m, now);
 }
 
-function refuse(_m: Control, why: string, out: Outputs): void {
-  out.push({ kind: 'force-refused', why });
+function refuse(m: Control, why: string): void {
+  m.outputs.push({ kind: 'force-refused', why });
 }
 
 /** The names of the configuration's nodes that this one does not suspect. */
@@ -55,32 +55,26 @@ function outsidersOf({ recovered, admission, detector, options }: Control): read
 }
 
 /** Ends a restart's wait for missing folders. This node bootstraps the domain anew, and the other callers follow it. */
-function forceRestart(
-  m: Control,
-  recovered: RecoveredState,
-  config: Config,
-  nodes: readonly string[],
-  out: Outputs,
-): void {
+function forceRestart(m: Control, recovered: RecoveredState, config: Config, nodes: readonly string[]): void {
   const heard = allPresent(m, recovered, config).map(({ who }) => who.name);
   const why =
     m.phase.kind === 'joining' ? 'a node of the domain still runs: force it on there' : misnamed(nodes, heard);
-  if (why !== null) return refuse(m, why, out);
-  carryOutOrder(m, config, nodes, 'found', out);
+  if (why !== null) return refuse(m, why);
+  carryOutOrder(m, config, nodes, 'found');
 }
 
 /** Gives the lineage up. The next one waits only for the states of the processes that are in reach. */
-function carryOutOrder(m: Control, config: Config, nodes: readonly string[], forced: Forced, out: Outputs): void {
+function carryOutOrder(m: Control, config: Config, nodes: readonly string[], forced: Forced): void {
   const missing =
     m.recovered && isOutside(m)
       ? absentFrom(config, allPresent(m, m.recovered, config))
       : config.nodes.filter(({ name }) => !nodes.includes(name));
   const why = `an operator has forced ${nodes.join(', ')} on, without ${missing.map(({ id }) => id).join(', ')}`;
-  log(out, 'error', why, { founding: config.id, number: config.number });
+  log(m, 'error', why, { founding: config.id, number: config.number });
   const here = [m.profile, ...(m.config?.nodes ?? []).filter(({ name }) => nodes.includes(name)), ...outsidersOf(m)];
   const goesOn = ({ address }: Seat): boolean => here.some((one) => one.address === address);
   const sequel = { holders: holdersAtEnd(m, config).filter(goesOn), bootstraps: false };
-  giveUp(m, config, { why, isFinal: true, forced, sequel }, out);
+  giveUp(m, config, { why, isFinal: true, forced, sequel });
 }
 
 /** Why the domain cannot be forced on with these nodes, or null if it can. */
@@ -112,21 +106,21 @@ function oldestOf(config: Config, nodes: readonly string[]): NodeInfo {
  * Tells the other named nodes once, and bootstraps the domain anew. A node that misses the message gives way to the new
  * domain, which has precedence.
  */
-function begin(m: Control, config: Config, nodes: readonly string[], out: Outputs): void {
-  for (const node of config.nodes) if (node.id !== m.id && nodes.includes(node.name)) tell(config, nodes, node, out);
-  carryOutOrder(m, config, nodes, 'found', out);
+function begin(m: Control, config: Config, nodes: readonly string[]): void {
+  for (const node of config.nodes) if (node.id !== m.id && nodes.includes(node.name)) tell(m, config, nodes, node);
+  carryOutOrder(m, config, nodes, 'found');
 }
 
-function tell(config: Config, nodes: readonly string[], to: NodeInfo, out: Outputs): void {
+function tell(m: Control, config: Config, nodes: readonly string[], to: NodeInfo): void {
   const bootstrapper = oldestOf(config, nodes).id;
-  unicast(to, { kind: 'force', domain: config.id, number: config.number, nodes, bootstrapper }, out);
+  unicast(m, to, { kind: 'force', domain: config.id, number: config.number, nodes, bootstrapper });
 }
 
 /**
  * Tells the bootstrapper of the new domain again and again. The bootstrapper refuses while it still hears some of the
  * nodes that this one misses.
  */
-export function keepForcing(m: Control, now: Millis, out: Outputs): void {
+export function keepForcing(m: Control, now: Millis): void {
   if (!isMember(m) || m.phase.forcing === null) return;
   const { forcing } = m.phase;
   if (now >= forcing.until || isQuorate(m)) {
@@ -134,28 +128,28 @@ export function keepForcing(m: Control, now: Millis, out: Outputs): void {
     const why = isQuorate(m)
       ? 'a quorum can be heard again'
       : `${nameOf(forcing.bootstrapper.id)}, the oldest of them, does not do it: force it on there, its log says why`;
-    return refuse(m, why, out);
+    return refuse(m, why);
   }
   if (now >= forcing.at) {
-    tell(m.config, forcing.nodes, forcing.bootstrapper, out);
+    tell(m, m.config, forcing.nodes, forcing.bootstrapper);
     forcing.at = now + m.options.heartbeat;
   }
   wake(m, Math.min(forcing.at, forcing.until));
 }
 
 /** An operator has forced the domain on at another node. */
-export function onForce(m: Control, from: Sender, message: ControlMessageOf<'force'>, out: Outputs): void {
+export function onForce(m: Control, from: Sender, message: ControlMessageOf<'force'>): void {
   const { nodes, bootstrapper } = message;
   if (!isMember(m) || isQuorate(m)) return;
   if (bootstrapper === m.id) {
     const why = whyNot(m, nodes);
-    if (why === null) begin(m, m.config, nodes, out);
-    else log(out, 'warn', 'not forced on, as another node is told to by an operator', { why });
+    if (why === null) begin(m, m.config, nodes);
+    else log(m, 'warn', 'not forced on, as another node is told to by an operator', { why });
     return;
   }
   const isBootstrapper = m.config.nodes.some(
     ({ id, incarnation }) => id === bootstrapper && incarnation === from.incarnation,
   );
   if (!isBootstrapper || !nodes.includes(m.options.name)) return;
-  carryOutOrder(m, m.config, nodes, 'join', out);
+  carryOutOrder(m, m.config, nodes, 'join');
 }

@@ -7,10 +7,9 @@
  */
 import { incarnationOf, type Millis } from '../ids.js';
 import { hasFolder } from './configuration.js';
-import type { Control } from './control.js';
+import { unicast, type Control } from './control.js';
 import { noteEnd } from './fates.js';
 import type { ControlMessageOf } from './messages.js';
-import { unicast, type Outputs } from './outputs.js';
 import { end } from './phase.js';
 import { votersOf, votingIn } from './quorum.js';
 import { presenceOf } from './restart/presence.js';
@@ -19,7 +18,7 @@ import { namedIn } from './roster.js';
 import { isFormerNode } from '../wire/capabilities.js';
 
 /** Completes a graceful leave. */
-export function endWithGoodbye(m: Control, out: Outputs): void {
+export function endWithGoodbye(m: Control): void {
   const config = knownConfig(m);
   if (config !== null && m.options.lineage === undefined) {
     const own = [...(m.recovered?.incarnations ?? []), m.options.incarnation];
@@ -28,9 +27,9 @@ export function endWithGoodbye(m: Control, out: Outputs): void {
       (node) => !own.includes(node.incarnation) && !m.suspects.has(node.id) && !isFormerNode(node),
     );
     const said = { domain: config.id, number: config.number, ...presenceOf(m, config), incarnations };
-    if (heir !== undefined && incarnations.length > 0) unicast(heir, { kind: 'goodbye', ...said }, out, true);
+    if (heir !== undefined && incarnations.length > 0) unicast(m, heir, { kind: 'goodbye', ...said }, true);
   }
-  end(m, { kind: 'left' }, out);
+  end(m, { kind: 'left' });
 }
 
 /** Takes in a goodbye, as the heir. */

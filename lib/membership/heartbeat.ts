@@ -10,12 +10,12 @@ import { must } from '../assert.js';
 import type { ConfigNumber, Millis } from '../ids.js';
 import { heartbeatsToConfirm, lagMax } from '../limits.js';
 import { strangersHeard } from './admitting.js';
-import { lastResort, multicast, replyTo, wake, type Control } from './control.js';
+import { unicast, lastResort, multicast, replyTo, wake, type Control } from './control.js';
 import { lagOf } from './detector.js';
 import { isExempt } from './exemptions.js';
 import { isNeeded } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
-import { unicast, type Outputs, type Sender } from './outputs.js';
+import type { Sender } from './outputs.js';
 import { precedenceOf, runningSizeOf } from './precedence.js';
 import type { Config } from './configuration.js';
 
@@ -33,20 +33,20 @@ export function heartbeatOf(m: Control, now: Millis): ControlMessageOf<'heartbea
 }
 
 /** A node that waits to rejoin sends no heartbeats. But it answers those of another lineage with its own precedence. */
-export function answerOtherLineage(m: Control, config: Config, from: Sender, now: Millis, out: Outputs): void {
+export function answerOtherLineage(m: Control, config: Config, from: Sender, now: Millis): void {
   const said = { domain: config.id, number: config.number, size: 0, suspected: [], lag: 0, strangers: [] };
-  unicast(replyTo(m, from), { kind: 'heartbeat', ...said, precedence: precedenceOf(m, config, now) ?? undefined }, out);
+  unicast(m, replyTo(m, from), { kind: 'heartbeat', ...said, precedence: precedenceOf(m, config, now) ?? undefined });
 }
 
 /** Sends a heartbeat if one is due. */
-export function beat(m: Control, now: Millis, out: Outputs): void {
+export function beat(m: Control, now: Millis): void {
   if (m.phase.kind !== 'member' && m.phase.kind !== 'departing') return;
   if (now >= dueAt(m, now)) {
     const heartbeat = heartbeatOf(m, now);
     m.beats.news = false;
     m.beats.lastHeartbeat = now;
     m.beats.toldLag = heartbeat.lag;
-    multicast(m, heartbeat, now, out);
+    multicast(m, heartbeat, now);
   }
   wake(m, dueAt(m, now));
 }
@@ -65,8 +65,8 @@ export function beatAlong(m: Control, now: Millis): void {
  * A node of this domain that is not in the configuration has sent its heartbeat. If it departs, it waits to see the
  * configuration in the packets of the others, and the polls of the oldest may not reach it.
  */
-export function beatBack(m: Control, from: Sender, number: ConfigNumber, now: Millis, out: Outputs): void {
-  if (number <= (m.config?.number ?? 0) && isSilent(m, now)) unicast(replyTo(m, from), heartbeatOf(m, now), out);
+export function beatBack(m: Control, from: Sender, number: ConfigNumber, now: Millis): void {
+  if (number <= (m.config?.number ?? 0) && isSilent(m, now)) unicast(m, replyTo(m, from), heartbeatOf(m, now));
 }
 
 /** True if polls say all that a heartbeat would. They name no suspects, and no delay that has changed. */

@@ -5,11 +5,10 @@
 import type { Millis, NodeId } from '../ids.js';
 import { fatesPerMessageMax } from '../limits.js';
 import { wayTo, type Config, type Profile, type Seat } from './configuration.js';
-import { isMember, lastResort, type Control } from './control.js';
+import { unicast, isMember, lastResort, type Control } from './control.js';
 import { isBare } from './deaths.js';
 import { isUnattended } from './liveness-connections.js';
 import type { ControlMessageOf } from './messages.js';
-import { unicast, type Outputs } from './outputs.js';
 import { fateOf, hasEnded, isSuccessor, noteEnd } from './fates.js';
 import { isOutside } from './phase.js';
 import { confirmsDeaths } from './quorum.js';
@@ -20,7 +19,7 @@ import { believedProposer } from './suspicion.js';
 import { isFormerNode } from '../wire/capabilities.js';
 
 /** Finds out what it can about the holders and, without a quorum, about the seats. Tells those who lack that. */
-export function inquire(m: Control, now: Millis, out: Outputs): void {
+export function inquire(m: Control, now: Millis): void {
   const config = knownConfig(m);
   if (config === null || m.options.lineage !== undefined || !(isMember(m) || isOutside(m))) return;
   const { fates, options } = m;
@@ -28,24 +27,24 @@ export function inquire(m: Control, now: Millis, out: Outputs): void {
   if (now >= fates.askAt) {
     // a killed process closes its sockets a moment before it is dead
     fates.askAt = now + (now - m.learner.movedAt < options.timeout ? options.heartbeat : options.timeout / 2);
-    for (const seat of isRunning ? holdersOf(config) : namedIn(config)) inquireAfter(m, config, seat, now, out);
+    for (const seat of isRunning ? holdersOf(config) : namedIn(config)) inquireAfter(m, config, seat, now);
   }
   if (now < fates.tellAt) return;
   fates.tellAt = now + options.timeout / 2;
   if (!isRunning) {
-    for (const { who } of m.recovered?.present.values() ?? []) tell(m, config, who, namedIn(config), out);
+    for (const { who } of m.recovered?.present.values() ?? []) tell(m, config, who, namedIn(config));
   } else if (believedProposer(m, config).id === m.id && now - m.learner.movedAt < lastResort(m)) {
-    for (const node of config.nodes) if (node.id !== m.id) tell(m, config, node, holdersOf(config), out);
+    for (const node of config.nodes) if (node.id !== m.id) tell(m, config, node, holdersOf(config));
   }
 }
 
-function inquireAfter(m: Control, config: Config, seat: Seat, now: Millis, out: Outputs): void {
+function inquireAfter(m: Control, config: Config, seat: Seat, now: Millis): void {
   const { id } = seat;
   const { process } = fateOf(m, config, id);
   if (id === m.id || hasEnded(m, id)) return;
   if (isSuccessor(m, seat)) return m.profile.capabilities.isReturning ? undefined : noteEnd(m, config, id, now);
-  if (isJudgedByPort(m, config, process) && isUnattended(m, seat, now, out)) noteEnd(m, config, id, now);
-  else if (process !== '' && !isBare(m, process)) out.push({ kind: 'confirm', who: id, process });
+  if (isJudgedByPort(m, config, process) && isUnattended(m, seat, now)) noteEnd(m, config, id, now);
+  else if (process !== '' && !isBare(m, process)) m.outputs.push({ kind: 'confirm', who: id, process });
 }
 
 /**
@@ -68,13 +67,13 @@ export function onDeath(m: Control, id: NodeId, now: Millis): void {
   if (config !== null && !isBare(m, fateOf(m, config, id).process)) noteEnd(m, config, id, now);
 }
 
-function tell(m: Control, config: Config, to: Profile, about: readonly Seat[], out: Outputs): void {
+function tell(m: Control, config: Config, to: Profile, about: readonly Seat[]): void {
   if (about.length === 0 || confirmsDeaths(config) || isFormerNode(to)) return;
   const fates = about
     .map(({ id }) => ({ id, ...fateOf(m, config, id) }))
     .filter((fate) => fate.hasEnded || fate.process !== '')
     .slice(-fatesPerMessageMax);
-  if (fates.length > 0) unicast(wayTo(to), { kind: 'fates', domain: config.id, who: callerOf(m), fates }, out);
+  if (fates.length > 0) unicast(m, wayTo(to), { kind: 'fates', domain: config.id, who: callerOf(m), fates });
 }
 
 /** Takes in what another node knows of missing ones. */

@@ -8,7 +8,7 @@ import { logChangesKept } from '../limits.js';
 import { followInAdmission, noteAdmitted } from './admitting.js';
 import { resetBackoff } from './backoff.js';
 import { createInstance } from './consensus.js';
-import { isMember, lastResort, peerOf, wake, type Control } from './control.js';
+import { log, unicast, isMember, lastResort, peerOf, wake, type Control } from './control.js';
 import { append, tail } from './config-change-log.js';
 import { departuresIn, applyConfigChange, groupsTouchedBy } from './config-change.js';
 import { domainTag } from './domain-ids.js';
@@ -17,7 +17,6 @@ import { followInFates } from './fates.js';
 import { endWithGoodbye } from './goodbye.js';
 import { heartbeatOf } from './heartbeat.js';
 import { noteNewVote } from './lease.js';
-import { log, unicast, type Outputs } from './outputs.js';
 import { becomeDeparting, becomeMember, end } from './phase.js';
 import { confirmsDeaths, isQuorum, votersOf } from './quorum.js';
 import { forgetReleases, reconsider } from './requesting.js';
@@ -29,13 +28,7 @@ import { updateLivenessConnections } from './liveness-connections.js';
 import { followTimes } from './timing.js';
 
 /** Installs this node's first configuration, of a domain that it has just bootstrapped or that has admitted it. */
-export function enter(
-  m: Control,
-  config: Config,
-  configChanges: readonly ConfigChange[],
-  now: Millis,
-  out: Outputs,
-): void {
+export function enter(m: Control, config: Config, configChanges: readonly ConfigChange[], now: Millis): void {
   assert(nodeOf(config, m.id) !== undefined, 'a first state contains its holder');
   becomeMember(m);
   noteNewVote(m, now);
@@ -49,15 +42,15 @@ export function enter(
   if (recovered?.config?.number === config.number) m.instance = instance;
   followInLedger(m.ledger, config, config);
   m.ledger.ended = m.ledger.ended.filter((id) => id !== config.id);
-  if (stepsOut(m, config, !m.profile.capabilities.isReturning, out)) return;
-  out.push({ kind: 'installed', config, configChange: null }, { kind: 'joined' });
-  log(out, 'info', 'in the domain', { founding: config.id, number: config.number, size: config.nodes.length });
-  updateLivenessConnections(m, out);
-  reconsider(m, null, now, out);
+  if (stepsOut(m, config, !m.profile.capabilities.isReturning)) return;
+  m.outputs.push({ kind: 'installed', config, configChange: null }, { kind: 'joined' });
+  log(m, 'info', 'in the domain', { founding: config.id, number: config.number, size: config.nodes.length });
+  updateLivenessConnections(m);
+  reconsider(m, null, now);
 }
 
 /** Takes in the next configuration change. */
-export function learn(m: Control, configChange: ConfigChange, now: Millis, out: Outputs): void {
+export function learn(m: Control, configChange: ConfigChange, now: Millis): void {
   assert(isMember(m), 'only members learn decrees');
   const before = m.config;
   const config = applyConfigChange(before, configChange);
@@ -69,22 +62,22 @@ export function learn(m: Control, configChange: ConfigChange, now: Millis, out: 
   followInFates(m, before, configChange, now);
   forgetTheGone(m, before, config);
   if (nodeOf(config, m.id) === undefined) {
-    depart(m, config, configChange, now, out);
-    updateLivenessConnections(m, out);
+    depart(m, config, configChange, now);
+    updateLivenessConnections(m);
     return;
   }
-  if (stepsOut(m, config, false, out)) return;
-  log(out, 'info', 'decree', {
+  if (stepsOut(m, config, false)) return;
+  log(m, 'info', 'decree', {
     number: configChange.number,
     changes: configChange.changes.length,
     size: config.nodes.length,
   });
-  out.push({ kind: 'installed', config, configChange });
-  sayGoodbye(m, before, configChange, now, out);
-  updateLivenessConnections(m, out);
+  m.outputs.push({ kind: 'installed', config, configChange });
+  sayGoodbye(m, before, configChange, now);
+  updateLivenessConnections(m);
   const touched = groupsTouchedBy(configChange);
   // the ledger may have heard of more durable groups since the last configuration change
-  reconsider(m, touched && [...touched, ...m.ledger.groupRecords.keys()], now, out);
+  reconsider(m, touched && [...touched, ...m.ledger.groupRecords.keys()], now);
 }
 
 /** The nodes that are new in this configuration. */
@@ -130,12 +123,12 @@ function forgetTheGone(m: Control, before: Config, config: Config): void {
 }
 
 /** The domain goes on without this node. The node stays until a quorum of the others knows that. */
-function depart(m: Control, config: Config, configChange: ConfigChange, now: Millis, out: Outputs): void {
+function depart(m: Control, config: Config, configChange: ConfigChange, now: Millis): void {
   const cause = departuresIn(configChange).get(m.id);
   if (cause === 'left') return becomeDeparting(m, 'left', 'left', now);
   const why = cause === 'failed' ? 'the others did not hear this node' : 'this node and others did not hear each other';
   becomeDeparting(m, 'excluded', why, now);
-  out.push({ kind: 'excluded', why, config });
+  m.outputs.push({ kind: 'excluded', why, config });
 }
 
 /**
@@ -143,7 +136,7 @@ function depart(m: Control, config: Config, configChange: ConfigChange, now: Mil
  * (D7, D8). To have voted is not to know. Until then, all nodes that know it may be gone the next moment. Those that
  * stay could then never learn it, since some of the votes that decided it are not theirs.
  */
-export function departWhenKnown(m: Control, now: Millis, out: Outputs): void {
+export function departWhenKnown(m: Control, now: Millis): void {
   if (m.phase.kind !== 'departing' || m.config === null) return;
   const deadline = m.phase.since + lastResort(m);
   // an excluded voter's next incarnation knows the configuration change too, and the others may need its vote
@@ -153,8 +146,8 @@ export function departWhenKnown(m: Control, now: Millis, out: Outputs): void {
     return;
   }
   const { cause, why } = m.phase;
-  if (cause === 'left' || m.leavingSince !== null) endWithGoodbye(m, out);
-  else end(m, { kind: 'restart', why }, out);
+  if (cause === 'left' || m.leavingSince !== null) endWithGoodbye(m);
+  else end(m, { kind: 'restart', why });
 }
 
 /**
@@ -177,10 +170,10 @@ function isKnown(m: Control, config: Config, now: Millis): boolean {
 }
 
 /** Shows each leaver that this node knows of its leave: a leaver waits until a quorum does. */
-function sayGoodbye(m: Control, before: Config, configChange: ConfigChange, now: Millis, out: Outputs): void {
+function sayGoodbye(m: Control, before: Config, configChange: ConfigChange, now: Millis): void {
   for (const change of configChange.changes) {
     const leaver = change.kind === 'leave' ? nodeOf(before, change.node) : undefined;
-    if (leaver !== undefined) unicast(leaver, heartbeatOf(m, now), out);
+    if (leaver !== undefined) unicast(m, leaver, heartbeatOf(m, now));
   }
 }
 

@@ -15,10 +15,10 @@ import type { Millis } from '../ids.js';
 import { leaseMillis, leaseShareTrusted, leaseWantedFor, leaseRequestsPerLease } from '../limits.js';
 import { isLarge, nodeByIncarnation, nodeOf } from './configuration.js';
 import type { Config, ConfigChange, NodeInfo } from './configuration.js';
-import { isMember, multicast, signalsOf, wake, type Control } from './control.js';
+import { unicast, isMember, multicast, signalsOf, wake, type Control } from './control.js';
 import { domainTag } from './domain-ids.js';
 import type { LeaseMessage } from './messages.js';
-import { unicast, type Outputs, type Sender } from './outputs.js';
+import type { Sender } from './outputs.js';
 
 /** True if this node has a lease at this time. */
 export function hasLease(m: Control, now: Millis): boolean {
@@ -50,19 +50,19 @@ function trustedMillis({ nodes, rules }: Config): Millis {
 }
 
 /** Asks for a lease if that is due. The request also serves as a heartbeat. */
-export function renewLease(m: Control, now: Millis, out: Outputs): void {
+export function renewLease(m: Control, now: Millis): void {
   const { lease } = m;
   if (now >= lease.wantedUntil || !isMember(m) || m.config.nodes.length === 1 || !allowsLeases(m, m.config)) return;
   if (now >= lease.askAt) {
     const { id, number } = m.config;
-    multicast(m, { kind: 'lease-request', domain: id, number, askedAt: Math.floor(now) }, now, out);
+    multicast(m, { kind: 'lease-request', domain: id, number, askedAt: Math.floor(now) }, now);
     lease.askAt = now + trustedMillis(m.config) / leaseShareTrusted / leaseRequestsPerLease;
   }
   wake(m, lease.askAt);
 }
 
 /** Takes in a request for a lease, or a grant. */
-export function receiveLease(m: Control, from: Sender, message: LeaseMessage, now: Millis, out: Outputs): void {
+export function receiveLease(m: Control, from: Sender, message: LeaseMessage, now: Millis): void {
   if (!isMember(m) || message.domain !== m.config.id) return;
   const node = nodeByIncarnation(m.config, from.incarnation);
   if (node === undefined) return;
@@ -77,7 +77,7 @@ export function receiveLease(m: Control, from: Sender, message: LeaseMessage, no
   if (message.number < m.config.number || !allowsLeases(m, m.config)) return;
   if (now < m.lease.withheldUntil || m.suspects.size > 0 || !m.suspicion.quorate) return;
   peer.grantedUntil = now + leaseMillis;
-  unicast(node, { kind: 'lease-grant', domain, askedAt }, out);
+  unicast(m, node, { kind: 'lease-grant', domain, askedAt });
 }
 
 /** More time may have passed than this node's clock shows. So its grants and its open requests count no more. */

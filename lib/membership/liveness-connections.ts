@@ -26,7 +26,6 @@ import { hear, roundTripOf } from './detector.js';
 import { domainTag } from './domain-ids.js';
 import type { Found } from './found.js';
 import type { Peer } from './peers.js';
-import type { Outputs } from './outputs.js';
 import { confirmsDeaths } from './quorum.js';
 import { ageRank, type Config, type NodeInfo, type Seat } from './configuration.js';
 
@@ -55,12 +54,12 @@ const reachesMax = 8;
 const reachTimeouts = 5;
 
 /** Asks for the liveness connections that this node ought to have in the domain's new configuration. */
-export function updateLivenessConnections(m: Control, out: Outputs): void {
+export function updateLivenessConnections(m: Control): void {
   const to = isMember(m) ? livenessConnectionsOf(m, m.config) : [];
   const before = m.probing.livenessAddresses;
   if (to.length === before.length && to.every((address, i) => address === before[i])) return;
   m.probing.livenessAddresses = to;
-  out.push({ kind: 'tether', to });
+  m.outputs.push({ kind: 'tether', to });
 }
 
 /**
@@ -130,16 +129,16 @@ export function lookAt(m: Control, config: Config, node: NodeInfo, now: Millis):
 }
 
 /** Makes the probes that are due. */
-export function probeDue(m: Control, now: Millis, out: Outputs): void {
+export function probeDue(m: Control, now: Millis): void {
   if (!isMember(m)) return;
-  reachDue(m, m.config, now, out);
+  reachDue(m, m.config, now);
   for (const { incarnation, address } of m.config.nodes) {
     const peer = m.peers.get(incarnation);
     if (peer === undefined || peer.probes === 0) continue;
     if (peer.probeAt <= now) {
       // infinite until the probe is answered
       peer.probeAt = Infinity;
-      out.push({ kind: 'probe', to: address });
+      m.outputs.push({ kind: 'probe', to: address });
     } else wake(m, peer.probeAt);
   }
 }
@@ -160,7 +159,7 @@ function firstReachAt({ options, learner }: Control, own: number, other: number,
 }
 
 /** Probes nodes of which this one does not know whether it can connect to them. */
-function reachDue(m: Control, { nodes }: Config, now: Millis, out: Outputs): void {
+function reachDue(m: Control, { nodes }: Config, now: Millis): void {
   const unknown: Peer[] = [];
   const own = nodes.findIndex(({ id }) => id === m.id);
   nodes.forEach(({ incarnation }, rank) => {
@@ -174,7 +173,7 @@ function reachDue(m: Control, { nodes }: Config, now: Millis, out: Outputs): voi
     else if (free > 0) {
       free -= 1;
       peer.reachAt = Infinity;
-      out.push({ kind: 'probe', to: peer.address });
+      m.outputs.push({ kind: 'probe', to: peer.address });
     }
   }
 }
@@ -228,7 +227,7 @@ function peersAt(m: Control, address: string): readonly Peer[] {
 const timeoutsKnown = 3;
 
 /** True if the seat's address has lately refused a connection. Probes the address when that is due. */
-export function isUnattended(m: Control, { id, address }: Seat, now: Millis, out: Outputs): boolean {
+export function isUnattended(m: Control, { id, address }: Seat, now: Millis): boolean {
   // some living nodes can never be connected to (E4)
   const peer = m.peers.get(incarnationOf(id));
   if (address === m.options.address || (peer?.reached === false && peer.heardAt > -Infinity)) return false;
@@ -237,7 +236,7 @@ export function isUnattended(m: Control, { id, address }: Seat, now: Millis, out
   m.probing.probes.set(address, probe);
   if (now >= probe.dueAt) {
     probe.dueAt = now + timeout;
-    out.push({ kind: 'probe', to: address, isKnown: true });
+    m.outputs.push({ kind: 'probe', to: address, isKnown: true });
   }
   return now - probe.desertedAt <= timeoutsKnown * timeout;
 }

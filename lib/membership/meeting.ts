@@ -9,13 +9,12 @@ import type { DomainId, Millis } from '../ids.js';
 import { heartbeatsHeardFor, discoveredDomainsMax } from '../limits.js';
 import { isOutdatedNode } from '../wire/capabilities.js';
 import { holdUntil } from './backoff.js';
-import { wake, type Control } from './control.js';
+import { log, wake, type Control } from './control.js';
 import { isComponent } from './domain-ids.js';
 import { isReplaced } from './liveness-connections.js';
 import { believedProposer, isQuorate } from './suspicion.js';
 import type { ControlMessageOf, Ranking } from './messages.js';
 import { type Precedence, DiscoveredDomain } from './peers.js';
-import { log, type Outputs } from './outputs.js';
 import { endOrLeave, isOutside, noteDomainHeard } from './phase.js';
 import { votersOf } from './quorum.js';
 import { endLineage, giveWay } from './restart/ending.js';
@@ -172,25 +171,25 @@ function patienceFor(m: Control, config: Config, id: DomainId, { precedence }: D
  * Gives way to a domain of the same name that has had precedence for a while, so that the two never both go on. This
  * node asks that domain for no answer: it has to give way even if that domain cannot hear it.
  */
-export function yieldToStronger(m: Control, now: Millis, out: Outputs): void {
+export function yieldToStronger(m: Control, now: Millis): void {
   const config = knownConfig(m);
   if (config === null || (m.phase.kind !== 'member' && !isOutside(m))) return;
   const own = m.discoveredDomains.get(config.id);
   for (const [id, other] of m.discoveredDomains) {
     if (id !== config.id && isSuperseded(m, config, other, now)) {
       const why = `the domain is founded anew with the states that are left: its other nodes have ended, and ${id} has none`;
-      log(out, 'warn', why, { founding: config.id, number: config.number });
-      return endLineage(m, config, why, true, out);
+      log(m, 'warn', why, { founding: config.id, number: config.number });
+      return endLineage(m, config, why, true);
     }
     if (!hasLasted(other, patienceFor(m, config, id, other)) || other.strongerAt < now - m.options.timeout) continue;
     if (!goesOnInstead(m, config, id, other, now) || (id !== config.id && own && isRunning(m, own, now))) continue;
     if (m.config === null && isOtherHistory(m, config, id, other) && !mayBeSibling(m, config, id))
-      return refuseDirectory(m, config, id, out);
+      return refuseDirectory(m, config, id);
     const size = other.precedence?.nodes ?? other.size;
     const why = `the domain ${id} of the same name${size > 0 ? `, with ${size} nodes,` : ''} goes on instead of ${config.id}`;
-    if (isIntruding(m, config, id, other, now)) log(out, 'warn', `${why}; the logs in this directory join it`);
-    else tellLoss(m, config, why, out);
-    return giveWay(m, config, why, out);
+    if (isIntruding(m, config, id, other, now)) log(m, 'warn', `${why}; the logs in this directory join it`);
+    else tellLoss(m, config, why);
+    return giveWay(m, config, why);
   }
 }
 
@@ -211,15 +210,15 @@ function isSuperseded(m: Control, config: Config, other: DiscoveredDomain, now: 
   return isFirst && precedenceOf(m, config, now)?.nodes === 0;
 }
 
-function tellLoss(m: Control, config: Config, why: string, out: Outputs): void {
-  if (!m.isWritten || (!m.complete && m.config !== null)) return log(out, m.complete ? 'warn' : 'info', why);
+function tellLoss(m: Control, config: Config, why: string): void {
+  if (!m.isWritten || (!m.complete && m.config !== null)) return log(m, m.complete ? 'warn' : 'info', why);
   const remedy =
     votersOf(config) > 0 ? '' : '. The option voters keeps a part of the machines from beginning a history of its own';
-  log(out, 'error', `${why}; both have confirmed writes, and those of ${config.id} are set aside${remedy}`);
+  log(m, 'error', `${why}; both have confirmed writes, and those of ${config.id} are set aside${remedy}`);
 }
 
 /** Ends a node whose directory does not belong to the domain that runs. */
-export function refuseDirectory(m: Control, config: Config, running: DomainId, out: Outputs): void {
+export function refuseDirectory(m: Control, config: Config, running: DomainId): void {
   let what = 'a domain of this name runs, and this directory holds another history, such as that of a second checkout';
   if (running === config.id)
     what =
@@ -228,7 +227,7 @@ export function refuseDirectory(m: Control, config: Config, running: DomainId, o
   const why =
     `${what}. Nothing was changed. To run both, give this one another domain name and an empty directory. To join ` +
     "the running nodes, move this directory away. To go on with this directory's state, stop them first";
-  endOrLeave(m, { kind: 'refused', why }, out);
+  endOrLeave(m, { kind: 'refused', why });
 }
 
 /** Forgets domains that have not been heard of for long. */

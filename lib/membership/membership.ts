@@ -2,8 +2,8 @@
  * The control plane: the nodes agree on a chain of configurations, with one instance of Paxos for each change. All
  * failure detection, all timeouts that decide something and all quorums are here.
  *
- * The caller steps it: {@link receive}, {@link heard} and {@link tick} take in what happened, and add to `out` what the
- * caller has to do. This file only dispatches. The ideas, in reading order:
+ * The caller steps it: {@link receive}, {@link heard} and {@link tick} take in what happened, and add to `outputs` what
+ * the caller has to do. This file only dispatches. The ideas, in reading order:
  *
  * | idea | files |
  * |---|---|
@@ -28,7 +28,7 @@ import { forgetWithdrawals, noteSought, onHello, onOffer } from './admitting.js'
 import { takeRequest } from './batch.js';
 import { join, noteCandidate, noteContact, noteLocalProbe, onInvitation, onReply, discover } from './bootstrap.js';
 import { catchUp, noteNumber, onAsk, onConfigChanges, onForgotten } from './catching-up.js';
-import { replyTo, memberOf, lastResort, peerOf, wake, Control, isMember } from './control.js';
+import { unicast, replyTo, memberOf, lastResort, peerOf, wake, Control, isMember } from './control.js';
 import { askForDeaths, countDeath, noteStall } from './deaths.js';
 import { awake, hear, muteFrom, noteBacklog, silentSince } from './detector.js';
 import { noteWanted } from './exemptions.js';
@@ -45,7 +45,7 @@ import { isInward, isRestart } from './messages.js';
 import type { ControlMessage, ControlMessageOf, InwardMessage, RelayedMessage } from './messages.js';
 import type { ControlOptions } from './options.js';
 import { surviveAlone } from './sole-survivor.js';
-import { unicast, type Outputs, type Sender } from './outputs.js';
+import type { Sender } from './outputs.js';
 import { noteDomainHeard } from './phase.js';
 import { onBallot, onVote, propose } from './proposing.js';
 import { alarm, answer, onAlarm, onAnswer, onPoll, poll } from './relaying.js';
@@ -91,15 +91,9 @@ export interface PacketStamp {
  * Takes in that a packet came from another node. It is a sign of life, and shows the number of the sender's
  * configuration. The caller calls this for every packet, before it takes in the content; the call is cheap.
  */
-export function heard(
-  m: Control,
-  from: Sender,
-  { tag, number, isToAll }: PacketStamp,
-  now: Millis,
-  out: Outputs,
-): void {
+export function heard(m: Control, from: Sender, { tag, number, isToAll }: PacketStamp, now: Millis): void {
   if (m.phase.kind === 'over' || from.incarnation === m.options.incarnation) return;
-  awaken(m, now, out);
+  awaken(m, now);
   const peer = peerOf(m, from, now);
   hear(m.detector, peer, now, isToAll);
   // a busy node sends packets more often than it names its domain: while that lives, this node bootstraps no other
@@ -110,159 +104,153 @@ export function heard(
   // in the steady state nothing is new, and this is all that a packet costs
   const isNews = tag !== peer.tag || number !== peer.number || number !== m.config?.number || peer.pushAt !== null;
   if (isNews) noteNumber(m, peer, from, { tag, number }, now);
-  if (!isGone(m, peer, now) && now < muteFrom(m.detector, peer)) unsuspect(m, from.incarnation, now, out);
+  if (!isGone(m, peer, now) && now < muteFrom(m.detector, peer)) unsuspect(m, from.incarnation, now);
   if (m.beats.news || m.detector.resumedAt !== null) wake(m, now);
-  if (m.phase.kind === 'departing') departWhenKnown(m, now, out);
+  if (m.phase.kind === 'departing') departWhenKnown(m, now);
 }
 
 /** Takes in a control message from another node. The caller has passed the message's packet to {@link heard} before. */
-export function receive(m: Control, from: Sender, message: ControlMessage, now: Millis, out: Outputs): void {
+export function receive(m: Control, from: Sender, message: ControlMessage, now: Millis): void {
   if (m.phase.kind === 'over' || from.incarnation === m.options.incarnation) return;
-  awaken(m, now, out);
-  if (isRestart(message)) return receiveRestart(m, from, message, now, out);
-  if (isInward(message)) return receiveInward(m, from, message, now, out);
+  awaken(m, now);
+  if (isRestart(message)) return receiveRestart(m, from, message, now);
+  if (isInward(message)) return receiveInward(m, from, message, now);
   switch (message.kind) {
     case 'hello':
-      return m.phase.kind === 'discovering' ? noteCandidate(m.phase, from, now) : onHello(m, from, message, now, out);
+      return m.phase.kind === 'discovering' ? noteCandidate(m.phase, from, now) : onHello(m, from, message, now);
     case 'invitation':
       return onInvitation(m, message, now);
     case 'challenge':
     case 'refusal':
     case 'expired':
     case 'welcome':
-      return onReply(m, message, now, out);
+      return onReply(m, message, now);
     case 'heartbeat':
-      return onHeartbeat(m, from, message, now, out);
+      return onHeartbeat(m, from, message, now);
     case 'poll':
     case 'answer':
     case 'alarm':
-      return receiveRelayed(m, from, message, now, out);
+      return receiveRelayed(m, from, message, now);
     case 'lease-request':
     case 'lease-grant':
-      return receiveLease(m, from, message, now, out);
+      return receiveLease(m, from, message, now);
     default:
       assertNever(message);
   }
 }
 
-function receiveRelayed(m: Control, from: Sender, message: RelayedMessage, now: Millis, out: Outputs): void {
+function receiveRelayed(m: Control, from: Sender, message: RelayedMessage, now: Millis): void {
   if (message.domain !== (m.phase.kind === 'joining' ? m.phase.domain : m.config?.id)) return;
-  if (message.kind === 'poll') onPoll(m, from, message, now, out);
+  if (message.kind === 'poll') onPoll(m, from, message, now);
   else if (message.kind === 'answer') onAnswer(m, from, message, now);
   else onAlarm(m, from, message, now);
   if (m.beats.news) wake(m, now);
 }
 
-function receiveInward(m: Control, from: Sender, message: InwardMessage, now: Millis, out: Outputs): void {
+function receiveInward(m: Control, from: Sender, message: InwardMessage, now: Millis): void {
   if (message.domain !== m.config?.id) return;
-  stepInward(m, from, message, now, out);
+  stepInward(m, from, message, now);
   const isCrowd = m.config.nodes.length + m.admission.offers.size > smallDomainMax;
   // among many nodes, the next tick looks once at all that they want
   if ((message.kind === 'offer' || message.kind === 'request') && isCrowd) wake(m, now);
   // a vote may have decided, a request may be waiting
-  else propose(m, now, out);
+  else propose(m, now);
 }
 
-function stepInward(m: Control, from: Sender, message: InwardMessage, now: Millis, out: Outputs): void {
+function stepInward(m: Control, from: Sender, message: InwardMessage, now: Millis): void {
   switch (message.kind) {
     case 'offer':
-      return onOffer(m, from, message, now, out);
+      return onOffer(m, from, message, now);
     case 'request':
-      return takeRequest(m, from, message, now, out);
+      return takeRequest(m, from, message, now);
     case 'group-refusal':
-      return onGroupRefusal(m, message, now, out);
+      return onGroupRefusal(m, message, now);
     case 'prepare':
     case 'accept':
-      return onBallot(m, from, message, now, out);
+      return onBallot(m, from, message, now);
     case 'promise':
     case 'accepted':
     case 'rejected':
-      return onVote(m, from, message, now, out);
+      return onVote(m, from, message, now);
     case 'decided':
-      return onConfigChanges(m, [message.configChange], now, out);
+      return onConfigChanges(m, [message.configChange], now);
     case 'force':
-      return onForce(m, from, message, out);
+      return onForce(m, from, message);
     case 'ask':
-      return onAsk(m, from, message, now, out);
+      return onAsk(m, from, message, now);
     case 'config-changes':
-      if (m.config && hasForked(m, message.configChanges)) return refuseDirectory(m, m.config, m.config.id, out);
-      return onConfigChanges(m, message.configChanges, now, out);
+      if (m.config && hasForked(m, message.configChanges)) return refuseDirectory(m, m.config, m.config.id);
+      return onConfigChanges(m, message.configChanges, now);
     case 'forgotten':
-      return onForgotten(m, message, out);
+      return onForgotten(m, message);
     default:
       return assertNever(message);
   }
 }
 
-function onHeartbeat(
-  m: Control,
-  from: Sender,
-  message: ControlMessageOf<'heartbeat'>,
-  now: Millis,
-  out: Outputs,
-): void {
+function onHeartbeat(m: Control, from: Sender, message: ControlMessageOf<'heartbeat'>, now: Millis): void {
   if (m.config === null || message.domain !== m.config.id) {
     // a survivor without a quorum may still wait for a lineage that this member knows to have ended
     if (message.size === 0 && m.config !== null && m.ledger.ended.includes(message.domain))
-      unicast(replyTo(m, from), { kind: 'ended', domain: message.domain }, out);
+      unicast(m, replyTo(m, from), { kind: 'ended', domain: message.domain });
     const discoveredDomain = noteDomain(m, message, now);
     const own = m.config === null ? m.recovered?.config : null;
     const isOfMember = (m.peers.get(from.incarnation)?.tag ?? 0) !== 0;
     if (own && own.id !== message.domain && discoveredDomain?.precedence && isOfMember)
-      answerOtherLineage(m, own, from, now, out);
+      answerOtherLineage(m, own, from, now);
     return;
   }
   if (!m.isWritten && message.precedence?.isWritten) takeWritten(m);
   const node = nodeByIncarnation(m.config, from.incarnation);
-  if (node === undefined) return beatBack(m, from, message.number, now, out);
+  if (node === undefined) return beatBack(m, from, message.number, now);
   const peer = peerOf(m, node, now);
   peer.lag = message.lag;
   peer.strangers = message.strangers;
   if (node === m.config.nodes[0] && isLarge(m.config) && message.suspected.length === 0) beatAlong(m, now);
   // a new suspect may be something to propose
-  if (takeReport(m, node, message.suspected, now, out)) propose(m, now, out);
+  if (takeReport(m, node, message.suspected, now)) propose(m, now);
 }
 
 /**
  * Does what is due. The caller calls this at {@link nextTick} or later. `behind`: the caller still has packets to read.
  */
-export function tick(m: Control, now: Millis, out: Outputs, behind = false): void {
-  if (m.phase.kind !== 'over') avoidOutdated(m, now, out);
+export function tick(m: Control, now: Millis, behind = false): void {
+  if (m.phase.kind !== 'over') avoidOutdated(m, now);
   if (m.phase.kind === 'over') return;
-  awaken(m, now, out);
+  awaken(m, now);
   // a tick comes at least this often, so that this process can tell its own pauses from the silence of others
   m.wakeAt = now + m.options.heartbeat;
   if (behind) {
     // the queued packets may also show a domain to join
     noteBacklog(m.detector, m.options.heartbeat, now);
     wake(m, m.detector.judgeFrom);
-  } else if (m.phase.kind === 'discovering') discover(m, m.phase, now, out);
-  else if (m.phase.kind === 'joining') join(m, m.phase, now, out);
-  inquire(m, now, out);
-  if (!behind) runRecoveryRound(m, now, out);
-  probeDue(m, now, out);
-  judge(m, now, out);
-  askForDeaths(m, now, out);
-  yieldToStronger(m, now, out);
-  keepForcing(m, now, out);
-  surviveAlone(m, now, out);
+  } else if (m.phase.kind === 'discovering') discover(m, m.phase, now);
+  else if (m.phase.kind === 'joining') join(m, m.phase, now);
+  inquire(m, now);
+  if (!behind) runRecoveryRound(m, now);
+  probeDue(m, now);
+  judge(m, now);
+  askForDeaths(m, now);
+  yieldToStronger(m, now);
+  keepForcing(m, now);
+  surviveAlone(m, now);
   reviewHolders(m, now);
-  request(m, now, out);
-  propose(m, now, out);
-  catchUp(m, now, out);
-  departWhenKnown(m, now, out);
-  poll(m, now, out);
-  alarm(m, now, out);
-  renewLease(m, now, out);
-  beat(m, now, out);
-  answer(m, now, out);
+  request(m, now);
+  propose(m, now);
+  catchUp(m, now);
+  departWhenKnown(m, now);
+  poll(m, now);
+  alarm(m, now);
+  renewLease(m, now);
+  beat(m, now);
+  answer(m, now);
   prune(m, now);
 }
 
 /** The system says that a node's process is dead. */
-export function noteDeath(m: Control, id: NodeId, now: Millis, out: Outputs): void {
+export function noteDeath(m: Control, id: NodeId, now: Millis): void {
   onDeath(m, id, now);
-  countDeath(m, id, now, out);
+  countDeath(m, id, now);
 }
 
 /** Takes in the result of a probe. */
@@ -273,9 +261,9 @@ export function noteProbe(m: Control, address: string, found: Found, now: Millis
 }
 
 /** Takes in what the machine shows of other processes that have the domain open. */
-export function onLocalProbe(m: Control, found: Found, now: Millis, out: Outputs): void {
+export function onLocalProbe(m: Control, found: Found, now: Millis): void {
   noteStall(m, found, now);
-  if (m.phase.kind === 'discovering') noteLocalProbe(m, m.phase, found, now, out);
+  if (m.phase.kind === 'discovering') noteLocalProbe(m, m.phase, found, now);
   else if (m.phase.kind === 'member' && found === 'somebody') noteSought(m, now);
 }
 
@@ -297,10 +285,10 @@ export function multicastSent(m: Control, now: Millis): void {
   m.beats.lastMulticast = now;
 }
 
-function awaken(m: Control, now: Millis, out: Outputs): void {
+function awaken(m: Control, now: Millis): void {
   if (!awake(m.detector, now)) return;
   if (m.detector.resumedAt === now) noteWanted(m, now);
-  if (isMember(m)) sayWhetherQuorate(m, m.config, now, out);
+  if (isMember(m)) sayWhetherQuorate(m, m.config, now);
   // this node tells the others at once how late it runs
   m.beats.news = true;
   wake(m, now);

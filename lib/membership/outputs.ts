@@ -1,7 +1,7 @@
 /** What the control plane asks of its caller: messages to send, probes to make, and news for the data plane. */
 import type { NodeId } from '../ids.js';
 import type { ControlMessage } from './messages.js';
-import type { ConfigChange, Config, Seat, Profile } from './configuration.js';
+import type { ConfigChange, Config, Profile } from './configuration.js';
 
 /**
  * What the next incarnation of a node does after an operator has ended this one: `found` bootstraps the domain anew,
@@ -61,20 +61,9 @@ export type ControlOutput =
    * takes the answer.
    */
   | { readonly kind: 'look' }
-  | { readonly kind: 'log'; readonly level: Level; readonly message: string; readonly fields: Fields };
+  | { readonly kind: 'log'; readonly level: LogLevel; readonly message: string; readonly fields: LogFields };
 
-type Level = 'error' | 'warn' | 'info' | 'debug';
-type Fields = Readonly<Record<string, string | number | boolean>>;
-
-/** The list to which the functions of the control plane add their outputs. */
-export type Outputs = ControlOutput[];
-
-/** Sends to one node. */
-export function unicast(to: Seat, message: ControlMessage, out: Outputs, again = false): void {
-  out.push({ kind: 'send', to: { kind: 'node', id: to.id, address: to.address, again }, message });
-}
-
-/** Adds to the log. */
-export function log(out: Outputs, level: Level, message: string, fields: Fields = {}): void {
-  out.push({ kind: 'log', level, message, fields });
-}
+/** How much a line of the log matters. */
+export type LogLevel = 'error' | 'warn' | 'info' | 'debug';
+/** What a line of the log is about. */
+export type LogFields = Readonly<Record<string, string | number | boolean>>;

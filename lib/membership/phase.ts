@@ -12,7 +12,7 @@
  */
 import type { ConfigNumber, DomainId, Incarnation, Millis } from '../ids.js';
 import type { Found } from './found.js';
-import type { ControlOutput, Outputs } from './outputs.js';
+import type { ControlOutput } from './outputs.js';
 import type { Holder, NodeInfo } from './configuration.js';
 import type { DiscoveredDomain } from './peers.js';
 
@@ -114,6 +114,7 @@ export interface Sequel {
 interface Phased {
   phase: Phase;
   wakeAt: Millis;
+  readonly outputs: ControlOutput[];
   readonly leavingSince: Millis | null;
 }
 
@@ -143,15 +144,15 @@ export function becomeDeparting(m: Phased, cause: Departing['cause'], why: strin
 type LastOutput = ControlOutput & { kind: 'left' | 'restart' | 'refused' };
 
 /** Ends this incarnation. */
-export function end(m: Phased, output: LastOutput, out: Outputs, sequel?: Sequel): void {
+export function end(m: Phased, output: LastOutput, sequel?: Sequel): void {
   m.phase = { kind: 'over', sequel };
   m.wakeAt = Infinity;
-  out.push({ kind: 'tether', to: [] }, output);
+  m.outputs.push({ kind: 'tether', to: [] }, output);
 }
 
 /** Like {@link end}, but if the node was told to leave, any end completes the leave. */
-export function endOrLeave(m: Phased, output: LastOutput, out: Outputs, sequel?: Sequel): void {
-  end(m, m.leavingSince === null ? output : { kind: 'left' }, out, sequel);
+export function endOrLeave(m: Phased, output: LastOutput, sequel?: Sequel): void {
+  end(m, m.leavingSince === null ? output : { kind: 'left' }, sequel);
 }
 
 /** True if the node is in no domain yet. Only then may it inherit votes. */

@@ -15,7 +15,7 @@
  */
 import type { ConfigNumber, DomainId, Incarnation, Millis } from '../ids.js';
 import { pollsKept } from '../limits.js';
-import { memberOf, multicast, peerOf, wake, type Control } from './control.js';
+import { unicast, memberOf, multicast, peerOf, wake, type Control } from './control.js';
 import { hear, suspectAt } from './detector.js';
 import { domainTag } from './domain-ids.js';
 import { missesOldest, noteWanted } from './exemptions.js';
@@ -24,12 +24,12 @@ import { unsuspect } from './suspicion.js';
 import { isNeeded } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
 import type { LivenessPoll } from './peers.js';
-import { unicast, type Outputs, type Sender } from './outputs.js';
+import type { Sender } from './outputs.js';
 import type { Config } from './configuration.js';
 import { isGone } from './liveness-connections.js';
 
 /** Polls all nodes, if that is this node's task and is due. */
-export function poll(m: Control, now: Millis, out: Outputs): void {
+export function poll(m: Control, now: Millis): void {
   const { config, relay } = m;
   if (m.phase.kind !== 'member' || relay.since === null || config?.nodes[0]?.id !== m.id) return relay.answers.clear();
   if (now >= relay.pollAt) {
@@ -38,8 +38,8 @@ export function poll(m: Control, now: Millis, out: Outputs): void {
     remember(relay.polls, { round, at: now });
     // nodes outside the domain need heartbeats
     m.beats.news ||= m.beats.lastHeartbeat < now;
-    beat(m, now, out);
-    multicast(m, { kind: 'poll', domain: config.id, round, answers: takeAnswers(m) }, now, out);
+    beat(m, now);
+    multicast(m, { kind: 'poll', domain: config.id, round, answers: takeAnswers(m) }, now);
   }
   wake(m, relay.pollAt);
 }
@@ -79,7 +79,6 @@ export function onPoll(
   from: Sender,
   { domain, round, answers }: ControlMessageOf<'poll'>,
   now: Millis,
-  out: Outputs,
 ): void {
   const { config, relay } = m;
   const poller = m.peers.get(from.incarnation);
@@ -95,21 +94,21 @@ export function onPoll(
     const at = polls.findLast((each) => each.round <= answered)?.at;
     for (const incarnation of nodes) {
       if (incarnation === m.options.incarnation) [relay.unnamed, relay.namedAt] = [0, at ?? relay.namedAt];
-      else if (at !== undefined) hearOf(m, domain, { incarnation, number, at }, now, out);
+      else if (at !== undefined) hearOf(m, domain, { incarnation, number, at }, now);
     }
   }
   remember(polls, { round, at: now });
 }
 
 /** Shows the oldest node that this one lives, if that is due. A node with suspects sends heartbeats instead. */
-export function answer(m: Control, now: Millis, out: Outputs): void {
+export function answer(m: Control, now: Millis): void {
   const { config, relay } = m;
   const oldest = config?.nodes[0];
   if (!oldest || relay.since === null || oldest.id === m.id || m.phase.kind !== 'member' || m.suspects.size > 0) return;
   if (now >= relay.answerAt) {
     relay.answerAt = now + m.options.heartbeat;
     const round = m.peers.get(oldest.incarnation)?.polls?.at(-1)?.round ?? 0;
-    unicast(oldest, { kind: 'answer', domain: config.id, round }, out);
+    unicast(m, oldest, { kind: 'answer', domain: config.id, round });
   }
   wake(m, relay.answerAt);
 }
@@ -121,7 +120,7 @@ interface Word {
   readonly at: Millis;
 }
 
-function hearOf(m: Control, domain: DomainId, { incarnation, number, at }: Word, now: Millis, out: Outputs): void {
+function hearOf(m: Control, domain: DomainId, { incarnation, number, at }: Word, now: Millis): void {
   const { config } = m;
   const peer = config === null ? peerOf(m, { incarnation, address: '' }, at) : m.peers.get(incarnation);
   if (peer === undefined) return;
@@ -135,15 +134,14 @@ function hearOf(m: Control, domain: DomainId, { incarnation, number, at }: Word,
   // the heartbeat by which a node took its report back may be lost, and no other follows
   const reporter = m.suspicion.reports.size > 0 && at > peer.reportedAt && memberOf(m, incarnation);
   if (reporter) m.suspicion.reports.delete(reporter.id);
-  if (!isGone(m, peer, at) && m.suspects.size > 0 && suspectAt(m.detector, peer) > now)
-    unsuspect(m, incarnation, now, out);
+  if (!isGone(m, peer, at) && m.suspects.size > 0 && suspectAt(m.detector, peer) > now) unsuspect(m, incarnation, now);
 }
 
 /**
  * Sends an alarm each heartbeat while there is a reason. The first one waits: after a crash, a configuration change
  * mostly comes sooner.
  */
-export function alarm(m: Control, now: Millis, out: Outputs): void {
+export function alarm(m: Control, now: Millis): void {
   const { relay, config } = m;
   if (relay.since === null || config === null || m.phase.kind !== 'member' || !hasReason(m, config)) {
     relay.alarmAt = Infinity;
@@ -151,7 +149,7 @@ export function alarm(m: Control, now: Millis, out: Outputs): void {
   }
   if (now >= relay.alarmAt) {
     const suspected = config.nodes.filter(({ id }) => m.suspects.has(id)).map(({ incarnation }) => incarnation);
-    multicast(m, { kind: 'alarm', domain: config.id, suspected }, now, out);
+    multicast(m, { kind: 'alarm', domain: config.id, suspected }, now);
   }
   if (now >= relay.alarmAt || relay.alarmAt === Infinity) relay.alarmAt = now + m.options.heartbeat;
   wake(m, relay.alarmAt);

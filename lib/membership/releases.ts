@@ -10,9 +10,8 @@ import type { Millis } from '../ids.js';
 import { heartbeatsHeardFor, restartToldEvery } from '../limits.js';
 import { isOutdatedNode, isOversize, isFormerNode } from '../wire/capabilities.js';
 import { wayTo, isInGroup, type Config, type ConfigChange, type Profile } from './configuration.js';
-import { isMember, peerOf, type Control } from './control.js';
+import { log, unicast, isMember, peerOf, type Control } from './control.js';
 import { domainTag } from './domain-ids.js';
-import { log, unicast, type Outputs } from './outputs.js';
 import { endOrLeave, isOutside } from './phase.js';
 
 /** The remedy for metadata that release 0.3.0 cannot read, or cannot mark. */
@@ -28,17 +27,17 @@ function outdated(who: string): string {
 }
 
 /** Logs an error, but not for each packet. */
-function tell({ admission }: Control, text: string, now: Millis, out: Outputs): void {
-  if (now < admission.outdatedToldAt + restartToldEvery) return;
-  admission.outdatedToldAt = now;
-  log(out, 'error', text);
+function tell(m: Control, text: string, now: Millis): void {
+  if (now < m.admission.outdatedToldAt + restartToldEvery) return;
+  m.admission.outdatedToldAt = now;
+  log(m, 'error', text);
 }
 
 /** Why this node has nothing to do with a joiner or a caller; null if their releases fit. Logs the reason. */
-export function turnAway(m: Control, other: Profile, now: Millis, out: Outputs): string | null {
+export function turnAway(m: Control, other: Profile, now: Millis): string | null {
   if (!isOutdatedNode(other)) return null;
   const why = outdated(`the node '${other.name}'`);
-  tell(m, `turned away: ${why}`, now, out);
+  tell(m, `turned away: ${why}`, now);
   return why;
 }
 
@@ -52,19 +51,13 @@ export function metadataFault(nodes: readonly Profile[]): string | null {
  * Refuses the outdated joiners of another node's proposal. True if this node must not vote yet, so that they get the
  * refusal before a welcome. It votes in the end, since every later ballot may have to carry the change.
  */
-export function refusesFirst(
-  m: Control,
-  config: Config,
-  { changes }: ConfigChange,
-  now: Millis,
-  out: Outputs,
-): boolean {
+export function refusesFirst(m: Control, config: Config, { changes }: ConfigChange, now: Millis): boolean {
   let until = -Infinity;
   for (const change of changes) {
     if (change.kind !== 'join') continue;
-    const why = turnAway(m, change, now, out);
+    const why = turnAway(m, change, now);
     if (why === null) continue;
-    unicast(wayTo(change), { kind: 'refusal', domain: config.id, why }, out);
+    unicast(m, wayTo(change), { kind: 'refusal', domain: config.id, why });
     const since = (peerOf(m, change, now).turnedAwayAt ??= now);
     until = Math.max(until, since + heartbeatsHeardFor * m.options.heartbeat);
   }
@@ -75,26 +68,26 @@ export function refusesFirst(
  * Ends this incarnation if an outdated node takes part in its configuration. True if so. A process that may have states
  * keeps them, and waits outside until that node has gone. One that `isNew` is refused.
  */
-export function stepsOut(m: Control, config: Config, isNew: boolean, out: Outputs): boolean {
+export function stepsOut(m: Control, config: Config, isNew: boolean): boolean {
   const node = config.nodes.find(
     (one) =>
       isOutdatedNode(one) && (m.peers.get(one.incarnation)?.tag === domainTag(config.id) || isInGroup(config, one.id)),
   );
   if (node === undefined) return false;
   const why = outdated(`the node '${node.name}'`);
-  if (!isNew) log(out, 'error', `this node waits outside its domain: ${why}`);
-  endOrLeave(m, { kind: isNew ? 'refused' : 'restart', why }, out);
+  if (!isNew) log(m, 'error', `this node waits outside its domain: ${why}`);
+  endOrLeave(m, { kind: isNew ? 'refused' : 'restart', why });
   return true;
 }
 
 /** The tick: keeps this node apart from outdated nodes, in its own domain and in others of the same name. */
-export function avoidOutdated(m: Control, now: Millis, out: Outputs): void {
-  if ((isMember(m) && stepsOut(m, m.config, false, out)) || m.discoveredDomains.size === 0) return;
+export function avoidOutdated(m: Control, now: Millis): void {
+  if ((isMember(m) && stepsOut(m, m.config, false)) || m.discoveredDomains.size === 0) return;
   const heard = [...m.discoveredDomains];
   const [id] = heard.find(([, { hasOutdatedNode }]) => hasOutdatedNode) ?? [];
   if (id === undefined) return;
   const why = outdated(`a node of the domain ${id}`);
   const isNew = isOutside(m) && !m.profile.capabilities.isReturning;
-  if (isNew && heard.every(([, { hasOutdatedNode }]) => hasOutdatedNode)) endOrLeave(m, { kind: 'refused', why }, out);
-  else tell(m, `this node stays apart: ${why}`, now, out);
+  if (isNew && heard.every(([, { hasOutdatedNode }]) => hasOutdatedNode)) endOrLeave(m, { kind: 'refused', why });
+  else tell(m, `this node stays apart: ${why}`, now);
 }

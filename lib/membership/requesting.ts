@@ -20,13 +20,12 @@ import {
 import { storedShard, unplaced } from './shards.js';
 import { codecOf, durableMark, isPartitionable, isSharded, isDurable, shardedMark } from '../wire/capabilities.js';
 import { utf8Length } from '../wire/utf8.js';
-import { isMember, lastResort, mayTryEveryWay, wake, type Control } from './control.js';
+import { log, unicast, isMember, lastResort, mayTryEveryWay, wake, type Control } from './control.js';
 import { changedSince, covers } from './config-change-log.js';
 import { changeBytes } from './forms.js';
 import { believedProposer, isSurelyGone } from './suspicion.js';
 import { isIndispensable, isInMemory, isNeedless, isOutdated, stopsAfter } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
-import { log, unicast, type Outputs } from './outputs.js';
 import { endWithGoodbye } from './goodbye.js';
 import { areTooLight, fillAllSeats, isHeavy, votersLacking, votersOf } from './quorum.js';
 import { whyNoRoom } from './capacity.js';
@@ -43,37 +42,36 @@ export function joinGroup(
   group: string,
   settings: GroupSettings,
   now: Millis,
-  out: Outputs,
   after: ConfigNumber = 0,
   isShard = false,
 ): void {
   if (utf8Length(group) > groupNameBytesMax || utf8Length(settings.codec) > groupNameBytesMax) {
     const why = `a group's name and its codec's have at most ${groupNameBytesMax} bytes`;
-    out.push({ kind: 'group-refused', group, why });
+    m.outputs.push({ kind: 'group-refused', group, why });
     return;
   }
   if (m.pendingChanges.wanted.has(group)) return;
   const held = membershipIn(m.config?.groups.get(group), m.id);
   m.pendingChanges.wanted.set(group, { settings, after: Math.max(after, held?.joined ?? 0), isShard });
   m.pendingChanges.left.delete(group);
-  reconsider(m, [group], now, out);
+  reconsider(m, [group], now);
 }
 
 /**
  * Wants to be out of a group. `hasSuccessors`: the member stays for nodes that join before it is out, and asks again
  * when they have its state.
  */
-export function leaveGroup(m: Control, group: string, now: Millis, out: Outputs, hasSuccessors = false): void {
+export function leaveGroup(m: Control, group: string, now: Millis, hasSuccessors = false): void {
   const at = hasSuccessors ? (m.config?.number ?? 0) : Infinity;
   if (!m.pendingChanges.wanted.delete(group) && (m.pendingChanges.left.get(group) ?? at) === at) return;
   m.pendingChanges.left.set(group, at);
-  reconsider(m, [group], now, out);
+  reconsider(m, [group], now);
 }
 
 /** Wants another view to follow this view of a group, because this node has sent a barrier in it. */
-export function endView(m: Control, group: string, view: ViewId, now: Millis, out: Outputs): void {
+export function endView(m: Control, group: string, view: ViewId, now: Millis): void {
   m.pendingChanges.barriers.set(group, view);
-  reconsider(m, [group], now, out);
+  reconsider(m, [group], now);
 }
 
 /** Notes that this node will leave the domain, and is about to leave its groups first. */
@@ -82,26 +80,26 @@ export function prepareToLeave(m: Control): void {
 }
 
 /** Wants to leave the domain and all its groups. */
-export function leaveDomain(m: Control, now: Millis, out: Outputs): void {
+export function leaveDomain(m: Control, now: Millis): void {
   m.pendingChanges.isGivingUp = false;
   if (m.leavingSince !== null || m.phase.kind === 'over') return;
   m.leavingSince = now;
-  if (m.phase.kind === 'discovering') endWithGoodbye(m, out);
+  if (m.phase.kind === 'discovering') endWithGoodbye(m);
   else if (m.phase.kind === 'joining') {
     m.phase.offerAt = now;
     wake(m, now);
-  } else reconsider(m, [], now, out);
+  } else reconsider(m, [], now);
 }
 
 /** Recomputes the pending changes for the `touched` groups (null: all), after a new configuration or request. */
-export function reconsider(m: Control, touched: Iterable<string> | null, now: Millis, out: Outputs): void {
+export function reconsider(m: Control, touched: Iterable<string> | null, now: Millis): void {
   if (!isMember(m)) return;
   m.complete ||= m.config.groups.size > 0 || hasMinimum(m, m.config, now);
   const { wanted, left, barriers, joins, leaves } = m.pendingChanges;
   const names = touched ?? new Set([wanted, m.config.groups, left, barriers, leaves].flatMap((all) => [...all.keys()]));
   const before = joins.size + leaves.size;
-  for (const name of names) reviewGroup(m, m.config, name, out);
-  refuseBeyondRoom(m, m.config, out);
+  for (const name of names) reviewGroup(m, m.config, name);
+  refuseBeyondRoom(m, m.config);
   // a request that was granted in part was not in vain
   if (joins.size + leaves.size < before) m.pendingChanges.requestTries = 0;
   // a long request is not sent again for each configuration change that serves other nodes
@@ -136,11 +134,11 @@ export function needsAllVoters({ isWritten, ledger, log }: Control, { number }: 
 }
 
 /** Tells the node that can propose it which changes this node wants. */
-export function request(m: Control, now: Millis, out: Outputs): void {
+export function request(m: Control, now: Millis): void {
   if (!isMember(m)) return;
-  if (!m.complete && hasMinimum(m, m.config, now)) reconsider(m, [], now, out);
-  if (m.pendingChanges.isLeaving) considerStopping(m, m.config, now, out);
-  if (m.leavingSince !== null && leaveAlone(m, m.config, m.leavingSince, now, out)) return;
+  if (!m.complete && hasMinimum(m, m.config, now)) reconsider(m, [], now);
+  if (m.pendingChanges.isLeaving) considerStopping(m, m.config, now);
+  if (m.leavingSince !== null && leaveAlone(m, m.config, m.leavingSince, now)) return;
   const proposer = believedProposer(m, m.config);
   if (!hasPendingChanges(m) || proposer.id === m.id) {
     m.pendingChanges.requestTries = 0;
@@ -150,21 +148,21 @@ export function request(m: Control, now: Millis, out: Outputs): void {
     const changes = pendingChangesOf(m);
     m.pendingChanges.requestTries += 1;
     const isAgain = m.pendingChanges.requestTries > datagramsInVain && mayTryEveryWay(m, m.config);
-    unicast(proposer, { kind: 'request', domain: m.config.id, at: m.config.number, changes }, out, isAgain);
+    unicast(m, proposer, { kind: 'request', domain: m.config.id, at: m.config.number, changes }, isAgain);
     m.pendingChanges.requestAt = now + m.options.heartbeat;
   }
   wake(m, m.pendingChanges.requestAt);
 }
 
 /** Q4: an indispensable node begins to stop. If a quorum returns in time, it first leaves its groups after all (J5). */
-function considerStopping(m: Control, config: Config, now: Millis, out: Outputs): void {
+function considerStopping(m: Control, config: Config, now: Millis): void {
   const { pendingChanges, suspicion } = m;
   if (pendingChanges.isGivingUp && suspicion.quorate) {
     pendingChanges.isGivingUp = false;
     m.leavingSince = null;
   }
   if (m.leavingSince !== null || !isIndispensable(m, config) || !isDone(m, config)) return;
-  leaveDomain(m, now, out);
+  leaveDomain(m, now);
   pendingChanges.isGivingUp = !suspicion.quorate;
 }
 
@@ -177,7 +175,7 @@ function isDone(m: Control, config: Config): boolean {
 }
 
 /** Leaves without a configuration change if this node is the last, or has long had no answer. True if it has left. */
-function leaveAlone(m: Control, config: Config, since: Millis, now: Millis, out: Outputs): boolean {
+function leaveAlone(m: Control, config: Config, since: Millis, now: Millis): boolean {
   // a node that has just had an answer is about to offer itself
   const soughtUntil = m.admission.soughtAt + m.options.heartbeat;
   const last = config.nodes.length === 1 && m.admission.offers.size === 0 && now >= soughtUntil;
@@ -188,31 +186,26 @@ function leaveAlone(m: Control, config: Config, since: Millis, now: Millis, out:
   const stops = isIndispensable(m, config) && now - since >= stopsAfter(m, config);
   const inVain = light || stops || now - since >= lastResort(m);
   if (!last && !inVain) return false;
-  if (stops) log(out, 'info', 'stops in its seat: the voters that stay are no majority', { number: config.number });
+  if (stops) log(m, 'info', 'stops in its seat: the voters that stay are no majority', { number: config.number });
   else if (!last) {
     const why = light ? 'the others weigh too little to go on' : 'no quorum answered';
-    log(out, 'warn', `left without a decree: ${why}`, { number: config.number });
+    log(m, 'warn', `left without a decree: ${why}`, { number: config.number });
   }
-  endWithGoodbye(m, out);
+  endWithGoodbye(m);
   return true;
 }
 
 /** The domain does not let this node into a group. */
-export function onGroupRefusal(
-  m: Control,
-  { group, why }: ControlMessageOf<'group-refusal'>,
-  now: Millis,
-  out: Outputs,
-): void {
+export function onGroupRefusal(m: Control, { group, why }: ControlMessageOf<'group-refusal'>, now: Millis): void {
   if (!m.pendingChanges.wanted.has(group) || membershipIn(m.config?.groups.get(group), m.id) !== undefined) return;
   if (m.pendingChanges.wanted.get(group)?.isShard && why.startsWith(unplaced)) return;
-  refuse(m, group, why, out);
-  reconsider(m, [group], now, out);
+  refuse(m, group, why);
+  reconsider(m, [group], now);
 }
 
-function refuse(m: Control, group: string, why: string, out: Outputs): void {
+function refuse(m: Control, group: string, why: string): void {
   m.pendingChanges.wanted.delete(group);
-  out.push({ kind: 'group-refused', group, why });
+  m.outputs.push({ kind: 'group-refused', group, why });
 }
 
 /** Asks to release the holders for which no group has to wait any more. */
@@ -236,8 +229,8 @@ export function forgetReleases({ pendingChanges: { releases } }: Control, config
 }
 
 /** Recomputes this node's pending changes for one group. */
-function reviewGroup(m: Control, config: Config, name: string, out: Outputs): void {
-  refuseDifferentSettings(m, config, name, out);
+function reviewGroup(m: Control, config: Config, name: string): void {
+  refuseDifferentSettings(m, config, name);
   const group = config.groups.get(name);
   const held = membershipIn(group, m.id);
   const want = m.pendingChanges.wanted.get(name);
@@ -254,12 +247,12 @@ function reviewGroup(m: Control, config: Config, name: string, out: Outputs): vo
 }
 
 /** Refuses the oldest joins while the configuration has no room for them. Later ones are checked in their turn. */
-function refuseBeyondRoom(m: Control, config: Config, out: Outputs): void {
+function refuseBeyondRoom(m: Control, config: Config): void {
   for (const [group, settings] of m.pendingChanges.joins) {
     const why = whyNoRoom(m, config, group, settings);
     if (why === null) return;
     m.pendingChanges.joins.delete(group);
-    refuse(m, group, why, out);
+    refuse(m, group, why);
   }
 }
 
@@ -300,7 +293,7 @@ export function fitting(changes: Iterable<Change>): readonly Change[] {
   return chosen;
 }
 
-function refuseDifferentSettings(m: Control, config: Config, group: string, out: Outputs): void {
+function refuseDifferentSettings(m: Control, config: Config, group: string): void {
   const settings = m.pendingChanges.wanted.get(group)?.settings;
   if (settings === undefined) return;
   // a durable group is still there when all its members are gone
@@ -309,12 +302,7 @@ function refuseDifferentSettings(m: Control, config: Config, group: string, out:
     : undefined;
   const agreed = config.groups.get(group)?.settings ?? kept ?? keptShards(m, group, settings);
   if (agreed === undefined || sameSettings(agreed, settings)) return;
-  refuse(
-    m,
-    group,
-    `the group is ${spell(agreed)}, this member wants ${spell(settings)}${remedyFor(agreed, settings)}`,
-    out,
-  );
+  refuse(m, group, `the group is ${spell(agreed)}, this member wants ${spell(settings)}${remedyFor(agreed, settings)}`);
 }
 
 /** Durable shards keep the name of their actors while no process runs their placement. */

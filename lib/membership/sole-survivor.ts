@@ -14,19 +14,18 @@
  * So a write that the dead confirmed without this node is lost, but only with every process that held it.
  */
 import type { Millis } from '../ids.js';
-import type { Control } from './control.js';
+import { log, type Control } from './control.js';
 import { isExplained, lookSoon } from './deaths.js';
 import { domainTag } from './domain-ids.js';
 import { force } from './forcing.js';
 import { believedProposer } from './suspicion.js';
 import type { Peer } from './peers.js';
-import { log, type Outputs } from './outputs.js';
 import { end } from './phase.js';
 import { confirmsDeaths, isHeavy, isQuorum } from './quorum.js';
 import { hasFolder, nodeByIncarnation, type ConfigChange, type Config, type NodeInfo } from './configuration.js';
 
 /** Bootstraps the domain anew if this node lacks a quorum, and nobody else can go on. */
-export function surviveAlone(m: Control, now: Millis, out: Outputs): void {
+export function surviveAlone(m: Control, now: Millis): void {
   const { config, detector, deaths, options } = m;
   if (m.suspicion.quorate || m.phase.kind !== 'member' || config === null || !confirmsDeaths(config)) return;
   if (m.suspects.size === 0 || m.learner.behindSince !== null || m.leavingSince !== null || m.phase.forcing !== null)
@@ -35,20 +34,21 @@ export function surviveAlone(m: Control, now: Millis, out: Outputs): void {
   const diedAt = Math.max(...missing.map((node) => deathOf(m, node) ?? Infinity));
   if (diedAt === Infinity || believedProposer(m, config).id !== m.id) return;
   if (!mayInherit(m, missing) && !maySurviveAlone(m, config, missing)) return;
-  lookSoon(m, now, out);
+  lookSoon(m, now);
   const waitedUntil = Math.max(diedAt, detector.awakeSince) + options.timeout;
   if (deaths.lastLook === null || deaths.lastLook.at < waitedUntil || mayOthersLive(m, config, now)) return;
   const why = `${missing.map(({ id }) => id).join(', ')} died around a time when this process stood still`;
   if (mayInherit(m, missing) || mayNewcomerHide(m, config)) {
-    out.push({ kind: 'excluded', why, config });
-    return end(m, { kind: 'restart', why }, out);
+    m.outputs.push({ kind: 'excluded', why, config });
+    return end(m, { kind: 'restart', why });
   }
-  log(out, 'warn', `${why}: it goes on with what it has; what they did without it is lost`, { number: config.number });
+  log(m, 'warn', `${why}: it goes on with what it has; what they did without it is lost`, { number: config.number });
   const names = config.nodes.filter((node) => !missing.includes(node)).map(({ name }) => name);
-  const forced: Outputs = [];
-  force(m, names, now, forced);
+  const before = m.outputs.length;
+  force(m, names, now);
   // their texts speak of an operator
-  for (const output of forced) if (output.kind !== 'log') out.push('why' in output ? { ...output, why } : output);
+  const forced = m.outputs.splice(before).filter(({ kind }) => kind !== 'log');
+  for (const output of forced) m.outputs.push('why' in output ? { ...output, why } : output);
 }
 
 /** When the node's death was confirmed; undefined if it was not, or if the node's silence before was unexplained. */

@@ -8,12 +8,11 @@ import { must } from '../assert.js';
 import { incarnationOf, type Incarnation, type Millis, type NodeId } from '../ids.js';
 import { heartbeatsToComeRound } from '../limits.js';
 import { resetBackoff } from './backoff.js';
-import { isMember, signalsOf, wake, type Control } from './control.js';
+import { log, isMember, signalsOf, wake, type Control } from './control.js';
 import { suspectedFrom } from './deaths.js';
 import { connectedBy, muteFrom, noteDoubt, silentSince, suspectAt, unheardSince } from './detector.js';
 import { noteWanted, reviewExemptions } from './exemptions.js';
 import type { Peer } from './peers.js';
-import { log, type Outputs } from './outputs.js';
 import { areTooLight, canDoWithout, isQuorum, votersOf, weightOf } from './quorum.js';
 import { nodeByIncarnation, type Config, type NodeInfo } from './configuration.js';
 import { lookAt } from './liveness-connections.js';
@@ -126,7 +125,7 @@ export function believedProposer(m: Control, config: Config): NodeInfo {
 }
 
 /** Suspects the nodes that have been silent for too long. */
-export function judge(m: Control, now: Millis, out: Outputs): void {
+export function judge(m: Control, now: Millis): void {
   if (!isMember(m)) return;
   reviewExemptions(m, m.config, now);
   for (const node of m.config.nodes) {
@@ -135,16 +134,16 @@ export function judge(m: Control, now: Millis, out: Outputs): void {
     if (peer.exemptUntil === Infinity && peer.goneAt === null) continue;
     const due = Math.max(suspectAt(m.detector, peer), suspectedFrom(m, m.config, node, peer));
     if (due > now) wake(m, due);
-    else suspect(m, node, reasonToSuspect(m, peer, now), out);
+    else suspect(m, node, reasonToSuspect(m, peer, now));
   }
-  sayWhetherQuorate(m, m.config, now, out);
+  sayWhetherQuorate(m, m.config, now);
   if (m.suspicion.quorate) m.detector.resumedAt = null;
 }
 
-function suspect(m: Control, node: NodeInfo, why: string, out: Outputs): void {
+function suspect(m: Control, node: NodeInfo, why: string): void {
   m.suspects.add(node.id);
   m.beats.news = true;
-  out.push({ kind: 'suspect', who: node.id, why, address: node.address });
+  m.outputs.push({ kind: 'suspect', who: node.id, why, address: node.address });
 }
 
 function reasonToSuspect(m: Control, peer: Peer, now: Millis): string {
@@ -158,39 +157,32 @@ function reasonToSuspect(m: Control, peer: Peer, now: Millis): string {
 }
 
 /** This node has heard a suspect again. */
-export function unsuspect(m: Control, incarnation: Incarnation, now: Millis, out: Outputs): void {
+export function unsuspect(m: Control, incarnation: Incarnation, now: Millis): void {
   if (m.suspects.size === 0 || m.config === null) return;
   const node = nodeByIncarnation(m.config, incarnation);
   if (node === undefined || !m.suspects.delete(node.id)) return;
   m.beats.news = true;
-  out.push({ kind: 'unsuspect', who: node.id });
-  sayWhetherQuorate(m, m.config, now, out);
+  m.outputs.push({ kind: 'unsuspect', who: node.id });
+  sayWhetherQuorate(m, m.config, now);
 }
 
 /** Checks again whether this node is in touch with a quorum, and tells of a change. */
-export function sayWhetherQuorate(m: Control, config: Config, now: Millis, out: Outputs): void {
+export function sayWhetherQuorate(m: Control, config: Config, now: Millis): void {
   const quorate = isQuorate(m);
   if (quorate === m.suspicion.quorate) return;
   m.suspicion.quorate = quorate;
-  out.push({ kind: 'quorate' });
-  if (!quorate)
-    return log(out, 'warn', 'not in touch with a quorum: waiting', { number: config.number, why: lackOf(m) });
+  m.outputs.push({ kind: 'quorate' });
+  if (!quorate) return log(m, 'warn', 'not in touch with a quorum: waiting', { number: config.number, why: lackOf(m) });
   // this node may be about to hear the others as well: it excludes no node for coming back last
   // but the domain may have decided an earlier proposal: the sooner this node settles that, the less it surprises the
   // nodes that come back
   resetBackoff(m, Math.max(m.backoff.quietUntil, now + 2 * m.options.heartbeat), now);
   wake(m, now);
-  log(out, 'warn', 'in touch with a quorum again', { number: config.number });
+  log(m, 'warn', 'in touch with a quorum again', { number: config.number });
 }
 
 /** Takes in a node's report of its suspects. True if the report names a node that the last one did not. */
-export function takeReport(
-  m: Control,
-  reporter: NodeInfo,
-  suspected: readonly Incarnation[],
-  now: Millis,
-  out: Outputs,
-): boolean {
+export function takeReport(m: Control, reporter: NodeInfo, suspected: readonly Incarnation[], now: Millis): boolean {
   const before = m.suspicion.reports.get(reporter.id);
   if (m.config === null || suspected.length === 0) {
     m.suspicion.reports.delete(reporter.id);
@@ -209,14 +201,14 @@ export function takeReport(
     if (report.get(node.id) === now) news.push(node);
   }
   m.suspicion.reports.set(reporter.id, report);
-  nameBrokenLinks(m, m.config, reporter, now, out);
+  nameBrokenLinks(m, m.config, reporter, now);
   signalsOf(m, reporter).reportedAt = now;
   for (const node of news) if (node.id !== m.id && !m.suspects.has(node.id)) lookAt(m, m.config, node, now);
   return news.length > 0;
 }
 
 /** At the proposer: logs once that a node has reported, for half a timeout, others whom this one still hears. */
-function nameBrokenLinks(m: Control, config: Config, reporter: NodeInfo, now: Millis, out: Outputs): void {
+function nameBrokenLinks(m: Control, config: Config, reporter: NodeInfo, now: Millis): void {
   // a departing node is not in its configuration, and may suspect all that are
   if (!isMember(m) || believedProposer(m, config).id !== m.id) return;
   const { reportedAt } = signalsOf(m, reporter);
@@ -228,7 +220,7 @@ function nameBrokenLinks(m: Control, config: Config, reporter: NodeInfo, now: Mi
   });
   if (unheard.length === 0) return;
   const names = unheard.map(({ id }) => id).join(', ');
-  log(out, 'warn', `a link is broken: ${reporter.id} does not hear ${names}`, { address: reporter.address });
+  log(m, 'warn', `a link is broken: ${reporter.id} does not hear ${names}`, { address: reporter.address });
 }
 
 /** True if a suspicion that this node does not share may only mean that two far nodes are still connecting (E12). */

@@ -17,7 +17,7 @@ export function forceNode(node: Node, nodes: readonly string[]): void {
   const withoutLogs = groups.filter(({ durability }) => durability?.obstacle);
   const awaited = new Set(groups.flatMap((group) => holderWait(node, group)?.who ?? []));
   const isWaiting = !m.complete || withoutLogs.length + awaited.size > 0;
-  if (domain === null || !node.quorate || !isWaiting) return force(m, nodes, now, node.outputs);
+  if (domain === null || !node.quorate || !isWaiting) return force(m, nodes, now);
   const names = domain.nodes.map(({ name }) => name);
   const why = misnamed(nodes, names);
   node.lastEffects.push(why === null ? { kind: 'forced' } : { kind: 'force-refused', why });
@@ -33,5 +33,5 @@ export function forceNode(node: Node, nodes: readonly string[]): void {
   if (m.complete) return;
   m.complete = true;
   log(node, 'error', 'an operator lets the domain go on with too few nodes', { nodes: names.join(' ') });
-  reconsider(m, null, now, node.outputs);
+  reconsider(m, null, now);
 }

@@ -38,7 +38,7 @@ function requestJoin(node: Node, { name, settings, isShard }: Group): void {
   // an earlier member left before the change that let it in, so the state sent for it is lost
   const lost = node.lostStates.get(name) ?? 0;
   node.lostStates.delete(name);
-  askToJoin(node.membership, name, settings, node.now, node.outputs, lost, isShard);
+  askToJoin(node.membership, name, settings, node.now, lost, isShard);
   carryOut(node);
 }
 

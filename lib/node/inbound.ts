@@ -50,7 +50,7 @@ export function receivePacket(node: Node, bytes: Uint8Array, from: string, now: 
     }
     const sender = { incarnation: source, address: from };
     const shown = { tag: header.lineage, number: header.number, isToAll: destination === 0 };
-    heard(node.membership, sender, shown, now, node.outputs);
+    heard(node.membership, sender, shown, now);
     carryOut(node);
     while (r.left > 0) {
       const { kind, end } = readSection(r);
@@ -83,7 +83,7 @@ function receiveSection(node: Node, header: PacketHeader, from: string, kind: nu
     const message = controlMessage.read(r);
     r.mustEnd();
     const sender = { incarnation: header.source, address: from };
-    receiveControl(node.membership, sender, message, node.now, node.outputs);
+    receiveControl(node.membership, sender, message, node.now);
     carryOut(node);
     return;
   }

@@ -73,7 +73,6 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     now,
     wall: options.wall,
     membership: createMembership(options, now),
-    outputs: [],
     quorate: true,
     isHalted: false,
     partition: createPartitionState(options.domain),
@@ -150,7 +149,7 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       noteProbe(node.membership, event.to, event.found, now);
       return;
     case 'looked':
-      onLocalProbe(node.membership, event.found, now, node.outputs);
+      onLocalProbe(node.membership, event.found, now);
       return carryOut(node);
     case 'tick':
       return tick(node, event.behind ?? false, now);
@@ -161,7 +160,7 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
     case 'has-channels':
       return useChannels(node);
     case 'death':
-      noteDeath(node.membership, event.who, now, node.outputs);
+      noteDeath(node.membership, event.who, now);
       return carryOut(node);
     case 'force':
       forceNode(node, event.nodes);
@@ -173,7 +172,6 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
         node.membership,
         { ...event, taken: event.taken.map(readVotes), others: event.others.map(readVotes) },
         now,
-        node.outputs,
       );
       return carryOut(node);
     case 'leave-domain':
@@ -221,7 +219,7 @@ function sendRemote(node: Node, to: NodeId, payload: Uint8Array): void {
 function tick(node: Node, behind: boolean, now: Millis): void {
   growDatagrams(node.out, now);
   forgetPieces(node.pieces, now);
-  tickMembership(node.membership, now, node.outputs, behind);
+  tickMembership(node.membership, now, behind);
   carryOut(node);
   for (const group of node.handingOff.keys()) node.dirty.add(group);
   for (const group of node.lastReplies.keys()) node.dirty.add(group);
@@ -272,7 +270,7 @@ function maybeLeaveDomain(node: Node, now: Millis): void {
   for (const link of node.links.values())
     if (link.unacknowledged.length > 0 || link.p2pMessages.held.length > 0) return;
   node.leavingDomain = 'asked';
-  leaveDomain(node.membership, now, node.outputs);
+  leaveDomain(node.membership, now);
   carryOut(node);
 }
 

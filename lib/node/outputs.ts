@@ -36,15 +36,13 @@ import { keepCopy, judgeCopies } from './former.js';
 
 /** Carries out the outputs of the control plane. To be called whenever a part of that plane has run. */
 export function carryOut(node: Node): void {
-  const { config } = node.membership;
+  const { config, outputs } = node.membership;
   node.out.lineage = config ? domainTag(config.id) : 0;
   node.out.number = config?.number ?? 0;
   // a node without a domain sends only what is the same in every version
   speak(node.out, config?.version ?? node.options.versions.least);
-  if (node.outputs.length === 0) return;
-  const { outputs } = node;
-  node.outputs = [];
-  for (const output of outputs) carryOutOne(node, output);
+  if (outputs.length === 0) return;
+  for (const output of outputs.splice(0)) carryOutOne(node, output);
 }
 
 function carryOutOne(node: Node, output: ControlOutput): void {

@@ -44,7 +44,7 @@ function serveAll(node: Node): ReadonlySet<Group> {
     for (const group of node.dirty) {
       node.dirty.delete(group);
       serveGroup(node, group);
-      if (node.outputs.length > 0) carryOut(node);
+      if (node.membership.outputs.length > 0) carryOut(node);
       if (group.ended) keepPast(node, group);
       noteDue(node, group);
       node.moved.add(group);

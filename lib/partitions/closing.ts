@@ -93,7 +93,7 @@ export function endMemberships(
     endGroup(core, group, 'excluded', why);
     // in place of the status that ends other members
     group.items = group.items.toSpliced(-1, 1, { kind: 'heal', why });
-    leaveGroup(core.membership, group.name, now, core.outputs);
+    leaveGroup(core.membership, group.name, now);
   }
   partition.lackingSince = null;
   // the actors settle their receipts before the incarnation ends

@@ -60,13 +60,13 @@ export function moveGroups(from: Node, to: Node): void {
   carryOut(from);
 }
 
-function movePendingChanges({ membership: old, now, outputs }: Node, { membership }: Node, { name }: Group): void {
+function movePendingChanges({ membership: old, now }: Node, { membership }: Node, { name }: Group): void {
   const copy = <T>(from: Map<string, T>, to: Map<string, T>) => from.has(name) && to.set(name, from.get(name) as T);
   copy(old.pendingChanges.wanted, membership.pendingChanges.wanted);
   copy(old.pendingChanges.left, membership.pendingChanges.left);
   copy(old.pendingChanges.barriers, membership.pendingChanges.barriers);
   old.lastCopy.lacking.delete(name);
-  leaveGroup(old, name, now, outputs);
+  leaveGroup(old, name, now);
 }
 
 /** Drops what came early from the old lineage, whose later views have the same numbers as the component's (X3). */

@@ -40,7 +40,7 @@ export function splitOff(node: Node, from: Node, ranks: readonly number[], isLas
   trace(core, { e: 'part', from: before.id, k: before.number });
   noteSplitOff(node, from);
   moveGroups(from, core);
-  enter(core.membership, state, [], node.now, core.outputs);
+  enter(core.membership, state, [], node.now);
   // these nodes make the configuration themselves, so nobody sends it to them
   for (const peer of core.membership.peers.values()) Object.assign(peer, { tag: domainTag(id), number: state.number });
   carryOut(core);

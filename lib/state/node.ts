@@ -17,7 +17,7 @@ import type { ConfigNumber, GroupId, Incarnation, Millis, NodeId, WallTime } fro
 import type { Distances } from '../links/distances.js';
 import type { CausalPast } from '../links/p2p-queues.js';
 import type { Link } from '../links/link.js';
-import type { Control, ControlOutput } from '../membership/membership.js';
+import type { Control } from '../membership/membership.js';
 import type { Config } from '../membership/configuration.js';
 import type { KeptCopy, NodeOptions } from './options.js';
 import type { PacketOutbox } from '../links/outbox.js';
@@ -37,8 +37,6 @@ export interface Node {
   /** The wall clock when `now` is zero. */
   wall: WallTime;
   readonly membership: Control;
-  /** Outputs of the control plane that are not carried out yet: see node/outputs.ts. */
-  outputs: ControlOutput[];
   /** True if the nodes that can be heard are a quorum. Without a quorum this node sends nothing new. */
   quorate: boolean;
   /** True if this core runs a component that is ending. It sends nothing new then, either. */

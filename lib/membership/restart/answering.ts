@@ -10,7 +10,7 @@ import { denialOf, numberFor } from '../admitting.js';
 import { holdUntil, yieldTurn } from '../backoff.js';
 import { mayAnswer, onConfigChanges, onForgotten } from '../catching-up.js';
 import { accept, promise } from '../consensus.js';
-import { jittered, replyTo, wake, type Control } from '../control.js';
+import { log, unicast, jittered, replyTo, wake, type Control } from '../control.js';
 import { hasJoined } from '../config-change-log.js';
 import { isComponent } from '../domain-ids.js';
 import { onFates } from '../inquiring.js';
@@ -20,7 +20,7 @@ import { isQuorate } from '../suspicion.js';
 import { enter } from '../learning.js';
 import { refuseDirectory } from '../meeting.js';
 import type { ControlMessageOf, RestartMessage } from '../messages.js';
-import { log, unicast, type Outputs, type Sender } from '../outputs.js';
+import type { Sender } from '../outputs.js';
 import { end, isOutside, noteDomainHeard } from '../phase.js';
 import { votersOf } from '../quorum.js';
 import { holdersOf } from '../roster.js';
@@ -33,26 +33,26 @@ import { callerOf, presenceOf } from './presence.js';
 import { hasForked, knownConfigChanges, knownConfig, moveOn, type ConfigSnapshot } from './votes.js';
 
 /** Takes in a message of a recovery round. */
-export function receiveRestart(m: Control, from: Sender, message: RestartMessage, now: Millis, out: Outputs): void {
+export function receiveRestart(m: Control, from: Sender, message: RestartMessage, now: Millis): void {
   if ('who' in message) {
     if (message.who.incarnation !== from.incarnation || denialOf(m, message.who) !== null) return;
     // the domain of an outdated caller is about to come back, so this node bootstraps no other
-    if (turnAway(m, message.who, now, out) !== null) return noteDomainHeard(m, now);
+    if (turnAway(m, message.who, now) !== null) return noteDomainHeard(m, now);
   }
   switch (message.kind) {
     case 'call':
-      return onCall(m, message, now, out);
+      return onCall(m, message, now);
     case 'present':
-      return onPresent(m, message, now, out);
+      return onPresent(m, message, now);
     case 'fetch':
-      return onFetch(m, message, now, out);
+      return onFetch(m, message, now);
     case 'prove':
-      if (!isQuorate(m)) unicast(replyTo(m, from), { ...message, kind: 'fetch', who: callerOf(m) }, out);
+      if (!isQuorate(m)) unicast(m, replyTo(m, from), { ...message, kind: 'fetch', who: callerOf(m) });
       return;
     case 'config-snapshot':
-      return takeConfigSnapshot(m, message, now, out);
+      return takeConfigSnapshot(m, message, now);
     case 'ended':
-      return onEnded(m, message.domain, out);
+      return onEnded(m, message.domain);
     case 'fates':
       return onFates(m, message, now);
     case 'goodbye':
@@ -62,17 +62,17 @@ export function receiveRestart(m: Control, from: Sender, message: RestartMessage
   }
 }
 
-function onEnded(m: Control, domain: DomainId, out: Outputs): void {
+function onEnded(m: Control, domain: DomainId): void {
   const config = knownConfig(m);
   if (config?.id !== domain || isQuorate(m)) return;
   if (isOutside(m) || (m.phase.kind === 'member' && !isComponent(domain))) {
     const why = 'other nodes have founded the domain anew';
-    log(out, m.config === null ? 'info' : 'warn', why, { founding: config.id, number: config.number });
-    endLineage(m, config, why, false, out);
+    log(m, m.config === null ? 'info' : 'warn', why, { founding: config.id, number: config.number });
+    endLineage(m, config, why, false);
   }
 }
 
-function onCall(m: Control, message: ControlMessageOf<'call'>, now: Millis, out: Outputs): void {
+function onCall(m: Control, message: ControlMessageOf<'call'>, now: Millis): void {
   const { domain, number, who, attempt } = message;
   dropEmptyLineage(m, domain, now);
   const config = knownConfig(m);
@@ -80,20 +80,20 @@ function onCall(m: Control, message: ControlMessageOf<'call'>, now: Millis, out:
     // a caller says hello too, but never bootstraps, and may not hear this answer (J13)
     if (m.phase.kind === 'discovering' && m.phase.candidates.has(who.incarnation))
       m.phase.candidates.set(who.incarnation, -Infinity);
-    return unicast(wayTo(who), { kind: 'ended', domain }, out);
+    return unicast(m, wayTo(who), { kind: 'ended', domain });
   }
   // a domain is about to come back, so this node bootstraps no other
   if (m.phase.kind === 'discovering') noteDomainHeard(m, now);
   // the caller has to know of this history before it brings its own back
-  if (m.phase.kind === 'member' && config?.id !== domain) return unicast(wayTo(who), heartbeatOf(m, now), out);
-  if (isQuorate(m) || fetchIfBehind(m, message, now, out) || config?.id !== domain) return;
+  if (m.phase.kind === 'member' && config?.id !== domain) return unicast(m, wayTo(who), heartbeatOf(m, now));
+  if (isQuorate(m) || fetchIfBehind(m, message, now) || config?.id !== domain) return;
   if (attempt !== null && number === config.number) {
     const { ballot, configChange } = attempt;
     const isGranted =
       configChange?.number === number + 1 ? accept(m.instance, { ballot, configChange }) : promise(m.instance, ballot);
     if (isGranted) yieldTurn(m, now);
   }
-  unicast(wayTo(who), { kind: 'present', domain, number: config.number, ...presenceOf(m, config) }, out);
+  unicast(m, wayTo(who), { kind: 'present', domain, number: config.number, ...presenceOf(m, config) });
 }
 
 /**
@@ -117,7 +117,6 @@ function fetchIfBehind(
   m: Control,
   { domain, number, who }: ControlMessageOf<'call' | 'present'>,
   now: Millis,
-  out: Outputs,
 ): boolean {
   const config = knownConfig(m);
   // a joiner forgets no domain, not even one that has dissolved
@@ -127,14 +126,14 @@ function fetchIfBehind(
   if (config !== null && (config.id !== domain || config.number >= number)) return false;
   // a node that knows less than another cannot tell that the lineage has ended
   if (m.recovered) m.recovered.since = now;
-  unicast(wayTo(who), { kind: 'fetch', domain, who: callerOf(m), proof: 0 }, out);
+  unicast(m, wayTo(who), { kind: 'fetch', domain, who: callerOf(m), proof: 0 });
   return true;
 }
 
-function onPresent(m: Control, message: ControlMessageOf<'present'>, now: Millis, out: Outputs): void {
+function onPresent(m: Control, message: ControlMessageOf<'present'>, now: Millis): void {
   const { recovered } = m;
   const config = knownConfig(m);
-  if (!recovered || config?.id !== message.domain || isQuorate(m) || fetchIfBehind(m, message, now, out)) return;
+  if (!recovered || config?.id !== message.domain || isQuorate(m) || fetchIfBehind(m, message, now)) return;
   if (message.number !== config.number || recovered.present.size > nodesMax) return;
   if (message.accepted !== null && message.accepted.configChange.number !== message.number + 1) return;
   // two incarnations of one process are one voter
@@ -147,55 +146,55 @@ function onPresent(m: Control, message: ControlMessageOf<'present'>, now: Millis
 }
 
 /** Sends the configuration. It is much larger than the request, so the asker may have to prove its address (D19). */
-function onFetch(m: Control, { domain, who, proof }: ControlMessageOf<'fetch'>, now: Millis, out: Outputs): void {
+function onFetch(m: Control, { domain, who, proof }: ControlMessageOf<'fetch'>, now: Millis): void {
   const config = knownConfig(m);
   if (config?.id !== domain) return;
   const { challenge } = m.options;
   const number = challenge === null ? proof : numberFor(m, challenge, who);
-  if (number !== proof) return unicast(wayTo(who), { kind: 'prove', domain, proof: number }, out);
+  if (number !== proof) return unicast(m, wayTo(who), { kind: 'prove', domain, proof: number });
   if (!mayAnswer(m, who, now)) return;
-  unicast(wayTo(who), { kind: 'config-snapshot', config, configChanges: knownConfigChanges(m), ledger: m.ledger }, out);
+  unicast(m, wayTo(who), { kind: 'config-snapshot', config, configChanges: knownConfigChanges(m), ledger: m.ledger });
 }
 
 /** Takes in a configuration snapshot: as a joiner, as a restarted node that knew less, or as a member. */
-export function takeConfigSnapshot(m: Control, configSnapshot: ConfigSnapshot, now: Millis, out: Outputs): void {
-  if (!isOutside(m)) return takeAsMember(m, configSnapshot, now, out);
+export function takeConfigSnapshot(m: Control, configSnapshot: ConfigSnapshot, now: Millis): void {
+  if (!isOutside(m)) return takeAsMember(m, configSnapshot, now);
   const { config, configChanges } = configSnapshot;
   const known = m.recovered?.config ?? null;
   const offeredTo = m.phase.kind === 'joining' ? m.phase.domain : known?.id;
   if ((offeredTo ?? config.id) !== config.id || config.number < (known?.number ?? 0)) return;
-  if (known !== null && hasForked(m, configChanges)) return refuseDirectory(m, known, config.id, out);
+  if (known !== null && hasForked(m, configChanges)) return refuseDirectory(m, known, config.id);
   if (nodeOf(config, m.id) !== undefined) {
-    if (offeredTo !== undefined) enterWith(m, configSnapshot, now, out);
-    else if (m.recovered) end(m, { kind: 'restart', why: 'a domain has admitted it after it had turned away' }, out);
+    if (offeredTo !== undefined) enterWith(m, configSnapshot, now);
+    else if (m.recovered) end(m, { kind: 'restart', why: 'a domain has admitted it after it had turned away' });
   } else if (m.recovered !== null && config.number !== known?.number && !m.ledger.ended.includes(config.id)) {
     // it never had a majority of voters: nodes that give it up would otherwise hand it back to each other for ever
     if (known === null && isForming(m, config)) return;
     moveOn(m, m.recovered, configSnapshot, now);
     if (hasJoined(configChanges, 0, m.options.incarnation))
-      end(m, { kind: 'restart', why: 'this life was in the domain already' }, out);
+      end(m, { kind: 'restart', why: 'this life was in the domain already' });
   }
 }
 
 /** Enters the domain. If this node brings durable groups from another lineage, it tells the other nodes of them. */
-function enterWith(m: Control, { config, configChanges, ledger }: ConfigSnapshot, now: Millis, out: Outputs): void {
+function enterWith(m: Control, { config, configChanges, ledger }: ConfigSnapshot, now: Millis): void {
   const { recovered } = m;
   if (recovered?.config) followInLedger(m.ledger, recovered.config, config);
   if (recovered && [...ledger.groupRecords.values()].some(({ isWhole }) => !isWhole)) recovered.hasLostVotes = false;
   const isNews = addUnknown(ledger, m.ledger, true);
   m.ledger = ledger;
-  enter(m, config, configChanges, now, out);
+  enter(m, config, configChanges, now);
   if (!isNews) return;
   for (const node of config.nodes) {
-    if (node.id !== m.id) unicast(node, { kind: 'config-snapshot', config, configChanges: [], ledger }, out, true);
+    if (node.id !== m.id) unicast(m, node, { kind: 'config-snapshot', config, configChanges: [], ledger }, true);
   }
 }
 
 /** A member learns the changes that it lacks. If they do not reach back to its configuration, it has to restart. */
-function takeAsMember(m: Control, { config, configChanges, ledger }: ConfigSnapshot, now: Millis, out: Outputs): void {
+function takeAsMember(m: Control, { config, configChanges, ledger }: ConfigSnapshot, now: Millis): void {
   if (m.config?.id !== config.id) return;
-  onConfigChanges(m, configChanges, now, out);
+  onConfigChanges(m, configChanges, now);
   addUnknown(m.ledger, ledger, true);
   if (configChanges.length > 0 && !m.suspicion.quorate)
-    onForgotten(m, { kind: 'forgotten', domain: config.id, number: config.number, member: 'out' }, out);
+    onForgotten(m, { kind: 'forgotten', domain: config.id, number: config.number, member: 'out' });
 }

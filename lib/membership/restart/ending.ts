@@ -14,7 +14,7 @@ import type { Millis } from '../../ids.js';
 import { nodesMax } from '../../limits.js';
 import type { Control } from '../control.js';
 import { domainTag, bootstrapperOf } from '../domain-ids.js';
-import type { Forced, Outputs } from '../outputs.js';
+import type { Forced } from '../outputs.js';
 import { end, endOrLeave, type Sequel } from '../phase.js';
 import { absentFrom, confirmsDeaths, fillAllSeats, votersOf } from '../quorum.js';
 import { asHolder, holdersOf, keepsRoster, unknownLast } from '../roster.js';
@@ -87,14 +87,14 @@ interface Abandonment {
 }
 
 /** Makes this node's votes void, and ends its incarnation. */
-export function giveUp(m: Control, config: Config, { isFinal, sequel, ...ending }: Abandonment, out: Outputs): void {
+export function giveUp(m: Control, config: Config, { isFinal, sequel, ...ending }: Abandonment): void {
   const recovered = (m.recovered ??= new RecoveredState(0));
   closeLedger(m.ledger, config, ending.forced !== undefined);
   if (isFinal) noteEnded(m.ledger, [config.id]);
   recovered.isGivenUp = true;
   recovered.kept = null;
-  if (m.phase.kind === 'member') out.push({ kind: 'excluded', why: ending.why, config });
-  (ending.forced ? end : endOrLeave)(m, { kind: 'restart', ...ending }, out, sequel);
+  if (m.phase.kind === 'member') m.outputs.push({ kind: 'excluded', why: ending.why, config });
+  (ending.forced ? end : endOrLeave)(m, { kind: 'restart', ...ending }, sequel);
 }
 
 /** The nodes of a lineage that may have states in memory: its holders, and the nodes of its last configuration. */
@@ -105,14 +105,14 @@ export function holdersAtEnd(m: Control, config: Config): readonly Holder[] {
 }
 
 /** Abandons a lineage that cannot go on, for one that continues its history. `bootstraps`: this node begins it. */
-export function endLineage(m: Control, config: Config, why: string, bootstraps: boolean, out: Outputs): void {
+export function endLineage(m: Control, config: Config, why: string, bootstraps: boolean): void {
   // the lost votes may have decided more, so no copy here is known to have all that a holder has
   const holders = holdersAtEnd(m, config).map((holder) => ({ ...holder, last: unknownLast }));
-  giveUp(m, config, { why, isFinal: true, sequel: { holders, bootstraps } }, out);
+  giveUp(m, config, { why, isFinal: true, sequel: { holders, bootstraps } });
 }
 
 /** Abandons a lineage for one of higher precedence. A lineage that never had groups has only passed a history on. */
-export function giveWay(m: Control, config: Config, why: string, out: Outputs): void {
+export function giveWay(m: Control, config: Config, why: string): void {
   const isDisplaced = m.isWritten && (m.complete || m.config === null);
   // a newcomer that has only fetched the configuration takes no vote away
   const hasVotes = presenceOf(m, config).incarnations.length > 0;
@@ -120,5 +120,5 @@ export function giveWay(m: Control, config: Config, why: string, out: Outputs): 
   const isFinal = isDisplaced || (hasVotes && (!keepsRoster(config) || m.ledger.groupRecords.size > 0));
   m.isWritten &&= !isDisplaced;
   const sequel = { holders: m.isWritten ? holdersOf(config) : [], bootstraps: false };
-  giveUp(m, config, { why, isFinal, sequel, ...(isDisplaced ? { isDisplaced } : {}) }, out);
+  giveUp(m, config, { why, isFinal, sequel, ...(isDisplaced ? { isDisplaced } : {}) });
 }

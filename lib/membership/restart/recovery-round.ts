@@ -12,13 +12,12 @@ import { incarnationOf, type Incarnation, type Millis } from '../../ids.js';
 import { heartbeatsHeardFor, restartToldEvery, timeoutsToHearNeighbour } from '../../limits.js';
 import { holdUntil } from '../backoff.js';
 import { accept, compareBallots, nextBallot, promise, valueToCarry, type Ballot } from '../consensus.js';
-import { jittered, multicast, wake, type Control } from '../control.js';
+import { log, unicast, jittered, multicast, wake, type Control } from '../control.js';
 import { hasJoined, tail } from '../config-change-log.js';
 import { applyChange, applyConfigChange, Draft } from '../config-change.js';
 import { isQuorate } from '../suspicion.js';
 import { awaitsLeases, noteProposal } from '../lease.js';
 import { isRunning } from '../meeting.js';
-import { log, unicast, type Outputs } from '../outputs.js';
 import { end, isOutside } from '../phase.js';
 import { absentFrom, canGoOn, canRecover, isQuorum, isVoter, keepsWeight, votersOf } from '../quorum.js';
 import { holdersOf, releaseOf, seatsOf } from '../roster.js';
@@ -32,24 +31,24 @@ import { allPresent, callerOf, changedOptions, fits, presenceOf, restartWait, st
 import { knownConfigChanges, knownConfig } from './votes.js';
 
 /** The tick of a node that has recovered acceptor state: it advances its recovery round, and repeats its call. */
-export function runRecoveryRound(m: Control, now: Millis, out: Outputs): void {
+export function runRecoveryRound(m: Control, now: Millis): void {
   const { recovered } = m;
   const config = knownConfig(m);
   if (recovered === null || m.leavingSince !== null) return;
-  if (config === null) return refuseUnheardNeighbour(m, recovered, now, out);
-  if (!isOutside(m) && votersOf(config) === 0 && !isForming(m, config)) return stepOutToCall(m, recovered, now, out);
+  if (config === null) return refuseUnheardNeighbour(m, recovered, now);
+  if (!isOutside(m) && votersOf(config) === 0 && !isForming(m, config)) return stepOutToCall(m, recovered, now);
   if (isQuorate(m)) return rest(recovered, now);
   if (!isCalling(m)) return;
   // the node has inherited the news that it was let in
   if (isOutside(m) && nodeOf(config, m.id))
-    return takeConfigSnapshot(m, { config, configChanges: recovered.configChanges, ledger: m.ledger }, now, out);
+    return takeConfigSnapshot(m, { config, configChanges: recovered.configChanges, ledger: m.ledger }, now);
   for (const [id, { at }] of recovered.present) if (now - at > m.options.timeout) recovered.present.delete(id);
-  if (now >= m.backoff.quietUntil) advance(m, recovered, config, now, out);
+  if (now >= m.backoff.quietUntil) advance(m, recovered, config, now);
   else wake(m, m.backoff.quietUntil);
   if (knownConfig(m) !== config || !isCalling(m)) return;
   const own = m.discoveredDomains.get(config.id);
   if (own && !recovered.isOnDisk && isRunning(m, own, now)) return rest(recovered, now);
-  if (now >= recovered.callAt) call(m, recovered, config, now, out);
+  if (now >= recovered.callAt) call(m, recovered, config, now);
   wake(m, recovered.callAt);
 }
 
@@ -68,36 +67,36 @@ function rest(recovered: RecoveredState, now: Millis): void {
  * A member votes only for itself. If it lacks a quorum and holds the votes of dead nodes, its next incarnation uses
  * them.
  */
-function stepOutToCall(m: Control, recovered: RecoveredState, now: Millis, out: Outputs): void {
+function stepOutToCall(m: Control, recovered: RecoveredState, now: Millis): void {
   const holdsVotes =
     !m.suspicion.quorate && m.config?.nodes.some(({ incarnation }) => recovered.incarnations.includes(incarnation));
   if (!holdsVotes || m.phase.kind !== 'member') recovered.callAt = now + m.options.timeout;
-  else if (now >= recovered.callAt) end(m, { kind: 'restart', why: 'it holds the votes that its domain lacks' }, out);
+  else if (now >= recovered.callAt) end(m, { kind: 'restart', why: 'it holds the votes that its domain lacks' });
 }
 
 /** Ends a node whose directory belongs to a running domain that it cannot hear. It must not bootstrap a second one. */
-function refuseUnheardNeighbour(m: Control, { heldElsewhereSince }: RecoveredState, now: Millis, out: Outputs): void {
+function refuseUnheardNeighbour(m: Control, { heldElsewhereSince }: RecoveredState, now: Millis): void {
   if (heldElsewhereSince === null || m.phase.kind !== 'discovering' || m.phase.localProbe.found === 'somebody') return;
   if (now - Math.max(heldElsewhereSince, m.phase.domainHeardAt) < timeoutsToHearNeighbour * m.options.timeout) return;
   const why =
     'its directory is in use by a process that it cannot hear: give both the same transport and key, or a directory each';
-  end(m, { kind: 'refused', why }, out);
+  end(m, { kind: 'refused', why });
 }
 
-function call(m: Control, recovered: RecoveredState, config: Config, now: Millis, out: Outputs): void {
+function call(m: Control, recovered: RecoveredState, config: Config, now: Millis): void {
   const message = { kind: 'call', domain: config.id, number: config.number, who: callerOf(m), attempt: null } as const;
-  multicast(m, message, now, out);
+  multicast(m, message, now);
   const { attempt } = recovered;
   // the others yield their turn to each repetition, so a ballot rests while too few answer
   if (attempt && canRecover(config, allPresent(m, recovered, config)))
-    for (const { who } of recovered.present.values()) unicast(wayTo(who), { ...message, attempt }, out);
+    for (const { who } of recovered.present.values()) unicast(m, wayTo(who), { ...message, attempt });
   recovered.callAt = now + m.options.heartbeat;
 }
 
 /** Runs phase one and phase two of Paxos, as far as the answers allow. */
-function advance(m: Control, recovered: RecoveredState, config: Config, now: Millis, out: Outputs): void {
+function advance(m: Control, recovered: RecoveredState, config: Config, now: Millis): void {
   const answers = () => allPresent(m, recovered, config);
-  if (!canRecover(config, answers()) || !fits(config, callerOf(m))) return wait(m, recovered, config, now, out);
+  if (!canRecover(config, answers()) || !fits(config, callerOf(m))) return wait(m, recovered, config, now);
   const ballot = recovered.attempt?.ballot ?? prepare(m, recovered, config, now);
   if (ballot === null) return;
   if (answers().some(({ promised }) => compareBallots(promised, ballot) > 0)) return pause(m, recovered, now);
@@ -108,7 +107,7 @@ function advance(m: Control, recovered: RecoveredState, config: Config, now: Mil
     const carried = valueToCarry(new Map(promises.map(({ who, accepted }) => [wayTo(who).id, accepted])));
     if (carried === null && hasFallenSilent(m, config, promises, now)) return;
     configChange = carried ?? replacing(m, recovered, config, now);
-    if (configChange === null) return wait(m, recovered, config, now, out);
+    if (configChange === null) return wait(m, recovered, config, now);
     if (carried === null && awaitsLeases(m, config, configChange, now)) return;
     noteProposal(m, config, configChange);
     accept(m.instance, { ballot, configChange });
@@ -116,7 +115,7 @@ function advance(m: Control, recovered: RecoveredState, config: Config, now: Mil
     recovered.callAt = now;
   }
   const votes = answers().filter(({ accepted }) => accepted !== null && compareBallots(accepted.ballot, ballot) === 0);
-  if (canRecover(config, votes)) announce(m, config, configChange, now, out);
+  if (canRecover(config, votes)) announce(m, config, configChange, now);
 }
 
 /** Begins a ballot in the rank of a dead incarnation. Null if this node has no incarnation in the configuration. */
@@ -210,26 +209,25 @@ function hasFallenSilent(m: Control, config: Config, answers: readonly Presence[
 }
 
 /** Learns a decided configuration change, and tells all nodes that have answered. */
-function announce(m: Control, before: Config, configChange: ConfigChange, now: Millis, out: Outputs): void {
+function announce(m: Control, before: Config, configChange: ConfigChange, now: Millis): void {
   const config = applyConfigChange(before, configChange);
   if (isOutside(m)) followInLedger(m.ledger, before, config);
   const configSnapshot = { config, configChanges: tail([...knownConfigChanges(m), configChange]), ledger: m.ledger };
   for (const { who } of m.recovered?.present.values() ?? [])
-    unicast(wayTo(who), { kind: 'config-snapshot', ...configSnapshot }, out);
-  takeConfigSnapshot(m, configSnapshot, now, out);
+    unicast(m, wayTo(who), { kind: 'config-snapshot', ...configSnapshot });
+  takeConfigSnapshot(m, configSnapshot, now);
 }
 
 /** The lineage cannot recover now. If it has ended, bootstraps a new one; if not, logs whom this node waits for. */
-function wait(m: Control, recovered: RecoveredState, config: Config, now: Millis, out: Outputs): void {
+function wait(m: Control, recovered: RecoveredState, config: Config, now: Millis): void {
   if (now - recovered.since < Math.max(m.options.discoveryMax, m.options.timeout)) return;
-  if (isForming(m, config))
-    return giveWay(m, config, 'its domain has lost its quorum before it had enough voters', out);
+  if (isForming(m, config)) return giveWay(m, config, 'its domain has lost its quorum before it had enough voters');
   const answers = allPresent(m, recovered, config);
   // only a node that holds an incarnation of the configuration can propose
   const mayPropose = ({ who, incarnations }: Presence): boolean => incarnations.length > 0 && fits(config, who);
   const isHopeless = !canRecover(config, answers) || !answers.some(mayPropose);
   recovered.overSince = isHopeless && isOver(m, config, answers, now) ? (recovered.overSince ?? now) : null;
-  if (recovered.overSince !== null) return bootstrapAgain(m, recovered, config, recovered.overSince, now, out);
+  if (recovered.overSince !== null) return bootstrapAgain(m, recovered, config, recovered.overSince, now);
   recovered.isWaiting = true;
   if (now < recovered.tellAt || !isOutside(m)) return;
   recovered.tellAt = now + restartToldEvery;
@@ -239,18 +237,11 @@ function wait(m: Control, recovered: RecoveredState, config: Config, now: Millis
   };
   const changed = changedOptions(config, callerOf(m)).join(', ');
   const hint = changed === '' ? '' : `. This node's options differ from the domain's: ${changed}`;
-  log(out, 'warn', `the restart waits for ${what}: ${who.join(', ')}. ${startThem}${hint}`, { founding: config.id });
+  log(m, 'warn', `the restart waits for ${what}: ${who.join(', ')}. ${startThem}${hint}`, { founding: config.id });
 }
 
 /** Ends the lineage when it is this node's turn, and tells the others. Processes with states in memory go first. */
-function bootstrapAgain(
-  m: Control,
-  recovered: RecoveredState,
-  config: Config,
-  since: Millis,
-  now: Millis,
-  out: Outputs,
-): void {
+function bootstrapAgain(m: Control, recovered: RecoveredState, config: Config, since: Millis, now: Millis): void {
   const others = [...recovered.present.values()];
   const bootstraps = isLiving(presenceOf(m, config));
   const before = others.filter(
@@ -261,7 +252,7 @@ function bootstrapAgain(
   const why = recovered.isOnDisk
     ? `the domain is founded anew from its folders: ${changed === '' ? 'some of its nodes had none' : changed}`
     : 'the domain is founded anew with the states that are left: most of its nodes have ended';
-  log(out, bootstraps ? 'warn' : 'info', why, { founding: config.id, number: config.number });
-  for (const { who } of others) unicast(wayTo(who), { kind: 'ended', domain: config.id }, out);
-  endLineage(m, config, why, bootstraps, out);
+  log(m, bootstraps ? 'warn' : 'info', why, { founding: config.id, number: config.number });
+  for (const { who } of others) unicast(m, wayTo(who), { kind: 'ended', domain: config.id });
+  endLineage(m, config, why, bootstraps);
 }

@@ -13,7 +13,6 @@ import { bootstrapperOf } from '../domain-ids.js';
 import { isSameConfigChange } from '../forms.js';
 import { noteNewVote } from '../lease.js';
 import type { FormerIncarnation } from '../options.js';
-import type { Outputs } from '../outputs.js';
 import { end, type Sequel } from '../phase.js';
 import { namedIn } from '../roster.js';
 import type { ConfigChange, Config } from '../configuration.js';
@@ -88,7 +87,7 @@ export interface Inheritance {
 }
 
 /** Takes over the votes of dead incarnations. */
-export function inherit(m: Control, { taken, others, isDamaged }: Inheritance, now: Millis, out: Outputs): void {
+export function inherit(m: Control, { taken, others, isDamaged }: Inheritance, now: Millis): void {
   if (!m.recovered?.isOnDisk) listenFirst(m, now);
   const recovered = (m.recovered ??= new RecoveredState(now));
   recovered.isOnDisk = true;
@@ -106,7 +105,7 @@ export function inherit(m: Control, { taken, others, isDamaged }: Inheritance, n
   recovered.hadWrites ||= taken.some(({ config, isUnwritten }) => config && votersOf(config) > 0 && !isUnwritten);
   m.isWritten ||= taken.some(({ ledger, isUnwritten }) => ledger.groupRecords.size > 0 && !isUnwritten);
   if (m.phase.kind === 'joining' && recovered.config !== null && recovered.config.id !== m.phase.domain) {
-    end(m, { kind: 'restart', why: `it has taken over votes of the lineage ${recovered.config.id}` }, out);
+    end(m, { kind: 'restart', why: `it has taken over votes of the lineage ${recovered.config.id}` });
   }
 }
 

@@ -30,7 +30,7 @@ function arrive(
     if (output.kind !== 'confirm') return;
     const { who } = output;
     const isDead = ![...w.processes.values()].some(({ membership }) => membership.id === who);
-    if (isDead) w.at(w.now, () => w.step(process, (out) => noteDeath(process.membership, who, w.now, out)));
+    if (isDead) w.at(w.now, () => w.step(process, () => noteDeath(process.membership, who, w.now)));
   };
   const members = 1 + (seed % 3);
   const stay = p2pMessages(members);

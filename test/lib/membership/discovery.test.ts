@@ -268,7 +268,7 @@ function besideAnotherDomain(): { w: World; a: Process; hearOfIt: (size: number)
   const hearOfIt = (size: number): void => {
     const heartbeat = { kind: 'heartbeat', domain, number: 9, size, suspected: [], lag: 0, strangers: [] } as const;
     const precedence = { isWritten: false, isMajority: false, isComplete: true, nodes: size };
-    w.step(a, (out) => receive(a.membership, from, { ...heartbeat, precedence }, w.now, out));
+    w.step(a, () => receive(a.membership, from, { ...heartbeat, precedence }, w.now));
   };
   return { w, a, hearOfIt };
 }
@@ -373,7 +373,8 @@ test('a domain refuses a node whose rekey option differs, and a new proposer doe
         proof: 0,
       } as const;
       m.admission.offers.clear();
-      receive(m, { incarnation: 999, address: 'at-e' }, offer, w.now, []);
+      receive(m, { incarnation: 999, address: 'at-e' }, offer, w.now);
+      m.outputs.length = 0;
       const configChange = gather(m, config, w.now + 20);
       t.is(configChange?.changes.length ?? 0, publicKey === own ? 1 : 0);
     }

@@ -32,10 +32,10 @@ function pair(): { w: World; a: Process; b: Process } {
 /** Has somebody say something to a process; what it does about it. */
 function tell(w: World, to: Process, incarnation: Incarnation, message: ControlMessage): ControlOutput[] {
   const from = { incarnation, address: `at-${incarnation}` };
-  const out: ControlOutput[] = [];
-  heard(to.membership, from, { tag: 0, number: 0, isToAll: true }, w.now, out);
-  receive(to.membership, from, message, w.now, out);
-  return out;
+  to.membership.outputs.length = 0;
+  heard(to.membership, from, { tag: 0, number: 0, isToAll: true }, w.now);
+  receive(to.membership, from, message, w.now);
+  return to.membership.outputs.splice(0);
 }
 
 function domainOf({ membership: { config } }: Process) {
@@ -72,13 +72,13 @@ test('a domain admits a limited number of joiners a second from a flood of offer
     for (let now = from; now < from + m.options.heartbeat; now += m.options.heartbeat / 10) {
       for (const offer of m.admission.offers.values()) offer.lastAt = now;
       const shown = { tag: domainTag(domain), number: domainOf(a).number, isToAll: true };
-      for (const { incarnation, address } of domainOf(a).nodes) heard(m, { incarnation, address }, shown, now, []);
+      for (const { incarnation, address } of domainOf(a).nodes) heard(m, { incarnation, address }, shown, now);
       const configChange = gather(m, domainOf(a), now);
       if (configChange === null) continue;
       const joins = configChange.changes.filter(({ kind }) => kind === 'join').length;
       t.true(joins > 0 && joins <= joinsPerProposalMax);
       count += joins;
-      learn(m, configChange, now, []);
+      learn(m, configChange, now);
     }
     return count;
   };

@@ -87,7 +87,7 @@ function killedAmongMany(victim: string, quorum: 'majority' | 'verified-deaths',
   w.watch = (process, output) => {
     watch(process, output);
     if (output.kind === 'confirm' && isConfirmed && nameOf(output.who) === victim)
-      w.at(w.now + 0.1, () => w.step(process, (out) => noteDeath(process.membership, output.who, w.now, out)));
+      w.at(w.now + 0.1, () => w.step(process, () => noteDeath(process.membership, output.who, w.now)));
   };
   w.crash(victim);
   breakLivenessConnections(victim);
@@ -252,7 +252,7 @@ function killed(count: number, dying: ReadonlyMap<string, number | null>): { cha
     const { who } = output;
     const millis = dying.get(nameOf(who)) ?? null;
     if (millis === null || w.now < from + millis) return;
-    w.at(w.now + 0.1, () => w.step(process, (out) => noteDeath(process.membership, who, w.now, out)));
+    w.at(w.now + 0.1, () => w.step(process, () => noteDeath(process.membership, who, w.now)));
   };
   for (const name of dying.keys()) w.crash(name);
   for (const name of dying.keys()) breakLivenessConnections(name);

@@ -44,7 +44,7 @@ function confirmDeaths(w: World): void {
   w.watch = (process, output) => {
     if (output.kind !== 'confirm' || [...w.processes.values()].some(({ membership }) => membership.id === output.who))
       return;
-    w.at(w.now + 0.1, () => w.step(process, (out) => noteDeath(process.membership, output.who, w.now, out)));
+    w.at(w.now + 0.1, () => w.step(process, () => noteDeath(process.membership, output.who, w.now)));
   };
 }
 
@@ -321,7 +321,7 @@ for (const pause of [500, 750, 850, 940]) {
     const { id } = w.get('i').membership;
     for (const name of names.slice(8)) w.crash(name);
     // its liveness connection tells a neighbour
-    w.step(w.get('h'), (out) => noteDeath(w.get('h').membership, id, w.now, out));
+    w.step(w.get('h'), () => noteDeath(w.get('h').membership, id, w.now));
     t.true(w.until('eight', () => w.settled(), 5000) < 3000);
   });
 }

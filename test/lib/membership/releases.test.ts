@@ -48,7 +48,7 @@ function refusalOf({ outputs }: Process): string {
 }
 
 function hearOld(w: World, process: Process, message: ControlMessage): void {
-  w.step(process, (out) => receive(process.membership, old, message, w.now, out));
+  w.step(process, () => receive(process.membership, old, message, w.now));
 }
 
 for (const release of ['0.1.0', '0.2.0'] as const) {
@@ -64,8 +64,8 @@ test('V4: a node refuses an outdated joiner before it votes for its admission', 
   const { w, a, b, sent, domain, number, join } = two();
   const proposal = { ballot: { round: 1, rank: 0 }, configChange: { number, changes: [join] }, previous: null };
   const propose = () =>
-    w.step(b, (out) =>
-      receive(b.membership, a.membership.profile, { kind: 'accept', domain, number, ...proposal }, w.now, out),
+    w.step(b, () =>
+      receive(b.membership, a.membership.profile, { kind: 'accept', domain, number, ...proposal }, w.now),
     );
   propose();
   t.deepEqual(sent, ['refusal']);
@@ -107,7 +107,7 @@ test('V5: a node steps out before an outdated node is in a group', (t) => {
 test('V5: a node steps out when an outdated node runs in its domain', (t) => {
   const { w, b, domain, number, join } = two();
   hearOld(w, b, { kind: 'decided', domain, configChange: { number, changes: [join] } });
-  w.step(b, (out) => heard(b.membership, old, { tag: domainTag(domain), number, isToAll: true }, w.now, out));
+  w.step(b, () => heard(b.membership, old, { tag: domainTag(domain), number, isToAll: true }, w.now));
   w.run(100);
   t.is(b.outputs.at(-1)?.kind, 'restart');
 });

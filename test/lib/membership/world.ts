@@ -202,7 +202,7 @@ export class World {
     process.stalled = true;
     this.at(this.now + span, () => {
       process.stalled = false;
-      this.step(process, (out) => tick(process.membership, this.now, out));
+      this.step(process, () => tick(process.membership, this.now));
       for (const packet of process.inbox.splice(0)) this.arrive(packet, process);
     });
   }
@@ -218,7 +218,7 @@ export class World {
 
   leave(name: string): void {
     const process = this.get(name);
-    this.step(process, (out) => leaveDomain(process.membership, this.now, out));
+    this.step(process, () => leaveDomain(process.membership, this.now));
   }
 
   /** As {@link leave}, out of a group first; what it has said there takes so long to arrive. */
@@ -231,19 +231,19 @@ export class World {
 
   joinGroup(name: string, group: string, settings = plain): void {
     const process = this.get(name);
-    this.step(process, (out) => joinGroup(process.membership, group, settings, this.now, out));
+    this.step(process, () => joinGroup(process.membership, group, settings, this.now));
   }
 
   leaveGroup(name: string, group: string): void {
     const process = this.get(name);
-    this.step(process, (out) => leaveGroup(process.membership, group, this.now, out));
+    this.step(process, () => leaveGroup(process.membership, group, this.now));
   }
 
   /** A member has sent a barrier in the view of a group that it knows. */
   endView(name: string, group: string): void {
     const process = this.get(name);
     const view = process.membership.config?.groups.get(group)?.view ?? 0;
-    this.step(process, (out) => endView(process.membership, group, view, this.now, out));
+    this.step(process, () => endView(process.membership, group, view, this.now));
   }
 
   /** Lets time pass. */
@@ -300,16 +300,17 @@ export class World {
   }
 
   /** Runs one step of a process and carries out what comes of it. */
-  step(process: Process, what: (out: ControlOutput[]) => void): void {
+  step(process: Process, what: () => void): void {
     if (!process.alive || process.stalled) return;
-    const out: ControlOutput[] = [];
-    what(out);
+    what();
+    const out = process.membership.outputs.splice(0);
     for (const output of out) {
       if (!process.alive) return;
       this.check(process, output);
       if (!unnoticed.includes(output.kind)) process.outputs.push(output);
       if (output.kind === 'send') this.send(process, output.to, output.message);
-      if (output.kind === 'look') onLocalProbe(process.membership, this.look(process), this.now, out);
+      if (output.kind === 'look') onLocalProbe(process.membership, this.look(process), this.now);
+      out.push(...process.membership.outputs.splice(0));
       if (output.kind === 'restart' || output.kind === 'left' || output.kind === 'refused')
         this.end(process, output.kind);
       this.watch(process, output);
@@ -353,7 +354,7 @@ export class World {
     const { config } = from.membership;
     const target = this.get(to);
     const tag = config === null ? 0 : domainTag(config.id);
-    this.step(target, (out) => heard(target.membership, sender, { tag, number, isToAll: true }, this.now, out));
+    this.step(target, () => heard(target.membership, sender, { tag, number, isToAll: true }, this.now));
   }
 
   /** Has a process get a message that nobody sent. */
@@ -389,11 +390,9 @@ export class World {
     if (to.kind === 'node' && !to.id.endsWith(`#${target.membership.options.incarnation}`)) return;
     this.packets += 1;
     const sender = { incarnation: from.membership.options.incarnation, address: from.address };
-    this.step(target, (out) =>
-      heard(target.membership, sender, { tag, number, isToAll: to.kind === 'all' }, this.now, out),
-    );
-    this.step(target, (out) => {
-      receive(target.membership, sender, controlMessage.read(new Reader(bytes)), this.now, out);
+    this.step(target, () => heard(target.membership, sender, { tag, number, isToAll: to.kind === 'all' }, this.now));
+    this.step(target, () => {
+      receive(target.membership, sender, controlMessage.read(new Reader(bytes)), this.now);
     });
   }
 
@@ -405,7 +404,7 @@ export class World {
     this.at(at, () => {
       if (process.tickAt !== at) return;
       process.tickAt = Infinity;
-      this.step(process, (out) => tick(process.membership, this.now, out));
+      this.step(process, () => tick(process.membership, this.now));
     });
   }
 

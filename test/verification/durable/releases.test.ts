@@ -37,15 +37,9 @@ for (const durable of [false, true]) {
       },
     ];
     for (const { system } of domain.nodes) {
-      const { membership, now, outputs } = hostOf(system).incarnation.core!;
+      const { membership, now } = hostOf(system).incarnation.core!;
       const { id, number } = membership.config!;
-      receive(
-        membership,
-        old,
-        { kind: 'decided', domain: id, configChange: { number: number + 1, changes } },
-        now,
-        outputs,
-      );
+      receive(membership, old, { kind: 'decided', domain: id, configChange: { number: number + 1, changes } }, now);
     }
     await domain.advance(10_000);
     t.is(domain.log.filter((line) => /error this node waits outside.*release 0\.3\.0/.test(line)).length, 3);

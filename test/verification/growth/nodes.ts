@@ -51,7 +51,7 @@ export interface CountedDomain {
 export function startDomain(size: number): CountedDomain {
   const config = configOf(size);
   const letIn = (node: Node): Node => {
-    if (node.options.incarnation <= size) enter(node.membership, config, [], node.now, node.outputs);
+    if (node.options.incarnation <= size) enter(node.membership, config, [], node.now);
     carryOut(node);
     return node;
   };
