@@ -340,8 +340,3 @@ export function noteAdmitted({ admission }: Control, { incarnation }: NodeInfo):
   admission.offers.delete(incarnation);
   admission.challenges.delete(incarnation);
 }
-
-/** Forgets the withdrawals whose earlier offers can no longer arrive. */
-export function forgetWithdrawals({ admission: { withdrawn }, options }: Control, now: Millis): void {
-  for (const [incarnation, at] of withdrawn) if (now - at > options.timeout) withdrawn.delete(incarnation);
-}

@@ -25,13 +25,8 @@ import { isLarge, nodeByIncarnation, type ConfigChange, type Config } from './co
 const pushersInLargeDomain = 3;
 
 /** Notes which configuration a packet shows its sender to be in. */
-export function noteNumber(
-  m: Control,
-  peer: Peer,
-  from: Sender,
-  shown: Pick<Peer, 'tag' | 'number'>,
-  now: Millis,
-): void {
+export function noteNumber(m: Control, from: Sender, shown: Pick<Peer, 'tag' | 'number'>, now: Millis): void {
+  const peer = peerOf(m, from, now);
   // a joiner may have known the node only from polls
   if (peer.address === '') peer.address = from.address;
   if (shown.tag !== 0 && shown.tag !== peer.tag) {

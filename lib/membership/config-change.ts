@@ -8,7 +8,6 @@
 import { assert, assertNever } from '../assert.js';
 import { nodeId, type ConfigNumber, type NodeId, type ViewId } from '../ids.js';
 import { creationsPerProposalMax, groupIdsPerConfig, groupsMax, joinsPerProposalMax, nodesMax } from '../limits.js';
-import { bootstrapperOf } from './domain-ids.js';
 import { versionAfter } from './protocol.js';
 import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
 import { membershipIn, profileOf, sameSettings } from './configuration.js';
@@ -94,8 +93,7 @@ function exclude(draft: Draft, id: NodeId): boolean {
     draft.holders = holders.filter((holder) => holder.id !== id);
     return draft.holders.length < holders.length;
   }
-  const end = { bootstrapper: bootstrapperOf(draft.config.id), last: draft.number - 1 };
-  draft.holders = [...holders, ...asHolder(node, draft.groups, end)];
+  draft.holders = [...holders, ...asHolder(node, draft.config, draft.groups)];
   return remove(draft, id);
 }
 

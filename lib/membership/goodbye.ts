@@ -40,6 +40,5 @@ export function onGoodbye(m: Control, goodbye: ControlMessageOf<'goodbye'>, now:
   const ended = namedIn(config).filter(({ id }) => incarnations.includes(incarnationOf(id)));
   for (const { id } of ended) noteEnd(m, config, id, now);
   // a node that lags could not keep the promises that were made in a later configuration
-  if (m.recovered !== null && !hasFolder(who) && votersOf(config) > 0 && number <= config.number)
-    takeVotes(m, m.recovered, config, goodbye, now);
+  if (!hasFolder(who) && votersOf(config) > 0 && number <= config.number) takeVotes(m, config, goodbye, now);
 }

@@ -247,12 +247,6 @@ export function noteDeserted(m: Control, address: string, found: Found, now: Mil
   if (probe) probe.desertedAt = found === 'nobody' ? now : -Infinity;
 }
 
-/** Forgets the addresses that nobody has asked about for a while. */
-export function forgetProbes(m: Control, now: Millis): void {
-  for (const [address, { dueAt }] of m.probing.probes)
-    if (now - dueAt > m.options.timeout) m.probing.probes.delete(address);
-}
-
 /** True if a later incarnation has the seat's address, and is no node of this lineage. */
 export function isReplaced(m: Control, config: Config, { id, address }: Seat, now: Millis): boolean {
   if (address === m.options.address) return id !== m.id;

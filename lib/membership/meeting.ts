@@ -229,10 +229,3 @@ export function refuseDirectory(m: Control, config: Config, running: DomainId): 
     "the running nodes, move this directory away. To go on with this directory's state, stop them first";
   endOrLeave(m, { kind: 'refused', why });
 }
-
-/** Forgets domains that have not been heard of for long. */
-export function forgetDiscoveredDomains(m: Control, now: Millis): void {
-  for (const [id, { heardAt }] of m.discoveredDomains) {
-    if (now - heardAt > 3 * m.options.timeout) m.discoveredDomains.delete(id);
-  }
-}

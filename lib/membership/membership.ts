@@ -24,7 +24,7 @@ import { assert, assertNever } from '../assert.js';
 import { incarnationOf, type ConfigNumber, type Millis, type NodeId } from '../ids.js';
 import { addressBytesMax, nameBytesMax, smallDomainMax } from '../limits.js';
 import { encodeUtf8 } from '../wire/utf8.js';
-import { forgetWithdrawals, noteSought, onHello, onOffer } from './admitting.js';
+import { noteSought, onHello, onOffer } from './admitting.js';
 import { takeRequest } from './batch.js';
 import { join, noteCandidate, noteContact, noteLocalProbe, onInvitation, onReply, discover } from './bootstrap.js';
 import { catchUp, noteNumber, onAsk, onConfigChanges, onForgotten } from './catching-up.js';
@@ -40,7 +40,7 @@ import { answerOtherLineage, beat, beatAlong, beatBack } from './heartbeat.js';
 import { judge, takeReport, unsuspect, sayWhetherQuorate } from './suspicion.js';
 import { departWhenKnown } from './learning.js';
 import { receiveLease, renewLease } from './lease.js';
-import { forgetDiscoveredDomains, refuseDirectory, noteDomain, yieldToStronger } from './meeting.js';
+import { refuseDirectory, noteDomain, yieldToStronger } from './meeting.js';
 import { isInward, isRestart } from './messages.js';
 import type { ControlMessage, ControlMessageOf, InwardMessage, RelayedMessage } from './messages.js';
 import type { ControlOptions } from './options.js';
@@ -56,7 +56,7 @@ import { runRecoveryRound } from './restart/recovery-round.js';
 import { hasForked, takeFormerIncarnation, takeWritten } from './restart/votes.js';
 import { holdersOf } from './roster.js';
 import { isLarge, nodeByIncarnation } from './configuration.js';
-import { forgetProbes, isGone, noteDeserted, noteReach, probeDue } from './liveness-connections.js';
+import { isGone, noteDeserted, noteReach, probeDue } from './liveness-connections.js';
 
 export { domainTag } from './domain-ids.js';
 export type { Control, ControlOptions };
@@ -103,7 +103,7 @@ export function heard(m: Control, from: Sender, { tag, number, isToAll }: Packet
   if (peer.claimedAt !== null && now > peer.claimedAt + 2 * m.options.heartbeat) peer.claimedAt = null;
   // in the steady state nothing is new, and this is all that a packet costs
   const isNews = tag !== peer.tag || number !== peer.number || number !== m.config?.number || peer.pushAt !== null;
-  if (isNews) noteNumber(m, peer, from, { tag, number }, now);
+  if (isNews) noteNumber(m, from, { tag, number }, now);
   if (!isGone(m, peer, now) && now < muteFrom(m.detector, peer)) unsuspect(m, from.incarnation, now);
   if (m.beats.news || m.detector.resumedAt !== null) wake(m, now);
   if (m.phase.kind === 'departing') departWhenKnown(m, now);
@@ -294,13 +294,17 @@ function awaken(m: Control, now: Millis): void {
   wake(m, now);
 }
 
-/** Forgets the nodes that have nothing to do with this one any more. */
+/** Forgets the domains, addresses and nodes that have nothing to do with this node any more. */
 function prune(m: Control, now: Millis): void {
   if (now - m.lastPruned < m.options.timeout) return;
   m.lastPruned = now;
-  if (m.phase.kind !== 'joining') forgetDiscoveredDomains(m, now);
-  forgetWithdrawals(m, now);
-  forgetProbes(m, now);
+  const forget = <K, V>(map: Map<K, V>, timeOf: (value: V) => Millis, timeouts = 1): void => {
+    for (const [key, value] of map) if (now - timeOf(value) > timeouts * m.options.timeout) map.delete(key);
+  };
+  if (m.phase.kind !== 'joining') forget(m.discoveredDomains, ({ heardAt }) => heardAt, 3);
+  // the offers before a withdrawal can no longer arrive
+  forget(m.admission.withdrawn, (at) => at);
+  forget(m.probing.probes, ({ dueAt }) => dueAt);
   forgetFates(m);
   const holders = new Set(holdersOf(m.config).map(({ id }) => incarnationOf(id)));
   for (const [incarnation, peer] of m.peers) {

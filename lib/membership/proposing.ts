@@ -62,11 +62,8 @@ function begin(m: Control, config: Config, now: Millis): void {
   const configChange = gather(m, config, now);
   if (configChange === null && m.instance.acceptor.accepted === null) return;
   if (rank === 0 && configChange !== null && mayProposeAtOnce(m.instance))
-    startAccept(m, config, firstBallot, configChange, now);
-  else startPrepare(m, config, nextBallot(m.instance, rank), now);
-}
-
-function startPrepare(m: Control, config: Config, ballot: Ballot, now: Millis): void {
+    return startAccept(m, config, firstBallot, configChange, now);
+  const ballot = nextBallot(m.instance, rank);
   promise(m.instance, ballot);
   m.instance.proposer = { kind: 'preparing', ballot, promises: new Map([[m.id, m.instance.acceptor.accepted]]) };
   ballotSaid(m, config, now);

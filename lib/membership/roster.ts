@@ -14,10 +14,10 @@
 import type { ConfigNumber, NodeId } from '../ids.js';
 import { nodesMax } from '../limits.js';
 import { hasTraits, isPartitionable, isDurable } from '../wire/capabilities.js';
-import { isComponent } from './domain-ids.js';
+import { bootstrapperOf, isComponent } from './domain-ids.js';
 import { isVoter, statedBy, votersOf } from './quorum.js';
 import { exclusionOf, succeeds } from './configuration.js';
-import type { Config, Exclusion, GroupSettings, GroupState, Holder, NodeInfo, Roster, Seat } from './configuration.js';
+import type { Config, Exclusion, GroupSettings, Holder, NodeInfo, Roster, Seat } from './configuration.js';
 
 /** Stands for the last configuration of a holder that may have been in later ones than any present node knows (H4). */
 export const unknownLast: ConfigNumber = Number.MAX_SAFE_INTEGER;
@@ -53,15 +53,12 @@ export function isVolatile(settings: GroupSettings): boolean {
 }
 
 /** A node of a configuration as a holder; none if it is in no group whose state could be lost with it. */
-export function asHolder(
-  { id, address }: Seat,
-  groups: ReadonlyMap<string, GroupState>,
-  { bootstrapper, last }: Pick<Holder, 'bootstrapper' | 'last'>,
-): readonly Holder[] {
+export function asHolder({ id, address }: Seat, config: Config, groups = config.groups): readonly Holder[] {
   const names = [...groups.values()]
     .filter(({ settings, members }) => isVolatile(settings) && members.some(({ node }) => node === id))
     .map(({ name }) => name);
-  return names.length === 0 ? [] : [{ id, address, bootstrapper, last, groups: names }];
+  if (names.length === 0) return [];
+  return [{ id, address, bootstrapper: bootstrapperOf(config.id), last: config.number, groups: names }];
 }
 
 /** The change that releases a holder: the exclusion of a node that is out already. */

@@ -13,7 +13,7 @@
 import type { Millis } from '../../ids.js';
 import { nodesMax } from '../../limits.js';
 import type { Control } from '../control.js';
-import { domainTag, bootstrapperOf } from '../domain-ids.js';
+import { domainTag } from '../domain-ids.js';
 import type { Forced } from '../outputs.js';
 import { end, endOrLeave, type Sequel } from '../phase.js';
 import { absentFrom, confirmsDeaths, fillAllSeats, votersOf } from '../quorum.js';
@@ -99,8 +99,7 @@ export function giveUp(m: Control, config: Config, { isFinal, sequel, ...ending 
 
 /** The nodes of a lineage that may have states in memory: its holders, and the nodes of its last configuration. */
 export function holdersAtEnd(m: Control, config: Config): readonly Holder[] {
-  const end = { bootstrapper: bootstrapperOf(config.id), last: config.number };
-  const all = [...holdersOf(config), ...config.nodes.flatMap((node) => asHolder(node, config.groups, end))];
+  const all = [...holdersOf(config), ...config.nodes.flatMap((node) => asHolder(node, config))];
   return all.filter(({ id }) => !hasEnded(m, id)).slice(-nodesMax);
 }
 

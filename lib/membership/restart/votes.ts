@@ -16,7 +16,7 @@ import type { FormerIncarnation } from '../options.js';
 import { end, type Sequel } from '../phase.js';
 import { namedIn } from '../roster.js';
 import type { ConfigChange, Config } from '../configuration.js';
-import { dropRound, type Presence, RecoveredState } from './recovered-state.js';
+import { dropRound, RecoveredState } from './recovered-state.js';
 import { addUnknown, closeLedger, noteEnded } from './ledger.js';
 import { votersOf } from '../quorum.js';
 import type { Votes } from './votes-form.js';
@@ -166,13 +166,9 @@ function merge(m: Control, recovered: RecoveredState, all: readonly Votes[], now
 }
 
 /** Q8: takes over the votes of a process that has ended in this configuration, or in an earlier one. */
-export function takeVotes(
-  m: Control,
-  recovered: RecoveredState,
-  config: Config,
-  votes: Presence & Pick<Config, 'number'>,
-  now: Millis,
-): void {
+export function takeVotes(m: Control, config: Config, votes: ControlMessageOf<'goodbye'>, now: Millis): void {
+  const { recovered } = m;
+  if (recovered === null) return;
   if (votes.number === config.number) mergeAcceptor(m, votes);
   recovered.incarnations = bounded(new Set([...recovered.incarnations, ...votes.incarnations]), config);
   recovered.kept = null;
