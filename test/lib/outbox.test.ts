@@ -2,22 +2,14 @@
 import test from 'ava';
 import fc from 'fast-check';
 import type { Effect } from '../../lib/events.js';
-import {
-  addSection,
-  createPacketOutbox,
-  finishAll,
-  overStream,
-  sectionBytesMax,
-  toNode,
-  PacketOutbox,
-} from '../../lib/links/outbox.js';
+import { addSection, finishAll, overStream, sectionBytesMax, toNode, PacketOutbox } from '../../lib/links/outbox.js';
 import { Reader } from '../../lib/wire/bytes.js';
 import { readHeader, readSection } from '../../lib/wire/packet.js';
 
 const limit = 1500;
 type Target = 'all' | 'node' | 'other' | 'stream';
 
-function packerOf(out: ReturnType<typeof createPacketOutbox>, to: Target): ReturnType<typeof toNode> {
+function packerOf(out: PacketOutbox, to: Target): ReturnType<typeof toNode> {
   if (to === 'all') return out.all;
   return to === 'stream' ? overStream(out, 7, 'x') : toNode(out, to === 'node' ? 7 : 8, to === 'node' ? 'x' : 'y');
 }
