@@ -7,13 +7,13 @@
  */
 import { assertNever } from '../../lib/assert.js';
 import { groupsLeftMax } from '../../lib/limits.js';
-import { none, setRecent } from '../../lib/lists.js';
+import { setRecent } from '../../lib/lists.js';
 import { faultOf, isSending, type MemberEffect, type MemberEvent } from '../../lib/member/phase.js';
 import { coreOf } from '../../lib/state/node.js';
 import { type LocalMember, tell } from '../host/host.js';
 import { Membership } from '../host/replica/membership.js';
 import type { NactParent } from '../host/nact/nact-internals.js';
-import { emitStatus, endStream } from '../host/replica/observables.js';
+import { emitStatus } from '../host/replica/observables.js';
 import { endHolding, returnRequests } from '../messages/backpressure.js';
 import { closeUnsent, failRest, failUnconfirmed } from '../queues/receipts.js';
 import { NotAMember } from '../types/errors.js';
@@ -175,7 +175,7 @@ function cleanUp(member: LocalMember, why: Error, status: 'left' | 'excluded'): 
   if (fault !== undefined) setRecent(host.faults, group, fault, groupsLeftMax);
   if (stream.status !== status) emitStatus(stream, status, why.message);
   for (const waiter of member.waiters) waiter.reject(why);
-  member.waiters = none;
+  member.waiters = [];
   endFlushes(member, why);
   giveUp(member, why instanceof NotAMember ? why.why : why.message);
   host.runtime.cancel(member.rejoins?.timer);
@@ -184,7 +184,7 @@ function cleanUp(member: LocalMember, why: Error, status: 'left' | 'excluded'): 
   // for `afterStop`
   actor.state = member.membership.state;
   (Object.getPrototypeOf(actor) as NactParent).stop.call(actor);
-  endStream(stream);
+  stream.subject.complete();
   member.left.resolve();
   if (host.successors.get(group) === member) host.successors.delete(group);
   if (host.members.get(group) === member) vacate(member, why.message);

@@ -15,16 +15,15 @@ import type { InstallRecord } from '../wire/flush-messages.js';
 import { replayFuture } from './receive.js';
 import { emit, updateStatus } from './replica.js';
 import { forgetGone } from '../requests/sessions.js';
-import { type Group, type ViewState, selfIn } from '../state/group.js';
+import { type Group, ViewState, selfIn } from '../state/group.js';
 import { beginTransfers, replayEarly } from './transfer.js';
-import { createViewState, quietViewState } from './view-state.js';
+import { quietViewState } from './view-state.js';
 import { openWindow } from './window.js';
 import { type AgreedView, rankIn } from '../state/view.js';
 import { openDurability } from '../durable/confirming.js';
 import { infoOf } from '../durable/records.js';
 import { isComponent } from '../membership/domain-ids.js';
 import { continueTime, resumeTime } from './clock.js';
-import { none, trimmed } from '../lists.js';
 
 /**
  * Installs a target as its install record says. `position` is the position at which the cut must end; null where nobody
@@ -70,10 +69,10 @@ export function install(
   // kept with the position and the time at which the cut has ended (F10)
   group.lastInstall = { ...record, position: group.position, time: group.time };
   const isQuiet = group.future.length === 0 && group.durability === null;
-  group.current = isQuiet ? quietViewState(target, view, rank) : createViewState(target, view, rank, node.arena);
-  group.targets = trimmed(group.targets.filter(({ id }) => id > target.id));
+  group.current = isQuiet ? quietViewState(target, view, rank) : new ViewState(target, view, rank, node.arena);
+  group.targets = group.targets.filter(({ id }) => id > target.id);
   // the actor knows of those that left before this view; later departures belong to the next one
-  group.departed = trimmed(group.departed.filter(({ member }) => rankIn(target, member) !== undefined));
+  group.departed = group.departed.filter(({ member }) => rankIn(target, member) !== undefined);
   group.flush = null;
   group.wedged = false;
   if (group.durability) openDurability(group.durability, target);
@@ -130,12 +129,10 @@ function describe(
     domain: target.domain,
     members,
     rank,
-    joined: trimmed(members.filter(({ joined }) => joined > record.base || departed === null)),
-    left: trimmed(
-      (record.durable?.resumed?.members ?? before?.view.members ?? [])
-        .filter((member) => rankIn(target, member) === undefined)
-        .map((member) => ({ member: infoOf(member), cause: causeIn(departed ?? none, member) })),
-    ),
+    joined: members.filter(({ joined }) => joined > record.base || departed === null),
+    left: (record.durable?.resumed?.members ?? before?.view.members ?? [])
+      .filter((member) => rankIn(target, member) === undefined)
+      .map((member) => ({ member: infoOf(member), cause: causeIn(departed ?? [], member) })),
     primary: !isComponent(target.domain),
     previous: before ? before.view.id : null,
     position: group.position,

@@ -8,18 +8,13 @@
  */
 import { assertNever } from '../assert.js';
 import type { Effect, NodeEvent } from '../events.js';
-import { createArena } from '../multicasts/arena.js';
 import { leaveGroup } from '../group/leaving.js';
-import { createWindow } from '../group/window.js';
 import { type Millis, type NodeId, nodeId } from '../ids.js';
 import { postP2pMessage } from '../p2p/sending.js';
-import { createDistances } from '../links/distances.js';
 import { linkBroke, serveLink } from '../links/link.js';
-import { createPacketOutbox, finishAll, growDatagrams, shrinkDatagrams } from '../links/outbox.js';
+import { finishAll, growDatagrams, shrinkDatagrams } from '../links/outbox.js';
 import { noteWaits } from '../inspection/explain.js';
-import { createRouting } from '../links/routing.js';
 import {
-  createMembership,
   leaveDomain,
   nextTick as membershipDue,
   multicastSent,
@@ -33,29 +28,23 @@ import {
   livenessConnectionBroke,
   tick as tickMembership,
 } from '../membership/membership.js';
-import { abandonRequests, failAsk } from '../requests/answers.js';
-import { beginRequest, sendUnsent, tickAsks } from '../requests/asking.js';
+import { sendUnsent, tickAsks } from '../requests/asking.js';
 import { setClock } from '../group/clock.js';
-import { createAsks } from '../state/asks.js';
-import { tagOf } from '../wire/packet.js';
-import { forgetPieces, Pieces } from '../wire/pieces.js';
-import { joinGroup, stepGroup } from './group-events.js';
+import { forgetPieces } from '../wire/pieces.js';
+import { stepGroup } from './group-events.js';
 import { receivePacket } from './inbound.js';
 import type { NodeOptions } from '../state/options.js';
 import { resumeSends } from './resuming-sends.js';
 import { carryOut } from './outputs.js';
 import { firstDue, serveGroups, wakeTimed } from './serving.js';
-import { type Node, log, trace } from '../state/node.js';
+import { Node, log, trace } from '../state/node.js';
 import { forceNode } from './forcing.js';
 import { updateStatus } from '../group/replica.js';
-import { readVotes } from '../membership/restart/votes-form.js';
 import { inherit, votesToKeep } from '../membership/restart/votes.js';
-import { formatOf, writeVotes } from '../membership/restart/votes-form.js';
-import { createPartitionState } from '../state/partition.js';
+import { formatOf, readVotes, writeVotes } from '../membership/restart/votes-form.js';
 import { measureDistances } from './measuring.js';
 import { tickRouting, useChannels } from './routing.js';
 import { sendSpareReplies } from '../requests/serving.js';
-import { Queue } from '../queue.js';
 
 export { formerNodeOf } from './former.js';
 export { turnAway } from './inbound.js';
@@ -65,61 +54,7 @@ export type { NodeOptions } from '../state/options.js';
 
 /** A node at the start of one incarnation; nothing is sent before the first `ready`. */
 export function createNode(options: NodeOptions, now: Millis): Node {
-  const self = nodeId(options.name, options.incarnation);
-  const out = createPacketOutbox(tagOf(options.domain), options.incarnation, options.datagramBytesMax);
-  const node: Node = {
-    options,
-    self,
-    now,
-    wall: options.wall,
-    membership: createMembership(options, now),
-    quorate: true,
-    isHalted: false,
-    partition: createPartitionState(options.domain),
-    domain: null,
-    sources: new Map(),
-    addresses: new Map(),
-    groups: new Map(),
-    groupsById: new Map(),
-    window: createWindow(),
-    arena: createArena(options.slabBytes),
-    lastMessages: new Map(),
-    lostStates: new Map(),
-    copies: new Map(options.former?.copies),
-    areCopiesGivenUp: false,
-    sendsHeldUntil: null,
-    holdersToldAt: -Infinity,
-    distances: createDistances(options.farFrom),
-    links: new Map(),
-    writing: new Set(),
-    pasts: new Map(),
-    asks: createAsks(),
-    spareReplies: new Queue(),
-    formerNodes: new Set(),
-    out,
-    routing: createRouting(),
-    pieces: new Pieces(),
-    observers: new Map(),
-    order: null,
-    chains: new Set(),
-    dirty: new Set(),
-    timed: new Set(),
-    timedFrom: Infinity,
-    donors: new Set(),
-    moved: new Set(),
-    queueing: new Set(),
-    waits: { noted: new Map(), noteAt: now, nameAt: now, turn: 0 },
-    handingOff: new Map(),
-    lastReplies: new Map(),
-    leavingDomain: 'no',
-    effects: [],
-    lastEffects: [],
-    dropped: { malformed: 0, foreign: 0, unknown: 0 },
-    suspicions: 0,
-    packetsIn: 0,
-    packetsOut: 0,
-    bytesOut: 0,
-  };
+  const node = new Node(options, nodeId(options.name, options.incarnation), now);
   trace(node, { e: 'start', domain: options.domain, protocol: 1 });
   return node;
 }
@@ -129,6 +64,7 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
   node.now = now;
   // requests must not wait for multicasts that come after them
   if (node.asks.unsent.size > 0 && event.kind !== 'request') sendUnsent(node);
+  if ('group' in event) return stepGroup(node, event);
   switch (event.kind) {
     case 'datagram':
     case 'stream':
@@ -153,8 +89,6 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       return carryOut(node);
     case 'tick':
       return tick(node, event.behind ?? false, now);
-    case 'join-group':
-      return joinGroup(node, event);
     case 'clock':
       return setClock(node, event.wall);
     case 'has-channels':
@@ -179,29 +113,6 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       prepareToLeave(node.membership);
       for (const group of node.groups.values()) leaveGroup(node, group, false);
       return;
-    case 'leave-group':
-    case 'multicast':
-    case 'direct':
-    case 'flush':
-    case 'consumed':
-    case 'refuse':
-    case 'reply':
-    case 'silent':
-    case 'snapshot':
-    case 'logs':
-    case 'synced':
-    case 'notice':
-    case 'out-of-band':
-    case 'state-taken': {
-      const group = node.groups.get(event.group);
-      if (group && !group.ended) stepGroup(node, group, event);
-      else if (event.kind === 'multicast' && event.ask) failAsk(node, event.ask);
-      return;
-    }
-    case 'request':
-      return beginRequest(node, event);
-    case 'abandon':
-      return abandonRequests(node, event.group, event.why);
     case 'remote':
       return sendRemote(node, event.to, event.payload);
     default:
@@ -253,10 +164,7 @@ export function ready(node: Node, now: Millis): readonly Effect[] {
     node.bytesOut += packet.bytes.length;
     node.packetsOut++;
   }
-  const { effects } = node;
-  for (const packet of packets) effects.push(packet);
-  for (const delivery of deliveries) effects.push(delivery);
-  for (const last of node.lastEffects) effects.push(last);
+  const effects = [...node.effects, ...packets, ...deliveries, ...node.lastEffects];
   const votes = votesToKeep(node.membership);
   if (votes !== null) effects.unshift({ kind: 'votes', bytes: writeVotes(votes), format: formatOf(votes) });
   node.effects = [];

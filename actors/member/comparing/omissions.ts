@@ -31,7 +31,6 @@ import { GroupFull, NotDecodable } from '../../types/errors.js';
 import { beginLeave } from '../lifecycle.js';
 import { diverged } from './diverged.js';
 import { dropGone, openPoll, resultOf, say } from './polls.js';
-import type { LazyMap } from '../../../lib/lazy-map.js';
 
 /** The id of a verdict by which a member abstains from all open polls about views before the verdict's. */
 const allEarlier = '*';
@@ -104,13 +103,10 @@ export function noteViewApplied({ membership }: LocalMember, view: ViewInfo): vo
 /** This is enough, because members report an `onView` that threw right after its view. */
 const viewsRememberedMax = 64;
 
-function forgetOldest(member: LocalMember, map: LazyMap<string, unknown>): void {
+function forgetOldest(member: LocalMember, map: Map<string, unknown>): void {
   if (map.size <= verdictsRememberedMax) return;
-  for (const oldest of map.keys()) {
-    map.delete(oldest);
-    noteOf(member, 'warn', 'verdicts', `'${member.group}' leaves out too many messages to compare them all`);
-    return;
-  }
+  map.delete(map.keys().next().value as string);
+  noteOf(member, 'warn', 'verdicts', `'${member.group}' leaves out too many messages to compare them all`);
 }
 
 /** Sends the waiting verdicts, if none are under way and the queue has room. */

@@ -8,7 +8,6 @@ import { QueuedMulticast } from '../../../lib/multicasts/queued.js';
 import { Stability } from '../../../lib/multicasts/stability.js';
 import { Queue } from '../../../lib/queue.js';
 import type { Process } from './process.js';
-import { LazyMap } from '../../../lib/lazy-map.js';
 
 /** Fields with values that are never changed once they are there; copies share them. */
 const immutable: ReadonlySet<string> = new Set([
@@ -72,8 +71,8 @@ function copyObject(value: object, seen: Seen): unknown {
     for (const item of value) copy.push(copyOf(item, seen));
     return copy;
   }
-  if (value instanceof Map || value instanceof LazyMap) {
-    const copy = keep(value, value instanceof Map ? new Map<unknown, unknown>() : new LazyMap(), seen);
+  if (value instanceof Map) {
+    const copy = keep(value, new Map<unknown, unknown>(), seen);
     for (const [key, item] of value) copy.set(copyOf(key, seen), copyOf(item, seen));
     return copy;
   }
@@ -94,13 +93,13 @@ function copyObject(value: object, seen: Seen): unknown {
   return copy;
 }
 
-/** Whether an object is nothing but its fields. A quiet view inherits most of them from a plain model. */
+/** Whether an object is nothing but its fields. A quiet view inherits most of them from a model. */
 function isData(value: object): boolean {
   const fields: unknown = 'isQuiet' in value && value.isQuiet === true ? Object.getPrototypeOf(value) : value;
   return (
     fields === Object.prototype ||
     Object.getPrototypeOf(fields) === Object.prototype ||
-    isOfBareClass(value) ||
+    isOfBareClass(fields as object) ||
     value instanceof QueuedMulticast ||
     value instanceof ReceivedMulticasts
   );
