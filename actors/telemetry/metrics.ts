@@ -37,16 +37,14 @@ const durations = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0
 /** Multicasts in one frame. */
 const sizes = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000];
 
-function of(
-  kind: Metric['kind'],
-  name: string,
-  unit: string,
-  description: string,
-  rest: Pick<Metric, 'by' | 'bounds'> = {},
-): Metric {
-  return { name: `nact_groups.${name}`, kind, unit, description, ...rest };
+/** Makes the metrics of one kind. */
+function of(kind: Metric['kind']) {
+  return (name: string, unit: string, description: string, rest: Pick<Metric, 'by' | 'bounds'> = {}): Metric => {
+    return { name: `nact_groups.${name}`, kind, unit, description, ...rest };
+  };
 }
 
+const [counter, gauge, histogram] = [of('counter'), of('gauge'), of('histogram')];
 const byGroup = { by: ['nact_groups.group'] } as const;
 const byTarget = { by: ['nact_groups.group', 'nact_groups.target'] } as const;
 const byStatus = { by: ['nact_groups.group', 'nact_groups.status'] } as const;
@@ -57,55 +55,43 @@ const sized = { ...byGroup, bounds: sizes };
 
 /** All metrics. */
 export const metrics = {
-  viewChanges: of('counter', 'view.changes', '{view}', 'Views that were installed', byGroup),
-  members: of('gauge', 'members', '{member}', 'Members in the current view', byGroup),
-  behind: of('gauge', 'members.behind', '{member}', 'Members so far behind that the senders wait for them', byGroup),
-  multicasts: of('counter', 'multicasts', '{multicast}', 'Multicasts sent by the member here', byGroup),
-  deliveries: of('counter', 'deliveries', '{multicast}', 'Multicasts delivered to the member here', byGroup),
-  delivery: of(
-    'histogram',
-    'delivery.duration',
-    's',
-    'From the call that sends a multicast to its delivery here',
-    timed,
-  ),
-  stability: of(
-    'histogram',
+  viewChanges: counter('view.changes', '{view}', 'Views that were installed', byGroup),
+  members: gauge('members', '{member}', 'Members in the current view', byGroup),
+  behind: gauge('members.behind', '{member}', 'Members so far behind that the senders wait for them', byGroup),
+  multicasts: counter('multicasts', '{multicast}', 'Multicasts sent by the member here', byGroup),
+  deliveries: counter('deliveries', '{multicast}', 'Multicasts delivered to the member here', byGroup),
+  delivery: histogram('delivery.duration', 's', 'From the call that sends a multicast to its delivery here', timed),
+  stability: histogram(
     'stability.duration',
     's',
     'From the call that sends a multicast until all members have it',
     timed,
   ),
-  batch: of('histogram', 'delivery.batch.size', '{multicast}', 'Multicasts of one sender delivered at once', sized),
-  queueLength: of('gauge', 'queue.length', '{multicast}', 'Own multicasts that flow control holds back', byGroup),
-  queueSize: of('gauge', 'queue.size', 'By', 'Bytes of own multicasts that flow control holds back', byGroup),
-  mailbox: of('gauge', 'mailbox.length', '{item}', "Items that wait for the member's function", byGroup),
-  unstable: of('gauge', 'unstable.size', 'By', 'Bytes kept until all members are known to have them', byGroup),
-  droppedMessages: of('counter', 'messages.dropped', '{message}', 'Messages that could not be sent or read', byGroup),
-  timers: of('gauge', 'timers.pending', '{timer}', 'Timers of ctx.after that have not fired', byGroup),
-  timersSize: of('gauge', 'timers.size', 'By', 'Bytes of the messages and names of pending timers', byGroup),
-  timersOverdue: of('gauge', 'timers.overdue', 's', 'Time by which the next timer is late', byGroup),
-  sends: of('gauge', 'sends.unconfirmed', '{message}', 'Sends that the target has not confirmed', byTarget),
-  sendsSize: of('gauge', 'sends.size', 'By', 'Bytes of the sends that the target has not confirmed', byTarget),
-  sendsBlocked: of('gauge', 'sends.blocked', '{flag}', '1 while something holds the sends up, else 0', byTarget),
-  shards: of('gauge', 'shards', '{shard}', 'Shards of the whole domain with this status', byStatus),
-  shardsHeld: of('gauge', 'shards.held', '{shard}', 'Shards of which this node has a member', byGroup),
-  nodes: of('gauge', 'nodes', '{node}', 'Nodes in the domain'),
-  suspected: of('gauge', 'nodes.suspected', '{node}', 'Nodes that this node does not hear'),
-  suspicions: of('counter', 'suspicions', '{suspicion}', 'Times that this node began to suspect another'),
-  wedged: of('gauge', 'wedged', '{flag}', '1 while this node hears no quorum of its domain, else 0'),
-  credit: of('gauge', 'credit', 'By', 'Bytes that may be sent before something sent is stable'),
-  retransmissions: of('counter', 'retransmissions', '{frame}', 'Frames that this node sent again'),
-  packets: of('counter', 'network.packets', '{packet}', 'Packets sent and received', byDirection),
-  io: of('counter', 'network.io', 'By', 'Bytes of packets sent', byDirection),
-  droppedPackets: of('counter', 'packets.dropped', '{packet}', 'Packets received and ignored', byReason),
-  refusedConnections: of(
-    'counter',
-    'connections.refused',
-    '{connection}',
-    'Connections closed because of their first bytes',
-  ),
-  deadLetters: of('counter', 'dead_letters', '{message}', 'Messages between actors that reached nobody'),
-  requests: of('gauge', 'requests.open', '{request}', 'Unanswered asks and requests of this node'),
-  lag: of('gauge', 'event_loop.lag', 's', "Delay of the protocol's last timer"),
+  batch: histogram('delivery.batch.size', '{multicast}', 'Multicasts of one sender delivered at once', sized),
+  queueLength: gauge('queue.length', '{multicast}', 'Own multicasts that flow control holds back', byGroup),
+  queueSize: gauge('queue.size', 'By', 'Bytes of own multicasts that flow control holds back', byGroup),
+  mailbox: gauge('mailbox.length', '{item}', "Items that wait for the member's function", byGroup),
+  unstable: gauge('unstable.size', 'By', 'Bytes kept until all members are known to have them', byGroup),
+  droppedMessages: counter('messages.dropped', '{message}', 'Messages that could not be sent or read', byGroup),
+  timers: gauge('timers.pending', '{timer}', 'Timers of ctx.after that have not fired', byGroup),
+  timersSize: gauge('timers.size', 'By', 'Bytes of the messages and names of pending timers', byGroup),
+  timersOverdue: gauge('timers.overdue', 's', 'Time by which the next timer is late', byGroup),
+  sends: gauge('sends.unconfirmed', '{message}', 'Sends that the target has not confirmed', byTarget),
+  sendsSize: gauge('sends.size', 'By', 'Bytes of the sends that the target has not confirmed', byTarget),
+  sendsBlocked: gauge('sends.blocked', '{flag}', '1 while something holds the sends up, else 0', byTarget),
+  shards: gauge('shards', '{shard}', 'Shards of the whole domain with this status', byStatus),
+  shardsHeld: gauge('shards.held', '{shard}', 'Shards of which this node has a member', byGroup),
+  nodes: gauge('nodes', '{node}', 'Nodes in the domain'),
+  suspected: gauge('nodes.suspected', '{node}', 'Nodes that this node does not hear'),
+  suspicions: counter('suspicions', '{suspicion}', 'Times that this node began to suspect another'),
+  wedged: gauge('wedged', '{flag}', '1 while this node hears no quorum of its domain, else 0'),
+  credit: gauge('credit', 'By', 'Bytes that may be sent before something sent is stable'),
+  retransmissions: counter('retransmissions', '{frame}', 'Frames that this node sent again'),
+  packets: counter('network.packets', '{packet}', 'Packets sent and received', byDirection),
+  io: counter('network.io', 'By', 'Bytes of packets sent', byDirection),
+  droppedPackets: counter('packets.dropped', '{packet}', 'Packets received and ignored', byReason),
+  refusedConnections: counter('connections.refused', '{connection}', 'Connections closed because of their first bytes'),
+  deadLetters: counter('dead_letters', '{message}', 'Messages between actors that reached nobody'),
+  requests: gauge('requests.open', '{request}', 'Unanswered asks and requests of this node'),
+  lag: gauge('event_loop.lag', 's', "Delay of the protocol's last timer"),
 } as const;

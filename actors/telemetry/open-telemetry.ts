@@ -20,8 +20,11 @@ export function offerMetrics(
   const observables = new Map<Metric, Observable>();
   const histograms = new Map<Metric, Histogram>();
   for (const metric of Object.values<Metric>(metrics)) {
-    if (metric.kind === 'histogram') histograms.set(metric, histogramOf(meter, metric));
-    else observables.set(metric, observableOf(meter, metric));
+    const { name, kind, unit, description, bounds = [] } = metric;
+    const advice = { explicitBucketBoundaries: [...bounds] };
+    if (kind === 'histogram') histograms.set(metric, meter.createHistogram(name, { unit, description, advice }));
+    else if (kind === 'counter') observables.set(metric, meter.createObservableCounter(name, { unit, description }));
+    else observables.set(metric, meter.createObservableGauge(name, { unit, description }));
   }
   const readings = new Readings(host, (metric, value, attributes) => {
     histograms.get(metric)?.record(value, { ...extra, ...attributes });
@@ -38,13 +41,4 @@ export function offerMetrics(
     readings.stop();
     meter.removeBatchObservableCallback(collect, all);
   };
-}
-
-function histogramOf(meter: Meter, { name, unit, description, bounds = [] }: Metric): Histogram {
-  return meter.createHistogram(name, { unit, description, advice: { explicitBucketBoundaries: [...bounds] } });
-}
-
-function observableOf(meter: Meter, { name, kind, unit, description }: Metric): Observable {
-  const options = { unit, description };
-  return kind === 'counter' ? meter.createObservableCounter(name, options) : meter.createObservableGauge(name, options);
 }

@@ -6,12 +6,12 @@
  */
 import type { Ref } from 'nact';
 import { Counter, Gauge, Histogram, register, type Registry } from 'prom-client';
-import { listsBy } from '../../lib/lists.js';
+import { listsBy, entryOf } from '../../lib/lists.js';
 import { InvalidOption } from '../types/errors.js';
 import { hostOf } from '../host/registry.js';
 import type { Host } from '../host/host.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
-import { Readings } from './readings.js';
+import { Readings, type Reading } from './readings.js';
 
 /**
  * Registers a node's metrics, those of docs/metrics.md, under their Prometheus names (such as
@@ -34,8 +34,7 @@ export function registerMetrics(
 ): () => void {
   const host = hostOf(system);
   const names = Object.keys(labels).sort();
-  let registered = byRegistry.get(registry);
-  if (!registered) byRegistry.set(registry, (registered = new RegistryMetrics(registry, names)));
+  const registered = entryOf(byRegistry, registry, () => new RegistryMetrics(registry, names));
   if (String(registered.labelNames) !== String(names)) {
     const spelled = (some: readonly string[]) => (some.length === 0 ? 'no labels' : `the labels ${some.join(', ')}`);
     throw new InvalidOption(
@@ -50,12 +49,8 @@ export function registerMetrics(
 /** The metrics that were added to each registry. */
 const byRegistry = new WeakMap<Registry, RegistryMetrics>();
 
-/** A value with its Prometheus labels. */
-interface Labelled {
-  readonly metric: Metric;
-  readonly labels: Record<string, string>;
-  readonly value: number;
-}
+/** A reading with its Prometheus labels. */
+type Labelled = Reading & { readonly labels: Record<string, string> };
 
 /**
  * The metrics in one registry and their nodes. A scrape asks for one metric after the other; this class reads each node

@@ -46,23 +46,11 @@ function combined(readings: readonly Reading[]): Reading[] {
   );
 }
 
-/** Turns a counter that restarts into one that never falls. */
-class MonotonicCounter {
-  #before = 0;
-  #last = 0;
-
-  /** `value` is undefined if there is nothing to read at the moment. */
-  at(value = this.#last): number {
-    if (value < this.#last) this.#before += this.#last;
-    this.#last = value;
-    return this.#before + value;
-  }
-}
-
 /** Reads one node's metrics. */
 export class Readings {
   readonly #tally: Tally;
-  readonly #rising = new Map<string, MonotonicCounter>();
+  /** For each of the node's counters: its last value, and the sum of its earlier incarnations. */
+  readonly #rising = new Map<string, { last: number; before: number }>();
   /** The dropped messages at the last reading: of each member, and of all members that a series has had. */
   readonly #dropped = new WeakMap<LocalMember | Counted, number>();
   /** The targets that have series, the oldest first. */
@@ -200,7 +188,11 @@ export class Readings {
     ];
   }
 
+  /** Turns a counter that restarts into one that never falls. `value` is undefined if there is nothing to read now. */
   #risen(key: string, value: number | undefined): number {
-    return entryOf(this.#rising, key, () => new MonotonicCounter()).at(value);
+    const counter = entryOf(this.#rising, key, () => ({ last: 0, before: 0 }));
+    if (value !== undefined && value < counter.last) counter.before += counter.last;
+    counter.last = value ?? counter.last;
+    return counter.before + counter.last;
   }
 }

@@ -27,8 +27,8 @@ interface Sample {
   readonly message: number;
   /** The time of the call, in milliseconds of the monotonic clock. */
   readonly at: number;
-  isDelivered: boolean;
-  isStable: boolean;
+  /** The durations that have not ended yet. */
+  readonly open: Set<Metric>;
 }
 
 /** The counts of one group, or of all shards of the same actors, over all incarnations of the node. */
@@ -39,69 +39,58 @@ export interface Counted {
   deliveries: number;
 }
 
-/** What is followed at one member. */
-interface Followed {
-  readonly counted: Counted;
-  sample: Sample | undefined;
-}
-
 /** Counts for all readers of the node's metrics. */
 export class Tally implements Meter {
   /** Keys are folded names of groups. */
   readonly groups = new Map<string, Counted>();
   readonly observers = new Set<Observe>();
-  readonly #followed = new WeakMap<LocalMember, Followed>();
+  readonly #counted = new WeakMap<LocalMember, Counted>();
+  readonly #samples = new WeakMap<LocalMember, Sample>();
 
   constructor(private readonly host: Host) {}
 
   items(member: LocalMember, items: readonly GroupItem[]): void {
-    const followed = this.#of(member);
-    const { counted } = followed;
+    const counted = this.#of(member);
     for (const item of items) {
       if (item.kind === 'deliveries') {
-        counted.deliveries += item.count;
-        this.#observe(metrics.batch, item.count, counted);
-        const { sample } = followed;
-        const isOwn = sample?.isDelivered === false && item.from.id === sample.outbox.node;
-        if (isOwn && sample.message >= item.message && sample.message < item.message + item.count) {
-          sample.isDelivered = true;
-          this.#observe(metrics.delivery, this.#since(sample), counted);
-        }
+        const { from, message, count } = item;
+        counted.deliveries += count;
+        this.#observe(metrics.batch, count, counted);
+        if (from.id === member.outbox.node) this.#end(member, metrics.delivery, message, message + count - 1);
       } else if (item.kind === 'view') counted.viewChanges += 1;
-      else if (item.kind === 'progress') this.#progress(followed, item.stable);
-      else if (item.kind === 'failed') followed.sample = undefined;
+      else if (item.kind === 'progress') this.#end(member, metrics.stability, 0, item.stable);
+      else if (item.kind === 'failed') this.#samples.delete(member);
     }
-    const { sample } = followed;
-    if (sample?.isDelivered && sample.isStable) followed.sample = undefined;
   }
 
   sent(member: LocalMember, message: number): void {
-    const followed = this.#of(member);
-    const { counted } = followed;
-    counted.multicasts += 1;
-    // drop a sample from an earlier incarnation of the node: it will never end
-    if (followed.sample?.outbox === member.outbox) return;
-    const { outbox } = member;
-    followed.sample = { outbox, message, at: this.host.runtime.now(), isDelivered: false, isStable: false };
+    this.#of(member).multicasts += 1;
+    if (this.#sampleOf(member)?.open.size) return;
+    const open = new Set([metrics.delivery, metrics.stability]);
+    this.#samples.set(member, { outbox: member.outbox, message, at: this.host.runtime.now(), open });
   }
 
-  #progress({ counted, sample }: Followed, stable: number): void {
-    if (!sample || sample.isStable || stable < sample.message) return;
-    sample.isStable = true;
-    this.#observe(metrics.stability, this.#since(sample), counted);
+  /** A sample from an earlier incarnation of the node does not count: it will never end. */
+  #sampleOf(member: LocalMember): Sample | undefined {
+    const sample = this.#samples.get(member);
+    return sample?.outbox === member.outbox ? sample : undefined;
   }
 
-  #of(member: LocalMember): Followed {
-    const known = this.#followed.get(member);
-    if (known) return known;
-    const group = foldedAt(member.host, member.group);
-    const counted = entryOf(this.groups, group, () => {
-      if (this.groups.size >= this.host.members.size + groupsLeftMax) this.#forgetLeft();
-      return { attributes: attributesOf(this.host, group), viewChanges: 0, multicasts: 0, deliveries: 0 };
+  /** Ends a duration of the sample, if that is among these messages. */
+  #end(member: LocalMember, duration: Metric, first: number, last: number): void {
+    const sample = this.#sampleOf(member);
+    if (sample && sample.message >= first && sample.message <= last && sample.open.delete(duration))
+      this.#observe(duration, (this.host.runtime.now() - sample.at) / 1000, this.#of(member));
+  }
+
+  #of(member: LocalMember): Counted {
+    return entryOf(this.#counted, member, () => {
+      const group = foldedAt(member.host, member.group);
+      return entryOf(this.groups, group, () => {
+        if (this.groups.size >= this.host.members.size + groupsLeftMax) this.#forgetLeft();
+        return { attributes: attributesOf(this.host, group), viewChanges: 0, multicasts: 0, deliveries: 0 };
+      });
     });
-    const followed = { counted, sample: undefined };
-    this.#followed.set(member, followed);
-    return followed;
   }
 
   #forgetLeft(): void {
@@ -111,10 +100,6 @@ export class Tally implements Meter {
       this.groups.delete(group);
       for (const observer of this.observers) observer.forget?.(attributes);
     }
-  }
-
-  #since({ at }: Sample): number {
-    return (this.host.runtime.now() - at) / 1000;
   }
 
   #observe(metric: Metric, value: number, { attributes }: Counted): void {

@@ -36,7 +36,7 @@ export function traceMessages(host: Host, provider: TracerProvider | undefined):
     begin(group, operation): SendSpan | undefined {
       const active = trace.getActiveSpan();
       if (!active?.isRecording()) return undefined;
-      const attributes = { ...common(host, group), ...operationOf(operation, 'send') };
+      const attributes = common(host, group, operation, 'send');
       const span = tracer.startSpan(`${operation} ${foldedAt(host, group)}`, { kind: SpanKind.PRODUCER, attributes });
       return {
         context: packed(span.spanContext()),
@@ -60,25 +60,22 @@ export function traceMessages(host: Host, provider: TracerProvider | undefined):
   };
 }
 
-function common(host: Host, group: string) {
+function common(host: Host, group: string, operation: string, type: 'send' | 'process') {
   return {
     'messaging.system': 'nact_groups',
     'messaging.destination.name': group,
     'messaging.client.id': host.incarnation.id,
     'nact_groups.domain': host.options.domain,
+    'messaging.operation.name': operation,
+    'messaging.operation.type': type,
   };
-}
-
-function operationOf(name: string, type: 'send' | 'process') {
-  return { 'messaging.operation.name': name, 'messaging.operation.type': type };
 }
 
 function attributesOf({ host, group }: LocalMember, { from, message, order, position, request, view }: Delivery) {
   // a request has the id that its client knows
   const id = request && request.client !== from.id ? `${request.client}:${request.number}` : `${from.id}:${message}`;
   return {
-    ...common(host, group),
-    ...operationOf('process', 'process'),
+    ...common(host, group, 'process', 'process'),
     'messaging.message.id': id,
     'nact_groups.order': order,
     'nact_groups.position': position,
@@ -89,20 +86,16 @@ function attributesOf({ host, group }: LocalMember, { from, message, order, posi
 
 /** Runs a function and ends its span with it, also if the function is asynchronous. */
 function runIn(span: Span, run: () => unknown): unknown {
-  let result: unknown;
+  const end = (): void => span.end();
   try {
-    result = run();
+    const result = run();
+    if (isPromise(result)) result.then(end, (error: unknown) => fail(span, error));
+    else end();
+    return result;
   } catch (error) {
     fail(span, error);
     throw error;
   }
-  if (!isPromise(result)) span.end();
-  else
-    result.then(
-      () => span.end(),
-      (error: unknown) => fail(span, error),
-    );
-  return result;
 }
 
 /** Ends a span with an error. Anything may have been thrown, even nothing. */
