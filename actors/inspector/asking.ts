@@ -10,7 +10,7 @@ import type { IncomingMessage } from 'node:http';
 import { messageOf } from '../../transport/errors.js';
 import { RequestFailed } from '../operating/requests.js';
 import { InvalidOption } from '../types/errors.js';
-import type { PageRequest } from './data-format.js';
+import type { PageRequest } from './data.js';
 
 /** A server's way to users' data. */
 export interface Data {

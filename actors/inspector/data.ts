@@ -7,63 +7,94 @@
 import { NoValue, valueIn } from '../operating/json-reading.js';
 import { jsonPieces } from '../operating/json.js';
 import type { Operator } from '../operating/operator.js';
-import {
-  type Action,
-  type EncodedValue,
-  type JobRow,
-  reads,
-  RequestFailed,
-  type AdminActions,
-} from '../operating/requests.js';
+import { type Action, type JobRow, reads, RequestFailed, type AdminActions } from '../operating/requests.js';
 import { decodeShown, encodeShown } from '../operating/values.js';
-import type { PageAction, PageRequest, PageRequests, ShownJob, ShownValue } from './data-format.js';
 
 /** The page gets so many characters of a value, unless it asks for all. A browser is slow to lay out more. */
 const valueCharsMax = 100_000;
 /** A list has so many characters of a job's reason. */
 const reasonCharsMax = 200;
 
-type AskOperator = <A extends Action>(action: A, args: AdminActions[A]['args']) => Promise<AdminActions[A]['answer']>;
-type PageActions = {
-  readonly [A in Exclude<PageAction, 'tools'>]: (
-    ask: AskOperator,
-    args: PageRequests[A]['args'],
-  ) => Promise<PageRequests[A]['answer']>;
-};
+/** A user's value, in the JSON of `operating/json.ts`. */
+export interface ShownValue {
+  readonly json: string;
+  /** True if `json` is only the beginning. */
+  readonly isCut: boolean;
+  /** The size of the whole value in a message. */
+  readonly bytes: number;
+}
 
-const actions: PageActions = {
-  'map.describe': (ask) => ask('map.describe', null),
-  'map.keys': (ask, args) => ask('map.keys', args),
-  async 'map.get'(ask, { key, isWhole }) {
+/** An entry of a map. */
+export type ShownEntry = NonNullable<PageRequests['map.get']['answer']['entry']>;
+
+/** The fields of a job that hold a user's value. */
+export type JobValue = 'data' | 'progress' | 'result' | 'cause';
+
+/** A job with the values that it has. */
+export type ShownJob = Omit<JobRow, JobValue> & Partial<Readonly<Record<JobValue, ShownValue>>>;
+
+/** The name of an action. */
+export type PageAction = keyof PageRequests;
+
+/** The body of a request. */
+export interface PageRequest {
+  /** The id of the node that the page looks from; null means the first. */
+  readonly node: string | null;
+  readonly group: string | null;
+  readonly action: string;
+  readonly args: unknown;
+}
+
+type AskOperator = <A extends Action>(action: A, args: AdminActions[A]['args']) => Promise<AdminActions[A]['answer']>;
+
+/** Actions whose arguments and answers are plain JSON already. */
+const passed = [
+  'map.describe',
+  'map.keys',
+  'map.delete',
+  'jobs.describe',
+  'jobs.retry',
+  'jobs.remove',
+  'jobs.cancel',
+  'jobs.pause',
+  'jobs.resume',
+  'locks.list',
+  'locks.release',
+] as const;
+
+/** Actions with users' values, which travel as JSON text. With `isWhole` no value is cut. */
+const converted = {
+  async 'map.get'(ask: AskOperator, { key, isWhole }: { key: string; isWhole?: boolean }) {
     const { isCurrent, entry } = await ask('map.get', { key });
     if (entry === null) return { isCurrent, entry };
     const { value, version, expiresAt } = entry;
+    // the page gets the milliseconds that are left, since the browser's clock may differ
     const ttl = expiresAt === null ? null : expiresAt - Date.now();
     return { isCurrent, entry: { value: shownValue(value, isWhole), version, ttl } };
   },
-  'map.set': (ask, { key, json, ttl }) => ask('map.set', { key, value: encodedIn(json), ttl }),
-  'map.delete': (ask, args) => ask('map.delete', args),
-  'jobs.describe': (ask) => ask('jobs.describe', null),
-  async 'jobs.list'(ask, args) {
+  'map.set': (ask: AskOperator, { key, json, ttl }: { key: string; json: string; ttl: number | null }) =>
+    ask('map.set', { key, value: encodedIn(json), ttl }),
+  async 'jobs.list'(ask: AskOperator, args: AdminActions['jobs.list']['args']) {
     const { jobs, ...rest } = await ask('jobs.list', args);
-    const listed = jobs.map(({ id, attempt, error }) => ({
-      ...{ id, attempt },
-      error: error?.slice(0, reasonCharsMax) ?? null,
-    }));
-    return { ...rest, jobs: listed };
+    const cut = jobs.map(({ id, attempt, error }) => ({ id, attempt, error: error?.slice(0, reasonCharsMax) ?? null }));
+    return { ...rest, jobs: cut };
   },
-  async 'jobs.get'(ask, { id, isWhole }) {
+  async 'jobs.get'(ask: AskOperator, { id, isWhole }: { id: string; isWhole?: boolean }) {
     const { isCurrent, job } = await ask('jobs.get', { id });
     return { isCurrent, job: job && shownJob(job, isWhole) };
   },
-  'jobs.retry': (ask, args) => ask('jobs.retry', args),
-  'jobs.remove': (ask, args) => ask('jobs.remove', args),
-  'jobs.cancel': (ask, args) => ask('jobs.cancel', args),
-  'jobs.pause': (ask) => ask('jobs.pause', null),
-  'jobs.resume': (ask) => ask('jobs.resume', null),
-  'locks.list': (ask) => ask('locks.list', null),
-  'locks.release': (ask, args) => ask('locks.release', args),
 };
+
+type Converted = typeof converted;
+type ConvertedRequests = {
+  [A in keyof Converted]: { args: Parameters<Converted[A]>[1]; answer: Awaited<ReturnType<Converted[A]>> };
+};
+
+/** The arguments and the answer of each action. */
+export interface PageRequests extends Pick<AdminActions, (typeof passed)[number]>, ConvertedRequests {
+  /** The groups of all maps, queues and locks. `whyReadOnly` is null if the server makes changes. */
+  tools: { args: null; answer: { readonly groups: readonly string[]; readonly whyReadOnly: string | null } };
+}
 
 /** Answers a request of the page. `whyReadOnly` is null if changes are allowed. Rejects with words for the user. */
 export async function answerPage(
@@ -75,14 +106,18 @@ export async function answerPage(
     const groups = [...(await operator.domain()).groups.keys()].filter((name) => toolGroup.test(name));
     return { groups: groups.sort(), whyReadOnly } satisfies PageRequests['tools']['answer'];
   }
-  if (!Object.hasOwn(actions, action)) throw new RequestFailed('missing', `the inspector has no action '${action}'`);
+  const plain = passed.find((each) => each === action);
+  if (!plain && !Object.hasOwn(converted, action))
+    throw new RequestFailed('missing', `the inspector has no action '${action}'`);
   if (whyReadOnly !== null && !reads.has(action)) throw new RequestFailed('refused', whyReadOnly);
-  return actions[action as keyof PageActions]((name, given) => operator.ask(group, name, given), (args ?? {}) as never);
+  const ask: AskOperator = (name, own) => operator.ask(group, name, own);
+  const given = (args ?? {}) as never;
+  return plain ? ask(plain, given) : converted[action as keyof Converted](ask, given);
 }
 
 const toolGroup = /^tools\.(?:map\.|jobs\.|locks$)/;
 
-function encodedIn(json: string): EncodedValue {
+function encodedIn(json: string): Uint8Array {
   try {
     return encodeShown(valueIn(json));
   } catch (error) {
@@ -90,7 +125,7 @@ function encodedIn(json: string): EncodedValue {
   }
 }
 
-function shownValue(encoded: EncodedValue, isWhole = false): ShownValue {
+function shownValue(encoded: Uint8Array, isWhole = false): ShownValue {
   const bytes = encoded.length;
   let json = '';
   for (const piece of jsonPieces(decodeShown(encoded))) {
@@ -103,7 +138,7 @@ function shownValue(encoded: EncodedValue, isWhole = false): ShownValue {
 function shownJob({ data, progress, result, cause, ...rest }: JobRow, isWhole = false): ShownJob {
   const values = Object.entries({ data, progress, result, cause })
     // only a list gives sizes instead of values
-    .map(([name, value]) => [name, shownValue(value as EncodedValue, isWhole)] as const)
+    .map(([name, value]) => [name, shownValue(value as Uint8Array, isWhole)] as const)
     .filter(([, { json }]) => json !== '{"$undefined":true}');
   return { ...rest, ...Object.fromEntries(values) };
 }

@@ -4,7 +4,7 @@
  * The token arrives in the address's fragment, which no server or proxy gets. The page takes it out of the address at
  * once, and keeps it in the tab's storage, which no other origin can read.
  */
-import type { PageAction, PageRequests } from '../data-format.js';
+import type { PageAction, PageRequests } from '../data.js';
 
 /** The server wants a token, or another one. The message says where to get it. */
 export class TokenNeeded extends Error {}

@@ -2,11 +2,12 @@
  * The panel with the contents of maps, queues and locks. It reads only when the user asks: each read costs a node a
  * search and a line in its log, and a list that moves cannot be read.
  */
-import type { PageRequests } from '../data-format.js';
+import type { PageRequests } from '../data.js';
 import type { DomainSnapshot } from '../format.js';
 import { askerOf, findToken, TokenNeeded, useToken } from './asking.js';
-import type { DataView, Panel } from './data-parts.js';
-import { byId, el, fill, setText } from './dom.js';
+import type { Browser } from './browser.js';
+import type { Panel } from './data-parts.js';
+import { byId, el, fill, setText, onButton } from './dom.js';
 import { LocksView } from './locks-view.js';
 import { MapView } from './map-view.js';
 import { QueueView } from './queue-view.js';
@@ -40,7 +41,7 @@ export class DataPanel {
   /** Null while the server wants a token. */
   #tools: PageRequests['tools']['answer'] | null = null;
   #group = '';
-  #view: DataView | null = null;
+  #view: Browser | null = null;
   #pending = 0;
   #isChanging = false;
 
@@ -51,17 +52,12 @@ export class DataPanel {
       findToken();
       this.#run(() => this.#readTools());
     });
-    byId('data-token').addEventListener('submit', (event) => {
-      event.preventDefault();
-      this.#run(() => this.#unlock(byId<HTMLInputElement>('token')));
-    });
+    byId('data-token').addEventListener('submit', () => this.#run(() => this.#unlock(byId('token'))));
     this.#select.addEventListener('change', () => this.#run(() => this.#choose(this.#select.value)));
     byId('data-refresh').addEventListener('click', () =>
       this.#run(() => this.#readTools().then(() => this.#view?.refresh())),
     );
-    byId('states').addEventListener('click', ({ target }) => {
-      const group = (target as HTMLElement).dataset['contents'];
-      if (group === undefined) return;
+    onButton('states', 'contents', (group) => {
       (this.#tools ? this.#select : byId('token')).focus();
       byId('data').scrollIntoView();
       this.#run(() => this.#choose(group));

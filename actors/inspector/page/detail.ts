@@ -2,7 +2,7 @@
  * The details of one multicast: which members have it, who lacks it, where it was delivered, and its position in the
  * order.
  */
-import { el } from './dom.js';
+import { el, tableRow } from './dom.js';
 import {
   beganAt,
   type PageHistory,
@@ -16,8 +16,7 @@ import { spellTime } from './layout.js';
 
 /** The details as an element. `isTrace` is true for traces, which have the deliveries of all processes. */
 export function detailOf(history: PageHistory, multicast: DrawnMulticast, isTrace: boolean): HTMLElement {
-  const { id, order, uniform, view, failed } = multicast;
-  const strength = `${uniform ? 'uniform ' : ''}${order === '' ? 'multicast' : order}`;
+  const { id, strength, view, failed } = multicast;
   const where = view === null ? 'not sent in a view yet' : `sent in view ${view}`;
   return el(
     'div',
@@ -34,10 +33,9 @@ export function detailOf(history: PageHistory, multicast: DrawnMulticast, isTrac
 }
 
 /** Its position in the total order, if any process reported one. */
-function placeOf({ delivered, order }: DrawnMulticast): string {
-  const positions = new Set([...delivered.values()].flatMap(({ position }) => (position === null ? [] : [position])));
-  if (positions.size === 0)
-    return order === 'total' || order === 'barrier' ? 'Its position in the order is not known here.' : '';
+function placeOf({ delivered, strength }: DrawnMulticast): string {
+  const positions = new Set([...delivered.values()].flatMap(({ pos }) => pos ?? []));
+  if (positions.size === 0) return /total|barrier/.test(strength) ? 'Its position in the order is not known here.' : '';
   if (positions.size === 1) return `Position in the order: ${[...positions].join()}.`;
   return `Members delivered it at different positions: ${[...positions].join(', ')}.`;
 }
@@ -49,9 +47,7 @@ function stateOf(history: PageHistory, multicast: DrawnMulticast): string {
   }
   if (isSettled(history, multicast)) return 'Its view has ended: all members that went on to the next view have it.';
   const lack = lacking(history, multicast).map(nameOf);
-  return lack.length > 0
-    ? `Not stable: ${lack.join(', ')} may not have it yet.`
-    : 'Not stable: some members may not have it yet.';
+  return `Not stable: ${lack.join(', ') || 'some members'} may not have it yet.`;
 }
 
 function tableOf(history: PageHistory, multicast: DrawnMulticast, isTrace: boolean): HTMLElement {
@@ -65,14 +61,7 @@ function tableOf(history: PageHistory, multicast: DrawnMulticast, isTrace: boole
     const delivery = delivered.get(id);
     const has = id === sender ? 'sent' : after(received.get(id)) || (delivery ? after(delivery.t) : '—');
     const given = delivery ? after(delivery.t) : isTrace ? 'no' : 'unknown';
-    return el(
-      'tr',
-      {},
-      el('th', { scope: 'row' }, nameOf(id)),
-      el('td', { class: 'number' }, has),
-      el('td', { class: 'number' }, given),
-      el('td', { class: 'number' }, delivery?.position === null || !delivery ? '' : String(delivery.position)),
-    );
+    return tableRow(el('th', { scope: 'row' }, nameOf(id)), has, given, String(delivery?.pos ?? ''));
   });
   return el('table', {}, el('thead', {}, el('tr', {}, ...head)), el('tbody', {}, ...rows));
 }

@@ -1,4 +1,5 @@
 /** Creates elements without parsing markup. Names come from other machines, and whatever they contain stays text. */
+import { whole } from './spelling.js';
 
 /** Attributes by name. Those with the value `false`, `null` or `undefined` are omitted. */
 export type DomAttributes = Readonly<Record<string, string | number | boolean | null | undefined>>;
@@ -32,11 +33,26 @@ function dress<Type extends Element>(element: Type, attributes: DomAttributes, c
   return element;
 }
 
+/** A path of these classes, which shows its title under the pointer. */
+export function path(classes: string, d: string, title?: string): SVGElement {
+  return svg('path', { class: classes, d }, ...(title === undefined ? [] : [svg('title', {}, title)]));
+}
+
+/** A row of a table. A number or a text becomes a cell for figures. */
+export function tableRow(...cells: readonly (HTMLElement | string | number)[]): HTMLElement {
+  const figure = (cell: string | number) =>
+    el('td', { class: 'number' }, typeof cell === 'number' ? whole(cell) : cell);
+  return el('tr', {}, ...cells.map((cell) => (typeof cell === 'object' ? cell : figure(cell))));
+}
+
+/** A row with a note across all columns. */
+export function noteRow(colspan: number, note: string): HTMLElement {
+  return tableRow(el('td', { colspan, class: 'soft' }, note));
+}
+
 /** A button. */
 export function button(text: string, click: () => void, attributes: DomAttributes = {}): HTMLButtonElement {
-  const made = el('button', { type: 'button', ...attributes }, text);
-  made.addEventListener('click', click);
-  return made;
+  return Object.assign(el('button', { type: 'button', ...attributes }, text), { onclick: click });
 }
 
 /** The page's element with this id. */
@@ -44,6 +60,14 @@ export function byId<Type extends HTMLElement = HTMLElement>(id: string): Type {
   const element = document.getElementById(id);
   if (element === null) throw new Error(`the page has no #${id}`);
   return element as Type;
+}
+
+/** Listens to clicks on the children of an element that have this entry in their `dataset`. */
+export function onButton(id: string, entry: string, click: (value: string) => void): void {
+  byId(id).addEventListener('click', ({ target }) => {
+    const value = (target as HTMLElement).dataset[entry];
+    if (value !== undefined) click(value);
+  });
 }
 
 /** Sets a text if it differs. */

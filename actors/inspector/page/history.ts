@@ -8,13 +8,12 @@ import { entryOf } from '../../../lib/lists.js';
 import { spellCause } from '../../../lib/inspection/causes.js';
 import { domainGroup, nodeName as nameOf } from '../../../lib/trace/history.js';
 import type { Seen } from '../format.js';
-import { endOf, type DrawnView } from './views.js';
+import { endOf, DrawnView } from './views.js';
 
-export { domainGroup, nameOf };
+export { nameOf };
 
 /** A process: one incarnation of a node. */
 export interface DrawnProcess {
-  readonly id: string;
   first: number;
   last: number;
   /** The time and the kind of its end, if known. */
@@ -22,35 +21,30 @@ export interface DrawnProcess {
 }
 
 /** A multicast and its deliveries. */
-export interface DrawnMulticast {
-  readonly id: string;
-  readonly group: string;
-  /** The process that sent it. */
-  readonly sender: string;
-  readonly order: string;
-  readonly uniform: boolean;
-  /** It stands for so many multicasts, because only one of these was reported. */
-  readonly standsFor: number;
+export class DrawnMulticast {
+  /** Its order, and whether it is uniform, in words. */
+  strength = 'multicast';
   /** The view in which it was sent; null while it waits for a later one. */
-  view: string | null;
+  view: string | null = null;
   /** The time at which it was sent or first heard. */
-  sent: number;
+  sent = Infinity;
   /** By process: the time at which the process was known to have it. */
-  readonly received: Map<string, number>;
-  /** By process. */
-  readonly delivered: Map<string, DrawnDelivery>;
+  readonly received = new Map<string, number>();
+  /** By process: the time of the delivery, and in the total order its position. */
+  readonly delivered = new Map<string, Pick<RecordOf<'deliver'>, 't' | 'pos'>>();
   /** The time at which all members were known to have it. */
-  stable: number | null;
+  stable: number | null = null;
   /** The reason if it was never sent. */
-  failed: string | null;
-}
+  failed: string | null = null;
 
-/** One delivery. */
-export interface DrawnDelivery {
-  readonly t: number;
-  readonly view: string;
-  /** The position in the total order; null in other orders. */
-  readonly position: number | null;
+  constructor(
+    readonly id: string,
+    readonly group: string,
+    /** It stands for so many multicasts, because only one of these was reported. */
+    readonly standsFor: number,
+    /** The process that sent it. A record may come from an observer instead. */
+    readonly sender = id.slice(0, id.lastIndexOf(':')),
+  ) {}
 }
 
 /** The members of a view take in the state of a component. */
@@ -62,15 +56,13 @@ export interface Merge {
   readonly at: Map<string, number>;
 }
 
-/** An event at one process that is not a multicast. */
-export interface ProcessEvent {
-  readonly t: number;
-  readonly process: string;
-  readonly group: string | null;
-  readonly kind: 'suspect' | 'blocked' | 'state-out' | 'state-in' | 'diverged' | 'leave';
+/** An event at one process that is not a multicast, or a place of one of the checker's findings. */
+export interface Mark {
+  readonly record: Seen;
+  readonly kind: Seen['e'] | 'violation';
   readonly text: string;
-  /** The other process that the event names. */
-  readonly other: string | null;
+  /** The number of the violation, if it is one. */
+  readonly number?: number;
 }
 
 /** All events so far. */
@@ -84,7 +76,7 @@ export class PageHistory {
    */
   readonly views = new Map<string, Map<string, DrawnView>>();
   readonly merges = new Map<string, Merge>();
-  marks: ProcessEvent[] = [];
+  marks: Mark[] = [];
   from = Infinity;
   to = -Infinity;
 }
@@ -99,72 +91,59 @@ export function take(history: PageHistory, record: Seen, every = 1): void {
   // the observer from outside is not a process of the domain
   if (record.p !== '') touch(history, record.p, record.t);
   // a component has configurations of its own, but a node that they exclude lives on
-  if ('side' in record && !('g' in record && record.g !== domainGroup)) return;
-  switch (record.e) {
-    case 'view':
-      return takeView(history, record);
-    case 'send':
-    case 'xmit':
-    case 'sendfail':
-    case 'deliver':
-    case 'transitional':
-    case 'received':
-    case 'stable':
-      return takeMulticast(history, record, every);
-    case 'suspect':
-      return mark(history, record, 'suspect', `suspects ${nameOf(record.who)}`, record.who);
-    case 'blocked':
-      return mark(history, record, 'blocked', 'sends nothing new while the view changes');
-    case 'state-out':
-      return mark(history, record, 'state-out', `sends the state to ${nameOf(record.for)}`, record.for);
-    case 'state-in':
-      return mark(history, record, 'state-in', `has received the state from ${nameOf(record.from)}`, record.from);
-    case 'diverged':
-      return mark(history, record, 'diverged', `has a different state at position ${record.pos}`);
-    case 'carry':
-      return takeCarry(history, record);
-    case 'contained':
-      for (const view of history.views.get(record.g)?.values() ?? [])
-        if (view.carried.has(record.c)) view.contained.set(record.p, record.t);
-      return;
-    case 'merge':
-      return takeMerge(history, record);
-    case 'unmerged':
-      return mark(history, record, 'diverged', `gives up the state of a side: ${record.why}`);
-    case 'left':
-    case 'excluded':
-      if (record.g === undefined || record.g === domainGroup) return finish(history, record.p, record.t, record.e);
-      if (record.e === 'left') return mark(history, record, 'leave', 'has left the group');
-      return mark(history, record, 'leave', `is out of the view: ${record.why}`);
-    // these records are not shown
-    case 'answered':
-    case 'ask':
-    case 'asked':
-    case 'adopt':
-    case 'internal':
-    case 'reborn':
-    case 'part':
-    case 'posted':
-    case 'taken':
-    case 'timer':
-    case 'outbox':
-    case 'entered':
-    case 'keyed':
-    case 'version':
-    case 'given-up':
-    case 'saved':
-    case 'loaded':
-    case 'gauge':
-    case 'durable':
-    case 'resumed':
-    case 'hash':
-    case 'leave':
-    case 'leased':
-    case 'start':
-    case 'tell':
-    case 'told':
-      return;
-  }
+  if ('side' in record && groupOf(record) === null) return;
+  if (!(record.e in multicastReaders)) return readers[record.e]?.(history, record as never);
+  const { g, id } = record as RecordOf<'send'>;
+  const multicast = entryOf(history.multicasts, `${g}\n${id}`, () => new DrawnMulticast(id, g, every));
+  if (record.e === 'send' || record.e === 'deliver') multicast.strength = `${record.u ? 'uniform ' : ''}${record.o}`;
+  multicastReaders[record.e]?.(multicast, record as never);
+}
+
+type RecordOf<Kind extends Seen['e']> = Extract<Seen, { e: Kind }>;
+/** What each kind of record changes. A kind without a reader is not shown. */
+type Readers<Changed> = { readonly [Kind in Seen['e']]?: (changed: Changed, record: RecordOf<Kind>) => void };
+
+const multicastReaders: Readers<DrawnMulticast> = {
+  send(multicast, { t, v }) {
+    multicast.view ??= v;
+    multicast.sent = Math.min(multicast.sent, t);
+  },
+  // it was queued until then
+  xmit: (multicast, { t, v }) => Object.assign(multicast, { view: v, sent: t }),
+  sendfail: (multicast, { why }) => (multicast.failed = why),
+  deliver: takeDelivery,
+  transitional: takeDelivery,
+  received: ({ received }, { t, p }) => entryOf(received, p, () => t),
+  stable: (multicast, { t }) => (multicast.stable = Math.min(multicast.stable ?? Infinity, t)),
+};
+
+function takeDelivery(multicast: DrawnMulticast, record: RecordOf<'deliver' | 'transitional'>): void {
+  multicast.view ??= record.v;
+  entryOf(multicast.delivered, record.p, () => record);
+}
+
+const readers: Readers<PageHistory> = {
+  view: takeView,
+  carry: takeCarry,
+  left: takeEnd,
+  excluded: takeEnd,
+  suspect: (history, record) => mark(history, record, `suspects ${nameOf(record.who)}`),
+  blocked: (history, record) => mark(history, record, 'sends nothing new while the view changes'),
+  'state-out': (history, record) => mark(history, record, `sends the state to ${nameOf(record.for)}`),
+  'state-in': (history, record) => mark(history, record, `has received the state from ${nameOf(record.from)}`),
+  diverged: (history, record) => mark(history, record, `has a different state at position ${record.pos}`),
+  unmerged: (history, record) => mark(history, record, `gives up the state of a side: ${record.why}`, 'diverged'),
+  merge({ merges }, { t, p, g, c, m, dom, pos }) {
+    entryOf(merges, [g, c, dom, pos].join('\n'), () => ({ group: g, names: m, at: new Map() })).at.set(p, t);
+  },
+  contained({ views }, { t, p, g, c }) {
+    for (const view of views.get(g)?.values() ?? []) if (view.carried.has(c)) view.contained.set(p, t);
+  },
+};
+
+function takeEnd(history: PageHistory, record: RecordOf<'left' | 'excluded'>): void {
+  if (groupOf(record) === null) return finish(history, record.p, record.t, record.e);
+  mark(history, record, record.e === 'left' ? 'has left the group' : `is out of the view: ${record.why}`, 'leave');
 }
 
 function touch(history: PageHistory, id: string, t: number): DrawnProcess {
@@ -178,7 +157,7 @@ function touch(history: PageHistory, id: string, t: number): DrawnProcess {
 
 /** Notes a process that others name, even if none of its own records were seen. */
 function meet({ processes }: PageHistory, id: string, t: number): DrawnProcess {
-  return entryOf(processes, id, () => ({ id, first: t, last: t, end: null }));
+  return entryOf(processes, id, () => ({ first: t, last: t, end: null }));
 }
 
 function finish(history: PageHistory, id: string, t: number, how: 'left' | 'excluded' | 'failed'): void {
@@ -186,36 +165,29 @@ function finish(history: PageHistory, id: string, t: number, how: 'left' | 'excl
   process.end ??= { t, how };
 }
 
-function mark(
-  { marks }: PageHistory,
-  record: Seen,
-  kind: ProcessEvent['kind'],
-  text: string,
-  other: string | null = null,
-): void {
-  marks.push({ t: record.t, process: record.p, group: 'g' in record ? (record.g ?? null) : null, kind, text, other });
+function mark({ marks }: PageHistory, record: Seen, text: string, kind = record.e): void {
+  marks.push({ record, kind, text });
 }
 
-function takeView(history: PageHistory, record: Extract<Seen, { e: 'view' }>): void {
+/** The marks that belong to this group or to none. */
+export function marksIn({ marks }: PageHistory, group: string): Mark[] {
+  return marks.filter(({ record }) => (groupOf(record) ?? group) === group);
+}
+
+/** The group of a record; null if it belongs to none, or to the domain itself. */
+export function groupOf(record: Seen): string | null {
+  return 'g' in record && record.g !== undefined && record.g !== domainGroup ? record.g : null;
+}
+
+function takeView(history: PageHistory, record: RecordOf<'view'>): void {
   const { t, p, g, v, k, m, joined, left, dom, primary } = record;
   const views = entryOf(history.views, g, () => new Map<string, DrawnView>());
   let view = findView(history, record);
   if (!view) {
     // the cause of a first view that was seen from outside is unknown
     const cause = record.prev === null && joined.length + left.length === 0 ? '' : spellCause(record, nameOf);
-    const side = { left: left.map(([id]) => id), lineage: dom, isPrimary: primary, ended: Infinity };
-    view = {
-      group: g,
-      id: v,
-      number: k,
-      members: m,
-      ...side,
-      cause,
-      known: t,
-      installed: new Map(),
-      carried: new Set(),
-      contained: new Map(),
-    };
+    const gone = left.map(([id]) => id);
+    view = new DrawnView(g, v, k, m, gone, dom, primary, cause);
     views.set(views.has(v) ? `${v} ${dom}` : v, view);
   }
   view.known = Math.min(view.known, t);
@@ -225,74 +197,21 @@ function takeView(history: PageHistory, record: Extract<Seen, { e: 'view' }>): v
   for (const [id, how] of left) finish(history, id, history.processes.get(id)?.last ?? t, how);
 }
 
-function findView(
-  { views }: PageHistory,
-  { g, v, dom }: Readonly<Record<'g' | 'v' | 'dom', string>>,
-): DrawnView | undefined {
+function findView({ views }: PageHistory, { g, v, dom }: RecordOf<'view' | 'carry'>): DrawnView | undefined {
   return [v, `${v} ${dom}`].map((key) => views.get(g)?.get(key)).find((view) => view?.lineage === dom);
 }
 
 /** A member keeps its state for a merge. That ends a component's view; the majority's goes on without the member. */
-function takeCarry(history: PageHistory, record: Extract<Seen, { e: 'carry' }>): void {
+function takeCarry(history: PageHistory, record: RecordOf<'carry'>): void {
   const view = findView(history, record);
   if (view?.isPrimary !== false) return;
   view.ended = Math.min(view.ended, record.t);
   view.carried.add(record.c);
 }
 
-function takeMerge({ merges }: PageHistory, { t, p, g, c, m, dom, pos }: Extract<Seen, { e: 'merge' }>): void {
-  const key = [g, c, dom, pos].join('\n');
-  entryOf(merges, key, () => ({ group: g, names: m, at: new Map() })).at.set(p, t);
-}
-
-type OfMulticast = Extract<
-  Seen,
-  { e: 'send' | 'xmit' | 'sendfail' | 'deliver' | 'transitional' | 'received' | 'stable' }
->;
-
-function takeMulticast(history: PageHistory, record: OfMulticast, standsFor: number): void {
-  const { t, p, g, id } = record;
-  const sender = id.slice(0, id.lastIndexOf(':'));
-  // the record may come from an observer instead of the sender
-  const order = record.e === 'send' || record.e === 'deliver' ? record.o : '';
-  const uniform = record.e === 'send' || record.e === 'deliver' ? record.u : false;
-  const multicast = entryOf(history.multicasts, `${g}\n${id}`, (): DrawnMulticast => {
-    const unknown = { view: null, sent: Infinity, stable: null, failed: null };
-    return { id, group: g, sender, order, uniform, standsFor, ...unknown, received: new Map(), delivered: new Map() };
-  });
-  switch (record.e) {
-    case 'send':
-      multicast.view ??= record.v;
-      multicast.sent = Math.min(multicast.sent, t);
-      return;
-    case 'xmit':
-      // it was queued until then
-      multicast.view = record.v;
-      multicast.sent = t;
-      return;
-    case 'sendfail':
-      multicast.failed = record.why;
-      return;
-    case 'deliver':
-    case 'transitional':
-      multicast.view ??= record.v;
-      entryOf(multicast.delivered, p, () => ({ t, view: record.v, position: record.pos ?? null }));
-      return;
-    case 'received':
-      if (!multicast.received.has(p)) multicast.received.set(p, t);
-      return;
-    case 'stable':
-      multicast.stable = Math.min(multicast.stable ?? Infinity, t);
-      return;
-  }
-}
-
 /** The time at which a multicast was sent, or, if unknown, first delivered. */
 export function beganAt({ sent, delivered }: DrawnMulticast): number {
-  if (sent !== Infinity) return sent;
-  let first = Infinity;
-  for (const { t } of delivered.values()) first = Math.min(first, t);
-  return first;
+  return sent === Infinity ? Math.min(...Array.from(delivered.values(), ({ t }) => t)) : sent;
 }
 
 /** Finds a multicast by its id, in this group first. The process number may be missing, as in `ada:42`. */
@@ -311,7 +230,7 @@ export function findMulticast({ multicasts }: PageHistory, group: string, id: st
  */
 export function forget(history: PageHistory, t: number): void {
   for (const [key, multicast] of history.multicasts) if (beganAt(multicast) < t) history.multicasts.delete(key);
-  history.marks = history.marks.filter((each) => each.t >= t);
+  history.marks = history.marks.filter(({ record }) => record.t >= t);
   for (const [key, { at }] of history.merges) if (Math.max(...at.values()) < t) history.merges.delete(key);
   const apart = new Set<string>();
   for (const [group, views] of history.views) {

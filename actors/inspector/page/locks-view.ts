@@ -1,16 +1,7 @@
 /** The view of the locks and leaderships that are held. */
-import type { LockRow } from '../../operating/requests.js';
-import {
-  Browser,
-  confirmed,
-  type DataView,
-  facts,
-  form,
-  latestOnly,
-  pageRows,
-  type Panel,
-  staleness,
-} from './data-parts.js';
+import type { LockRow, AdminActions } from '../../operating/requests.js';
+import { Browser, type ListPage, pageRows, type Place, type Shown } from './browser.js';
+import { confirmed, facts, type Panel } from './data-parts.js';
 import { button, el } from './dom.js';
 import { counted, cutTo, labelOf, timeOf } from './spelling.js';
 
@@ -18,57 +9,44 @@ import { counted, cutTo, labelOf, timeOf } from './spelling.js';
 const namesCharsMax = 500;
 
 /** See the top of this file. */
-export class LocksView implements DataView {
-  readonly element: HTMLElement;
-  readonly #figures = el('div', { class: 'figures' });
-  readonly #part = el('input', { type: 'search', 'aria-label': 'Part of a name', placeholder: 'Part of a name' });
-  readonly #browser = new Browser('Locks', (title) => {
-    this.#show(title);
-    this.#browser.enter();
-  });
-  readonly #latest = latestOnly();
-  #locks: readonly LockRow[] = [];
-  #offset = 0;
+export class LocksView extends Browser {
+  /** The latest answer has all locks, so pages and details need no other. */
+  #answer!: Promise<AdminActions['locks.list']['answer']>;
 
-  constructor(private readonly panel: Panel) {
-    const search = form({ class: 'tools' }, () => this.#list(0), this.#part, el('button', {}, 'Find'));
-    this.element = el('div', {}, this.#figures, search, this.#browser.element);
+  constructor(panel: Panel) {
+    super(panel, 'Locks');
+    this.addSearch('Part of a name');
   }
 
-  refresh(): Promise<void> {
-    return this.#latest(this.panel.ask('locks.list', null), ({ locks, isCurrent }) => {
-      this.#locks = locks;
-      this.#figures.replaceChildren(el('p', {}, `Held: ${counted(locks.length, 'lock')}`), ...staleness(isCurrent));
-      this.#list(this.#offset);
-      if (this.#browser.chosen !== null) this.#show(this.#browser.chosen);
-    });
+  override refresh(): Promise<void> {
+    this.#answer = this.panel.ask('locks.list', null);
+    return super.refresh();
   }
 
-  #list(offset: number): void {
-    this.#offset = offset;
-    const found = this.#locks.filter(({ title }) => title.includes(this.#part.value));
+  protected async readPage({ filter, offset }: Place): Promise<ListPage> {
+    const { locks, isCurrent } = await this.#answer;
+    const found = locks.filter(({ title }) => title.includes(filter));
     const rows = found
       .slice(offset, offset + pageRows)
       .map((lock) => ({ id: lock.title, label: labelOf(lock.title), note: `held by ${holdersOf(lock)}` }));
-    this.#browser.showRows(rows, offset, 'None.', {
-      Previous: offset > 0 ? () => this.#list(offset - pageRows) : null,
-      Next: offset + pageRows < found.length ? () => this.#list(offset + pageRows) : null,
-    });
+    const hasMore = offset + pageRows < found.length;
+    return { title: `Held: ${counted(locks.length, 'lock')}`, isCurrent, rows, hasMore, ifEmpty: 'None.' };
   }
 
-  #show(title: string): void {
+  protected async readDetail(title: string): Promise<Shown> {
     const { canChange, change } = this.panel;
-    const lock = this.#locks.find((each) => each.title === title);
-    if (!lock) return this.#browser.showDetail(title, labelOf(title), [el('p', {}, 'Nobody holds it any more.')]);
+    const lock = (await this.#answer).locks.find((each) => each.title === title);
+    if (!lock) return { title: labelOf(title), parts: [el('p', {}, 'Nobody holds it any more.')] };
     const release = button('Release', () => change(() => this.#release(lock)), { class: 'bad', 'data-key': 'release' });
-    this.#browser.showDetail(title, labelOf(title), [
+    const parts = [
       ...lock.holders
         .slice(0, pageRows)
         .map(({ node, fence, since }) => facts({ Holder: node, Since: timeOf(since), Fence: String(fence) })),
       ...(lock.isKept ? [el('p', {}, 'Its last holder keeps it, and may not be using it.')] : []),
       facts({ Waiting: namesOf(lock.waiting) || 'nobody' }),
       ...(canChange ? [el('div', { class: 'tools' }, release)] : []),
-    ]);
+    ];
+    return { title: labelOf(title), parts };
   }
 
   async #release(lock: LockRow): Promise<string | null> {

@@ -4,21 +4,32 @@
  */
 import type { Rates, RecordsMessage, DomainSnapshot } from '../format.js';
 import { formatUntraced } from '../../../lib/trace/report.js';
-import type { TraceText } from '../../../lib/trace/shown.js';
+import { type TraceText, readShown } from '../../../lib/trace/shown.js';
 import { formatTextFault, readUserText } from '../../../lib/user-text.js';
 import { DataPanel } from './data-panel.js';
 import { detailOf } from './detail.js';
 import { DiagramView } from './diagram.js';
-import { button, byId, el, fill, setText } from './dom.js';
-import { beganAt, findMulticast, forget, groupsIn, PageHistory, type DrawnMulticast, nameOf, take } from './history.js';
+import { button, byId, el, fill, setText, onButton } from './dom.js';
+import {
+  beganAt,
+  findMulticast,
+  forget,
+  groupsIn,
+  PageHistory,
+  type DrawnMulticast,
+  nameOf,
+  take,
+  groupOf,
+} from './history.js';
 import { spellTime } from './layout.js';
 import { Overview } from './overview.js';
 import { showGroups, showSnapshot, showViewsOf, steadyGroups } from './panels.js';
 import { Plots } from './plots.js';
 import { provenanceOf, traceProvenance } from './provenance.js';
 import { ShardField } from './shards.js';
+import { counted } from './spelling.js';
 import { listenTo } from './stream.js';
-import { groupOf, type OpenedTraces, openTraces } from './traces.js';
+import { OpenedTraces } from './traces.js';
 
 /** How long events of a running domain are kept, in nanoseconds. */
 const keptNanos = 120e9;
@@ -92,7 +103,7 @@ function opened(): void {
 function told(event: string, data: unknown): void {
   if (event === 'snapshot' && unshown !== undefined) unshown = data as DomainSnapshot;
   else if (event === 'snapshot') takeSnapshot(data as DomainSnapshot);
-  else if (event === 'rates') takeRates(data as Rates);
+  else if (event === 'rates') plots.add((page.rates = data as Rates));
   else if (event === 'records') takeRecords(data as RecordsMessage);
 }
 
@@ -103,9 +114,8 @@ function fallSilent(): void {
   if (page.opened !== null) return;
   page.silentFrom ??= now();
   document.body.classList.add('silent');
-  const summary = byId('summary');
-  summary.classList.add('bad');
-  setText(summary, 'The inspector does not answer; its process may have ended. Trying again …');
+  byId('summary').classList.add('bad');
+  setText(byId('summary'), 'The inspector does not answer; its process may have ended. Trying again …');
 }
 
 function takeSnapshot(snapshot: DomainSnapshot): void {
@@ -123,11 +133,6 @@ function takeSnapshot(snapshot: DomainSnapshot): void {
   showSnapshot(snapshot, page.group, page.rates);
   dataPanel.follow(snapshot);
   setText(byId('provenance'), provenanceOf(snapshot));
-}
-
-function takeRates(rates: Rates): void {
-  page.rates = rates;
-  plots.add(rates);
 }
 
 function takeRecords({ records, every, lost, clock }: RecordsMessage): void {
@@ -176,7 +181,7 @@ function draw(): void {
   const { from, to } = shownTime();
   if (!Number.isFinite(to)) return;
   const origin = opened === null ? null : opened.history.from;
-  const picture = { history, group, from, to, origin, chosen, found: opened?.found ?? [] };
+  const picture = { history, group, from, to, origin, chosen };
   const { arrows, lanes, sent } = diagram.show(picture);
   // a running domain reports one multicast of so many, so their number is an estimate
   const digits = opened === null ? 2 : 21;
@@ -228,65 +233,58 @@ async function openFiles(files: Iterable<File>): Promise<void> {
   const traces: TraceText[] = [];
   for (const file of [...files]) {
     const read = readUserText(new Uint8Array(await file.arrayBuffer()), TextDecoder);
-    if (!read.ok) return refuseTraces(formatTextFault(file.name, read.fault));
+    if (!read.ok) return showVerdict(formatTextFault(file.name, read.fault));
     traces.push({ file: file.name, text: read.text });
   }
   if (traces.length > 0) showTraces(traces);
 }
 
-function refuseTraces(why: string): void {
-  const note = byId('findings-note');
+function showVerdict(text: string, isGood = false): void {
   byId('findings').hidden = false;
-  note.className = 'note bad';
-  setText(note, why);
+  byId('findings-note').className = isGood ? 'note good' : 'note bad';
+  setText(byId('findings-note'), text);
 }
 
-function showTraces(traces: readonly TraceText[]): void {
-  const outcome = openTraces(traces);
-  if (!outcome.ok) return refuseTraces(outcome.why);
-  byId('findings').hidden = false;
-  const { opened } = outcome;
-  document.body.classList.add('trace');
-  byId('live').hidden = disconnect === null;
-  byId('pause').hidden = true;
+/** Turns to traces, or back to the running domain. */
+function turnTo(opened: OpenedTraces | null): void {
   page.opened = opened;
-  page.history = opened.history;
-  page.chosen = null;
-  const groups = groupsIn(opened.history);
-  page.group = opened.found[0]?.group ?? groups[0] ?? '';
-  options('group', groups, page.group);
+  page.history = opened?.history ?? new PageHistory();
+  document.body.classList.toggle('trace', opened !== null);
+  byId('findings').hidden = opened === null;
+  byId('live').hidden = opened === null || disconnect === null;
+  byId('pause').hidden = opened !== null;
   byId('looker-field').hidden = true;
-  setText(byId('domain'), opened.files.join(', '));
-  const summary = byId('summary');
-  summary.classList.remove('bad');
-  const { records, processes } = opened.report;
-  setText(summary, `${records} records of ${processes} ${processes === 1 ? 'process' : 'processes'}`);
-  setText(byId('provenance'), traceProvenance);
-  showFindings(opened);
-  showBeginning(opened);
-  showViews();
-  draw();
 }
 
 /** Shows the first violation, or the whole time if there is none. */
-function showBeginning({ history, found }: OpenedTraces): void {
+function showTraces(traces: readonly TraceText[]): void {
+  const read = readShown(traces);
+  if (!read.ok) return showVerdict(read.why);
+  const opened = new OpenedTraces(read.records);
+  const { history, report } = opened;
+  const [first] = report.violations.flatMap(({ events }) => events);
+  const groups = groupsIn(history);
+  turnTo(opened);
+  page.group = (first && groupOf(first)) ?? groups[0] ?? '';
+  options('group', groups, page.group);
+  setText(byId('domain'), traces.map(({ file }) => file).join(', '));
+  const { records, processes } = report;
+  byId('summary').classList.remove('bad');
+  setText(byId('summary'), `${records} records of ${processes} ${processes === 1 ? 'process' : 'processes'}`);
+  setText(byId('provenance'), traceProvenance);
+  showFindings(opened);
   const whole = Math.max(1, history.to - history.from);
   page.span = whole * 1.08;
   page.to = history.to + whole * 0.04;
-  if (found[0] !== undefined) showAround(found[0].t);
-}
-
-/** The times at which multicasts of the group were sent, in order. */
-function sendTimes(history: PageHistory): number[] {
-  return [...history.multicasts.values()]
-    .filter(({ group, sent }) => group === page.group && sent !== Infinity)
-    .map(({ sent }) => sent)
-    .sort((a, b) => a - b);
+  if (first) showAround(first.t);
+  setGroup(page.group);
 }
 
 /** Shows a moment with the multicasts around it. */
 function showAround(t: number): void {
-  const times = sendTimes(page.history);
+  const times = [...page.history.multicasts.values()]
+    .flatMap(({ group, sent }) => (group === page.group && sent !== Infinity ? sent : []))
+    .sort((a, b) => a - b);
   const at = times.findLastIndex((time) => time <= t);
   const from = Math.min(t, times[Math.max(0, at - multicastsAround)] ?? t);
   const to = Math.max(t, times[Math.min(times.length - 1, at + multicastsAround)] ?? t);
@@ -311,19 +309,14 @@ function search(): void {
   field.reportValidity();
 }
 
-function showFindings({ report, found }: OpenedTraces): void {
+function showFindings({ report }: OpenedTraces): void {
   const { violations, omitted } = report;
   const more = Object.values(omitted).reduce((sum, count) => sum + count, 0);
-  const note = byId('findings-note');
-  note.className = report.ok ? 'note good' : 'note bad';
-  const kept = `${violations.length} violation${violations.length === 1 ? '' : 's'}`;
-  setText(
-    note,
-    report.ok ? 'No property is violated.' : `${kept}${more > 0 ? `, and ${more} more of the same kinds` : ''}.`,
-  );
+  const found = `${counted(violations.length, 'violation')}${more > 0 ? `, and ${more} more of the same kinds` : ''}.`;
+  showVerdict(report.ok ? 'No property is violated.' : found, report.ok);
   setText(byId('untraced'), formatUntraced(report));
   const rows = violations.map(({ property, sentence, events }, number) => {
-    const where = found.find((each) => each.number === number);
+    const [where] = events;
     const [group] = events.flatMap((event) => groupOf(event) ?? []);
     const text = `${property}: ${sentence}`;
     if (!where) return el('li', {}, text);
@@ -339,25 +332,16 @@ function showFindings({ report, found }: OpenedTraces): void {
 function setGroup(group: string): void {
   page.group = group;
   page.chosen = null;
-  const select = byId<HTMLSelectElement>('group');
-  if (select.value !== group) select.value = group;
+  byId<HTMLSelectElement>('group').value = group;
   if (page.opened === null) {
     connect();
     if (page.snapshot) showSnapshot(page.snapshot, group, page.rates);
-  } else showViews();
+  } else showViewsOf(page.history, group, ({ known }) => show(known, group, null));
   draw();
 }
 
-function showViews(): void {
-  showViewsOf(page.history, page.group, ({ known, group }) => show(known, group, null));
-}
-
 function backToLive(): void {
-  document.body.classList.remove('trace');
-  for (const id of ['findings', 'live']) byId(id).hidden = true;
-  byId('pause').hidden = false;
-  page.opened = null;
-  page.history = new PageHistory();
+  turnTo(null);
   page.group = '';
   page.chosen = null;
   page.spanAfter = spanLive;
@@ -387,23 +371,17 @@ function listen(): void {
     connect();
   });
   steadyGroups();
-  byId('groups').addEventListener('click', (event) => {
-    const group = event.target instanceof HTMLElement ? event.target.dataset['group'] : undefined;
-    if (group !== undefined) setGroup(group);
-  });
-  byId('states').addEventListener('click', ({ target }) => {
-    const shard = target instanceof HTMLElement ? target.dataset['shard'] : undefined;
-    if (shard === undefined) return;
+  onButton('groups', 'group', setGroup);
+  onButton('states', 'shard', (shard) => {
     setGroup(shard);
     byId('diagram-title').scrollIntoView({ block: 'nearest' });
   });
   byId('group-filter').addEventListener('input', () => {
     if (page.snapshot) showGroups(page.snapshot, page.group, page.rates);
   });
-  byId('search').addEventListener('submit', (event) => {
-    event.preventDefault();
-    search();
-  });
+  // no form of the page sends anything, but that of the dialog has to close it
+  document.querySelector('main')?.addEventListener('submit', (event) => event.preventDefault(), true);
+  byId('search').addEventListener('submit', search);
   byId('message').addEventListener('input', ({ target }) => (target as HTMLInputElement).setCustomValidity(''));
   const files = byId<HTMLInputElement>('files');
   files.addEventListener('change', () => {
@@ -422,30 +400,21 @@ function listen(): void {
   new ResizeObserver(draw).observe(byId('diagram'));
 }
 
+function redraw(): void {
+  if (document.hidden) return;
+  if (unshown) takeSnapshot(unshown);
+  if (page.to === null && page.opened === null) draw();
+}
+
+async function fetchTrace(file: string): Promise<TraceText> {
+  return { file, text: await (await fetch(`/file?name=${encodeURIComponent(file)}`)).text() };
+}
+
+listen();
 /** Trace files that the server was started with; empty if it shows a domain. */
-async function filesOfServer(): Promise<string[]> {
-  const response = await fetch('/files');
-  return response.ok ? ((await response.json()) as string[]) : [];
+const served = await fetch('/files').then((response) => (response.ok ? (response.json() as Promise<string[]>) : []));
+if (served.length > 0) showTraces(await Promise.all(served.map(fetchTrace)));
+else {
+  connect();
+  setInterval(redraw, matchMedia('(prefers-reduced-motion: reduce)').matches ? 1000 : 100);
 }
-
-async function begin(): Promise<void> {
-  listen();
-  const names = await filesOfServer();
-  if (names.length === 0) {
-    connect();
-    const isCalm = matchMedia('(prefers-reduced-motion: reduce)').matches;
-    const redraw = (): void => {
-      if (document.hidden) return;
-      if (unshown) takeSnapshot(unshown);
-      if (page.to === null && page.opened === null) draw();
-    };
-    return void setInterval(redraw, isCalm ? 1000 : 100);
-  }
-  const texts = names.map(async (file) => {
-    const response = await fetch(`/file?name=${encodeURIComponent(file)}`);
-    return { file, text: await response.text() };
-  });
-  showTraces(await Promise.all(texts));
-}
-
-await begin();

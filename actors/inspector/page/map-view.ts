@@ -1,87 +1,34 @@
 /** A map: its keys by prefix, a page at a time, and one entry. */
-import type { ShownEntry } from '../data-format.js';
-import {
-  Browser,
-  confirmed,
-  type DataView,
-  facts,
-  form,
-  latestOnly,
-  pageRows,
-  type Panel,
-  staleness,
-  valueBlock,
-} from './data-parts.js';
+import type { ShownEntry } from '../data.js';
+import { Browser, type ListPage, pageRows, type Place, type Shown } from './browser.js';
+import { confirmed, facts, form, type Panel, valueBlock } from './data-parts.js';
 import { button, el } from './dom.js';
 import { counted, indented, labelOf, timeOf } from './spelling.js';
 
 /** Characters of a key above its value. */
 const titleCharsMax = 1000;
 
-/** Where a page of keys begins. */
-interface KeyCursor {
-  readonly prefix: string;
-  readonly after: string | null;
-  readonly offset: number;
-  readonly before: KeyCursor | null;
-}
-
 /** See the top of this file. */
-export class MapView implements DataView {
-  readonly element: HTMLElement;
-  readonly #figures = el('div', { class: 'figures' });
-  readonly #browser = new Browser('Keys', (key) => this.#open(key));
-  readonly #latestKeys = latestOnly();
-  readonly #latestEntry = latestOnly();
-  #place: KeyCursor = { prefix: '', after: null, offset: 0, before: null };
-  /** The form that was opened last. */
-  #editor: HTMLElement | undefined;
-
-  constructor(private readonly panel: Panel) {
-    const prefix = el('input', {
-      type: 'search',
-      'aria-label': 'Beginning of a key',
-      placeholder: 'Beginning of a key',
-    });
-    const find = (): void =>
-      panel.run(() => this.#list({ prefix: prefix.value, after: null, offset: 0, before: null }));
-    const search = form({ class: 'tools' }, find, prefix, el('button', {}, 'Find'));
-    if (panel.canChange) search.append(button('New key', () => this.#edit(null, null)));
-    this.element = el('div', {}, this.#figures, search, this.#browser.element);
+export class MapView extends Browser {
+  constructor(panel: Panel) {
+    super(panel, 'Keys');
+    this.addSearch('Beginning of a key', ...(panel.canChange ? [button('New key', () => this.#edit(null, null))] : []));
   }
 
-  async refresh(): Promise<void> {
-    await this.#list(this.#place);
-    const { chosen } = this.#browser;
-    if (chosen !== null && !this.#editor?.isConnected) await this.#read(chosen);
+  protected async readPage({ filter: prefix, after, before }: Place): Promise<ListPage> {
+    const [{ name, entries, bytes }, { keys, ...page }] = await Promise.all([
+      this.panel.ask('map.describe', null),
+      this.panel.ask('map.keys', { prefix, after: after ?? null, limit: pageRows }),
+    ]);
+    const title = `Map ${labelOf(name)}: ${counted(entries, 'key')}, ${bytes === null ? 'in shards' : counted(bytes, 'byte')}`;
+    const ifEmpty = before ? 'No more keys.' : prefix === '' ? 'No keys.' : `No key begins with ${labelOf(prefix)}.`;
+    return { ...page, title, rows: keys.map((key) => ({ id: key, label: labelOf(key) })), ifEmpty };
   }
 
-  #list(place: KeyCursor): Promise<void> {
-    const { ask, run } = this.panel;
-    const { prefix, after, offset, before } = place;
-    const read = Promise.all([ask('map.describe', null), ask('map.keys', { prefix, after, limit: pageRows })]);
-    return this.#latestKeys(read, ([{ name, entries, bytes }, { keys, hasMore, isCurrent }]) => {
-      this.#place = place;
-      const figures = `Map ${labelOf(name)}: ${counted(entries, 'key')}, ${bytes === null ? 'in shards' : counted(bytes, 'byte')}`;
-      this.#figures.replaceChildren(el('p', {}, figures), ...staleness(isCurrent));
-      const next = { prefix, after: keys.at(-1) ?? null, offset: offset + keys.length, before: place };
-      const turnTo = (to: KeyCursor) => () => run(() => this.#list(to));
-      const rows = keys.map((key) => ({ id: key, label: labelOf(key) }));
-      const ifEmpty = before ? 'No more keys.' : prefix === '' ? 'No keys.' : `No key begins with ${labelOf(prefix)}.`;
-      const turn = { Previous: before && turnTo(before), Next: hasMore ? turnTo(next) : null };
-      this.#browser.showRows(rows, offset, ifEmpty, turn);
-    });
-  }
-
-  #open(key: string): void {
-    this.panel.run(() => this.#read(key).then(() => this.#browser.enter()));
-  }
-
-  #read(key: string): Promise<void> {
-    return this.#latestEntry(this.panel.ask('map.get', { key }), ({ entry, isCurrent }) => {
-      const parts = entry ? this.#partsOf(key, entry) : [el('p', {}, 'The map does not have this key.')];
-      this.#browser.showDetail(key, labelOf(key, titleCharsMax), [...staleness(isCurrent), ...parts]);
-    });
+  protected async readDetail(key: string): Promise<Shown> {
+    const { entry, isCurrent } = await this.panel.ask('map.get', { key });
+    const parts = entry ? this.#partsOf(key, entry) : [el('p', {}, 'The map does not have this key.')];
+    return { title: labelOf(key, titleCharsMax), isCurrent, parts };
   }
 
   #partsOf(key: string, { value, version, ttl }: ShownEntry): HTMLElement[] {
@@ -102,7 +49,7 @@ export class MapView implements DataView {
   async #delete(key: string): Promise<string | null> {
     if (!(await confirmed(`Delete the key ${labelOf(key)} with its value?`, 'Delete'))) return null;
     const wasThere = await this.panel.ask('map.delete', { key });
-    this.#browser.close();
+    this.close();
     return wasThere ? `Deleted the key ${labelOf(key)}.` : `The key ${labelOf(key)} was gone already.`;
   }
 
@@ -120,8 +67,8 @@ export class MapView implements DataView {
       if (seconds.value === seconds.defaultValue) return left();
       return seconds.value === '' ? null : Math.round(seconds.valueAsNumber * 1000);
     };
-    const back = (): void => (key === null ? this.#browser.close() : this.#open(key));
-    this.#editor = form(
+    const back = (): void => (key === null ? this.close() : this.open(key));
+    const editor = form(
       { class: 'editor' },
       () => this.panel.change(() => this.#save(key ?? name.value, json.value, ttl, old?.version)),
       ...(key === null ? [el('label', {}, 'Key', name)] : []),
@@ -129,11 +76,8 @@ export class MapView implements DataView {
       el('label', {}, 'Expires in seconds', seconds),
       el('div', { class: 'tools' }, el('button', {}, 'Save'), button('Cancel', back)),
     );
-    // an entry that is still on its way must not take the form's place
-    void this.#latestEntry(Promise.resolve(this.#editor), (editor) => {
-      this.#browser.showDetail(key, key === null ? 'New key' : labelOf(key, titleCharsMax), [editor]);
-      (key === null ? name : json).focus();
-    });
+    const title = key === null ? 'New key' : labelOf(key, titleCharsMax);
+    void this.showDetail(key, { title, parts: [editor] }).then(() => (key === null ? name : json).focus());
   }
 
   /** `version` is that of the entry from which the user has begun. */
@@ -148,7 +92,7 @@ export class MapView implements DataView {
     } else if (version !== undefined && !(await confirmed(`${label} is gone by now. Set it again?`, 'Set')))
       return null;
     await ask('map.set', { key, json, ttl: ttl() });
-    this.#browser.showDetail(key, label, []);
+    await this.showDetail(key, { title: label });
     return `Saved the key ${label}.`;
   }
 }

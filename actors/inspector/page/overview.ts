@@ -3,9 +3,9 @@
  * part that the diagram shows. A click, a drag or a key moves the diagram.
  */
 import type { Picture } from './diagram.js';
-import { svg } from './dom.js';
-import { beganAt, type PageHistory } from './history.js';
-import { isFoundIn, spellTime } from './layout.js';
+import { svg, path } from './dom.js';
+import { beganAt, type PageHistory, marksIn } from './history.js';
+import { spellTime } from './layout.js';
 
 const height = 46;
 /** Width of one column of the curve, in pixels. */
@@ -84,18 +84,18 @@ function scaleOf({ from, to }: PageHistory, width: number): (t: number) => numbe
   return (t) => ((t - from) / Math.max(1, to - from)) * width;
 }
 
-function paint({ history, group, found }: Picture, width: number): SVGElement[] {
+function paint({ history, group }: Picture, width: number): SVGElement[] {
   const scale = scaleOf(history, width);
   const views = Array.from(history.views.get(group)?.values() ?? [], ({ known }) => known);
   const ends = [...history.processes.values()].flatMap(({ end }) => (end === null ? [] : [end.t]));
-  const lines = (times: readonly number[], top: number, bottom: number): string =>
-    [...new Set(times.map((t) => Math.round(scale(t))))].map((x) => `M${x} ${top}V${bottom}`).join('');
-  const violations = [...new Set(found.filter(isFoundIn(group)).map(({ t }) => Math.round(scale(t))))];
+  const shapes = (times: readonly number[], shape: string): string =>
+    [...new Set(times.map((t) => Math.round(scale(t))))].map((x) => `M${x} ${shape}`).join('');
+  const violations = marksIn(history, group).flatMap(({ kind, record }) => (kind === 'violation' ? record.t : []));
   return [
-    svg('path', { class: 'said', d: curve(history, group, scale, width) }),
-    svg('path', { class: 'views', d: lines(views, 4, height - 4) }),
-    svg('path', { class: 'ends', d: lines(ends, height - 12, height - 4) }),
-    svg('path', { class: 'spot violation', d: violations.map((x) => `M${x} 2l6 11h-12z`).join('') }),
+    path('said', curve(history, group, scale, width)),
+    path('views', shapes(views, `4V${height - 4}`)),
+    path('ends', shapes(ends, `${height - 12}V${height - 4}`)),
+    path('spot violation', shapes(violations, '2l6 11h-12z')),
   ];
 }
 

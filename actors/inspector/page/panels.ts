@@ -1,12 +1,12 @@
 /** The page's tables and lists: nodes, groups, views, waits and the stability matrix. */
 import { shortened } from '../../../lib/ids.js';
 import type { GroupSeen, MatrixSeen, NodeSeen, OwnMember, Rates, DomainSnapshot } from '../format.js';
-import { button, byId, el, fill, setText } from './dom.js';
+import { button, byId, el, fill, setText, noteRow, tableRow } from './dom.js';
 import { heat, type Cell } from './heat.js';
 import { type PageHistory, nameOf } from './history.js';
 import { spellTime } from './layout.js';
 import { showPending } from './pending.js';
-import { counted } from './spelling.js';
+import { counted, whole } from './spelling.js';
 import { showSummaries } from './summaries.js';
 import type { DrawnView } from './views.js';
 
@@ -16,7 +16,6 @@ const groupsToFilter = 9;
 const charsMax = 14;
 /** Most views of a trace in the list. */
 const viewsMax = 500;
-const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 
 /** Shows a snapshot in all panels. */
 export function showSnapshot(snapshot: DomainSnapshot, group: string, rates: Rates | null): void {
@@ -33,7 +32,8 @@ export function showSnapshot(snapshot: DomainSnapshot, group: string, rates: Rat
   fill(byId('waits'), waitRows(snapshot));
   showPending(groups);
   showSummaries(groups);
-  showMatrix(matrix);
+  fill(byId('matrix'), matrix ? matrixParts(matrix) : []);
+  setText(byId('matrix-note'), matrix ? matrixNote(matrix) : 'Nothing is known about this group yet.');
 }
 
 function summaryOf({ domain, isOutside, phase, lack, number, self, nodes, side }: DomainSnapshot): string {
@@ -50,17 +50,13 @@ function summaryOf({ domain, isOutside, phase, lack, number, self, nodes, side }
 function nodeRow(node: NodeSeen, self: string): HTMLElement {
   const isSelf = node.id === self;
   const [word, kind] = node.suspected ? ['suspected', 'bad'] : isSelf ? ['this node', 'good'] : ['heard', 'good'];
-  const said = Object.entries(node.metadata)
-    .map(([key, value]) => `${key}=${value}`)
-    .join(' ');
-  return el(
-    'tr',
-    {},
-    el('td', { class: 'name', title: said === '' ? node.id : `${node.id} ${said}` }, node.name),
+  const said = Object.entries(node.metadata).map(([key, value]) => `${key}=${value}`);
+  return tableRow(
+    el('td', { class: 'name', title: [node.id, ...said].join(' ') }, node.name),
     el('td', { class: kind }, el('span', { class: 'tag', 'aria-hidden': 'true' }), word),
-    el('td', { class: 'number' }, node.silence === null ? '' : `${whole.format(node.silence)} ms ago`),
-    el('td', { class: 'number' }, `${whole.format(node.lag)} ms`),
-    el('td', { class: 'number' }, String(node.weight)),
+    node.silence === null ? '' : `${whole(node.silence)} ms ago`,
+    `${whole(node.lag)} ms`,
+    String(node.weight),
     el('td', { class: 'mono' }, node.address),
   );
 }
@@ -80,12 +76,9 @@ export function showGroups({ groups, groupsOmitted }: DomainSnapshot, group: str
   const rows = sortGroups(found, rateOf, standing).map((each) =>
     groupRow(each, each.name === group, rateOf(each.name)),
   );
-  if (rows.length === 0) {
-    const why = groups.length === 0 ? 'There is no group yet.' : 'No group has a name with this text.';
-    rows.push(el('tr', {}, el('td', { colspan: 5, class: 'soft' }, why)));
-  }
-  fill(table, rows);
-  const omitted = groupsOmitted > 0 ? `; ${whole.format(groupsOmitted)} more are not shown` : '';
+  const ifEmpty = groups.length === 0 ? 'There is no group yet.' : 'No group has a name with this text.';
+  fill(table, rows.length > 0 ? rows : [noteRow(5, ifEmpty)]);
+  const omitted = groupsOmitted > 0 ? `; ${whole(groupsOmitted)} more are not shown` : '';
   setText(byId('groups-note'), filter.hidden ? '' : `${found.length} of ${groups.length}${omitted}`);
 }
 
@@ -121,24 +114,13 @@ function groupRow(each: GroupSeen, isChosen: boolean, rate: number): HTMLElement
   const { own } = each;
   const kind = own === null ? 'soft' : own.status === 'active' ? 'good' : own.status === 'wedged' ? 'bad' : 'warn';
   const pick = { type: 'button', 'data-group': each.name, 'data-key': each.name, 'aria-pressed': String(isChosen) };
-  return el(
-    'tr',
-    { class: isChosen ? 'chosen' : '' },
-    el(
-      'td',
-      {},
-      el('button', pick, each.name),
-      each.shards === undefined ? ` ${each.kind}, ${each.order}` : ` ${counted(each.shards, 'shard')}`,
-    ),
-    el(
-      'td',
-      { class: `only-node ${kind}`, title: own ? standing(own) : 'this node has no member of the group' },
-      own?.status ?? 'no member',
-    ),
-    el('td', { class: 'number' }, each.view),
-    el('td', { class: 'number' }, String(each.members.length)),
-    el('td', { class: 'number' }, whole.format(rate)),
-  );
+  const sort = each.shards === undefined ? `${each.kind}, ${each.order}` : counted(each.shards, 'shard');
+  const name = el('td', {}, el('button', pick, each.name), ` ${sort}`);
+  const title = own ? standing(own) : 'this node has no member of the group';
+  const status = el('td', { class: `only-node ${kind}`, title }, own?.status ?? 'no member');
+  const row = tableRow(name, status, each.view, each.members.length, rate);
+  row.classList.toggle('chosen', isChosen);
+  return row;
 }
 
 function standing({ why, queued, unstable, mailbox }: OwnMember): string {
@@ -153,15 +135,20 @@ function viewRows(group: GroupSeen | undefined): HTMLElement[] {
   });
 }
 
-function viewRow(
-  when: string,
-  name: HTMLElement,
-  view: Pick<DrawnView, 'members' | 'cause' | 'isPrimary'>,
-): HTMLElement {
-  const members = ` ${view.members.map(nameOf).join(' ')} `;
-  const text = el('span', {}, name, members, el('span', { class: 'soft' }, view.cause));
-  if (!view.isPrimary) text.append(el('span', { class: 'warn' }, ' (side without a quorum)'));
-  return el('li', {}, el('span', { class: 'when' }, when), text);
+function viewRow(when: string, name: Node, view: Pick<DrawnView, 'members' | 'cause' | 'isPrimary'>): HTMLElement {
+  const side = view.isPrimary ? [] : [el('span', { class: 'warn' }, ' (side without a quorum)')];
+  return item(
+    when,
+    name,
+    ` ${view.members.map(nameOf).join(' ')} `,
+    el('span', { class: 'soft' }, view.cause),
+    ...side,
+  );
+}
+
+/** An item of a list, with a label in its margin. */
+function item(label: string, ...text: readonly (Node | string)[]): HTMLElement {
+  return el('li', {}, el('span', { class: 'when' }, label), el('span', {}, ...text));
 }
 
 /** Lists the views of a group in traces. A click leads to the view. */
@@ -173,7 +160,7 @@ export function showViewsOf(history: PageHistory, group: string, go: (view: Draw
     return viewRow(spellTime(view.known - history.from, 1e6), link, view);
   });
   const more = views.length - rows.length;
-  if (more > 0) rows.push(el('li', { class: 'soft' }, `and ${whole.format(more)} more`));
+  if (more > 0) rows.push(el('li', { class: 'soft' }, `and ${whole(more)} more`));
   if (rows.length === 0) rows.push(el('li', { class: 'soft' }, 'These traces have no views.'));
   byId('views').replaceChildren(...rows);
 }
@@ -183,7 +170,8 @@ function waitRows({ waits, lack, side }: DomainSnapshot): HTMLElement[] {
     waiting.map(({ what, who, millis }) => {
       const seconds = Math.floor(millis / 1000);
       const name = shards === undefined ? group : `${group} (${counted(shards, 'shard')})`;
-      return waitRow(name, nameOf(node), who.map(nameOf), seconds > 0 ? `${what}, for ${seconds} s` : what);
+      const others = el('span', { class: 'name warn' }, who.map(nameOf).join(', '));
+      return item(name, `${nameOf(node)} → `, others, seconds > 0 ? ` ${what}, for ${seconds} s` : ` ${what}`);
     }),
   );
   if (lack !== null)
@@ -192,27 +180,10 @@ function waitRows({ waits, lack, side }: DomainSnapshot): HTMLElement[] {
   return rows;
 }
 
-function waitRow(group: string, waiter: string, who: readonly string[], what: string): HTMLElement {
-  return el(
-    'li',
-    {},
-    el('span', { class: 'when' }, group),
-    el('span', {}, `${waiter} → `, el('span', { class: 'name warn' }, who.join(', ')), ` ${what}`),
-  );
-}
-
-function showMatrix(matrix: MatrixSeen | null): void {
-  const table = byId('matrix');
-  if (matrix === null) {
-    fill(table, []);
-    setText(byId('matrix-note'), 'Nothing is known about this group yet.');
-    return;
-  }
+function matrixParts(matrix: MatrixSeen): HTMLElement[] {
   const cells = heat(matrix);
   const names = matrix.members.map(nameOf);
-  const head = el(
-    'tr',
-    {},
+  const head = tableRow(
     el('th', { scope: 'col' }, 'member ↓ sender →'),
     ...names.map((name) => el('th', { scope: 'col', title: name }, shortened(name, charsMax))),
   );
@@ -222,13 +193,12 @@ function showMatrix(matrix: MatrixSeen | null): void {
     const text = `${shortened(title, charsMax)}${isPaused ? ' (behind)' : ''}`;
     return el('tr', {}, el('th', { scope: 'row', class: isPaused ? 'warn' : '', title }, text), ...row.map(matrixCell));
   });
-  fill(table, [el('thead', {}, head), el('tbody', {}, ...rows)]);
-  setText(byId('matrix-note'), matrixNote(matrix));
+  return [el('thead', {}, head), el('tbody', {}, ...rows)];
 }
 
 function matrixCell({ received, behind, level, isOwn }: Cell): HTMLElement {
-  const text = behind > 0 ? `−${whole.format(behind)}` : whole.format(received);
-  const title = `${whole.format(received)} records${behind > 0 ? `, ${whole.format(behind)} behind` : ''}`;
+  const text = behind > 0 ? `−${whole(behind)}` : whole(received);
+  const title = `${whole(received)} records${behind > 0 ? `, ${whole(behind)} behind` : ''}`;
   return el('td', { class: isOwn ? 'own' : `h${level}`, title }, text);
 }
 

@@ -1,9 +1,8 @@
 /** The tables of pending timers and unconfirmed sends. */
 import { isOverdue, spellDue } from '../../../lib/inspection/due.js';
 import type { GroupSeen } from '../format.js';
-import { byId, el, fill } from './dom.js';
-
-const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
+import { byId, el, fill, noteRow, tableRow } from './dom.js';
+import { whole } from './spelling.js';
 
 /** Shows both tables. The panel appears with the first timer or send, and then stays, so that the page does not jump. */
 export function showPending(groups: readonly GroupSeen[]): void {
@@ -16,18 +15,15 @@ export function showPending(groups: readonly GroupSeen[]): void {
 function timerRows({ name, timers }: GroupSeen): HTMLElement[] {
   if (!timers) return [];
   const next = el('td', { class: isOverdue(timers.nextIn) ? 'bad' : null }, spellDue(timers.nextIn));
-  return [el('tr', {}, nameCell(name), numberCell(timers.count), numberCell(timers.bytes), next)];
+  return [tableRow(nameCell(name), timers.count, timers.bytes, next)];
 }
 
 function sendRows({ name, sends = [], targetsOmitted = 0 }: GroupSeen): HTMLElement[] {
   const rows = sends.map(({ target, count, bytes, why }) => {
     const state = el('td', { class: why === undefined ? 'soft' : 'bad' }, why ?? 'under way');
-    return el('tr', {}, nameCell(name), nameCell(target), numberCell(count), numberCell(bytes), state);
+    return tableRow(nameCell(name), nameCell(target), count, bytes, state);
   });
-  return targetsOmitted > 0 ? [...rows, noteRow(5, `${whole.format(targetsOmitted)} more targets of ${name}`)] : rows;
+  return targetsOmitted > 0 ? [...rows, noteRow(5, `${whole(targetsOmitted)} more targets of ${name}`)] : rows;
 }
 
 const nameCell = (name: string): HTMLElement => el('td', { class: 'name' }, name);
-const numberCell = (value: number): HTMLElement => el('td', { class: 'number' }, whole.format(value));
-const noteRow = (colspan: number, note: string): HTMLElement =>
-  el('tr', {}, el('td', { colspan, class: 'soft' }, note));

@@ -93,41 +93,30 @@ export class Plots {
     const [soft, line] = [style.getPropertyValue('--soft').trim(), style.getPropertyValue('--line').trim()];
     const font = '11px system-ui, sans-serif';
     const axis = { stroke: soft, grid: { stroke: line, width: 1 }, ticks: { show: false }, font };
-    const plot = new uPlot(
-      {
-        width: Math.max(240, element.clientWidth),
-        height,
-        cursor: { y: false },
-        // room for half the label at the end
-        padding: [null, 26, null, null],
-        scales: { x: { range: () => this.#span() }, y: { range: (_, __, most) => [0, Math.max(1, most * 1.1)] } },
-        axes: [
-          {
-            ...axis,
-            values: (_, times) => times.map((time) => new Date(time * 1000).toLocaleTimeString('en-GB')),
-            space: 80,
-          },
-          { ...axis, size: 62, values: (_, values) => values.map(spell) },
-        ],
-        series: [
-          {
-            label: 'time',
-            value: (_, time) => (time === null ? '' : new Date(time * 1000).toLocaleTimeString('en-GB')),
-          },
-          ...curves.map(({ label, colour }) => ({
-            label,
-            stroke: style.getPropertyValue(colour).trim(),
-            width: 1.6,
-            spanGaps: false,
-            points: { show: false },
-            value: (_: uPlotClass, value: number | null) => (value === null ? '–' : spell(value)),
-          })),
-        ],
-      },
-      this.#data(curves),
-      element,
-    );
-    return { plot, curves, element };
+    const timeOfDay = (time: number | null) => (time === null ? '' : new Date(time * 1000).toLocaleTimeString('en-GB'));
+    const options: uPlotClass.Options = {
+      width: Math.max(240, element.clientWidth),
+      height,
+      cursor: { y: false },
+      // room for half the label at the end
+      padding: [null, 26, null, null],
+      scales: { x: { range: () => this.#span() }, y: { range: (_, __, most) => [0, Math.max(1, most * 1.1)] } },
+      axes: [
+        { ...axis, values: (_, times) => times.map(timeOfDay), space: 80 },
+        { ...axis, size: 62, values: (_, values) => values.map(spell) },
+      ],
+      series: [
+        { label: 'time', value: (_, time) => timeOfDay(time) },
+        ...curves.map(({ label, colour }) => ({
+          label,
+          stroke: style.getPropertyValue(colour).trim(),
+          width: 1.6,
+          points: { show: false },
+          value: (_: uPlotClass, value: number | null) => (value === null ? '–' : spell(value)),
+        })),
+      ],
+    };
+    return { plot: new uPlot(options, this.#data(curves), element), curves, element };
   }
 
   #fit(): void {

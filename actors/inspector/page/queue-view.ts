@@ -1,19 +1,8 @@
 /** A queue: its counts, its jobs by state, and one job. It begins with the failed jobs, if there are any. */
 import type { JobStage } from '../../operating/requests.js';
-import type { JobValue, ShownJob } from '../data-format.js';
-import {
-  Browser,
-  confirmed,
-  type DataView,
-  facts,
-  latestOnly,
-  pageRows,
-  type Panel,
-  replace,
-  staleness,
-  textBlock,
-  valueBlock,
-} from './data-parts.js';
+import type { JobValue, ShownJob } from '../data.js';
+import { Browser, type ListPage, pageRows, type Place, type Shown } from './browser.js';
+import { confirmed, facts, type Panel, textBlock, valueBlock } from './data-parts.js';
 import { button, el } from './dom.js';
 import { counted, labelOf, timeOf } from './spelling.js';
 
@@ -21,66 +10,31 @@ const states: readonly JobStage[] = ['failed', 'running', 'waiting', 'delayed', 
 /** The ids in one request. */
 const batchMax = 1000;
 
-/** Where a page of jobs begins. */
-interface JobCursor {
-  readonly state: JobStage;
-  readonly offset: number;
-  readonly before: JobCursor | null;
-}
-
 /** See the top of this file. */
-export class QueueView implements DataView {
-  readonly element: HTMLElement;
-  readonly #head = el('div', { tabindex: -1, role: 'group', 'aria-label': 'Queue' });
-  readonly #browser = new Browser('Jobs', (id) =>
-    this.panel.run(() => this.#read(id).then(() => this.#browser.enter())),
-  );
-  readonly #latestJobs = latestOnly();
-  readonly #latestJob = latestOnly();
-  #place: JobCursor | null = null;
-
-  constructor(private readonly panel: Panel) {
-    this.element = el('div', {}, this.#head, this.#browser.element);
+export class QueueView extends Browser {
+  constructor(panel: Panel) {
+    super(panel, 'Jobs');
   }
 
-  async refresh(): Promise<void> {
-    await this.#list(this.#place);
-    if (this.#browser.chosen !== null) await this.#read(this.#browser.chosen);
-  }
-
-  #list(wanted: JobCursor | null): Promise<void> {
-    const { ask } = this.panel;
-    const read = ask('jobs.describe', null).then(async (queue) => {
-      const first = states.find((state) => queue.counts[state] > 0) ?? 'failed';
-      const place = wanted ?? { state: first, offset: 0, before: null };
-      return {
-        queue,
-        place,
-        ...(await ask('jobs.list', { state: place.state, offset: place.offset, limit: pageRows })),
-      };
-    });
-    return this.#latestJobs(read, ({ queue: { name, counts, isPaused }, place, jobs, hasMore, isCurrent }) => {
-      const { state, offset, before } = (this.#place = place);
-      const paused = el('strong', { class: 'warn' }, 'is paused: no job starts');
-      const title = el('p', {}, `Queue ${labelOf(name)} `, isPaused ? paused : 'is not paused');
-      const figures = el('div', { class: 'figures' }, title, ...staleness(isCurrent));
-      replace(this.#head, [figures, el('div', { class: 'tools' }, ...this.#buttons(state, counts, isPaused))]);
-      const rows = jobs.map(({ id, error }) => ({ id, label: labelOf(id), note: error ?? '' }));
-      this.#browser.showRows(rows, offset, before ? 'No more jobs.' : `No job is ${state}.`, {
-        Previous: before && this.#turnTo(before),
-        Next: hasMore ? this.#turnTo({ state, offset: offset + jobs.length, before: place }) : null,
-      });
-    });
-  }
-
-  #turnTo(place: JobCursor): () => void {
-    return () => this.panel.run(() => this.#list(place));
+  protected async readPage(place: Place): Promise<ListPage> {
+    const { name, counts, isPaused } = await this.panel.ask('jobs.describe', null);
+    // a refresh stays with the state that the first page has chosen
+    const state = (place.filter ||= states.find((each) => counts[each] > 0) ?? 'failed') as JobStage;
+    const { jobs, ...page } = await this.panel.ask('jobs.list', { state, offset: place.offset, limit: pageRows });
+    const paused = el('strong', { class: 'warn' }, 'is paused: no job starts');
+    return {
+      ...page,
+      title: el('span', {}, `Queue ${labelOf(name)} `, isPaused ? paused : 'is not paused'),
+      parts: [el('div', { class: 'tools' }, ...this.#buttons(state, counts, isPaused))],
+      rows: jobs.map(({ id, error }) => ({ id, label: labelOf(id), note: error ?? '' })),
+      ifEmpty: place.before ? 'No more jobs.' : `No job is ${state}.`,
+    };
   }
 
   #buttons(shown: JobStage, counts: Readonly<Record<JobStage, number>>, isPaused: boolean): HTMLElement[] {
     const { ask, change, canChange } = this.panel;
     const tabs = states.map((state) =>
-      button(`${counts[state].toLocaleString('en')} ${state}`, this.#turnTo({ state, offset: 0, before: null }), {
+      button(`${counts[state].toLocaleString('en')} ${state}`, () => this.turnTo({ filter: state, offset: 0 }), {
         'aria-pressed': String(state === shown),
         'data-key': state,
       }),
@@ -115,11 +69,10 @@ export class QueueView implements DataView {
     return `Retried ${counted(count, 'job')}.`;
   }
 
-  #read(id: string): Promise<void> {
-    return this.#latestJob(this.panel.ask('jobs.get', { id }), ({ job, isCurrent }) => {
-      const parts = job ? this.#partsOf(job) : [el('p', {}, 'The queue does not have this job any more.')];
-      this.#browser.showDetail(id, `Job ${labelOf(id)}`, [...staleness(isCurrent), ...parts]);
-    });
+  protected async readDetail(id: string): Promise<Shown> {
+    const { job, isCurrent } = await this.panel.ask('jobs.get', { id });
+    const parts = job ? this.#partsOf(job) : [el('p', {}, 'The queue does not have this job any more.')];
+    return { title: `Job ${labelOf(id)}`, isCurrent, parts };
   }
 
   #partsOf(job: ShownJob): HTMLElement[] {

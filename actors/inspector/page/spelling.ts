@@ -7,11 +7,14 @@ const levelsMax = 16;
 /** Characters that cannot be seen, or that reorder the text around them. */
 const unseen = /[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/gu;
 
-const whole = new Intl.NumberFormat('en');
+const digits = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
+
+/** A whole number with thousands separators. */
+export const whole = (value: number): string => digits.format(value);
 
 /** A number with its noun. */
 export function counted(count: number, noun: string): string {
-  return `${whole.format(count)} ${noun}${count === 1 ? '' : 's'}`;
+  return `${whole(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 /** The beginning of a long text. */

@@ -22,48 +22,28 @@ const retryMillis = 1000;
 let isSocketKnown = false;
 
 /** Listens to the events for this query until the result is called. */
-export function listenTo(query: URLSearchParams, listener: StreamListener): () => void {
-  const address = new URL(`/events?${query}`, location.href);
-  let isOver = false;
-  let close = openSocket();
-
-  function openSocket(): () => void {
-    const url = new URL(address);
-    url.protocol = address.protocol.replace('http', 'ws');
-    const socket = new WebSocket(url);
-    socket.addEventListener('open', () => {
-      isSocketKnown = true;
-      listener.opened();
-    });
-    socket.addEventListener('message', ({ data }) => {
-      const [event, value] = JSON.parse(data as string) as [string, unknown];
-      if (!isOver) listener.told(event, value);
-    });
-    socket.addEventListener('close', () => {
-      if (isOver) return;
-      if (!isSocketKnown) {
-        close = openSource();
-        return;
-      }
-      listener.lost();
-      const timer = setTimeout(() => (close = openSocket()), retryMillis);
+export function listenTo(query: URLSearchParams, { opened, lost, told }: StreamListener): () => void {
+  const address = new URL(`/events?${query}`, location.href).href;
+  const socket = new WebSocket(address.replace('http', 'ws'));
+  let close = (): void => socket.close();
+  socket.onopen = () => {
+    isSocketKnown = true;
+    opened();
+  };
+  socket.onmessage = ({ data }) => told(...(JSON.parse(data as string) as [string, unknown]));
+  socket.onclose = () => {
+    if (isSocketKnown) {
+      lost();
+      const timer = setTimeout(() => (close = listenTo(query, { opened, lost, told })), retryMillis);
       close = () => clearTimeout(timer);
-    });
-    return () => socket.close();
-  }
-
-  function openSource(): () => void {
-    const source = new EventSource(address);
-    source.addEventListener('open', listener.opened);
-    source.addEventListener('error', listener.lost);
-    for (const event of events) {
-      source.addEventListener(event, ({ data }) => listener.told(event, JSON.parse(data as string)));
+    } else {
+      const source = Object.assign(new EventSource(address), { onopen: opened, onerror: lost });
+      for (const event of events) source.addEventListener(event, ({ data }) => told(event, JSON.parse(data as string)));
+      close = () => source.close();
     }
-    return () => source.close();
-  }
-
+  };
   return () => {
-    isOver = true;
+    socket.onclose = null;
     close();
   };
 }

@@ -3,7 +3,7 @@ import { shardGroup } from '../../../lib/shard-names.js';
 import type { ShownTable } from '../../types/summary.js';
 import type { GroupSeen } from '../format.js';
 import { hasContents } from './data-panel.js';
-import { byId, el, fill } from './dom.js';
+import { byId, el, fill, noteRow, tableRow } from './dom.js';
 
 const figure = new Intl.NumberFormat('en', { maximumSignificantDigits: 16 });
 
@@ -14,29 +14,18 @@ export function showSummaries(groups: readonly GroupSeen[]): void {
   fill(byId('states'), tables);
 }
 
-function tableOf(
-  { name: group, shards }: GroupSeen,
-  { title, columns, rows, total }: ShownTable,
-  isFirst: boolean,
-): HTMLElement {
+function tableOf({ name: group, shards }: GroupSeen, table: ShownTable, isFirst: boolean): HTMLElement {
+  const { title, columns, rows, total } = table;
   const kinds = columns.map((_, i) => (rows.some((row) => typeof row[i] === 'number') ? 'number' : null));
   const head = el('tr', {}, ...columns.map((name, i) => el('th', { scope: 'col', class: kinds[i] }, name)));
-  const cellOf = (cell: string | number, i: number): HTMLElement => {
-    if (shards !== undefined && columns[i] === 'shard') {
-      const select = {
-        type: 'button',
-        'data-shard': shardGroup(group, Number(cell), shards),
-        'aria-label': `Select shard ${cell}`,
-      };
-      return el('td', { class: kinds[i] }, el('button', select, String(cell)));
-    }
-    return el('td', { class: kinds[i] }, typeof cell === 'number' ? figure.format(cell) : cell);
+  const contentOf = (cell: string | number, i: number): HTMLElement | string => {
+    if (shards === undefined || columns[i] !== 'shard') return typeof cell === 'number' ? figure.format(cell) : cell;
+    const shard = shardGroup(group, Number(cell), shards);
+    return el('button', { type: 'button', 'data-shard': shard, 'aria-label': `Select shard ${cell}` }, String(cell));
   };
-  const body = rows.map((row) => el('tr', {}, ...row.map(cellOf)));
-  if (total === 0 || total > rows.length) {
-    const note = total === 0 ? 'None.' : `${figure.format(total - rows.length)} more`;
-    body.push(el('tr', {}, el('td', { colspan: columns.length, class: 'soft' }, note)));
-  }
+  const body = rows.map((row) => tableRow(...row.map((cell, i) => el('td', { class: kinds[i] }, contentOf(cell, i)))));
+  if (total === 0) body.push(noteRow(columns.length, 'None.'));
+  if (total > rows.length) body.push(noteRow(columns.length, `${figure.format(total - rows.length)} more`));
   const caption = el('caption', {}, el('span', { class: 'name' }, title), ' ', el('span', { class: 'soft' }, group));
   const show = { type: 'button', 'data-contents': group, 'aria-label': `Show the contents of ${group}` };
   if (isFirst && hasContents(group)) caption.append(' ', el('button', show, 'Show'));

@@ -1,27 +1,30 @@
 /** Views, and how long each lasts. The functions take all views of a group, in the order of `viewsOf`. */
 
 /** A view of a group. */
-export interface DrawnView {
-  readonly group: string;
-  readonly id: string;
-  readonly number: number;
-  readonly members: readonly string[];
-  readonly left: readonly string[];
-  /** The id of the domain's lineage, or of a component. Each numbers its views independently. */
-  readonly lineage: string;
-  /** False in a component without a quorum. */
-  readonly isPrimary: boolean;
-  /** The time at which a member took its state away for a merge; otherwise Infinity. */
-  ended: number;
-  /** The names under which members keep that state. */
-  readonly carried: Set<string>;
-  /** By process: the time at which it found that state within its group's. */
-  readonly contained: Map<string, number>;
-  readonly cause: string;
+export class DrawnView {
   /** The time at which it was first known. */
-  known: number;
+  known = Infinity;
   /** By member: the time at which the member installed the view, if that was seen. */
-  readonly installed: Map<string, number>;
+  readonly installed = new Map<string, number>();
+  /** The time at which a member took its state away for a merge. */
+  ended = Infinity;
+  /** The names under which members keep that state. */
+  readonly carried = new Set<string>();
+  /** By process: the time at which it found that state within its group's. */
+  readonly contained = new Map<string, number>();
+
+  constructor(
+    readonly group: string,
+    readonly id: string,
+    readonly number: number,
+    readonly members: readonly string[],
+    readonly left: readonly string[],
+    /** The id of the domain's lineage, or of a component. Each numbers its views independently. */
+    readonly lineage: string,
+    /** False in a component without a quorum. */
+    readonly isPrimary: boolean,
+    readonly cause: string,
+  ) {}
 }
 
 /** The time at which a process installed a view, or else at which the view was known. */

@@ -11,7 +11,7 @@ import {
   lacking,
   take,
 } from '../../../actors/inspector/page/history.js';
-import { layOut, spellTime } from '../../../actors/inspector/page/layout.js';
+import { Diagram, type DiagramFrame, spellTime } from '../../../actors/inspector/page/layout.js';
 import { sortGroups } from '../../../actors/inspector/page/panels.js';
 import { thinOut } from '../../../actors/inspector/page/thinning.js';
 
@@ -45,6 +45,9 @@ const all = ['a#1', 'b#2', 'c#3'];
 const room = { gap: 10, kept: new Set<string>(), pinned: null };
 const frame = { group: 'g', from: 0, to: 1000, origin: null, length: 500, breadth: 300, room };
 
+const layOut = (history: PageHistory, shown: DiagramFrame & Omit<typeof frame, 'origin'>) =>
+  new Diagram(history, shown, () => shown);
+
 test('a multicast has an arrow to each member that delivered it or reported its receipt', (t) => {
   const history = historyOf(
     ...all.map((p) => view(100, p, 1, all)),
@@ -53,7 +56,7 @@ test('a multicast has an arrow to each member that delivered it or reported its 
     deliver(400, 'b#2', 'a#1:1', 7),
     { t: 500, p: 'c#3', e: 'received', g: 'g', id: 'a#1:1' },
   );
-  const { lanes, arrows, bars, sent } = layOut(history, frame, new Map());
+  const { lanes, arrows, bars, sent } = layOut(history, frame);
   t.deepEqual(
     lanes.map(({ name, v }) => [name, v]),
     [
@@ -80,7 +83,7 @@ test('a multicast has an arrow to each member that delivered it or reported its 
 
 test('a view that one process was seen to install is a bar across all its members', (t) => {
   const history = historyOf(view(100, 'a#1', 1, all));
-  const { bars } = layOut(history, frame, new Map());
+  const { bars } = layOut(history, frame);
   t.deepEqual(
     bars[0]?.points.map(({ isSeen }) => isSeen),
     [true, false, false],
@@ -106,7 +109,7 @@ test('the line of a failed process ends where it was last seen, and the next vie
     ...two.map((p) => view(600, p, 2, two, [['c#3', 'failed']])),
     { ...view(590, 'a#1', 9, two, [['c#3', 'failed']]), g: '$domain' } as Seen,
   );
-  const { lanes, bars } = layOut(history, frame, new Map());
+  const { lanes, bars } = layOut(history, frame);
   const c = lanes.find(({ name }) => name === 'c');
   t.deepEqual(c?.end, { u: 225, how: 'failed' });
   t.deepEqual(c?.member, [{ from: 50, to: 225 }]);
@@ -128,7 +131,7 @@ test('a failed process has the same line whether its own trace is read first or 
     [...own, ...others],
     [...others, ...own],
   ]) {
-    const { lanes } = layOut(historyOf(...records), frame, new Map());
+    const { lanes } = layOut(historyOf(...records), frame);
     const c = lanes.find(({ name }) => name === 'c');
     t.deepEqual(c?.end, { u: 225, how: 'failed' });
     t.deepEqual(c?.member, [{ from: 50, to: 225 }]);
@@ -160,7 +163,7 @@ test('old events are forgotten but the current view is not; the busiest groups c
     ['a#1:2'],
   );
   t.deepEqual([...(history.views.get('g')?.keys() ?? [])], ['2']);
-  t.is(layOut(history, { ...frame, from: 600 }, new Map()).lanes.length, 3);
+  t.is(layOut(history, { ...frame, from: 600 }).lanes.length, 3);
 });
 
 test('a state transfer leads from donor to joiner, and a violation stands where it was found', (t) => {
@@ -169,11 +172,12 @@ test('a state transfer leads from donor to joiner, and a violation stands where 
     { t: 200, p: 'a#1', e: 'state-out', g: 'g', for: 'b#2', v: '1', h: '' },
     { t: 300, p: 'b#2', e: 'state-in', g: 'g', from: 'a#1', v: '1', h: '' },
   );
-  const found = [
-    { t: 300, process: 'b#2', group: 'g', number: 0, text: 'STATE: other' },
-    { t: 300, process: 'b#2', group: 'h', number: 1, text: 'TOTAL: of another group' },
-  ];
-  const { transfers, spots } = layOut(history, { ...frame, breadth: 200 }, new Map(), found);
+  const record = deliver(300, 'b#2', 'a#1:1', 1);
+  history.marks.push(
+    { record, kind: 'violation', number: 0, text: 'STATE: other' },
+    { record: { ...record, g: 'h' } as Seen, kind: 'violation', number: 1, text: 'TOTAL: of another group' },
+  );
+  const { transfers, spots } = layOut(history, { ...frame, breadth: 200 });
   t.deepEqual(transfers, [{ from: { u: 100, v: 50 }, to: { u: 150, v: 150 } }]);
   t.deepEqual(
     spots.map(({ kind, at }) => [kind, at.u]),
@@ -193,12 +197,12 @@ test('only as many multicasts are drawn as there is room for, each with all arro
       deliver(2 * i + 1, 'b#2', `a#1:${i}`, i),
     ]).flat(),
   );
-  const { arrows, sent, bars } = layOut(history, frame, new Map());
+  const { arrows, sent, bars } = layOut(history, frame);
   t.is(sent, 500);
   t.is(arrows.length, 50);
   t.true(arrows.every(({ to }) => to.length === 1));
   t.is(bars.length, 3);
-  const near = layOut(history, { ...frame, from: 400, to: 500 }, new Map());
+  const near = layOut(history, { ...frame, from: 400, to: 500 });
   t.deepEqual([near.arrows.length, near.sent], [51, 51]);
 });
 
@@ -206,7 +210,7 @@ test('a sampled multicast counts for those that were left out', (t) => {
   const history = new PageHistory();
   take(history, send(10, 'a#1:64'), 64);
   take(history, send(20, 'a#1:65'));
-  t.is(layOut(history, frame, new Map()).sent, 65);
+  t.is(layOut(history, frame).sent, 65);
 });
 
 /** Multicasts two pixels apart, by the senders in turn. */
@@ -237,7 +241,7 @@ test('a chosen multicast is always drawn, and so is a sender that always speaks 
 test('there are few ticks with distinct labels, counted back from now or forward from the start of a trace', (t) => {
   const history = historyOf(view(0, 'a#1', 1, all));
   const labels = (from: number, to: number, origin: number | null): string[] =>
-    layOut(history, { ...frame, from, to, origin }, new Map()).ticks.map(({ label }) => label);
+    layOut(history, { ...frame, from, to, origin }).ticks.map(({ label }) => label);
   const back = labels(0, 1000, null);
   t.is(back[0], 'now');
   t.true(back.length >= 2 && back.length <= 12);
