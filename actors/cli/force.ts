@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pollEvery } from '../../lib/limits.js';
 import { giveOrder, hearsNode, planOf, progressOf } from '../../lib/inspection/operator.js';
 import { type Situation, orderHoldsFor } from '../../lib/inspection/force-orders.js';
-import { type ObserverRunner, openObserverRunner } from '../inspector/observer-runner.js';
+import { ObserverRunner } from '../inspector/observer-runner.js';
 import { confirm } from './confirming.js';
 import { lossesIn, planText, situationText, waitsIn } from './force-text.js';
 import { type NodeFlags, outsideOptions } from './node-flags.js';
@@ -28,10 +28,12 @@ const pollMillis = 25;
 /** Forces the domain on with the nodes `named`, or with those that wait. Throws if the domain does not go on. */
 export async function runForce(named: readonly string[], options: ForceCommand): Promise<void> {
   const { domain, json, dryRun, yes } = options;
-  const observerRunner = openObserverRunner(outsideOptions(options), { isOperator: true });
+  const runner = new ObserverRunner(outsideOptions(options), { isOperator: true });
   try {
-    await observerRunner.opened;
-    const target = await findTarget(observerRunner, named, options.wait * 1000);
+    await runner.opened;
+    await until(runner, options.wait * 1000, () => hearsNode(runner.observer));
+    if (hearsNode(runner.observer)) await sleep(gatherMillis);
+    const target = choose(runner, named);
     const { id, place, nodes, missing, lost } = target;
     const plan = { node: id, place, nodes, missing, lost, waits: waitsIn(target), givenUp: lossesIn(target) };
     printEvent(json, planText(target), { event: 'plan', domain, ...plan });
@@ -39,12 +41,12 @@ export async function runForce(named: readonly string[], options: ForceCommand):
     if (!yes) {
       await confirm('To give this up, type the name of the domain', domain, `domain '${domain}' is not forced on`);
       // a quorum may have come back elsewhere while the operator was reading
-      choose(observerRunner, nodes);
+      choose(runner, nodes);
     }
-    const { nodes: going } = await order(observerRunner, target, options.wait * 1000);
+    const { nodes: going } = await order(runner, target, options.wait * 1000);
     printEvent(json, `Domain '${domain}' goes on with ${going.join(', ')}.`, { event: 'forced', domain, nodes: going });
   } finally {
-    await observerRunner.close();
+    await runner.close();
   }
 }
 
@@ -54,16 +56,6 @@ async function until({ now }: ObserverRunner, millis: number, holds: () => boole
   while (!holds() && now() < end) await sleep(pollMillis);
 }
 
-async function findTarget(
-  observerRunner: ObserverRunner,
-  named: readonly string[],
-  millis: number,
-): Promise<Situation> {
-  await until(observerRunner, millis, () => hearsNode(observerRunner.observer));
-  if (hearsNode(observerRunner.observer)) await sleep(gatherMillis);
-  return choose(observerRunner, named);
-}
-
 function choose({ observer, now }: ObserverRunner, named: readonly string[]): Situation {
   const plan = planOf(observer, named, now());
   if (!plan.ok) throw new Error(`domain '${observer.options.domain}' is not forced on: ${plan.why}`);
@@ -71,13 +63,13 @@ function choose({ observer, now }: ObserverRunner, named: readonly string[]): Si
 }
 
 /** Gives the order, and waits until the domain goes on. Throws if it does not. */
-async function order(observerRunner: ObserverRunner, target: Situation, millis: number): Promise<Situation> {
-  const { observer, now } = observerRunner;
+async function order(runner: ObserverRunner, target: Situation, millis: number): Promise<Situation> {
+  const { observer, now } = runner;
   const notForced = `domain '${observer.options.domain}' is not forced on`;
   if (!giveOrder(observer, target, now())) throw new Error(`${notForced}: ${target.id} does not answer any more`);
   const poll = () => progressOf(observer, target, now());
   // the command does not give up while its order may still take effect
-  await until(observerRunner, Math.max(millis, orderHoldsFor), () => ['going', 'refused'].includes(poll().kind));
+  await until(runner, Math.max(millis, orderHoldsFor), () => ['going', 'refused'].includes(poll().kind));
   const progress = poll();
   if (progress.kind === 'refused') throw new Error(`${notForced}: ${target.id} refuses: ${progress.why}`);
   if (progress.kind === 'taken')

@@ -2,7 +2,7 @@
 import { hostname, userInfo } from 'node:os';
 import type { Config } from '../../lib/membership/configuration.js';
 import { digestOf } from '../digest-of.js';
-import { openObserverRunner } from '../inspector/observer-runner.js';
+import { ObserverRunner } from '../inspector/observer-runner.js';
 import { jsonOf } from '../operating/json.js';
 import type { Operator } from '../operating/operator.js';
 import { type Action, type AdminActions, type JobStage, RequestFailed } from '../operating/requests.js';
@@ -52,7 +52,7 @@ export async function withContext(
 ): Promise<void> {
   const { name = ownName(), json = false } = flags;
   const wait = flags.wait * 1000;
-  const { operator, opened, close } = openObserverRunner(outsideOptions({ ...flags, name }), {});
+  const { operator, opened, close } = new ObserverRunner(outsideOptions({ ...flags, name }));
   let hasWarned = false;
   const ask: CommandContext['ask'] = async (group, action, args) => {
     const answer = await operator.ask(group, action, args, { wait });

@@ -3,17 +3,18 @@
  * Only its page can change data, and only with `--allow-changes`.
  */
 import path from 'node:path';
-import { Writable } from 'node:stream';
+import { PassThrough } from 'node:stream';
 import winston from 'winston';
 import { readShown } from '../../lib/trace/shown.js';
 import { parseShardGroup } from '../../lib/shard-names.js';
 import { tokenVariable } from '../inspector/asking.js';
-import { type Advice, openInspector } from '../inspector/inspector.js';
-import { lookFromOutside, type OutsideMonitor } from '../inspector/outside.js';
+import { openInspector } from '../inspector/inspector.js';
+import { lookFromOutside } from '../inspector/outside.js';
 import { listenAt } from '../inspector/server.js';
 import type { Vantage } from '../inspector/vantage.js';
 import { Watching } from '../inspector/watching.js';
 import { deferred } from '../queues/deferred.js';
+import type { GroupsOptions } from '../types/options.js';
 import { type NodeFlags, outsideOptions } from './node-flags.js';
 import { printEvent } from './output.js';
 import { onStopRequest } from './signals.js';
@@ -55,8 +56,7 @@ export async function runWatch(traces: readonly string[], options: WatchCommand)
   try {
     // log lines would overwrite the tables
     const logger = isScreen ? loggerTo(output.say) : undefined;
-    const outside = lookFromOutside({ ...outsideOptions({ ...options, domain }), logger });
-    await watchDomain(outside, output, ended.promise, options);
+    await watchDomain({ ...outsideOptions({ ...options, domain }), logger }, output, ended.promise, options);
   } finally {
     output.close();
   }
@@ -71,14 +71,14 @@ function checkShard(group: string, web: boolean): void {
 
 /** Shows the domain until the end, and always closes the connection. */
 async function watchDomain(
-  outside: OutsideMonitor,
+  reach: GroupsOptions,
   output: Output,
   ended: Promise<void>,
   options: WatchCommand,
 ): Promise<void> {
-  const { vantage, opened, close } = outside;
+  const { vantage, opened, close } = lookFromOutside(reach);
   const unanswered = setTimeout(() => {
-    if (vantage.hearing.length > 0) return;
+    if (vantage.hearing().length > 0) return;
     output.say(`no node of domain '${vantage.domain}' answers yet: does one run, with the same transport and key?`);
   }, silenceMillis);
   let hide = (): void => undefined;
@@ -94,18 +94,8 @@ async function watchDomain(
 
 /** A logger that passes on the text of warnings, without level and time. */
 function loggerTo(say: (text: string) => void): winston.Logger {
-  const stream = new Writable({
-    decodeStrings: false,
-    write(line: string, _encoding, done) {
-      say(line.trimEnd());
-      done();
-    },
-  });
-  return winston.createLogger({
-    level: 'warn',
-    format: winston.format.printf(({ message }) => String(message)),
-    transports: [new winston.transports.Stream({ stream })],
-  });
+  const stream = new PassThrough({ objectMode: true }).on('data', ({ message }: winston.LogEntry) => say(message));
+  return winston.createLogger({ level: 'warn', transports: [new winston.transports.Stream({ stream })] });
 }
 
 /** Serves the page with traces only. */
@@ -134,7 +124,7 @@ function tellUrl(url: string, json = false, privateUrl?: string): void {
   if (privateUrl !== undefined) process.stderr.write(`with keys, jobs and locks (keep it secret): ${privateUrl}\n`);
 }
 
-const advice: Advice = {
+const advice = {
   forToken: 'Open the second address that nact-groups watch has printed, or enter NACT_GROUPS_INSPECTOR_TOKEN.',
   forChanges: 'To change data, start nact-groups watch with --allow-changes.',
 };

@@ -2,10 +2,11 @@
  * The files of the inspector's page: its own, the pure parts of the library that it runs, such as the checker of
  * traces, and uPlot. The server takes all of them from the installed package.
  */
-import { readFileSync } from 'node:fs';
+import { readFileSync, existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { entryOf } from '../../lib/lists.js';
 
 /** A file with its content type. */
 export interface ServedFile {
@@ -25,36 +26,23 @@ const compiled = fileURLToPath(new URL('../..', import.meta.url));
 /** Files that are not compiled lie beside the sources. */
 const sources = path.join(compiled, '..', 'actors', 'inspector', 'page');
 
+const { resolve } = createRequire(import.meta.url);
 const cache = new Map<string, ServedFile>();
 
 /** The file at a path of the server, or null if there is none. */
 export function pageFile(address: string): ServedFile | null {
   const where = whereIs(address);
-  const file = cache.get(address) ?? (where === null ? null : read(where));
+  if (where === null || !existsSync(where)) return null;
   // cache only files that exist: requests for others could fill the memory
-  if (file !== null) cache.set(address, file);
-  return file;
+  return entryOf(cache, where, () => ({ type: types[path.extname(where)] ?? 'text/plain', body: readFileSync(where) }));
 }
 
 function whereIs(address: string): string | null {
   if (address === '/') return path.join(sources, 'index.html');
   if (address === '/page.css' || address === '/icon.svg') return path.join(sources, address);
-  if (address === '/uplot.js') return uPlotFile('uPlot.iife.min.js');
-  if (address === '/uplot.css') return uPlotFile('uPlot.min.css');
+  if (address === '/uplot.js') return resolve('uplot/dist/uPlot.iife.min.js');
+  if (address === '/uplot.css') return resolve('uplot/dist/uPlot.min.css');
   // modules; the pattern allows only names, so that no path leads out of these folders
   if (/^\/(actors\/inspector\/page|lib)(\/[a-z][a-z0-9-]*)+\.js$/.test(address)) return path.join(compiled, address);
   return null;
-}
-
-function uPlotFile(name: string): string {
-  const main = createRequire(import.meta.url).resolve('uplot');
-  return path.join(path.dirname(main), name);
-}
-
-function read(where: string): ServedFile | null {
-  try {
-    return { type: types[path.extname(where)] ?? 'text/plain', body: readFileSync(where) };
-  } catch {
-    return null;
-  }
 }

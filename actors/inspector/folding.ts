@@ -7,24 +7,6 @@ import type { MemberWaits, WaitSeen } from './format.js';
 /** A member's folded waits have so many causes at most. */
 const waitsMax = 16;
 
-/** The groups of a domain, apart from shards, and the number of shards by the name of their actors. */
-export interface Folded {
-  readonly groups: readonly GroupState[];
-  readonly shards: ReadonlyMap<string, number>;
-}
-
-/** A shard whose actors have no group has no row to go under, so it stays. */
-export function foldGroups(all: ReadonlyMap<string, GroupState>): Folded {
-  const shards = new Map<string, number>();
-  const groups = [...all.values()].filter(({ name }) => {
-    const shard = placedShard(all, name);
-    if (!shard) return true;
-    shards.set(shard.name, shard.shards);
-    return false;
-  });
-  return { groups, shards };
-}
-
 type OwnerOf = (group: string) => string;
 
 /** For a shard among these groups the name of its actors, and for any other group its own. */

@@ -107,12 +107,7 @@ export interface OpenInspector extends Pick<Inspector, 'url' | 'privateUrl' | 'c
 }
 
 /** What the page tells its user to do. That depends on how the inspector was started. */
-export interface Advice {
-  readonly forToken: string;
-  readonly forChanges: string;
-}
-
-const inProgram: Advice = {
+const inProgram = {
   forToken: "Open the address in the inspector's privateUrl, or enter its option token or NACT_GROUPS_INSPECTOR_TOKEN.",
   forChanges: 'To change data, start it as inspector({ allowChanges: true }).',
 };
@@ -147,16 +142,16 @@ export function openInspector(options: InspectorOptions, advice = inProgram): Op
   return { url, privateUrl, show, close };
 }
 
-function dataOf(watching: Watching, { token, allowChanges = false }: InspectorOptions, advice: Advice): Data {
+function dataOf(watching: Watching, { token, allowChanges = false }: InspectorOptions, advice = inProgram): Data {
   checkedFlag('allowChanges', allowChanges);
   const whyReadOnly = allowChanges ? null : `This inspector only reads. ${advice.forChanges}`;
   return {
     token: chooseToken(token, process.env),
     tokenAdvice: advice.forToken,
     async answer(request) {
-      const from = watching.vantage(request.node);
+      const from = watching.monitorOf(request)?.from;
       // another system of the process may be in another domain, with a map of the same name
-      if (from === undefined || (request.node !== null && from.id !== request.node))
+      if (from === undefined || (request.node !== null && from.id() !== request.node))
         throw new RequestFailed('missing', `the inspector does not look from ${request.node ?? 'any node'} now`);
       return answerPage(from.operator(), whyReadOnly, request);
     },

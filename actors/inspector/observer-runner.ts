@@ -6,7 +6,6 @@ import { shownKeptFor } from '../../lib/limits.js';
 import { addressesOf, ask, adminRpcTo, overhearPacket, Observer } from '../../lib/inspection/observer.js';
 import { hearsNode } from '../../lib/inspection/operator.js';
 import { versions } from '../../lib/membership/protocol.js';
-import type { Config } from '../../lib/membership/configuration.js';
 import type { Transport } from '../../transport/transport.js';
 import { type HeldKeys, holdKeys } from '../host/options/keys.js';
 import { resolveOptions } from '../host/options/options.js';
@@ -15,101 +14,86 @@ import { openTransport } from '../node/transport-opening.js';
 import { type AdminChannel, Operator } from '../operating/operator.js';
 import { RequestFailed } from '../operating/requests.js';
 import type { GroupsOptions } from '../types/options.js';
-import type { Vantage } from './vantage.js';
+import type { DomainSnapshot } from './format.js';
+import type { Told } from './vantage.js';
 
 /** Time between two checks whether a poll is due, in milliseconds. */
 const tickMillis = 50;
 
 /** An observer that runs. */
-export interface ObserverRunner {
+export class ObserverRunner {
   readonly observer: Observer;
   /** Asks the nodes to read or change data. */
   readonly operator: Operator;
-  readonly phase: () => Vantage['phase'];
-  /** The observer's clock. */
-  readonly now: () => number;
   /** Resolves when the transport is open. Rejects if it cannot be opened, as `ready` does. */
   readonly opened: Promise<void>;
-  readonly close: () => Promise<void>;
-}
+  phase: DomainSnapshot['phase'] = 'opening';
+  /** Gets the packets and the configurations. */
+  told: Told | undefined;
+  readonly #runtime = systemRuntime();
+  #transport: Transport | undefined;
+  #keys: HeldKeys | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #reached = '';
 
-/** The observer's role, and the callbacks for packets and configurations. */
-export interface ObserverRunnerUser {
-  readonly isOperator?: boolean;
-  readonly packet?: (bytes: Uint8Array) => void;
-  readonly state?: (config: Config) => void;
-}
-
-/** Starts an observer. Uses only the options for its address and its protection. Throws {@link InvalidOption}. */
-export function openObserverRunner(
-  given: GroupsOptions,
-  { isOperator = false, ...user }: ObserverRunnerUser,
-): ObserverRunner {
-  const options = resolveOptions(given);
-  const { domain, name, metadata, logger } = options;
-  const runtime = systemRuntime();
-  const observer = new Observer(
-    { domain, name, metadata, incarnation: runtime.incarnation(), versions, isOperator },
-    runtime.now(),
-  );
-  let transport: Transport | undefined;
-  let keys: HeldKeys | undefined;
-  let phase: Vantage['phase'] = 'opening';
-  let timer: NodeJS.Timeout | undefined;
-  let reached = '';
-  const operator = new Operator({
-    ...knowledgeOf(observer, runtime),
-    send: ({ address, incarnation }, message) => transport?.stream(address, adminRpcTo(observer, incarnation, message)),
-  });
-
-  function take(bytes: Uint8Array, from: string): void {
-    user.packet?.(bytes);
-    if (overhearPacket(observer, bytes, from, runtime.now()) && observer.config !== null) user.state?.(observer.config);
-    for (const { source, adminRpc } of observer.adminRpcs.splice(0)) operator.take(source, adminRpc);
+  /** Uses only the options for its address and its protection. Throws {@link InvalidOption}. */
+  constructor(given: GroupsOptions, { isOperator = false } = {}) {
+    const options = resolveOptions(given);
+    const { domain, name, metadata } = options;
+    const incarnation = this.#runtime.incarnation();
+    this.observer = new Observer({ domain, name, metadata, incarnation, versions, isOperator }, this.now());
+    this.operator = new Operator({
+      ...knowledgeOf(this.observer, this.#runtime),
+      send: (to, message) => this.#transport?.stream(to.address, adminRpcTo(this.observer, to.incarnation, message)),
+    });
+    this.opened = this.#open(options);
+    this.opened.catch(() => (this.phase = 'refused'));
   }
 
-  function tick(): void {
-    const addresses = addressesOf(observer);
-    if (addresses.join() !== reached) transport?.setNodes(addresses);
-    reached = addresses.join();
-    for (const { to, bytes } of ask(observer, runtime.now())) {
-      if (to === null) transport?.multicast(bytes);
-      else transport?.unicast(to, bytes);
-    }
-  }
+  /** The observer's clock. */
+  readonly now = (): number => this.#runtime.now();
 
-  async function open(): Promise<void> {
-    if (options.keys !== undefined) keys = await holdKeys(options.keys, (why) => void logger.warn(why));
-    transport = await openTransport(options, keys?.ring, {
-      datagram: take,
-      stream: take,
+  readonly close = async (): Promise<void> => {
+    this.phase = 'left';
+    clearInterval(this.#timer);
+    this.operator.close();
+    this.#keys?.close();
+    await this.#transport?.close();
+  };
+
+  async #open(options: ReturnType<typeof resolveOptions>): Promise<void> {
+    const { keys, logger } = options;
+    if (keys !== undefined) this.#keys = await holdKeys(keys, (why) => void logger.warn(why));
+    this.#transport = await openTransport(options, this.#keys?.ring, {
+      datagram: this.#take,
+      stream: this.#take,
       streamDown: () => undefined,
       error: (error) => void logger.warn(`transport: ${error.message}`),
       tooLarge: () => undefined,
       moved: (why) => void logger.warn(`${why}: the domain cannot be observed any more`),
     });
-    if (phase === 'left') return transport.close();
-    phase = 'running';
-    timer = setInterval(tick, tickMillis);
-    tick();
+    if (this.phase === 'left') return this.#transport.close();
+    this.phase = 'running';
+    this.#timer = setInterval(() => this.#tick(), tickMillis);
+    this.#tick();
   }
 
-  const opened = open();
-  opened.catch(() => (phase = 'refused'));
-  return {
-    observer,
-    operator,
-    phase: () => phase,
-    now: () => runtime.now(),
-    opened,
-    async close() {
-      phase = 'left';
-      clearInterval(timer);
-      operator.close();
-      keys?.close();
-      await transport?.close();
-    },
+  readonly #take = (bytes: Uint8Array, from: string): void => {
+    const { observer, operator, told } = this;
+    told?.packet(bytes);
+    if (overhearPacket(observer, bytes, from, this.now()) && observer.config !== null) told?.state(observer.config);
+    for (const { source, adminRpc } of observer.adminRpcs.splice(0)) operator.take(source, adminRpc);
   };
+
+  #tick(): void {
+    const addresses = addressesOf(this.observer);
+    if (addresses.join() !== this.#reached) this.#transport?.setNodes(addresses);
+    this.#reached = addresses.join();
+    for (const { to, bytes } of ask(this.observer, this.now())) {
+      if (to === null) this.#transport?.multicast(bytes);
+      else this.#transport?.unicast(to, bytes);
+    }
+  }
 }
 
 /** What an operator learns of the domain from an observer. */

@@ -11,41 +11,26 @@ import { sumOfReports } from '../host/reports/shard-reports.js';
 import { isAllShards } from '../host/shards/sharded-status.js';
 import { readSummaries } from '../host/reports/summaries.js';
 import type { GroupsOptions } from '../types/options.js';
-import { type ObserverRunner, openObserverRunner } from './observer-runner.js';
-import type { Told, Vantage } from './vantage.js';
-
-/** A domain that is observed from outside. */
-export interface OutsideMonitor extends Pick<ObserverRunner, 'operator' | 'opened' | 'close'> {
-  readonly vantage: Vantage;
-}
+import { ObserverRunner } from './observer-runner.js';
+import type { Vantage } from './vantage.js';
 
 /** Starts to observe a domain. Uses only the options for its address and its protection. Throws {@link InvalidOption}. */
-export function lookFromOutside(given: GroupsOptions): OutsideMonitor {
-  let told: Told | undefined;
-  const { observer, operator, phase, now, opened, close } = openObserverRunner(given, {
-    packet: (bytes) => told?.packet(bytes),
-    state: (config) => told?.state(config),
-  });
+export function lookFromOutside(given: GroupsOptions): ObserverRunner & { readonly vantage: Vantage } {
+  const runner = new ObserverRunner(given);
+  const { observer, operator, now } = runner;
   const vantage: Vantage = {
-    id: `${observer.options.name} (outside)`,
-    node: '' as NodeId,
+    id: () => `${observer.options.name} (outside)`,
+    node: () => '' as NodeId,
     domain: observer.options.domain,
-    get phase() {
-      return observer.refusal === null ? phase() : 'refused';
-    },
-    lag: 0,
-    unstableBytes: 0,
-    get lack() {
-      return observer.refusal ?? lackIn(observer, now());
-    },
-    installed: [],
-    get hearing() {
-      return hearingOf(observer, now());
-    },
-    departures: observer.departed,
-    get waits() {
-      return shownBy(observer, now()).flatMap(({ id, members }) => members.map((member) => ({ ...member, node: id })));
-    },
+    phase: () => (observer.refusal === null ? runner.phase : 'refused'),
+    load: () => ({ unstableBytes: 0, lag: 0 }),
+    component: () => undefined,
+    lack: () => observer.refusal ?? lackIn(observer, now()),
+    installed: () => [],
+    hearing: () => hearingOf(observer, now()),
+    departures: () => observer.departed,
+    waits: () =>
+      shownBy(observer, now()).flatMap(({ id, members }) => members.map((member) => ({ ...member, node: id }))),
     own: () => null,
     states() {
       const byNode = summariesBy(observer, now()).map(readSummaries);
@@ -61,12 +46,12 @@ export function lookFromOutside(given: GroupsOptions): OutsideMonitor {
     matrix: () => null,
     operator: () => operator,
     look(to) {
-      told = to;
+      runner.told = to;
       if (observer.config !== null) to.state(observer.config);
-      return () => (told = undefined);
+      return () => (runner.told = undefined);
     },
   };
-  return { vantage, operator, opened, close };
+  return Object.assign(runner, { vantage });
 }
 
 /** Null if any node says that the domain has a quorum. */

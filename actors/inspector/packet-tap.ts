@@ -4,12 +4,15 @@
  *
  * It starts in the middle of a stream and misses lost packets. So its stability matrix is a lower bound.
  */
+import type { Deliveries } from '../../lib/events.js';
 import type { GroupId, NodeId, Rank, Seqno, ViewId } from '../../lib/ids.js';
+import type { Matrix } from '../../lib/inspection/inspect.js';
 import { setRecent, zeros } from '../../lib/lists.js';
 import { eachMulticast, overhear, type Overheard, type OverheardRecords } from '../../lib/inspection/overhear.js';
 import type { Config, GroupState } from '../../lib/membership/configuration.js';
 import type { Seen } from './format.js';
-import { isSampled, maybeShow, type Sampling } from './sampling.js';
+import { Traffic } from './rates.js';
+import type { Sampling } from './sampling.js';
 
 /** Sampled multicasts that are followed until all members have them. At the limit the oldest is dropped. */
 export const followedMax = 512;
@@ -19,224 +22,171 @@ const sentAtMax = 1024;
 const matrixMembersMax = 64;
 
 /** One view of a group, as far as it was heard. */
-export interface HeardView {
-  readonly id: ViewId;
+class HeardView {
   readonly members: readonly NodeId[];
-  /**
-   * Rows are the members' ack vectors, columns are senders, entries are sequence numbers. Empty if the view is too
-   * large.
-   */
+  /** Rows are the members' ack vectors, columns are senders, entries are sequence numbers. Empty for a large view. */
   readonly received: readonly Seqno[][];
-  /** By sender: the last record that was heard. */
-  readonly heard: Float64Array;
-  /** By sender: the number of the multicast that comes next; 0 until a record was heard. */
-  readonly nextMessage: Float64Array;
+  /** By sender: the last record that was heard, and the number of the multicast that comes next. */
+  readonly streams: { last: Seqno; nextMessage: number }[] = [];
   readonly paused: boolean[];
-}
 
-/** A group of the domain. */
-interface HeardGroup {
-  readonly name: string;
-  view: HeardView;
-  /** Since the last rates. */
-  multicasts: number;
-  bytes: number;
+  constructor(readonly group: GroupState) {
+    const members = (this.members = group.members.map(({ node }) => node));
+    this.received = members.length <= matrixMembersMax ? members.map(() => zeros(members.length)) : [];
+    this.paused = members.map(() => false);
+  }
 }
 
 /** A sampled multicast. */
 interface Followed {
   readonly id: string;
-  readonly group: string;
-  readonly view: ViewId;
+  readonly view: HeardView;
   readonly sender: Rank;
   readonly seqno: Seqno;
-  /** When it was heard, in milliseconds. */
+  /** When it was heard. */
   readonly at: number;
-  /** By rank: 1 if this member is known to have it. */
-  readonly has: Uint8Array;
+  /** The members that are known to have it. */
+  readonly holders: Set<Rank>;
 }
 
-/** Everything heard so far. See the top of this file. */
+/** Everything heard so far. See the top of this file. Times are those of the records. */
 export class PacketTap {
-  readonly groups = new Map<GroupId, HeardGroup>();
-  /** The configuration that it follows: that of the domain, or of this node's component. */
-  config: Config | undefined;
-  sources = new Map<number, NodeId>();
   /** Keys are those of {@link multicastKey}. */
   readonly followed = new Map<string, Followed>();
-  /** When each sampled multicast was first heard, in milliseconds. Keys are those of {@link multicastKey}. */
-  readonly sentAt = new Map<string, number>();
-  /** Multicasts by sender, over all groups, since the last rates. */
-  readonly bySender = new Map<NodeId, number>();
-  /** Packets heard and sent. */
-  packets = 0;
-  /** For each sampled multicast: the time until all members were known to have it, in milliseconds. */
-  stabilities: number[] = [];
+  traffic = new Traffic();
+  /** When each sampled multicast was first heard. Keys are those of {@link multicastKey}. */
+  readonly #sentAt = new Map<string, number>();
+  #views = new Map<GroupId, HeardView>();
+  #config: Config | undefined;
+  #sources = new Map<number, NodeId>();
 
   constructor(
-    public self: NodeId,
-    readonly sampling: Sampling,
+    private readonly self: () => NodeId,
+    private readonly sampling: Sampling,
+    private readonly tell: (record: Seen) => void,
   ) {}
-}
 
-/** The arrival of one packet. `now` is in milliseconds; `t` is the same moment on the clock of the records. */
-interface Tapped {
-  readonly packetTap: PacketTap;
-  readonly now: number;
-  readonly t: number;
-  readonly tell: (record: Seen) => void;
-}
-
-/** Follows the domain. Configuration changes begin views and end groups. */
-export function followDomain(packetTap: PacketTap, config: Config): void {
-  if (packetTap.config === config) return;
-  // another lineage or component uses the same ids for other groups and views
-  if (packetTap.config?.id !== config.id) packetTap.groups.clear();
-  packetTap.config = config;
-  packetTap.sources = new Map(config.nodes.map(({ incarnation, id }) => [incarnation, id]));
-  const living = new Set<GroupId>();
-  for (const group of config.groups.values()) {
-    living.add(group.id);
-    const before = packetTap.groups.get(group.id);
-    if (before?.view.id === group.view) continue;
-    const view = createView(group);
-    // the multicasts of the previous view end with it
-    for (const [key, { group: name }] of packetTap.followed) if (name === group.name) packetTap.followed.delete(key);
-    if (before) before.view = view;
-    else packetTap.groups.set(group.id, { name: group.name, view, multicasts: 0, bytes: 0 });
+  /** Follows the domain, or this node's component. Configuration changes begin views and end groups. */
+  follow(config: Config): void {
+    if (this.#config === config) return;
+    // another lineage or component uses the same ids for other groups and views
+    const before = this.#config?.id === config.id ? this.#views : undefined;
+    this.#config = config;
+    this.#sources = new Map(config.nodes.map(({ incarnation, id }) => [incarnation, id]));
+    this.#views = new Map();
+    for (const group of config.groups.values()) {
+      const known = before?.get(group.id);
+      this.#views.set(group.id, known?.group.view === group.view ? known : new HeardView(group));
+    }
+    // the multicasts of a view end with it
+    for (const [key, { view }] of this.followed) if (this.#views.get(view.group.id) !== view) this.followed.delete(key);
   }
-  for (const id of packetTap.groups.keys()) if (!living.has(id)) packetTap.groups.delete(id);
-}
 
-function createView(group: GroupState): HeardView {
-  const members = group.members.map(({ node }) => node);
-  const size = members.length;
-  return {
-    id: group.view,
-    members,
-    received: size <= matrixMembersMax ? members.map(() => zeros(size)) : [],
-    heard: new Float64Array(size),
-    nextMessage: new Float64Array(size),
-    paused: members.map(() => false),
-  };
-}
-
-/** Takes in a packet: see {@link Tapped}. */
-export function hear(packetTap: PacketTap, packet: Uint8Array, now: number, t: number, tell: Tapped['tell']): void {
-  packetTap.packets += 1;
-  const sizeOf = (id: GroupId, view: ViewId): number | undefined => {
-    const group = packetTap.groups.get(id);
-    return group?.view.id === view ? group.view.members.length : undefined;
-  };
-  overhear(packet, sizeOf, (heard) => {
-    const group = packetTap.groups.get(heard.group);
-    // frames of the previous view still arrive for a moment; ignore them
-    if (group?.view.id !== heard.view) return;
-    const source = packetTap.sources.get(heard.source);
-    if (source !== undefined) hearSection({ packetTap, now, t, tell }, group, source, heard);
-  });
-}
-
-function hearSection(tapped: Tapped, group: HeardGroup, source: NodeId, heard: Overheard): void {
-  const { records, received, isWatermark, paused } = heard;
-  const { view } = group;
-  const receiver = view.members.indexOf(source);
-  if (receiver < 0) return;
-  view.paused[receiver] = paused;
-  if (records !== null && records.rank < view.members.length) {
-    hearRecords(tapped, group, records);
-    if (records.rank === receiver) note(tapped, group, receiver, records.rank, records.first + records.count - 1);
+  /** Takes in a packet that has arrived at `t`. */
+  hear(packet: Uint8Array, t: number): void {
+    this.traffic.packets += 1;
+    const sizeOf = (group: GroupId, id: ViewId): number | undefined => this.#view(group, id)?.members.length;
+    overhear(packet, sizeOf, (heard) => this.#hearSection(heard, t));
   }
-  for (const each of isWatermark && view.received.length > 0 ? view.members.keys() : [receiver]) {
-    for (const { rank, count } of received) if (rank < view.members.length) note(tapped, group, each, rank, count);
+
+  /** Takes in deliveries to a member of this node. */
+  deliver(group: string, { from, message, count, position, order, uniform, view }: Deliveries, t: number): void {
+    this.traffic.deliveries += count;
+    const { every } = this.sampling;
+    for (let at = Math.ceil(message / every) * every; at < message + count; at += every) {
+      const id = `${from.id}:${at}`;
+      const sentAt = this.#sentAt.get(multicastKey(group, id));
+      // skip a multicast that was sent in a burst or before a page was open
+      if (sentAt === undefined) continue;
+      this.traffic.latencies.push(t - sentAt);
+      const place = { g: group, id, v: String(view.id), ...(position > 0 && { pos: position + at - message }) };
+      this.tell({ t, p: this.self(), e: 'deliver', ...place, o: order, u: uniform, h: '' });
+    }
   }
-  settle(tapped);
-}
 
-/**
- * Counts the records that are new. Repeated records were counted before; records behind a gap are counted when they
- * arrive.
- */
-function hearRecords(tapped: Tapped, group: HeardGroup, records: OverheardRecords): void {
-  const { packetTap, now, t, tell } = tapped;
-  const { view } = group;
-  const { rank, first, count } = records;
-  const heard = view.heard[rank] as number;
-  const last = first + count - 1;
-  if (last <= heard) return;
-  view.heard[rank] = last;
-  const before = group.multicasts;
-  countMissed(group, records, first - heard - 1);
-  const sender = view.members[rank] as NodeId;
-  eachMulticast(records, ({ message, seqno, order, uniform, bytes }) => {
-    if (seqno <= heard) return;
-    view.nextMessage[rank] = message + 1;
-    group.multicasts += 1;
-    group.bytes += bytes;
-    if (!isSampled(packetTap.sampling, message)) return;
-    const id = `${sender}:${message}`;
-    const key = multicastKey(group.name, id);
-    if (packetTap.followed.has(key) || !maybeShow(packetTap.sampling)) return;
-    tell({ t, p: sender, e: 'send', g: group.name, id, o: order, u: uniform, v: String(view.id), h: '' });
-    const has = new Uint8Array(view.members.length);
-    has[rank] = 1;
-    setRecent(
-      packetTap.followed,
-      key,
-      { id, group: group.name, view: view.id, sender: rank, seqno, at: now, has },
-      followedMax,
-    );
-    setRecent(packetTap.sentAt, key, now, sentAtMax);
-  });
-  packetTap.bySender.set(sender, (packetTap.bySender.get(sender) ?? 0) + group.multicasts - before);
-  const own = view.members.indexOf(packetTap.self);
-  // this node itself has all records that came without a gap
-  if (own >= 0 && first <= heard + 1) note(tapped, group, own, rank, last);
-}
+  /** The stability matrix of a group, as heard; null if none is kept. */
+  matrix(name: string): Matrix | null {
+    for (const { group, members, received, paused } of this.#views.values())
+      if (group.name === name && received[0]) return structuredClone({ view: group.view, members, received, paused });
+    return null;
+  }
 
-/**
- * Counts the multicasts in the `gap` records before these, and estimates their bytes. A group within one process sends
- * only samples over the network.
- */
-function countMissed(group: HeardGroup, { rank, firstMessage, count, bytes }: OverheardRecords, gap: number): void {
-  const next = group.view.nextMessage[rank] as number;
-  group.view.nextMessage[rank] = Math.max(next, firstMessage);
-  if (next === 0 || gap <= 0) return;
-  group.multicasts += Math.max(0, Math.min(gap, firstMessage - next));
-  group.bytes += Math.round((gap * bytes.length) / count);
+  /** Only a present view: frames of the previous one still arrive for a moment. */
+  #view(group: GroupId, id: ViewId): HeardView | undefined {
+    const view = this.#views.get(group);
+    return view?.group.view === id ? view : undefined;
+  }
+
+  #hearSection({ group, view: id, source, records, received, isWatermark, paused }: Overheard, t: number): void {
+    const view = this.#view(group, id);
+    const receiver = view?.members.indexOf(this.#sources.get(source) as NodeId) ?? -1;
+    if (!view || receiver < 0) return;
+    view.paused[receiver] = paused;
+    if (records !== null && records.rank < view.members.length) {
+      this.#hearRecords(view, records, t);
+      if (records.rank === receiver) this.#note(view, receiver, records.rank, records.first + records.count - 1, t);
+    }
+    for (const each of isWatermark ? view.received.keys() : [receiver]) {
+      for (const { rank, count } of received) if (rank < view.members.length) this.#note(view, each, rank, count, t);
+    }
+    this.#settle(t);
+  }
+
+  /** Counts the records that are new. Repeated ones were counted before; those in a gap are estimated. */
+  #hearRecords(view: HeardView, records: OverheardRecords, t: number): void {
+    const { rank, first, firstMessage, count } = records;
+    const stream = (view.streams[rank] ??= { last: 0, nextMessage: 0 });
+    const { last: heard, nextMessage } = stream;
+    if (first + count - 1 <= heard) return;
+    stream.last = first + count - 1;
+    stream.nextMessage = Math.max(nextMessage, firstMessage);
+    // a group within one process sends only samples over the network
+    const gap = nextMessage === 0 ? 0 : Math.max(0, first - heard - 1);
+    let multicasts = Math.max(0, Math.min(gap, firstMessage - nextMessage));
+    if (gap > 0) this.traffic.bytes += Math.round((gap * records.bytes.length) / count);
+    const [sender, g] = [view.members[rank] as NodeId, view.group.name];
+    eachMulticast(records, ({ message, seqno, order, uniform, bytes }) => {
+      if (seqno <= heard) return;
+      stream.nextMessage = message + 1;
+      multicasts += 1;
+      this.traffic.bytes += bytes;
+      if (!this.sampling.chooses(message)) return;
+      const id = `${sender}:${message}`;
+      const key = multicastKey(g, id);
+      if (this.followed.has(key)) return;
+      this.tell({ t, p: sender, e: 'send', g, id, o: order, u: uniform, v: String(view.group.view), h: '' });
+      setRecent(this.followed, key, { id, view, sender: rank, seqno, at: t, holders: new Set([rank]) }, followedMax);
+      setRecent(this.#sentAt, key, t, sentAtMax);
+    });
+    if (multicasts > 0) this.traffic.add(g, sender, multicasts);
+    // this node itself has all records that came without a gap
+    if (first <= heard + 1) this.#note(view, view.members.indexOf(this.self()), rank, stream.last, t);
+  }
+
+  /** Notes that the member `receiver`, if there is one, has received the stream of `sender` up to `seqno`. */
+  #note(view: HeardView, receiver: Rank, sender: Rank, seqno: Seqno, t: number): void {
+    const row = view.received[receiver];
+    if (!row || seqno <= (row[sender] as number)) return;
+    row[sender] = seqno;
+    for (const each of this.followed.values()) {
+      if (each.view !== view || each.sender !== sender || each.seqno > seqno || each.holders.has(receiver)) continue;
+      each.holders.add(receiver);
+      this.tell({ t, p: view.members[receiver] as NodeId, e: 'received', g: view.group.name, id: each.id });
+    }
+  }
+
+  /** Reports the multicasts that all members have, and stops following them. */
+  #settle(t: number): void {
+    for (const [key, { id, view, holders, at }] of this.followed) {
+      if (holders.size < view.members.length) continue;
+      this.followed.delete(key);
+      this.traffic.stabilities.push(t - at);
+      this.tell({ t, p: this.self(), e: 'stable', g: view.group.name, id });
+    }
+  }
 }
 
 /** The key of a multicast. Each sender counts its messages separately in each group. */
-export function multicastKey(group: string, id: string): string {
+function multicastKey(group: string, id: string): string {
   return `${group}\n${id}`;
-}
-
-/** Notes that the member `receiver` has received the stream of `sender` up to `seqno`. */
-function note({ packetTap, t, tell }: Tapped, group: HeardGroup, receiver: Rank, sender: Rank, seqno: Seqno): void {
-  const { view } = group;
-  const row = view.received[receiver];
-  if (!row || seqno <= (row[sender] as number)) return;
-  row[sender] = seqno;
-  for (const each of packetTap.followed.values()) {
-    if (each.group !== group.name || each.view !== view.id || each.sender !== sender) continue;
-    if (each.seqno > seqno || each.has[receiver] === 1) continue;
-    each.has[receiver] = 1;
-    tell({ t, p: view.members[receiver] as NodeId, e: 'received', g: group.name, id: each.id });
-  }
-}
-
-/** Reports the multicasts that all members have, and stops following them. */
-function settle({ packetTap, now, t, tell }: Tapped): void {
-  for (const [key, { id, group, has, at }] of packetTap.followed) {
-    if (has.includes(0)) continue;
-    packetTap.followed.delete(key);
-    packetTap.stabilities.push(now - at);
-    tell({ t, p: packetTap.self, e: 'stable', g: group, id });
-  }
-}
-
-/** The view of the group with this name, as heard; undefined if the domain has no such group. */
-export function heardView(packetTap: PacketTap, name: string): HeardView | undefined {
-  for (const group of packetTap.groups.values()) if (group.name === name) return group.view;
-  return undefined;
 }

@@ -13,45 +13,27 @@ const shownMin = 50;
 /** Most multicasts between two reviews: rates can double within a second. */
 const burstMax = 240;
 
-/** The state of the sampling. */
-export interface Sampling {
+/** The state of the sampling. It begins with all multicasts. */
+export class Sampling {
   /** One of so many multicasts is chosen; a power of two. */
-  every: number;
-  /** Number of chosen multicasts since the last review, and the time of that review in milliseconds. */
-  shown: number;
-  reviewedAt: number;
-}
+  every = 1;
+  /** Number of chosen multicasts since the last review. */
+  #shown = 0;
 
-/** Begins with all multicasts. */
-export function createSampling(now: number): Sampling {
-  return { every: 1, shown: 0, reviewedAt: now };
-}
-
-/** True if the multicast with this number is chosen. */
-export function isSampled(sampling: Sampling, message: number): boolean {
-  return message % sampling.every === 0;
-}
-
-/** Counts a chosen multicast when it is first heard. Returns false if there were too many since the last review. */
-export function maybeShow(sampling: Sampling): boolean {
-  if (sampling.shown >= burstMax) {
-    // halve the count as well, as if the new rate had held since the review: the next review would otherwise see too
-    // few
-    sampling.every *= 2;
-    sampling.shown /= 2;
+  /** True if the multicast with this number is chosen. Call it once, when the multicast is first heard. */
+  chooses(message: number): boolean {
+    if (message % this.every !== 0) return false;
+    if (++this.#shown <= burstMax) return true;
+    // halve the count as well, as if the new rate had held since the review: the next one would otherwise see too few
+    this.every *= 2;
+    this.#shown /= 2;
     return false;
   }
-  sampling.shown += 1;
-  return true;
-}
 
-/** Adapts the sampling to the rate. Acts once a second. */
-export function reviewSampling(sampling: Sampling, now: number): void {
-  const seconds = (now - sampling.reviewedAt) / 1000;
-  if (seconds < 1) return;
-  const rate = sampling.shown / seconds;
-  if (rate > shownMax) sampling.every *= 2;
-  else if (rate < shownMin && sampling.every > 1) sampling.every /= 2;
-  sampling.shown = 0;
-  sampling.reviewedAt = now;
+  /** Adapts the sampling to the rate. Call it once a second. */
+  review(): void {
+    if (this.#shown > shownMax) this.every *= 2;
+    else if (this.#shown < shownMin && this.every > 1) this.every /= 2;
+    this.#shown = 0;
+  }
 }

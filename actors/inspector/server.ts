@@ -18,7 +18,7 @@ import { messageOf } from '../../transport/errors.js';
 import { InvalidOption } from '../types/errors.js';
 import { type Data, replyTo } from './asking.js';
 import { pageFile } from './files.js';
-import { openStream, type ServerContents, type PageStreams, viewersMax } from './streams.js';
+import { openStream, type ServerContents, viewersMax, type Site } from './streams.js';
 import { isForSocket, openSocket, spellFrame } from './web-socket.js';
 
 /** Where to listen. */
@@ -45,13 +45,6 @@ const securityHeaders: Readonly<Record<string, string>> = {
   'cache-control': 'no-store',
 };
 
-/** What all requests to one server share. */
-interface ServerContext {
-  readonly options: ServerOptions;
-  readonly shown: ServerContents;
-  readonly streams: PageStreams;
-}
-
 /** A running server. */
 export interface Listening {
   readonly url: string;
@@ -65,7 +58,7 @@ export interface Listening {
  */
 export async function listenAt(options: ServerOptions, shown: ServerContents): Promise<Listening> {
   const { port, host } = options;
-  const site: ServerContext = { options, shown, streams: new Set() };
+  const site: Site & ServerOptions = { ...options, ...shown, streams: new Set() };
   const server = createServer((request, response) => {
     try {
       answer(site, request, response);
@@ -105,23 +98,22 @@ function urlOf(server: Server, host: string): string {
   return `http://${shown}:${port}/`;
 }
 
-function answer(site: ServerContext, request: IncomingMessage, response: ServerResponse): void {
-  const { options, shown } = site;
+function answer(site: Site & ServerOptions, request: IncomingMessage, response: ServerResponse): void {
   for (const [name, value] of Object.entries(securityHeaders)) response.setHeader(name, value);
-  if (!isOwnName(options, request.headers.host)) {
+  if (!isOwnName(site, request.headers.host)) {
     const remedy = 'Open it by its address, or add the name to its option `names`.';
     return refuse(response, 421, `The inspector does not know this host name. ${remedy}`);
   }
   const url = new URL(request.url ?? '/', 'http://inspector');
-  if (url.pathname === '/ask' && shown.data) return answerAsking(shown.data, request, response);
+  if (url.pathname === '/ask' && site.data) return answerAsking(site.data, request, response);
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     response.setHeader('allow', 'GET, HEAD');
     return refuse(response, 405, 'This address answers only GET and HEAD.');
   }
   if (url.pathname === '/events') return sendEvents(site, url, request, response);
-  if (url.pathname === '/files') return send(response, 'application/json', JSON.stringify([...shown.files.keys()]));
+  if (url.pathname === '/files') return send(response, 'application/json', JSON.stringify([...site.files.keys()]));
   if (url.pathname === '/file') {
-    const file = shown.files.get(url.searchParams.get('name') ?? '');
+    const file = site.files.get(url.searchParams.get('name') ?? '');
     if (!file) return refuse(response, 404, 'There is no trace of this name.');
     return send(response, 'text/plain; charset=utf-8', file());
   }
@@ -162,24 +154,18 @@ function send(response: ServerResponse, type: string, body: string | Buffer): vo
 }
 
 /** Sends the events as server-sent events. */
-function sendEvents(
-  { shown, streams }: ServerContext,
-  url: URL,
-  request: IncomingMessage,
-  response: ServerResponse,
-): void {
-  if (streams.size >= viewersMax) return refuse(response, 503, tooMany);
+function sendEvents(site: Site, url: URL, request: IncomingMessage, response: ServerResponse): void {
+  if (site.streams.size >= viewersMax) return refuse(response, 503, tooMany);
   if (request.method === 'HEAD') return refuse(response, 405, 'A stream of events answers only GET.');
   response.writeHead(200, { 'content-type': 'text/event-stream' });
   response.write('retry: 1000\n\n');
-  openStream(shown, streams, url, response, (event, data) => `event: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
+  openStream(site, url, response, (event, data) => `event: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
 }
 
 const tooMany = `${viewersMax} pages are open already; close one first.`;
 
 /** Answers a request to change the protocol. Anything but a WebSocket for events is answered like a normal request. */
-function upgrade(site: ServerContext, request: IncomingMessage, socket: Socket): void {
-  const { options, shown, streams } = site;
+function upgrade(site: Site & ServerOptions, request: IncomingMessage, socket: Socket): void {
   const url = new URL(request.url ?? '/', 'http://inspector');
   const response = (): ServerResponse => {
     const made = new ServerResponse(request);
@@ -187,13 +173,13 @@ function upgrade(site: ServerContext, request: IncomingMessage, socket: Socket):
     made.setHeader('connection', 'close');
     return made.on('finish', () => socket.end());
   };
-  if (!isForSocket(request) || url.pathname !== '/events' || !isOwnName(options, request.headers.host)) {
+  if (!isForSocket(request) || url.pathname !== '/events' || !isOwnName(site, request.headers.host)) {
     return answer(site, request, response());
   }
   if (!isOwnPage(request)) return refuse(response(), 403, 'Only pages of this inspector can open its stream.');
-  if (streams.size >= viewersMax) return refuse(response(), 503, tooMany);
+  if (site.streams.size >= viewersMax) return refuse(response(), 503, tooMany);
   openSocket(request, socket);
-  openStream(shown, streams, url, socket, (event, data) => spellFrame(JSON.stringify([event, data])));
+  openStream(site, url, socket, (event, data) => spellFrame(JSON.stringify([event, data])));
 }
 
 /**

@@ -4,36 +4,36 @@ import { claimsFrom } from '../host/options/claims.js';
 import { placedShard } from '../../lib/membership/shards.js';
 import { allShardsOf } from '../host/shards/sharded-status.js';
 import type { StateReport } from '../host/reports/summaries.js';
-import { foldGroups, foldWaits, ownersIn } from './folding.js';
-import { heardView } from './packet-tap.js';
+import { foldWaits, ownersIn } from './folding.js';
 import type { GroupSeen, MatrixSeen, NodeSeen, DomainSnapshot } from './format.js';
 import { groupsMax, type Monitor } from './monitor.js';
 
 /** The present snapshot. `group` is the group whose matrix to show; if it does not exist, the first one is taken. */
 export function snapshotOf(monitor: Monitor, monitors: readonly Monitor[], group: string | null): DomainSnapshot {
   const { from, domain } = monitor;
-  const all = new Map([...(domain?.groups ?? []), ...(from.component?.groups ?? [])]);
-  const { groups, shards } = foldGroups(all);
+  const component = from.component();
+  const all = new Map([...(domain?.groups ?? []), ...(component?.groups ?? [])]);
+  // a shard whose actors have no group has no row to go under, so it stays
+  const groups = [...all.values()].filter(({ name }) => !placedShard(all, name));
+  const folded = [...all.keys()].flatMap((name) => placedShard(all, name) ?? []);
+  const shards = new Map(folded.map((each) => [each.name, each.shards]));
   const listed = groups.slice(0, groupsMax);
   const shard = selectedShard(all, shards, group);
   const shown = shard ? [...listed, shard] : listed;
   const looked = shard ?? groups.find(({ name }) => name === group) ?? shown[0];
+  const waits = from.waits().filter(({ waiting }) => waiting.length > 0);
   const stateOf = from.states();
   return {
     domain: from.domain,
-    self: from.id,
-    isOutside: from.node === '',
-    lookers: monitors.map((each) => each.from.id),
+    self: from.id(),
+    isOutside: from.node() === '',
+    lookers: monitors.map((each) => each.from.id()),
     number: domain?.number ?? 0,
-    phase: from.phase,
-    lack: from.lack,
-    ...(from.component && { side: from.component.nodes.map(({ id }) => id) }),
+    phase: from.phase(),
+    lack: from.lack(),
+    ...(component && { side: component.nodes.map(({ id }) => id) }),
     nodes: nodesOf(monitor),
-    waits: foldWaits(
-      from.waits.filter(({ waiting }) => waiting.length > 0),
-      group,
-      ownersIn(domain?.groups),
-    ),
+    waits: foldWaits(waits, group, ownersIn(domain?.groups)),
     groups: shown.map((each) => groupOf(monitor, each, stateOf, shards.get(each.name))),
     groupsOmitted: groups.length - listed.length,
     matrix: looked ? matrixSeen(monitor, looked.name) : null,
@@ -54,8 +54,8 @@ function selectedShard(
 }
 
 function nodesOf({ from, domain }: Monitor): NodeSeen[] {
-  const heard = new Map(from.hearing.map((each) => [each.id, each]));
-  return ((domain ?? from.component)?.nodes ?? []).map(({ id, name, address, weight, metadata }) => {
+  const heard = new Map(from.hearing().map((each) => [each.id, each]));
+  return ((domain ?? from.component())?.nodes ?? []).map(({ id, name, address, weight, metadata }) => {
     const { suspected = false, silence = null, lag = 0 } = heard.get(id) ?? {};
     return {
       ...{ id, name, address, weight, suspected, silence: silence === null ? null : Math.round(silence) },
@@ -94,9 +94,6 @@ function groupOf(
 
 function matrixSeen({ from, packetTap }: Monitor, name: string): MatrixSeen | null {
   const own = from.matrix(name);
-  if (own) return { group: name, ...own, view: String(own.view), source: 'own' };
-  const heard = packetTap ? heardView(packetTap, name) : undefined;
-  if (!heard || heard.received.length === 0) return null;
-  const { members, received, paused, id } = heard;
-  return structuredClone({ group: name, view: String(id), members, received, paused, source: 'heard' });
+  const matrix = own ?? packetTap?.matrix(name);
+  return matrix ? { group: name, ...matrix, view: String(matrix.view), source: own ? 'own' : 'heard' } : null;
 }

@@ -16,8 +16,9 @@ export interface ServerContents {
   readonly data?: Data;
 }
 
-/** The open connections. */
-export type PageStreams = Set<Writable>;
+/** What all requests to one server share: its contents, and the open connections. */
+export type Site = ServerContents & { readonly streams: Set<Writable> };
+type Spell = (event: string, data: unknown) => string | Uint8Array;
 
 /** Most pages open at a time: more than anybody has tabs for one program. */
 export const viewersMax = 100;
@@ -27,13 +28,7 @@ const waitingBytesMax = 1024 * 1024;
 const stuckMillisMax = 15_000;
 
 /** Sends all events to a page from now on. `spell` encodes an event for its stream. */
-export function openStream(
-  shown: ServerContents,
-  streams: PageStreams,
-  { searchParams }: URL,
-  stream: Writable,
-  spell: (event: string, data: unknown) => string | Uint8Array,
-): void {
+export function openStream({ open, streams }: Site, { searchParams }: URL, stream: Writable, spell: Spell): void {
   streams.add(stream);
   let takenAt = performance.now();
   stream.on('drain', () => (takenAt = performance.now()));
@@ -46,7 +41,7 @@ export function openStream(
     stream.write(spell(event, data));
     return true;
   };
-  const closed = shown.open({
+  const closed = open({
     node: searchParams.get('node'),
     group: searchParams.get('group'),
     snapshot: (snapshot) => send('snapshot', snapshot),

@@ -17,7 +17,7 @@ import { type StateReport, summaryOf } from '../host/reports/summaries.js';
 import { reportOf } from '../member/composing/describing.js';
 import type { Operator } from '../operating/operator.js';
 import { operatorWithin } from '../operating/admin-endpoint.js';
-import type { MemberWaits, OwnMember, DomainSnapshot } from './format.js';
+import type { MemberWaits, OwnMember, DomainSnapshot, Rates } from './format.js';
 
 /** Callbacks for the events at a vantage point. */
 export interface Told extends Watcher {
@@ -29,28 +29,26 @@ export interface Told extends Watcher {
 /** A place from which a domain can be observed. */
 export interface Vantage {
   /** A name for people. */
-  readonly id: string;
+  readonly id: () => string;
   /** The node's id; empty outside the domain. */
-  readonly node: NodeId;
+  readonly node: () => NodeId;
   /** The domain's name. */
   readonly domain: string;
-  readonly phase: DomainSnapshot['phase'];
-  /** Delay of the event loop of this process, in milliseconds. */
-  readonly lag: number;
-  /** Bytes at the local members that are not known to be stable. */
-  readonly unstableBytes: number;
+  readonly phase: () => DomainSnapshot['phase'];
+  /** The delay of this process, and the unstable bytes of its members. */
+  readonly load: () => Pick<Rates, 'unstableBytes' | 'lag'>;
   /** What is missing for a quorum; null if nothing is known to be missing. */
-  readonly lack: string | null;
+  readonly lack: () => string | null;
   /** The configuration of this node's component, if it is in one. */
-  readonly component?: Config | undefined;
+  readonly component: () => Config | undefined;
   /** The views of the local members. */
-  readonly installed: readonly ViewInfo[];
+  readonly installed: () => readonly ViewInfo[];
   /** When each node was last heard, oldest node first. */
-  readonly hearing: readonly Hearing[];
+  readonly hearing: () => readonly Hearing[];
   /** Why nodes left, for as long as that is remembered. */
-  readonly departures: ReadonlyMap<NodeId, LeaveCause>;
+  readonly departures: () => ReadonlyMap<NodeId, LeaveCause>;
   /** Members that wait for something, and the nodes that they wait for. */
-  readonly waits: readonly MemberWaits[];
+  readonly waits: () => readonly MemberWaits[];
   /** The local member of a group, or null. */
   own(group: string): OwnMember | null;
   /** Gives the present summaries, timers and sends by group. A name may stand for all shards of some actors. */
@@ -65,50 +63,24 @@ export interface Vantage {
   look(told: Told): () => void;
 }
 
+type Core = NonNullable<Host['incarnation']['core']>;
+
 /** The vantage point of a node of this process. */
 export function vantageOf(host: Host): Vantage {
-  const inCore = <T>(see: (core: NonNullable<Host['incarnation']['core']>) => T, otherwise: T): T =>
+  const inCore = <T>(see: (core: Core) => T, otherwise: T): T =>
     host.incarnation.core ? see(host.incarnation.core) : otherwise;
   return {
-    get id() {
-      return host.incarnation.id;
-    },
-    get node() {
-      return host.incarnation.id;
-    },
+    id: () => host.incarnation.id,
+    node: () => host.incarnation.id,
     domain: host.options.domain,
-    get phase() {
-      return host.phase;
-    },
-    get lag() {
-      return host.ticker.lag;
-    },
-    get unstableBytes() {
-      return inCore(
-        (core) =>
-          gauge(core).unstableBytes +
-          (core.partition.component ? gauge(core.partition.component.core).unstableBytes : 0),
-        0,
-      );
-    },
-    get lack() {
-      return inCore(lack, null);
-    },
-    get component() {
-      return host.incarnation.core?.partition.component?.core.domain ?? undefined;
-    },
-    get installed() {
-      return [...host.members.values()].flatMap(({ membership }) => membership.viewInfo ?? []);
-    },
-    get hearing() {
-      return inCore((core) => hearing(core, performance.now()), []);
-    },
-    get departures() {
-      return inCore(departures, new Map());
-    },
-    get waits() {
-      return inCore((core) => [...host.members.keys()].map((group) => waitsOf(host, core, group)), []);
-    },
+    phase: () => host.phase,
+    load: () => ({ unstableBytes: inCore(unstableBytes, 0), lag: host.ticker.lag }),
+    lack: () => inCore(lack, null),
+    component: () => host.incarnation.core?.partition.component?.core.domain ?? undefined,
+    installed: () => [...host.members.values()].flatMap(({ membership }) => membership.viewInfo ?? []),
+    hearing: () => inCore((core) => hearing(core, performance.now()), []),
+    departures: () => inCore(departures, new Map()),
+    waits: () => inCore((core) => [...host.members.keys()].map((group) => waitsOf(host, core, group)), []),
     own: (group) => ownMember(host, group),
     states: () => (group) => stateOf(host, group),
     matrix: (group) => inCore((core) => matrixOf(coreOf(core, group), group), null),
@@ -117,21 +89,22 @@ export function vantageOf(host: Host): Vantage {
   };
 }
 
+function unstableBytes(core: Core): number {
+  const { component } = core.partition;
+  return gauge(core).unstableBytes + (component ? gauge(component.core).unstableBytes : 0);
+}
+
 function stateOf(host: Host, group: string): StateReport {
   const { members } = host;
   const own = members.get(group);
   if (own || !isAllShards(group)) return { tables: own ? summaryOf(own) : [], pending: own && reportOf(own) };
-  const shards = [...members.values()].filter((each) => foldedAt(host, each.group) === group);
-  return {
-    tables: [],
-    pending: sumOfReports(
-      shards.flatMap((each) => reportOf(each) ?? []),
-      host,
-    ),
-  };
+  const reports = [...members.values()].flatMap(
+    (each) => (foldedAt(host, each.group) === group && reportOf(each)) || [],
+  );
+  return { tables: [], pending: sumOfReports(reports, host) };
 }
 
-function waitsOf(host: Host, core: Parameters<typeof explain>[0], group: string): MemberWaits {
+function waitsOf(host: Host, core: Core, group: string): MemberWaits {
   const status = host.members.get(group)?.stream.status ?? 'joining';
   return { group, node: host.incarnation.id, status, waiting: explain(coreOf(core, group), group) };
 }
@@ -139,15 +112,9 @@ function waitsOf(host: Host, core: Parameters<typeof explain>[0], group: string)
 function ownMember({ members }: Host, group: string): OwnMember | null {
   const member = members.get(group);
   if (!member) return null;
-  const { stream, outbox, mailbox } = member;
-  return {
-    status: stream.status,
-    why: stream.why,
-    since: stream.since,
-    queued: outbox.last - outbox.accepted,
-    unstable: outbox.accepted - outbox.stable,
-    mailbox: mailbox.length,
-  };
+  const { status, why, since } = member.stream;
+  const { last, accepted, stable } = member.outbox;
+  return { status, why, since, queued: last - accepted, unstable: accepted - stable, mailbox: member.mailbox.length };
 }
 
 function lookFrom(host: Host, told: Told): () => void {

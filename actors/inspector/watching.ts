@@ -3,12 +3,12 @@
  * spectator it costs nothing: it reads no packet, makes no record and runs no timer.
  */
 import type { RecordsMessage, Seen, DomainSnapshot } from './format.js';
-import { clock } from './clock.js';
-import { currentViews, listen, Monitor, seeSuspects } from './monitor.js';
-import { type Activity, activityOf } from './rates.js';
+import { currentViews, listen, Monitor, seeSuspects, activityOf } from './monitor.js';
+import type { Activity } from './rates.js';
 import { snapshotOf } from './snapshot.js';
 import type { Vantage } from './vantage.js';
-import { createSampling, reviewSampling, type Sampling } from './sampling.js';
+import { Sampling } from './sampling.js';
+import { clock } from './view-records.js';
 
 /**
  * Time between two messages with records, in milliseconds. Snapshots and rates are sent at every few of these ticks.
@@ -40,7 +40,7 @@ interface SpectatorSlot {
 
 /** The observed nodes of this process, and their spectators. */
 export class Watching {
-  readonly #watched = new Map<Vantage, Monitor>();
+  readonly #monitors: Monitor[] = [];
   readonly #seats = new Set<SpectatorSlot>();
   #records: Seen[] = [];
   #lost = 0;
@@ -54,58 +54,51 @@ export class Watching {
   /** Adds a vantage point. Throws {@link InvalidOption} if another monitor is active there. */
   add(from: Vantage): void {
     const monitor = new Monitor(from, this.#take.bind(this), () => this.#remove(from));
-    this.#watched.set(from, monitor);
-    if (this.#sampling) listen(monitor, this.#sampling);
+    this.#monitors.push(monitor);
+    listen(monitor, this.#sampling);
   }
 
   /** Adds a spectator; the result removes it. */
   open(spectator: Spectator): () => void {
     const seat: SpectatorSlot = { spectator, told: '', lost: 0 };
     this.#seats.add(seat);
-    if (this.#seats.size === 1) this.#begin();
+    if (this.#seats.size === 1) this.#listen(new Sampling());
     // begin with the present views; changes follow
     const now = clock();
-    const records = this.#monitors().flatMap((each) => currentViews(each, now));
+    const records = this.#monitors.flatMap((each) => currentViews(each, now));
     spectator.records({ records, every: 1, lost: 0, clock: now });
     this.#show(seat);
     return () => {
-      if (this.#seats.delete(seat) && this.#seats.size === 0) this.#end();
+      if (this.#seats.delete(seat) && this.#seats.size === 0) this.#listen(null);
     };
   }
 
-  /** The vantage point with this id, else the first. */
-  vantage(node: string | null): Vantage | undefined {
-    return this.#monitorOf({ node })?.from;
+  /** The monitor whose vantage point has this id, else the first. */
+  monitorOf({ node }: Pick<Spectator, 'node'>): Monitor | undefined {
+    return this.#monitors.find(({ from }) => from.id() === node) ?? this.#monitors[0];
   }
 
   /** Stops observing. */
   close(): void {
-    this.#end();
+    this.#listen(null);
     this.#seats.clear();
-    for (const { stop } of this.#watched.values()) stop();
-    this.#watched.clear();
+    for (const { stop } of this.#monitors.splice(0)) stop();
   }
 
   #remove(from: Vantage): void {
-    this.#watched.get(from)?.stop();
-    if (this.#watched.delete(from) && this.#watched.size === 0) this.ended();
+    const at = this.#monitors.findIndex((each) => each.from === from);
+    if (at < 0) return;
+    this.#monitors.splice(at, 1)[0]?.stop();
+    if (this.#monitors.length === 0) this.ended();
   }
 
-  #monitors(): Monitor[] {
-    return [...this.#watched.values()];
-  }
-
-  #begin(): void {
-    this.#sampling = createSampling(performance.now());
-    for (const monitor of this.#monitors()) listen(monitor, this.#sampling);
-    this.#timer = setInterval(() => this.#tick(), tickMillis).unref();
-  }
-
-  #end(): void {
-    clearInterval(this.#timer);
-    this.#sampling = null;
+  /** Begins the work for spectators, or with null ends it. */
+  #listen(sampling: Sampling | null): void {
+    this.#sampling = sampling;
     this.#records = [];
-    for (const monitor of this.#monitors()) listen(monitor, null);
+    for (const monitor of this.#monitors) listen(monitor, sampling);
+    if (sampling) this.#timer = setInterval(() => this.#tick(), tickMillis).unref();
+    else clearInterval(this.#timer);
   }
 
   #take(record: Seen): void {
@@ -116,12 +109,10 @@ export class Watching {
 
   #tick(): void {
     this.#ticks += 1;
-    const now = performance.now();
-    for (const monitor of this.#monitors()) seeSuspects(monitor);
-    if (this.#sampling) reviewSampling(this.#sampling, now);
+    for (const monitor of this.#monitors) seeSuspects(monitor);
     this.#tellRecords();
     if (this.#ticks % ticksPerSnapshot === 0) for (const seat of this.#seats) this.#show(seat);
-    if (this.#ticks % ticksPerRates === 0) this.#tellRates(now);
+    if (this.#ticks % ticksPerRates === 0) this.#tellRates(performance.now());
   }
 
   #tellRecords(): void {
@@ -136,22 +127,18 @@ export class Watching {
   }
 
   #tellRates(now: number): void {
-    for (const monitor of this.#monitors()) {
+    this.#sampling?.review();
+    for (const monitor of this.#monitors) {
       const activity = activityOf(monitor, now);
       if (activity === null) continue;
-      for (const { spectator } of this.#seats) if (this.#monitorOf(spectator) === monitor) spectator.rates(activity);
+      for (const { spectator } of this.#seats) if (this.monitorOf(spectator) === monitor) spectator.rates(activity);
     }
   }
 
-  #monitorOf({ node }: Pick<Spectator, 'node'>): Monitor | undefined {
-    const monitors = this.#monitors();
-    return monitors.find(({ from }) => from.id === node) ?? monitors[0];
-  }
-
   #show(seat: SpectatorSlot): void {
-    const monitor = this.#monitorOf(seat.spectator);
+    const monitor = this.monitorOf(seat.spectator);
     if (!monitor) return;
-    const snapshot = snapshotOf(monitor, this.#monitors(), seat.spectator.group);
+    const snapshot = snapshotOf(monitor, this.#monitors, seat.spectator.group);
     const text = JSON.stringify(snapshot);
     if (text !== seat.told && seat.spectator.snapshot(snapshot)) seat.told = text;
   }

@@ -37,15 +37,8 @@ export function openSocket({ headers }: IncomingMessage, socket: Socket): void {
 export function spellFrame(text: string): Uint8Array {
   const payload = Buffer.from(text);
   const { length } = payload;
-  const head = Buffer.alloc(length < 126 ? 2 : length < 65_536 ? 4 : 10);
-  head[0] = wholeText;
-  if (head.length === 2) head[1] = length;
-  else if (head.length === 4) {
-    head[1] = 126;
-    head.writeUInt16BE(length, 2);
-  } else {
-    head[1] = 127;
-    head.writeBigUInt64BE(BigInt(length), 2);
-  }
-  return Buffer.concat([head, payload]);
+  const wide = Buffer.alloc(8);
+  wide.writeBigUInt64BE(BigInt(length));
+  const size = length < 126 ? [length] : length < 65_536 ? [126, ...wide.subarray(6)] : [127, ...wide];
+  return Buffer.concat([Buffer.of(wholeText, ...size), payload]);
 }

@@ -25,7 +25,7 @@ async function withoutQuorum(t: ExecutionContext, example: string): Promise<Runn
   const [ann, bob] = names.map((name) =>
     runWith(t, example, { DOMAIN: domain, NAME: name, PORT: '0' }, examples[example]?.(name)),
   ) as [Running, Running];
-  const nodes = () => outside.vantage.hearing;
+  const nodes = () => outside.vantage.hearing();
   await eventually(
     () => nodes().length === 2,
     () => `${example}: ${ann.output}${bob.output}`,

@@ -1,26 +1,34 @@
 /** What a node hears of its groups, and which multicasts are shown. */
 import test from 'ava';
-import { PacketTap, followDomain, hear, heardView } from '../../../actors/inspector/packet-tap.js';
+import { PacketTap } from '../../../actors/inspector/packet-tap.js';
 import type { Seen } from '../../../actors/inspector/format.js';
-import { Monitor } from '../../../actors/inspector/monitor.js';
-import { activityOf } from '../../../actors/inspector/rates.js';
+import { Monitor, activityOf } from '../../../actors/inspector/monitor.js';
 import type { Vantage } from '../../../actors/inspector/vantage.js';
-import { createSampling, isSampled, maybeShow, reviewSampling } from '../../../actors/inspector/sampling.js';
+import { Sampling } from '../../../actors/inspector/sampling.js';
 import { matrixOf } from '../../../lib/inspection/inspect.js';
 import type { Config } from '../../../lib/membership/configuration.js';
 import { actorOf, at, grouped, isQuiet, join, multicast, run, runUntil } from '../../lib/network.js';
+
+function tapAt({ node }: ReturnType<typeof at>, records: Seen[] = [], every = 1): PacketTap {
+  const packetTap = new PacketTap(
+    () => node.self,
+    Object.assign(new Sampling(), { every }),
+    (record) => records.push(record),
+  );
+  packetTap.follow(node.domain as Config);
+  return packetTap;
+}
 
 test('a listening node finally knows what a member knows, and what happened to each multicast', (t) => {
   const names = ['a', 'b', 'c'];
   const net = grouped(names);
   run(net, 1000);
-  const packetTap = new PacketTap(at(net, 'c').node.self, createSampling(0));
-  followDomain(packetTap, at(net, 'c').node.domain as Config);
   const records: Seen[] = [];
+  const packetTap = tapAt(at(net, 'c'), records);
   net.rule = ({ bytes, by, to, from }) => {
     // c hears what comes to it and what it sends, once
     const isHeard = by === 'multicast' && (to === 'at-c' || to === 'c' || (from.endsWith('c') && to.endsWith('a')));
-    if (isHeard) hear(packetTap, bytes, net.now, net.now * 1e6, (record) => records.push(record));
+    if (isHeard) packetTap.hear(bytes, net.now * 1e6);
     return 'pass';
   };
   for (let i = 0; i < 4; i++) multicast(net, 'b', new Uint8Array(10), { order: 'total' });
@@ -36,40 +44,37 @@ test('a listening node finally knows what a member knows, and what happened to e
     t.deepEqual(told.slice(1), ['received', 'received', 'stable']);
   }
   t.is(packetTap.followed.size, 0);
-  t.is(packetTap.stabilities.length, 4);
-  const heard = heardView(packetTap, 'g');
+  t.is(packetTap.traffic.stabilities.length, 4);
+  const heard = packetTap.matrix('g');
   const own = matrixOf(at(net, 'c').node, 'g');
   t.deepEqual(heard?.received.flat(), own?.received.flat());
 });
 
 test('a listening node learns from the floors of a large view that all have a multicast', (t) => {
   const net = grouped(['a', 'b', 'c', 'd'], { relayAbove: 2 });
-  const packetTap = new PacketTap(at(net, 'c').node.self, createSampling(0));
-  followDomain(packetTap, at(net, 'c').node.domain as Config);
+  const packetTap = tapAt(at(net, 'c'));
   net.rule = ({ bytes, by, to }) => {
-    if (by === 'multicast' && to === at(net, 'c').address)
-      hear(packetTap, bytes, net.now, net.now * 1e6, () => undefined);
+    if (by === 'multicast' && to === at(net, 'c').address) packetTap.hear(bytes, net.now * 1e6);
     return 'pass';
   };
   multicast(net, 'b', 'x');
   runUntil(net, () => isQuiet(net), 'all is quiet');
-  t.is(packetTap.stabilities.length, 1);
-  t.deepEqual(heardView(packetTap, 'g')?.received.flat(), matrixOf(at(net, 'a').node, 'g')?.received.flat());
+  t.is(packetTap.traffic.stabilities.length, 1);
+  t.deepEqual(packetTap.matrix('g')?.received.flat(), matrixOf(at(net, 'a').node, 'g')?.received.flat());
 });
 
 test('a node that hears only some frames counts the multicasts between them', (t) => {
   const net = grouped(['a', 'b']);
-  const packetTap = new PacketTap(at(net, 'a').node.self, createSampling(0));
-  followDomain(packetTap, at(net, 'a').node.domain as Config);
+  const packetTap = tapAt(at(net, 'a'));
   for (let i = 0; i <= 10; i++) {
     net.rule = ({ bytes }) => {
-      if (i % 5 === 0) hear(packetTap, bytes, net.now, net.now * 1e6, () => undefined);
+      if (i % 5 === 0) packetTap.hear(bytes, net.now * 1e6);
       return 'pass';
     };
     multicast(net, 'b', new Uint8Array(10));
     runUntil(net, () => actorOf(at(net, 'a')).deliveries.length > i, 'a has delivered');
   }
-  t.like([...packetTap.groups.values()], [{ multicasts: 11 }]);
+  t.deepEqual([...packetTap.traffic.byGroup], [['g', 11]]);
 });
 
 test("a node's rate counts all its groups, also between samples, and ends when the node stops sending", (t) => {
@@ -78,14 +83,10 @@ test("a node's rate counts all its groups, also between samples, and ends when t
   for (const name of names) join(net, name, 'h');
   run(net, 1000);
   const nothing = (): void => undefined;
-  const observer = new Monitor({ look: () => nothing } as unknown as Vantage, nothing, nothing);
-  const packetTap = (observer.packetTap = new PacketTap(at(net, 'c').node.self, {
-    ...createSampling(0),
-    every: 1024,
-  }));
-  followDomain(packetTap, at(net, 'c').node.domain as Config);
+  const observer = new Monitor({ look: () => nothing, load: () => ({}) } as unknown as Vantage, nothing, nothing);
+  const packetTap = (observer.packetTap = tapAt(at(net, 'c'), [], 1024));
   net.rule = ({ bytes }) => {
-    hear(packetTap, bytes, net.now, net.now * 1e6, nothing);
+    packetTap.hear(bytes, net.now * 1e6);
     return 'pass';
   };
   t.is(activityOf(observer, 0), null);
@@ -106,38 +107,35 @@ test('multicasts with the same number in different groups are told apart', (t) =
   const net = grouped(names);
   for (const name of names) join(net, name, 'h');
   run(net, 1000);
-  const packetTap = new PacketTap(at(net, 'a').node.self, createSampling(0));
-  followDomain(packetTap, at(net, 'a').node.domain as Config);
-  const told: string[] = [];
+  const records: Seen[] = [];
+  const packetTap = tapAt(at(net, 'a'), records);
   net.rule = ({ bytes, to }) => {
-    if (to.endsWith('a'))
-      hear(packetTap, bytes, net.now, net.now * 1e6, (record) =>
-        told.push(`${record.e} ${'g' in record ? record.g : ''}`),
-      );
+    if (to.endsWith('a')) packetTap.hear(bytes, net.now * 1e6);
     return 'pass';
   };
   for (const group of ['g', 'h']) multicast(net, 'b', 'both are the first of b', { group });
   runUntil(net, () => isQuiet(net), 'all is quiet');
+  const told = records.map((record) => `${record.e} ${'g' in record ? record.g : ''}`);
   for (const group of ['g', 'h']) t.is(told.filter((each) => each === `send ${group}`).length, 1, told.join());
-  t.is(packetTap.stabilities.length, 2);
+  t.is(packetTap.traffic.stabilities.length, 2);
 });
 
 test('all multicasts are shown while they are few; otherwise a sample, which is the same everywhere', (t) => {
-  const sampling = createSampling(0);
-  for (let message = 1; message <= 10; message++) t.true(isSampled(sampling, message) && maybeShow(sampling));
-  reviewSampling(sampling, 1000);
+  const sampling = new Sampling();
+  for (let message = 1; message <= 10; message++) t.true(sampling.chooses(message));
+  sampling.review();
   t.is(sampling.every, 1);
   let shown = 0;
   for (let second = 1; second <= 12; second++) {
     shown = 0;
     for (let message = 0; message < 5000; message++) {
-      if (isSampled(sampling, message) && maybeShow(sampling)) shown += 1;
+      if (sampling.chooses(message)) shown += 1;
     }
-    reviewSampling(sampling, 1000 * (second + 1));
+    sampling.review();
   }
   t.true(shown > 50 && shown <= 150, `${shown}`);
   t.true(sampling.every >= 32);
   t.is(Math.log2(sampling.every) % 1, 0);
-  for (let second = 0; second < 20; second++) reviewSampling(sampling, 20_000 + 1000 * second);
+  for (let second = 0; second < 20; second++) sampling.review();
   t.is(sampling.every, 1);
 });

@@ -107,7 +107,7 @@ test('with rekey an observer gets no summary, although it has the key of the dom
   let calls = 0;
   await stockIn(system(t, hub, 'a', { ...options, rekey: true }), 'stock', () => inStock((calls += 1)));
   const { vantage } = observer(t, hub, options);
-  await eventually(() => vantage.hearing.length > 0, 'an answer');
+  await eventually(() => vantage.hearing().length > 0, 'an answer');
   t.is(calls, 0);
 });
 

@@ -2,8 +2,8 @@
 import { deepStrictEqual, strictEqual } from 'node:assert/strict';
 import { streamMessageBytesMax } from '../../../lib/limits.js';
 import { NotDecodable } from '../../../actors/types/errors.js';
-import { PacketTap, followDomain, followedMax, hear } from '../../../actors/inspector/packet-tap.js';
-import { createSampling } from '../../../actors/inspector/sampling.js';
+import { PacketTap, followedMax } from '../../../actors/inspector/packet-tap.js';
+import { Sampling } from '../../../actors/inspector/sampling.js';
 import { snapshotDecoder, stateEncoder, StateRefused } from '../../../actors/codec/snapshot.js';
 import { bootstrapTable, define, definition, openTable, StructureTable } from '../../../actors/codec/structures.js';
 import { parseAsk } from '../../../actors/cli/member-ask.js';
@@ -93,15 +93,19 @@ const overheard: Target = {
     const all = moments();
     const { node, now } = all[(input[0] ?? 0) % all.length] as Moment;
     if (node.domain === null) return;
-    const packetTap = new PacketTap(node.self, createSampling(now));
-    followDomain(packetTap, node.domain);
+    let seen = 0;
+    const packetTap = new PacketTap(
+      () => node.self,
+      new Sampling(),
+      () => (seen += 1),
+    );
+    packetTap.follow(node.domain);
     const observer = new Observer(
       { domain: node.options.domain, name: 'eye', incarnation: 7, metadata: '', versions },
       now,
     );
     observer.config = node.domain;
-    let seen = 0;
-    for (let i = 0; i < 2; i++) hear(packetTap, input.subarray(1), now, 0, () => (seen += 1));
+    for (let i = 0; i < 2; i++) packetTap.hear(input.subarray(1), 0);
     overhearPacket(observer, input.subarray(1), 'anywhere', now);
     if (seen > seenMax || packetTap.followed.size > followedMax) throw new Error(`${seen} records of one packet`);
   },
