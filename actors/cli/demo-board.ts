@@ -1,10 +1,13 @@
 /** The replicated state of the demo: a departure board. */
+import { entryOf } from '../../lib/lists.js';
 import { airportOf, delayOf, type DemoEvent } from './demo-input.js';
-import type { BoardRow } from './demo-protocol.js';
 
-interface BoardLine {
+/** What the board has for one airport. */
+export interface BoardLine {
   flights: number;
+  /** Sum over all flights, in minutes. */
   delay: number;
+  /** A hash of the ids in the order of their application. */
   chain: number;
 }
 
@@ -36,12 +39,7 @@ export function emptyBoard({ total }: Clearing): Board {
 export function apply(board: Board, message: BoardMessage): Board {
   if ('total' in message) return emptyBoard(message);
   const { id, record } = message;
-  const airport = airportOf(record);
-  let line = board.airports.get(airport);
-  if (!line) {
-    line = { flights: 0, delay: 0, chain: 0 };
-    board.airports.set(airport, line);
-  }
+  const line = entryOf(board.airports, airportOf(record), () => ({ flights: 0, delay: 0, chain: 0 }));
   line.flights += 1;
   line.delay += delayOf(record);
   line.chain = Math.imul(line.chain ^ id, 16_777_619) >>> 0;
@@ -50,9 +48,7 @@ export function apply(board: Board, message: BoardMessage): Board {
   return board;
 }
 
-/** The lines of the board, by airport. */
-export function rowsOf(board: Board): BoardRow[] {
-  return Array.from(board.airports, ([airport, line]) => ({ airport, ...line })).sort((a, b) =>
-    a.airport < b.airport ? -1 : 1,
-  );
+/** The lines of a board, by airport. */
+export function rowsOf<Line>(lines: ReadonlyMap<string, Line>): (Line & { readonly airport: string })[] {
+  return [...lines].sort(([a], [b]) => (a < b ? -1 : 1)).map(([airport, line]) => ({ airport, ...line }));
 }

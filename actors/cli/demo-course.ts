@@ -4,7 +4,7 @@ import { fork } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
-import type { BoardReport, BoardView, DemoNotice } from './demo-protocol.js';
+import type { BoardReport, BoardView, DemoNotice } from './demo-node.js';
 import { type Demo, DemoProcess, living } from './demo-state.js';
 import { number } from './demo-screen.js';
 
@@ -81,10 +81,8 @@ function take(demo: Demo, child: DemoProcess, notice: DemoNotice): void {
   if (notice.kind === 'view') takeView(demo, child, notice.view);
   else if (notice.kind === 'progress') child.applied = notice.applied;
   else if (notice.kind === 'error') demo.failure.reject(new Error(`${child.name}: ${notice.message}`));
-  else if (notice.kind === 'result') {
-    child.waiting.get(notice.call)?.(notice.value);
-    child.waiting.delete(notice.call);
-  } else if (demo.act === 'entering') {
+  else if (notice.kind === 'result') child.results.emit(String(notice.call), notice.value);
+  else if (notice.kind === 'transferred' && demo.act === 'entering') {
     demo.screen.say(
       `  ${child.name} has the state: ${number(notice.applied)} events, ${number(notice.bytes)} bytes, ${Math.round(notice.ms)} ms after its start`,
       { event: 'transferred', name: child.name, bytes: notice.bytes, applied: notice.applied, ms: notice.ms },

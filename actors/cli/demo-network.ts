@@ -12,26 +12,17 @@ import { transportOf, type TransportFlags } from './transport-flags.js';
 /** Holds the network as JSON. Unlike an argument, a variable is hidden from other users. */
 const variable = 'NACT_GROUPS_DEMO_NETWORK';
 
-interface DemoNetwork extends TransportFlags {
-  readonly key?: string;
-}
-
 /** The environment for the processes of one run. Over NATS the run gets a key of its own. */
 export function demoEnvironment(flags: TransportFlags): NodeJS.ProcessEnv {
   const run = `demo-${randomBytes(6).toString('hex')}`;
-  const network: DemoNetwork =
-    flags.transport === 'nats'
-      ? {
-          ...flags,
-          subject: `${flags.subject ?? subjectDefault}.${run}`,
-          key: randomBytes(keyBytes).toString('base64'),
-        }
-      : { transport: 'udp', multicast: domainMulticast(`demo-${process.pid}`) };
+  const nats = { subject: `${flags.subject ?? subjectDefault}.${run}`, key: randomBytes(keyBytes).toString('base64') };
+  const udp = { multicast: domainMulticast(`demo-${process.pid}`) };
+  const network = { ...flags, ...(flags.transport === 'nats' ? nats : udp) };
   return { ...process.env, [variable]: JSON.stringify(network) };
 }
 
 /** The options of a process that has such an environment. */
 export function demoNetwork(): Pick<GroupsOptions, 'transport' | 'key'> {
-  const { key, ...flags } = JSON.parse(process.env[variable] ?? '') as DemoNetwork;
-  return { transport: transportOf(flags), ...(key === undefined ? {} : { key }) };
+  const { key, ...flags } = JSON.parse(process.env[variable] ?? '') as TransportFlags & { readonly key?: string };
+  return { transport: transportOf(flags), key };
 }

@@ -7,8 +7,25 @@ import { digestOf, flush, groups, leaveDomain, multicast, read, ready, spawnRepl
 import { apply, emptyBoard, rowsOf, type Board, type BoardMessage } from './demo-board.js';
 import { eventOf, readInput } from './demo-input.js';
 import { demoNetwork } from './demo-network.js';
-import type { BoardReport, DemoNotice } from './demo-protocol.js';
 import { errorText } from './output.js';
+
+/** A view, and the number of events that were applied before it. */
+export interface BoardView {
+  readonly id: string;
+  readonly members: readonly string[];
+  readonly cause: string;
+  readonly applied: number;
+}
+
+/** From a process to the parent, as JSON over node's channel. */
+export type DemoNotice =
+  | { readonly kind: 'view'; readonly view: BoardView }
+  | { readonly kind: 'progress'; readonly applied: number }
+  /** A late joiner has received the state. */
+  | { readonly kind: 'transferred'; readonly bytes: number; readonly ms: number; readonly applied: number }
+  /** The result of the parent's call with this number. */
+  | { readonly kind: 'result'; readonly call: number; readonly value: unknown }
+  | { readonly kind: 'error'; readonly message: string };
 
 /** Time between two reports of progress to the parent, in milliseconds. */
 const noticeMillis = 100;
@@ -19,8 +36,8 @@ const [directory = '', name = '', file = '', events = '0'] = process.argv.slice(
 const total = Number(events);
 const input = readInput(file === '' ? null : file);
 const started = performance.now();
-let receivedBytes = 0;
-let transferred = false;
+/** The size of a state that has just arrived. */
+let received: number | undefined;
 let viewId = 0;
 
 function notify(notice: DemoNotice): void {
@@ -42,17 +59,14 @@ const flights = spawnReplicated(
     snapshot: (state) => structuredClone(state),
     onTransfer: ({ to, bytes, done }) => {
       // the donor is called too, for the state that it sends
-      if (!to.startsWith(`${name}#`)) return;
-      receivedBytes = bytes;
-      if (done) transferred = true;
+      if (done && to.startsWith(`${name}#`)) received = bytes;
     },
     onView: (state) => {
       board = state;
-      if (!transferred) return;
-      transferred = false;
       // a member that bootstraps the group gets an empty board
-      if (state.applied > 0)
-        notify({ kind: 'transferred', bytes: receivedBytes, ms: performance.now() - started, applied: state.applied });
+      if (received !== undefined && state.applied > 0)
+        notify({ kind: 'transferred', bytes: received, ms: performance.now() - started, applied: state.applied });
+      received = undefined;
     },
   },
 );
@@ -62,8 +76,12 @@ views(flights).subscribe(({ id, members, cause }) => {
   notify({ kind: 'view', view: { id, members: members.map((member) => member.name), cause, applied: board.applied } });
 });
 
-function reportOf(state: Board): BoardReport {
-  const rows = rowsOf(state);
+/** What a board holds. Its digest includes the order in which events were applied. */
+export type BoardReport = ReturnType<typeof reportOf>;
+
+function reportOf(state: Board) {
+  const rows = rowsOf(state.airports);
+  // the first few ids that were not applied exactly once, with their counts
   const wrong: [number, number][] = [];
   for (let id = 0; id < total && wrong.length < wrongMax; id++) {
     if (state.counts[id] !== 1) wrong.push([id, state.counts[id] ?? 0]);

@@ -3,9 +3,10 @@
  * it kills all processes at once, restarts them, and compares the boards that come back from disk.
  */
 import { createHash } from 'node:crypto';
+import { entryOf } from '../../lib/lists.js';
+import { rowsOf } from './demo-board.js';
 import { type Boards, boardsOf, gather } from './demo-course.js';
 import { airportOf, delayOf, eventOf } from './demo-input.js';
-import type { BoardRow } from './demo-protocol.js';
 import { number } from './demo-screen.js';
 import { type Demo, inTime, living } from './demo-state.js';
 
@@ -68,22 +69,21 @@ async function restartAll(demo: Demo, boards: Boards): Promise<string[]> {
   return problems;
 }
 
+type Sums = Omit<Boards[number]['rows'][number], 'chain'>;
+
 /** The expected board, computed from the input alone. */
-function expectedRows({ input, total }: Demo): Omit<BoardRow, 'chain'>[] {
+function expectedRows({ input, total }: Demo): Sums[] {
   const lines = new Map<string, { flights: number; delay: number }>();
   for (let id = 0; id < total; id++) {
     const { record } = eventOf(input, id);
-    const line = lines.get(airportOf(record)) ?? { flights: 0, delay: 0 };
+    const line = entryOf(lines, airportOf(record), () => ({ flights: 0, delay: 0 }));
     line.flights += 1;
     line.delay += delayOf(record);
-    lines.set(airportOf(record), line);
   }
-  return Array.from(lines, ([airport, line]) => ({ airport, ...line })).sort((a, b) =>
-    a.airport < b.airport ? -1 : 1,
-  );
+  return rowsOf(lines);
 }
 
-function hashOf(rows: readonly Omit<BoardRow, 'chain'>[]): string {
+function hashOf(rows: readonly Sums[]): string {
   const table = rows.map(({ airport, flights, delay }) => `${airport} ${flights} ${delay}\n`).join('');
   return createHash('sha256').update(table).digest('hex');
 }

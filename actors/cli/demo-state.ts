@@ -1,5 +1,5 @@
 /** The state of a running demo: its processes, and the progress of the events. */
-import { once } from 'node:events';
+import { once, EventEmitter } from 'node:events';
 import type { ChildProcess } from 'node:child_process';
 import { unwatched } from '../queues/deferred.js';
 import type { DemoInput } from './demo-input.js';
@@ -15,8 +15,8 @@ export class DemoProcess {
   view: readonly string[] = [];
   viewId = 0;
   applied = 0;
-  /** What takes the result of each open call, by its number. */
-  readonly waiting = new Map<number, (value: unknown) => void>();
+  /** Emits the result of each call under its number. */
+  readonly results = new EventEmitter();
   #calls = 0;
 
   constructor(
@@ -28,7 +28,7 @@ export class DemoProcess {
   call<Method extends keyof DemoCalls>(method: Method, ids: readonly number[] = []): ReturnType<DemoCalls[Method]> {
     const call = ++this.#calls;
     if (this.process.connected) this.process.send([call, method, ids]);
-    return new Promise<unknown>((resolve) => this.waiting.set(call, resolve)) as ReturnType<DemoCalls[Method]>;
+    return once(this.results, String(call)).then(([value]: unknown[]) => value) as ReturnType<DemoCalls[Method]>;
   }
 
   /** Kills it, and resolves when it has ended. */

@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { messageOf } from '../../transport/errors.js';
 import { defaultInput, readInput } from './demo-input.js';
-import { number, openScreen } from './demo-screen.js';
+import { number, DemoScreen } from './demo-screen.js';
 import { Demo, type DemoProcess, inTime, living } from './demo-state.js';
 import { enterAll } from './demo-course.js';
 import { demoEnvironment } from './demo-network.js';
@@ -40,12 +40,15 @@ export async function runDemo(options: DemoCommand): Promise<boolean> {
   const total = options.events ?? (options.input === undefined ? eventsDefault : input.records.length);
   if (total < 3)
     throw new Error(`${String(input.file)}: the demo needs at least 3 events (or --events N to repeat them)`);
-  const screen = openScreen(total, options.json ?? false);
+  const screen = new DemoScreen(total, options.json ?? false);
   const directory = options.directory ?? mkdtempSync(path.join(tmpdir(), 'nact-groups-demo-'));
   const demo = new Demo(input, total, screen, directory, demoEnvironment(options));
   if (options.directory === undefined) removeAtExit(demo);
   const names = Array.from({ length: options.nodes }, (_, i) => String.fromCharCode(97 + i));
-  const meter = startMeter(demo);
+  screen.follow(() => ({
+    stable: demo.stableCount,
+    applied: Math.max(0, ...living(demo).map((each) => each.applied)),
+  }));
   try {
     const source = `${number(total)} ${input.file === null ? 'made-up flights' : `events from ${path.basename(input.file)}`}`;
     screen.say(`${source}; ${names.length} processes over ${options.transport === 'nats' ? 'NATS' : 'UDP multicast'}`, {
@@ -55,7 +58,6 @@ export async function runDemo(options: DemoCommand): Promise<boolean> {
       names,
     });
     const boards = await inTime(demo, enterAll(demo, names));
-    clearInterval(meter);
     screen.close();
     return await conclude(demo, boards);
   } catch (error) {
@@ -64,7 +66,6 @@ export async function runDemo(options: DemoCommand): Promise<boolean> {
     return false;
   } finally {
     demo.act = 'over';
-    clearInterval(meter);
     screen.close();
     await Promise.all(living(demo).map(dismiss));
   }
@@ -86,20 +87,4 @@ async function dismiss(child: DemoProcess): Promise<void> {
   const timer = setTimeout(() => child.process.kill('SIGKILL'), 5000);
   await new Promise((resolve) => child.process.once('exit', resolve));
   clearTimeout(timer);
-}
-
-/** Updates progress and rates until the timer is cleared. */
-function startMeter(demo: Demo): NodeJS.Timeout {
-  let last = { at: performance.now(), stable: 0, applied: 0 };
-  let rates: [number, number] = [0, 0];
-  return setInterval(() => {
-    const now = performance.now();
-    const applied = Math.max(...living(demo).map((child) => child.applied), 0);
-    if (now - last.at >= 500) {
-      const seconds = (now - last.at) / 1000;
-      rates = [(demo.stableCount - last.stable) / seconds, (applied - last.applied) / seconds];
-      last = { at: now, stable: demo.stableCount, applied };
-    }
-    demo.screen.progress(demo.stableCount, applied, ...rates);
-  }, 250);
 }

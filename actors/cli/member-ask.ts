@@ -2,14 +2,8 @@
 import { ask, AskFailed, AskTimedOut, type AskOptions, type GroupRef, type Reply, type Unanswered } from '../index.js';
 import type { MemberMessage } from './member-state.js';
 
-/** The arguments of `ask`. */
-export interface AskArguments {
-  readonly replies: AskOptions['replies'];
-  readonly text: string;
-}
-
 /** Reads `all|majority|one|N TEXT`. Throws if it is something else. */
-export function parseAsk([who = '']: readonly string[], rest: string): AskArguments {
+export function parseAsk([who = '']: string[], rest: string): Pick<AskOptions, 'replies'> & { text: string } {
   const text = rest.slice(who.length).trim();
   const count = /^[1-9]\d*$/.test(who) ? Number(who) : undefined;
   const replies = who === 'all' || who === 'majority' || who === 'one' ? who : count;
@@ -19,17 +13,9 @@ export function parseAsk([who = '']: readonly string[], rest: string): AskArgume
   return { replies, text };
 }
 
-/** The fields of the command's `done` line. */
-export interface AskResult {
-  readonly ok: boolean;
-  readonly error?: string;
-  readonly replies: readonly { readonly member: string; readonly value: unknown }[];
-  readonly missing: readonly { readonly member: string; readonly why: string }[];
-  readonly ms: number;
-}
-
-/** Asks the members; each replies with its name and the text. */
-export async function runAsk(ref: GroupRef<MemberMessage>, { replies, text }: AskArguments): Promise<AskResult> {
+/** Asks the members; each replies with its name and the text. Returns the fields of the command's `done` line. */
+export async function runAsk(ref: GroupRef<MemberMessage>, words: string[], rest: string): Promise<object> {
+  const { replies, text } = parseAsk(words, rest);
   const from = performance.now();
   const resultOf = (came: readonly Reply[], missing: readonly Unanswered[]) => ({
     replies: came.map(({ member, value }) => ({ member: member.name, value })),

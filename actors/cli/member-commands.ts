@@ -1,7 +1,7 @@
 /** The commands that `nact-groups member` takes from standard input. */
 import { domain, explain, leave, multicast, NotAMember, read, type Order } from '../index.js';
-import { runAsk, parseAsk, type AskResult } from './member-ask.js';
-import { runSend, parseSend, type SendResult } from './member-send.js';
+import { runAsk } from './member-ask.js';
+import { runSend, parseSend } from './member-send.js';
 import { spawnMember, drain, exit, stopSending, type MemberSession } from './member-session.js';
 import { stateDigest } from './member-state.js';
 import { errorText } from './output.js';
@@ -14,21 +14,15 @@ export async function run(session: MemberSession, line: string): Promise<void> {
   if (session.drained) await session.drained;
   try {
     const result = await execute(session, command, words, rest);
-    if (result) session.print({ event: 'done', command, ok: true, ...result });
+    session.print({ event: 'done', command, ok: true, ...(result ?? {}) });
+    if (command === 'exit') await exit(session);
   } catch (error) {
     session.print({ event: 'done', command, ok: false, error: errorText(error) });
   }
 }
 
-type CommandResult = Readonly<Record<string, unknown>> | SendResult | AskResult;
-
 /** Runs a command. Returns the fields of its `done` line. */
-async function execute(
-  session: MemberSession,
-  command: string,
-  words: string[],
-  rest: string,
-): Promise<CommandResult | undefined> {
+async function execute(session: MemberSession, command: string, words: string[], rest: string): Promise<object | void> {
   const { ref, system } = session;
   const until = session.options.directory === undefined ? 'stable' : 'durable';
   // the member itself takes messages for as long as its leave waits for earlier ones
@@ -38,10 +32,9 @@ async function execute(
     case 'send':
       return runSend(ref, parseSend(words, until), session.sending.signal);
     case 'say':
-      await multicast(ref, { type: 'say', text: rest }, total)[until];
-      return {};
+      return void (await multicast(ref, { type: 'say', text: rest }, total)[until]);
     case 'ask':
-      return runAsk(ref, parseAsk(words, rest));
+      return runAsk(ref, words, rest);
     case 'set': {
       const [key = ''] = words;
       if (words.length < 2) throw new Error('give a key and a value: set KEY VALUE');
@@ -54,26 +47,23 @@ async function execute(
     case 'digest':
       return read(ref, (state) => ({ digest: stateDigest(state), position: state.position, keys: state.entries.size }));
     case 'leave':
-      await leave(ref);
-      return {};
+      return leave(ref);
     case 'join':
-      spawnMember(session);
-      return {};
+      return spawnMember(session);
     case 'force':
       if (words.length === 0) throw new Error('name the nodes that go on, including this one: force NAME...');
       await domain(system).forceOn(words);
       return { nodes: words };
     case 'slow':
       session.slow = milliseconds(words);
-      return {};
+      return;
     case 'burn': {
       const until = performance.now() + milliseconds(words);
       while (performance.now() < until);
-      return {};
+      return;
     }
     case 'stop':
-      stopSending(session);
-      return {};
+      return stopSending(session);
     case 'stat': {
       // fields of the node stand at the top, as in the trace's gauge; fields of this member alone are under `own`
       const { waiting, queued, unstable, mailbox, ...standing } = explain(ref);
@@ -81,10 +71,7 @@ async function execute(
       return { ...standing, ...own.statistics(), keys: own.keys.ids, own: { queued, unstable, mailbox }, waiting };
     }
     case 'exit':
-      await (session.drained ??= drain(session));
-      session.print({ event: 'done', command, ok: true });
-      await exit(session);
-      return undefined;
+      return (session.drained ??= drain(session));
     default:
       throw new Error(`unknown command '${command}'; nact-groups member --help lists all`);
   }

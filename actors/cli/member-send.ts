@@ -10,79 +10,63 @@ import type { MemberMessage } from './member-state.js';
 export type Confirmation = 'stable' | 'durable';
 
 /** The arguments of `send`. */
-export interface Send {
-  readonly count: number;
+class Send {
+  count = NaN;
   /** Bytes of each message. */
-  readonly size: number;
-  readonly order: Order;
-  readonly uniform: boolean;
+  size = 100;
+  uniform = false;
   /** Messages a second; undefined means as fast as possible. */
-  readonly rate: number | undefined;
+  rate: number | undefined;
   /** With a rate: so many messages go at a time. */
-  readonly batch: number;
-  readonly until: Confirmation;
+  batch = 1;
+
+  constructor(
+    readonly until: Confirmation,
+    public order: Order = until === 'durable' ? 'total' : 'fifo',
+  ) {}
 }
 
-/** The fields of the command's `done` line. */
-export interface SendResult {
-  readonly ok: boolean;
-  readonly sent: number;
-  readonly stable: number;
-  readonly failed: number;
-  /** From the first multicast until the last is confirmed, in milliseconds. */
-  readonly ms: number;
-}
-
+const orders = ['fifo', 'causal', 'total', 'barrier'] as const;
 /** Messages between two waits for flow control when no rate is given. */
 const burst = 64;
-const sizeDefault = 100;
 /** A `send` at a low rate notices `stop` within this time. */
 const pauseMillisMax = 250;
 
 /** Reads `N [--size B] [--order O] [--uniform] [--rate R [--batch K]]`. Throws if it is something else. */
 export function parseSend(words: readonly string[], until: Confirmation): Send {
   const usage = 'send N [--size B] [--order fifo|causal|total|barrier] [--uniform] [--rate R [--batch K]]';
-  let count: number | undefined;
-  let size = sizeDefault;
-  let order: Order = until === 'durable' ? 'total' : 'fifo';
-  let uniform = false;
-  let rate: number | undefined;
-  let batch = 1;
-  const numberOf = (word: string | undefined, what: string): number => {
-    const value = Number(word);
-    if (word === undefined || !Number.isFinite(value) || value < 0)
-      throw new Error(`${what} needs a number, not '${word ?? ''}': ${usage}`);
-    return value;
+  const refuse = (why: string): never => {
+    throw new Error(`${why}: ${usage}`);
   };
+  const numberOf = (what: string, word?: string, value = Number(word)): number =>
+    Number.isFinite(value) && value >= 0 ? value : refuse(`${what} needs a number, not '${word ?? ''}'`);
+  const orderOf = (word = ''): Order => orders.find((each) => each === word) ?? refuse(`unknown order '${word}'`);
+  const send = new Send(until);
   for (let i = 0; i < words.length; i++) {
     const word = words[i] as string;
-    if (word === '--uniform') uniform = true;
-    else if (word === '--size') size = numberOf(words[++i], word);
-    else if (word === '--rate') rate = numberOf(words[++i], word);
-    else if (word === '--batch') batch = numberOf(words[++i], word);
-    else if (word === '--order') {
-      const value = words[++i];
-      const known = (['fifo', 'causal', 'total', 'barrier'] as const).find((each) => each === value);
-      if (known === undefined) throw new Error(`unknown order '${value ?? ''}': ${usage}`);
-      order = known;
-    } else if (count === undefined && !word.startsWith('--')) count = numberOf(word, 'send');
-    else throw new Error(`unexpected '${word}': ${usage}`);
+    if (word === '--uniform') send.uniform = true;
+    else if (word === '--size') send.size = numberOf(word, words[++i]);
+    else if (word === '--rate') send.rate = numberOf(word, words[++i]);
+    else if (word === '--batch') send.batch = numberOf(word, words[++i]);
+    else if (word === '--order') send.order = orderOf(words[++i]);
+    else if (Number.isNaN(send.count) && !word.startsWith('--')) send.count = numberOf('send', word);
+    else refuse(`unexpected '${word}'`);
   }
-  if (count === undefined) throw new Error(`the number of messages is missing: ${usage}`);
-  if (rate === 0) throw new Error(`--rate must be above 0: ${usage}`);
-  if (!Number.isInteger(batch) || batch === 0) throw new Error(`--batch must be a whole number above 0: ${usage}`);
-  if (batch > 1 && rate === undefined) throw new Error(`--batch needs --rate: ${usage}`);
-  return { count, size, order, uniform, rate, batch, until };
+  if (Number.isNaN(send.count)) refuse('the number of messages is missing');
+  if (send.rate === 0) refuse('--rate must be above 0');
+  if (!Number.isInteger(send.batch) || send.batch === 0) refuse('--batch must be a whole number above 0');
+  if (send.batch > 1 && send.rate === undefined) refuse('--batch needs --rate');
+  return send;
 }
 
-/** Sends until all is sent or the signal aborts. Resolves when every message is confirmed or has failed. */
-export async function runSend(ref: GroupRef<MemberMessage>, send: Send, signal: AbortSignal): Promise<SendResult> {
+/** Sends until all is sent or the signal aborts. Resolves with the `done` line once no message is open. */
+export async function runSend(ref: GroupRef<MemberMessage>, send: Send, signal: AbortSignal): Promise<object> {
   const { count, size, order, uniform, rate, batch, until } = send;
   let sent = 0;
   let stable = 0;
   let failed = 0;
   let allSettled: (() => void) | undefined;
-  const note = (ok: boolean) => {
+  const noting = (ok: boolean) => () => {
     if (ok) stable += 1;
     else failed += 1;
     if (stable + failed === sent) allSettled?.();
@@ -98,10 +82,7 @@ export async function runSend(ref: GroupRef<MemberMessage>, send: Send, signal: 
       try {
         for (; sent < Math.min(count, due); sent++) {
           last = multicast(ref, load(size, sent), { order, uniform });
-          last[until].then(
-            () => note(true),
-            () => note(false),
-          );
+          last[until].then(noting(true), noting(false));
         }
       } catch (failure) {
         if (!(failure instanceof GroupFull)) throw failure;

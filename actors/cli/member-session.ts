@@ -38,7 +38,7 @@ export class MemberSession {
   /** True once the member was told to exit. */
   exiting = false;
   /** Set by the command `exit`. Resolves when the commands before it have had their time. */
-  drained?: Promise<unknown>;
+  drained?: Promise<void>;
   hasFailed = false;
   /** Aborts the sends that run. */
   sending = new AbortController();
@@ -75,19 +75,10 @@ export function spawnMember(session: MemberSession): void {
       ...(options.json ? {} : { onTransfer: (progress) => showTransfer(progress, domain(session.system).self) }),
     },
   );
-  views(session.ref).subscribe((view) =>
-    print({
-      event: 'view',
-      id: view.id,
-      members: view.members.map(({ name }) => name),
-      primary: view.primary,
-      cause: view.cause,
-    }),
+  views(session.ref).subscribe(({ id, members, primary, cause }) =>
+    print({ event: 'view', id, members: members.map(({ name }) => name), primary, cause }),
   );
-  status(session.ref).subscribe((value) => {
-    const { why } = explain(session.ref);
-    print({ event: 'status', status: value, why });
-  });
+  status(session.ref).subscribe((value) => print({ event: 'status', status: value, why: explain(session.ref).why }));
   if (options.directory !== undefined) printWaiting(session);
 }
 
@@ -137,9 +128,9 @@ export function stopSending(session: MemberSession): void {
 }
 
 /** Ends running sends, and waits a limited time for the commands so far. */
-export function drain(session: MemberSession): Promise<unknown> {
+export async function drain(session: MemberSession): Promise<void> {
   stopSending(session);
-  return Promise.race([Promise.all(session.running), sleep(drainMillisMax)]);
+  await Promise.race([Promise.all(session.running), sleep(drainMillisMax)]);
 }
 
 /** Leaves the domain and ends the command. */

@@ -6,6 +6,7 @@
  *
  * The state changes in place: a copy of a large state for each message would cost more than the message.
  */
+import { entryOf } from '../../lib/lists.js';
 import { digestOf } from '../index.js';
 
 /** A message to the group. Byte arrays only create load. */
@@ -59,13 +60,7 @@ export function stateDigest(state: MemberState): string {
 const hashes = new Map<string, number>();
 
 function hashText(text: string): number {
-  let hash = hashes.get(text);
-  if (hash === undefined) {
-    hash = 0;
-    for (let i = 0; i < text.length; i++) hash = mix(hash, text.charCodeAt(i));
-    hashes.set(text, hash);
-  }
-  return hash;
+  return entryOf(hashes, text, () => text.split('').reduce((hash, char) => mix(hash, char.charCodeAt(0)), 0));
 }
 
 /** One step of FNV-1a. */
