@@ -1,8 +1,10 @@
 /** Asks before a command does what cannot be undone. */
 import { createInterface } from 'node:readline';
+import { printable } from './terminal.js';
 
 /** Has the user type a name. Throws otherwise; the error begins with `undone`. */
-export async function confirm(prompt: string, name: string, undone: string): Promise<void> {
+export async function confirm(prompt: string, given: string, undone: string): Promise<void> {
+  const name = printable(given);
   process.stderr.write(`${prompt} (${name}): `);
   const lines = createInterface({ input: process.stdin, terminal: false });
   const answer = await new Promise<string | undefined>((resolve) => {

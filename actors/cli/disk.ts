@@ -9,7 +9,7 @@ import { printState } from './disk-state.js';
 import { isBackup, lastVotes, newestLog, setAsideIn, survey, type Survey, type WholeLog } from './disk-survey.js';
 import { checkWhole } from './disk-whole.js';
 import { print, printEvent } from './output.js';
-import { columns, paintFor, printable, sizeText } from './terminal.js';
+import { paintFor, printable, sizeText, tableLines } from './terminal.js';
 import { hasFolder } from '../../lib/membership/configuration.js';
 
 /** The command's options. */
@@ -97,44 +97,36 @@ function linesOf(
   path: string,
   { ok, domain, lastView, absent, logs, sharded, doubts, backupTime, setAside, faults }: ReturnType<typeof reportOf>,
 ): string[] {
-  const rows = logs
-    .toSorted((a, b) => a.group.localeCompare(b.group, 'en', { numeric: true }) || Number(b.newest) - Number(a.newest))
-    .map((log) =>
-      [
-        log.group,
-        log.position ?? 'no state',
-        log.view ?? '',
-        log.members.join(', '),
-        sizeText(log.snapshotBytes),
-        log.messages,
-        sizeText(log.bytes),
-        `${relative(path, log.file)}${log.newest ? ' (newest)' : ''}`,
-      ].map((cell) => printable(String(cell))),
-    );
-  const head = ['group', 'position', 'view', 'members', 'snapshot', 'messages since', 'size', 'file'];
+  const rows = logs.toSorted(
+    (a, b) => a.group.localeCompare(b.group, 'en', { numeric: true }) || Number(b.newest) - Number(a.newest),
+  );
+  const table = tableLines(rows, [
+    ['group', 'name', ({ group }) => group],
+    ['position', 'figure', ({ position }) => position ?? 'no state'],
+    ['view', 'figure', ({ view }) => view ?? ''],
+    ['members', 'text', ({ members }) => members.join(', ')],
+    ['snapshot', 'figure', ({ snapshotBytes }) => sizeText(snapshotBytes)],
+    ['messages since', 'figure', ({ messages }) => messages],
+    ['size', 'figure', ({ bytes }) => sizeText(bytes)],
+    ['file', 'text', ({ file, newest }) => `${relative(path, file)}${newest ? ' (newest)' : ''}`],
+  ]);
   const view = lastView
     ? `last view ${lastView.number} with ${lastView.nodes.join(', ')}`
     : 'no file here says which nodes it had';
   const noLogs = ok ? 'No group is kept here. Only groups with durable: true have a log.' : 'No log can be used.';
   const verdict = ok ? 'All records are whole.' : `Files that are damaged, missing or unusable: ${faults.length}.`;
-  return [
-    printable(
-      `domain ${domain ?? '(unknown)'}: ${backupTime ? `a backup of ${new Date(backupTime).toISOString()}` : view}`,
-    ),
-    ...(absent.length > 0
-      ? [printable(`The votes of ${absent.join(', ')} are not here. A restart may wait for them.`)]
-      : []),
+  const aside = 'was set aside; no node uses it. Give this command the file to read it.';
+  const lines = [
+    `domain ${domain ?? '(unknown)'}: ${backupTime ? `a backup of ${new Date(backupTime).toISOString()}` : view}`,
+    ...(absent.length > 0 ? [`The votes of ${absent.join(', ')} are not here. A restart may wait for them.`] : []),
     '',
-    ...(rows.length > 0 ? columns([head, ...rows], { right: new Set([1, 2, 4, 5, 6]) }) : [noLogs]),
+    ...(rows.length > 0 ? table : [noLogs]),
     ...sharded.map(({ name, shards, here }) => {
       const which = here.length === shards ? 'all are here' : `this directory has ${here.length} of them`;
-      return printable(`'${name}' has ${shards} shards, and ${which}.`);
+      return `'${name}' has ${shards} shards, and ${which}.`;
     }),
-    ...doubts.slice(0, 1).map((doubt) => printable(`The logs do not prove that all sends fit: ${doubt}.`)),
-    ...setAside.map((file) =>
-      printable(`${relative(path, file)} was set aside; no node uses it. Give this command the file to read it.`),
-    ),
-    '',
-    paintFor(process.stdout)(ok ? 'good' : 'bad', verdict),
+    ...doubts.slice(0, 1).map((doubt) => `The logs do not prove that all sends fit: ${doubt}.`),
+    ...setAside.map((file) => `${relative(path, file)} ${aside}`),
   ];
+  return [...lines.map(printable), '', paintFor(process.stdout)(ok ? 'good' : 'bad', verdict)];
 }

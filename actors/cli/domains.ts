@@ -7,27 +7,16 @@ export async function listDomains(flags: { readonly json?: boolean }): Promise<v
   const pidFiles = (await readPidFiles()).sort((one, other) => (one.name < other.name ? -1 : 1));
   const rows = [...new Set(pidFiles.map(({ domain }) => domain))].sort().map((domain) => ({
     domain,
-    nodes: pidFiles
-      .filter((pidFile) => pidFile.domain === domain)
-      .map(({ name, pid, address, transport, hasKey, directory }) => ({
-        name,
-        pid,
-        address,
-        transport,
-        hasKey,
-        directory,
-      })),
+    nodes: pidFiles.flatMap(({ domain: own, name, pid, address, transport, hasKey, directory }) =>
+      own === domain ? { name, pid, address, transport, hasKey, directory } : [],
+    ),
   }));
-  await printTable(
-    flags,
-    rows,
-    {
-      domain: ({ domain }) => domain,
-      'nodes here': ({ nodes }) => nodes.map(({ name, pid }) => `${name} (pid ${pid})`).join(', '),
-      key: ({ nodes }) => (nodes.some(({ hasKey }) => hasKey) ? 'yes' : 'no'),
-      directory: ({ nodes }) => [...new Set(nodes.flatMap(({ directory }) => directory ?? []))].join(', '),
-      transport: ({ nodes }) => nodes[0]?.transport.split(', ').slice(0, 2).join(', ') ?? '',
-    },
-    'No node runs on this machine, unless it has another temporary directory.',
-  );
+  const ifEmpty = 'No node runs on this machine, unless it has another temporary directory.';
+  await printTable(flags, rows, ifEmpty, ({ domain, nodes }) => ({
+    domain,
+    'nodes here': nodes.map(({ name, pid }) => `${name} (pid ${pid})`).join(', '),
+    key: nodes.some(({ hasKey }) => hasKey) ? 'yes' : 'no',
+    directory: [...new Set(nodes.flatMap(({ directory }) => directory ?? []))].join(', '),
+    transport: nodes[0]?.transport.split(', ').slice(0, 2).join(', ') ?? '',
+  }));
 }

@@ -30,9 +30,7 @@ export async function listFailed(context: CommandContext, name: string): Promise
   for await (const row of failedIn(context, name)) {
     const message = decodeShown(row.message);
     const head = `${row.id}  ${row.group}, ${new Date(row.time).toJSON()}${row.wasAsked ? ', asked' : ''}: ${row.why}`;
-    const text = () =>
-      `${printable(head)}\n  ${printable(cutTo(jsonOf(message).slice(0, 2 * charsMax + 1), charsMax))}`;
-    await print(`${context.flags.json ? jsonOf({ ...row, message }) : text()}\n`);
+    await context.say([head, `  ${cutTo(jsonOf(message).slice(0, 2 * charsMax + 1), charsMax)}`], { ...row, message });
     count += 1;
   }
   if (!context.flags.json) await print(`'${printable(name)}' has ${counted(count, 'failed message')}.\n`);

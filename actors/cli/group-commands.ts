@@ -1,9 +1,8 @@
 /** `nact-groups tools` and `nact-groups group`: what a domain has, and what an operator can do to a whole group. */
 import { nameOf } from '../../lib/ids.js';
 import { listsBy } from '../../lib/lists.js';
-import { hasFolder } from '../../lib/membership/configuration.js';
+import { hasFolder, type GroupState } from '../../lib/membership/configuration.js';
 import { isDurable } from '../../lib/wire/capabilities.js';
-import type { GroupState } from '../../lib/membership/configuration.js';
 import { foldedName } from '../host/shards/sharded-status.js';
 import { valueIn } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
@@ -22,7 +21,7 @@ function rowOf({ name, settings, members }: GroupState) {
   return { group: name, durable: isDurable(settings), nodes: members.map(({ node }) => nameOf(node)) };
 }
 
-function namesText({ nodes }: { readonly nodes: readonly string[] }): string {
+function namesText(nodes: readonly string[]): string {
   const more = nodes.length > namesMax ? ` and ${nodes.length - namesMax} more` : '';
   return nodes.length === 0 ? 'none: only on disk' : nodes.slice(0, namesMax).join(', ') + more;
 }
@@ -40,37 +39,26 @@ export async function listTools(context: CommandContext): Promise<void> {
     const durable = durableOwners.has(group.name);
     rows.push({ ...tool, ...rowOf(group), durable, ...(await contentsOf(context, tool.kind, group.name)) });
   }
-  await printTable(
-    context.flags,
-    rows.sort(byGroup),
-    {
-      kind: ({ kind }) => kind,
-      name: ({ name }) => name,
-      holds: ({ holds }) => holds,
-      durable: ({ durable }) => (durable ? 'yes' : 'no'),
-      group: ({ group }) => group,
-      nodes: namesText,
-    },
-    `No process of domain '${context.flags.domain}' holds a tool.`,
-  );
+  const ifEmpty = `No process of domain '${context.flags.domain}' holds a tool.`;
+  await printTable(context.flags, rows.sort(byGroup), ifEmpty, ({ kind, name, holds, durable, group, nodes }) => {
+    return { kind, name, holds, durable: durable ? 'yes' : 'no', group, nodes: namesText(nodes) };
+  });
 }
 
+type Contents = { readonly holds: string; readonly [figure: string]: unknown };
+
 /** What a tool holds, as figures and in words. One tool that does not answer must not hide the others. */
-async function contentsOf({ ask }: CommandContext, kind: string, group: string): Promise<{ readonly holds: string }> {
+async function contentsOf({ ask }: CommandContext, kind: string, group: string): Promise<Contents> {
   try {
     if (kind === 'map') {
       const { name, entries, bytes } = await ask(group, 'map.describe', null);
-      const figures = { name, entries, bytes };
-      return {
-        ...figures,
-        holds: `${counted(entries, 'entry', 'entries')}, ${bytes === null ? 'in shards' : counted(bytes, 'byte')}`,
-      };
+      const size = bytes === null ? 'in shards' : counted(bytes, 'byte');
+      return { name, entries, bytes, holds: `${counted(entries, 'entry', 'entries')}, ${size}` };
     }
     if (kind !== 'jobs') return { holds: '' };
     const { name, counts, isPaused } = await ask(group, 'jobs.describe', null);
-    const figures = { name, counts, paused: isPaused };
     const some = Object.entries(counts).flatMap(([state, count]) => (count > 0 ? `${count} ${state}` : []));
-    return { ...figures, holds: `${some.join(', ') || 'no jobs'}${isPaused ? '; paused' : ''}` };
+    return { name, counts, paused: isPaused, holds: `${some.join(', ') || 'no jobs'}${isPaused ? '; paused' : ''}` };
   } catch (error) {
     if (!(error instanceof RequestFailed)) throw error;
     return { holds: `unknown: ${error.message}` };
@@ -100,12 +88,10 @@ export async function listGroups(context: CommandContext): Promise<void> {
     durable: all.some(({ durable }) => durable),
     nodes: [...new Set(all.flatMap(({ nodes }) => nodes))],
   }));
-  await printTable(
-    context.flags,
-    context.flags.json ? groups : folded,
-    { group: ({ group }) => group, durable: ({ durable }) => (durable ? 'yes' : 'no'), members: namesText },
-    `Domain '${context.flags.domain}' has no groups.`,
-  );
+  const { flags } = context;
+  await printTable(flags, flags.json ? groups : folded, `Domain '${flags.domain}' has no groups.`, (row) => {
+    return { group: row.group, durable: row.durable ? 'yes' : 'no', members: namesText(row.nodes) };
+  });
 }
 
 /**
@@ -124,13 +110,9 @@ export async function deleteGroup(context: CommandContext, group: string): Promi
     shards.length > 0 ? { nodes: named?.nodes ?? [], durable: shards.some(({ durable }) => durable) } : named;
   if (!found) throw new Error(`domain '${domain}' has no group '${group}': nact-groups group list shows its groups`);
   if (!yes) {
-    const members = found.nodes.length === 0 ? '' : ` Its members at ${namesText(found)} end.`;
+    const members = found.nodes.length === 0 ? '' : ` Its members at ${namesText(found.nodes)} end.`;
     const what = `This deletes the state of '${group}'${found.durable ? ' and its files' : ''} for good.${members}`;
-    await confirm(
-      `${printable(what)}\nTo go on, type the name of the group`,
-      printable(group),
-      `'${group}' is not deleted`,
-    );
+    await confirm(`${printable(what)}\nTo go on, type the name of the group`, group, `'${group}' is not deleted`);
   }
   const ended = named ? await context.ask(group, 'group.delete', null) : [];
   if (named?.durable) await awaitDisks(context, group);

@@ -52,7 +52,7 @@ async function printJob(context: CommandContext, group: string, row: JobRow, wid
   const cause = typeof job['cause'] === 'string' ? `cause: ${job['cause']}`.split('\n') : value('cause');
   const details = [...['data', 'progress', 'result'].flatMap(value), ...reason.split('\n').filter(Boolean), ...cause];
   const head = `${id}  ${state}, ${counted(attempt, 'attempt')}, added ${timeText(addedAt)}${due}`;
-  await print([head, ...details.map((line) => `  ${line}`)].map((line) => `${printable(line)}\n`).join(''));
+  await context.say([head, ...details.map((line) => `  ${line}`)], job);
 }
 
 function timeText(time: number): string {

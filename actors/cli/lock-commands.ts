@@ -1,28 +1,20 @@
 /** `nact-groups lock`: shows who holds locks and leaderships, and takes one from its holders. */
-import type { LockRow } from '../operating/requests.js';
 import { type CommandContext, printTable } from './operating.js';
 
 /** The group that all locks and leader elections share. */
 const group = 'tools.locks';
 
-async function locksOf({ config, ask }: CommandContext): Promise<readonly LockRow[]> {
-  return config.groups.has(group) ? (await ask(group, 'locks.list', null)).locks : [];
-}
-
 /** Prints the locks and leaderships that are held. */
-export async function listLocks(context: CommandContext): Promise<void> {
-  await printTable(
-    context.flags,
-    await locksOf(context),
-    {
-      name: ({ title }) => title,
-      'held by': ({ holders, isKept }) => holders.map(({ node }) => node).join(', ') + (isKept ? ' (kept)' : ''),
-      fence: ({ holders }) => holders[0]?.fence ?? '',
-      since: ({ holders }) => new Date(holders[0]?.since ?? 0).toJSON(),
-      waiting: ({ waiting }) => waiting.join(', '),
-    },
-    `Nobody in domain '${context.flags.domain}' holds a lock or leads.`,
-  );
+export async function listLocks({ config, ask, flags }: CommandContext): Promise<void> {
+  const locks = config.groups.has(group) ? (await ask(group, 'locks.list', null)).locks : [];
+  const ifEmpty = `Nobody in domain '${flags.domain}' holds a lock or leads.`;
+  await printTable(flags, locks, ifEmpty, ({ title, holders, isKept, waiting }) => ({
+    name: title,
+    'held by': holders.map(({ node }) => node).join(', ') + (isKept ? ' (kept)' : ''),
+    fence: holders[0]?.fence ?? '',
+    since: new Date(holders[0]?.since ?? 0).toJSON(),
+    waiting: waiting.join(', '),
+  }));
 }
 
 /** Takes a lock or a leadership from its holders. Throws if it has none. */

@@ -82,7 +82,7 @@ export async function clearMap(context: CommandContext, map: string): Promise<vo
   if (!context.flags.yes) {
     const { entries } = await context.ask(group, 'map.describe', null);
     const prompt = `To delete ${counted(entries, 'entry', 'entries')}, type the name of the map`;
-    await confirm(prompt, printable(map), `map '${map}' is not cleared`);
+    await confirm(prompt, map, `map '${map}' is not cleared`);
   }
   await context.ask(group, 'map.clear', null);
   await context.say(`Cleared map '${map}'.`, { event: 'cleared', map });

@@ -20,37 +20,31 @@ export async function exportMap(context: CommandContext, map: string, file = '-'
   const group = openGroup(context, 'map', map);
   const { prefix = '' } = context.flags;
   let count = 0;
-  const writeAll = async (write: (text: string) => Promise<void>): Promise<void> => {
-    let cursor: string | null = null;
+  async function* pages(cursor: string | null = null): AsyncIterable<string> {
     do {
       const page: AdminActions['map.export']['answer'] = await context.ask(group, 'map.export', { prefix, cursor });
-      await write(page.rows.map((row) => `${lineOf(row)}\n`).join(''));
+      yield page.rows.map((row) => `${lineOf(row)}\n`).join('');
       count += page.rows.length;
       cursor = page.cursor;
     } while (cursor !== null);
-  };
-  if (file === '-') return writeAll(print);
-  await writeWhole(file, writeAll);
-  await context.say(`Exported ${entries(count)} of map '${map}' to ${file}.`, {
-    event: 'exported',
-    map,
-    file,
-    entries: count,
-  });
+  }
+  if (file === '-') for await (const text of pages()) await print(text);
+  else {
+    await writeWhole(file, pages());
+    const event = { event: 'exported', map, file, entries: count };
+    await context.say(`Exported ${entries(count)} of map '${map}' to ${file}.`, event);
+  }
 }
 
 /** An export that fails must leave neither half a file nor an earlier export damaged. A link or a device is written in place. */
-async function writeWhole(
-  file: string,
-  writeAll: (write: (text: string) => Promise<void>) => Promise<void>,
-): Promise<void> {
+async function writeWhole(file: string, texts: AsyncIterable<string>): Promise<void> {
   const isPlain = lstatSync(file, { throwIfNoEntry: false })?.isFile() ?? true;
   const target = isPlain ? `${file}.${process.pid}.draft` : file;
   const handle = await open(target, isPlain ? 'wx' : 'w', 0o600).catch((error: unknown) => {
     throw Object.assign(error as Error, { path: file });
   });
   try {
-    await writeAll((text) => handle.writeFile(text));
+    for await (const text of texts) await handle.writeFile(text);
     if (isPlain) await handle.sync();
     await handle.close();
     if (isPlain) await rename(target, file);
@@ -71,24 +65,14 @@ export async function importMap(context: CommandContext, map: string, file: stri
   try {
     const count = await check(file, limits, spool).catch((error: unknown) => {
       // a read that fails does not name its file
-      throw new Error(
-        `${errorText(error instanceof LineFault ? error : Object.assign(error as Error, { path: file }))}; nothing was imported`,
-      );
+      throw new Error(`${errorText(Object.assign(error as Error, { path: file }))}; nothing was imported`);
     });
-    if (context.flags.dryRun)
-      return await context.say(`The file is in order, and has ${entries(count)}.`, {
-        event: 'checked',
-        map,
-        entries: count,
-      });
+    const checked = { event: 'checked', map, entries: count };
+    if (context.flags.dryRun) return await context.say(`The file is in order, and has ${entries(count)}.`, checked);
     const { written, expired } = await writeRows(context, group, spool, count);
     const left = expired === 0 ? '' : ` Left out ${expired} whose time is up.`;
-    await context.say(`Imported ${entries(written)} into map '${map}'.${left}`, {
-      event: 'imported',
-      map,
-      entries: written,
-      expired,
-    });
+    const imported = { event: 'imported', map, entries: written, expired };
+    await context.say(`Imported ${entries(written)} into map '${map}'.${left}`, imported);
   } finally {
     await spool.close();
   }
@@ -106,17 +90,14 @@ async function check(
   let [count, batchBytes] = [0, 0];
   for await (const [number, text] of linesOf(file === '-' ? process.stdin : createReadStream(file), name)) {
     if (text.trim() === '') continue;
+    const fault = (why: string): LineFault => new LineFault(name, number, why);
     const row = entryAt(name, number, text);
     const [key, value, expiresAt] = row;
     const bytes = Buffer.byteLength(key) + value.length;
     if (bytes > entryBytesMax)
-      throw new LineFault(
-        name,
-        number,
-        `the entry has ${bytes} bytes, and limits.messageBytesMax of the nodes allows ${entryBytesMax}`,
-      );
+      throw fault(`the entry has ${bytes} bytes, and limits.messageBytesMax of the nodes allows ${entryBytesMax}`);
     if (entriesMax < Infinity && (expiresAt ?? Infinity) > Date.now() && lasting.add(key).size > entriesMax)
-      throw new LineFault(name, number, `the file has more keys than the map's maxEntries of ${entriesMax}`);
+      throw fault(`the file has more keys than the map's maxEntries of ${entriesMax}`);
     if (batch.length >= batchMax.rows || (batch.length > 0 && batchBytes + bytes > batchMax.bytes)) {
       await spool.add(encodeShown(batch.splice(0)));
       batchBytes = 0;

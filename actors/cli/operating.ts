@@ -8,7 +8,7 @@ import type { Operator } from '../operating/operator.js';
 import { type Action, type AdminActions, type JobStage, RequestFailed } from '../operating/requests.js';
 import { type NodeFlags, outsideOptions } from './node-flags.js';
 import { print } from './output.js';
-import { columns, printable } from './terminal.js';
+import { printable, type Column, tableLines } from './terminal.js';
 
 /** The options of such commands. Each has only some of those after `wait`. */
 export interface OperatorFlags extends NodeFlags {
@@ -41,8 +41,8 @@ export interface CommandContext {
     action: A,
     args: AdminActions[A]['args'],
   ) => Promise<AdminActions[A]['answer']>;
-  /** Prints a text for people, or with `--json` an object. */
-  readonly say: (text: string, object: object) => Promise<void>;
+  /** Prints a line or several for people, or with `--json` an object. */
+  readonly say: (text: string | readonly string[], object: object) => Promise<void>;
 }
 
 /** Connects to the domain as an observer, runs a command, and disconnects. */
@@ -62,7 +62,8 @@ export async function withContext(
     }
     return answer;
   };
-  const say: CommandContext['say'] = (text, object) => print(`${json ? jsonOf(object) : printable(text)}\n`);
+  const say: CommandContext['say'] = (text, object) =>
+    print(`${json ? jsonOf(object) : [text].flat().map(printable).join('\n')}\n`);
   try {
     await opened;
     await run({ operator, config: await operator.domain(wait), flags, ask, say });
@@ -82,17 +83,20 @@ function ownName(): string {
   return `${user.slice(0, 20)}@${hostname().slice(0, 40)}`.replace(/[^\w.@-]/g, '_');
 }
 
-/** Prints a table, or with `--json` an object for each row. */
+/** Prints a table, or with `--json` an object for each row. `cellsOf` gives the cells of a row by their heads. */
 export async function printTable<Row extends object>(
   { json }: Pick<OperatorFlags, 'json'>,
   rows: readonly Row[],
-  cells: Readonly<Record<string, (row: Row) => string | number>>,
   ifEmpty: string,
+  cellsOf: (row: Row) => Cells,
 ): Promise<void> {
-  const table = rows.map((row) => Object.values(cells).map((cell) => printable(String(cell(row)))));
-  const text = rows.length === 0 ? [printable(ifEmpty)] : columns([Object.keys(cells), ...table], { right: new Set() });
-  await print((json ? rows.map(jsonOf) : text).map((line) => `${line}\n`).join(''));
+  const cells = rows.map(cellsOf);
+  const columns = Object.keys(cells[0] ?? {}).map((head): Column<Cells> => [head, 'text', (row) => row[head] ?? '']);
+  const lines = json ? rows.map(jsonOf) : rows.length === 0 ? [printable(ifEmpty)] : tableLines(cells, columns);
+  await print(lines.map((line) => `${line}\n`).join(''));
 }
+
+type Cells = Readonly<Record<string, string | number>>;
 
 /** The group of a map or a queue. The toolkit names it so, and files on disk have the name, so it never changes. */
 export function groupOfTool(kind: string, name: string): string {

@@ -1,5 +1,5 @@
 /** The arguments and the help of the commands with which an operator reads and changes data. */
-import { type Command, Option } from 'commander';
+import { type Command, Option, Argument } from 'commander';
 import { jobStates, RequestFailed } from '../operating/requests.js';
 import { listActors, sendToActor, showActor } from './actor-commands.js';
 import { metadataOption, wholeNumber } from './arguments.js';
@@ -14,7 +14,7 @@ import { addNodeFlags } from './node-flags.js';
 import { type CommandContext, type OperatorFlags, withContext } from './operating.js';
 import { errorText } from './output.js';
 import { repair } from './repair-command.js';
-import { giveUp, listSharded, listShards } from './shard-commands.js';
+import { giveUp, listShards } from './shard-commands.js';
 import { printable } from './terminal.js';
 import { showVersions, switchVersions } from './version-commands.js';
 
@@ -54,45 +54,57 @@ export function addOperatorCommands(cli: Command): void {
     .option('--json', 'print one JSON object a line')
     .addHelpText('after', '\nIt finds the nodes that share its temporary directory.')
     .action(listDomains);
-  const tools = cli.command('tools').description("list a domain's maps, queues and other tools, and what they hold");
-  act(tools, listTools);
-  addMap(cli.command('map').description('read, change, export and import the entries of a shared map'));
-  addJobs(cli.command('jobs').description('list, retry and remove the jobs of a queue, or pause it'));
-  addFailed(cli.command('failed').description('list, retry and remove the messages that BacklogFull has stopped'));
-  addVersions(cli.command('versions').description("show the versions of an actor's function, or switch to the newest"));
-  act(
-    cli
-      .command('repair')
-      .description('make replicas equal again, and set the losing states aside')
-      .argument('<name>', 'name of the group or of the sharded actors')
-      .option('--keep <NODE>', 'keep the states of this node (default: those of most replicas, or else of the oldest)'),
-    repair,
-  );
+  const command = askingIn(cli);
+  const family = (name: string, description: string, first?: Argument): Asking =>
+    askingIn(cli.command(name).description(description), first);
+  const map = new Argument('<map>', 'name of the map');
+  const queue = new Argument('<queue>', 'name of the queue');
+  const group = new Argument('<name>', 'name of the group or of the sharded actors');
+  const actors = new Argument('<name>', 'name of the sharded actors');
+  command('tools', "list a domain's maps, queues and other tools, and what they hold", listTools);
+  addMap(family('map', 'read, change, export and import the entries of a shared map', map));
+  addJobs(family('jobs', 'list, retry and remove the jobs of a queue, or pause it', queue));
+  addFailed(family('failed', 'list, retry and remove the messages that BacklogFull has stopped', group));
+  addVersions(family('versions', "show the versions of an actor's function, or switch to the newest", group));
+  command('repair', 'make replicas equal again, and set the losing states aside', repair)
+    .addArgument(group)
+    .option('--keep <NODE>', 'keep the states of this node (default: those of most replicas, or else of the oldest)');
   addBackups(cli);
-  addLock(cli.command('lock').description('list locks and leaders, or release one'));
-  addGroup(cli.command('group').description('list groups, or delete one with its files'));
-  addActor(cli.command('actor').description('list keyed actors, show one, or send it a message'));
-  addShards(cli.command('shards').description('list the shards of sharded actors, or give up a lost one'));
+  addLock(family('lock', 'list locks and leaders, or release one'));
+  addGroup(family('group', 'list groups, or delete one with its files'));
+  addActor(family('actor', 'list keyed actors, show one, or send it a message', actors));
+  addShards(family('shards', 'list the shards of sharded actors, or give up a lost one'));
+  for (const each of unfinished.splice(0)) {
+    each
+      .option('--domain <NAME>', 'domain to ask (required)')
+      .option('--json', 'print one JSON object a line')
+      .option('--wait <SECONDS>', 'how long to wait for a node, and for each answer', wholeNumber(1, 3600), 20)
+      .addOption(metadataOption())
+      .addHelpText('after', commonHelp);
+    addNodeFlags(each, "name of this command for authorize and the nodes' logs (default: user and host name)");
+  }
 }
 
-/** `argumentsOf` may check the arguments before the domain is looked for, and give others. */
-function act(command: Command, work: CommandWork, argumentsOf = (_: Command): unknown => command.processedArgs): void {
-  command
-    .option('--domain <NAME>', 'domain to ask (required)')
-    .option('--json', 'print one JSON object a line')
-    .option('--wait <SECONDS>', 'how long to wait for a node, and for each answer', wholeNumber(1, 3600), 20)
-    .addOption(metadataOption());
-  addNodeFlags(command, "name of this command for authorize and the nodes' logs (default: user and host name)")
-    .addHelpText('after', commonHelp)
-    .action(async () => {
+/** Adds a command that asks a domain. `argumentsOf` may check the arguments before it is looked for, and give others. */
+type Asking = (name: string, description: string, work: CommandWork, argumentsOf?: (of: Command) => unknown) => Command;
+
+/** Commands that still lack the common flags, which the help lists after their own. */
+const unfinished: Command[] = [];
+
+/** For the commands below `parent`. `first` is the first argument of each. */
+function askingIn(parent: Command, first?: Argument): Asking {
+  return (name, description, work, argumentsOf = ({ processedArgs }): unknown => processedArgs) => {
+    const command = parent.command(name).description(description);
+    if (first) command.addArgument(first);
+    unfinished.push(command);
+    return command.action(async () => {
       const args = (await argumentsOf(command)) as never[];
-      try {
-        await withContext(command.opts(), (context) => work(context, ...args));
-      } catch (error) {
+      await withContext(command.opts(), (context) => work(context, ...args)).catch((error: unknown) => {
         process.stderr.write(`error: ${printable(errorText(error))}\n`);
         process.exitCode = error instanceof RequestFailed && error.code === 'uncertain' ? 3 : 1;
-      }
+      });
     });
+  };
 }
 
 /** The arguments with the third, or the standard input, as an encoded value. */
@@ -103,14 +115,10 @@ async function withValue(command: Command): Promise<unknown[]> {
 }
 
 function addBackups(cli: Command): void {
-  act(
-    cli
-      .command('backup')
-      .description('take one consistent copy of all durable groups and shards of a running domain')
-      .argument('<directory>', 'a new or empty directory')
-      .option('--without <NAME...>', 'leave out these groups or sharded actors'),
-    async (context, to: string) => (await backups()).runBackup(context, to),
-  );
+  const backup: CommandWork = async (context, to: string) => (await backups()).runBackup(context, to);
+  askingIn(cli)('backup', 'take one consistent copy of all durable groups and shards of a running domain', backup)
+    .argument('<directory>', 'a new or empty directory')
+    .option('--without <NAME...>', 'leave out these groups or sharded actors');
   cli
     .command('restore')
     .description("fill a machine's directory from a backup; run it on each machine before its nodes start")
@@ -120,165 +128,120 @@ function addBackups(cli: Command): void {
     .action(async (from: string, to: string, { json }: OperatorFlags) => (await backups()).runRestore(from, to, json));
 }
 
-function addMap(parent: Command): void {
-  const command = (name: string, description: string): Command =>
-    parent.command(name).description(description).argument('<map>', 'name of the map');
-  act(
-    command('keys', 'list the keys in their order')
-      .option('--prefix <TEXT>', 'only keys that begin with this')
-      .option('--after <KEY>', 'begin behind this key')
-      .option('--limit <N>', 'at most so many keys (default: all)', count(1)),
-    listKeys,
-  );
-  act(command('get', 'print the value of a key as JSON').argument('<key>').addHelpText('after', valueHelp), getKey);
-  act(
-    command('set', 'set a key')
-      .argument('<key>')
-      .argument('[value]', 'the value as JSON (default: the standard input)')
-      .option('--text', 'take the value as a string, as it is')
-      .option('--ttl <MS>', 'the entry ends after so many milliseconds (default: never)', count(1))
-      .addHelpText('after', valueHelp),
-    setKey,
-    withValue,
-  );
-  act(command('delete', 'delete keys').argument('<key...>'), deleteKeys);
-  act(command('clear', 'delete all entries; asks first').option('--yes', 'do not ask'), clearMap);
-  act(
-    command('export', 'write all entries as of one moment, as JSON Lines')
-      .argument('[file]', 'where to write them (default: the standard output)')
-      .option('--prefix <TEXT>', 'only keys that begin with this')
-      .addHelpText('after', fileHelp),
-    exportMap,
-  );
-  act(
-    command('import', 'check a file of JSON Lines, and then set its entries')
-      .argument('<file>', 'the file, or - for the standard input')
-      .option('--dry-run', 'only check the file')
-      .addHelpText('after', fileHelp),
-    importMap,
-  );
+function addMap(command: Asking): void {
+  command('keys', 'list the keys in their order', listKeys)
+    .option('--prefix <TEXT>', 'only keys that begin with this')
+    .option('--after <KEY>', 'begin behind this key')
+    .option('--limit <N>', 'at most so many keys (default: all)', count(1));
+  command('get', 'print the value of a key as JSON', getKey).argument('<key>').addHelpText('after', valueHelp);
+  command('set', 'set a key', setKey, withValue)
+    .argument('<key>')
+    .argument('[value]', 'the value as JSON (default: the standard input)')
+    .option('--text', 'take the value as a string, as it is')
+    .option('--ttl <MS>', 'the entry ends after so many milliseconds (default: never)', count(1))
+    .addHelpText('after', valueHelp);
+  command('delete', 'delete keys', deleteKeys).argument('<key...>');
+  command('clear', 'delete all entries; asks first', clearMap).option('--yes', 'do not ask');
+  command('export', 'write all entries as of one moment, as JSON Lines', exportMap)
+    .argument('[file]', 'where to write them (default: the standard output)')
+    .option('--prefix <TEXT>', 'only keys that begin with this')
+    .addHelpText('after', fileHelp);
+  command('import', 'check a file of JSON Lines, and then set its entries', importMap)
+    .argument('<file>', 'the file, or - for the standard input')
+    .option('--dry-run', 'only check the file')
+    .addHelpText('after', fileHelp);
 }
 
-function addJobs(parent: Command): void {
-  const command = (name: string, description: string): Command =>
-    parent.command(name).description(description).argument('<queue>', 'name of the queue');
+function addJobs(command: Asking): void {
   const state = (description: string): Option => new Option('--state <STATE>', description).choices(jobStates);
-  const change = (step: 'retry' | 'remove' | 'cancel', made: Command, instead: string): void =>
-    act(made.argument('[id...]', 'ids of jobs'), changeJobs, ({ args: [queue, ...ids] }) => {
-      const flags = made.opts<OperatorFlags>();
+  const change = (step: 'retry' | 'remove' | 'cancel', description: string, instead: string): Command =>
+    command(step, description, changeJobs, (made) => {
+      const [[queue, ...ids], flags] = [made.args, made.opts<OperatorFlags>()];
       const all = flags.all ? 'failed' : flags.state;
       if (ids.length > 0 === (all !== undefined)) made.error(`error: give either ids of jobs or ${instead}`);
       return [queue, step, all ?? ids];
-    });
-  act(
-    command('list', 'list jobs, with the reasons and stacks of their failures')
-      .addOption(state('only jobs in this state (default: all that are not done)'))
-      .option('--limit <N>', 'at most so many jobs of each state', count(1), 100)
-      .option('--offset <N>', 'leave out the first so many', count(0), 0),
-    listJobs,
-  );
-  act(command('get', 'print one job with all its data').argument('<id>'), getJob);
-  change('retry', command('retry', 'give failed jobs their attempts anew').option('--all', 'all failed jobs'), '--all');
-  const remove = command('remove', 'remove jobs').option('--force', 'also jobs that run: their signals abort');
-  change('remove', remove.addOption(state('all jobs in this state')), '--state');
-  change('cancel', command('cancel', 'let unfinished jobs fail').addOption(state('all jobs in this state')), '--state');
-  act(command('pause', 'let no more jobs begin'), (context, queue: string) => pauseQueue(context, queue, true));
-  act(command('resume', 'let jobs begin again'), (context, queue: string) => pauseQueue(context, queue, false));
+    }).argument('[id...]', 'ids of jobs');
+  command('list', 'list jobs, with the reasons and stacks of their failures', listJobs)
+    .addOption(state('only jobs in this state (default: all that are not done)'))
+    .option('--limit <N>', 'at most so many jobs of each state', count(1), 100)
+    .option('--offset <N>', 'leave out the first so many', count(0), 0);
+  command('get', 'print one job with all its data', getJob).argument('<id>');
+  change('retry', 'give failed jobs their attempts anew', '--all').option('--all', 'all failed jobs');
+  change('remove', 'remove jobs', '--state')
+    .option('--force', 'also jobs that run: their signals abort')
+    .addOption(state('all jobs in this state'));
+  change('cancel', 'let unfinished jobs fail', '--state').addOption(state('all jobs in this state'));
+  command('pause', 'let no more jobs begin', (context, queue: string) => pauseQueue(context, queue, true));
+  command('resume', 'let jobs begin again', (context, queue: string) => pauseQueue(context, queue, false));
 }
 
-function addFailed(parent: Command): void {
-  const command = (name: string, description: string): Command =>
-    parent.command(name).description(description).argument('<name>', 'name of the group or of the sharded actors');
-  act(command('list', 'list failed messages'), listFailed);
+function addFailed(command: Asking): void {
+  command('list', 'list failed messages', listFailed);
   const steps = { retry: "give failed messages to the group's function again", remove: 'remove failed messages' };
   for (const step of ['retry', 'remove'] as const) {
-    const made = command(step, steps[step]).argument('[id...]', 'ids of messages').option('--all', 'all of them');
-    act(made, changeFailed, ({ args: [name, ...ids] }) => {
+    const made = command(step, steps[step], changeFailed, ({ args: [name, ...ids] }) => {
       const isAll = 'all' in made.opts();
       if (isAll ? ids.length > 0 : ids.length === 0) made.error('error: give either ids of messages or --all');
       return [name, step, ids];
     });
+    made.argument('[id...]', 'ids of messages').option('--all', 'all of them');
   }
 }
 
-function addVersions(parent: Command): void {
-  const command = (name: string, description: string): Command =>
-    parent.command(name).description(description).argument('<name>', 'name of the group or of the sharded actors');
-  act(command('show', 'show which version runs, and which may go'), showVersions);
-  act(command('switch', 'switch to the newest version, for good'), switchVersions);
+function addVersions(command: Asking): void {
+  command('show', 'show which version runs, and which may go', showVersions);
+  command('switch', 'switch to the newest version, for good', switchVersions);
 }
 
-function addLock(parent: Command): void {
-  act(parent.command('list').description('list who holds locks and leads, and who waits'), listLocks);
-  act(
-    parent
-      .command('release')
-      .description('take a lock from its holders: their signals abort, and the next in line gets it')
-      .argument('<name>', 'name of the lock')
-      .option('--leader', 'take the lead of this name instead'),
-    releaseLock,
-  );
+function addLock(command: Asking): void {
+  command('list', 'list who holds locks and leads, and who waits', listLocks);
+  command('release', 'take a lock from its holders: their signals abort, and the next in line gets it', releaseLock)
+    .argument('<name>', 'name of the lock')
+    .option('--leader', 'take the lead of this name instead');
 }
 
-function addGroup(parent: Command): void {
-  act(parent.command('list').description('list the groups, also those that are only on disk'), listGroups);
-  act(
-    parent
-      .command('delete')
-      .description("delete a group's state and its files at all nodes; asks first")
-      .argument('<group>', 'name of the group, such as tools.map.carts')
-      .option('--yes', 'do not ask')
-      .addHelpText('after', deleteHelp),
-    deleteGroup,
-  );
-  act(
-    parent
-      .command('run')
-      .description('ask for an action that your program offers with serveOperators, and print its result as JSON')
-      .argument('<group>')
-      .argument('<action>')
-      .argument('[json]', 'what the action gets; a text that is not JSON is taken as a string'),
+function addGroup(command: Asking): void {
+  command('list', 'list the groups, also those that are only on disk', listGroups);
+  command('delete', "delete a group's state and its files at all nodes; asks first", deleteGroup)
+    .argument('<group>', 'name of the group, such as tools.map.carts')
+    .option('--yes', 'do not ask')
+    .addHelpText('after', deleteHelp);
+  command(
+    'run',
+    'ask for an action that your program offers with serveOperators, and print its result as JSON',
     runAction,
-  );
+  )
+    .argument('<group>')
+    .argument('<action>')
+    .argument('[json]', 'what the action gets; a text that is not JSON is taken as a string');
 }
 
-function addActor(parent: Command): void {
-  const command = (name: string, description: string): Command =>
-    parent.command(name).description(description).argument('<name>', 'name of the sharded actors');
-  act(
-    command('keys', 'list the keys, shard by shard')
-      .option('--prefix <TEXT>', 'only keys that begin with this')
-      .option('--limit <N>', 'at most so many keys (default: all)', count(1)),
-    listActors,
-  );
-  act(command('get', 'print the state and the timers of a key').argument('<key>'), showActor);
+function addActor(command: Asking): void {
+  command('keys', 'list the keys, shard by shard', listActors)
+    .option('--prefix <TEXT>', 'only keys that begin with this')
+    .option('--limit <N>', 'at most so many keys (default: all)', count(1));
+  command('get', 'print the state and the timers of a key', showActor).argument('<key>');
   for (const verb of ['send', 'ask'] as const) {
-    const made = command(verb, verb === 'ask' ? 'send a message, and print the reply' : 'send a message')
+    const description = verb === 'ask' ? 'send a message, and print the reply' : 'send a message';
+    command(verb, description, sendToActor, async (made) => [verb, ...(await withValue(made))])
       .argument('<key>')
       .argument('[message]', 'the message as JSON (default: the standard input)')
-      .option('--text', 'take the message as a string, as it is');
-    act(made.addHelpText('after', valueHelp), sendToActor, async () => [verb, ...(await withValue(made))]);
+      .option('--text', 'take the message as a string, as it is')
+      .addHelpText('after', valueHelp);
   }
 }
 
-function addShards(parent: Command): void {
-  act(
-    parent
-      .command('list')
-      .description('count the shards of all sharded actors by status, or list where those of one name are')
-      .argument('[name]', 'name of the sharded actors'),
-    (context, name?: string) => (name === undefined ? listSharded(context) : listShards(context, name)),
-  );
-  act(
-    parent
-      .command('give-up')
-      .description('give up a lost shard with all its keys, so that it begins anew; asks first')
-      .argument('<name>', 'name of the sharded actors')
-      .argument('<shard>', "number of the shard, or 'all' for all that are lost", (text) =>
-        text === 'all' ? text : count(0)(text),
-      )
-      .option('--yes', 'do not ask')
-      .addHelpText('after', giveUpHelp),
-    giveUp,
-  );
+function addShards(command: Asking): void {
+  command(
+    'list',
+    'count the shards of all sharded actors by status, or list where those of one name are',
+    listShards,
+  ).argument('[name]', 'name of the sharded actors');
+  command('give-up', 'give up a lost shard with all its keys, so that it begins anew; asks first', giveUp)
+    .argument('<name>', 'name of the sharded actors')
+    .argument('<shard>', "number of the shard, or 'all' for all that are lost", (text) =>
+      text === 'all' ? text : count(0)(text),
+    )
+    .option('--yes', 'do not ask')
+    .addHelpText('after', giveUpHelp);
 }

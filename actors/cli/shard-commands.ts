@@ -1,13 +1,10 @@
 /** `nact-groups shards`: where the shards of sharded actors are, and how an operator gives up a lost one. */
 import { nodeOf } from '../../lib/membership/configuration.js';
 import { placedShard } from '../../lib/membership/shards.js';
-import type { ShardCounts } from '../host/shards/sharded-status.js';
 import { type AdminActions, RequestFailed, type ShardRow } from '../operating/requests.js';
 import { confirm } from './confirming.js';
 import { type CommandContext, printTable } from './operating.js';
 import { printable } from './terminal.js';
-
-type Row = ShardCounts & Record<'shards' | 'replicas' | 'hosts', number> & { readonly name: string };
 
 /** The names of all sharded actors. It asks one member of each group, since lost shards leave no group that would tell. */
 async function namesIn({ config, operator, flags }: CommandContext): Promise<string[]> {
@@ -47,8 +44,8 @@ export async function placementOf(
 }
 
 /** Prints a row for the sharded actors of each name. Those that `authorize` hides must not hide the others. */
-export async function listSharded(context: CommandContext): Promise<void> {
-  const rows: Row[] = [];
+async function listSharded(context: CommandContext): Promise<void> {
+  const rows = [];
   for (const name of await namesIn(context)) {
     try {
       const { shards, replicas, nodes, counts } = await placementOf(context, name);
@@ -61,28 +58,22 @@ export async function listSharded(context: CommandContext): Promise<void> {
   }
   if (rows.length === 0 && process.exitCode === 1) return;
   const heads = ['name', 'shards', 'replicas', 'hosts', 'ok', 'moving', 'short', 'starting', 'lost'] as const;
-  const cells = Object.fromEntries(heads.map((head) => [head, (row: Row) => row[head]]));
-  await printTable(context.flags, rows, cells, `Domain '${context.flags.domain}' has no sharded actors.`);
+  const ifEmpty = `Domain '${context.flags.domain}' has no sharded actors.`;
+  await printTable(context.flags, rows, ifEmpty, (row) => Object.fromEntries(heads.map((head) => [head, row[head]])));
 }
 
 function holdersText({ holders, last }: ShardRow): string {
   return holders.length === 0 && last.length > 0 ? `last on ${last.join(', ')}` : holders.join(', ');
 }
 
-/** Prints a row for each shard. */
-export async function listShards(context: CommandContext, name: string): Promise<void> {
-  await printTable(
-    context.flags,
-    (await placementOf(context, name)).shards,
-    {
-      shard: ({ shard }) => shard,
-      status: ({ status }) => status,
-      holders: holdersText,
-      to: ({ incoming }) => incoming.join(', '),
-      from: ({ outgoing }) => outgoing.join(', '),
-    },
-    `No process holds shards of '${name}' yet.`,
-  );
+/** Prints a row for each shard of these actors. Without a name it counts those of all. */
+export async function listShards(context: CommandContext, name?: string): Promise<void> {
+  if (name === undefined) return listSharded(context);
+  const { shards } = await placementOf(context, name);
+  await printTable(context.flags, shards, `No process holds shards of '${name}' yet.`, (row) => {
+    const { shard, status, incoming, outgoing } = row;
+    return { shard, status, holders: holdersText(row), to: incoming.join(', '), from: outgoing.join(', ') };
+  });
 }
 
 /** Gives up a lost shard, or all that are lost, after one confirmation. */
@@ -102,7 +93,7 @@ export async function giveUp(context: CommandContext, name: string, which: numbe
       ? `This gives up ${what} for good: its keys begin anew, also if a node with the shard returns.${last}`
       : `This gives up all lost shards of '${name}', ${lost.length} now, for good: their keys begin anew.`;
     const undone = found ? `${what} is not given up` : `no shard of '${name}' is given up`;
-    await confirm(`${printable(warning)}\nTo go on, type the name of the actors`, printable(name), undone);
+    await confirm(`${printable(warning)}\nTo go on, type the name of the actors`, name, undone);
   }
   for (const { shard } of lost) {
     await context.ask(name, 'shards.give-up', { shard });

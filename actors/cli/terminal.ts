@@ -37,48 +37,35 @@ export function printable(text: string): string {
   );
 }
 
-/** The layout of a table. */
-export interface Layout {
-  /** Columns that are aligned to the right. */
-  readonly right: ReadonlySet<number>;
-  /** Columns that shrink, the widest first, if the table is too wide. */
-  readonly elastic?: ReadonlySet<number>;
-  /** Columns of names, which are cut in the middle: many names differ only at their end. */
-  readonly names?: ReadonlySet<number>;
-  /** The greatest width of a line. */
-  readonly width?: number;
-}
+/**
+ * A column with its head. A `figure` is aligned to the right. If the table is too wide, the widest `text` or `name`
+ * shrinks first. A name is cut in the middle: many differ only at their end.
+ */
+export type Column<Row> = readonly [head: string, kind: CellKind, cellOf: (row: Row) => string | number];
+type CellKind = 'fixed' | 'figure' | 'text' | 'name';
 
 /** No column shrinks below this width. */
 const cellMin = 8;
 
-/** Aligns the cells of a table. Expects them without colours. */
-export function columns(
-  rows: readonly (readonly string[])[],
-  { right, elastic = new Set(), names = new Set(), width = Infinity }: Layout,
-): string[] {
-  const widths: number[] = [];
-  for (const row of rows) row.forEach((cell, i) => (widths[i] = Math.max(widths[i] ?? 0, [...cell].length)));
-  fit(widths, elastic, width);
-  return rows.map((row) =>
-    row
-      .map((cell, i) => {
-        const text = (names.has(i) ? cutName : cutTo)(cell, widths[i] ?? 0);
-        const pad = ' '.repeat((widths[i] ?? 0) - [...text].length);
-        return right.has(i) ? pad + text : text + pad;
-      })
-      .join('  ')
-      .trimEnd(),
-  );
-}
-
-function fit(widths: number[], elastic: ReadonlySet<number>, width: number): void {
-  const wide = (): number => widths.reduce((sum, each) => sum + each + 2, -2);
-  for (let over = wide() - width; over > 0; over--) {
-    const widest = Math.max(...[...elastic].map((i) => widths[i] ?? 0));
-    if (widest <= cellMin) return;
-    widths[widths.findIndex((each, i) => each === widest && elastic.has(i))] = widest - 1;
+/** The lines of a table, its head first. `width` is the greatest width of a line. */
+export function tableLines<Row>(rows: readonly Row[], columns: readonly Column<Row>[], width = Infinity): string[] {
+  const all = columns.map(([head, kind, cellOf]) => {
+    const cells = [head, ...rows.map(cellOf)].map((cell) => printable(String(cell)));
+    return { kind, cells, size: cells.reduce((most, cell) => Math.max(most, [...cell].length), 0) };
+  });
+  const elastic = all.filter(({ kind }) => kind === 'text' || kind === 'name');
+  for (let over = all.reduce((sum, { size }) => sum + size + 2, -2) - width; over > 0; over--) {
+    const [widest] = elastic.toSorted((one, other) => other.size - one.size);
+    if (widest && widest.size > cellMin) widest.size -= 1;
   }
+  return Array.from({ length: rows.length + 1 }, (_, line) => {
+    const texts = all.map(({ kind, cells, size }) => {
+      const text = (kind === 'name' ? cutName : cutTo)(cells[line] ?? '', size);
+      const pad = ' '.repeat(size - [...text].length);
+      return kind === 'figure' ? pad + text : text + pad;
+    });
+    return texts.join('  ').trimEnd();
+  });
 }
 
 /** Cuts a text to a width; an ellipsis marks the cut. */

@@ -4,8 +4,8 @@ import type { DomainSnapshot } from '../inspector/format.js';
 import type { Spectator } from '../inspector/watching.js';
 import { printEvent } from './output.js';
 import { paintFor } from './terminal.js';
-import { type WatchedChange, changesBetween, pendingChanges, summaryChanges } from './watch-changes.js';
-import { changeLine, ratesLine, watchScreen, helpLine, scrollOf, type ScreenContents } from './watch-screen.js';
+import { type Change, changesBetween, pendingChanges, summaryChanges } from './watch-changes.js';
+import { ratesLine, watchScreen, helpLine, scrollOf, type ScreenContents } from './watch-screen.js';
 
 /** Shows a domain. */
 export interface Output extends Pick<Spectator, 'snapshot' | 'rates'> {
@@ -18,7 +18,7 @@ export interface Output extends Pick<Spectator, 'snapshot' | 'rates'> {
 const summariesEvery = 5000;
 
 /** Returns a function that gives those of the changes that are due. */
-function paced(changesOf: typeof summaryChanges): (snapshot: DomainSnapshot) => WatchedChange[] {
+function paced(changesOf: typeof summaryChanges): (snapshot: DomainSnapshot) => Change[] {
   let printed: DomainSnapshot | null = null;
   let dueAt = 0;
   return (snapshot) => {
@@ -36,8 +36,8 @@ export function lineOutput(isJson: boolean): Output {
   const [summariesOf, pendingOf] = [paced(summaryChanges), paced(pendingChanges)];
   return {
     snapshot(snapshot) {
-      for (const change of [...changesBetween(last, snapshot), ...summariesOf(snapshot), ...pendingOf(snapshot)])
-        printEvent(isJson, `${timeOfDay()} ${changeLine(change, paint)}`, change);
+      const changes = [...changesBetween(last, snapshot, paint), ...summariesOf(snapshot), ...pendingOf(snapshot)];
+      for (const [text, event] of changes) printEvent(isJson, `${timeOfDay()} ${text}`, event);
       last = snapshot;
       return true;
     },
@@ -68,12 +68,13 @@ const saidMax = 3;
 export function screenOutput(end: () => void): Output {
   const { stdout, stdin } = process;
   const paint = paintFor(stdout);
-  let picture: ScreenContents | null = null;
+  let picture: Partial<ScreenContents> = {};
   let scrolled = 0;
-  const draw = (): boolean => {
-    if (picture === null) return true;
+  const draw = (news: Partial<ScreenContents> = {}): boolean => {
+    const { snapshot } = (picture = { ...picture, ...news });
+    if (!snapshot) return true;
     const screen = { columns: stdout.columns, rows: stdout.rows - 1, paint, scrolled };
-    const { lines, scrolledMax } = watchScreen(picture, screen);
+    const { lines, scrolledMax } = watchScreen({ ...picture, snapshot }, screen);
     scrolled = Math.min(scrolled, scrolledMax);
     const help = helpLine(timeOfDay(), scrolledMax - scrolled, scrolledMax > 0, stdout.columns);
     const text = lines.map((line) => `${line}\u001b[K`).join('\n');
@@ -87,32 +88,14 @@ export function screenOutput(end: () => void): Output {
   };
   stdout.write('\u001b[?1049h\u001b[?25l');
   stdout.on('resize', draw);
-  if (stdin.isTTY) {
-    stdin.setRawMode(true);
-    stdin.on('data', onKey);
-  }
+  if (stdin.isTTY) stdin.setRawMode(true).on('data', onKey);
   return {
-    snapshot: (snapshot) => {
-      picture = { rates: null, sending: new Map(), said: [], ...picture, snapshot };
-      return draw();
-    },
-    rates: ({ rates, bySender }) => {
-      if (picture) picture = { ...picture, rates, sending: bySender };
-      return draw();
-    },
-    say: (text) => {
-      if (!picture) return;
-      const before = picture.said.filter((each) => each !== text);
-      picture = { ...picture, said: [...before, text].slice(-saidMax) };
-      draw();
-    },
+    snapshot: (snapshot) => draw({ snapshot }),
+    rates: ({ rates, bySender }) => draw({ rates, sending: bySender }),
+    say: (text) => draw({ said: [...(picture.said ?? []).filter((each) => each !== text), text].slice(-saidMax) }),
     close: () => {
       stdout.off('resize', draw);
-      if (stdin.isTTY) {
-        stdin.off('data', onKey);
-        stdin.setRawMode(false);
-        stdin.pause();
-      }
+      if (stdin.isTTY) stdin.off('data', onKey).setRawMode(false).pause();
       stdout.write('\u001b[?25h\u001b[?1049l');
     },
   };

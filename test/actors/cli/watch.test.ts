@@ -1,10 +1,17 @@
 /** The output of `nact-groups watch` for given snapshots. */
 import test from 'ava';
 import type { GroupSeen, NodeSeen, Rates, DomainSnapshot } from '../../../actors/inspector/format.js';
-import { columns, hasColours, paintFor, plain, printable, wrapped } from '../../../actors/cli/terminal.js';
+import {
+  type Column,
+  tableLines,
+  hasColours,
+  paintFor,
+  plain,
+  printable,
+  wrapped,
+} from '../../../actors/cli/terminal.js';
 import { changesBetween } from '../../../actors/cli/watch-changes.js';
 import {
-  changeLine,
   helpLine,
   ratesLine,
   scrollOf,
@@ -159,12 +166,12 @@ test('names from other nodes cannot move the cursor', (t) => {
 });
 
 test('changes: first everything, then only news, with all views between two snapshots in order', (t) => {
-  const first = changesBetween(null, base);
+  const first = [...changesBetween(null, base, plain)];
   t.deepEqual(
-    first.map(({ event }) => event),
+    first.map(([, { event }]) => event),
     ['phase', 'node', 'node', 'node', 'view'],
   );
-  t.deepEqual(changesBetween(base, base), []);
+  t.deepEqual([...changesBetween(base, base, plain)], []);
   const causes: [string, string][] = [
     ['6', 'joined: c'],
     ['5', 'failed: b'],
@@ -177,7 +184,7 @@ test('changes: first everything, then only news, with all views between two snap
     groups: [group('stock', '6', ['a#1', 'c#7'], causes)],
   };
   t.deepEqual(
-    changesBetween(base, later).map((change) => changeLine(change)),
+    [...changesBetween(base, later, plain)].map(([text]) => text),
     [
       'wedged: b cannot be heard',
       'node a#1 suspected',
@@ -187,7 +194,10 @@ test('changes: first everything, then only news, with all views between two snap
       'view 6 of stock: a c (joined: c)',
     ],
   );
-  t.deepEqual(changesBetween(later, { ...base, groups: [] }).at(-1), { event: 'group-ended', group: 'stock' });
+  t.deepEqual([...changesBetween(later, { ...base, groups: [] }, plain)].at(-1)?.[1], {
+    event: 'group-ended',
+    group: 'stock',
+  });
 });
 
 test('there are colours only on a terminal, and not with NO_COLOR', (t) => {
@@ -202,13 +212,12 @@ test('there are colours only on a terminal, and not with NO_COLOR', (t) => {
 });
 
 test('columns are as wide as their contents, or as the space allows', (t) => {
-  const rows = [
-    ['a', '1'],
-    ['bcdefghijklmnop', '1000'],
+  const columns: Column<number>[] = [
+    ['a', 'text', () => 'bcdefghijklmnop'],
+    ['1', 'figure', String],
   ];
-  t.deepEqual(columns(rows, { right: new Set([1]) }), ['a                   1', 'bcdefghijklmnop  1000']);
-  const layout = { right: new Set([1]), elastic: new Set([0]), width: 16 };
-  t.deepEqual(columns(rows, layout), ['a              1', 'bcdefghij…  1000']);
+  t.deepEqual(tableLines([1000], columns), ['a                   1', 'bcdefghijklmnop  1000']);
+  t.deepEqual(tableLines([1000], columns, 16), ['a              1', 'bcdefghij…  1000']);
 });
 
 test('little traffic does not look like none', (t) => {

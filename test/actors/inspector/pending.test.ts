@@ -4,7 +4,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { plain } from '../../../actors/cli/terminal.js';
 import { pendingChanges } from '../../../actors/cli/watch-changes.js';
-import { changeLine, watchScreen } from '../../../actors/cli/watch-screen.js';
+import { watchScreen } from '../../../actors/cli/watch-screen.js';
 import { readSummaries } from '../../../actors/host/reports/summaries.js';
 import { groupRef, memory, memoryHub, type MemoryHub, multicast, udpMulticast } from '../../../actors/index.js';
 import { spellDue } from '../../../lib/inspection/due.js';
@@ -58,8 +58,7 @@ test('the terminal shows timers and sends of the groups that it may enter, until
   const screen = watchScreen(picture, { columns: 80, rows: 40, paint: plain, scrolled: 0 }).lines.join('\n');
   t.regex(screen, /GROUP +TIMERS +BYTES +NEXT\norders +2 +\d+ +in 15 min\n/);
   t.regex(screen, /FROM +TO +UNCONFIRMED +STATE\norders +stock +2 +no node of domain 'd' has a member of it/);
-  const linesOf = (...both: Parameters<typeof pendingChanges>) =>
-    pendingChanges(...both).map((each) => changeLine(each));
+  const linesOf = (...both: Parameters<typeof pendingChanges>) => pendingChanges(...both).map(([text]) => text);
   t.deepEqual(linesOf(null, before), [
     "pending in orders: 2 timers, the next in 15 min; 2 sends to stock (no node of domain 'd' has a member of it)",
   ]);

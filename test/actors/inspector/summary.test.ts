@@ -21,7 +21,7 @@ import { lookFromOutside } from '../../../actors/inspector/outside.js';
 import { snapshotOf } from '../../../actors/inspector/snapshot.js';
 import { plain } from '../../../actors/cli/terminal.js';
 import { summaryChanges } from '../../../actors/cli/watch-changes.js';
-import { changeLine, watchScreen } from '../../../actors/cli/watch-screen.js';
+import { watchScreen } from '../../../actors/cli/watch-screen.js';
 import { startEventProcess } from '../../harness/event-process.js';
 import { stageOf } from '../../harness/stage.js';
 import { rememberingLogger, system } from '../../harness/systems.js';
@@ -121,7 +121,7 @@ test('the terminal shows the tables, without control characters', async (t) => {
   const picture = { snapshot, rates: null, sending: new Map(), said: [] };
   const screen = watchScreen(picture, { columns: 80, rows: 40, paint: plain, scrolled: 0 }).lines.join('\n');
   t.regex(screen, /In stock · stock\nARTICLE +LEFT\n<b>tea<\/b>.* 0\n2 more/);
-  const lines = summaryChanges(null, snapshot).map((change) => changeLine(change));
+  const lines = summaryChanges(null, snapshot).map(([text]) => text);
   t.regex(lines.join('\n'), /summary of stock: In stock \(article: <b>tea.*, left: 0; 2 more\)/);
   t.false([screen, ...lines].join().includes('\u001b'));
   t.deepEqual(summaryChanges(snapshot, structuredClone(snapshot)), []);
