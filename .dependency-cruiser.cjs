@@ -113,7 +113,7 @@ module.exports = {
       ...only(
         'toolkit',
         { path: '^actors/toolkit/' },
-        ['^actors/(toolkit/|(sharding/)?index)', packages('nact', 'rxjs', 'croner', 'workerpool')],
+        ['^actors/(toolkit/|(sharding/)?index)', packages('nact', 'rxjs', 'croner')],
         {
           builtins: true,
         },

@@ -4,11 +4,11 @@ import { LateSignal } from '../base/late-signal.js';
 import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
 import { ignore } from '../base/waiting.js';
 import type { ToolLink } from '../link/link.js';
-import { Unsendable } from './pool/messages.js';
-import type { JobPool } from './pool/pool.js';
+import { packDetails } from './describing.js';
+import { type JobPool, Unsendable } from './pool/pool.js';
+import { stackOf, thrownOf } from './pool/thrown.js';
 import type { End, RunJob } from './records.js';
 import type { JobState } from './state.js';
-import { packDetails, stackOf, thrownOf } from './thrown.js';
 import type { JobContext } from './types.js';
 
 /** The function of a queue. */

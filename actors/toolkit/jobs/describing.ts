@@ -1,13 +1,24 @@
 /** Jobs and schedules as users see them. */
 import type { Codec } from '../../index.js';
-import { type Packed, unpack } from '../base/packing.js';
+import { pack, type Packed, unpack } from '../base/packing.js';
 import type { ToolLink } from '../link/link.js';
+import { stackOf, type Thrown } from './pool/thrown.js';
 import type { Described } from './records.js';
 import { schedulesIn } from './schedules.js';
 import type { JobState, SettingsAnswer } from './state.js';
-import { stackOf, unpackDetails } from './thrown.js';
 import { tickAfter } from './timing.js';
 import type { JobInfo, JobSchedule } from './types.js';
+
+/** Packs the details of a failure. */
+export function packDetails(codec: Codec, thrown: Thrown): Packed {
+  return pack(codec, typeof thrown === 'string' ? [thrown] : thrown);
+}
+
+/** Undefined if there are no details. */
+export function unpackDetails(codec: Codec, details: Packed | undefined): Thrown | undefined {
+  const thrown = details ? (unpack(codec, details) as Thrown | [string]) : undefined;
+  return Array.isArray(thrown) ? thrown[0] : thrown;
+}
 
 /** The stack and the cause of a failure, as far as the queue has them. */
 export function failureOf(codec: Codec, details: Packed | undefined): { stack?: string; cause?: unknown } {

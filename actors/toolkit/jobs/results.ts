@@ -4,9 +4,10 @@ import { unpack } from '../base/packing.js';
 import type { Settler } from '../base/waiting.js';
 import type { ToolLink } from '../link/link.js';
 import type { ToolListener } from '../link/listener.js';
+import { unpackDetails } from './describing.js';
+import { revive, stackOf } from './pool/thrown.js';
 import { cancelled, type JobNotice } from './records.js';
 import type { JobState } from './state.js';
-import { revive, stackOf, unpackDetails } from './thrown.js';
 
 /** The waiting callers, by the id of their job. */
 export class Results implements ToolListener {

@@ -1,15 +1,21 @@
 /** The program of a pool's thread or process. It loads the user's module, and runs one job at a time. */
 import { deserialize, serialize } from 'node:v8';
-import { isMainThread, Worker } from 'node:worker_threads';
-import workerpool from 'workerpool';
+import { parentPort, Worker } from 'node:worker_threads';
 import { killGroup } from './kill.js';
-import { packThrown, summaryOf, unpackThrown } from './messages.js';
-import type { LastWords, RunOutcome, PoolTask, PoolThrown } from './messages.js';
+import type { PoolTask, RunnerOrder, RunnerReport, RunOutcome } from './messages.js';
+import { revive, summaryOf, thrownOf } from './thrown.js';
 
 type JobFunction = (data: unknown, context: object) => unknown;
 
+const remedy = 'write `export default async (data, job) => ...` or `module.exports = async (data, job) => ...` there';
+
 let loading: Promise<JobFunction | RunOutcome> | undefined;
-let running: { readonly controller: AbortController; readonly outcome: Promise<RunOutcome> } | undefined;
+let running: AbortController | undefined;
+
+function report(nactGroups: RunnerReport['nactGroups']): void {
+  if (parentPort) parentPort.postMessage({ nactGroups });
+  else process.send?.({ nactGroups });
+}
 
 /** Lets the parent alone decide when this process ends, and tells the parent if it crashes. */
 function bindToParent(parent: number): void {
@@ -19,8 +25,7 @@ function bindToParent(parent: number): void {
   // without the flags of this process: a loader is meant for the user's module alone
   new Worker(new URL('./parent-watch.js', import.meta.url), { workerData: parent, execArgv: [], env: {} }).unref();
   process.on('uncaughtExceptionMonitor', (error) => {
-    if (process.listenerCount('uncaughtException') > 0) return;
-    process.send?.({ uncaught: packThrown(error) } satisfies LastWords);
+    if (process.listenerCount('uncaughtException') === 0) report(['uncaught', thrownOf(error)]);
   });
 }
 
@@ -44,64 +49,52 @@ async function load(module: string): Promise<JobFunction | RunOutcome> {
     const loaded = (await importOf(module)) as { default?: { default?: unknown } };
     // a compiler that writes CommonJS turns `export default` into `module.exports.default`
     const found = [loaded.default, loaded.default?.default].find((each) => typeof each === 'function');
-    return (found as JobFunction | undefined) ?? { kind: 'no-function', exports: Object.keys(loaded) };
+    if (found) return found as JobFunction;
+    const names = Object.keys(loaded).join(', ') || 'nothing';
+    return ['unfit', `has no function as its default export (it exports ${names}); ${remedy}`];
   } catch (error) {
-    return { kind: 'unloadable', thrown: packThrown(error) };
+    const hint = /\.[cm]?tsx?$/.test(module) ? ', name the compiled file, or start Node.js with --import tsx' : '';
+    return ['unfit', `does not load (${summaryOf(error)}); mend it${hint}`, thrownOf(error)];
   }
 }
 
 function returned(result: unknown, hasReadSignal: boolean): RunOutcome {
   try {
-    return { kind: 'returned', result: serialize(result), hasReadSignal };
+    return ['returned', serialize(result), hasReadSignal];
   } catch (error) {
-    return { kind: 'unsendable', why: summaryOf(error) };
+    return ['unsendable', summaryOf(error)];
   }
 }
 
-async function perform({ module, id, attempt, data }: PoolTask, signal: AbortSignal): Promise<RunOutcome> {
-  const job = await (loading ??= load(module));
-  if (typeof job !== 'function') return job;
-  let isOver = false;
+async function run({ module, id, attempt, data }: PoolTask): Promise<RunOutcome> {
+  const { signal } = (running = new AbortController());
   let hasReadSignal = false;
-  const progress = (value: unknown): void => {
+  const context = {
+    id,
+    attempt,
     // a later call would count for the next job
-    if (!isOver) workerpool.workerEmit(serialize(value));
+    progress: (value: unknown) => (running?.signal === signal ? report(['progress', serialize(value)]) : undefined),
+    get signal() {
+      hasReadSignal = true;
+      return signal;
+    },
   };
   try {
+    const job = await (loading ??= load(module));
+    if (typeof job !== 'function') return job;
     signal.throwIfAborted();
-    const context = {
-      id,
-      attempt,
-      progress,
-      get signal() {
-        hasReadSignal = true;
-        return signal;
-      },
-    };
     const result: unknown = await job(deserialize(data), context);
     return returned(result, hasReadSignal);
   } catch (error) {
-    return { kind: 'threw', thrown: packThrown(error) };
+    return ['threw', thrownOf(error), typeof error === 'string'];
   } finally {
-    isOver = true;
+    running = undefined;
   }
 }
 
-function run(task: PoolTask): Promise<RunOutcome> {
-  const controller = new AbortController();
-  running = { controller, outcome: perform(task, controller.signal).finally(() => (running = undefined)) };
-  return running.outcome;
-}
-
-/** Aborts the job and waits for its end, since workerpool passes on progress only while its latest call is open. */
-async function abort(reason: PoolThrown): Promise<void> {
-  running?.controller.abort(unpackThrown(reason));
-  await running?.outcome;
-}
-
-if (isMainThread) {
-  bindToParent(Number(process.argv.at(-1)));
-  // Bun has this also in a process, where it leads nowhere. workerpool would take the process for a browser's worker
-  Reflect.deleteProperty(globalThis, 'postMessage');
-}
-workerpool.worker({ run, abort });
+if (!parentPort) bindToParent(Number(process.argv.at(-1)));
+(parentPort ?? process).on('message', (order: RunnerOrder) => {
+  if (order[0] === 'run') void run(order[1]).then(report);
+  else if (order[0] === 'abort') running?.abort(revive(order[1]));
+  else if (order[0] === 'exit') process.exit(0);
+});

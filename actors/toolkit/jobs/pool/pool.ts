@@ -2,18 +2,25 @@
  * Runs the function of a module in worker threads or child processes, one job at a time in each. They start on demand,
  * and stay for later jobs. A run settles only when its function has ended, or its thread or process is gone.
  */
+import { EventEmitter, once } from 'node:events';
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { inspect } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
 import { InvalidOption } from '../../../index.js';
 import { checkChoice, checkCount, invalid } from '../../base/checks.js';
+import { ignore } from '../../base/waiting.js';
 import type { JobContext } from '../types.js';
-import { summaryOf, unpackThrown, Unsendable, type RunOutcome, type PoolTask } from './messages.js';
-import { entry, optionsOf, type Isolation } from './options.js';
-import { Runner, type AbortSignals } from './runner.js';
+import type { RunOutcome } from './messages.js';
+import { type Isolation, startWorker } from './options.js';
+import { Runner } from './runner.js';
+import { revive } from './thrown.js';
 
-const remedy = 'write `export default async (data, job) => ...` or `module.exports = async (data, job) => ...` there';
+/** Stands for the result of a job that has succeeded, if that result cannot leave its thread or process. */
+export class Unsendable {
+  constructor(readonly why: string) {}
+}
 
 /** The URL of a module's file. Throws {@link InvalidOption} if there is none. */
 function locate(module: unknown): string {
@@ -35,12 +42,9 @@ function locate(module: unknown): string {
 export class JobPool {
   readonly #module: string;
   readonly #runners = new Set<Runner>();
-  #idle: Runner[] = [];
-  /** The runs that have not settled, each with the means to abort it. */
-  readonly #runs = new Map<(why: unknown) => void, Promise<unknown>>();
-  /** Callbacks that start the waiting runs, the oldest first. */
-  readonly #waiting = new Set<() => void>();
-  #places: number;
+  /** The runs that have not settled. */
+  readonly #runs = new Map<Runner, Promise<RunOutcome>>();
+  readonly #events = new EventEmitter().setMaxListeners(0);
   #closed: Error | undefined;
 
   /**
@@ -50,13 +54,12 @@ export class JobPool {
   constructor(
     module: URL | string,
     private readonly isolation: Isolation,
-    size: number,
+    private readonly size: number,
     private readonly isPatient: () => boolean = () => false,
   ) {
     this.#module = locate(module);
     checkChoice('isolation', isolation, ['process', 'thread']);
     checkCount('concurrency', size);
-    this.#places = size;
   }
 
   /**
@@ -66,100 +69,55 @@ export class JobPool {
    * caller passes `signal`, this reads `context.signal` only if the function has read its own.
    */
   async run(data: unknown, context: JobContext, signal = context.signal): Promise<unknown> {
+    const task = { module: this.#module, id: context.id, attempt: context.attempt, data: serialize(data) };
+    while (this.#runs.size >= this.size && !signal.aborted) await once(this.#events, 'free', { signal }).catch(ignore);
     if (this.#closed) throw this.#closed;
-    const { id, attempt } = context;
     signal.throwIfAborted();
-    const [controller, force] = [new AbortController(), new AbortController()];
-    const end = (why: unknown): void => [controller, force].forEach((each) => each.abort(why));
-    const progress = (value: unknown): void => {
-      try {
-        context.progress(value);
-      } catch (error) {
-        end(error);
-      }
-    };
-    const run = this.#runInTurn(
-      { module: this.#module, id, attempt, data: serialize(data) },
-      { signal: controller.signal, force: force.signal },
-      progress,
-    );
-    const abort = (): void => (this.isPatient() ? controller.abort(signal.reason) : end(signal.reason));
+    const runner = this.#idleRunner();
+    const abort = (): void => runner.abort(signal.reason, this.isPatient());
+    const run = runner.run(task, context.progress);
     signal.addEventListener('abort', abort);
-    this.#runs.set(end, run);
+    this.#runs.set(runner, run);
     try {
-      const outcome = await run;
-      if (outcome.kind === 'returned' && outcome.hasReadSignal) void context.signal;
-      return this.#resultOf(outcome);
+      return await this.#resultOf(await run, runner, context);
     } finally {
       signal.removeEventListener('abort', abort);
-      this.#runs.delete(end);
+      this.#runs.delete(runner);
+      this.#events.emit('free');
     }
   }
 
   /** Aborts all runs, and resolves when all threads or processes are gone. */
   async close(): Promise<void> {
     this.#closed ??= new Error(`the pool of ${fileURLToPath(this.#module)} is closed`);
-    for (const end of this.#runs.keys()) end(this.#closed);
+    for (const runner of this.#runners) runner.abort(this.#closed);
     await Promise.allSettled(this.#runs.values());
     await Promise.all([...this.#runners].map((runner) => runner.end()));
   }
 
-  async #runInTurn(task: PoolTask, signals: AbortSignals, progress: (value: unknown) => void): Promise<RunOutcome> {
-    const { signal } = signals;
-    await this.#takePlace(signal);
-    try {
-      const { default: workerpool } = await import('workerpool');
-      signal.throwIfAborted();
-      this.#idle = this.#idle.filter((each) => each.isUsable);
-      const runner = this.#idle.pop() ?? this.#add(new Runner(workerpool.pool(entry(), optionsOf(this.isolation))));
-      const outcome = await runner.run(task, signals, progress);
-      // Node.js loads a module once, so only a new runner can load one that has been mended
-      if (outcome.kind === 'unloadable' || outcome.kind === 'no-function') await runner.end();
-      else this.#idle.push(runner);
-      return outcome;
-    } finally {
-      this.#freePlace();
-    }
-  }
-
-  #add(runner: Runner): Runner {
+  #idleRunner(): Runner {
+    for (const runner of this.#runners) if (runner.isUsable && !this.#runs.has(runner)) return runner;
+    const runner = new Runner(startWorker(this.isolation));
     this.#runners.add(runner);
     void runner.ended.then(() => this.#runners.delete(runner));
     return runner;
   }
 
-  async #takePlace(signal: AbortSignal): Promise<void> {
-    if (this.#places > 0) return void this.#places--;
-    await new Promise<void>((resolve, reject) => {
-      this.#waiting.add(resolve);
-      signal.addEventListener('abort', () => this.#waiting.delete(resolve) && reject(signal.reason as Error));
-    });
-  }
-
-  #freePlace(): void {
-    const [next] = this.#waiting;
-    if (!next) return void this.#places++;
-    this.#waiting.delete(next);
-    next();
-  }
-
-  #resultOf(outcome: RunOutcome): unknown {
-    const module = `the job's module ${fileURLToPath(this.#module)}`;
-    switch (outcome.kind) {
+  async #resultOf([kind, value, more]: RunOutcome, runner: Runner, context: JobContext): Promise<unknown> {
+    switch (kind) {
       case 'returned':
-        return deserialize(outcome.result);
+        if (more) void context.signal;
+        return deserialize(value);
       case 'unsendable':
-        return new Unsendable(outcome.why);
+        return new Unsendable(value);
       case 'threw':
-        throw unpackThrown(outcome.thrown);
-      case 'no-function':
-        throw new InvalidOption(
-          `${module} has no function as its default export (it exports ${outcome.exports.join(', ') || 'nothing'}); ${remedy}`,
-        );
-      case 'unloadable': {
-        const cause = unpackThrown(outcome.thrown);
-        const hint = /\.[cm]?tsx?$/.test(module) ? ', name the compiled file, or start Node.js with --import tsx' : '';
-        throw new InvalidOption(`${module} does not load (${summaryOf(cause)}); mend it${hint}`, { cause });
+        // what is neither an error nor a string has crossed as the text that shows it
+        throw typeof value === 'string' && !more ? { [inspect.custom]: () => value } : revive(value);
+      case 'unfit': {
+        // Node.js loads a module once, so only a new runner can load one that has been mended
+        await runner.end();
+        const options = more === undefined ? {} : { cause: revive(more) };
+        throw new InvalidOption(`the job's module ${fileURLToPath(this.#module)} ${value}`, options);
       }
     }
   }

@@ -1,7 +1,7 @@
 /** The module of the pool's tests. A job's data names what it does. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { threadId } from 'node:worker_threads';
+import { parentPort, threadId } from 'node:worker_threads';
 import type { JobContext } from '../../../../actors/toolkit/index.js';
 
 const never = new Promise<never>(() => undefined);
@@ -27,6 +27,16 @@ const acts = {
     const error = new TypeError('top', { cause: new AggregateError([root], 'middle', { cause: root }) });
     root.cause = error;
     throw Object.assign(error, { code: 42 });
+  },
+  raise(_: JobContext, value: unknown) {
+    throw value;
+  },
+  chatter() {
+    for (const message of ['ready', null, ['returned']]) {
+      if (parentPort) parentPort.postMessage(message);
+      else process.send?.(message);
+    }
+    return 'said';
   },
   unsendable: () => ({ next: () => 1 }),
   async obey(job: JobContext) {

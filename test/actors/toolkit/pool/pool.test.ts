@@ -2,10 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { inspect } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import type { Isolation } from '../../../../actors/toolkit/jobs/pool/options.js';
-import { Unsendable } from '../../../../actors/toolkit/jobs/pool/messages.js';
-import { JobPool } from '../../../../actors/toolkit/jobs/pool/pool.js';
+import { JobPool, Unsendable } from '../../../../actors/toolkit/jobs/pool/pool.js';
 import { startEventProcess, type EventProcess } from '../../../harness/event-process.js';
 import { stageOf } from '../../../harness/stage.js';
 import { eventually } from '../../../harness/waiting.js';
@@ -75,6 +75,10 @@ for (const isolation of ['thread', 'process'] as const) {
     t.regex(error.stack ?? '', /at .*fail .*job\.[jt]s/);
     const root = { name: 'RangeError', message: 'root', code: 'E_ROOT', cause: '[Circular]' };
     t.like(error.cause, { name: 'AggregateError', cause: root, errors: [root] });
+
+    for (const thrown of ['text', { status: 503 }])
+      t.is(await begin(pool, 'raise', thrown).result.catch(inspect), inspect(thrown));
+    t.is(await begin(pool, 'chatter').result, 'said');
 
     const unsendable = await begin(pool, 'unsendable').result;
     t.regex(unsendable instanceof Unsendable ? unsendable.why : '', /could not be cloned/);

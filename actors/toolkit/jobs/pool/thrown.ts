@@ -1,8 +1,5 @@
 /** What a job's function threw, as plain data of bounded size that every process can read. */
-import { inspect } from 'node:util';
-import type { Codec } from '../../index.js';
-import { isError } from './pool/messages.js';
-import { pack, type Packed, unpack } from '../base/packing.js';
+import { inspect, types } from 'node:util';
 
 /** An error, with those of its own fields that are numbers, truth values or texts. */
 interface ErrorData {
@@ -24,23 +21,22 @@ const stackMax = 4000;
 const textMax = 1000;
 const fieldsMax = 12;
 
-/** Never throws. */
-export function thrownOf(error: unknown, room = { errors: errorsMax }): Thrown {
+/** Never throws. `outer` are the errors that contain this one. */
+export function thrownOf(error: unknown, room = { errors: errorsMax }, outer: readonly unknown[] = []): Thrown {
   room.errors -= 1;
+  if (outer.includes(error)) return '[Circular]';
   try {
-    if (!isError(error)) return short(typeof error === 'string' ? error : inspect(error));
-    const fields = Object.entries(error)
+    const isError = error instanceof Error || error instanceof DOMException || types.isNativeError(error);
+    if (!isError) return short(typeof error === 'string' ? error : inspect(error));
+    const { name, message, stack = '', cause, code, errors } = error as Error & Record<string, unknown>;
+    const fields = Object.entries<unknown>({ ...error, code, errors: undefined })
       .filter(([, value]) => ['number', 'boolean', 'string'].includes(typeof value))
       .slice(0, fieldsMax)
-      .map(([key, value]: [string, unknown]) => [
-        short(key, 50),
-        typeof value === 'string' ? short(value, 200) : value,
-      ]);
-    const { name, message, stack = '', cause, errors } = error as Error & { errors?: unknown };
-    const { errors: _other, ...own } = Object.fromEntries(fields) as Record<string, unknown>;
-    const inner = (all: unknown[]) => all.flatMap((each) => (room.errors > 0 ? [thrownOf(each, room)] : []));
+      .map(([key, value]) => [short(key, 50), typeof value === 'string' ? short(value, 200) : value] as const);
+    const path = [...outer, error];
+    const inner = (all: unknown[]) => all.flatMap((each) => (room.errors > 0 ? [thrownOf(each, room, path)] : []));
     return {
-      ...own,
+      ...Object.fromEntries(fields),
       name: short(name),
       message: short(message),
       stack: short(stack, stackMax),
@@ -52,15 +48,10 @@ export function thrownOf(error: unknown, room = { errors: errorsMax }): Thrown {
   }
 }
 
-/** Packs the details of a failure. */
-export function packDetails(codec: Codec, thrown: Thrown): Packed {
-  return pack(codec, typeof thrown === 'string' ? [thrown] : thrown);
-}
-
-/** Undefined if there are no details. */
-export function unpackDetails(codec: Codec, details: Packed | undefined): Thrown | undefined {
-  const thrown = details ? (unpack(codec, details) as ErrorData | [string]) : undefined;
-  return Array.isArray(thrown) ? thrown[0] : thrown;
+/** One line about whatever was thrown. */
+export function summaryOf(error: unknown): string {
+  const thrown = thrownOf(error);
+  return typeof thrown === 'string' ? thrown : `${thrown.name}: ${thrown.message}`;
 }
 
 /** The stack of an error, followed by those of its causes. */
