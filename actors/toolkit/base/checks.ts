@@ -63,11 +63,8 @@ export function checkFunction(name: string, value: unknown): void {
   if (typeof value !== 'function') throw invalid(name, 'a function', value);
 }
 
-/** Picks the limits that the options set, so that other processes' limits stay. Undefined if they set none. */
-export function onlyGiven<T extends object>(
-  limits: T,
-  options: { readonly [Name in keyof T]?: unknown },
-): Partial<T> | undefined {
-  const given = Object.entries(limits).filter(([name]) => options[name as keyof T] !== undefined);
+/** Picks the named options that are set, so that other processes' limits stay. Undefined if none is. */
+export function onlyGiven<T extends object>(options: object, names: readonly (keyof T)[]): Partial<T> | undefined {
+  const given = names.map((name) => [name, (options as T)[name]]).filter(([, value]) => value !== undefined);
   return given.length > 0 ? (Object.fromEntries(given) as Partial<T>) : undefined;
 }

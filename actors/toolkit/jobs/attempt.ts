@@ -76,13 +76,8 @@ export class Attempt extends LateSignal {
       },
       progress: (value) => this.#progress(pack(env.codec, value)),
     };
-    new Promise((resolve) =>
-      resolve(
-        typeof f === 'function'
-          ? f(unpack(env.codec, data), context)
-          : f.run(unpack(env.codec, data), context, this.signal),
-      ),
-    ).then(
+    const call = (value: unknown) => (typeof f === 'function' ? f(value, context) : f.run(value, context, this.signal));
+    new Promise((resolve) => resolve(call(unpack(env.codec, data)))).then(
       (result) => this.#settle(() => this.#returned(result)),
       (error: unknown) => this.#settle(() => (this.loss ? interrupted : this.#threw(error))),
     );

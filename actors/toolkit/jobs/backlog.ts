@@ -1,7 +1,7 @@
 /** A queue's jobs and workers, and the transitions of a job between stages. state.ts decides when to make them. */
 import { place } from '../base/heap.js';
 import type { Packed } from '../base/packing.js';
-import type { Full, Turn } from '../link/machine.js';
+import type { Full } from '../link/machine.js';
 import { type JobExtras, setDetails } from './extras.js';
 import {
   type AddJob,
@@ -10,6 +10,7 @@ import {
   type JobRecord,
   type JobMessage,
   type JobNotice,
+  type JobTurn,
   type QueueSettings,
   type WorkerRecord,
 } from './records.js';
@@ -115,15 +116,16 @@ export class JobTable {
     this.retire(worker);
   }
 
-  /** Tells the worker of a job to stop, if it has one. */
-  abort({ id, worker: key }: JobRecord, why: 'cancelled' | 'removed' | 'taken', turn: Turn<JobNotice>): void {
-    const worker = this.workers.get(key);
-    const ticket = this.extras?.running.get(id)?.ticket ?? 0;
-    if (worker) turn.notify(worker.session, ['abort', worker.number, ticket, id, why]);
+  /** Like {@link loosen}, and tells the worker of the job to stop, if it has one. */
+  abort(job: JobRecord, why: 'cancelled' | 'removed' | 'taken', turn: JobTurn): void {
+    const worker = this.workers.get(job.worker);
+    const ticket = this.extras?.running.get(job.id)?.ticket ?? 0;
+    if (worker) turn.notify(worker.session, ['abort', worker.number, ticket, job.id, why]);
+    this.loosen(job);
   }
 
   /** Begins the next attempt. */
-  start(job: JobRecord, worker: WorkerRecord, turn: Turn<JobNotice>): void {
+  start(job: JobRecord, worker: WorkerRecord, turn: JobTurn): void {
     const { id, data, addedAt } = job;
     const ticket = (worker.served = ++this.count);
     this.loosen(job);
@@ -150,7 +152,7 @@ export class JobTable {
   }
 
   /** Schedules a retry after a throw, or fails the job. `failures` already includes that throw. */
-  retryOrFail(loose: JobRecord, outcome: Packed, details: Packed, turn: Turn<JobNotice>): void {
+  retryOrFail(loose: JobRecord, outcome: Packed, details: Packed, turn: JobTurn): void {
     if (loose.failures >= loose.attempts) return this.finish(loose, 'failed', outcome, details, turn);
     const pause = loose.backoff * 2 ** Math.min(loose.failures - 1, 32);
     loose.dueAt = turn.time + Math.min(pause, Math.max(backoffMax, loose.backoff));
@@ -158,7 +160,7 @@ export class JobTable {
     this.#stageIndex.put(loose, 'delayed');
   }
 
-  finish(loose: JobRecord, stage: 'done' | 'failed', outcome: Packed, details: Packed, turn: Turn<JobNotice>): void {
+  finish(loose: JobRecord, stage: 'done' | 'failed', outcome: Packed, details: Packed, turn: JobTurn): void {
     this.#conclude(loose, stage === 'done' ? 'completed' : 'failed', outcome, details, turn);
     loose.number = ++this.count;
     this.#stageIndex.put(loose, stage);
@@ -166,7 +168,7 @@ export class JobTable {
     loose.watchers = [];
     const kept = this.#stageIndex[stage];
     while (kept.size > this.bounds.keep || this.#stageIndex.bytes[stage] > keptBytesMax)
-      this.forget(kept.first as JobRecord);
+      this.remove(kept.first as JobRecord, turn);
   }
 
   /** The notice for the sessions that wait for a job that has ended. */
@@ -176,9 +178,11 @@ export class JobTable {
     return details === undefined ? ['over', id, how, outcome] : ['over', id, how, outcome, details];
   }
 
-  forget(job: JobRecord): void {
+  /** Forgets a job, and tells those who run it or wait for it. */
+  remove(job: JobRecord, turn: JobTurn): void {
     const { id } = job;
-    this.loosen(job);
+    this.abort(job, 'removed', turn);
+    for (const session of job.watchers) turn.notify(session, ['over', id, 'removed', 'it was removed']);
     this.jobs.delete(id);
     if (!this.extras) return;
     this.extras.timeLimits.delete(id);
@@ -187,12 +191,12 @@ export class JobTable {
   }
 
   /** Tells all listeners. */
-  announce(kind: Event[1], { id, attempt }: JobRecord, value: Packed, details: Packed, turn: Turn<JobNotice>): void {
+  announce(kind: Event[1], { id, attempt }: JobRecord, value: Packed, details: Packed, turn: JobTurn): void {
     if (!this.extras?.listeners.size) return;
     for (const session of this.extras.listeners) turn.notify(session, ['event', kind, id, attempt, value, details]);
   }
 
-  #conclude(loose: JobRecord, kind: Event[1], outcome: Packed, details: Packed, turn: Turn<JobNotice>): void {
+  #conclude(loose: JobRecord, kind: Event[1], outcome: Packed, details: Packed, turn: JobTurn): void {
     loose.outcome = outcome;
     if (!this.extras) return;
     this.extras.suspicions.delete(loose.id);

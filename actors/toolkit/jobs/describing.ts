@@ -41,11 +41,7 @@ export function infoOf({ env: { codec }, clockOffset }: ToolLink<JobState>, job:
     dueAt: dueAt - clockOffset,
     result: isDone ? unpack(codec, outcome) : undefined,
     // a job that is done has details only if its result could not be sent: they say why
-    error: isDone
-      ? (unpackDetails(codec, details) as string | undefined)
-      : outcome === ''
-        ? undefined
-        : String(outcome),
+    error: (isDone ? unpackDetails(codec, details) : outcome || undefined) as string | undefined,
     ...failureOf(codec, details),
     ...(progress !== undefined && { progress: unpack(codec, progress) }),
   };

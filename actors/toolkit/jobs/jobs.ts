@@ -5,12 +5,11 @@ import { none } from '../base/waiting.js';
 import { toolNames } from '../link/handle.js';
 import { serveJobs } from '../operating/jobs.js';
 import type { JobWork } from './attempt.js';
-import { termNames } from './options.js';
+import { boundNames, termNames } from './options.js';
 import { JobQueue } from './queue.js';
-import { boundsDefault } from './records.js';
 import type { JobContext, Jobs, JobsOptions } from './types.js';
 
-const optionNames = [...toolNames, ...termNames, ...Object.keys(boundsDefault), 'concurrency', 'isolation', 'durable'];
+const optionNames = [...toolNames, ...termNames, ...boundNames, 'concurrency', 'isolation', 'durable'];
 
 /**
  * Opens a queue of jobs, and does its share of them with `f`. The least busy process gets each job. If that process

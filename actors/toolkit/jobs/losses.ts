@@ -3,11 +3,13 @@
  * job becomes a *suspect*: it may have crashed its process. A worker that rejoins clears its suspects. quarantine.ts
  * runs the suspects.
  */
-import type { Turn } from '../link/machine.js';
 import type { JobTable } from './backlog.js';
-import type { JobExtras } from './extras.js';
+import type { CrashSuspicion, JobExtras } from './extras.js';
 import { isGuilty, processesOf } from './quarantine.js';
-import { cancelled, type AttemptId, type End, type JobRecord, type JobNotice } from './records.js';
+import { cancelled, type AttemptId, type End, type JobOp, type JobRecord, type JobTurn } from './records.js';
+
+type BackOp = Extract<JobOp, { 0: 'back' }>;
+type LostAttempt = CrashSuspicion['lost'][number];
 
 /** The pause after a loss grows by this with each one, up to three times as much. In milliseconds. */
 const pauseMillis = 1000;
@@ -60,24 +62,22 @@ export function timeLosses(queue: JobTable, { suspicions }: JobExtras, time: num
 }
 
 /** Applies the report of an attempt that the group has taken back. A result counts if the job has no other. */
-export function endLate(queue: JobTable, extras: JobExtras, op: End, turn: Turn<JobNotice>): void {
+export function endLate(queue: JobTable, extras: JobExtras, op: End, turn: JobTurn): void {
   const [, id, how, outcome, ticket = 0, addedAt = 0, details = ''] = op;
   const job = jobOf(queue, [id, ticket, addedAt]);
   if (!job) return;
   if (how === 'done') {
     if (job.stage === 'done' || (job.stage === 'failed' && job.outcome === cancelled)) return;
     queue.abort(job, 'taken', turn);
-    queue.loosen(job);
     return queue.finish(job, 'done', outcome, details, turn);
   }
-  const isLost = ([lost]: readonly [number, string]) => lost === ticket;
+  const isLost = ([lost]: LostAttempt) => lost === ticket;
   if (how !== 'threw' || !extras.suspicions.get(id)?.lost.some(isLost)) return;
-  clear(queue, extras, job, isLost, turn.time);
+  clear(queue, job, isLost, turn.time);
   job.failures += 1;
   // a job that always stalls its process and then throws must not go from worker to worker for ever
   if (job.stage === 'running' && job.failures < job.attempts) return;
   queue.abort(job, 'taken', turn);
-  queue.loosen(job);
   queue.retryOrFail(job, outcome, details, turn);
 }
 
@@ -86,16 +86,11 @@ export function endLate(queue: JobTable, extras: JobExtras, op: End, turn: Turn<
  * runs. Of two attempts at a job the earlier one goes on: otherwise a job that stalls one worker after the other would
  * never end. Returns the tickets of the attempts that go on.
  */
-export function comeBack(
-  queue: JobTable,
-  extras: JobExtras,
-  [number, session, former]: readonly [number, string, readonly string[]],
-  claims: readonly AttemptId[],
-  turn: Turn<JobNotice>,
-): number[] {
+export function comeBack(queue: JobTable, extras: JobExtras, op: BackOp, session: string, turn: JobTurn): number[] {
+  const [, number, former, claims] = op;
   const keys = former.map((each) => `${each}/${number}`);
   for (const id of [...extras.suspicions.keys()]) {
-    clear(queue, extras, queue.jobs.get(id) as JobRecord, ([, key]) => keys.includes(key), turn.time);
+    clear(queue, queue.jobs.get(id) as JobRecord, ([, key]) => keys.includes(key), turn.time);
   }
   return claims.flatMap((claim) => {
     const [id, ticket] = claim;
@@ -103,7 +98,6 @@ export function comeBack(
     if (!job || job.stage === 'done' || job.stage === 'failed') return [];
     if (job.stage === 'running' && (extras.running.get(id)?.ticket ?? 0) < ticket) return [];
     queue.abort(job, 'taken', turn);
-    queue.loosen(job);
     queue.assign(job, queue.employ(session, number), ticket, turn.time);
     return [ticket];
   });
@@ -116,13 +110,8 @@ function jobOf({ jobs }: JobTable, [id, ticket, addedAt]: AttemptId): JobRecord 
 }
 
 /** Strikes the chosen losses from a job's record. A job with none left is no longer a suspect. */
-function clear(
-  queue: JobTable,
-  { suspicions }: JobExtras,
-  job: JobRecord,
-  isChosen: (loss: readonly [ticket: number, worker: string]) => boolean,
-  time: number,
-): void {
+function clear(queue: JobTable, job: JobRecord, isChosen: (loss: LostAttempt) => boolean, time: number): void {
+  const { suspicions } = queue.extras as JobExtras;
   const suspicion = suspicions.get(job.id);
   const lost = suspicion?.lost.filter((loss) => !isChosen(loss)) ?? [];
   if (!suspicion || lost.length === suspicion.lost.length) return;

@@ -3,10 +3,9 @@
  * Suspects occupy at most half of the processes, or one. They go to the last remaining process only after a wait. Once
  * a suspect has run twice as long as before its crash, its process gets other jobs again.
  */
-import type { Turn } from '../link/machine.js';
 import type { JobTable } from './backlog.js';
 import type { JobExtras, CrashSuspicion } from './extras.js';
-import type { JobRecord, JobNotice, WorkerRecord } from './records.js';
+import type { JobRecord, JobTurn, WorkerRecord } from './records.js';
 
 /** A suspect waits so long for a process without other jobs, in milliseconds. Those may be waiting for the suspect. */
 const patienceMillis = 30_000;
@@ -49,12 +48,12 @@ export function isGuilty({ bounds, extras }: JobTable, { id, crashes }: JobRecor
 }
 
 /** Fails a job that has lost too many processes. */
-export function convict(queue: JobTable, loose: JobRecord, turn: Turn<JobNotice>): void {
+export function convict(queue: JobTable, loose: JobRecord, turn: JobTurn): void {
   queue.finish(loose, 'failed', `its process was lost ${loose.crashes} times, which is maxCrashes`, '', turn);
 }
 
 /** Starts the suspects that can begin, and drains processes for those that cannot. */
-export function runSuspects(queue: JobTable, extras: JobExtras, turn: Turn<JobNotice>): Quarantine {
+export function runSuspects(queue: JobTable, extras: JobExtras, turn: JobTurn): Quarantine {
   const { time } = turn;
   const closed = new Set<string>();
   let until = Infinity;

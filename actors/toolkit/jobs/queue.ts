@@ -12,17 +12,17 @@ import type { Full } from '../link/machine.js';
 import type { JobWork } from './attempt.js';
 import { infoOf, schedulesOf } from './describing.js';
 import { eventsOf } from './events.js';
-import { type ResolvedTerms, sendOptionsOf, settingsOf, termNames, termsOf, usualTerms } from './options.js';
+import { sendOptionsOf, settingsOf, termNames, termsOf } from './options.js';
 import { JobPool } from './pool/pool.js';
 import {
   type AddJob,
   type Described,
-  type LaterOp,
   type Query,
   scheduleMark,
   type SentJob,
   type Stage,
   stageNames,
+  type TermList,
 } from './records.js';
 import { Results } from './results.js';
 import { JobState, type SettingsAnswer } from './state.js';
@@ -51,8 +51,8 @@ const givenUpMax = 10_000;
 const workers = new WeakMap<object, Map<string, () => void>>();
 
 /** What `jobs` returns. */
-export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Data, Result> {
-  readonly #terms: ResolvedTerms;
+export class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
+  readonly #terms: TermList;
   readonly #results = new Results(this.link);
   readonly #worker: Worker | undefined;
   /** No other object makes ids that begin like this. */
@@ -65,7 +65,7 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
   constructor(parent: Ref<never>, name: string, work: JobWork | URL | string | undefined, options: JobsOptions) {
     const { concurrency = 1, durable = false, isolation } = options;
     checkCount('concurrency', concurrency);
-    const terms = usualTerms(options);
+    const terms = termsOf(options);
     const settings = settingsOf(options);
     if (typeof work === 'function' && isolation !== undefined)
       throw invalid(
@@ -84,24 +84,22 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     this.listen(this.#results);
     planFor(this.link);
     const f = pool ?? (work as JobWork | undefined);
-    this.#worker = f && new Worker(this.link, f, concurrency, terms.timeLimit);
+    this.#worker = f && new Worker(this.link, f, concurrency, options.timeLimit ?? 0);
     if (this.#worker) this.listen(this.#worker);
     if (this.#worker && this.env.reload) this.#replaceEarlier(this.#worker);
   }
 
-  get events(): Observable<JobEvent<Result>> {
-    return this.observe((subscriber) => eventsOf(this.link).add(subscriber));
+  get events(): Observable<JobEvent<unknown>> {
+    return this.observe(eventsOf(this.link));
   }
 
-  add(value: Data, options: AddOptions = none): AddedJob<Result> {
+  add(value: unknown, options: AddOptions = none): AddedJob<unknown> {
     checkWait('add', options, addNames);
     const { id = `${this.#idStart}${++this.#added}` } = options;
     checkName('id', id);
-    const { priority, delay, attempts, backoff, timeLimit } =
-      options === none ? this.#terms : termsOf(this.#terms, options);
-    const op: AddJob = ['add', id, pack(this.env.codec, value), priority, delay, attempts, backoff, timeLimit];
-    let added!: Promise<Awaited<AddedJob<Result>>>;
-    const done: Promise<Result> = new Promise((resolve, reject) => {
+    const op: AddJob = ['add', id, pack(this.env.codec, value), ...termsOf(options, this.#terms)];
+    let added!: Promise<Awaited<AddedJob<unknown>>>;
+    const done: Promise<unknown> = new Promise((resolve, reject) => {
       added = this.#submit(op, options, { resolve, reject }).then((isNew) => ({ id, isNew, done }));
     });
     // a caller awaits either promise, or none: the log has what it misses
@@ -110,16 +108,17 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     return Object.assign(added, { id, done });
   }
 
-  [sendTo](value: Data): { group: string; message: SentJob } {
-    return this.#sent(value);
+  [sendTo](value: unknown, options?: SendJobOptions): { group: string; message: SentJob } {
+    const data = pack(this.env.codec, value);
+    return { group: this.link.group, message: options ? ['sent', data, options] : ['sent', data] };
   }
 
-  with(options: SendJobOptions): SendTarget<Data> {
+  with(options: SendJobOptions): SendTarget<unknown> {
     const given = sendOptionsOf(options);
-    return { [sendTo]: (value) => this.#sent(value, given) };
+    return { [sendTo]: (value) => this[sendTo](value, given) };
   }
 
-  result(id: string, options: WaitOptions = none): Promise<Result> {
+  result(id: string, options: WaitOptions = none): Promise<unknown> {
     return new Promise((resolve, reject) => {
       checkId('result', id, options);
       this.admit('queue');
@@ -148,21 +147,21 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     return this.unlessFull(await this.call<boolean | Full>(['retry', id], options));
   }
 
-  async get(id: string, options: WaitOptions = none): Promise<JobInfo<Data, Result> | undefined> {
+  async get(id: string, options: WaitOptions = none): Promise<JobInfo<unknown, unknown> | undefined> {
     checkId('get', id, options);
     const row = await this.#query<Described | undefined>(['get', id], options);
-    return row && this.#describe(row);
+    return row && infoOf(this.link, row);
   }
 
-  waiting(options: ListOptions = none): Promise<JobInfo<Data, Result>[]> {
+  waiting(options: ListOptions = none): Promise<JobInfo<unknown, unknown>[]> {
     return this.#list(['waiting', 'delayed'], options);
   }
 
-  failed(options: ListOptions = none): Promise<JobInfo<Data, Result>[]> {
+  failed(options: ListOptions = none): Promise<JobInfo<unknown, unknown>[]> {
     return this.#list(['failed'], options);
   }
 
-  async list(state: Stage, options: ListOptions = none): Promise<JobInfo<Data, Result>[]> {
+  async list(state: Stage, options: ListOptions = none): Promise<JobInfo<unknown, unknown>[]> {
     checkChoice('the state of a list', state, stageNames);
     return this.#list([state], options);
   }
@@ -184,17 +183,16 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
 
   async isPaused(options: WaitOptions = none): Promise<boolean> {
     checkWait('isPaused', options);
-    return (await this.#settings(options))[0].isPaused === true;
+    return (await this.#query<SettingsAnswer>(['settings'], options))[0].isPaused === true;
   }
 
-  async repeat(name: string, value: Data, options: RepeatOptions): Promise<void> {
+  async repeat(name: string, value: unknown, options: RepeatOptions): Promise<void> {
     checkName('the name of a schedule', name);
     checkWait('repeat', options, repeatNames);
     // the rest is room for the time in the ids of its jobs
     if (name.length > 990) throw invalid('the name of a schedule', 'at most 990 characters long', name);
     const since = this.env.now();
-    const { priority, delay, attempts, backoff, timeLimit } = termsOf(this.#terms, options);
-    const terms = [priority, delay, attempts, backoff, timeLimit] as const;
+    const terms = termsOf(options, this.#terms);
     const schedule = { ...timingOf(options, since), data: pack(this.env.codec, value), terms, since };
     await this.call(['bound', { [`${scheduleMark}${name}`]: schedule }], options);
   }
@@ -203,14 +201,14 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     checkName('the name of a schedule', name);
     checkWait('stopRepeating', options);
     const key = `${scheduleMark}${name}` as const;
-    const [settings] = await this.#settings(options);
+    const [settings] = await this.#query<SettingsAnswer>(['settings'], options);
     await this.call(['bound', { [key]: undefined }], options);
     return settings[key] !== undefined;
   }
 
-  async schedules(options: WaitOptions = none): Promise<JobSchedule<Data>[]> {
+  async schedules(options: WaitOptions = none): Promise<JobSchedule<unknown>[]> {
     checkWait('schedules', options);
-    return schedulesOf(this.link, await this.#settings(options)) as JobSchedule<Data>[];
+    return schedulesOf(this.link, await this.#query<SettingsAnswer>(['settings'], options));
   }
 
   override async close(options?: WaitOptions): Promise<void> {
@@ -232,7 +230,7 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
 
   protected override async settled(): Promise<void> {
     await this.#worker?.retire();
-    this.#worker?.end();
+    this.#worker?.unwatch();
     await Promise.all([this.link.drained(), this.#pool?.close()]);
     this.#results.ended(new NotAMember(this.link.group, `${this.title} was closed; the job goes on without it`));
   }
@@ -245,17 +243,8 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     workers.set(this.env.system, ends);
   }
 
-  #sent(value: Data, options?: SendJobOptions): { group: string; message: SentJob } {
-    const data = pack(this.env.codec, value);
-    return { group: this.link.group, message: options ? ['sent', data, options] : ['sent', data] };
-  }
-
-  #settings(options: WaitOptions): Promise<SettingsAnswer> {
-    return this.#ask(['settings'], options, (machine) => machine.settings());
-  }
-
   /** Sends a job. The wait for its result begins with the group's answer, ahead of any notice that follows. */
-  #submit(op: AddJob, options: WaitOptions, result: Settler<Result>): Promise<boolean> {
+  #submit(op: AddJob, options: WaitOptions, result: Settler<unknown>): Promise<boolean> {
     const id = op[1];
     const since = options.timeout === undefined ? 0 : this.env.now();
     const submitted = new Promise<boolean>((resolve, reject) => {
@@ -270,7 +259,7 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     return submitted;
   }
 
-  #await(id: string, options: WaitOptions, caller: Settler<Result>, isWatched: boolean, waited = 0): void {
+  #await(id: string, options: WaitOptions, caller: Settler<unknown>, isWatched: boolean, waited = 0): void {
     const giveUp = () => {
       this.#results.delete(id, settler);
       if (this.#givenUp.add(id).size > givenUpMax) this.#givenUp.delete(this.#givenUp.values().next().value as string);
@@ -280,30 +269,21 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     this.#results.add(id, settler, isWatched);
   }
 
-  async #list(stages: readonly [Stage, ...Stage[]], options: ListOptions): Promise<JobInfo<Data, Result>[]> {
+  async #list(stages: readonly [Stage, ...Stage[]], options: ListOptions): Promise<JobInfo<unknown, unknown>[]> {
     checkWait(stages[0], options, [...waitNames, 'limit']);
     const { limit = 1000 } = options;
     checkCount('limit', limit);
     const sizeMax = this.hasReplica ? Infinity : this.env.messageBytesMax / 4;
-    return (await this.#query<Described[]>(['list', stages, limit, sizeMax], options)).map((row) =>
-      this.#describe(row),
-    );
-  }
-
-  #query<T>(op: Query, options: WaitOptions): Promise<T> {
-    return this.#ask(op, options, (machine) => machine.query(op) as T);
+    const rows = await this.#query<Described[]>(['list', stages, limit, sizeMax], options);
+    return rows.map((row) => infoOf(this.link, row));
   }
 
   /** Runs a query. A replica first catches up with the group, unless it is cut off, and then reads locally. */
-  async #ask<T>(op: Query | LaterOp, options: WaitOptions, read: (machine: JobState) => T): Promise<T> {
+  async #query<T>(op: Query, options: WaitOptions): Promise<T> {
     if (!this.hasReplica) return this.call(op, options);
     this.admit('queue');
     if (!this.link.cutOff || !this.link.machine) await this.call(null, options);
-    return read(this.link.machine as JobState);
-  }
-
-  #describe(job: Described): JobInfo<Data, Result> {
-    return infoOf(this.link, job) as JobInfo<Data, Result>;
+    return this.link.machine?.query(op) as T;
   }
 }
 

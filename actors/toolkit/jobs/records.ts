@@ -1,6 +1,7 @@
 /** The types of a job queue's state machine: its records, operations and notices. */
-import type { place } from '../base/heap.js';
+import { place } from '../base/heap.js';
 import type { Packed } from '../base/packing.js';
+import type { Turn } from '../link/machine.js';
 import type { JobTerms, SendJobOptions } from './types.js';
 
 /** Where a job stands. */
@@ -51,21 +52,16 @@ export interface WorkerRecord {
   served: number;
 }
 
-/** How much a queue may hold. */
-export interface QueueBounds {
-  readonly maxBacklog: number;
-  readonly maxBytes: number;
-  readonly keep: number;
-  readonly maxCrashes: number;
-}
-
-/** The limits of a queue for which no process gives any. */
-export const boundsDefault: QueueBounds = {
+/** How much a queue may hold, if no process gives a limit. */
+export const boundsDefault = {
   maxBacklog: 100_000,
   maxBytes: 256 * 1024 * 1024,
   keep: 10_000,
   maxCrashes: 10,
 };
+
+/** The options of a job. A time limit of 0 is none. Logs of release 0.2.0 lack the optional fields, here and below. */
+export type TermList = readonly [priority: number, delay: number, attempts: number, backoff: number, limit?: number];
 
 /** When a job repeats: `every` or `cron` is set. */
 export interface Timing {
@@ -77,7 +73,7 @@ export interface Timing {
 /** A job that repeats. */
 export interface Schedule extends Timing {
   readonly data: Packed;
-  readonly terms: readonly [priority: number, delay: number, attempts: number, backoff: number, timeLimit: number];
+  readonly terms: TermList;
   /** When it was given, by the caller's clock. */
   readonly since: number;
 }
@@ -86,22 +82,13 @@ export interface Schedule extends Timing {
 export const scheduleMark = 'repeat ';
 
 /** The settings of a whole queue. Its terms are the defaults of the jobs that `ctx.send` adds. */
-export interface QueueSettings extends QueueBounds, JobTerms {
+export interface QueueSettings extends Readonly<typeof boundsDefault>, JobTerms {
   readonly isPaused?: boolean;
   readonly [key: `${typeof scheduleMark}${string}`]: Schedule | undefined;
 }
 
-/** Adds a job. A time limit of 0 is none. Logs of release 0.2.0 lack the optional fields, here and below. */
-export type AddJob = readonly [
-  'add',
-  id: string,
-  data: Packed,
-  priority: number,
-  delay: number,
-  attempts: number,
-  backoff: number,
-  timeLimit?: number,
-];
+/** Adds a job. */
+export type AddJob = readonly ['add', id: string, data: Packed, ...TermList];
 
 /**
  * A job of `ctx.send`. It must be equal at all replicas of its source, whose processes may open the queue with different
@@ -131,15 +118,7 @@ export type End = readonly [
 export type Query =
   | readonly ['get', id: string]
   | readonly ['list', stages: readonly Stage[], limit: number, sizeMax: number]
-  | readonly ['counts'];
-
-/** An operation that release 0.2.0 lacks. Where a log follows that release's rules, it does nothing. */
-export type LaterOp =
-  | readonly ['cancel' | 'discard', id: string]
-  | readonly ['progress', id: string, ticket: number, progress: Packed]
-  | readonly ['pause' | 'listen', isOn: boolean]
-  | readonly ['plan', name: string, last: number, tick: number, dueAt: number, timing: Timing]
-  | readonly ['back', worker: number, sessions: readonly string[], running: readonly AttemptId[]]
+  | readonly ['counts']
   | readonly ['settings'];
 
 /** An operation of a queue. `work` sets a worker's concurrency; with 0 it gets no more jobs. */
@@ -147,7 +126,11 @@ export type JobOp =
   | AddJob
   | End
   | Query
-  | LaterOp
+  | readonly ['cancel' | 'discard', id: string]
+  | readonly ['progress', id: string, ticket: number, progress: Packed]
+  | readonly ['pause' | 'listen', isOn: boolean]
+  | readonly ['plan', name: string, last: number, tick: number, dueAt: number, timing: Timing]
+  | readonly ['back', worker: number, sessions: readonly string[], running: readonly AttemptId[]]
   | readonly ['watch' | 'remove' | 'retry', id: string]
   | readonly ['work', worker: number, concurrency: number]
   | readonly ['bound', settings: Partial<QueueSettings>];
@@ -184,6 +167,9 @@ export type JobNotice =
   | readonly ['upgraded']
   | readonly ['over', id: string, how: 'done' | 'failed' | 'removed' | 'unknown', outcome: Packed, details?: Packed];
 
+/** The context in which a queue applies a message or a view. */
+export type JobTurn = Turn<JobNotice>;
+
 /** A job as a query returns it. */
 export interface Described extends JobMessage {
   readonly details?: Packed | undefined;
@@ -193,23 +179,7 @@ export interface Described extends JobMessage {
 /** The `outcome` of a job that was cancelled. */
 export const cancelled = 'it was cancelled';
 
-/** A copy of a job as it is now. A rest pattern would be slow, and a snapshot copies all jobs at once. */
-export function rowOf(job: JobRecord): JobMessage {
-  return {
-    id: job.id,
-    data: job.data,
-    priority: job.priority,
-    attempts: job.attempts,
-    backoff: job.backoff,
-    addedAt: job.addedAt,
-    number: job.number,
-    stage: job.stage,
-    dueAt: job.dueAt,
-    attempt: job.attempt,
-    failures: job.failures,
-    crashes: job.crashes,
-    worker: job.worker,
-    watchers: job.watchers,
-    outcome: job.outcome,
-  };
+/** A copy of a job as it is now. */
+export function rowOf({ [place]: _, ...row }: JobRecord): JobMessage {
+  return row;
 }

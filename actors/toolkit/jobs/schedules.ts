@@ -2,17 +2,10 @@
  * Jobs that repeat, as the replicated state sees them. Replicas may have different time zone data, so they compute no
  * tick themselves. They ask the workers, take the first answer, and add one job when that tick is due.
  */
-import type { Turn } from '../link/machine.js';
 import type { JobTable } from './backlog.js';
 import type { JobExtras } from './extras.js';
-import {
-  type LaterOp,
-  type JobNotice,
-  type Schedule,
-  scheduleMark,
-  type QueueSettings,
-  type Timing,
-} from './records.js';
+import { processesOf } from './quarantine.js';
+import { type JobOp, type JobTurn, type Schedule, scheduleMark, type QueueSettings, type Timing } from './records.js';
 
 /** The schedules of a queue, by name. */
 export function schedulesIn(settings: Partial<QueueSettings>): [name: string, schedule: Schedule | undefined][] {
@@ -36,18 +29,13 @@ export function followSchedules(queue: JobTable, { plans }: JobExtras, before: P
 }
 
 /** Asks these sessions for the ticks that are not known. */
-export function askForTicks(
-  queue: JobTable,
-  { plans }: JobExtras,
-  sessions: Iterable<string>,
-  turn: Turn<JobNotice>,
-): void {
+export function askForTicks(queue: JobTable, { plans }: JobExtras, sessions: Iterable<string>, turn: JobTurn): void {
   const asked = new Set(sessions);
   for (const [name, { last, next }] of plans) if (!next) ask(queue, name, last, asked, turn);
 }
 
 /** Takes a worker's answer, unless another one was quicker or the schedule has changed. */
-export function takeTick(queue: JobTable, { plans }: JobExtras, op: LaterOp & { 0: 'plan' }): void {
+export function takeTick(queue: JobTable, { plans }: JobExtras, op: JobOp & { 0: 'plan' }): void {
   const [, name, last, tick, dueAt, timing] = op;
   const plan = plans.get(name);
   if (plan?.last !== last || plan.next || !isSameTiming(timing, queue.bounds[`${scheduleMark}${name}`])) return;
@@ -55,7 +43,7 @@ export function takeTick(queue: JobTable, { plans }: JobExtras, op: LaterOp & { 
 }
 
 /** Adds the jobs of the ticks that are due. Returns when the next one is. A full queue misses the tick. */
-export function addTicks(queue: JobTable, { plans }: JobExtras, turn: Turn<JobNotice>): number {
+export function addTicks(queue: JobTable, { plans }: JobExtras, turn: JobTurn): number {
   let due = Infinity;
   for (const [name, { next }] of plans) {
     if (!next) continue;
@@ -66,12 +54,12 @@ export function addTicks(queue: JobTable, { plans }: JobExtras, turn: Turn<JobNo
     const { data, terms } = queue.bounds[`${scheduleMark}${name}`] as Schedule;
     queue.add(['add', `${name}@${new Date(next.tick).toISOString()}`, data, ...terms], [], turn.time);
     plans.set(name, { last: next.tick });
-    ask(queue, name, next.tick, new Set([...queue.workers.values()].map(({ session }) => session)), turn);
+    ask(queue, name, next.tick, processesOf(queue).keys(), turn);
   }
   return due;
 }
 
-function ask({ bounds }: JobTable, name: string, last: number, sessions: Set<string>, turn: Turn<JobNotice>): void {
+function ask({ bounds }: JobTable, name: string, last: number, sessions: Iterable<string>, turn: JobTurn): void {
   const { every, cron, timeZone } = bounds[`${scheduleMark}${name}`] as Schedule;
   for (const session of sessions) turn.notify(session, ['plan', name, last, { every, cron, timeZone }]);
 }

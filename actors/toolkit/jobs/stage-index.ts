@@ -3,7 +3,7 @@ import type { SummaryTable } from '../../index.js';
 import { Heap, place } from '../base/heap.js';
 import { sizeOf } from '../base/packing.js';
 import { nameOf, secondsSince } from '../link/machine.js';
-import { type JobRecord, type JobMessage, type Stage } from './records.js';
+import { type JobRecord, type JobMessage, type Stage, stageNames } from './records.js';
 
 const by = (rank: (job: JobRecord) => number) =>
   new Heap<JobRecord>(place, (one, other) => (rank(one) - rank(other) || one.number - other.number) < 0);
@@ -27,14 +27,9 @@ export class StageIndex {
   constructor(private readonly isSuspect: (id: string) => boolean) {}
 
   get counts(): Record<Stage, number> {
-    const { delayed, suspects, waiting, running, done, failed } = this;
-    return {
-      delayed: delayed.size + suspects.size,
-      waiting: waiting.size,
-      running: running.size,
-      done: done.size,
-      failed: failed.size,
-    };
+    const counts = Object.fromEntries(stageNames.map((stage) => [stage, this[stage].size])) as Record<Stage, number>;
+    counts.delayed += this.suspects.size;
+    return counts;
   }
 
   put(job: JobRecord, stage: Stage): void {

@@ -1,19 +1,19 @@
 /** The replicated state of one job queue. All replicas pick the same worker for a job, so that needs no message. */
 import type { Codec, SummaryTable } from '../../index.js';
 import { sizeOf, unpack } from '../base/packing.js';
-import { dueMax, type Full, type Machine, nameOf, type Saved, type Turn } from '../link/machine.js';
+import { dueMax, type Full, type Machine, nameOf, rowsOf, type Saved } from '../link/machine.js';
 import { JobTable } from './backlog.js';
 import { copyOf, type JobExtras } from './extras.js';
 import { comeBack, endLate, takeBack, timeLosses } from './losses.js';
-import { termsOf, usualTerms } from './options.js';
-import { convict, noQuarantine, runSuspects } from './quarantine.js';
+import { termsOf } from './options.js';
+import { convict, noQuarantine, processesOf, runSuspects } from './quarantine.js';
 import {
   cancelled,
   type Described,
   type End,
   type JobRecord,
-  type LaterOp,
   type JobNotice,
+  type JobTurn,
   type JobOp,
   type Query,
   rowOf,
@@ -41,7 +41,9 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return open.length === 0 ? undefined : new Map(open.map(([id, { data }]) => [id, unpack(codec, data)]));
   }
 
-  apply(op: JobOp, session: string, turn: Turn<JobNotice>): unknown {
+  /** The operations that release 0.2.0 lacks do nothing where a log follows that release's rules. */
+  apply(op: JobOp, session: string, turn: JobTurn): unknown {
+    const { extras } = this;
     switch (op[0]) {
       case 'add':
         return this.add(op, [session], turn.time);
@@ -62,26 +64,35 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
       case 'list':
       case 'counts':
         return this.query(op);
-      case 'cancel':
-      case 'discard':
-      case 'progress':
-      case 'pause':
-      case 'listen':
-      case 'plan':
-      case 'back':
       case 'settings':
-        return this.extras && this.#applyLater(op, this.extras, session, turn);
+        return extras && this.query(op);
+      case 'cancel':
+        return extras && this.#cancel(op[1], turn);
+      case 'discard':
+        return extras && this.#remove(op[1], turn);
+      case 'progress':
+        return extras && this.#progress(op, extras, turn);
+      case 'pause':
+        return extras && this.#pause(op[1], turn);
+      case 'listen':
+        extras?.listeners[op[1] ? 'add' : 'delete'](session);
+        return extras && true;
+      case 'plan':
+        return extras && takeTick(this, extras, op);
+      case 'back':
+        return extras && comeBack(this, extras, op, session, turn);
     }
   }
 
-  takeSent([, data, options = {}]: SentJob, { time }: Turn<JobNotice>): void {
-    const { priority, delay, attempts, backoff, timeLimit } = termsOf(usualTerms(this.bounds), options);
-    const id = options.id ?? this.#newId(time);
-    this.add(['add', id, data, priority, delay, attempts, backoff, timeLimit], [], time, true);
+  takeSent([, data, options = {}]: SentJob, { time }: JobTurn): void {
+    const terms = termsOf(options, termsOf(this.bounds));
+    this.add(['add', options.id ?? this.#newId(time), data, ...terms], [], time, true);
   }
 
   query(op: Query): unknown {
     if (op[0] === 'counts') return this.stageIndex.counts;
+    if (op[0] === 'settings')
+      return [this.bounds, new Map([...(this.extras?.plans ?? [])].map(([name, { next }]) => [name, next?.tick]))];
     if (op[0] === 'get') {
       const job = this.jobs.get(op[1]);
       return job && this.#describe(job);
@@ -95,13 +106,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return first.filter((job, at) => fits(job) || at === 0);
   }
 
-  /** The answer to the operation `settings`. */
-  settings(): SettingsAnswer {
-    const ticks = new Map([...(this.extras?.plans ?? [])].map(([name, { next }]) => [name, next?.tick]));
-    return [this.bounds, ticks];
-  }
-
-  advance(turn: Turn<JobNotice>): void {
+  advance(turn: JobTurn): void {
     const { extras } = this;
     const { delayed, waiting } = this.stageIndex;
     const isPaused = extras && this.bounds.isPaused;
@@ -126,7 +131,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return due === Infinity ? undefined : due;
   }
 
-  drop(sessions: ReadonlySet<string>, turn: Turn<JobNotice>): void {
+  drop(sessions: ReadonlySet<string>, turn: JobTurn): void {
     if (this.extras) takeBack(this, this.extras, sessions, turn.time);
     for (const session of sessions) this.extras?.listeners.delete(session);
     for (const { key, session } of this.workers.values()) if (sessions.has(session)) this.workers.delete(key);
@@ -140,7 +145,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     }
   }
 
-  changeRules(turn: Turn<JobNotice>, sessions: Iterable<string>): void {
+  changeRules(turn: JobTurn, sessions: Iterable<string>): void {
     if (turn.isLegacy) {
       const suspects = this.stageIndex.suspects.firsts(Infinity);
       for (const job of suspects) this.loosen(job);
@@ -151,13 +156,15 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     this.extras = copyOf();
     followSchedules(this, this.extras, {});
     for (const session of sessions) turn.notify(session, ['upgraded']);
-    askForTicks(this, this.extras, this.#workerSessions(), turn);
+    askForTicks(this, this.extras, processesOf(this).keys(), turn);
   }
 
   save(): Saved {
     const { workers, bounds, count, extras } = this;
     const head = structuredClone({ workers, bounds, count });
-    return { head, rows: [...this.jobs.values()].map(rowOf), ...(extras && { extras: copyOf(extras) }) };
+    // `rowOf` is too slow for all jobs at once
+    const copies = [...this.jobs.values()].map((job) => ({ ...job }));
+    return { head, rows: rowsOf(copies, rowOf), ...(extras && { extras: copyOf(extras) }) };
   }
 
   loadHead(head: Pick<JobState, 'workers' | 'bounds' | 'count'>, extras: JobExtras | undefined): void {
@@ -180,29 +187,11 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return `sent.${time}.${this.count}`;
   }
 
-  #applyLater(op: LaterOp, extras: JobExtras, session: string, turn: Turn<JobNotice>): unknown {
-    switch (op[0]) {
-      case 'cancel':
-        return this.#cancel(op[1], turn);
-      case 'discard':
-        return this.#remove(op[1], turn);
-      case 'progress':
-        return this.#progress(op, extras, turn);
-      case 'pause':
-        this.bounds = { ...this.bounds, isPaused: op[1] };
-        // the workers hand back the jobs that they have not begun
-        for (const worker of this.workers.values()) turn.notify(worker.session, ['paused', worker.number]);
-        return true;
-      case 'listen':
-        extras.listeners[op[1] ? 'add' : 'delete'](session);
-        return true;
-      case 'plan':
-        return takeTick(this, extras, op);
-      case 'back':
-        return comeBack(this, extras, [op[1], session, op[2]], op[3], turn);
-      case 'settings':
-        return this.settings();
-    }
+  #pause(isPaused: boolean, turn: JobTurn): true {
+    this.bounds = { ...this.bounds, isPaused };
+    // the workers hand back the jobs that they have not begun
+    for (const worker of this.workers.values()) turn.notify(worker.session, ['paused', worker.number]);
+    return true;
   }
 
   #describe(job: JobRecord): Described {
@@ -212,23 +201,23 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
   }
 
   /** Returns true if the schedules among the settings have begun. Callers of release 0.3.0 warn otherwise. */
-  #set(settings: Partial<QueueSettings>, session: string, turn: Turn<JobNotice>): true | undefined {
+  #set(settings: Partial<QueueSettings>, session: string, turn: JobTurn): true | undefined {
     const before = this.bounds;
     this.bounds = { ...before, ...settings };
     if (!this.extras) return undefined;
     followSchedules(this, this.extras, before);
-    askForTicks(this, this.extras, [session, ...this.#workerSessions()], turn);
+    askForTicks(this, this.extras, [session, ...processesOf(this).keys()], turn);
     return true;
   }
 
-  #watch(id: string, session: string, turn: Turn<JobNotice>): void {
+  #watch(id: string, session: string, turn: JobTurn): void {
     const job = this.jobs.get(id);
     if (!job) turn.notify(session, ['over', id, 'unknown', 'the queue never had it, or does not keep it any more']);
     else if (job.stage === 'done' || job.stage === 'failed') turn.notify(session, this.over(job));
     else if (!job.watchers.includes(session)) job.watchers = [...job.watchers, session];
   }
 
-  #end(op: End, session: string, turn: Turn<JobNotice>): void {
+  #end(op: End, session: string, turn: JobTurn): void {
     const [kind, id, how, outcome, ticket, , details = ''] = op;
     const { extras } = this;
     const job = this.jobs.get(id);
@@ -249,32 +238,28 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     else this.finish(job, 'failed', outcome, details, turn);
   }
 
-  #progress([, id, ticket, progress]: LaterOp & { 0: 'progress' }, extras: JobExtras, turn: Turn<JobNotice>): void {
+  #progress([, id, ticket, progress]: JobOp & { 0: 'progress' }, extras: JobExtras, turn: JobTurn): void {
     const running = extras.running.get(id);
     if (running?.ticket !== ticket) return;
     extras.running.set(id, { ...running, progress });
     this.announce('progress', this.jobs.get(id) as JobRecord, progress, '', turn);
   }
 
-  #cancel(id: string, turn: Turn<JobNotice>): boolean {
+  #cancel(id: string, turn: JobTurn): boolean {
     const job = this.jobs.get(id);
     if (!job || job.stage === 'done' || job.stage === 'failed') return false;
     this.abort(job, 'cancelled', turn);
-    this.loosen(job);
     this.finish(job, 'failed', cancelled, '', turn);
     return true;
   }
 
-  #remove(id: string, turn: Turn<JobNotice>): boolean {
+  #remove(id: string, turn: JobTurn): boolean {
     const job = this.jobs.get(id);
-    if (!job) return false;
-    this.abort(job, 'removed', turn);
-    for (const session of job.watchers) turn.notify(session, ['over', id, 'removed', 'it was removed']);
-    this.forget(job);
-    return true;
+    if (job) this.remove(job, turn);
+    return job !== undefined;
   }
 
-  #retry(id: string, { time }: Turn<JobNotice>): boolean | Full {
+  #retry(id: string, { time }: JobTurn): boolean | Full {
     const job = this.jobs.get(id);
     if (job?.stage !== 'failed') return false;
     const full = this.refusal(job);
@@ -286,15 +271,11 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return true;
   }
 
-  #work(session: string, number: number, concurrency: number, turn: Turn<JobNotice>): void {
+  #work(session: string, number: number, concurrency: number, turn: JobTurn): void {
     const worker = this.employ(session, number);
     worker.concurrency = concurrency;
     this.retire(worker);
     if (this.extras) askForTicks(this, this.extras, [session], turn);
-  }
-
-  #workerSessions(): string[] {
-    return [...this.workers.values()].map(({ session }) => session);
   }
 
   /** The worker that uses the smallest share of its concurrency. Equals take turns. */

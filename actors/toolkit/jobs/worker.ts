@@ -1,7 +1,6 @@
 /** Runs a user's function for the jobs that the group gives to this process, and follows them through an exclusion. */
 import { NotAMember } from '../../index.js';
 import { nextNumber } from '../base/numbers.js';
-import { ignore } from '../base/waiting.js';
 import type { ToolLink } from '../link/link.js';
 import type { ToolListener } from '../link/listener.js';
 import { Attempt, type AttemptOutcome, interrupted, type JobWork } from './attempt.js';
@@ -31,7 +30,8 @@ export class Worker implements ToolListener {
   #offered: number | undefined;
   #isRetired = false;
   readonly #awaitingIdle: (() => void)[] = [];
-  readonly #unwatch: () => void;
+  /** Called when the queue is closed, and this worker idle. */
+  readonly unwatch: () => void;
 
   constructor(
     private readonly link: ToolLink<JobState>,
@@ -41,7 +41,7 @@ export class Worker implements ToolListener {
   ) {
     this.#number = nextNumber(link.env);
     this.#isRetired = link.env.isLeaving();
-    this.#unwatch = link.env.onLeave(() => {
+    this.unwatch = link.env.onLeave(() => {
       const idle = this.retire();
       this.abort(new NotAMember(link.group, 'the system leaves its domain'));
       return this.#isSettled ? undefined : idle;
@@ -86,9 +86,9 @@ export class Worker implements ToolListener {
 
   /** A CPU-bound job stalls its process, which is then cut off. That passes, so the job goes on. */
   cut(why: Error): void {
-    const { link } = this;
-    if (link.over || !this.#mayComeBack) return this.#abortLost(why);
-    link.env.after(returnMillis, () => this.cut(why));
+    if (!this.link.over && this.#mayComeBack) this.link.env.after(returnMillis, () => this.cut(why));
+    else if (this.link.isCurrent) for (const attempt of [...this.#strays]) attempt.lose(why);
+    else this.abort(why);
   }
 
   confirmed(): void {
@@ -109,7 +109,7 @@ export class Worker implements ToolListener {
 
   ended(why: Error): void {
     this.abort(why);
-    this.#unwatch();
+    this.unwatch();
   }
 
   /** Aborts the signals, and hands back the jobs that have not begun. */
@@ -132,11 +132,6 @@ export class Worker implements ToolListener {
     const idle = this.retire();
     this.#handBack();
     return idle;
-  }
-
-  /** Called when the queue is closed, and this worker idle. */
-  end(): void {
-    this.#unwatch();
   }
 
   #handBack(): void {
@@ -188,8 +183,7 @@ export class Worker implements ToolListener {
     const isOwn = session !== undefined && session === this.link.session;
     if (!isOwn && ticket === 0) return;
     if (ticket > 0) this.#unconfirmed.set(attempt, ending);
-    const confirmed =
-      ticket > 0 ? () => this.#unconfirmed.delete(attempt) && this.#isRetired && this.#changed() : ignore;
+    const confirmed = () => this.#unconfirmed.delete(attempt) && this.#isRetired && this.#changed();
     this.link.tell([isOwn ? 'end' : 'late', id, how, outcome, ticket, addedAt, details], confirmed);
   }
 
@@ -212,11 +206,6 @@ export class Worker implements ToolListener {
   #stray(attempt: Attempt): void {
     attempt.session = undefined;
     this.#strays.add(attempt);
-  }
-
-  #abortLost(why: Error): void {
-    if (this.link.isCurrent) for (const attempt of [...this.#strays]) attempt.lose(why);
-    else this.abort(why);
   }
 
   #giveUp([, , ticket, id, how]: JobNotice & { 0: 'abort' }): void {

@@ -207,7 +207,7 @@ function boundsOf<Value>(options: SharedMapOptions<Value>): Partial<MapBounds> |
   checkCount('maxEntries', maxEntries);
   checkCount('maxBytes', maxBytes);
   checkChoice('whenFull', whenFull, ['refuse', 'evict']);
-  return onlyGiven({ maxEntries, maxBytes, whenFull }, options);
+  return onlyGiven<MapBounds>(options, ['maxEntries', 'maxBytes', 'whenFull']);
 }
 
 /** Checks and packs entries, one part at a time. */

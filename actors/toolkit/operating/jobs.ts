@@ -7,7 +7,6 @@ import { type Described, type Stage, stageNames } from '../jobs/records.js';
 import type { JobInfo } from '../jobs/types.js';
 import { caughtUp, pageBytes, patience, quoted, stateOf } from './reading.js';
 
-type OperatedJobs = JobQueue<unknown, unknown>;
 interface JobSelection {
   readonly ids: readonly string[];
   readonly force?: boolean;
@@ -19,7 +18,7 @@ const pageRows = 2000;
 const listedBytesMax = 16 * 1024;
 
 /** Answers operators for as long as the queue is open. */
-export function serveJobs(queue: OperatedJobs): void {
+export function serveJobs(queue: JobQueue): void {
   const { env, link, title } = queue;
   const forEach = (verb: string, change: (id: string, force: boolean) => Promise<boolean>) => ({
     changes: ({ ids, force }: JobSelection) => `${verb} ${quoted(ids)} in ${title}${force ? ', also if they run' : ''}`,
@@ -42,19 +41,19 @@ export function serveJobs(queue: OperatedJobs): void {
   queue.during(end);
 }
 
-async function describe(queue: OperatedJobs) {
+async function describe(queue: JobQueue) {
   const read = await caughtUp(queue);
   return { ...read, name: queue.name, counts: await queue.counts(patience), isPaused: await queue.isPaused(patience) };
 }
 
-async function get(queue: OperatedJobs, id: string) {
+async function get(queue: JobQueue, id: string) {
   const read = await caughtUp(queue);
   const job = await queue.get(id, patience);
   return { ...read, job: job ? rowOf(queue, job, Infinity) : null };
 }
 
 /** Decodes only the jobs of the page. */
-async function list(queue: OperatedJobs, { state, offset, limit }: { state: Stage; offset: number; limit: number }) {
+async function list(queue: JobQueue, { state, offset, limit }: { state: Stage; offset: number; limit: number }) {
   checkChoice('the state of a list', state, stageNames);
   checkCount('offset', offset, 0);
   checkCount('limit', limit);
@@ -69,23 +68,18 @@ async function list(queue: OperatedJobs, { state, offset, limit }: { state: Stag
     for (const text of [row.id, row.error, row.stack]) bytes += text?.length ?? 0;
     // a value that is left out has cost its decoding
     for (const value of [row.data, row.result, row.cause, row.progress])
-      bytes += typeof value === 'number' ? value : value.length;
+      bytes += typeof value === 'number' ? value : (value?.length ?? 0);
     if (bytes > pageBytes) break;
   }
   return { ...read, jobs, hasMore: offset + jobs.length < machine.stageIndex.counts[state] };
 }
 
-function rowOf({ env: { codec } }: OperatedJobs, job: JobInfo<unknown, unknown>, bytesMax: number) {
+function rowOf({ env: { codec } }: JobQueue, job: JobInfo<unknown, unknown>, bytesMax: number) {
   const { id, state, attempt, priority, addedAt, dueAt, error = null, stack = null } = job;
   const encoded = (value: unknown): Uint8Array | number => {
     const bytes = codec.encode(value);
     return bytes.length > bytesMax ? bytes.length : bytes;
   };
-  const [data, result, cause, progress] = [
-    encoded(job.data),
-    encoded(job.result),
-    encoded(job.cause),
-    encoded(job.progress),
-  ];
+  const [data, result, cause, progress] = [job.data, job.result, job.cause, job.progress].map(encoded);
   return { id, state, attempt, priority, addedAt, dueAt, error, stack, data, result, cause, progress };
 }
