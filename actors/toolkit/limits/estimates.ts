@@ -14,11 +14,7 @@ class Estimates {
   constructor(private readonly link: ToolLink<LimitState>) {}
 
   /** The count as far as this process knows. With `isAsStored`, an open window keeps the length that it has. */
-  count(name: string, key: string, window: number, isAsStored: boolean): WindowCount {
-    return this.#countAt(this.#now(), name, key, window, isAsStored);
-  }
-
-  #countAt(now: number, name: string, key: string, window: number, isAsStored = false): WindowCount {
+  count(name: string, key: string, window: number, isAsStored: boolean, now = this.#now()): WindowCount {
     this.#alone.advance({ time: now });
     const agreed = this.link.machine?.look(name, key, window, { time: now, isLegacy: isAsStored });
     const alone = this.#alone.find(name, key, now);
@@ -32,7 +28,7 @@ class Estimates {
     const { link } = this;
     if (!link.machine) return undefined;
     const now = this.#now();
-    const [used, end] = this.#countAt(now, name, key, window);
+    const [used, end] = this.count(name, key, window, false, now);
     const resetAt = used > 0 ? end : now + window;
     if (used + cost > limit) return [used, resetAt, false];
     if (link.isCurrent) {

@@ -59,12 +59,11 @@ class Limit extends Handle<LimitState> implements RateLimit {
     const count = await (this.#isExact ? this.call<WindowCount | Full>(op, options) : this.#estimate(op, options));
     if (this.#otherGroup) noteSwitch(this, this.#otherGroup);
     this.#otherGroup = undefined;
-    return this.#allowance(count, this.#isExact);
+    return this.#allowance(count);
   }
 
   async refund(key: string, options: TakeOptions = none): Promise<Allowance> {
-    const cost = costOf('refund', key, options);
-    return this.#lower(key, cost, options);
+    return this.#lower(key, costOf('refund', key, options), options);
   }
 
   async prolong(key: string, millis: number, options: WaitOptions = none): Promise<Allowance> {
@@ -72,7 +71,7 @@ class Limit extends Handle<LimitState> implements RateLimit {
     checkMillis('the time of prolong', millis);
     checkWait('prolong', options);
     const count = await this.call<WindowCount>(['prolong', this.name, key, 0, this.#terms.window, millis], options);
-    return this.#allowance(count, this.#isExact);
+    return this.#allowance(count);
   }
 
   async get(key: string, options: WaitOptions = none): Promise<Allowance> {
@@ -101,7 +100,7 @@ class Limit extends Handle<LimitState> implements RateLimit {
   async #lower(key: string, cost: number, options: WaitOptions): Promise<Allowance> {
     const fields = [this.name, key, cost] as const;
     const op = this.#hasWindow ? (['lower', ...fields, this.#terms.window] as const) : (['refund', ...fields] as const);
-    return this.#allowance(await this.call<WindowCount | Full>(op, options), this.#isExact);
+    return this.#allowance(await this.call<WindowCount | Full>(op, options));
   }
 
   #estimate(op: Take, options: WaitOptions): WindowCount | Full | Promise<WindowCount | Full> {
@@ -112,7 +111,7 @@ class Limit extends Handle<LimitState> implements RateLimit {
     );
   }
 
-  #allowance(count: WindowCount | Full, isExact: boolean): Allowance {
+  #allowance(count: WindowCount | Full, isExact = this.#isExact): Allowance {
     const { limit } = this.#terms;
     const [used, end, allowed = used < limit] = this.unlessFull(count);
     const resetAt = end - this.link.clockOffset;

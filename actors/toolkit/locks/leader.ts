@@ -5,7 +5,6 @@ import { domain } from '../../index.js';
 import { checkOptions } from '../base/checks.js';
 import { Handle } from '../link/handle.js';
 import type { ToolLink } from '../link/link.js';
-import type { ToolListener } from '../link/listener.js';
 import { nameOf, nodeOf } from '../link/machine.js';
 import { onePerLink } from '../link/registry.js';
 import type { LockState, LockNotice } from './state.js';
@@ -41,54 +40,36 @@ export interface Leader {
 export function leader(parent: Ref<never>, name: string, options: LeaderOptions = {}): Observable<Leader | null> {
   checkOptions('leader', options, ['replica']);
   const handle = new Handle(leaderKind, parent, name, options);
-  const leaders = handle.observe<Leader | null>((subscriber) => watchersOf(handle.link).add(handle.title, subscriber));
+  const leaders = handle.observe<Leader | null>((subscriber) => watchersOf(handle.link)(handle.title, subscriber));
   return leaders.pipe(distinctUntilChanged((one, other) => one?.term === other?.term));
 }
 
-/** The subscribers of one process. */
-class Watchers implements ToolListener {
-  readonly #byName = new Map<string, Set<Subscriber<Leader | null>>>();
-
-  constructor(private readonly link: ToolLink<LockState>) {
-    link.listeners.add(this);
-  }
-
-  /** The result removes the subscriber. */
-  add(name: string, subscriber: Subscriber<Leader | null>): () => void {
-    const alike = this.#byName.get(name) ?? new Set();
-    this.#byName.set(name, alike.add(subscriber));
-    if (this.link.cutOff) subscriber.next(null);
-    else this.link.tell(['watch', name]);
+/** Returns the function that adds a subscriber of this process. Its result removes the subscriber. */
+const watchersOf = onePerLink((link: ToolLink<LockState>) => {
+  const byName = new Map<string, Set<Subscriber<Leader | null>>>();
+  const emit = (name: string, who: Leader | null) => [...(byName.get(name) ?? [])].forEach((each) => each.next(who));
+  const watchAll = () => byName.forEach((_, name) => link.tell(['watch', name]));
+  link.listeners.add({
+    opened: watchAll,
+    confirmed: watchAll,
+    notice: ([kind, name, holder]: LockNotice) => kind === 'holder' && emit(name, holder && describe(link, ...holder)),
+    cut: () => byName.forEach((_, name) => emit(name, null)),
+  });
+  return (name: string, subscriber: Subscriber<Leader | null>) => {
+    const alike = byName.get(name) ?? new Set();
+    byName.set(name, alike.add(subscriber));
+    if (link.cutOff) subscriber.next(null);
+    else link.tell(['watch', name]);
     return () => {
       alike.delete(subscriber);
       if (alike.size > 0) return;
-      this.#byName.delete(name);
-      this.link.tell(['unwatch', name]);
+      byName.delete(name);
+      link.tell(['unwatch', name]);
     };
-  }
+  };
+});
 
-  opened(): void {
-    for (const name of this.#byName.keys()) this.link.tell(['watch', name]);
-  }
-
-  confirmed(): void {
-    this.opened();
-  }
-
-  notice(notice: LockNotice): void {
-    if (notice[0] !== 'holder') return;
-    const who = notice[2] && this.#describe(...notice[2]);
-    for (const subscriber of [...(this.#byName.get(notice[1]) ?? [])]) subscriber.next(who);
-  }
-
-  cut(): void {
-    for (const alike of this.#byName.values()) for (const subscriber of alike) subscriber.next(null);
-  }
-
-  #describe(session: string, term: number): Leader {
-    const id = nodeOf(session);
-    return { name: nameOf(session), id, term, isMe: id === domain(this.link.env.system).self };
-  }
+function describe({ env }: ToolLink, session: string, term: number): Leader {
+  const id = nodeOf(session);
+  return { name: nameOf(session), id, term, isMe: id === domain(env.system).self };
 }
-
-const watchersOf = onePerLink((link: ToolLink<LockState>) => new Watchers(link));

@@ -1,7 +1,7 @@
 /** Keeps the writes to each key in the order of their calls, although `update` and `setMany` take several steps. */
 
 /** Sends a write. Returns a promise, which never rejects, if later writes have to wait. */
-type WriteTask = () => Promise<void> | undefined;
+export type WriteTask = () => Promise<void> | undefined;
 
 /** The writes of one map object that are not sent as a whole yet. */
 export class Sequence {

@@ -10,22 +10,11 @@ import { changesOf } from './changes.js';
 import type { StoredEntry } from './entry.js';
 import { Remote } from './remote.js';
 import { InShards } from './sharded/map.js';
-import { isSharded, shardNames } from './sharded/options.js';
+import { isSharded, refusals, shardNames } from './sharded/options.js';
 import type { MapChange, MapEntry, RemoteMap, ShardedMap, ShardOptions, SharedMap, SharedMapOptions } from './types.js';
 import { MapClient } from './writer.js';
 
-const optionNames = [
-  ...toolNames,
-  'ttl',
-  'initial',
-  'maxEntries',
-  'maxBytes',
-  'whenFull',
-  'durable',
-  'whenCut',
-  'merge',
-  ...shardNames,
-];
+const optionNames = [...toolNames, 'ttl', 'durable', ...Object.keys(refusals), ...shardNames];
 
 /**
  * Opens a map that processes share. Each reads from its own memory, and all apply the writes in one order. Keys are

@@ -38,6 +38,9 @@ export type KeyChange = readonly [
   old?: StoredEntry | undefined,
 ];
 
+/** The context in which a map applies a message or a view. */
+export type MapTurn = Turn<KeyChange>;
+
 const unbounded: MapBounds = { maxEntries: Infinity, maxBytes: Infinity, whenFull: 'refuse' };
 const claims = new BoundsClaims<MapBounds>(unbounded);
 
@@ -76,7 +79,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
     return new Map([...this.entries].map(([key, entry]) => [key, entry.read(codec)]));
   }
 
-  apply(op: MapOp, session: string, turn: Turn<KeyChange>): unknown {
+  apply(op: MapOp, session: string, turn: MapTurn): unknown {
     switch (op[0]) {
       case 'set': {
         const end = op[4] === undefined || turn.isLegacy ? endOf(op[3], turn) : op[4];
@@ -123,7 +126,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
     }
   }
 
-  advance(turn: Turn<KeyChange>): void {
+  advance(turn: MapTurn): void {
     for (let count = 0; count < dueMax; count++) {
       const { first } = this.#byEnd;
       if (!first || first.expiresAt > turn.time) return;
@@ -135,13 +138,13 @@ export class MapState implements Machine<MapOp, KeyChange> {
     return this.#byEnd.first?.expiresAt;
   }
 
-  drop(sessions: ReadonlySet<string>, turn: Turn<KeyChange>): void {
+  drop(sessions: ReadonlySet<string>, turn: MapTurn): void {
     const { contests } = this;
     for (const key of contests.keys()) for (const session of sessions) stepOut(contests, key, session, turn.time);
     this.#bound(claims.drop(this.bounds, sessions, turn));
   }
 
-  changeRules(turn: Turn<KeyChange>, sessions: Iterable<string>): void {
+  changeRules(turn: MapTurn, sessions: Iterable<string>): void {
     this.#bound(claims.changeRules(this.bounds, sessions, turn));
   }
 
@@ -154,17 +157,11 @@ export class MapState implements Machine<MapOp, KeyChange> {
     };
   }
 
-  loadHead({
-    version,
-    isSeeded,
-    bounds,
-    contests,
-  }: Pick<MapState, 'version' | 'isSeeded' | 'bounds' | 'contests'>): void {
-    this.contests = contests;
-    this.version = version;
-    this.#given = version;
-    this.isSeeded = isSeeded;
-    this.#bound(bounds);
+  loadHead(head: Pick<MapState, 'version' | 'isSeeded' | 'bounds' | 'contests'>): void {
+    this.contests = head.contests;
+    this.version = this.#given = head.version;
+    this.isSeeded = head.isSeeded;
+    this.#bound(head.bounds);
   }
 
   loadRow(row: EntryMessage): void {
@@ -182,7 +179,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
   }
 
   /** The entry of a key, unless its time is up. */
-  #find(key: string, turn: Turn<KeyChange>): StoredEntry | undefined {
+  #find(key: string, turn: MapTurn): StoredEntry | undefined {
     const entry = this.entries.get(key);
     if (!entry || entry.expiresAt === 0 || entry.expiresAt > turn.time) return entry;
     this.remove(entry, 'expired', turn);
@@ -190,20 +187,14 @@ export class MapState implements Machine<MapOp, KeyChange> {
   }
 
   /** Returns null if the entry is not a number. */
-  #increment(key: string, by: number, ttl: number, turn: Turn<KeyChange>): number | Full | null {
+  #increment(key: string, by: number, ttl: number, turn: MapTurn): number | Full | null {
     const old = this.#find(key, turn);
     const before = old?.data ?? 0;
     if (typeof before !== 'number') return null;
     return this.#write(key, before + by, old?.expiresAt ?? endOf(ttl, turn), old, turn) ?? before + by;
   }
 
-  #write(
-    key: string,
-    data: Packed,
-    end: number,
-    old: StoredEntry | undefined,
-    turn: Turn<KeyChange>,
-  ): Full | undefined {
+  #write(key: string, data: Packed, end: number, old: StoredEntry | undefined, turn: MapTurn): Full | undefined {
     const bytes = key.length + sizeOf(data);
     const full = this.#refusal(old ? 0 : 1, bytes - (old?.bytes ?? 0), bytes);
     if (!full) this.put(key, data, end, old, turn);
@@ -211,7 +202,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
   }
 
   /** Writes all pairs or none. Their keys differ. */
-  #writeAll(pairs: Pairs, ttl: number, turn: Turn<KeyChange>): Full | undefined {
+  #writeAll(pairs: Pairs, ttl: number, turn: MapTurn): Full | undefined {
     let [moreEntries, moreBytes, largest] = [0, 0, 0];
     for (const [key, data] of pairs) {
       const old = this.#find(key, turn);
@@ -225,7 +216,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
     return full;
   }
 
-  #seed(pairs: Pairs, ttl: number, turn: Turn<KeyChange>): Full | undefined {
+  #seed(pairs: Pairs, ttl: number, turn: MapTurn): Full | undefined {
     if (this.isSeeded) return undefined;
     const missing = pairs.filter(([key]) => !this.#find(key, turn));
     const { isWritten } = this;
@@ -245,7 +236,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
     return isOver ? { option: 'maxEntries', limit: maxEntries } : undefined;
   }
 
-  protected put(key: string, data: Packed, end: number, old: StoredEntry | undefined, turn: Turn<KeyChange>): void {
+  protected put(key: string, data: Packed, end: number, old: StoredEntry | undefined, turn: MapTurn): void {
     this.version = nextStamp(this.version, turn.time);
     if (turn.emit) this.#lent = this.version;
     if (old) this.#unindex(old);
@@ -258,14 +249,14 @@ export class MapState implements Machine<MapOp, KeyChange> {
   }
 
   /** Takes an entry with the version that it has, whatever the limits. */
-  protected adopt(entry: StoredEntry, old: StoredEntry | undefined, turn: Turn<KeyChange>): void {
+  protected adopt(entry: StoredEntry, old: StoredEntry | undefined, turn: MapTurn): void {
     this.#lent = this.version;
     if (old) this.#unindex(old);
     this.#insert(entry);
     turn.emit?.(['set', entry, old]);
   }
 
-  protected evict(turn: Turn<KeyChange>): void {
+  protected evict(turn: MapTurn): void {
     const { maxEntries, maxBytes } = this.bounds;
     while (this.#byAge?.first && (this.entries.size > maxEntries || this.bytes > maxBytes)) {
       this.remove(this.#byAge.first, 'evicted', turn);
@@ -290,13 +281,13 @@ export class MapState implements Machine<MapOp, KeyChange> {
     this.#byAge?.remove(entry);
   }
 
-  protected remove(entry: StoredEntry, why: KeyChange[0], turn: Turn<KeyChange>): void {
+  protected remove(entry: StoredEntry, why: KeyChange[0], turn: MapTurn): void {
     this.entries.delete(entry.key);
     this.#unindex(entry);
     turn.emit?.([why, undefined, entry]);
   }
 
-  #clear({ emit }: Turn<KeyChange>): void {
+  #clear({ emit }: MapTurn): void {
     if (emit) for (const entry of this.entries.values()) emit(['deleted', undefined, entry]);
     this.entries.clear();
     this.bytes = 0;
@@ -314,6 +305,6 @@ export class MapState implements Machine<MapOp, KeyChange> {
   }
 }
 
-function endOf(ttl: number, { time }: Turn<KeyChange>): number {
+function endOf(ttl: number, { time }: MapTurn): number {
   return ttl === 0 ? 0 : time + ttl;
 }

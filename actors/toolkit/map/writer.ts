@@ -9,10 +9,10 @@ import { claimBounds } from '../link/bounds.js';
 import { checkedEnvironment, Handle, type ToolKind } from '../link/handle.js';
 import { type Full, timeOf } from '../link/machine.js';
 import type { EntryMessage } from './entry.js';
-import { LateWrite, type WritePart, sendParts } from './late-writes.js';
+import { lateWrite, type WriteStep } from './late-writes.js';
 import { Sequence } from './sequence.js';
 import { kindFor } from './merging/options.js';
-import type { MapBounds, MapState, MapOp } from './state.js';
+import type { MapBounds, MapState, MapOp, Pairs } from './state.js';
 import type { MapEntry, MapWriter, SharedMapOptions, WriteOptions } from './types.js';
 import { Updates } from './updates.js';
 
@@ -37,7 +37,7 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
     const ttl = ttlOf(options.ttl);
     const bounds = boundsOf(options);
     const env = checkedEnvironment('map', parent, name);
-    const [seed] = partsOf(env.codec, initial, Infinity, Infinity);
+    const seed = partsOf(env.codec, initial, Infinity, Infinity).next().value;
     super(kind ?? kindFor(env, name, options), parent, name, options, durable);
     this.#ttl = ttl;
     try {
@@ -66,13 +66,17 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
     const ttl = this.#check('setMany', '', options) ?? 0;
     const { codec, messageBytesMax } = this.env;
     const parts = partsOf(codec, entries, stepEntries, Math.min(stepSize, messageBytesMax / 4));
-    const first = parts.next().value;
-    this.admit();
-    if (!first) return;
-    await new Promise<void>((resolve, reject) => {
-      const write = new LateWrite<void>(this, options, { resolve, reject }, this.mode);
-      this.#sequence.add(undefined, () => sendParts(write, first, parts, ttl));
+    const stepOf = ({ value, done }: IteratorResult<Pairs, Pairs>): WriteStep => ({
+      op: ['many', value, ttl],
+      ...(!done && { next: () => stepOf(parts.next()) }),
     });
+    const first = parts.next();
+    this.admit();
+    if (first.value.length === 0) return;
+    const full = await new Promise<Full | undefined>((resolve, reject) => {
+      this.#sequence.add(undefined, lateWrite(this, stepOf(first), options, { resolve, reject }));
+    });
+    this.unlessFull(full);
   }
 
   /** A write waits for the earlier updates of its key, and for an earlier `setMany`. */
@@ -80,8 +84,7 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
     if (this.#sequence.isEmpty || op?.[0] === 'get' || op?.[0] === 'count')
       return super.send(op, options, settler, mode);
     this.admit(mode);
-    const write = new LateWrite(this, options, settler, mode);
-    const task = () => void write.send(op, write.settler);
+    const task = lateWrite(this, { op }, options, settler, mode);
     if (op === null) void this.#sequence.before()?.then(task);
     else this.#sequence.add(typeof op[1] === 'string' ? op[1] : undefined, task);
   }
@@ -181,16 +184,16 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
   }
 
   /** Tells the group the limits and the initial entries. Each session does so, as the group may have begun anew. */
-  #introduce(bounds: Partial<MapBounds> | undefined, seed: WritePart | undefined): void {
+  #introduce(bounds: Partial<MapBounds> | undefined, seed: Pairs): void {
     const { link } = this;
-    const seeding = ['seed', seed?.pairs ?? [], this.#ttl ?? 0] as const;
+    const seeding = ['seed', seed, this.#ttl ?? 0] as const;
     link.measure(seeding);
     const seeded = (full: Full | undefined) => {
       this.#unseeded = full;
       if (full) this.env.warn('initial entries', `the initial entries of ${this.title} exceed its ${full.option}`);
     };
     claimBounds(link, bounds);
-    if (seed) this.listen({ opened: () => link.tell(seeding, seeded) });
+    if (seed.length > 0) this.listen({ opened: () => link.tell(seeding, seeded) });
   }
 }
 
@@ -210,13 +213,8 @@ function boundsOf<Value>(options: SharedMapOptions<Value>): Partial<MapBounds> |
   return onlyGiven<MapBounds>(options, ['maxEntries', 'maxBytes', 'whenFull']);
 }
 
-/** Checks and packs entries, one part at a time. */
-function* partsOf(
-  codec: Codec,
-  entries: Iterable<unknown>,
-  entriesMax: number,
-  sizeMax: number,
-): Generator<WritePart, undefined> {
+/** Checks and packs entries, one part at a time. Returns the last part. */
+function* partsOf(codec: Codec, entries: Iterable<unknown>, most: number, sizeMax: number): Generator<Pairs, Pairs> {
   const wanted = 'pairs of key and value, such as a Map or the result of Object.entries';
   if (!(Symbol.iterator in Object(entries))) throw invalid('the entries', wanted, entries);
   const pairs = new Map<string, Packed>();
@@ -228,13 +226,13 @@ function* partsOf(
     const data = pack(codec, value);
     // the 4 stands for the pair's own bytes in the message
     const more = key.length + sizeOf(data) + 4;
-    if (pairs.size >= entriesMax || (size > 0 && size + more > sizeMax)) {
-      yield { pairs: [...pairs], isLast: false };
+    if (pairs.size >= most || (size > 0 && size + more > sizeMax)) {
+      yield [...pairs];
       pairs.clear();
       size = 0;
     }
     pairs.set(key, data);
     size += more;
   }
-  if (size > 0) yield { pairs: [...pairs], isLast: true };
+  return [...pairs];
 }

@@ -164,25 +164,19 @@ async function importRows(map: OperatedMap, rows: readonly OperatedEntry[]) {
   const entries = rows.map(([key, value, expiresAt]) => {
     checkKey(key);
     if (expiresAt !== null) checkMillis('expiresAt', expiresAt, 0);
-    return [
-      key,
-      pack(codec, codec.decode(value)),
-      expiresAt === null ? Infinity : expiresAt + map.link.clockOffset,
-    ] as const;
+    return { key, data: pack(codec, codec.decode(value)), end: (expiresAt ?? Infinity) + map.link.clockOffset };
   });
   const now = timeOf(map.link);
-  const living = entries.filter(([, , end]) => end > now);
-  const results = await map.within(patience, Promise.all(living.map((entry) => write(map, ...entry))));
+  const living = entries.filter(({ end }) => end > now);
+  const writes = living.map(({ key, data, end }) =>
+    map.link.call<Full | undefined>(['set', key, data, 0, end === Infinity ? 0 : end], map.mode),
+  );
+  const results = await map.within(patience, Promise.all(writes));
   const at = results.findIndex((full) => full !== undefined);
   const full = results[at];
   return {
     written: results.filter((result) => result === undefined).length,
     expired: entries.length - living.length,
-    refusal: full ? `at the key ${quoted(living[at]?.[0])}: ${map.fullError(full).message}` : null,
+    refusal: full ? `at the key ${quoted(living[at]?.key)}: ${map.fullError(full).message}` : null,
   };
-}
-
-function write(map: OperatedMap, key: string, data: Packed, end: number): Promise<Full | undefined> {
-  const ends = end === Infinity ? ([0] as const) : ([Math.max(1, end - timeOf(map.link)), end] as const);
-  return map.link.call(['set', key, data, ...ends], map.mode);
 }

@@ -106,19 +106,11 @@ class OpenTopic<Message> extends Handle<TopicState> implements Topic<Message> {
     const { name, env } = this;
     if (this.#isPattern) throw invalid('the topic of publish', 'a name without wildcards', name);
     const data = pack(env.codec, message);
-    const published = new Promise<void>((resolve, rejectCaller) => {
-      const reject = (error: Error) => {
-        queueMicrotask(() => void published.catch(this.#report));
-        rejectCaller(error);
-      };
-      try {
-        checkWait('publish', options);
-        const op = ['post', name, data, this.#keep, this.#maxBytes] as const;
-        this.send(op, options, { resolve, reject });
-      } catch (error) {
-        reject(error as Error);
-      }
+    const published = new Promise<void>((resolve, reject) => {
+      checkWait('publish', options);
+      this.send(['post', name, data, this.#keep, this.#maxBytes], options, { resolve, reject });
     });
+    published.catch((error) => env.warn('publish', `a message to ${this.title} has failed: ${thrownText(error)}`));
     return published;
   }
 
@@ -135,10 +127,6 @@ class OpenTopic<Message> extends Handle<TopicState> implements Topic<Message> {
   messages(options: SubscribeOptions = {}): Observable<{ topic: string; message: Message }> {
     return this.#observe(options, (post) => ({ topic: post[1], message: unpack(this.env.codec, post[2]) as Message }));
   }
-
-  readonly #report = (error: unknown): void => {
-    this.env.warn('publish', `a message to ${this.title} has failed: ${thrownText(error)}`);
-  };
 
   #observe<T>(options: SubscribeOptions, read: (post: Post) => T): Observable<T> {
     if (typeof options === 'function') throw invalid('a subscription', 'written as subscribe().subscribe(f)', options);

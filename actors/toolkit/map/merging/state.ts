@@ -1,8 +1,8 @@
 /** The state of a map with `whenCut: 'both'`. It tracks the origin of each entry, so that two states can merge. */
 import type { Packed } from '../../base/packing.js';
-import { type PartitionableMachine, dueMax, nextStamp, rowsOf, type Saved, type Turn } from '../../link/machine.js';
+import { type PartitionableMachine, dueMax, nextStamp, rowsOf, type Saved } from '../../link/machine.js';
 import { StoredEntry, type EntryMessage } from '../entry.js';
-import { type KeyChange, MapState, type MapOp } from '../state.js';
+import { type KeyChange, MapState, type MapOp, type MapTurn } from '../state.js';
 import { choose, type MergeCandidate, type Combine, inheritedMax, keepsVersion } from './choosing.js';
 import { Deletions } from './deletions.js';
 import { Knowledge, type WriteOrigin, untouched, type WriteId } from './knowledge.js';
@@ -38,7 +38,7 @@ export class PartitionableMap extends MapState implements PartitionableMachine<M
     this.rule = ruleOf(combine);
   }
 
-  override apply(op: MapOp, session: string, turn: Turn<KeyChange>): unknown {
+  override apply(op: MapOp, session: string, turn: MapTurn): unknown {
     const { version } = this;
     this.#kind = op[0];
     this.#id = this.knowledge.next(session);
@@ -51,7 +51,7 @@ export class PartitionableMap extends MapState implements PartitionableMachine<M
     return result;
   }
 
-  override drop(sessions: ReadonlySet<string>, turn: Turn<KeyChange>): void {
+  override drop(sessions: ReadonlySet<string>, turn: MapTurn): void {
     super.drop(sessions, turn);
     for (const session of sessions) this.knowledge.open.delete(session);
     this.knowledge.tidy(this.#allOrigins());
@@ -62,7 +62,7 @@ export class PartitionableMap extends MapState implements PartitionableMachine<M
     return this.knowledge.sessions.get(session)?.count ?? 0;
   }
 
-  *merge(other: this, nextTurn: () => Turn<KeyChange>): Iterable<void> {
+  *merge(other: this, nextTurn: () => MapTurn): Iterable<void> {
     this.version = Math.max(this.version, other.version);
     this.isSeeded ||= other.isSeeded;
     let [turn, count] = [nextTurn(), 0];
@@ -103,24 +103,18 @@ export class PartitionableMap extends MapState implements PartitionableMachine<M
     else this.deletions.add(...row);
   }
 
-  protected override put(
-    key: string,
-    data: Packed,
-    end: number,
-    old: StoredEntry | undefined,
-    turn: Turn<KeyChange>,
-  ): void {
+  protected override put(key: string, data: Packed, end: number, old: StoredEntry | undefined, turn: MapTurn): void {
     this.#setOrigin(key, this.#nextOrigin(key, turn));
     super.put(key, data, end, old, turn);
   }
 
-  protected override remove(entry: StoredEntry, why: KeyChange[0], turn: Turn<KeyChange>): void {
+  protected override remove(entry: StoredEntry, why: KeyChange[0], turn: MapTurn): void {
     this.origins.delete(entry.key);
     super.remove(entry, why, turn);
   }
 
   /** Neither a touch nor an initial entry may undo a write of another side. */
-  #nextOrigin(key: string, { time }: Turn<KeyChange>): WriteOrigin {
+  #nextOrigin(key: string, { time }: MapTurn): WriteOrigin {
     const [kind, id] = [this.#kind, this.#id];
     const base = kind === 'add' || kind === 'touch' ? this.origins.get(key) : undefined;
     const at = kind === 'seed' ? 0 : nextStamp(this.version, time);
@@ -136,7 +130,7 @@ export class PartitionableMap extends MapState implements PartitionableMachine<M
     yield* entries.keys();
   }
 
-  #mergeKey(key: string, other: this, turn: Turn<KeyChange>): void {
+  #mergeKey(key: string, other: this, turn: MapTurn): void {
     const old = this.entries.get(key);
     const [own, theirs] = [this.#claim(key, other, turn), other.#claim(key, this, turn)];
     const winner = choose(key, own, theirs, this.#combine);
@@ -148,7 +142,7 @@ export class PartitionableMap extends MapState implements PartitionableMachine<M
     this.adopt(new StoredEntry(key, data, keeps ? version : this.#nextVersion(turn), expiresAt), old, turn);
   }
 
-  #claim(key: string, { knowledge }: this, { time }: Turn<KeyChange>): MergeCandidate | undefined {
+  #claim(key: string, { knowledge }: this, { time }: MapTurn): MergeCandidate | undefined {
     const entry = this.entries.get(key);
     if (entry && entry.expiresAt > 0 && entry.expiresAt <= time) return undefined;
     const origin = entry ? this.origins.get(key) : this.deletions.unseenBy(knowledge, key);
@@ -162,7 +156,7 @@ export class PartitionableMap extends MapState implements PartitionableMachine<M
     this.deletions.forget(key);
   }
 
-  #nextVersion({ time }: Turn<KeyChange>): number {
+  #nextVersion({ time }: MapTurn): number {
     return (this.version = nextStamp(this.version, time));
   }
 

@@ -14,8 +14,8 @@ export type EntryProps = ShardedProps<ShardEntry | undefined> & { readonly shard
 
 const noLimit = 'no shard knows how much the others hold; bound the map with a ttl';
 const noMerge = "a shard goes on only at the domain's majority; keep such entries in a map without shards";
-/** Why a sharded map cannot keep what these options promise. */
-const refusals = {
+/** The options of maps without shards, and why a sharded map cannot keep what they promise. */
+export const refusals = {
   initial: 'no shard knows whether it has had them; write each with replace(key, value, 0)',
   maxEntries: noLimit,
   maxBytes: noLimit,
