@@ -34,10 +34,10 @@ export interface RateLimitStoreOptions extends Omit<RateLimitOptions, 'limit' | 
   readonly maxKeys?: number | undefined;
 }
 
-const unnamed = new WeakMap<object, Unnamed>();
-/** How many stores each system has had. */
-const storeCounts = new WeakMap<object, number>();
-/** The same for the process. */
+const remedy = "give each store a name, as in { name: 'logins' }";
+/** How many stores each system has had, and those without a name. */
+const bySystem = new WeakMap<object, { count: number; readonly unnamed: Unnamed }>();
+/** How many stores without a name the process has had. */
 let storeCount = 0;
 
 /**
@@ -70,10 +70,12 @@ export class RateLimitStore {
     const label = name === undefined ? `express-rate-limit #${++storeCount}` : name;
     // opened before `init`, because the middleware only logs what that throws
     this.#onNode = openOn(where, (system) => rateLimit(system, label, this.#options));
-    storeCounts.set(this.#onNode.system, (storeCounts.get(this.#onNode.system) ?? 0) + 1);
+    const { system } = this.#onNode;
+    const { count = 0, unnamed = new Unnamed(system, remedy) } = bySystem.get(system) ?? {};
+    bySystem.set(system, { count: count + 1, unnamed });
     this.prefix = `${label}:`;
     if (name !== undefined) this.#name = () => name;
-    else this.#unnamed = { all: unnamedOf(this.#onNode.system), origin: originOf(new.target as never) };
+    else this.#unnamed = { all: unnamed, origin: originOf(new.target as never) };
   }
 
   /** Takes the window's length from the middleware. A store without a name is named after the middleware's terms. */
@@ -129,7 +131,7 @@ export class RateLimitStore {
     if (!this.#name) this.init({ windowMs: this.#options.window });
     const { system } = this.#onNode;
     const own = rateLimit(system, (this.#name as () => string)(), this.#options);
-    const isSole = this.#unnamed && storeCounts.get(system) === 1 && this.#options.replica !== false;
+    const isSole = this.#unnamed && bySystem.get(system)?.count === 1 && this.#options.replica !== false;
     return (this.#opened = { own, former: isSole ? new FormerCounts(system, this.#options) : undefined });
   }
 
@@ -154,12 +156,6 @@ export class RateLimitStore {
     await forget(own);
     await former?.repeat(key, forget);
   }
-}
-
-function unnamedOf(system: Ref<never>): Unnamed {
-  const all = unnamed.get(system) ?? new Unnamed(system, "give each store a name, as in { name: 'logins' }");
-  unnamed.set(system, all);
-  return all;
 }
 
 /** What tells a limiter from others. Texts and default functions are left out: they may differ between processes. */

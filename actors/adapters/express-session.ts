@@ -31,13 +31,12 @@ export class SessionStore extends session.Store {
   constructor(where: Ref<never> | GroupsOptions, options: SessionStoreOptions = {}) {
     super();
     checkOptions('SessionStore', options, sessionOptionNames);
-    const { name = 'sessions', ...ofMap } = options;
-    this.#sessions = new Sessions(where, name, ofMap);
+    this.#sessions = new Sessions(where, 'sessions', options);
   }
 
   /** Resolves when this process has a copy of the sessions, or with shards when each has its replicas. */
   ready(options?: WaitOptions): Promise<void> {
-    return this.#sessions.ready(options);
+    return this.#sessions.map.ready(options);
   }
 
   /** Reads a session; null if there is none. */
@@ -79,7 +78,7 @@ export class SessionStore extends session.Store {
 
   /** Deletes all sessions. */
   override clear(done?: (error?: unknown) => void): void {
-    settle(done, this.#sessions.clear());
+    settle(done, this.#sessions.map.clear());
   }
 
   /** Closes the store. The other processes keep the sessions. */

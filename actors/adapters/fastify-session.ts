@@ -77,11 +77,11 @@ export class FastifySessionStore {
   /** `where` is an actor system, or the options of `groups`. */
   constructor(where: Ref<never> | GroupsOptions, options: FastifySessionStoreOptions = {}) {
     checkOptions('FastifySessionStore', options, ['app', ...sessionOptionNames]);
-    const { app, name = 'fastify-sessions', ...ofMap } = options;
+    const { app, ...ofMap } = options;
     if (app !== undefined && typeof app?.addHook !== 'function') {
       throw new InvalidOption(`app must be what Fastify() returns, not ${inspect(app, { depth: 0 })}`);
     }
-    this.#sessions = new Sessions(where, name, ofMap);
+    this.#sessions = new Sessions(where, 'fastify-sessions', ofMap);
     try {
       app?.addHook('onClose', () => this.close());
     } catch (error) {
@@ -92,7 +92,7 @@ export class FastifySessionStore {
 
   /** Resolves when this process has a copy of the sessions, or with shards when each has its replicas. */
   ready(options?: WaitOptions): Promise<void> {
-    return this.#sessions.ready(options);
+    return this.#sessions.map.ready(options);
   }
 
   /** Reads a session; null if there is none. */
@@ -139,7 +139,7 @@ export class FastifySessionStore {
 
   /** Deletes all sessions. */
   clear(done?: (error?: unknown) => void): void {
-    settle(done, this.#sessions.clear());
+    settle(done, this.#sessions.map.clear());
   }
 
   /** Closes the store. The other processes keep the sessions. */

@@ -6,10 +6,10 @@
 import { EventEmitter } from 'node:events';
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
-import { environment, type GroupsOptions, InvalidOption } from '../index.js';
-import type { MapEntry, ShardOptions, SharedMap, SharedMapOptions, WaitOptions } from '../toolkit/index.js';
-import { entriesOf, inBatches, isWhole, keysOf, storeMap, type StoreMap } from './maps.js';
-import { checkedFlag, checkOptions, type OnNode, mapOptionNames, openOn, shardOptionNames } from './node.js';
+import { type GroupsOptions, InvalidOption } from '../index.js';
+import type { ShardOptions, SharedMapOptions, WaitOptions } from '../toolkit/index.js';
+import { inBatches, StoreMap } from './maps.js';
+import { checkedFlag, checkOptions, mapOptionNames, shardOptionNames } from './node.js';
 
 /**
  * Options of {@link KeyvStore}.
@@ -56,10 +56,8 @@ export class KeyvStore extends EventEmitter {
   readonly #namespaces = new Map<number, string>();
   #isShared = false;
   #isForKeyv6 = false;
-  readonly #onNode: OnNode<StoreMap<unknown>>;
-  readonly #map: StoreMap<unknown>;
+  readonly #store: StoreMap<unknown>;
   readonly #isLinearizable: boolean;
-  readonly #read: 'latest' | 'fetch';
 
   /** `where` is an actor system, or the options of `groups`. */
   constructor(where: Ref<never> | GroupsOptions, options: KeyvStoreOptions = {}) {
@@ -67,18 +65,16 @@ export class KeyvStore extends EventEmitter {
     checkOptions('KeyvStore', options, ['name', 'linearizable', 'lease', ...mapOptionNames, ...shardOptionNames]);
     const { name = 'keyv', linearizable, lease = true, ...ofMap } = options;
     this.#isLinearizable = checkedFlag('linearizable', linearizable === undefined || linearizable);
-    this.#read = checkedFlag('lease', lease) && linearizable !== true ? 'latest' : 'fetch';
     if (!this.#isLinearizable && (ofMap.shards ?? ofMap.replicas) !== undefined)
       throw new InvalidOption(
         'a KeyvStore with shards has only some entries in its memory: remove linearizable: false',
       );
-    this.#onNode = openOn(where, (system) => storeMap(system, name, ofMap));
-    this.#map = this.#onNode.opened;
+    this.#store = new StoreMap(where, name, checkedFlag('lease', lease) && linearizable !== true, ofMap);
   }
 
   /** Resolves when this process has a copy of the entries, or with shards when each has its replicas. */
   ready(options?: WaitOptions): Promise<void> {
-    return this.#map.ready(options);
+    return this.#store.map.ready(options);
   }
 
   /**
@@ -107,9 +103,10 @@ export class KeyvStore extends EventEmitter {
   /** The value of a key, as Keyv has serialized it. */
   async get<Value>(key: string): Promise<Value | undefined> {
     const inMap = this.#keyOf(key);
-    const map = this.#map;
-    const entry = isWhole(map) && this.#mayReadLocally() ? this.#localEntry(map, inMap) : await map[this.#read](inMap);
-    return entry?.value as Value | undefined;
+    if (!this.#mayReadLocally()) return (await this.#store.read(inMap))?.value as Value | undefined;
+    const { value, expiresAt = Infinity } = this.#store.whole?.entry(inMap) ?? {};
+    // the group removes an entry a moment after its end, and not at all while this process is cut off
+    return expiresAt > this.#store.now() ? (value as Value) : undefined;
   }
 
   /** The values of several keys. */
@@ -130,7 +127,7 @@ export class KeyvStore extends EventEmitter {
   /** Writes a value that ends after `ttl` milliseconds; never with 0 or none. */
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
     if (ttl !== undefined && ttl < 0) await this.delete(key);
-    else await this.#map.set(this.#keyOf(key), value, ttl ? { ttl: Math.ceil(ttl) } : undefined);
+    else await this.#store.map.set(this.#keyOf(key), value, ttl ? { ttl: Math.ceil(ttl) } : undefined);
     return true;
   }
 
@@ -143,7 +140,7 @@ export class KeyvStore extends EventEmitter {
 
   /** Resolves with false if the key had no value. */
   async delete(key: string): Promise<boolean> {
-    return this.#map.delete(this.#keyOf(key));
+    return this.#store.map.delete(this.#keyOf(key));
   }
 
   /** Resolves with true if each key had a value. For Keyv 6 it resolves with one such result for each key. */
@@ -154,24 +151,17 @@ export class KeyvStore extends EventEmitter {
 
   /** Deletes the entries of this namespace. Rejects if Keyvs with different namespaces share the store. */
   async clear(): Promise<void> {
-    await inBatches(await this.#keysWith(this.#keyOf('')), (key) => this.#map.delete(key));
+    await inBatches(await this.#store.keys(this.#keyOf('')), (key) => this.#store.map.delete(key));
   }
 
   /** The keys and values of this namespace. */
   async *iterator<Value>(): AsyncGenerator<[string, Awaited<Value>], void> {
-    const prefix = JSON.stringify(this.#namespace ?? '');
-    const map = this.#map;
-    if (isWhole(map)) {
-      for (const key of await this.#keysWith(prefix))
-        if (map.has(key)) yield [key.slice(prefix.length), map.get(key) as Awaited<Value>];
-    } else
-      for await (const [key, value] of entriesOf(map, prefix))
-        yield [key.slice(prefix.length), value as Awaited<Value>];
+    yield* this.#store.entries(JSON.stringify(this.#namespace ?? '')) as AsyncIterable<[string, Awaited<Value>]>;
   }
 
   /** Closes the store. The other processes keep the entries. */
   async disconnect(): Promise<void> {
-    await this.#map.close().finally(this.#onNode.release);
+    await this.#store.close();
   }
 
   /** The quotes keep namespace `a` with key `b:c` apart from namespace `a:b` with key `c`. */
@@ -189,20 +179,7 @@ export class KeyvStore extends EventEmitter {
 
   #mayReadLocally(): boolean {
     if (this.#isLinearizable) return false;
-    const { asOf, state } = this.#map.status;
+    const { asOf, state } = this.#store.map.status;
     return asOf > 0 && state !== 'left';
-  }
-
-  /** The group removes an entry a moment after its end, and not at all while this process is cut off. */
-  #localEntry(map: SharedMap<unknown>, key: string): MapEntry<unknown> | undefined {
-    const entry = map.entry(key);
-    return (entry?.expiresAt ?? Infinity) > environment(this.#onNode.system).now() ? entry : undefined;
-  }
-
-  async #keysWith(prefix: string): Promise<string[]> {
-    if (!isWhole(this.#map)) return keysOf(this.#map, prefix);
-    // after such a read, this replica has all completed writes
-    await this.#map[this.#read](prefix);
-    return [...this.#map.keys()].filter((key) => key.startsWith(prefix));
   }
 }

@@ -1,30 +1,17 @@
 /** The map behind the stores for sessions and Keyv, with or without shards. */
 import type { Ref } from 'nact';
+import { environment, type GroupsOptions } from '../index.js';
 import {
+  type MapEntry,
   type ShardedMap,
   type ShardOptions,
   sharedMap,
   type SharedMap,
   type SharedMapOptions,
 } from '../toolkit/index.js';
+import { checkedFlag, openOn } from './node.js';
 
-/** The map of a store. */
-export type StoreMap<Value> = SharedMap<Value> | ShardedMap<Value>;
-
-/** Opens the map of a store. Its keys may be secrets, so no summary shows them. */
-export function storeMap<Value>(
-  system: Ref<never>,
-  name: string,
-  options: Omit<SharedMapOptions<Value>, 'replica'> & ShardOptions,
-): StoreMap<Value> {
-  const isSharded = options.shards !== undefined || options.replicas !== undefined;
-  return sharedMap(system, name, isSharded ? { ...options, label: () => '(hidden)' } : options) as StoreMap<Value>;
-}
-
-/** True if this process has all entries. */
-export function isWhole<Value>(map: StoreMap<Value>): map is SharedMap<Value> {
-  return 'entry' in map;
-}
+type StoreOptions<Value> = Omit<SharedMapOptions<Value>, 'replica'> & ShardOptions;
 
 /** The most calls that a method for many keys has under way. */
 const batch = 1000;
@@ -40,19 +27,47 @@ export async function inBatches<Item, Result>(
   return results;
 }
 
-/** The keys of a sharded map that begin with a prefix. */
-export async function keysOf<Value>(map: ShardedMap<Value>, prefix = ''): Promise<string[]> {
-  const keys: string[] = [];
-  for await (const key of map.keys()) if (key.startsWith(prefix)) keys.push(key);
-  return keys;
-}
+/** The map of a store, on its node. */
+export class StoreMap<Value> {
+  readonly map: SharedMap<Value> | ShardedMap<Value>;
+  /** The same map, if this process has all entries. */
+  readonly whole: SharedMap<Value> | undefined;
+  /** A read that sees every completed write. After it, a whole map has them all. */
+  readonly read: (key: string) => Promise<MapEntry<Value> | undefined>;
+  readonly close: () => Promise<void>;
+  readonly now: () => number;
 
-/** The entries of a sharded map whose keys begin with a prefix. */
-export async function* entriesOf<Value>(map: ShardedMap<Value>, prefix = ''): AsyncGenerator<[string, Value], void> {
-  const keys = await keysOf(map, prefix);
-  for (let at = 0; at < keys.length; at += batch) {
-    const part = keys.slice(at, at + batch);
-    const found = await Promise.all(part.map((key) => map.fetch(key)));
-    for (const [index, entry] of found.entries()) if (entry) yield [part[index] as string, entry.value];
+  constructor(where: Ref<never> | GroupsOptions, name: string, lease: boolean, options: StoreOptions<Value>) {
+    const read = checkedFlag('lease', lease) ? 'latest' : 'fetch';
+    const isSharded = options.shards !== undefined || options.replicas !== undefined;
+    // the keys may be secrets, so no summary shows them
+    const label = isSharded ? () => '(hidden)' : undefined;
+    const { opened, system, release } = openOn(where, (node) => sharedMap<Value>(node, name, { ...options, label }));
+    this.map = opened as typeof this.map;
+    this.whole = 'entry' in opened ? opened : undefined;
+    this.read = (key) => opened[read](key);
+    this.close = () => opened.close().finally(release);
+    this.now = environment(system).now;
+  }
+
+  /** The keys that begin with a prefix. */
+  async keys(prefix: string): Promise<string[]> {
+    if (this.whole) await this.read(prefix);
+    const keys = [...(this.whole?.keys() ?? [])].filter((key) => key.startsWith(prefix));
+    if (!this.whole) for await (const key of this.map.keys()) if (key.startsWith(prefix)) keys.push(key);
+    return keys;
+  }
+
+  /** The entries whose keys begin with a prefix, by the rest of their keys. */
+  async *entries(prefix: string): AsyncGenerator<[string, Value], void> {
+    const keys = await this.keys(prefix);
+    for (let at = 0; at < keys.length; at += batch) {
+      const part = keys.slice(at, at + batch);
+      const fetched = this.whole ? [] : await Promise.all(part.map((key) => this.map.fetch(key)));
+      for (const [index, key] of part.entries()) {
+        const entry = this.whole?.entry(key) ?? fetched[index];
+        if (entry) yield [key.slice(prefix.length), entry.value];
+      }
+    }
   }
 }

@@ -7,10 +7,10 @@
  */
 import { callbackify } from 'node:util';
 import type { Ref } from 'nact';
-import { environment, type GroupsOptions } from '../index.js';
-import type { MapEntry, ShardOptions, SharedMap, SharedMapOptions, WaitOptions } from '../toolkit/index.js';
-import { entriesOf, isWhole, storeMap, type StoreMap } from './maps.js';
-import { checkedFlag, type OnNode, mapOptionNames, openOn, shardOptionNames } from './node.js';
+import type { GroupsOptions } from '../index.js';
+import type { MapEntry, ShardOptions, SharedMapOptions } from '../toolkit/index.js';
+import { StoreMap } from './maps.js';
+import { mapOptionNames, shardOptionNames } from './node.js';
 
 /**
  * Options of a store for sessions.
@@ -65,31 +65,19 @@ const endless = '"originalMaxAge":null';
 const ended = new Error('the session has ended');
 
 /** The sessions of one store. */
-export class Sessions {
-  readonly #onNode: OnNode<StoreMap<string>>;
-  readonly #map: StoreMap<string>;
+export class Sessions extends StoreMap<string> {
   readonly #ttl: number;
   readonly #evicts: boolean;
-  readonly #read: 'latest' | 'fetch';
   /** The sessions with a touch under way that nobody waits for. */
   readonly #touching = new Set<string>();
   /** The objects that stand for a stored session, with its id. */
   readonly #stored = new WeakMap<object, string>();
 
-  constructor(
-    where: Ref<never> | GroupsOptions,
-    name: string,
-    { ttl = dayMillis, lease = true, ...ofMap }: Omit<SessionStoreOptions, 'name'>,
-  ) {
+  constructor(where: Ref<never> | GroupsOptions, usualName: string, options: SessionStoreOptions) {
+    const { name = usualName, ttl = dayMillis, lease = true, ...ofMap } = options;
+    super(where, name, lease, { ...ofMap, ttl });
     this.#ttl = ttl;
     this.#evicts = ofMap.whenFull === 'evict';
-    this.#read = checkedFlag('lease', lease) ? 'latest' : 'fetch';
-    this.#onNode = openOn(where, (system) => storeMap<string>(system, name, { ...ofMap, ttl }));
-    this.#map = this.#onNode.opened;
-  }
-
-  ready(options?: WaitOptions): Promise<void> {
-    return this.#map.ready(options);
   }
 
   /** Notes that an object is a copy of a stored session, so that saving it cannot create one. */
@@ -104,7 +92,7 @@ export class Sessions {
   }
 
   async get<Data>(id: string): Promise<Data | null> {
-    const entry = await this.#map[this.#read](id);
+    const entry = await this.read(id);
     return entry ? this.#parse<Data>(id, entry.value) : null;
   }
 
@@ -112,7 +100,7 @@ export class Sessions {
   async save(id: string, session: Session): Promise<void> {
     if (this.#stored.get(session) === id) return void (await this.replace(id, session));
     const ttl = timeLeft(session) ?? this.#ttl;
-    await (ttl <= 0 ? this.destroy(id) : this.#map.set(id, JSON.stringify(session), { ttl }));
+    await (ttl <= 0 ? this.destroy(id) : this.map.set(id, JSON.stringify(session), { ttl }));
     // a request may save its new session again. A program may use a plain object as the pattern for many
     if (Object.getPrototypeOf(session) !== Object.prototype) this.noteStored(id, session);
   }
@@ -134,8 +122,7 @@ export class Sessions {
     if (ttl <= 0) return this.destroy(id);
     const { cookie } = session;
     const age = cookie?.originalMaxAge;
-    const map = this.#map;
-    const entry = isWhole(map) ? map.entry(id) : await map[this.#read](id);
+    const entry = this.whole ? this.whole.entry(id) : await this.read(id);
     const wasEndless = entry?.value.includes(endless);
     // a request may have given a cookie its first end, or have taken the end away
     const isNewKind = left === undefined ? age === null && wasEndless === false : typeof age === 'number' && wasEndless;
@@ -153,26 +140,19 @@ export class Sessions {
   }
 
   async destroy(id: string): Promise<void> {
-    await this.#map.delete(id);
+    await this.map.delete(id);
   }
 
   async all<Data>(): Promise<Record<string, Data>> {
-    const map = this.#map;
-    const all: [string, string][] = isWhole(map) ? [...(await this.#latest(map))] : [];
-    if (!isWhole(map)) for await (const entry of entriesOf(map)) all.push(entry);
-    return Object.fromEntries(all.map(([id, json]) => [id, this.#parse<Data>(id, json)]));
+    const all: [string, Data][] = [];
+    for await (const [id, json] of this.entries('')) all.push([id, this.#parse(id, json)]);
+    return Object.fromEntries(all);
   }
 
   async count(): Promise<number> {
-    return isWhole(this.#map) ? (await this.#latest(this.#map)).size : this.#map.count();
-  }
-
-  clear(): Promise<void> {
-    return this.#map.clear();
-  }
-
-  close(): Promise<void> {
-    return this.#map.close().finally(this.#onNode.release);
+    if ('count' in this.map) return this.map.count();
+    await this.read('');
+    return this.map.size;
   }
 
   /** Changes the JSON of a session, unless there is none or `f` returns nothing. Says whether it did. */
@@ -183,7 +163,7 @@ export class Sessions {
       return json;
     };
     try {
-      await this.#map.update(id, next, { ttl });
+      await this.map.update(id, next, { ttl });
       return true;
     } catch (error) {
       if (error === ended) return false;
@@ -198,27 +178,21 @@ export class Sessions {
   }
 
   async #prolong(id: string, ttl: number, life: Lifetime | undefined): Promise<void> {
-    if (life === undefined) await this.#map.touch(id, { ttl });
+    if (life === undefined) await this.map.touch(id, { ttl });
     // the next request gets the stored cookie. If that kept its first end, a save could end a session that is in use
     else await this.#change(id, ttl, (old) => withLifetime(old, life));
   }
 
   /** Writes only over the entry that the touch has seen. A second try could undo what a later request has saved. */
   async #prolongOnce(id: string, entry: MapEntry<string>, ttl: number, life: Lifetime | undefined): Promise<void> {
-    await this.#map.replace(id, life ? withLifetime(entry.value, life) : entry.value, entry.version, { ttl });
+    await this.map.replace(id, life ? withLifetime(entry.value, life) : entry.value, entry.version, { ttl });
   }
 
   /** By how much a new `ttl` would move the end of a session; infinite if this process cannot tell. */
   #gainOf(entry: MapEntry<string> | undefined, ttl: number): number {
-    if (entry === undefined || !this.#map.status.isCurrent) return Infinity;
-    const left = (entry.expiresAt ?? Infinity) - environment(this.#onNode.system).now();
+    if (entry === undefined || !this.map.status.isCurrent) return Infinity;
+    const left = (entry.expiresAt ?? Infinity) - this.now();
     return left === ttl ? 0 : ttl - left;
-  }
-
-  /** After such a read, this replica has all completed writes. */
-  async #latest(map: SharedMap<string>): Promise<ReadonlyMap<string, string>> {
-    await map[this.#read]('');
-    return map;
   }
 }
 

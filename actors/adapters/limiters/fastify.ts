@@ -61,18 +61,15 @@ const remedy = "give each rateLimit() and createRateLimit() a name, as in { grou
 
 /** The store that the plugin calls for one limiter. */
 export class Limiter implements LimiterCounts {
-  readonly #source: LimiterSource;
-  readonly #terms: LimiterTerms;
-  readonly #findName: () => string;
   #name: string | undefined;
   #unnamed: Unnamed | undefined;
 
   /** `findName` is called at the first use, when the application has made its other limiters. */
-  constructor(source: LimiterSource, terms: LimiterTerms, findName: () => string) {
-    this.#source = source;
-    this.#terms = terms;
-    this.#findName = findName;
-  }
+  constructor(
+    private readonly source: LimiterSource,
+    private readonly terms: LimiterTerms,
+    private readonly findName: () => string,
+  ) {}
 
   incr(key: string, callback: CountCallback, timeWindow = this.#window, max = Infinity): void {
     if (timeWindow === 0) callback(null, { current: 1, ttl: 0 });
@@ -89,15 +86,15 @@ export class Limiter implements LimiterCounts {
 
   child(terms: LimiterTerms): LimiterCounts {
     const part = this.#partFor(terms);
-    return new Limiter(this.#source, terms, () => `${this.#fullName} > ${shortened(part())}`);
+    return new Limiter(this.source, terms, () => `${this.#fullName} > ${shortened(part())}`);
   }
 
   get #fullName(): string {
-    return (this.#name ??= this.#findName());
+    return (this.#name ??= this.findName());
   }
 
   get #window(): number {
-    return typeof this.#terms.timeWindow === 'number' ? this.#terms.timeWindow : 60_000;
+    return typeof this.terms.timeWindow === 'number' ? this.terms.timeWindow : 60_000;
   }
 
   /** What tells a child from the others. */
@@ -109,15 +106,15 @@ export class Limiter implements LimiterCounts {
     }
     const { groupId } = terms;
     if (groupId) return () => `group ${groupId}`;
-    this.#unnamed ??= new Unnamed(this.#source.system, remedy);
+    this.#unnamed ??= new Unnamed(this.source.system, remedy);
     // eslint-disable-next-line @typescript-eslint/unbound-method -- it only marks a place in the stack
     return this.#unnamed.add(textOfTerms(terms), originOf(this.child));
   }
 
   async #take(key: string, window: number, max: number): Promise<LimiterCount> {
-    const limit = this.#limitFor(window);
+    const limit = this.source.open(this.#fullName, window);
     const allowance = await limit.take(key);
-    const { continueExceeding, exponentialBackoff } = this.#terms;
+    const { continueExceeding, exponentialBackoff } = this.terms;
     const { used } = allowance;
     if (used <= max || !(continueExceeding || exponentialBackoff)) return this.#countOf(allowance, window);
     const ttl = continueExceeding ? window : Math.min(window * 2 ** (used - max - 1), Number.MAX_SAFE_INTEGER);
@@ -129,17 +126,14 @@ export class Limiter implements LimiterCounts {
   }
 
   async #ask(call: 'get' | 'refund', key: string, window: number): Promise<LimiterCount> {
-    return window === 0 ? { current: 0, ttl: 0 } : this.#countOf(await this.#limitFor(window)[call](key), window);
-  }
-
-  #limitFor(window: number): RateLimit {
-    return this.#source.open(this.#fullName, window);
+    if (window === 0) return { current: 0, ttl: 0 };
+    return this.#countOf(await this.source.open(this.#fullName, window)[call](key), window);
   }
 
   /** The group's clock may be a little ahead, which must not add a second to `Retry-After`. */
   #countOf({ used, resetAt }: Allowance, window: number): LimiterCount {
-    const left = Math.max(0, Math.floor(resetAt - environment(this.#source.system).now()));
-    const isProlonged = this.#terms.exponentialBackoff === true && used > 1;
+    const left = Math.max(0, Math.floor(resetAt - environment(this.source.system).now()));
+    const isProlonged = this.terms.exponentialBackoff === true && used > 1;
     return { current: used, ttl: isProlonged ? left : Math.min(left, window) };
   }
 }

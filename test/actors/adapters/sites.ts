@@ -1,4 +1,5 @@
 /** One small site with sessions, written for Express and for Fastify, and the checks that hold for both. */
+import { Readable } from 'node:stream';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { promisify } from 'node:util';
@@ -6,7 +7,7 @@ import type { ExecutionContext, TestFn } from 'ava';
 import express from 'express';
 import session from 'express-session';
 import type { Ref } from 'nact';
-import { isWhole, keysOf, type StoreMap } from '../../../actors/adapters/maps.js';
+import type { StoreMap } from '../../../actors/adapters/maps.js';
 import { environment, type GroupsOptions, memoryHub } from '../../../actors/index.js';
 import { type ShardOptions, sharedMap } from '../../../actors/toolkit/index.js';
 import { stageOf } from '../../harness/stage.js';
@@ -103,8 +104,8 @@ export function testSessions(test: TestFn, open: OpenSite, canRegenerate = true,
     await here.store.ready();
     const there = await open(t, system(t, hub, 'b', optionsOf('b')), { durable, ...spread });
     await there.store.ready();
-    const map = sharedMap<string>(node, 'sessions', { durable, ...spread }) as StoreMap<string>;
-    return { here, there, node, map, ids: async () => (isWhole(map) ? [...map.keys()] : keysOf(map)) };
+    const map = sharedMap<string>(node, 'sessions', { durable, ...spread }) as StoreMap<string>['map'];
+    return { here, there, node, map, ids: () => Readable.from(map.keys()).toArray() as Promise<string[]> };
   }
 
   for (const durable of [false, true]) {
