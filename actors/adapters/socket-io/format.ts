@@ -9,7 +9,7 @@
  * A command also has its JSON, for servers with another parser.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Codec } from '../../index.js';
+import type { Environment } from '../../index.js';
 import { type Command, type RecoveryRpc, noNamespace, packetTypes } from './commands.js';
 import { bufferOf, pack, type PackedJson, unpack } from './values.js';
 
@@ -46,19 +46,14 @@ const overheadBytes = 1024;
 
 /** The format of one server. */
 export class Format {
-  readonly #parser: Parser | undefined;
-  readonly #codec: Codec;
-  readonly #bytesMax: number;
-
-  constructor(parser: Parser | undefined, codec: Codec, messageBytesMax: number) {
-    this.#parser = parser;
-    this.#codec = codec;
-    this.#bytesMax = messageBytesMax - overheadBytes;
-  }
+  constructor(
+    private readonly parser: Parser | undefined,
+    private readonly env: Environment,
+  ) {}
 
   /** Whether this server has a custom parser. */
   get isExact(): boolean {
-    return this.#parser !== undefined;
+    return this.parser !== undefined;
   }
 
   /** Packs a command. Throws if its values cannot be sent. */
@@ -67,7 +62,7 @@ export class Format {
     if (!exactly) return { command: pack(command) };
     const exact = { rest: pack(withValues(command, [])), values: exactly };
     const both = { command: attempt(() => pack(command)) ?? nothing, exact };
-    return bytesOf(both) > this.#bytesMax ? { command: nothing, exact } : both;
+    return bytesOf(both) + overheadBytes > this.env.messageBytesMax ? { command: nothing, exact } : both;
   }
 
   /** Unpacks a command. Values that another parser than this server's has written come as JSON. */
@@ -98,18 +93,18 @@ export class Format {
   }
 
   #exactly(data: readonly unknown[], head: object): Exact | undefined {
-    return attempt(() => ({ bytes: this.#codec.encode(data) })) ?? this.#framed(data, head);
+    return attempt(() => ({ bytes: this.env.codec.encode(data) })) ?? this.#framed(data, head);
   }
 
   #framed(data: readonly unknown[], head: object): { readonly frames: PackedJson } | undefined {
-    const parser = this.#parser;
+    const { parser } = this;
     return parser && attempt(() => ({ frames: pack(new parser.Encoder().encode({ ...head, data })) }));
   }
 
   #valuesOf(exact: Exact): unknown[] {
     // copies, because decoded binaries may share their memory, and a program may change them
-    if ('bytes' in exact) return this.#codec.decode(Buffer.from(bufferOf(exact.bytes))) as unknown[];
-    const decoder = this.#parser && new this.#parser.Decoder();
+    if ('bytes' in exact) return this.env.codec.decode(Buffer.from(bufferOf(exact.bytes))) as unknown[];
+    const decoder = this.parser && new this.parser.Decoder();
     let values: unknown[] | undefined;
     decoder?.on('decoded', ({ data }) => (values = data));
     for (const frame of unpack(owned(exact.frames)) as unknown[]) decoder?.add(frame);

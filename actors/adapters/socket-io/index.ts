@@ -73,7 +73,7 @@ export function createAdapter(where: Ref<never> | GroupsOptions, options: Adapte
   if (!Number.isSafeInteger(maxBytes) || maxBytes < 1) {
     throw new InvalidOption(`maxBytes must be a whole number of bytes from 1, not ${inspect(maxBytes)}`);
   }
-  const opened = new Map<SocketIoServer, { readonly link: ServerLink; readonly onNode: OnNode<Servers> }>();
+  const opened = new Map<SocketIoServer, ServerLink>();
   const join = () => openOn(where, (system) => Servers.open(system, name));
   /** The share of the node that `ready` has taken for the first server. */
   let reserved: OnNode<Servers> | undefined;
@@ -81,11 +81,10 @@ export function createAdapter(where: Ref<never> | GroupsOptions, options: Adapte
 
   function linkOf(server: SocketIoServer): ServerLink {
     const known = opened.get(server);
-    if (known) return known.link;
-    const onNode = reserved ?? join();
-    const link = new ServerLink(onNode.system, onNode.opened, server, { timeout, maxBytes });
-    opened.set(server, { link, onNode });
-    [reserved, latest] = [undefined, onNode.opened];
+    if (known) return known;
+    const link = new ServerLink(reserved ?? join(), server, timeout, maxBytes);
+    opened.set(server, link);
+    [reserved, latest] = [undefined, link.servers];
     return link;
   }
 
@@ -102,12 +101,12 @@ export function createAdapter(where: Ref<never> | GroupsOptions, options: Adapte
 
     override async close(): Promise<void> {
       const { name: namespace, server } = this.nsp;
-      const open = opened.get(server);
-      if (open?.link.adapters.get(namespace) !== this) return;
-      open.link.adapters.delete(namespace);
-      if (open.link.adapters.size > 0) return;
+      const link = opened.get(server);
+      if (link?.adapters.get(namespace) !== this) return;
+      link.adapters.delete(namespace);
+      if (link.adapters.size > 0) return;
       opened.delete(server);
-      await open.link.close(open.onNode.release);
+      await link.close();
     }
   };
 }

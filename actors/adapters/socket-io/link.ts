@@ -1,8 +1,8 @@
 /** What the namespaces of one Socket.IO server share: its place among the servers, its format, and its sessions. */
 import { randomBytes } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import type { Ref } from 'nact';
 import { environment } from '../../index.js';
+import type { OnNode } from '../node.js';
 import { type Command, type RecoveryRpc, isRecoveryRpc, noNamespace } from './commands.js';
 import { Format, type PackedCommand, type Parser } from './format.js';
 import { SessionRecovery } from './recovery/recovery.js';
@@ -19,12 +19,6 @@ export interface SocketIoServer {
   };
 }
 
-/** The options of an adapter, with their defaults. */
-export interface AdapterSettings {
-  readonly timeout: number;
-  readonly maxBytes: number;
-}
-
 /** The adapter of a namespace. `position` is the command's place in the journal, if it has one. */
 export interface CommandHandler {
   obey(command: Command, answering: Answering, position: number | undefined): void;
@@ -35,7 +29,6 @@ export class ServerLink implements LocalServer {
   /** The adapters of the server, by namespace. */
   readonly adapters = new Map<string, CommandHandler>();
   readonly servers: Servers;
-  readonly timeout: number;
   /** Undefined without `connectionStateRecovery`. */
   readonly recovery: SessionRecovery | undefined;
   readonly #id = randomBytes(6).toString('base64url');
@@ -43,13 +36,16 @@ export class ServerLink implements LocalServer {
   #sent = 0;
   #closing: Promise<void> | undefined;
 
-  constructor(system: Ref<never>, servers: Servers, { opts }: SocketIoServer, { timeout, maxBytes }: AdapterSettings) {
-    const { codec, messageBytesMax } = environment(system);
+  constructor(
+    private readonly onNode: OnNode<Servers>,
+    { opts }: SocketIoServer,
+    readonly timeout: number,
+    maxBytes: number,
+  ) {
     // the defaults of Engine.IO
     const { parser, connectionStateRecovery, pingInterval = 25_000, pingTimeout = 20_000 } = opts;
-    this.servers = servers;
-    this.timeout = timeout;
-    this.#format = new Format(parser, codec, messageBytesMax);
+    this.servers = onNode.opened;
+    this.#format = new Format(parser, environment(onNode.system));
     this.recovery = connectionStateRecovery
       ? new SessionRecovery(this.#id, this.#format, (rpc, take) => this.#run(rpc, take), {
           maxBytes,
@@ -57,7 +53,7 @@ export class ServerLink implements LocalServer {
           unnoticedMillis: pingInterval + pingTimeout + timeout,
         })
       : undefined;
-    servers.add(this);
+    this.servers.add(this);
   }
 
   /**
@@ -97,7 +93,7 @@ export class ServerLink implements LocalServer {
   obey(request: ServerRequest, { give, count }: Answering<ServerAnswer>): void {
     const answering = { give: (result: unknown) => give(this.#answerOf(result, request.isExact)), count };
     const command = this.#format.unpack(request);
-    if (isRecoveryRpc(command)) return this.recovery ? this.recovery.serve(command, answering) : count(0);
+    if (isRecoveryRpc(command)) return this.recovery ? this.recovery.handover.serve(command, answering) : count(0);
     const position = this.recovery?.record(command, request);
     const adapter = this.adapters.get(command.namespace);
     // a dynamic namespace exists only where a client has entered it
@@ -109,9 +105,9 @@ export class ServerLink implements LocalServer {
     this.recovery?.forget();
   }
 
-  /** Hands the sessions to another server, leaves, and gives the node back by `release`. */
-  async close(release: () => Promise<void>): Promise<void> {
-    const leave = (): Promise<void> => this.servers.close(this).finally(release);
+  /** Hands the sessions to another server, leaves, and gives the node back. */
+  async close(): Promise<void> {
+    const leave = (): Promise<void> => this.servers.close(this).finally(this.onNode.release);
     const closed = this.recovery ? this.recovery.close().then(leave) : leave();
     this.#closing = closed.catch(() => undefined);
     await closed;

@@ -65,8 +65,7 @@ export class NamespaceAdapter extends Adapter {
     const { recovery } = this.#link;
     const socket = recovery && this.nsp.sockets.get(id);
     if (socket) for (const room of rooms) if (!socket.rooms.has(room)) recovery.noteChange(socket, room, true);
-    const isNew = socket !== undefined && !this.#connected.has(socket);
-    if (isNew) {
+    if (socket && !this.#connected.has(socket)) {
       this.#connected.add(socket);
       // before listeners for `join-room` can emit to it
       recovery?.connect(id, socket);

@@ -19,12 +19,11 @@ import {
   leave,
   multicast,
   read,
-  type Replies,
   spawnMember,
   type View,
   views,
 } from '../../index.js';
-import { nothing, owned, type PackedCommand, type PackedResult } from './format.js';
+import { attempt, nothing, owned, type PackedCommand, type PackedResult } from './format.js';
 
 /** The name of a command, equal at all servers. The commands of one origin arrive with rising numbers. */
 export interface CommandId {
@@ -80,8 +79,8 @@ export class Servers {
   readonly #ready: Promise<void>;
   readonly #group: GroupRef<ServerMessage, null, number>;
   readonly #forget: () => void;
-  /** The servers of this node, each with the questions that it has not answered. */
-  readonly #listeners = new Map<LocalServer, Set<Answering<ServerAnswer>>>();
+  /** The servers of this node, each with the `count` of the questions that it has not answered. */
+  readonly #listeners = new Map<LocalServer, Set<Answering['count']>>();
   readonly #questions = new Map<number, (answer: ServerAnswer, from: string) => void>();
   /** The number of servers of each other member of the view. */
   #peers = new Map<string, number>();
@@ -111,10 +110,7 @@ export class Servers {
       initialState: null,
       order: 'causal',
       onView: (_state, view) => this.#takeView(view),
-      onDirect: (_state, envelope, { from }) =>
-        queueMicrotask(() =>
-          this.#questions.get((envelope as ServerEnvelope).question)?.(envelope as ServerEnvelope, from.id),
-        ),
+      onDirect: (_state, envelope, { from }) => this.#hear(envelope as ServerEnvelope, from.id),
     });
     this.#ready = new Promise((resolve, reject) => {
       const complete = (): void => {
@@ -152,7 +148,7 @@ export class Servers {
 
   /** Sends a command to the other servers. Rejects if it could not be sent. */
   async tell(from: LocalServer, request: ServerRequest): Promise<void> {
-    for (const sibling of this.#siblingsOf(from)) this.#pass(sibling, owned(request), unheard);
+    for (const sibling of this.#siblingsOf(from)) this.#pass(sibling, request, unheard);
     await multicast(this.#group, { ...request, question: 0 }).accepted;
   }
 
@@ -164,17 +160,13 @@ export class Servers {
     take: (result: PackedResult) => void,
   ): Promise<void> {
     const question = ++this.#asked;
-    const siblings = this.#siblingsOf(from);
-    const received = new Map<string, number>();
     const here = 'a server of this process';
-    let countHere = siblings.length === 0 ? 0 : Infinity;
-    let counts: Replies<number> | undefined;
+    const received = new Map<string, number>();
+    /** How many results each node gives, once all have said so. */
+    let counts: (readonly [member: string, results: number])[] | undefined;
     let timer: NodeJS.Timeout | undefined;
     return new Promise<void>((resolve, reject) => {
-      const has = (member: string, count: number): boolean => (received.get(member) ?? 0) >= count;
-      const check = (): void => {
-        if (has(here, countHere) && counts?.every(({ member, value }) => has(member.id, value))) resolve();
-      };
+      const check = () => counts?.every(([member, results]) => (received.get(member) ?? 0) >= results) && resolve();
       this.#questions.set(question, (answer, member) => {
         if ('fault' in answer) return reject(new Error(`${member} cannot send its result: ${answer.fault}`));
         received.set(member, (received.get(member) ?? 0) + 1);
@@ -185,19 +177,11 @@ export class Servers {
         }
         check();
       });
-      const answering = summing(siblings.length, {
-        give: (answer) => {
-          const copy = owned(answer);
-          queueMicrotask(() => this.#questions.get(question)?.(copy, here));
-        },
-        count(results) {
-          countHere = results;
-          check();
-        },
-      });
-      for (const sibling of siblings) this.#pass(sibling, owned(request), answering);
-      ask(this.#group, { ...request, question }, { replies: 'all', timeout }).then((replies) => {
-        counts = replies;
+      const hear = (answer: ServerAnswer) => this.#hear({ question, ...owned(answer) }, here);
+      const local = this.#askHere(this.#siblingsOf(from), request, hear);
+      const remote = ask(this.#group, { ...request, question }, { replies: 'all', timeout });
+      Promise.all([local, remote]).then(([results, replies]) => {
+        counts = [[here, results], ...replies.map(({ member, value }) => [member.id, value] as const)];
         check();
       }, reject);
       timer = setTimeout(() => reject(new Error(`timeout: not all servers have answered in ${timeout} ms`)), timeout);
@@ -208,13 +192,11 @@ export class Servers {
   }
 
   /** Ends one use, and that of its server. The last one leaves the group. */
-  async close(listener?: LocalServer): Promise<void> {
-    if (listener) {
-      // the member may stay for other servers, so no view tells the askers
-      for (const { count } of this.#listeners.get(listener) ?? []) count(0);
-      this.#listeners.delete(listener);
-    }
-    if (--this.#users > 0) return listener && this.isReady ? this.#announce() : undefined;
+  async close(listener: LocalServer): Promise<void> {
+    // the member may stay for other servers, so no view tells the askers
+    for (const count of this.#listeners.get(listener) ?? []) count(0);
+    this.#listeners.delete(listener);
+    if (--this.#users > 0) return this.isReady ? this.#announce() : undefined;
     this.#forget();
     await leave(this.#group);
   }
@@ -223,33 +205,35 @@ export class Servers {
     return [...this.#listeners.keys()].filter((other) => other !== listener);
   }
 
+  #hear(envelope: ServerEnvelope, member: string): void {
+    queueMicrotask(() => this.#questions.get(envelope.question)?.(envelope, member));
+  }
+
+  /** Where the node has several servers, each gets a copy. */
   #pass(listener: LocalServer, request: ServerRequest, answering: Answering<ServerAnswer>): void {
-    if (answering === unheard) return queueMicrotask(() => listener.obey(request, unheard));
-    const open = this.#listeners.get(listener);
-    let isCounted = false;
-    const once: Answering<ServerAnswer> = {
-      give: answering.give,
-      count(results) {
-        open?.delete(once);
-        if (!isCounted) answering.count(results);
-        isCounted = true;
-      },
-    };
-    if (open && open.add(once).size > unansweredMax) open.delete(open.values().next().value as typeof once);
-    queueMicrotask(() => listener.obey(request, once));
+    const own = this.#listeners.size > 1 ? owned(request) : request;
+    queueMicrotask(() => listener.obey(own, answering));
+  }
+
+  /** Asks servers of this node, and resolves with the number of their results. */
+  async #askHere(servers: LocalServer[], request: ServerRequest, give: (each: ServerAnswer) => void): Promise<number> {
+    const counts = servers.map((server) => {
+      const open = this.#listeners.get(server) ?? new Set();
+      let count!: Answering['count'];
+      const counted = new Promise<number>((resolve) => (count = resolve));
+      if (open.add(count).size > unansweredMax) open.delete(open.values().next().value as typeof count);
+      this.#pass(server, request, { give, count });
+      return counted.finally(() => open.delete(count));
+    });
+    return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0);
   }
 
   #take({ question, servers, ...message }: ServerMessage, ctx: Context<ServerMessage, number>): void {
     if (servers !== undefined) return void this.#peers.set(ctx.from.id, servers);
-    if (this.#listeners.size === 0) return ctx.reply(0);
-    const answering = summing(this.#listeners.size, {
-      give: (answer) => give(ctx.from.ref, { question, ...answer }),
-      count: (results) => ctx.reply(results),
-    });
-    const request = message as ServerRequest;
-    const isShared = this.#listeners.size > 1;
-    for (const listener of this.#listeners.keys())
-      this.#pass(listener, isShared ? owned(request) : request, question === 0 ? unheard : answering);
+    const [all, request] = [[...this.#listeners.keys()], message as ServerRequest];
+    if (question === 0) return all.forEach((server) => this.#pass(server, request, unheard));
+    const counted = this.#askHere(all, request, (answer) => give(ctx.from.ref, { question, ...answer }));
+    void counted.then((results) => ctx.reply(results));
   }
 
   #takeView(view: View): void {
@@ -266,24 +250,8 @@ export class Servers {
 
   /** Tells the others how many servers this node has. They assume one. A failure only makes `size` wrong for a view. */
   #announce(): void {
-    try {
-      multicast(this.#group, { command: nothing, question: 0, servers: this.#listeners.size });
-    } catch {
-      // cut off, or leaving
-    }
+    attempt(() => multicast(this.#group, { command: nothing, question: 0, servers: this.#listeners.size }));
   }
-}
-
-/** Makes one count of those of several servers. */
-function summing(servers: number, { give, count }: Answering<ServerAnswer>): Answering<ServerAnswer> {
-  let [missing, sum] = [servers, 0];
-  return {
-    give,
-    count(results) {
-      sum += results;
-      if (--missing === 0) count(sum);
-    },
-  };
 }
 
 function give(to: Ref<unknown>, envelope: ServerEnvelope): void {

@@ -147,7 +147,7 @@ export class Archive {
 
   /** Drops the copies of a server that closes. Its successor knows better. */
   dropCopies(owner: string): void {
-    for (const [pid, { value }] of this.#copies.items) if (value.owner === owner) this.#copies.take(pid);
+    this.#copies.drop((copy) => copy.owner === owner);
   }
 
   /** Drops what is too old. */
@@ -155,9 +155,8 @@ export class Archive {
     const { awayMillis, unnoticedMillis } = this.#limits;
     const now = performance.now();
     const isOld = ({ at }: { readonly at: number }): boolean => now - at > awayMillis + unnoticedMillis;
-    for (const [pid, { value }] of this.#sessions.items) if (now - value.at > awayMillis) this.#sessions.take(pid);
-    for (const [pid, { value }] of this.#copies.items) if (now - value.at > awayMillis) this.#copies.take(pid);
-    for (const [trail, { value }] of this.#replays.items) if (isOld(value)) this.#replays.take(trail);
+    for (const cache of [this.#sessions, this.#copies]) cache.drop(({ at }) => now - at > awayMillis);
+    this.#replays.drop(isOld);
     for (const [origin, last] of this.#seen) if (isOld(last)) this.#seen.delete(origin);
     for (const [id, kept] of this.#journals) {
       const { journal } = kept;
@@ -168,7 +167,7 @@ export class Archive {
 
   /** Drops all sessions and entries. */
   clear(): void {
-    for (const cache of [this.#sessions, this.#replays, this.#copies]) cache.clear();
+    for (const cache of [this.#sessions, this.#replays, this.#copies]) cache.drop(() => true);
     for (const id of this.#journals.keys()) if (id !== this.own.id) this.#journals.delete(id);
     this.own.interrupt();
   }

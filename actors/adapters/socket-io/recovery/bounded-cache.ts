@@ -4,22 +4,19 @@ import { bytesOf } from '../format.js';
 /** Each value has an `extra`, which is not measured: it is shared, or the program's own. */
 export class BoundedCache<Key, Value, Extra = undefined> {
   readonly items = new Map<Key, { readonly value: Value; readonly extra: Extra; readonly bytes: number }>();
-  readonly #bytesMax: number;
   #bytes = 0;
 
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
-  }
+  constructor(private readonly bytesMax: number) {}
 
   /** Keeps a value, unless it is larger than the whole cache. */
   put(key: Key, value: Value, extra: Extra): void {
     this.take(key);
     const bytes = bytesOf(value);
-    if (bytes > this.#bytesMax) return;
+    if (bytes > this.bytesMax) return;
     this.items.set(key, { value, extra, bytes });
     this.#bytes += bytes;
     for (const oldest of this.items.keys()) {
-      if (this.#bytes <= this.#bytesMax) return;
+      if (this.#bytes <= this.bytesMax) return;
       this.take(oldest);
     }
   }
@@ -32,9 +29,8 @@ export class BoundedCache<Key, Value, Extra = undefined> {
     return item?.value;
   }
 
-  /** Removes all values. */
-  clear(): void {
-    this.items.clear();
-    this.#bytes = 0;
+  /** Removes the chosen values. */
+  drop(isChosen: (value: Value) => boolean): void {
+    for (const [key, { value }] of this.items) if (isChosen(value)) this.take(key);
   }
 }

@@ -39,9 +39,6 @@ const backupMillis = 200;
 
 /** One server's part in the protocol. */
 export class Handover {
-  readonly #archive: Archive;
-  readonly #run: RunRpc;
-  readonly #drop: (within: string, pid: string) => void;
   readonly #me: HandoverPeer;
   readonly #fetches = new Set<Promise<unknown>>();
   /** The private ids of the sessions that wait for a backup. */
@@ -54,10 +51,11 @@ export class Handover {
   #isClosing = false;
 
   /** `drop` ends the connection of a client that has come back before this server has noticed its loss. */
-  constructor(archive: Archive, run: RunRpc, drop: (within: string, pid: string) => void) {
-    this.#archive = archive;
-    this.#run = run;
-    this.#drop = drop;
+  constructor(
+    private readonly archive: Archive,
+    private readonly run: RunRpc,
+    private readonly drop: (within: string, pid: string) => void,
+  ) {
     this.#me = { id: archive.own.id, process: thisProcess, startedAt: Date.now() };
   }
 
@@ -72,9 +70,9 @@ export class Handover {
   }
 
   async #claim(rpc: SessionClaim): Promise<Claimed | undefined> {
-    const { own } = this.#archive;
+    const { own } = this.archive;
     const position = own.next;
-    const lists = await fetchLists<PackedCommand, HandoverHead>(this.#run, rpc);
+    const lists = await fetchLists<PackedCommand, HandoverHead>(this.run, rpc);
     const all = lists.map(({ items, head: { seen, ...head } }): Claimed => {
       return { ...head, missed: items, journalSwitch: { journal: own.id, position, seen } };
     });
@@ -96,11 +94,11 @@ export class Handover {
   async close(): Promise<void> {
     this.#isClosing = true;
     await Promise.all(this.#fetches);
-    if (!this.#archive.hasSessions) return;
+    if (!this.archive.hasSessions) return;
     // a deploy stops the youngest last
     for (const { id } of (await this.#peers()).sort((one, other) => other.startedAt - one.startedAt)) {
-      await this.#run({ kind: 'adopt', heir: id, owner: this.#me.id }, () => undefined);
-      if (!this.#archive.hasSessions) return;
+      await this.run({ kind: 'adopt', heir: id, owner: this.#me.id }, () => undefined);
+      if (!this.archive.hasSessions) return;
     }
   }
 
@@ -116,14 +114,14 @@ export class Handover {
         return answering.count(1);
       case 'adopt':
       case 'back-up':
-        if (rpc.kind === 'adopt') void Promise.all(this.#fetches).then(() => this.#archive.dropCopies(rpc.owner));
+        if (rpc.kind === 'adopt') void Promise.all(this.#fetches).then(() => this.archive.dropCopies(rpc.owner));
         if (rpc.heir !== id || this.#isClosing) break;
         return this.#fetch(rpc.kind, rpc.owner, answering);
       case 'hand-over':
       case 'copy': {
         if (rpc.owner !== id) break;
-        const items: (Piece | SessionBackup)[] = rpc.kind === 'copy' ? this.#copies() : this.#archive.handOff();
-        return void giveList(id, { items, head: this.#archive.seen }, answering);
+        const items: (Piece | SessionBackup)[] = rpc.kind === 'copy' ? this.#copies() : this.archive.handOff();
+        return void giveList(id, { items, head: this.archive.seen }, answering);
       }
     }
     answering.count(0);
@@ -131,34 +129,34 @@ export class Handover {
 
   async #peers(): Promise<HandoverPeer[]> {
     const peers: HandoverPeer[] = [];
-    await this.#run({ kind: 'roll-call' }, (peer) => peers.push(peer as HandoverPeer));
+    await this.run({ kind: 'roll-call' }, (peer) => peers.push(peer as HandoverPeer));
     return peers;
   }
 
   #take({ within, pid, offset }: SessionClaim): RecoveredSession | undefined {
-    this.#drop(within, pid);
-    const copy = this.#archive.takeCopy(within, pid, offset);
-    return this.#archive.take(within, pid, offset) ?? copy;
+    this.drop(within, pid);
+    const copy = this.archive.takeCopy(within, pid, offset);
+    return this.archive.take(within, pid, offset) ?? copy;
   }
 
   #giveSession(rpc: SessionClaim, answering: Answering): void {
     const found = this.#take(rpc);
     if (!found?.data) return answering.count(0);
     const { sid, rooms, data, owner, missed } = found;
-    const head: HandoverHead = { sid, rooms, data, owner, seen: this.#archive.seen };
+    const head: HandoverHead = { sid, rooms, data, owner, seen: this.archive.seen };
     void giveList(this.#me.id, { items: missed, head }, answering);
   }
 
   /** Fetches sessions or copies. Those of an owner that fails meanwhile are lost. */
   #fetch(kind: 'adopt' | 'back-up', owner: string, answering: Answering): void {
-    const { id: journal, next: position } = this.#archive.own;
+    const { id: journal, next: position } = this.archive.own;
     const at = performance.now();
     const rpc = { kind: kind === 'adopt' ? 'hand-over' : 'copy', owner } as const;
-    const fetch = fetchLists<unknown, SeenCommands>(this.#run, rpc)
+    const fetch = fetchLists<unknown, SeenCommands>(this.run, rpc)
       .then((lists) => {
         for (const { items, head: seen } of lists) {
-          if (kind === 'adopt') this.#archive.inherit(items as Piece[], { journal, position, seen }, at);
-          else this.#archive.keepCopies(owner, items as SessionBackup[], { journal, position, seen }, at);
+          if (kind === 'adopt') this.archive.inherit(items as Piece[], { journal, position, seen }, at);
+          else this.archive.keepCopies(owner, items as SessionBackup[], { journal, position, seen }, at);
         }
       })
       .catch(() => undefined)
@@ -174,7 +172,7 @@ export class Handover {
     for (const { pid } of this.#claims) this.#uncopied.delete(pid);
     const pids = [...this.#uncopied];
     this.#uncopied.clear();
-    return pids.flatMap((pid) => this.#archive.copy(pid) ?? []);
+    return pids.flatMap((pid) => this.archive.copy(pid) ?? []);
   }
 
   async #backUpAll(): Promise<void> {
@@ -197,7 +195,7 @@ export class Handover {
     const successor = keeper ?? anyOf(await this.#peers());
     let taker: string | undefined;
     if (successor !== undefined)
-      await this.#run({ kind: 'back-up', heir: successor, owner: this.#me.id }, () => (taker = successor));
+      await this.run({ kind: 'back-up', heir: successor, owner: this.#me.id }, () => (taker = successor));
     return taker;
   }
 }

@@ -7,9 +7,9 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Room, Session } from 'socket.io-adapter';
-import { type Command, type RecoveryRpc, type SocketIoPacket, packetTypes } from '../commands.js';
+import { type Command, type SocketIoPacket, packetTypes } from '../commands.js';
 import { attempt, bytesOf, type Format, owned, type PackedCommand } from '../format.js';
-import type { Answering, ServerRequest } from '../servers.js';
+import type { ServerRequest } from '../servers.js';
 import { Archive, type Limits } from './archive.js';
 import { type Claimed, Handover } from './handover.js';
 import { type ClientEffect, follow, unseen } from './journal.js';
@@ -39,7 +39,7 @@ const offsetLengthMax = 64;
 /** The sessions of one server. */
 export class SessionRecovery {
   readonly #archive: Archive;
-  readonly #handover: Handover;
+  readonly handover: Handover;
   readonly #format: Format;
   readonly #timer: NodeJS.Timeout;
   /** The connected clients, by their private ids. */
@@ -49,7 +49,7 @@ export class SessionRecovery {
 
   constructor(id: string, format: Format, run: RunRpc, limits: Limits) {
     this.#archive = new Archive(id, limits);
-    this.#handover = new Handover(this.#archive, run, (within, pid) => this.#drop(within, pid));
+    this.handover = new Handover(this.#archive, run, (within, pid) => this.#drop(within, pid));
     this.#format = format;
     const expire = (): void => {
       this.#archive.expire();
@@ -91,7 +91,7 @@ export class SessionRecovery {
    */
   async restore(within: string, pid: string, offset: string): Promise<Session | null> {
     if (pid.length > offsetLengthMax || offset.length > offsetLengthMax) return null;
-    const claimed = await this.#handover.claim(within, pid, offset);
+    const claimed = await this.handover.claim(within, pid, offset);
     if (!claimed) return null;
     const { sid, rooms, live, data } = claimed;
     const session = { sid, pid, rooms: [...rooms], data: live ? live.data : data && this.#format.unpackResult(data) };
@@ -121,18 +121,13 @@ export class SessionRecovery {
     const packed = attempt(() => owned(this.#format.packResult(data, true)));
     const end = this.#archive.own.next;
     this.#archive.keep({ sid, pid, rooms, data: packed, live: { data }, trail, end, at: performance.now() });
-    this.#handover.backUp(pid);
+    this.handover.backUp(pid);
   }
 
   /** Forgets a socket that has ended. It is undefined if it has never been connected. */
   disconnect(sid: string, socket: Socket | undefined): void {
     this.#arriving.delete(sid);
     if (socket) this.#connected.delete(socket.pid);
-  }
-
-  /** Answers the RPC of another server. */
-  serve(rpc: RecoveryRpc, answering: Answering): void {
-    this.#handover.serve(rpc, answering);
   }
 
   /** Gives up all histories, since this server may have missed commands. */
@@ -144,7 +139,7 @@ export class SessionRecovery {
   /** Hands the sessions to another server. If none takes them, their clients are not recovered. */
   async close(): Promise<void> {
     clearInterval(this.#timer);
-    await this.#handover.close().catch(() => undefined);
+    await this.handover.close().catch(() => undefined);
     this.#archive.clear();
   }
 
