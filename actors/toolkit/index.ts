@@ -7,21 +7,7 @@
 export { JobFailed, ToolFull, WaitTimedOut } from './base/errors.js';
 export type { Tool, ToolOptions, ToolStatus, WaitOptions } from './base/types.js';
 export { jobs } from './jobs/jobs.js';
-export type {
-  AddedJob,
-  AddOptions,
-  JobContext,
-  JobEvent,
-  JobInfo,
-  Jobs,
-  JobSchedule,
-  JobsOptions,
-  JobTerms,
-  ListOptions,
-  RemoveOptions,
-  RepeatOptions,
-  SendJobOptions,
-} from './jobs/types.js';
+export type * from './jobs/types.js';
 export { rateLimit } from './limits/rate-limit.js';
 export type { Allowance, RateLimit, RateLimitOptions, TakeOptions } from './limits/types.js';
 export { leader } from './locks/leader.js';
@@ -31,16 +17,6 @@ export type { AcquireOptions, Hold, Lock, LockOptions } from './locks/lock.js';
 export { whileLeader } from './locks/while-leader.js';
 export type { Candidacy, Lead, LeaderOptions } from './locks/while-leader.js';
 export { sharedMap } from './map/shared-map.js';
-export type {
-  MapChange,
-  MapEntry,
-  MapWriter,
-  RemoteMap,
-  ShardedMap,
-  ShardOptions,
-  SharedMap,
-  SharedMapOptions,
-  WriteOptions,
-} from './map/types.js';
+export type * from './map/types.js';
 export { topic } from './topics/topic.js';
 export type { SubscribeOptions, Topic, TopicOptions } from './topics/topic.js';

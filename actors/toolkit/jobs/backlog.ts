@@ -11,6 +11,7 @@ import {
   type JobMessage,
   type JobNotice,
   type JobTurn,
+  newJob,
   type QueueSettings,
   type WorkerRecord,
 } from './records.js';
@@ -37,25 +38,9 @@ export class JobTable {
 
   /** Returns false if the id is known. A job that `isAdmitted` already may exceed the limits. */
   add(op: AddJob, watchers: readonly string[], time: number, isAdmitted = false): boolean | Full {
-    const [, id, data, priority, delay, attempts, backoff, timeLimit] = op;
+    const [, id, , , , , , timeLimit] = op;
     if (this.jobs.has(id)) return false;
-    const job: JobMessage = {
-      id,
-      data,
-      priority,
-      attempts,
-      backoff,
-      addedAt: time,
-      number: ++this.count,
-      stage: delay > 0 ? 'delayed' : 'waiting',
-      dueAt: time + delay,
-      attempt: 0,
-      failures: 0,
-      crashes: 0,
-      worker: '',
-      watchers,
-      outcome: '',
-    };
+    const job = newJob(op, ++this.count, watchers, time);
     const full = isAdmitted ? undefined : this.refusal(job);
     if (full) return full;
     this.loadRow(job);

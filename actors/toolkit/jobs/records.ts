@@ -10,35 +10,40 @@ export type Stage = 'delayed' | 'waiting' | 'running' | 'done' | 'failed';
 /** All stages, in the order in which a job passes them. */
 export const stageNames: readonly Stage[] = ['delayed', 'waiting', 'running', 'done', 'failed'];
 
-/** One job. */
-export interface JobRecord {
-  readonly id: string;
-  readonly data: Packed;
-  readonly priority: number;
-  readonly attempts: number;
-  readonly backoff: number;
-  readonly addedAt: number;
-  /** Orders jobs by when they were added, and ended ones by when they ended. */
-  number: number;
-  stage: Stage;
-  /** When the job could, or can, begin its next attempt. */
-  dueAt: number;
-  /** How often it has begun, and how often it has thrown. */
-  attempt: number;
-  failures: number;
-  /** How often its process was lost. */
-  crashes: number;
-  /** The key of the worker that runs it, or ''. */
-  worker: string;
-  /** The sessions that wait for its end. */
-  watchers: readonly string[];
-  /** The result if it is done; otherwise what it last threw, or ''. */
-  outcome: Packed;
-  [place]: number;
+/** A job as it is added. Snapshots have its fields in this order. */
+export function newJob(op: AddJob, number: number, watchers: readonly string[], time: number) {
+  const [, id, data, priority, delay, attempts, backoff] = op;
+  return {
+    id,
+    data,
+    priority,
+    attempts,
+    backoff,
+    addedAt: time,
+    /** Orders jobs by when they were added, and ended ones by when they ended. */
+    number,
+    stage: (delay > 0 ? 'delayed' : 'waiting') as Stage,
+    /** When the job could, or can, begin its next attempt. */
+    dueAt: time + delay,
+    /** How often it has begun, and how often it has thrown. */
+    attempt: 0,
+    failures: 0,
+    /** How often its process was lost. */
+    crashes: 0,
+    /** The key of the worker that runs it, or ''. */
+    worker: '',
+    /** The sessions that wait for its end. */
+    watchers,
+    /** The result if it is done; otherwise what it last threw, or ''. */
+    outcome: '' as Packed,
+  };
 }
 
 /** A job in a message. */
-export type JobMessage = Omit<JobRecord, typeof place>;
+export type JobMessage = ReturnType<typeof newJob>;
+
+/** A job in a queue. */
+export type JobRecord = JobMessage & { [place]: number };
 
 /** One function that does jobs. */
 export interface WorkerRecord {

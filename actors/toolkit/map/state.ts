@@ -8,11 +8,7 @@ import { type Contests, stepOut, wins } from './contests.js';
 import { agePlace, StoredEntry, type EntryMessage } from './entry.js';
 
 /** How much a map may hold. */
-export interface MapBounds {
-  readonly maxEntries: number;
-  readonly maxBytes: number;
-  readonly whenFull: 'refuse' | 'evict';
-}
+export type MapBounds = Readonly<typeof unbounded>;
 
 /** Keys with their values. */
 export type Pairs = readonly (readonly [key: string, data: Packed])[];
@@ -41,7 +37,7 @@ export type KeyChange = readonly [
 /** The context in which a map applies a message or a view. */
 export type MapTurn = Turn<KeyChange>;
 
-const unbounded: MapBounds = { maxEntries: Infinity, maxBytes: Infinity, whenFull: 'refuse' };
+const unbounded = { maxEntries: Infinity, maxBytes: Infinity, whenFull: 'refuse' as 'refuse' | 'evict' };
 const claims = new BoundsClaims<MapBounds>(unbounded);
 
 /** After a merge two entries may have the same version. */
@@ -60,7 +56,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
   version = 0;
   isSeeded = false;
   contests: Contests = new Map();
-  bounds = unbounded;
+  bounds: MapBounds = unbounded;
   /** Copy-on-write: a snapshot or a subscriber may still read the entries up to this version. */
   #lent = 0;
   #byEnd = byEnd();

@@ -5,30 +5,36 @@
  */
 import type { Room } from 'socket.io-adapter';
 import { bytesOf, type PackedCommand } from '../format.js';
-import { type JournalEntry, isFor, type EventJournal } from './journal.js';
+import { isFor, type EventJournal } from './journal.js';
+
+/** The trail of a client that connects now. */
+export function beginTrail(namespace: string, journal: EventJournal, base: string | undefined, replayed: number) {
+  const origin = journal.next - 1;
+  return {
+    namespace,
+    journal: journal.id,
+    /** The position before the connection began. */
+    origin,
+    /** The offset with which the client came. */
+    base,
+    /** How many missed events the client got when it came. */
+    replayed,
+    /** The positions of the latest events for this client, at first after `origin`; and the time of the last. */
+    recent: [origin],
+    lastAt: -Infinity,
+    /** The positions of the events before and after each recent pause. So a quiet client's offset outlasts its entry. */
+    pauses: [] as [before: number, after: number][],
+    /** Recent changes of rooms, each with the first position for which it holds. */
+    changes: [] as [position: number, room: Room, isIn: boolean][],
+    /** The rooms are known from this position on. */
+    known: origin,
+    /** An earlier offset is refused, since the server has missed commands after it. */
+    floor: origin,
+  };
+}
 
 /** Plain data, since it goes to the successor of its server. */
-export interface Trail {
-  readonly namespace: string;
-  readonly journal: string;
-  /** The position before the connection began. */
-  readonly origin: number;
-  /** The offset with which the client came. */
-  readonly base: string | undefined;
-  /** How many missed events the client got when it came. */
-  readonly replayed: number;
-  /** The positions of the latest events for this client, at first after `origin`; and the time of the last. */
-  readonly recent: number[];
-  lastAt: number;
-  /** The positions of the events before and after each recent pause. So a quiet client's offset outlasts its entry. */
-  readonly pauses: [before: number, after: number][];
-  /** Recent changes of rooms, each with the first position for which it holds. */
-  readonly changes: [position: number, room: Room, isIn: boolean][];
-  /** The rooms are known from this position on. */
-  known: number;
-  /** An earlier offset is refused, since the server has missed commands after it. */
-  floor: number;
-}
+export type Trail = ReturnType<typeof beginTrail>;
 
 /** A trail forgets older pauses, events and changes. A client that needs one of them is not recovered. */
 const pausesMax = 16;
@@ -36,18 +42,6 @@ const recentMax = 32;
 const changesMax = 256;
 /** Events that are closer to each other leave the journal at about the same time. */
 const pauseMillis = 1000;
-
-/** The trail of a client that connects now. */
-export function beginTrail(
-  namespace: string,
-  journal: EventJournal,
-  base: string | undefined,
-  replayed: number,
-): Trail {
-  const origin = journal.next - 1;
-  const positions = { origin, recent: [origin], known: origin, floor: origin };
-  return { namespace, journal: journal.id, base, replayed, ...positions, lastAt: -Infinity, pauses: [], changes: [] };
-}
 
 /** The offset of the event at a position. */
 export function offsetAt(journal: string, position: number): string {
@@ -94,14 +88,13 @@ export function sentAfter(
   journal: EventJournal,
   replay?: PackedCommand[],
 ): PackedCommand[] | undefined {
-  const { trail, end } = ended;
+  const { trail } = ended;
   const place = placeOf(trail, offset);
   if (!place || place.position < trail.floor) return undefined;
   const unreplayed = place.replayed === trail.replayed ? [] : replay?.slice(place.replayed);
   if (!unreplayed || place.position === lastOf(trail)) return unreplayed;
   const from = trail.pauses.find(([before]) => before === place.position)?.[1] ?? place.position + 1;
-  const entries = from < trail.known ? undefined : journal.slice(from, end);
-  const later = entries && eventsOf(ended, entries, from);
+  const later = eventsOf(ended, journal, from);
   return later && [...unreplayed, ...later];
 }
 
@@ -142,12 +135,11 @@ function placeOf(trail: Trail, offset: string): { position: number; replayed: nu
 }
 
 /** Picks the client's events by the rooms that it had at each. It goes backwards, and undoes the changes. */
-function eventsOf(
-  { trail, rooms: last }: EndedConnection,
-  entries: readonly JournalEntry[],
-  from: number,
-): PackedCommand[] | undefined {
-  const rooms = new Set(last);
+function eventsOf(ended: EndedConnection, journal: EventJournal, from: number): PackedCommand[] | undefined {
+  const { trail, end } = ended;
+  const entries = from >= trail.known && journal.slice(from, end);
+  if (!entries) return undefined;
+  const rooms = new Set(ended.rooms);
   const changes = [...trail.changes];
   const events: PackedCommand[] = [];
   for (const [index, entry] of [...entries.entries()].reverse()) {
