@@ -34,28 +34,15 @@ const originKey = '__nactGroupsOrigin';
 
 interface LoadedSession extends Session {
   readonly [metadataKey]?: { readonly generation?: string };
-  [originKey]?: unknown;
+  [originKey]?: object;
 }
 
 /**
- * Marks a session as read from the store. Before 11.2, @fastify/session calls `set` for new and stored sessions alike,
- * and keeps nothing of what `get` gave it but the properties. JSON leaves the mark out.
+ * The marks of sessions that were read, with their ids. Before 11.2, @fastify/session calls `set` for new and stored
+ * sessions alike, and keeps nothing of what `get` gave it but the properties. JSON leaves the mark out.
  */
-class SessionOrigin {
-  readonly #id: string;
-
-  constructor(id: string) {
-    this.#id = id;
-  }
-
-  is(id: string): boolean {
-    return id === this.#id;
-  }
-
-  toJSON(): undefined {
-    return undefined;
-  }
-}
+const origins = new WeakMap<object, string>();
+const unwritten = { toJSON: () => undefined };
 
 /**
  * Keeps sessions in a map that processes share. A read sees every completed write, so a login or a logout holds for the
@@ -100,7 +87,7 @@ export class FastifySessionStore {
     const mark = (session: LoadedSession | null) => {
       // the entry outlasts its cookie by a moment. The plugin would try to regenerate it then, and fail the request
       if (!session || (timeLeft(session) ?? Infinity) <= 0) return null;
-      if (!session[metadataKey]) session[originKey] = new SessionOrigin(id);
+      if (!session[metadataKey]) origins.set((session[originKey] = Object.create(unwritten) as object), id);
       return session as Data;
     };
     settle(done, this.#sessions.get<LoadedSession>(id).then(mark));
@@ -109,7 +96,7 @@ export class FastifySessionStore {
   /** Writes a session, which ends with its cookie. It does nothing if the session was read and has ended since. */
   set(id: string, session: object, done?: (error?: unknown) => void): void {
     const origin = (session as LoadedSession | undefined)?.[originKey];
-    if (origin instanceof SessionOrigin && origin.is(id)) this.#sessions.noteStored(id, session);
+    if (origin && origins.get(origin) === id) this.#sessions.noteStored(id, session);
     settle(done, this.#sessions.save(id, session));
   }
 

@@ -133,10 +133,12 @@ export class Sessions extends StoreMap<string> {
     const life = left === undefined && !isNewKind ? undefined : cookie;
     if (!(entry && gain > 0 && gain < unawaitedShare * ttl)) return this.#prolong(id, ttl, life);
     if (this.#touching.has(id)) return;
+    const json = life ? withLifetime(entry.value, life) : entry.value;
     this.#touching.add(id);
     // if it fails, the session's next request tries again
     const end = () => this.#touching.delete(id);
-    this.#prolongOnce(id, entry, ttl, life).then(end, end);
+    // it writes only over the entry that it has seen. A second try could undo what a later request has saved
+    this.map.replace(id, json, entry.version, { ttl }).then(end, end);
   }
 
   async destroy(id: string): Promise<void> {
@@ -181,11 +183,6 @@ export class Sessions extends StoreMap<string> {
     if (life === undefined) await this.map.touch(id, { ttl });
     // the next request gets the stored cookie. If that kept its first end, a save could end a session that is in use
     else await this.#change(id, ttl, (old) => withLifetime(old, life));
-  }
-
-  /** Writes only over the entry that the touch has seen. A second try could undo what a later request has saved. */
-  async #prolongOnce(id: string, entry: MapEntry<string>, ttl: number, life: Lifetime | undefined): Promise<void> {
-    await this.map.replace(id, life ? withLifetime(entry.value, life) : entry.value, entry.version, { ttl });
   }
 
   /** By how much a new `ttl` would move the end of a session; infinite if this process cannot tell. */

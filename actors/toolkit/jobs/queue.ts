@@ -98,10 +98,19 @@ export class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown>
     const { id = `${this.#idStart}${++this.#added}` } = options;
     checkName('id', id);
     const op: AddJob = ['add', id, pack(this.env.codec, value), ...termsOf(options, this.#terms)];
-    let added!: Promise<Awaited<AddedJob<unknown>>>;
-    const done: Promise<unknown> = new Promise((resolve, reject) => {
-      added = this.#submit(op, options, { resolve, reject }).then((isNew) => ({ id, isNew, done }));
+    const since = this.env.now();
+    let result!: Settler<unknown>;
+    const done = new Promise((resolve, reject) => (result = { resolve, reject }));
+    const added = new Promise<Awaited<AddedJob<unknown>>>((resolve, reject) => {
+      // the wait for the result begins with the group's answer, ahead of any notice that follows
+      const answered = (isNew: boolean | Full) => {
+        if (typeof isNew !== 'boolean') return reject(this.fullError(isNew));
+        this.#await(id, options, result, isNew, Math.max(0, this.env.now() - since));
+        resolve({ id, isNew, done });
+      };
+      this.send(op, options, { resolve: answered, reject });
     });
+    added.catch((error) => result.reject(error));
     // a caller awaits either promise, or none: the log has what it misses
     done.catch(ignore);
     added.catch((error) => this.env.warn('add', `adding to ${this.title} has failed: ${String(error)}`));
@@ -241,22 +250,6 @@ export class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown>
     ends.get(this.name)?.();
     ends.set(this.name, () => void worker.giveWay().then(() => this.#pool?.close()));
     workers.set(this.env.system, ends);
-  }
-
-  /** Sends a job. The wait for its result begins with the group's answer, ahead of any notice that follows. */
-  #submit(op: AddJob, options: WaitOptions, result: Settler<unknown>): Promise<boolean> {
-    const id = op[1];
-    const since = options.timeout === undefined ? 0 : this.env.now();
-    const submitted = new Promise<boolean>((resolve, reject) => {
-      const answered = (isNew: boolean | Full) => {
-        if (typeof isNew !== 'boolean') return reject(this.fullError(isNew));
-        this.#await(id, options, result, isNew, since && Math.max(0, this.env.now() - since));
-        resolve(isNew);
-      };
-      this.send(op, options, { resolve: answered, reject });
-    });
-    submitted.catch((error) => result.reject(error));
-    return submitted;
   }
 
   #await(id: string, options: WaitOptions, caller: Settler<unknown>, isWatched: boolean, waited = 0): void {

@@ -28,22 +28,21 @@ class Subscriptions implements ToolListener {
     link.listeners.add(this);
   }
 
-  add(subscription: Subscription): void {
+  /** The result ends the subscription. */
+  add(subscription: Subscription): () => void {
     const { pattern } = subscription;
-    this.#byPattern.set(pattern, (this.#byPattern.get(pattern) ?? new Set<Subscription>()).add(subscription));
+    const alike = this.#byPattern.get(pattern) ?? new Set();
+    this.#byPattern.set(pattern, alike.add(subscription));
     this.link.observers += 1;
     this.#begin(subscription);
-  }
-
-  delete(subscription: Subscription): void {
-    const { pattern } = subscription;
-    const alike = this.#byPattern.get(pattern);
-    if (!alike?.delete(subscription)) return;
-    this.link.observers -= 1;
-    this.#live.delete(pattern, subscription);
-    if (alike.size > 0) return;
-    this.#byPattern.delete(pattern);
-    if (!this.link.machine) this.link.tell(['unsubscribe', pattern]);
+    return () => {
+      alike.delete(subscription);
+      this.link.observers -= 1;
+      this.#live.delete(pattern, subscription);
+      if (alike.size > 0) return;
+      this.#byPattern.delete(pattern);
+      if (!this.link.machine) this.link.tell(['unsubscribe', pattern]);
+    };
   }
 
   opened(): void {

@@ -11,7 +11,7 @@ import { Handle, toolNames } from '../link/handle.js';
 import { nextStamp } from '../link/machine.js';
 import { isPattern } from './patterns.js';
 import { type Post, type SentPost, sentPost, TopicState } from './state.js';
-import { type Subscription, subscriptionsOf } from './subscriptions.js';
+import { subscriptionsOf } from './subscriptions.js';
 
 /**
  * Options of {@link topic}. The publisher's limits decide what is kept. All topics together keep 64 MiB at most.
@@ -148,9 +148,7 @@ class OpenTopic<Message> extends Handle<TopicState> implements Topic<Message> {
       };
       const next = (post: Post) => subscriber.next(read(post));
       const since = this.link.session === undefined ? nextStamp(0, this.env.now()) : Infinity;
-      const subscription: Subscription = { pattern: this.name, last, since, after: undefined, next, gap, fail };
-      subscriptionsOf(this.link).add(subscription);
-      return () => subscriptionsOf(this.link).delete(subscription);
+      return subscriptionsOf(this.link).add({ pattern: this.name, last, since, after: undefined, next, gap, fail });
     });
   }
 }

@@ -30,10 +30,9 @@ export class Runner {
   constructor(private readonly worker: ChildProcess | Worker) {
     const events: EventEmitter = worker;
     events.on('message', (message?: Partial<RunnerReport>) => message?.nactGroups && this.#take(message.nactGroups));
-    for (const event of ['error', 'exit']) events.on(event, () => (this.isUsable = false));
-    this.ended = ('threadId' in worker ? endOfThread(worker) : endOfProcess(worker)).then((end) => {
-      this.#job?.reject(this.#job.why ?? this.#crash ?? end);
-    });
+    events.on('error', (cause) => this.#crashed(cause));
+    events.on('exit', () => (this.isUsable = false));
+    this.ended = endOf(worker).then((how) => this.#job?.reject(this.#job.why ?? this.#crash ?? this.#error(how)));
   }
 
   /** Rejects only when the thread or process is gone: with the reason of `abort`, or with {@link JobCrashed}. */
@@ -68,11 +67,22 @@ export class Runner {
   #take(report: RunnerReport['nactGroups']): void {
     try {
       if (report[0] === 'progress') this.#job?.progress(deserialize(report[1]));
-      else if (report[0] === 'uncaught') this.#crash = uncaught('process', revive(report[1]));
+      else if (report[0] === 'uncaught') this.#crashed(revive(report[1]));
       else this.#job?.resolve(report);
     } catch (error) {
       this.abort(error);
     }
+  }
+
+  #crashed(cause: unknown): void {
+    const isFull = (cause as NodeJS.ErrnoException | undefined)?.code === 'ERR_WORKER_OUT_OF_MEMORY';
+    const how = 'threadId' in this.worker || this.worker.pid ? 'ended with an uncaught exception' : 'did not start';
+    this.#crash ??= this.#error(isFull ? 'ran out of memory' : `${how}: ${summaryOf(cause)}`, { cause });
+    this.isUsable = false;
+  }
+
+  #error(how: string, options?: ErrorOptions): JobCrashed {
+    return new JobCrashed(`the job's ${'threadId' in this.worker ? 'thread' : 'process'} ${how}`, options);
   }
 
   /** An order fails only if its process has ended or did not start, which `ended` reports. */
@@ -96,44 +106,27 @@ export class Runner {
   }
 }
 
-function uncaught(where: string, cause: unknown): JobCrashed {
-  return new JobCrashed(`the job's ${where} ended with an uncaught exception: ${summaryOf(cause)}`, { cause });
-}
-
-function endOfThread(thread: Worker): Promise<JobCrashed> {
-  let crash: JobCrashed | undefined;
-  thread.on('error', (cause: NodeJS.ErrnoException | undefined) => {
-    const isFull = cause?.code === 'ERR_WORKER_OUT_OF_MEMORY';
-    crash ??= isFull ? new JobCrashed("the job's thread ran out of memory", { cause }) : uncaught('thread', cause);
-  });
-  return new Promise((resolve) => {
-    thread.on('exit', (code) => resolve(crash ?? new JobCrashed(`the job's thread exited with code ${code}`)));
-  });
-}
-
 /** What usually sends a signal that ends a process. */
 const hints: Partial<Record<NodeJS.Signals, string>> = {
   SIGABRT: ', as when its heap is out of memory (see --max-old-space-size)',
   SIGKILL: ', as when the machine or container is out of memory',
 };
 
-function endOfProcess(child: ChildProcess): Promise<JobCrashed> {
+/** Resolves when a thread or process is gone, and says how it has ended. */
+function endOf(worker: ChildProcess | Worker): Promise<string> {
   return new Promise((resolve) => {
-    const { pid } = child;
-    if (pid === undefined) {
-      child.on('error', (cause) => resolve(new JobCrashed(`the job's process did not start: ${cause}`, { cause })));
-      return;
-    }
-    child.on('exit', (code, signal) => {
+    if ('threadId' in worker) return void worker.on('exit', (code) => resolve(`exited with code ${code}`));
+    const { pid } = worker;
+    if (pid === undefined) return void worker.on('error', () => resolve('did not start'));
+    worker.on('exit', (code, signal) => {
       killGroup(pid);
       const how = signal ? `was ended by ${signal}${hints[signal] ?? ''}` : `exited with code ${String(code)}`;
-      const end = (): void => {
-        clearTimeout(timer);
-        resolve(new JobCrashed(`the job's process ${how}`));
-      };
       // its last words may still be in the pipe. The timer is for a program of the job that keeps the pipe open
-      const timer = setTimeout(end, graceMs);
-      child.once('close', end);
+      const timer = setTimeout(resolve, graceMs, how);
+      worker.once('close', () => {
+        clearTimeout(timer);
+        resolve(how);
+      });
     });
   });
 }
