@@ -39,7 +39,7 @@ interface LoadedSession extends Session {
 
 /**
  * The marks of sessions that were read, with their ids. Before 11.2, @fastify/session calls `set` for new and stored
- * sessions alike, and keeps nothing of what `get` gave it but the properties. JSON leaves the mark out.
+ * sessions alike, and keeps nothing of what `get` gave it but the properties. JSON leaves a mark out.
  */
 const origins = new WeakMap<object, string>();
 const unwritten = { toJSON: () => undefined };

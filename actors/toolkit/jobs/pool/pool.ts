@@ -106,6 +106,7 @@ export class JobPool {
   async #resultOf([kind, value, more]: RunOutcome, runner: Runner, context: JobContext): Promise<unknown> {
     switch (kind) {
       case 'returned':
+        // the function has read its signal
         if (more) void context.signal;
         return deserialize(value);
       case 'unsendable':

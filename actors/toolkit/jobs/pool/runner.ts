@@ -31,7 +31,7 @@ export class Runner {
     const events: EventEmitter = worker;
     events.on('message', (message?: Partial<RunnerReport>) => message?.nactGroups && this.#take(message.nactGroups));
     events.on('error', (cause) => this.#crashed(cause));
-    events.on('exit', () => (this.isUsable = false));
+    for (const event of ['error', 'exit']) events.on(event, () => (this.isUsable = false));
     this.ended = endOf(worker).then((how) => this.#job?.reject(this.#job.why ?? this.#crash ?? this.#error(how)));
   }
 
@@ -78,7 +78,6 @@ export class Runner {
     const isFull = (cause as NodeJS.ErrnoException | undefined)?.code === 'ERR_WORKER_OUT_OF_MEMORY';
     const how = 'threadId' in this.worker || this.worker.pid ? 'ended with an uncaught exception' : 'did not start';
     this.#crash ??= this.#error(isFull ? 'ran out of memory' : `${how}: ${summaryOf(cause)}`, { cause });
-    this.isUsable = false;
   }
 
   #error(how: string, options?: ErrorOptions): JobCrashed {
