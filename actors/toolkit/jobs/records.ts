@@ -1,6 +1,7 @@
 /** The types of a job queue's state machine: its records, operations and notices. */
-import type { place } from '../base/heap.js';
+import { place } from '../base/heap.js';
 import type { Packed } from '../base/packing.js';
+import type { Turn } from '../link/machine.js';
 import type { JobTerms, SendJobOptions } from './types.js';
 
 /** Where a job stands. */
@@ -9,35 +10,40 @@ export type Stage = 'delayed' | 'waiting' | 'running' | 'done' | 'failed';
 /** All stages, in the order in which a job passes them. */
 export const stageNames: readonly Stage[] = ['delayed', 'waiting', 'running', 'done', 'failed'];
 
-/** One job. */
-export interface JobRecord {
-  readonly id: string;
-  readonly data: Packed;
-  readonly priority: number;
-  readonly attempts: number;
-  readonly backoff: number;
-  readonly addedAt: number;
-  /** Orders jobs by when they were added, and ended ones by when they ended. */
-  number: number;
-  stage: Stage;
-  /** When the job could, or can, begin its next attempt. */
-  dueAt: number;
-  /** How often it has begun, and how often it has thrown. */
-  attempt: number;
-  failures: number;
-  /** How often its process was lost. */
-  crashes: number;
-  /** The key of the worker that runs it, or ''. */
-  worker: string;
-  /** The sessions that wait for its end. */
-  watchers: readonly string[];
-  /** The result if it is done; otherwise what it last threw, or ''. */
-  outcome: Packed;
-  [place]: number;
+/** A job as it is added. Snapshots have its fields in this order. */
+export function newJob(op: AddJob, number: number, watchers: readonly string[], time: number) {
+  const [, id, data, priority, delay, attempts, backoff] = op;
+  return {
+    id,
+    data,
+    priority,
+    attempts,
+    backoff,
+    addedAt: time,
+    /** Orders jobs by when they were added, and ended ones by when they ended. */
+    number,
+    stage: (delay > 0 ? 'delayed' : 'waiting') as Stage,
+    /** When the job could, or can, begin its next attempt. */
+    dueAt: time + delay,
+    /** How often it has begun, and how often it has thrown. */
+    attempt: 0,
+    failures: 0,
+    /** How often its process was lost. */
+    crashes: 0,
+    /** The key of the worker that runs it, or ''. */
+    worker: '',
+    /** The sessions that wait for its end. */
+    watchers,
+    /** The result if it is done; otherwise what it last threw, or ''. */
+    outcome: '' as Packed,
+  };
 }
 
 /** A job in a message. */
-export type JobMessage = Omit<JobRecord, typeof place>;
+export type JobMessage = ReturnType<typeof newJob>;
+
+/** A job in a queue. */
+export type JobRecord = JobMessage & { [place]: number };
 
 /** One function that does jobs. */
 export interface WorkerRecord {
@@ -51,21 +57,16 @@ export interface WorkerRecord {
   served: number;
 }
 
-/** How much a queue may hold. */
-export interface QueueBounds {
-  readonly maxBacklog: number;
-  readonly maxBytes: number;
-  readonly keep: number;
-  readonly maxCrashes: number;
-}
-
-/** The limits of a queue for which no process gives any. */
-export const boundsDefault: QueueBounds = {
+/** How much a queue may hold, if no process gives a limit. */
+export const boundsDefault = {
   maxBacklog: 100_000,
   maxBytes: 256 * 1024 * 1024,
   keep: 10_000,
   maxCrashes: 10,
 };
+
+/** The options of a job. A time limit of 0 is none. Logs of release 0.2.0 lack the optional fields, here and below. */
+export type TermList = readonly [priority: number, delay: number, attempts: number, backoff: number, limit?: number];
 
 /** When a job repeats: `every` or `cron` is set. */
 export interface Timing {
@@ -77,7 +78,7 @@ export interface Timing {
 /** A job that repeats. */
 export interface Schedule extends Timing {
   readonly data: Packed;
-  readonly terms: readonly [priority: number, delay: number, attempts: number, backoff: number, timeLimit: number];
+  readonly terms: TermList;
   /** When it was given, by the caller's clock. */
   readonly since: number;
 }
@@ -86,22 +87,13 @@ export interface Schedule extends Timing {
 export const scheduleMark = 'repeat ';
 
 /** The settings of a whole queue. Its terms are the defaults of the jobs that `ctx.send` adds. */
-export interface QueueSettings extends QueueBounds, JobTerms {
+export interface QueueSettings extends Readonly<typeof boundsDefault>, JobTerms {
   readonly isPaused?: boolean;
   readonly [key: `${typeof scheduleMark}${string}`]: Schedule | undefined;
 }
 
-/** Adds a job. A time limit of 0 is none. Logs of release 0.2.0 lack the optional fields, here and below. */
-export type AddJob = readonly [
-  'add',
-  id: string,
-  data: Packed,
-  priority: number,
-  delay: number,
-  attempts: number,
-  backoff: number,
-  timeLimit?: number,
-];
+/** Adds a job. */
+export type AddJob = readonly ['add', id: string, data: Packed, ...TermList];
 
 /**
  * A job of `ctx.send`. It must be equal at all replicas of its source, whose processes may open the queue with different
@@ -131,15 +123,7 @@ export type End = readonly [
 export type Query =
   | readonly ['get', id: string]
   | readonly ['list', stages: readonly Stage[], limit: number, sizeMax: number]
-  | readonly ['counts'];
-
-/** An operation that release 0.2.0 lacks. Where a log follows that release's rules, it does nothing. */
-export type LaterOp =
-  | readonly ['cancel' | 'discard', id: string]
-  | readonly ['progress', id: string, ticket: number, progress: Packed]
-  | readonly ['pause' | 'listen', isOn: boolean]
-  | readonly ['plan', name: string, last: number, tick: number, dueAt: number, timing: Timing]
-  | readonly ['back', worker: number, sessions: readonly string[], running: readonly AttemptId[]]
+  | readonly ['counts']
   | readonly ['settings'];
 
 /** An operation of a queue. `work` sets a worker's concurrency; with 0 it gets no more jobs. */
@@ -147,7 +131,11 @@ export type JobOp =
   | AddJob
   | End
   | Query
-  | LaterOp
+  | readonly ['cancel' | 'discard', id: string]
+  | readonly ['progress', id: string, ticket: number, progress: Packed]
+  | readonly ['pause' | 'listen', isOn: boolean]
+  | readonly ['plan', name: string, last: number, tick: number, dueAt: number, timing: Timing]
+  | readonly ['back', worker: number, sessions: readonly string[], running: readonly AttemptId[]]
   | readonly ['watch' | 'remove' | 'retry', id: string]
   | readonly ['work', worker: number, concurrency: number]
   | readonly ['bound', settings: Partial<QueueSettings>];
@@ -184,6 +172,9 @@ export type JobNotice =
   | readonly ['upgraded']
   | readonly ['over', id: string, how: 'done' | 'failed' | 'removed' | 'unknown', outcome: Packed, details?: Packed];
 
+/** The context in which a queue applies a message or a view. */
+export type JobTurn = Turn<JobNotice>;
+
 /** A job as a query returns it. */
 export interface Described extends JobMessage {
   readonly details?: Packed | undefined;
@@ -193,23 +184,7 @@ export interface Described extends JobMessage {
 /** The `outcome` of a job that was cancelled. */
 export const cancelled = 'it was cancelled';
 
-/** A copy of a job as it is now. A rest pattern would be slow, and a snapshot copies all jobs at once. */
-export function rowOf(job: JobRecord): JobMessage {
-  return {
-    id: job.id,
-    data: job.data,
-    priority: job.priority,
-    attempts: job.attempts,
-    backoff: job.backoff,
-    addedAt: job.addedAt,
-    number: job.number,
-    stage: job.stage,
-    dueAt: job.dueAt,
-    attempt: job.attempt,
-    failures: job.failures,
-    crashes: job.crashes,
-    worker: job.worker,
-    watchers: job.watchers,
-    outcome: job.outcome,
-  };
+/** A copy of a job as it is now. */
+export function rowOf({ [place]: _, ...row }: JobRecord): JobMessage {
+  return row;
 }

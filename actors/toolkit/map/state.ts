@@ -8,11 +8,7 @@ import { type Contests, stepOut, wins } from './contests.js';
 import { agePlace, StoredEntry, type EntryMessage } from './entry.js';
 
 /** How much a map may hold. */
-export interface MapBounds {
-  readonly maxEntries: number;
-  readonly maxBytes: number;
-  readonly whenFull: 'refuse' | 'evict';
-}
+export type MapBounds = Readonly<typeof unbounded>;
 
 /** Keys with their values. */
 export type Pairs = readonly (readonly [key: string, data: Packed])[];
@@ -38,7 +34,10 @@ export type KeyChange = readonly [
   old?: StoredEntry | undefined,
 ];
 
-const unbounded: MapBounds = { maxEntries: Infinity, maxBytes: Infinity, whenFull: 'refuse' };
+/** The context in which a map applies a message or a view. */
+export type MapTurn = Turn<KeyChange>;
+
+const unbounded = { maxEntries: Infinity, maxBytes: Infinity, whenFull: 'refuse' as 'refuse' | 'evict' };
 const claims = new BoundsClaims<MapBounds>(unbounded);
 
 /** After a merge two entries may have the same version. */
@@ -57,9 +56,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
   version = 0;
   isSeeded = false;
   contests: Contests = new Map();
-  bounds = unbounded;
-  /** Copy-on-write: a snapshot or a subscriber may still read the entries up to this version. */
-  #lent = 0;
+  bounds: MapBounds = unbounded;
   #byEnd = byEnd();
   /** Only a map that evicts has this. */
   #byAge: ReturnType<typeof byAge> | undefined;
@@ -76,7 +73,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
     return new Map([...this.entries].map(([key, entry]) => [key, entry.read(codec)]));
   }
 
-  apply(op: MapOp, session: string, turn: Turn<KeyChange>): unknown {
+  apply(op: MapOp, session: string, turn: MapTurn): unknown {
     switch (op[0]) {
       case 'set': {
         const end = op[4] === undefined || turn.isLegacy ? endOf(op[3], turn) : op[4];
@@ -123,7 +120,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
     }
   }
 
-  advance(turn: Turn<KeyChange>): void {
+  advance(turn: MapTurn): void {
     for (let count = 0; count < dueMax; count++) {
       const { first } = this.#byEnd;
       if (!first || first.expiresAt > turn.time) return;
@@ -135,36 +132,29 @@ export class MapState implements Machine<MapOp, KeyChange> {
     return this.#byEnd.first?.expiresAt;
   }
 
-  drop(sessions: ReadonlySet<string>, turn: Turn<KeyChange>): void {
+  drop(sessions: ReadonlySet<string>, turn: MapTurn): void {
     const { contests } = this;
     for (const key of contests.keys()) for (const session of sessions) stepOut(contests, key, session, turn.time);
     this.#bound(claims.drop(this.bounds, sessions, turn));
   }
 
-  changeRules(turn: Turn<KeyChange>, sessions: Iterable<string>): void {
+  changeRules(turn: MapTurn, sessions: Iterable<string>): void {
     this.#bound(claims.changeRules(this.bounds, sessions, turn));
   }
 
   save(): Saved {
     const { version, isSeeded, bounds } = this;
-    this.#lent = version;
     return {
       head: { version, isSeeded, bounds, contests: structuredClone(this.contests) },
       rows: rowsOf([...this.entries.values()], ({ row }) => row),
     };
   }
 
-  loadHead({
-    version,
-    isSeeded,
-    bounds,
-    contests,
-  }: Pick<MapState, 'version' | 'isSeeded' | 'bounds' | 'contests'>): void {
-    this.contests = contests;
-    this.version = version;
-    this.#given = version;
-    this.isSeeded = isSeeded;
-    this.#bound(bounds);
+  loadHead(head: Pick<MapState, 'version' | 'isSeeded' | 'bounds' | 'contests'>): void {
+    this.contests = head.contests;
+    this.version = this.#given = head.version;
+    this.isSeeded = head.isSeeded;
+    this.#bound(head.bounds);
   }
 
   loadRow(row: EntryMessage): void {
@@ -182,7 +172,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
   }
 
   /** The entry of a key, unless its time is up. */
-  #find(key: string, turn: Turn<KeyChange>): StoredEntry | undefined {
+  #find(key: string, turn: MapTurn): StoredEntry | undefined {
     const entry = this.entries.get(key);
     if (!entry || entry.expiresAt === 0 || entry.expiresAt > turn.time) return entry;
     this.remove(entry, 'expired', turn);
@@ -190,20 +180,14 @@ export class MapState implements Machine<MapOp, KeyChange> {
   }
 
   /** Returns null if the entry is not a number. */
-  #increment(key: string, by: number, ttl: number, turn: Turn<KeyChange>): number | Full | null {
+  #increment(key: string, by: number, ttl: number, turn: MapTurn): number | Full | null {
     const old = this.#find(key, turn);
     const before = old?.data ?? 0;
     if (typeof before !== 'number') return null;
     return this.#write(key, before + by, old?.expiresAt ?? endOf(ttl, turn), old, turn) ?? before + by;
   }
 
-  #write(
-    key: string,
-    data: Packed,
-    end: number,
-    old: StoredEntry | undefined,
-    turn: Turn<KeyChange>,
-  ): Full | undefined {
+  #write(key: string, data: Packed, end: number, old: StoredEntry | undefined, turn: MapTurn): Full | undefined {
     const bytes = key.length + sizeOf(data);
     const full = this.#refusal(old ? 0 : 1, bytes - (old?.bytes ?? 0), bytes);
     if (!full) this.put(key, data, end, old, turn);
@@ -211,7 +195,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
   }
 
   /** Writes all pairs or none. Their keys differ. */
-  #writeAll(pairs: Pairs, ttl: number, turn: Turn<KeyChange>): Full | undefined {
+  #writeAll(pairs: Pairs, ttl: number, turn: MapTurn): Full | undefined {
     let [moreEntries, moreBytes, largest] = [0, 0, 0];
     for (const [key, data] of pairs) {
       const old = this.#find(key, turn);
@@ -225,7 +209,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
     return full;
   }
 
-  #seed(pairs: Pairs, ttl: number, turn: Turn<KeyChange>): Full | undefined {
+  #seed(pairs: Pairs, ttl: number, turn: MapTurn): Full | undefined {
     if (this.isSeeded) return undefined;
     const missing = pairs.filter(([key]) => !this.#find(key, turn));
     const { isWritten } = this;
@@ -245,43 +229,31 @@ export class MapState implements Machine<MapOp, KeyChange> {
     return isOver ? { option: 'maxEntries', limit: maxEntries } : undefined;
   }
 
-  protected put(key: string, data: Packed, end: number, old: StoredEntry | undefined, turn: Turn<KeyChange>): void {
+  protected put(key: string, data: Packed, end: number, old: StoredEntry | undefined, turn: MapTurn): void {
     this.version = nextStamp(this.version, turn.time);
-    if (turn.emit) this.#lent = this.version;
-    if (old) this.#unindex(old);
-    const entry =
-      old && old.version > this.#lent
-        ? this.#index(old.overwrite(data, this.version, end))
-        : this.#insert(new StoredEntry(old?.key ?? key, data, this.version, end));
-    turn.emit?.(['set', entry, old]);
+    this.adopt(new StoredEntry(old?.key ?? key, data, this.version, end), old, turn);
     this.evict(turn);
   }
 
   /** Takes an entry with the version that it has, whatever the limits. */
-  protected adopt(entry: StoredEntry, old: StoredEntry | undefined, turn: Turn<KeyChange>): void {
-    this.#lent = this.version;
+  protected adopt(entry: StoredEntry, old: StoredEntry | undefined, turn: MapTurn): void {
     if (old) this.#unindex(old);
     this.#insert(entry);
     turn.emit?.(['set', entry, old]);
   }
 
-  protected evict(turn: Turn<KeyChange>): void {
+  protected evict(turn: MapTurn): void {
     const { maxEntries, maxBytes } = this.bounds;
     while (this.#byAge?.first && (this.entries.size > maxEntries || this.bytes > maxBytes)) {
       this.remove(this.#byAge.first, 'evicted', turn);
     }
   }
 
-  #insert(entry: StoredEntry): StoredEntry {
+  #insert(entry: StoredEntry): void {
     this.entries.set(entry.key, entry);
-    return this.#index(entry);
-  }
-
-  #index(entry: StoredEntry): StoredEntry {
     this.bytes += entry.bytes;
     if (entry.expiresAt > 0) this.#byEnd.add(entry);
     this.#byAge?.add(entry);
-    return entry;
   }
 
   #unindex(entry: StoredEntry): void {
@@ -290,13 +262,13 @@ export class MapState implements Machine<MapOp, KeyChange> {
     this.#byAge?.remove(entry);
   }
 
-  protected remove(entry: StoredEntry, why: KeyChange[0], turn: Turn<KeyChange>): void {
+  protected remove(entry: StoredEntry, why: KeyChange[0], turn: MapTurn): void {
     this.entries.delete(entry.key);
     this.#unindex(entry);
     turn.emit?.([why, undefined, entry]);
   }
 
-  #clear({ emit }: Turn<KeyChange>): void {
+  #clear({ emit }: MapTurn): void {
     if (emit) for (const entry of this.entries.values()) emit(['deleted', undefined, entry]);
     this.entries.clear();
     this.bytes = 0;
@@ -314,6 +286,6 @@ export class MapState implements Machine<MapOp, KeyChange> {
   }
 }
 
-function endOf(ttl: number, { time }: Turn<KeyChange>): number {
+function endOf(ttl: number, { time }: MapTurn): number {
   return ttl === 0 ? 0 : time + ttl;
 }
