@@ -16,7 +16,7 @@ import { hostOf, logFieldsOf, registerMember } from '../host/registry.js';
 import { asPlacement, asShard, nameClash } from '../host/shard-route.js';
 import { outboxOf } from '../messages/sending.js';
 import { mayReply } from '../messages/unanswered.js';
-import { LateDeferred } from '../queues/deferred.js';
+import { unwatched } from '../queues/deferred.js';
 import { Mailbox } from '../queues/mailbox.js';
 import { DuplicateMember, InvalidOption, NotAMember } from '../types/errors.js';
 import type { ReplicatedFunc } from '../types/composing.js';
@@ -299,7 +299,7 @@ function createMember(
     rejoins: undefined,
     blame: undefined,
     phase: firstPhase(kind === 'plain' && !isPromise(state)),
-    left: new LateDeferred(),
+    left: unwatched(),
     outbox: outboxOf(host, group, isDurable),
     held: [],
     mailbox: new Mailbox(),

@@ -217,7 +217,7 @@ function handPlain(member: LocalMember, payload: Uint8Array, order: Order, unifo
   const number = takeNumber(member, payload.length, kind);
   const head = isSending(member) ? headIn(host.inbox, group, order, uniform) : undefined;
   if (head && mayFollow(head, number, payload.length)) {
-    outbox.waiting.addEntry(number, appendEntry(head, payload), kind);
+    outbox.waiting.add(number, appendEntry(head, payload), kind);
   } else {
     post(member, new BatchHead(group, number, payload, order, uniform, member.isDurable));
     outbox.waiting.add(number, payload, kind);
@@ -237,7 +237,7 @@ function handBytes(member: LocalMember, message: Uint8Array, order: Order, unifo
   if (!head || !mayFollow(head, outbox.last + 1, length)) return undefined;
   const kind = classOf(order, uniform);
   const number = takeNumber(member, length, kind);
-  outbox.waiting.addEntry(number, appendBytes(head, message), kind);
+  outbox.waiting.add(number, appendBytes(head, message), kind);
   return number;
 }
 

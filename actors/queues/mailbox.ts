@@ -4,6 +4,7 @@
  */
 import { eachOf, takeOne } from '../../lib/multicasts/deliveries.js';
 import type { Deliveries, Delivery, GroupItem } from '../../lib/events.js';
+import { Queue } from '../../lib/queue.js';
 import type { Earlier } from '../types/props.js';
 
 /**
@@ -30,32 +31,24 @@ export interface Undelivered extends Pick<Earlier<unknown, unknown>, 'unsent' | 
 /** An item as an actor takes it: one multicast at a time. */
 export type Taken = Exclude<Item, Deliveries> | Delivery;
 
-/** The places of taken entries stay in the array until there are this many. */
-const takenMax = 1024;
-
-/** The array of all mailboxes that hold nothing. Nothing is ever put into it. */
-const unused: never[] = [];
-
 /** The mailbox of a member: the items that its actor has not taken yet. */
 export class Mailbox {
-  #items: Item[] = unused;
-  #head = 0;
+  readonly #items = new Queue<Item>();
   /** Number of entries ever added, and of those that were taken completely. */
   enqueued = 0;
   applied = 0;
 
   get isEmpty(): boolean {
-    return this.#head === this.#items.length;
+    return this.#items.length === 0;
   }
 
   /** Number of waiting items; each multicast counts. */
   get length(): number {
-    return this.#rest().reduce((sum, item) => sum + (item.kind === 'deliveries' ? item.count : 1), 0);
+    return [...this.#items].reduce((sum, item) => sum + (item.kind === 'deliveries' ? item.count : 1), 0);
   }
 
   put(item: Item): void {
-    if (this.#items === unused) this.#items = [item];
-    else this.#items.push(item);
+    this.#items.push(item);
     this.enqueued += 1;
   }
 
@@ -69,7 +62,7 @@ export class Mailbox {
 
   /** The first entry; the mailbox must not be empty. */
   get first(): Item {
-    return this.#items[this.#head] as Item;
+    return this.#items.first as Item;
   }
 
   /** As {@link take}, for a caller who knows that these multicasts are the first entry. */
@@ -81,37 +74,25 @@ export class Mailbox {
 
   /** The waiting multicasts. */
   deliveries(): Delivery[] {
-    return this.#rest().flatMap((item) => (item.kind === 'deliveries' ? eachOf(item) : []));
+    return [...this.#items].flatMap((item) => (item.kind === 'deliveries' ? eachOf(item) : []));
   }
 
   /** Removes and returns all items of some kinds, wherever they are. */
   takeKinds<K extends Item['kind']>(kinds: readonly K[]): Extract<Item, { kind: K }>[] {
-    const isWanted = (item: Item): item is Extract<Item, { kind: K }> =>
-      (kinds as readonly string[]).includes(item.kind);
-    const rest = this.#rest();
-    const wanted = rest.filter(isWanted);
-    this.#items = rest.filter((item) => !isWanted(item));
-    this.#head = 0;
+    const all = [...this.#items];
+    const wanted: Item[] = [];
+    this.clear();
+    for (const item of all) (kinds.includes(item.kind as K) ? wanted : this.#items).push(item);
     this.applied += wanted.length;
-    return wanted;
+    return wanted as Extract<Item, { kind: K }>[];
   }
 
   clear(): void {
-    this.#items = unused;
-    this.#head = 0;
-  }
-
-  #rest(): Item[] {
-    return this.#items.slice(this.#head);
+    this.#items.clear();
   }
 
   #shift(): void {
-    // the array would keep the entry's frame in memory
-    (this.#items as unknown[])[this.#head] = undefined;
+    this.#items.shift();
     this.applied += 1;
-    this.#head += 1;
-    if (this.#head < takenMax && this.#head < this.#items.length) return;
-    this.#items = this.isEmpty ? unused : this.#items.slice(this.#head);
-    this.#head = 0;
   }
 }

@@ -31,13 +31,7 @@ export function ofClass(kind: number): { readonly order: Order; readonly uniform
   return { order: (['fifo', 'causal', 'total'] as const)[kind % 3] as Order, uniform: kind >= 3 };
 }
 
-/** All outboxes share these zeros until their first multicast. */
-const unused = zeros(classes);
-
-/**
- * This node's multicasts in one group during one incarnation of the node. It makes its containers on first use: a node
- * may have thousands, and send in few of them.
- */
+/** This node's multicasts in one group during one incarnation of the node. */
 export class Outbox implements Issuer {
   accepted = 0;
   /** All up to this number are stable or have failed. */
@@ -49,37 +43,25 @@ export class Outbox implements Issuer {
   /** The last multicast that was never sent because its member had ended. */
   unsent = 0;
   /** By class: the last number in use, and the last that was delivered here. */
-  sentByClass = unused;
-  deliveredByClass = unused;
+  readonly sentByClass = zeros(classes);
+  readonly deliveredByClass = zeros(classes);
   /** Total bytes up to and including a number, in a ring whose length is a power of two. It grows with the queue. */
-  sizes = unused;
+  sizes = zeros(2);
   /** nact's senders of own messages, to whom replies go, by number. */
   senders: SparseMap<number, unknown> = noEntries;
   unconfirmed: Issuer['unconfirmed'] = undefined;
-  #receipts: Outbox['receipts'] | undefined;
-  #waiting: WaitingRoom | undefined;
-  #kept: Outbox['kept'] | undefined;
+  /** Receipts that are still in use, oldest first. */
+  readonly receipts = new NumberRing<OwnReceipt>();
+  /** The user's multicasts that flow control holds back; a new incarnation may still send them. */
+  readonly waiting = new WaitingRoom();
+  /** Messages that are not stable yet, oldest first, if their member wants to know what was not sent. */
+  readonly kept = new Queue<{ readonly number: number; readonly message: unknown }>();
 
   constructor(
     readonly node: string,
     readonly group: string,
     readonly guard: Guard,
   ) {}
-
-  /** Receipts that are still in use, oldest first. */
-  get receipts(): NumberRing<OwnReceipt> {
-    return (this.#receipts ??= new NumberRing());
-  }
-
-  /** The user's multicasts that flow control holds back; a new incarnation may still send them. */
-  get waiting(): WaitingRoom {
-    return (this.#waiting ??= new WaitingRoom());
-  }
-
-  /** Messages that are not stable yet, oldest first, if their member wants to know what was not sent. */
-  get kept(): Queue<{ readonly number: number; readonly message: unknown }> {
-    return (this.#kept ??= new Queue());
-  }
 }
 
 /** Bytes of multicasts that flow control holds back. */
@@ -91,8 +73,6 @@ export function queuedBytes(outbox: Outbox): number {
 
 /** Assigns the next number. */
 export function nextNumber(outbox: Outbox, bytes: number, kind: number): number {
-  if (outbox.sizes === unused)
-    [outbox.sizes, outbox.sentByClass, outbox.deliveredByClass] = [zeros(2), zeros(classes), zeros(classes)];
   // doubles the ring: with two copies in a row, each number finds its total at its new place
   if (outbox.last + 1 - outbox.accepted >= outbox.sizes.length) outbox.sizes = outbox.sizes.concat(outbox.sizes);
   const { sizes } = outbox;
@@ -116,8 +96,7 @@ export function noteAccepted(outbox: Outbox, number: number): void {
   if (number <= from) return;
   outbox.accepted = number;
   outbox.waiting.release(number);
-  if (outbox.receipts.size === 0) return;
-  for (let n = from + 1; n <= number; n++) outbox.receipts.get(n)?.settleAccepted();
+  outbox.receipts.forEach(from + 1, number, (receipt) => receipt.settleAccepted());
 }
 
 /** Notes that this node's actor has applied an own multicast. */
@@ -138,13 +117,10 @@ export function noteStable(outbox: Outbox, number: number): void {
   if (number <= from) return;
   outbox.stable = number;
   while (outbox.kept.first && outbox.kept.first.number <= number) outbox.kept.shift();
-  if (outbox.receipts.size === 0) return;
-  for (let n = from + 1; n <= number; n++) {
-    const receipt = outbox.receipts.get(n);
-    if (!receipt) continue;
+  outbox.receipts.forEach(from + 1, number, (receipt) => {
     receipt.settleStable();
-    if (receipt.position !== undefined) outbox.receipts.delete(n);
-  }
+    if (receipt.position !== undefined) outbox.receipts.delete(receipt.number);
+  });
 }
 
 /**
@@ -154,12 +130,16 @@ export function noteFailed(outbox: Outbox, first: number, last: number, maybeDel
   outbox.failed = Math.max(outbox.failed, last);
   if (first <= outbox.accepted + 1) outbox.accepted = Math.max(outbox.accepted, last);
   if (first <= outbox.stable + 1) outbox.stable = Math.max(outbox.stable, last);
-  for (const receipt of outbox.receipts.between(first, last)) {
-    receipt.fail(new Failure(receipt.number < first + maybeDelivered, why));
-    outbox.receipts.delete(receipt.number);
-  }
+  failReceipts(outbox, first, last, maybeDelivered, why);
   outbox.waiting.drop(first, last);
   for (const number of outbox.senders.keys()) if (number >= first && number <= last) outbox.senders.delete(number);
+}
+
+function failReceipts({ receipts }: Outbox, first: number, last: number, maybeDelivered: number, why: string): void {
+  receipts.forEach(first, last, (receipt) => {
+    receipt.fail(new Failure(receipt.number < first + maybeDelivered, why));
+    receipts.delete(receipt.number);
+  });
 }
 
 /** Notes that all members have the multicasts up to this position on disk. */
@@ -175,9 +155,7 @@ export function failUnconfirmed({ unconfirmed }: Outbox, why: string): void {
 
 /** Notes that an own multicast was numbered but never sent, because its member had ended. */
 export function failUnsent(outbox: Outbox, number: number, why: string): void {
-  const receipt = outbox.receipts.get(number);
-  receipt?.fail(new Failure(false, why));
-  outbox.receipts.delete(number);
+  failReceipts(outbox, number, number, 0, why);
   outbox.senders.delete(number);
   outbox.waiting.drop(number, number);
   outbox.unsent = number;
@@ -192,7 +170,7 @@ function closeTo(outbox: Outbox, number: number): void {
   outbox.accepted = Math.max(outbox.accepted, number);
   outbox.stable = Math.max(outbox.stable, number);
   outbox.failed = Math.max(outbox.failed, number);
-  if (outbox.accepted > 0) outbox.waiting.release(outbox.accepted);
+  outbox.waiting.release(outbox.accepted);
 }
 
 /**
@@ -236,10 +214,7 @@ export type ReadMark = readonly number[];
 /** Fails the multicasts that are stable but not delivered here, because this node's actor applies nothing more. */
 export function failUndelivered(outbox: Outbox, why: string): void {
   failUnconfirmed(outbox, why);
-  for (const receipt of outbox.receipts.between(1, outbox.stable)) {
-    receipt.fail(new Failure(true, why));
-    outbox.receipts.delete(receipt.number);
-  }
+  failReceipts(outbox, 1, outbox.stable, Infinity, why);
 }
 
 /** True if the caller of a multicast that is not done has got a receipt. */

@@ -17,7 +17,7 @@ function follow(leader: BatchHead, room: WaitingRoom, payloads: readonly Uint8Ar
   return payloads.filter((payload, i) => {
     const number = leader.message + 1 + i;
     if (!mayFollow(leader, number, payload.length)) return false;
-    room.addEntry(number, appendEntry(leader, payload), 0);
+    room.add(number, appendEntry(leader, payload), 0);
     return true;
   });
 }

@@ -3,6 +3,12 @@ import test from 'ava';
 import fc from 'fast-check';
 import { NumberRing } from '../../actors/queues/number-ring.js';
 
+function between<Item>(ring: NumberRing<Item>, from: number, to: number): Item[] {
+  const items: Item[] = [];
+  ring.forEach(from, to, (item) => items.push(item));
+  return items;
+}
+
 test('a ring holds the same as a Map, whatever is added, skipped and deleted', (t) => {
   const steps = fc.array(
     fc.oneof(
@@ -26,12 +32,12 @@ test('a ring holds the same as a Map, whatever is added, skipped and deleted', (
           ring.delete(last - step.back);
           map.delete(last - step.back);
         }
-        t.is(ring.size, map.size);
+        t.is(between(ring, 0, last).length, map.size);
         t.is(ring.get(last), map.get(last));
       }
-      t.deepEqual([...ring.between(0, last)], [...map.values()]);
+      t.deepEqual(between(ring, 0, last), [...map.values()]);
       t.deepEqual(
-        [...ring.between(last - 50, last - 10)].map(({ number }) => number),
+        between(ring, last - 50, last - 10).map(({ number }) => number),
         [...map.keys()].filter((number) => number >= last - 50 && number <= last - 10),
       );
     }),
@@ -44,7 +50,7 @@ test('a ring takes free numbers in any order', (t) => {
       const ring = new NumberRing<number>();
       for (const number of numbers) ring.add(number, number);
       t.deepEqual(
-        [...ring.between(0, Infinity)],
+        between(ring, 0, Infinity),
         numbers.toSorted((a, b) => a - b),
       );
     }),

@@ -115,8 +115,8 @@ export const burstMutants: readonly Mutant[] = [
     rule: 'LOAN',
     why: 'A later incarnation would send other bytes.',
     file: '../actors/queues/waiting.js',
-    find: `if (last < this.#first)`,
-    replace: `if (hit() && last <= this.#first)`,
+    find: `if (run.first <= run.last)`,
+    replace: `if (run.first === run.last && hit()) run.source.release?.(); if (run.first <= run.last)`,
     foundBy: 'actors/batching',
   },
   {
