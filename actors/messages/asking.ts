@@ -164,7 +164,6 @@ function wanted(replies: unknown): Wanted {
 
 /** An `ask` that has begun. It settles the promise and the stream together. */
 class RunningAsk implements PendingRequest {
-  phase: PendingRequest['phase'] = 'waiting';
   bytes = 0;
   readonly asked: Asked;
   /** The trace span from the question to the end of the replies. */

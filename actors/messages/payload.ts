@@ -10,7 +10,7 @@ import type { NodeId } from '../../lib/ids.js';
 import { largeMulticastBytes } from '../../lib/limits.js';
 import { isSending, isSettled } from '../../lib/member/phase.js';
 import type { Order } from '../../lib/membership/configuration.js';
-import { MessageTooLarge } from '../types/errors.js';
+import { MessageTooLarge, NotEncodable } from '../types/errors.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { copyOf, isShared, sharedOf } from '../codec/pool.js';
 import { bodyOf, guarded, kindOf, kindSent, kindStructure, unguarded } from '../codec/internal.js';
@@ -28,6 +28,13 @@ export function encodePayload(member: LocalMember, message: unknown, order: Orde
   // a FIFO multicast may overtake the message that defines its structures
   if (order === 'fifo' || !canAllRead(member, structures)) return codec.encode(message);
   return encodeWith(structures, message, host.refs);
+}
+
+/** Checks the length of an encoded message, and adds its trace context. Throws {@link MessageTooLarge}, {@link NotEncodable}. */
+export function finished({ options: { messageBytesMax } }: Host, bytes: Uint8Array, context?: Uint8Array): Uint8Array {
+  if (bytes.length > messageBytesMax) throw new MessageTooLarge(bytes.length, messageBytesMax);
+  if (bytes.length === 0) throw new NotEncodable('message', 'the codec gave no bytes');
+  return context === undefined ? bytes : contextIfFits(context, bytes, messageBytesMax);
 }
 
 /** The sender delivers a large message from its payload, and a user's codec may return bytes that the user keeps. */
@@ -87,9 +94,7 @@ function rewritten(host: Host, payload: Uint8Array, former: NodeId, structures =
     unpack: (packed) => host.refs.unpack(redirected(packed, former, host.incarnation.id)),
   };
   const message = encodeValue(decodeWith(structures, payload.subarray(start), refs), host.refs);
-  const { messageBytesMax } = host.options;
-  if (message.length > messageBytesMax) throw new MessageTooLarge(message.length, messageBytesMax);
-  return start === 0 ? message : contextIfFits(contextAt(payload, 0), message, messageBytesMax);
+  return finished(host, message, start === 0 ? undefined : contextAt(payload, 0));
 }
 
 /** The same packed ref, but to the incarnation `to` of its node if it led to the incarnation `from`. */

@@ -4,37 +4,20 @@
  * The node sends its message to one member, the contact. The contact multicasts the message in total order, uniform. If the contact fails
  * or leaves, the core sends the message to another member. The message takes effect once, however often the core sends it.
  */
-import { inspect } from 'node:util';
-import type { OpenRequests } from '../../lib/state/asks.js';
+import { mayBeDone, type OpenRequests } from '../../lib/state/asks.js';
 import type { Wanted } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { parseShardGroup } from '../../lib/shard-names.js';
-import { guard, isInTarget, warnIfRepeated } from '../host/callbacks/calls.js';
-import { deferred, type Deferred } from '../queues/deferred.js';
-import {
-  GroupFull,
-  InvalidOption,
-  MessageTooLarge,
-  MulticastFailed,
-  NotEncodable,
-  NotInDomain,
-  RequestRefused,
-  ShardLost,
-} from '../types/errors.js';
-import { tell, type Host, type SendSpan } from '../host/host.js';
+import { guardOf, isInTarget, warnIfRepeated } from '../host/callbacks/calls.js';
+import { GroupFull, InvalidOption, MulticastFailed, NotInDomain, RequestRefused, ShardLost } from '../types/errors.js';
+import { tell, type Host } from '../host/host.js';
 import type { ShardRoute } from '../host/shard-route.js';
 import { guarded, internal, kindOf, kindProbe } from '../codec/internal.js';
 import { ProbeQuestion } from '../codec/send-batch.js';
-import { renewedRequest } from './payload.js';
-import { printedReceipt, notDurable } from '../queues/own-receipt.js';
-import {
-  endRequest,
-  openRequest,
-  type RequestEnd,
-  type PendingRequest,
-  type RequestEvent,
-} from '../queues/requests.js';
-import { contextIfFits } from '../codec/trace-context.js';
+import { finished, renewedRequest } from './payload.js';
+import { inSpan } from './sending.js';
+import { notDurable, OwnReceipt } from '../queues/own-receipt.js';
+import { endRequest, openRequest, type RequestEnd, type PendingRequest } from '../queues/requests.js';
 import type { Codec } from '../types/props.js';
 import type { MulticastOptions, Receipt } from '../types/multicasts.js';
 import { codecName } from '../codec/values.js';
@@ -92,11 +75,7 @@ export function payloadFor(target: RequestTarget, message: unknown, context?: Ui
     );
   }
   const encoded = codec.encode(key === undefined ? message : [key, message]);
-  const payload = codec.name === codecName ? encoded : guarded(encoded);
-  const { messageBytesMax } = host.options;
-  if (payload.length > messageBytesMax) throw new MessageTooLarge(payload.length, messageBytesMax);
-  if (payload.length === 0) throw new NotEncodable('message', 'the codec gave no bytes');
-  return context === undefined ? payload : contextIfFits(context, payload, messageBytesMax);
+  return finished(host, codec.name === codecName ? encoded : guarded(encoded), context);
 }
 
 /** Hands a request to the core and returns its number. Throws {@link NotInDomain}, {@link GroupFull}, {@link ShardLost}. */
@@ -105,7 +84,7 @@ export function sendRequest(
   pending: PendingRequest,
   payload: Uint8Array,
   replies: Wanted,
-  { timeout, renewal }: Pick<OutsideGroup, 'timeout' | 'renewal'>,
+  { timeout, renewal }: Pick<OutsideGroup, 'timeout' | 'renewal'> = outside,
 ): number {
   const { host, group, route } = outside;
   if (host.phase !== 'opening' && host.phase !== 'running') {
@@ -113,16 +92,20 @@ export function sendRequest(
   }
   const refusal = route?.refusal();
   if (refusal) throw refusal;
+  const isOfUser = kindOf(payload) === 0;
   // a relay has its own window, and must get past the requests that wait for its sends
-  if (kindOf(payload) === 0) checkRoom(outside, payload.length);
+  if (isOfUser) checkRoom(outside, payload.length);
   pending.route = route;
   if (route) route.begun += 1;
   const number = openRequest(host.incarnation.requests, group, pending);
+  const until = host.runtime.now() + timeout;
+  const event = { kind: 'request', group, number, payload, replies, until, renewal } as const;
+  tell(host, event);
+  // probes and the batches of a relay hold in this incarnation only
+  if (!isOfUser) return number;
   pending.codec = outside.codec.name;
-  pending.event = { kind: 'request', group, number, payload, replies, until: host.runtime.now() + timeout, renewal };
-  tell(host, pending.event);
-  const isAwaited = replies !== 0 || pending instanceof RequestReceipt;
-  if (isAwaited && kindOf(payload) === 0 && isInTarget()) urge(outside, pending, urgeMillisMin);
+  pending.event = event;
+  if ((replies !== 0 || pending instanceof RequestReceipt) && isInTarget()) urge(outside, pending, urgeMillisMin);
   return number;
 }
 
@@ -137,11 +120,8 @@ function urge(outside: OutsideGroup, pending: PendingRequest, pause: number): vo
     const end = () => urge(outside, pending, Math.min(2 * pause, urgeMillisMax));
     // in a burst, probes would take the room of the program's requests
     if (2 * requests.open.size > host.options.queueLengthMax && pause < urgeMillisMax) return end();
-    const probe: PendingRequest = { bytes: 0, phase: 'waiting', end };
     const body = Uint8Array.of(ProbeQuestion.urgent, ...Buffer.from(String(number)));
-    sendRequest(outside, probe, internal(kindProbe, body), 0, outside);
-    // the number holds in this incarnation only
-    probe.event = undefined;
+    sendRequest(outside, { bytes: 0, end }, internal(kindProbe, body), 0);
   };
   host.runtime.after(pause, poll, 'background');
 }
@@ -165,27 +145,21 @@ export function noteEnded(
  * member may have received.
  */
 export function askAnew(host: Host, former: Host['incarnation'], asks: OpenRequests | undefined): void {
-  const { open } = former.requests;
-  for (const [number, pending] of open) {
-    const asking = asks?.open.get(number);
-    const isOut = asking && (asking.contact !== null || asking.mayBeIn || asking.expected !== null);
-    if (pending.event === undefined || isOut) continue;
-    open.delete(number);
-    askAgain(host, former.id, pending, pending.event);
-  }
-}
-
-function askAgain(host: Host, former: NodeId, pending: PendingRequest, event: RequestEvent): void {
   const { requests, id } = host.incarnation;
-  pending.phase = 'waiting';
-  const number = openRequest(requests, event.group, pending);
-  pending.move?.(id, number);
-  try {
-    const payload = pending.codec === codecName ? renewedRequest(host, event.payload, former) : event.payload;
-    pending.event = { ...event, number, payload };
-    host.inbox.push(pending.event);
-  } catch (error) {
-    endRequest(requests, number, { outcome: 'failed', missing: [], maybeDone: false, why: String(error) });
+  for (const [old, pending] of former.requests.open) {
+    const { event, codec } = pending;
+    const asking = asks?.open.get(old);
+    if (!event || (asking && mayBeDone(asking))) continue;
+    former.requests.open.delete(old);
+    const number = openRequest(requests, event.group, pending);
+    pending.renumber?.(id, number);
+    try {
+      const payload = codec === codecName ? renewedRequest(host, event.payload, former.id) : event.payload;
+      pending.event = { ...event, number, payload };
+      host.inbox.push(pending.event);
+    } catch (error) {
+      endRequest(requests, number, { outcome: 'failed', missing: [], maybeDone: false, why: String(error) });
+    }
   }
 }
 
@@ -215,53 +189,38 @@ export function checkOptions({ order }: MulticastOptions): void {
 
 /** `multicast` for a node that is not a member. Throws the same errors as that function. */
 export function multicastFromOutside(outside: OutsideGroup, message: unknown, options: MulticastOptions): Receipt {
+  warnIfRepeated(outside.group);
   return inSpan(outside, (span) => {
     checkOptions(options);
     const payload = payloadFor(outside, message, span?.context);
     const receipt = new RequestReceipt(outside, payload.length);
-    receipt.number = sendRequest(outside, receipt, payload, 0, outside);
+    receipt.number = sendRequest(outside, receipt, payload, 0);
     span?.sent(receipt.id);
     return receipt;
   });
 }
 
-/** Calls `send`, in a trace span of its own if the caller is in a trace. */
-function inSpan<Result>({ host, group }: OutsideGroup, send: (span: SendSpan | undefined) => Result): Result {
-  warnIfRepeated(group);
-  const span = host.tracing?.begin(group, 'send');
-  try {
-    const result = send(span);
-    span?.end();
-    return result;
-  } catch (error) {
-    span?.end(error);
-    throw error;
-  }
-}
-
 /** `dispatch` for a node that is not a member. It returns nothing to its caller, so a failure goes to the log as an error. */
 export function dispatchFromOutside(outside: OutsideGroup, message: unknown): void {
-  inSpan(outside, (span) => dispatchIn(outside, message, span));
+  warnIfRepeated(outside.group);
+  inSpan(outside, (span) => {
+    const payload = payloadFor(outside, message, span?.context);
+    try {
+      const number = sendRequest(outside, { bytes: payload.length, end: reporterFor(outside) }, payload, 0);
+      span?.sent(`${outside.host.incarnation.id}:${number}`);
+    } catch (error) {
+      if (!(error instanceof GroupFull || error instanceof NotInDomain || error instanceof ShardLost)) throw error;
+      lost(outside, error.message);
+    }
+  });
 }
 
-function dispatchIn(outside: OutsideGroup, message: unknown, span: SendSpan | undefined): void {
-  const payload = payloadFor(outside, message, span?.context);
-  const pending: PendingRequest = {
-    bytes: payload.length,
-    phase: 'waiting',
-    end: (ended) => {
-      const { outcome, maybeDone } = ended;
-      if (outcome !== 'ok')
-        lost(outside, `${whyNot(outside, ended)}; the message ${maybeDone ? 'may have' : 'has not'} arrived`);
-    },
+/** What ends a `dispatch`. A function of its own, because a closure beside the message would keep that in memory. */
+function reporterFor(outside: OutsideGroup): PendingRequest['end'] {
+  return (ended) => {
+    if (ended.outcome === 'ok') return;
+    lost(outside, `${whyNot(outside, ended)}; the message ${ended.maybeDone ? 'may have' : 'has not'} arrived`);
   };
-  try {
-    const number = sendRequest(outside, pending, payload, 0, outside);
-    span?.sent(`${outside.host.incarnation.id}:${number}`);
-  } catch (error) {
-    if (!(error instanceof GroupFull || error instanceof NotInDomain || error instanceof ShardLost)) throw error;
-    lost(outside, error.message);
-  }
 }
 
 /**
@@ -275,91 +234,47 @@ function lost({ host, group }: OutsideGroup, why: string): void {
   host.log.error(`dispatch to '${group}' failed, ${requests.lost} so far: ${why}`, { group });
 }
 
-/** The receipt of a request. It creates each promise when the user first reads it. */
-class RequestReceipt implements Receipt, PendingRequest {
-  phase: PendingRequest['phase'] = 'waiting';
-  number = 0;
-  private node: string;
+/** The receipt of a request. */
+class RequestReceipt extends OwnReceipt implements PendingRequest {
   private isOnDisk = false;
-  private failure: Error | undefined = undefined;
-  private letIn: Deferred<void> | undefined = undefined;
-  private done: Deferred<number> | undefined = undefined;
 
   constructor(
     private readonly outside: OutsideGroup,
     readonly bytes: number,
   ) {
-    this.node = outside.host.incarnation.id;
-  }
-
-  [inspect.custom](): string {
-    return printedReceipt(this);
-  }
-
-  get id(): string {
-    return `${this.node}:${this.number}`;
-  }
-
-  get accepted(): Promise<void> {
-    this.letIn ??= deferred();
-    if (this.failure) this.letIn.reject(this.failure);
-    else if (this.phase !== 'waiting') this.letIn.resolve();
-    return this.letIn.promise;
-  }
-
-  get delivered(): Promise<number> {
-    if (!this.done) {
-      const asked = (this.done = deferred<number>());
-      const { host, group } = this.outside;
-      const refused = guard(host, group, 'the delivery', (error) => {
-        // a later call from outside the group's function gets a new promise
-        if (this.done === asked) this.done = undefined;
-        asked.reject(error);
-      });
-      if (refused) {
-        this.done = undefined;
-        return Promise.reject(refused);
-      }
-    }
-    if (this.failure) this.done.reject(this.failure);
-    else if (this.phase === 'over') this.done.resolve(0);
-    return this.done.promise;
-  }
-
-  get stable(): Promise<void> {
-    return this.delivered.then(() => undefined);
+    super({ node: outside.host.incarnation.id, group: outside.group, guard: guardOf(outside.host) }, 0);
   }
 
   /** A durable group confirms a request only when it is on all disks. */
-  get durable(): Promise<void> {
-    const { group } = this.outside;
+  override get durable(): Promise<void> {
     return this.delivered.then(() => {
-      if (!this.isOnDisk) throw notDurable(group);
+      if (!this.isOnDisk) throw notDurable(this.outside.group);
     });
   }
 
-  move(node: NodeId, number: number): void {
-    this.node = node;
-    this.number = number;
+  /** Follows `delivered`, so that a caller who handles this one leaves no rejection unhandled. */
+  override get stable(): Promise<void> {
+    return this.delivered.then(() => undefined);
   }
 
-  begin(): void {
-    this.letIn?.resolve();
+  renumber(node: NodeId, number: number): void {
+    this.move({ ...this.issuer, node }, number);
   }
 
   end(ended: RequestEnd): void {
     const { outcome, maybeDone } = ended;
     const { host, group, route } = this.outside;
-    this.isOnDisk = host.incarnation.core?.membership.ledger.groupRecords.has(group) ?? false;
-    if (outcome !== 'ok') {
-      const why = whyNot(this.outside, ended);
-      this.failure =
-        route?.failure(maybeDone) ??
-        (outcome === 'refused' ? new RequestRefused(group, why) : new MulticastFailed(this.id, maybeDone, why));
+    if (outcome === 'ok') {
+      this.isOnDisk = host.incarnation.core?.membership.ledger.groupRecords.has(group) ?? false;
+      this.settleAccepted();
+      return this.settleDelivered(0);
     }
-    if (this.failure) {
-      this.letIn?.reject(this.failure);
-      this.done?.reject(this.failure);
-    } else this.done?.resolve(0);
+    const why = whyNot(this.outside, ended);
+    const error =
+      route?.failure(maybeDone) ??
+      (outcome === 'refused' ? new RequestRefused(group, why) : new MulticastFailed(this.id, maybeDone, why));
+    // a late look at `accepted` shows the failure too
+    this.reached = 0;
+    this.fail({ errorOf: () => error });
   }
 }

@@ -7,18 +7,18 @@ import { isJoined, isSending } from '../../lib/member/phase.js';
 import type { Order } from '../../lib/membership/configuration.js';
 import { wedgedFor } from '../../lib/inspection/inspect.js';
 import { isOnlyDelayed } from '../../lib/membership/sole-survivor.js';
-import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, NotEncodable, OrderTooWeak } from '../types/errors.js';
+import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, OrderTooWeak } from '../types/errors.js';
 import { guardOf } from '../host/callbacks/calls.js';
-import { type Host, type LocalMember, tell } from '../host/host.js';
+import { type Host, type LocalMember, type SendSpan, tell } from '../host/host.js';
 import { internal, kindStructure } from '../codec/internal.js';
-import { encodePayload } from './payload.js';
+import { encodePayload, finished } from './payload.js';
 import { BatchHead, appendEntry, appendBytes, headIn, mayFollow } from './batching.js';
 import { classOf, closeAll, nextNumber, Outbox, queuedBytes } from '../queues/receipts.js';
-import { contextIfFits } from '../codec/trace-context.js';
 import { definition, takeWanted, type StructureTable } from '../codec/structures.js';
 import { isBytes } from '../codec/values.js';
 import { Queue } from '../../lib/queue.js';
 import { rangeOf } from '../queues/requests.js';
+import type { Source } from '../queues/waiting.js';
 
 const orders: readonly Order[] = ['fifo', 'causal', 'total', 'barrier'];
 
@@ -35,15 +35,23 @@ export function send(
   uniform: boolean,
   isDispatch = false,
 ): number {
-  const span = member.host.tracing?.begin(member.group, 'send');
-  if (span === undefined) return commit(member, message, order, uniform, isDispatch);
-  try {
-    const number = commit(member, message, order, uniform, isDispatch, { context: span.context });
-    span.sent(`${member.outbox.node}:${number}`);
-    span.end();
+  if (!member.host.tracing) return commit(member, message, order, uniform, isDispatch);
+  return inSpan(member, (span) => {
+    const number = commit(member, message, order, uniform, isDispatch, span && { context: span.context });
+    span?.sent(`${member.outbox.node}:${number}`);
     return number;
+  });
+}
+
+/** Calls `f`, in a trace span of its own if the caller is in a trace. */
+export function inSpan<T>({ host, group }: Pick<LocalMember, 'host' | 'group'>, f: (span?: SendSpan) => T): T {
+  const span = host.tracing?.begin(group, 'send');
+  try {
+    const result = f(span);
+    span?.end();
+    return result;
   } catch (error) {
-    span.end(error);
+    span?.end(error);
     throw error;
   }
 }
@@ -71,14 +79,11 @@ export function commit(
   checkReady(member, order, isDispatch);
   let number = extras === undefined && isBytes(message) ? handBytes(member, message, order, uniform) : undefined;
   if (number === undefined) {
-    const payload = encoded(member, message, order, extras?.context);
+    const payload = finished(member.host, encodePayload(member, message, order), extras?.context);
     // a getter of the message, or a user's codec, may have sent others meanwhile
     checkReady(member, order, isDispatch);
-    number = extras?.ask
-      ? hand(member, payload, order, uniform, {
-          ask: { number: rangeOf(member.host.incarnation.requests, member.group).next, ...extras.ask },
-        })
-      : handPlain(member, payload, order, uniform);
+    const ask = extras?.ask && { number: rangeOf(member.host.incarnation.requests, member.group).next, ...extras.ask };
+    number = ask ? hand(member, payload, order, uniform, ask) : handPlain(member, payload, order, uniform);
   }
   // kept until it is stable: if it fails, `restore` gets it among the messages that were not sent
   if (member.behavior.restore && !member.merging) member.outbox.kept.push({ number, message });
@@ -139,11 +144,8 @@ export function sendInMembership(member: LocalMember, payload: Uint8Array, reque
   checkLength(member, payload);
   const message = nextNumber(outbox, payload.length, classOf('total', true));
   host.meter?.sent(member, message);
-  const head = isSending(member) && !request ? headIn(host.inbox, group, 'total', true) : undefined;
-  if (head && mayFollow(head, message, payload.length)) appendEntry(head, payload);
-  else if (request)
-    post(member, { kind: 'multicast', group, message, payload, order: 'total', uniform: true, request });
-  else post(member, new BatchHead(group, message, payload, 'total', true, member.isDurable));
+  if (request) post(member, { kind: 'multicast', group, message, payload, order: 'total', uniform: true, request });
+  else postInBatch(member, message, payload, 'total', true);
   return message;
 }
 
@@ -184,13 +186,6 @@ function refuseWedged({ host, group, whileWedged }: LocalMember, isDispatch: boo
   if (why !== null) throw new GroupWedged(group, why);
 }
 
-function encoded(member: LocalMember, message: unknown, order: Order, context: Uint8Array | undefined): Uint8Array {
-  const payload = encodePayload(member, message, order);
-  checkLength(member, payload);
-  if (payload.length === 0) throw new NotEncodable('message', 'the codec gave no bytes');
-  return context === undefined ? payload : contextIfFits(context, payload, member.host.options.messageBytesMax);
-}
-
 /** Throws {@link MessageTooLarge} if no multicast can hold these bytes. */
 export function checkLength({ host }: LocalMember, { length }: Uint8Array): void {
   const { messageBytesMax } = host.options;
@@ -198,31 +193,26 @@ export function checkLength({ host }: LocalMember, { length }: Uint8Array): void
 }
 
 /** Numbers a multicast that is no plain message of the user, and hands it to the core. */
-function hand(
-  member: LocalMember,
-  payload: Uint8Array,
-  order: Order,
-  uniform: boolean,
-  carried?: { ask: Ask },
-): number {
+function hand(member: LocalMember, payload: Uint8Array, order: Order, uniform: boolean, ask?: Ask): number {
   const message = takeNumber(member, payload.length, classOf(order, uniform));
-  post(member, { kind: 'multicast', group: member.group, message, payload, order, uniform, ...carried });
+  post(member, { kind: 'multicast', group: member.group, message, payload, order, uniform, ...(ask && { ask }) });
   return message;
 }
 
 /** As {@link hand}, for a multicast that a later membership sends if this one does not. It may go in a batch. */
 function handPlain(member: LocalMember, payload: Uint8Array, order: Order, uniform: boolean): number {
-  const { host, outbox, group } = member;
   const kind = classOf(order, uniform);
   const number = takeNumber(member, payload.length, kind);
-  const head = isSending(member) ? headIn(host.inbox, group, order, uniform) : undefined;
-  if (head && mayFollow(head, number, payload.length)) {
-    outbox.waiting.add(number, appendEntry(head, payload), kind);
-  } else {
-    post(member, new BatchHead(group, number, payload, order, uniform, member.isDurable));
-    outbox.waiting.add(number, payload, kind);
-  }
+  member.outbox.waiting.add(number, postInBatch(member, number, payload, order, uniform), kind);
   return number;
+}
+
+/** Adds a multicast to the last batch in the inbox, or makes it the head of a new one. Returns what holds its bytes. */
+function postInBatch(member: LocalMember, number: number, payload: Uint8Array, order: Order, uniform: boolean): Source {
+  const head = isSending(member) ? headIn(member.host.inbox, member.group, order, uniform) : undefined;
+  if (head && mayFollow(head, number, payload.length)) return appendEntry(head, payload);
+  post(member, new BatchHead(member.group, number, payload, order, uniform, member.isDurable));
+  return payload;
 }
 
 /** As {@link handPlain}, for a byte array that is not encoded yet. Undefined unless it can join a batch. */

@@ -18,10 +18,8 @@ export interface Issuer {
   /** The node's id, the first half of the ids of its multicasts. */
   readonly node: string;
   readonly group: string;
-  /** All up to this number are accepted or have failed. */
-  accepted: number;
   /** Receipts that are delivered and not durable yet, by position. Undefined unless the group is durable. */
-  unconfirmed: Queue<OwnReceipt> | undefined;
+  unconfirmed?: Queue<OwnReceipt> | undefined;
   /** Says why a promise must not be awaited at the place where it is requested. */
   readonly guard: Guard;
 }
@@ -39,144 +37,117 @@ export class Failure {
   private error: MulticastFailed | undefined = undefined;
 
   constructor(
-    readonly mayHaveBeenDelivered: boolean,
+    private readonly mayHaveBeenDelivered: boolean,
     private readonly why: string,
   ) {}
 
   /** The error for the multicast's receipt, the same one each time. */
-  errorOf({ id }: Receipt): MulticastFailed {
+  errorOf({ id }: Receipt): Error {
     return (this.error ??= new MulticastFailed(id, this.mayHaveBeenDelivered, this.why));
   }
 }
 
-/** The promises of a receipt that were requested so far. */
-interface Promises {
-  accepted?: Deferred<void>;
-  delivered?: Deferred<number>;
-  stable?: Deferred<void>;
-  durable?: Deferred<void>;
-}
-
-/** A receipt as text. It tells a user who awaits the receipt itself that the promises are in its fields. */
-export function printedReceipt({ id }: Receipt): string {
-  return `Receipt ${id} { accepted, delivered, stable: promises }`;
-}
+/** The stages of a multicast. It may be stable before it is delivered here. */
+const Stage = { accepted: 0, delivered: 1, stable: 2, durable: 3 } as const;
+/** By stage: what a group's own function would await in vain. */
+const awaited = [undefined, 'the delivery', 'the stability', 'the disk'];
 
 /** A receipt. Creates its promises only on request; most are never needed. */
 export class OwnReceipt implements Receipt {
   /** Undefined until the multicast is delivered here. */
   position: number | undefined = undefined;
-  /** True once `accepted` has resolved. */
-  private isAccepted = false;
-  private isStable = false;
-  /** True once the multicast is durable, or the reason why nobody will say so. */
-  private onDisk: true | Failure | undefined = undefined;
-  private failure: Failure | undefined = undefined;
-  private promises: Promises | undefined = undefined;
+  /** A bit for each stage that the multicast has reached. */
+  protected reached = 0;
+  /** By stage: why the multicast will not reach it, and its promise. */
+  private failures: Pick<Failure, 'errorOf'>[] | undefined = undefined;
+  private promises: (Deferred<unknown> | undefined)[] | undefined = undefined;
 
   constructor(
-    private outbox: Issuer,
+    protected issuer: Issuer,
     public number: number,
   ) {}
 
   /** Moves the receipt of a multicast that was never sent to its new number. */
-  move(outbox: Issuer, number: number): void {
-    this.outbox = outbox;
+  move(issuer: Issuer, number: number): void {
+    this.issuer = issuer;
     this.number = number;
   }
 
+  /** Tells a user who awaits the receipt itself that the promises are in its fields. */
   [inspect.custom](): string {
-    return printedReceipt(this);
+    return `Receipt ${this.id} { accepted, delivered, stable: promises }`;
   }
 
   get id(): string {
-    return `${this.outbox.node}:${this.number}`;
+    return `${this.issuer.node}:${this.number}`;
   }
 
   get accepted(): Promise<void> {
-    const promises = (this.promises ??= {});
-    if (promises.accepted) return promises.accepted.promise;
-    promises.accepted = deferred();
-    // a multicast that others may have delivered was accepted before it failed, unless it was still held back
-    const isOut = this.number <= this.outbox.accepted;
-    if (this.failure && !this.isStable && !(this.failure.mayHaveBeenDelivered && isOut))
-      promises.accepted.reject(this.failure.errorOf(this));
-    else if (isOut) this.settleAccepted();
-    return promises.accepted.promise;
+    return this.promiseOf(Stage.accepted);
   }
 
   get delivered(): Promise<number> {
-    if (this.position !== undefined) return Promise.resolve(this.position);
-    const promises = (this.promises ??= {});
-    if (promises.delivered) return promises.delivered.promise;
-    const asked = deferred<number>();
-    const refused = this.outbox.guard.isOn() && this.check('delivered', 'the delivery', asked);
-    if (refused) return Promise.reject(refused);
-    promises.delivered = asked;
-    if (this.failure) asked.reject(this.failure.errorOf(this));
-    return asked.promise;
+    return this.promiseOf(Stage.delivered, this.position);
   }
 
   get stable(): Promise<void> {
-    return this.isStable ? Promise.resolve() : this.promiseOf('stable', 'the stability', this.failure);
+    return this.promiseOf(Stage.stable);
   }
 
   get durable(): Promise<void> {
-    if (this.onDisk === true) return Promise.resolve();
-    if (!this.outbox.unconfirmed) return Promise.reject(notDurable(this.outbox.group));
-    return this.promiseOf('durable', 'the disk', this.onDisk);
-  }
-
-  private promiseOf(name: 'stable' | 'durable', what: string, failure: Failure | undefined): Promise<void> {
-    const promises = (this.promises ??= {});
-    if (promises[name]) return promises[name].promise;
-    const asked = deferred<void>();
-    const refused = this.outbox.guard.isOn() && this.check(name, what, asked);
-    if (refused) return Promise.reject(refused);
-    promises[name] = asked;
-    if (failure) asked.reject(failure.errorOf(this));
-    return asked.promise;
-  }
-
-  private check(name: keyof Promises, what: string, asked: Pick<Deferred, 'reject'>): Error | undefined {
-    const { outbox, promises } = this;
-    return outbox.guard.check(outbox.group, what, (error) => {
-      // a later request from outside the function gets a new promise
-      if (promises?.[name] === asked) delete promises[name];
-      asked.reject(error);
-    });
+    return this.issuer.unconfirmed ? this.promiseOf(Stage.durable) : Promise.reject(notDurable(this.issuer.group));
   }
 
   settleAccepted(): void {
-    if (!this.promises?.accepted) return;
-    this.isAccepted = true;
-    this.promises.accepted.resolve();
+    this.reach(Stage.accepted);
   }
 
   settleDelivered(position: number): void {
     this.position = position;
-    this.promises?.delivered?.resolve(position);
+    this.reach(Stage.delivered, position);
   }
 
   settleStable(): void {
-    this.isStable = true;
-    this.settleAccepted();
-    this.promises?.stable?.resolve();
+    this.reach(Stage.accepted);
+    this.reach(Stage.stable);
   }
 
   settleDurable(failure?: Failure): void {
-    this.onDisk ??= failure ?? true;
-    if (failure) this.promises?.durable?.reject(failure.errorOf(this));
-    else this.promises?.durable?.resolve();
+    if (failure) this.fail(failure, Stage.durable);
+    else this.reach(Stage.durable);
   }
 
-  fail(failure: Failure): void {
-    this.settleDurable(failure);
-    if (this.isStable && this.position !== undefined) return;
-    this.failure = failure;
-    // a promise that has resolved needs no error
-    if (!this.isAccepted) this.promises?.accepted?.reject(failure.errorOf(this));
-    if (this.position === undefined) this.promises?.delivered?.reject(failure.errorOf(this));
-    this.promises?.stable?.reject(failure.errorOf(this));
+  /** Fails the stages from `first` on that the multicast has not reached. */
+  fail(failure: Pick<Failure, 'errorOf'>, first: number = Stage.accepted): void {
+    for (let stage = first; stage <= Stage.durable; stage++) {
+      if (this.reached & (1 << stage)) continue;
+      (this.failures ??= new Array(awaited.length))[stage] = failure;
+      this.promises?.[stage]?.reject(failure.errorOf(this));
+    }
+  }
+
+  private reach(stage: number, value?: number): void {
+    this.reached |= 1 << stage;
+    this.promises?.[stage]?.resolve(value);
+  }
+
+  private promiseOf<T>(stage: number, value?: T): Promise<T> {
+    if (this.reached & (1 << stage)) return Promise.resolve(value as T);
+    return (this.promises?.[stage] ?? this.defer(stage)).promise as Promise<T>;
+  }
+
+  private defer(stage: number): Deferred<unknown> {
+    const { guard, group } = this.issuer;
+    const promises = (this.promises ??= new Array(awaited.length));
+    const asked = (promises[stage] = deferred<unknown>());
+    const refuse = (error: Error): void => {
+      // a later request from outside the function gets a new promise
+      if (promises[stage] === asked) promises[stage] = undefined;
+      asked.reject(error);
+    };
+    const refusal = awaited[stage] && guard.isOn() && guard.check(group, awaited[stage], refuse);
+    if (refusal) refuse(refusal);
+    else if (this.failures?.[stage]) asked.reject(this.failures[stage].errorOf(this));
+    return asked;
   }
 }

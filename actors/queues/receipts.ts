@@ -33,6 +33,7 @@ export function ofClass(kind: number): { readonly order: Order; readonly uniform
 
 /** This node's multicasts in one group during one incarnation of the node. */
 export class Outbox implements Issuer {
+  /** All up to this number are accepted or have failed. */
   accepted = 0;
   /** All up to this number are stable or have failed. */
   stable = 0;

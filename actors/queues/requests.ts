@@ -21,20 +21,20 @@ export type RequestEvent = Extract<NodeEvent, { kind: 'request' }>;
 
 /** A request that has not ended. */
 export interface PendingRequest {
-  /** Undefined for an `ask` by a member in this node, which is a multicast. */
+  /** Set if a new incarnation of the node may send it: a user's message from outside the group. */
   event?: RequestEvent | undefined;
   /** The name of the codec that encoded its payload. */
   codec?: string;
   /** Set for a request to a shard, which counts those that have ended. */
   route?: { ended: number } | undefined;
-  /** Moves a request that was sent to nobody into a new incarnation of the node. */
-  move?(node: NodeId, number: number): void;
+  /** Called when a new incarnation of the node takes over a request that was sent to nobody. */
+  renumber?(node: NodeId, number: number): void;
   /** Bytes that are kept until it ends. */
   readonly bytes: number;
-  /** `waiting` means that too many others are under way. */
-  phase: 'waiting' | 'underway' | 'over';
+  /** Unset until it is opened. `waiting` means that too many others are under way. */
+  phase?: 'waiting' | 'underway' | 'over';
   /** Called when it gets under way. */
-  begin?(): void;
+  settleAccepted?(): void;
   /** Called with each reply. A request that has this takes no room from others, since a reply may never come. */
   answer?(from: NodeId, payload: Uint8Array): void;
   end(ended: RequestEnd): void;
@@ -79,6 +79,7 @@ export function forgetRanges({ ranges, open }: Requests, groups: ReadonlyMap<str
 /** Opens a request and returns its number. */
 export function openRequest(requests: Requests, group: string, pending: PendingRequest): number {
   const number = rangeOf(requests, group).next++;
+  pending.phase = 'waiting';
   requests.open.set(number, pending);
   requests.bytes += pending.bytes;
   if (!pending.answer) requests.waiting.push(pending);
@@ -93,7 +94,7 @@ function proceed(requests: Requests): void {
     if (next.phase === 'over') continue;
     next.phase = 'underway';
     requests.underway += 1;
-    next.begin?.();
+    next.settleAccepted?.();
   }
 }
 

@@ -14,6 +14,9 @@ export interface NumberedBatch extends MulticastBatch {
   release(): void;
 }
 
+/** The payload of a multicast, or the batch that holds it. */
+export type Source = Uint8Array | NumberedBatch;
+
 /** A multicast that waits. */
 export interface WaitingMulticast {
   readonly number: number;
@@ -25,12 +28,12 @@ export interface WaitingMulticast {
 /** The waiting multicasts. The library's own messages have numbers too, but no place here. */
 export class WaitingRoom {
   /** Oldest first. The multicasts `first` to `last` have the same payload or batch. */
-  readonly #runs = new Queue<{ first: number; last: number; source: Uint8Array | NumberedBatch; kind: number }>();
+  readonly #runs = new Queue<{ first: number; last: number; source: Source; kind: number }>();
   /** The numbers that were dropped while older ones stayed. */
   readonly #gaps = new Set<number>();
 
   /** Adds a multicast. Its number must be above all earlier ones. */
-  add(number: number, source: Uint8Array | NumberedBatch, kind: number): void {
+  add(number: number, source: Source, kind: number): void {
     const run = this.#runs.last;
     if (run?.source === source && run.last + 1 === number && run.kind === kind) run.last = number;
     else this.#runs.push({ first: number, last: number, source, kind });

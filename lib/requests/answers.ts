@@ -11,7 +11,7 @@ import { askAgainDelay } from '../limits.js';
 import type { CallMessage } from '../links/messages.js';
 import type { GroupMember } from '../membership/configuration.js';
 import { type Node, trace } from '../state/node.js';
-import { addRequest, type OpenRequest, type Contact, removeRequest } from '../state/asks.js';
+import { addRequest, mayBeDone, type OpenRequest, type Contact, removeRequest } from '../state/asks.js';
 
 /** A member gives this reason if it will probably not reply. That is a guess, so the node still waits for it. */
 export const seemsMute = 'its function seems to take no context';
@@ -216,7 +216,7 @@ export function endAllAsks(node: Node, why: string): void {
 /** Stops waiting for the requests to a group that cannot serve them. */
 export function abandonRequests(node: Node, group: string, why: string): void {
   for (const ask of node.asks.queues.get(group) ?? []) {
-    endAsk(node, ask, ask.mayBeIn || ask.contact || ask.expected ? 'failed' : 'refused', why);
+    endAsk(node, ask, mayBeDone(ask) ? 'failed' : 'refused', why);
   }
 }
 
@@ -226,7 +226,7 @@ export function endAsk(
   ask: OpenRequest,
   outcome: (Effect & { kind: 'answered' })['outcome'],
   why: string,
-  maybeDone = ask.payload === null || ask.mayBeIn || ask.contact !== null || ask.expected !== null,
+  maybeDone = ask.payload === null || mayBeDone(ask),
 ): void {
   removeRequest(node.asks, ask);
   node.asks.resend ||= node.asks.blocked.has(ask.group);

@@ -84,6 +84,11 @@ export function createAsks(): OpenRequests {
   };
 }
 
+/** True if a member may have got a request that goes through a contact. */
+export function mayBeDone({ mayBeIn, contact, expected }: OpenRequest): boolean {
+  return mayBeIn || contact !== null || expected !== null;
+}
+
 /** Adds a request whose number is above those of all that are open in its group. */
 export function addRequest({ open, queues }: OpenRequests, ask: OpenRequest): void {
   open.set(ask.number, ask);

@@ -479,3 +479,13 @@ test.serial('a client over sockets goes on with another contact when the first l
   await Promise.all(sent);
   await agree(t, members.slice(1), numbers(300));
 });
+
+test.serial('a request that is delivered is accepted, although many wait for another group', async (t) => {
+  const hub = memoryHub();
+  await lists(t, hub, ['a']);
+  const node = system(t, hub, 'x');
+  for (let i = 0; i < 2000; i++) multicast(groupRef(node, 'absent'), i);
+  const { accepted, delivered } = multicast(groupRef(node, 'g'), 1);
+  await delivered;
+  t.is(await Promise.race([accepted, Promise.resolve('still waits')]), undefined);
+});

@@ -150,14 +150,11 @@ export function relayRequest(
   let cells: readonly unknown[] | undefined;
   const pending: PendingRequest = {
     bytes: payload.length,
-    phase: 'waiting',
     answer: (_from, reply) => (cells ??= cellsIn(reply)),
     end: (ended) => end(ended, cells ?? []),
   };
   const outside = { host, group, codec: codecOf(undefined, host.refs), timeout, renewal: undefined };
-  sendRequest(outside, pending, payload, 1, outside);
-  // a later incarnation of this node must not send it: its member gets the outbox with the state
-  pending.event = undefined;
+  sendRequest(outside, pending, payload, 1);
 }
 
 /** A member of release 0.3.0 replies with the first cell alone. */

@@ -458,7 +458,7 @@ export const shardMutants: readonly Mutant[] = [
     rule: 'R1',
     why: 'Its caller believes that it has had no effect.',
     file: 'requests/answers.js',
-    find: 'ask.mayBeIn || ask.contact || ask.expected ?',
+    find: 'mayBeDone(ask) ?',
     replace: '!hit() ?',
     foundBy: 'lib/requests-apart',
     title: 'a node stops waiting',
