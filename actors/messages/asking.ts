@@ -4,11 +4,9 @@
  * The core decides which members to wait for, and how long. It reports each reply, and then once the end.
  */
 import { Observable, Subject, type Subscriber } from 'rxjs';
-import { assertNever } from '../../lib/assert.js';
 import type { Wanted } from '../../lib/events.js';
 import { nameOf, type NodeId } from '../../lib/ids.js';
 import { isSending } from '../../lib/member/phase.js';
-import type { Order } from '../../lib/membership/configuration.js';
 import { guard } from '../host/callbacks/calls.js';
 import { seemsMute } from '../../lib/requests/answers.js';
 import { AskFailed, AskTimedOut, cannotReply, InvalidOption, notYet, RequestRefused } from '../types/errors.js';
@@ -18,15 +16,8 @@ import { checkKeys } from '../host/options/options.js';
 import { holdMessage, mustWait, whyHeld } from './backpressure.js';
 import { memberMaker, outsideOf } from './references.js';
 import { readReply } from './replies.js';
-import {
-  checkOptions,
-  checkRoom,
-  noGroup,
-  payloadFor,
-  sendRequest,
-  type OutsideGroup,
-  type RequestTarget,
-} from './requesting.js';
+import { checkOptions, checkRoom, noGroup, payloadFor, sendRequest, type OutsideGroup } from './requesting.js';
+import { deferred } from '../queues/deferred.js';
 import { endRequest, openRequest, type RequestEnd, type PendingRequest } from '../queues/requests.js';
 import type { Timer } from '../host/runtime/runtime.js';
 import { commit } from './sending.js';
@@ -68,9 +59,15 @@ export function ask<Answer = unknown, Msg = AnyMessage>(
   message: NoInfer<Msg>,
   options: AskOptions,
 ): Asked<Answer> {
-  const outside = outsideOf(ref);
-  const asked = outside ? askFromOutside(outside, message, options) : askAsMember(memberOf(ref), message, options);
-  return asked as Asked<Answer>;
+  // a program without types may have left the options out
+  const { timeout = timeoutDefault } = (options as AskOptions | undefined) ?? {};
+  const asking = new RunningAsk(outsideOf(ref) ?? memberOf(ref), timeout);
+  try {
+    asking.send(message, options);
+  } catch (error) {
+    asking.finish(error instanceof Error ? error : new Error(String(error)));
+  }
+  return asking.asked as Asked<Answer>;
 }
 
 /**
@@ -89,72 +86,6 @@ function memberAt(host: Host, group: string, id: NodeId): ViewMember {
   return entryOf(members, id, () => memberMaker(host, group)({ id, name: nameOf(id), joined: 0 }));
 }
 
-function askAsMember(member: LocalMember, message: unknown, options: AskOptions): Asked {
-  const { host, group, codec } = member;
-  const viewMember = (id: NodeId) =>
-    member.membership.view?.members.find((each) => each.id === id) ?? memberAt(host, group, id);
-  return begin({ host, group, codec }, options, viewMember, (asking, replies, timeout) => {
-    const { order = member.order, uniform = false } = options;
-    const until = host.runtime.now() + timeout;
-    const go = (question: unknown): void => {
-      const ask = { replies, until, renewal: renewalOf(options) };
-      commit(member, question, order, uniform, false, { ask, context: asking.span?.context });
-      const number = openRequest(host.incarnation.requests, group, asking);
-      asking.span?.sent(`${host.incarnation.id}:${number}`);
-      if (!isSending(member) || !host.incarnation.core) asking.watch(number, true);
-    };
-    if (mustWait(member)) asking.hold(member, message, order, go);
-    else go(message);
-  });
-}
-
-function askFromOutside(outside: OutsideGroup, message: unknown, options: AskOptions): Asked {
-  const { host, group } = outside;
-  const viewMember = (id: NodeId) => memberAt(host, group, id);
-  return begin(outside, options, viewMember, (asking, replies, timeout) => {
-    checkOptions(options);
-    const payload = payloadFor(outside, message, asking.span?.context);
-    asking.bytes = payload.length;
-    const number = sendRequest(outside, asking, payload, replies, { timeout, renewal: renewalOf(options) });
-    asking.span?.sent(`${host.incarnation.id}:${number}`);
-    if (!host.incarnation.core) asking.watch(number, false);
-  });
-}
-
-/**
- * The default timeout begins anew after a process of this machine has stalled. A timeout that the caller gives does
- * not.
- */
-function renewalOf({ timeout }: AskOptions): number | undefined {
-  return timeout === undefined ? timeoutDefault : undefined;
-}
-
-/** Checks the options of an `ask` and calls `send`. */
-function begin(
-  target: RequestTarget,
-  options: AskOptions,
-  viewMember: (id: NodeId) => ViewMember,
-  send: (asking: RunningAsk, replies: Wanted, timeout: number) => void,
-): Asked {
-  // a program without types may have left the options out
-  const { timeout = timeoutDefault } = (options as AskOptions | undefined) ?? {};
-  const asking = new RunningAsk(target, timeout, viewMember);
-  try {
-    checkKeys('ask', options, ['replies', 'timeout', 'order', 'uniform']);
-    const { host, group } = target;
-    const refused = guard(host, group, 'an ask', (error) => asking.fail(error));
-    if (refused) throw refused;
-    if (typeof timeout !== 'number' || !(timeout > 0) || timeout === Infinity) {
-      throw new InvalidOption(`timeout must be a number of milliseconds above 0, not ${String(timeout)}`);
-    }
-    checkRoom(target, 0);
-    send(asking, wanted(options.replies), timeout);
-  } catch (error) {
-    asking.fail(error instanceof Error ? error : new Error(String(error)));
-  }
-  return asking.asked;
-}
-
 function wanted(replies: unknown): Wanted {
   if (replies === 'one') return 1;
   if (replies === 'majority' || replies === 'all') return replies;
@@ -167,138 +98,148 @@ class RunningAsk implements PendingRequest {
   bytes = 0;
   readonly asked: Asked;
   /** The trace span from the question to the end of the replies. */
-  readonly span: SendSpan | undefined;
+  private readonly span: SendSpan | undefined;
   private readonly replies: Reply[] = [];
   private readonly missing: Unanswered[] = [];
-  private result: { readonly error: Error | undefined } | undefined = undefined;
+  private readonly done = deferred<Replies>();
+  private result: Error | 'ok' | undefined = undefined;
   private subject: Subject<Reply> | undefined = undefined;
   private timer: Timer | undefined = undefined;
-  private resolve!: (replies: Replies) => void;
-  private reject!: (error: Error) => void;
 
   constructor(
-    private readonly target: RequestTarget,
+    private readonly target: OutsideGroup | LocalMember,
     private readonly timeout: number,
-    private readonly viewMember: (id: NodeId) => ViewMember,
   ) {
     this.span = target.host.tracing?.begin(target.group, 'ask');
-    const promise = new Promise<Replies>((resolve, reject) => {
-      this.resolve = resolve;
-      this.reject = reject;
-    });
-    const replies = new Observable<Reply>((subscriber) => {
-      // a subscriber gets the error from the stream, so the promise may reject unhandled
-      promise.catch(() => undefined);
-      return this.follow(subscriber);
-    });
-    this.asked = Object.assign(promise, { replies });
+    const asked = this.done.promise as Promise<Replies> & { replies: Observable<Reply> };
+    asked.replies = new Observable((subscriber) => this.follow(subscriber));
+    this.asked = asked;
   }
 
-  /**
-   * Starts a timer that ends this `ask` if the core still does not know of it when the time is up. `maybeDone` is true if the message may
-   * be sent later.
-   */
-  watch(number: number, maybeDone: boolean): void {
-    const { incarnation, runtime } = this.target.host;
-    this.timer = runtime.after(Math.min(this.timeout, timeoutMax), () => {
-      // the core knows of it, and ends it with a list of the members that have not replied
-      if (incarnation.core?.asks.open.has(number) || incarnation.core?.partition.component?.core.asks.open.has(number))
-        return;
-      endRequest(incarnation.requests, number, { outcome: 'timeout', missing: [], maybeDone, why: 'its time is up' });
-    });
-  }
-
-  /** Lets the question wait for a slow target. If the time is up first, it is never sent. */
-  hold(member: LocalMember, message: unknown, order: Order, go: (question: unknown) => void): void {
-    const { runtime } = member.host;
-    const release = (question: unknown): void => {
-      if (!this.result) go(question);
-      runtime.cancel(timer);
+  /** Checks the options, and sends the question or lets it wait for a slow target. */
+  send(message: unknown, options: AskOptions): void {
+    const { target, timeout } = this;
+    const { host, group } = target;
+    checkKeys('ask', options, ['replies', 'timeout', 'order', 'uniform']);
+    const fail = (error: Error) => this.finish(error);
+    const refused = guard(host, group, 'an ask', fail);
+    if (refused) throw refused;
+    if (typeof timeout !== 'number' || !(timeout > 0) || timeout === Infinity) {
+      throw new InvalidOption(`timeout must be a number of milliseconds above 0, not ${String(timeout)}`);
+    }
+    checkRoom(target, 0);
+    const replies = wanted(options.replies);
+    // only the default timeout begins anew after a process of this machine has stalled
+    const renewal = options.timeout === undefined ? timeout : undefined;
+    if (!isMember(target)) {
+      checkOptions(options);
+      const payload = payloadFor(target, message, this.span?.context);
+      this.bytes = payload.length;
+      return this.noteSent(sendRequest(target, this, payload, replies, { timeout, renewal }));
+    }
+    const { order = target.order, uniform = false } = options;
+    const extras = { ask: { replies, until: host.runtime.now() + timeout, renewal }, context: this.span?.context };
+    const go = (question: unknown): void => {
+      if (this.result) return;
+      commit(target, question, order, uniform, false, extras);
+      this.noteSent(openRequest(host.incarnation.requests, group, this));
     };
-    holdMessage(member, message, { order }, release, (error) => this.fail(error));
-    const expire = () => this.fail(new AskTimedOut(member.group, this.timeout, [], [], false, whyHeld(member)));
-    const timer = (this.timer = runtime.after(Math.min(this.timeout, timeoutMax), expire));
+    if (!mustWait(target)) return go(message);
+    holdMessage(target, message, { order }, go, fail);
+    this.watch(() => fail(new AskTimedOut(group, timeout, [], [], false, whyHeld(target))));
   }
 
   answer(from: NodeId, payload: Uint8Array): void {
     if (this.result) return;
     const read = readReply(this.target.codec, payload);
     const member = this.viewMember(from);
-    if ('why' in read) {
-      this.missing.push({ member, why: read.why });
-      return;
-    }
+    if ('why' in read) return void this.missing.push({ member, why: read.why });
     const reply: Reply = { member, value: read.value };
     this.replies.push(reply);
     this.subject?.next(reply);
   }
 
-  end({ outcome, missing, maybeDone, why }: RequestEnd): void {
+  end(ended: RequestEnd): void {
     if (this.result) return;
-    // so far `missing` holds members whose function threw, or whose reply could not be sent
-    const hasRefused = this.missing.length > 0;
-    for (const each of missing)
-      this.missing.push({ member: this.viewMember(each.member), why: each.why === seemsMute ? notYet : each.why });
-    const reasons = missing.map((each) => each.why);
-    // members that take no context do not make an ask fail
-    if (outcome === 'timeout' && reasons.includes(seemsMute) && !reasons.includes(notYet)) outcome = 'ok';
-    const { group, route, key } = this.target;
-    const failure = outcome === 'ok' ? undefined : route?.failure(maybeDone);
-    if (failure) return this.fail(failure);
-    switch (outcome) {
-      case 'ok':
-        if (this.replies.length > 0) this.succeed();
-        else this.fail(this.unanswered(hasRefused, maybeDone));
-        return;
-      case 'timeout': {
-        const late = noGroup(this.target) ?? route?.whyLate(key, missing.length > 0 && this.replies.length === 0);
-        return this.fail(new AskTimedOut(group, this.timeout, this.replies, this.missing, maybeDone, late));
-      }
-      case 'refused':
-        return this.fail(new RequestRefused(group, why));
-      case 'failed':
-        return this.fail(new AskFailed(group, why, this.replies, this.missing, maybeDone));
-      default:
-        assertNever(outcome);
-    }
+    for (const { member, why } of ended.missing)
+      this.missing.push({ member: this.viewMember(member), why: why === seemsMute ? notYet : why });
+    this.finish(this.errorOf(ended));
   }
 
-  fail(error: Error): void {
+  /** Ends this `ask`: with an error, or else with its replies. */
+  finish(error: Error | undefined): void {
     if (this.result) return;
-    this.result = { error };
+    this.result = error ?? 'ok';
     this.span?.end(error);
     this.target.host.runtime.cancel(this.timer);
-    this.reject(error);
-    this.subject?.error(error);
-  }
-
-  /** The error for an `ask` that ended without any reply before its time was up. */
-  private unanswered(hasRefused: boolean, maybeDone: boolean): Error {
-    const { group } = this.target;
-    const isSomebodyThere = this.missing.some((each) => each.why === notYet);
-    // none of the members has a function that can reply
-    if (isSomebodyThere && !hasRefused)
-      return new AskTimedOut(group, this.timeout, [], this.missing, maybeDone, cannotReply);
-    const why = isSomebodyThere ? 'the first member to answer gave no reply' : 'no member that could reply is left';
-    return new AskFailed(group, why, [], this.missing, maybeDone);
-  }
-
-  private succeed(): void {
-    this.result = { error: undefined };
-    this.span?.end();
-    this.target.host.runtime.cancel(this.timer);
+    if (error) {
+      this.done.reject(error);
+      return this.subject?.error(error);
+    }
     // `Object.assign` would take as long as the rest of this class
     const replies = this.replies as Reply[] & { missing: Unanswered[] };
     replies.missing = this.missing;
-    this.resolve(replies);
+    this.done.resolve(replies);
     this.subject?.complete();
   }
 
+  /** The core minds the time of a request. One that may not reach the core in time gets a timer. */
+  private noteSent(number: number): void {
+    const { target } = this;
+    const { incarnation, runtime } = target.host;
+    this.span?.sent(`${incarnation.id}:${number}`);
+    runtime.cancel(this.timer);
+    if (incarnation.core && (!isMember(target) || isSending(target))) return;
+    this.watch(() => {
+      const { core, requests } = incarnation;
+      if (core?.asks.open.has(number) || core?.partition.component?.core.asks.open.has(number)) return;
+      // a member may still send its question later
+      endRequest(requests, number, { outcome: 'timeout', missing: [], maybeDone: isMember(target), why: '' });
+    });
+  }
+
+  private watch(expire: () => void): void {
+    this.timer = this.target.host.runtime.after(Math.min(this.timeout, timeoutMax), expire);
+  }
+
+  private viewMember(id: NodeId): ViewMember {
+    const { target } = this;
+    const members = isMember(target) ? target.membership.view?.members : undefined;
+    return members?.find((each) => each.id === id) ?? memberAt(target.host, target.group, id);
+  }
+
+  /** Undefined if the request's end is a success. */
+  private errorOf({ outcome, missing: silent, maybeDone, why }: RequestEnd): Error | undefined {
+    const { target, timeout, replies, missing } = this;
+    const { group, route, key } = target as OutsideGroup;
+    const has = (reason: string) => silent.some((each) => each.why === reason);
+    // members that take no context do not make an ask fail
+    if (outcome === 'ok' || (outcome === 'timeout' && has(seemsMute) && !has(notYet))) {
+      if (replies.length > 0) return undefined;
+      const isSomebodyThere = has(seemsMute) || has(notYet);
+      // no function has thrown, or made a reply that cannot be sent: none can reply
+      if (isSomebodyThere && missing.length === silent.length)
+        return new AskTimedOut(group, timeout, [], missing, maybeDone, cannotReply);
+      why = isSomebodyThere ? 'the first member to answer gave no reply' : 'no member that could reply is left';
+      return new AskFailed(group, why, [], missing, maybeDone);
+    }
+    const failure = route?.failure(maybeDone);
+    if (failure) return failure;
+    if (outcome === 'refused') return new RequestRefused(group, why);
+    if (outcome === 'failed') return new AskFailed(group, why, replies, missing, maybeDone);
+    const late = noGroup(target) ?? route?.whyLate(key, silent.length > 0 && replies.length === 0);
+    return new AskTimedOut(group, timeout, replies, missing, maybeDone, late);
+  }
+
   private follow(subscriber: Subscriber<Reply>) {
+    // a subscriber gets the error from the stream, so the promise may reject unhandled
+    this.done.promise.catch(() => undefined);
     for (const reply of this.replies) subscriber.next(reply);
     if (!this.result) return (this.subject ??= new Subject()).subscribe(subscriber);
-    if (this.result.error) subscriber.error(this.result.error);
-    else subscriber.complete();
-    return undefined;
+    return this.result === 'ok' ? subscriber.complete() : subscriber.error(this.result);
   }
+}
+
+function isMember(target: OutsideGroup | LocalMember): target is LocalMember {
+  return 'outbox' in target;
 }
