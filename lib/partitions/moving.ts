@@ -5,7 +5,7 @@ import { domainTag, leaveGroup } from '../membership/membership.js';
 import { isPartitionable } from '../wire/capabilities.js';
 import { carryOut } from '../node/outputs.js';
 import { retire } from '../node/serving.js';
-import { addRequest, type OpenRequest, removeRequest } from '../state/asks.js';
+import { addRequest, type OpenRequest, removeRequest, takeBack } from '../state/asks.js';
 import type { Group } from '../state/group.js';
 import { trace } from '../state/node.js';
 import type { Node } from '../state/node.js';
@@ -102,9 +102,7 @@ export function moveAsks(from: Node, { asks }: Node, isMoved: (ask: OpenRequest)
     from.asks.contacts.delete(ask.group);
     from.asks.unsent.delete(ask.group);
     asks.due = Math.min(asks.due, ask.until);
-    if (ask.payload === null) continue;
-    ask.mayBeIn ||= ask.contact !== null || ask.expected !== null;
-    ask.contact = ask.expected = null;
+    if (ask.payload) takeBack(ask);
   }
   const all = [...asks.open.values(), ...moved].sort((a, b) => a.number - b.number);
   asks.open.clear();

@@ -11,7 +11,7 @@ import { askAgainDelay } from '../limits.js';
 import type { CallMessage } from '../links/messages.js';
 import type { GroupMember } from '../membership/configuration.js';
 import { type Node, trace } from '../state/node.js';
-import { addRequest, mayBeDone, type OpenRequest, type Contact, removeRequest } from '../state/asks.js';
+import { addRequest, mayBeDone, type OpenRequest, type Contact, removeRequest, takeBack } from '../state/asks.js';
 
 /** A member gives this reason if it will probably not reply. That is a guess, so the node still waits for it. */
 export const seemsMute = 'its function seems to take no context';
@@ -153,20 +153,12 @@ function receiveReply(node: Node, from: NodeId, ask: OpenRequest, silent: string
 export function settle(node: Node, ask: OpenRequest): void {
   const { expected, got } = ask;
   if (!expected) return;
-  if (hasEnough(ask, expected)) {
-    endAsk(node, ask, 'ok', '');
-    return;
-  }
+  if (hasEnough(ask, expected)) return endAsk(node, ask, 'ok', '');
   if (expected.some((member) => mayAnswer(ask, member.node) && isThere(node, ask, member))) return;
-  if (got.length === 0 && ask.payload && hasOthers(node, ask, expected)) {
-    // all members that served it are gone: members that got their state since then may know the reply
-    ask.expected = null;
-    ask.contact = null;
-    ask.mayBeIn = true;
-    node.asks.resend = true;
-    return;
-  }
-  endAsk(node, ask, 'ok', '');
+  if (got.length > 0 || !ask.payload || !hasOthers(node, ask, expected)) return endAsk(node, ask, 'ok', '');
+  // all members that served it are gone: members that got their state since then may know the reply
+  takeBack(ask);
+  node.asks.resend = true;
 }
 
 function mayAnswer({ got, silent }: OpenRequest, member: NodeId): boolean {

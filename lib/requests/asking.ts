@@ -16,9 +16,9 @@ import { placedShard, sequencerOf } from '../membership/shards.js';
 import type { Node } from '../state/node.js';
 import { dropContact, endAsk, isSame, openAsk, settle } from './answers.js';
 import { sendBatch } from './serving.js';
-import type { OpenRequest, Contact } from '../state/asks.js';
+import { type OpenRequest, type Contact, takeBack } from '../state/asks.js';
 import { must } from '../assert.js';
-import { entryOf } from '../lists.js';
+import { entryOf, setRecent } from '../lists.js';
 
 /** This node asks a group through one of its members. */
 export function beginRequest(node: Node, event: NodeEvent & { kind: 'request' }): void {
@@ -148,12 +148,8 @@ function heldBy(node: Node, group: string): { readonly member: GroupMember; read
 export function followAsks(node: Node, configChange: ConfigChange | null): void {
   const { asks } = node;
   for (const change of configChange?.changes ?? []) {
-    if (change.kind === 'exclude') asks.causes.set(change.node, change.cause);
-    else if (change.kind === 'leave') asks.causes.set(change.node, 'left');
-  }
-  for (const oldest of asks.causes.keys()) {
-    if (asks.causes.size <= departuresMax) break;
-    asks.causes.delete(oldest);
+    if (change.kind === 'exclude') setRecent(asks.causes, change.node, change.cause, departuresMax);
+    else if (change.kind === 'leave') setRecent(asks.causes, change.node, 'left', departuresMax);
   }
   asks.review = true;
 }
@@ -170,10 +166,7 @@ export function reviewAsks(node: Node): void {
       else if (contact.member && !isMember(node, group, contact.member)) contact.member = null;
     }
     for (const ask of asks.open.values()) {
-      if (ask.contact && !ask.expected && !isMember(node, ask.group, ask.contact)) {
-        ask.contact = null;
-        ask.mayBeIn = true;
-      }
+      if (ask.contact && !ask.expected && !isMember(node, ask.group, ask.contact)) takeBack(ask);
       settle(node, ask);
     }
   }

@@ -89,6 +89,12 @@ export function mayBeDone({ mayBeIn, contact, expected }: OpenRequest): boolean 
   return mayBeIn || contact !== null || expected !== null;
 }
 
+/** Takes a request from its contact, so that it is sent again. */
+export function takeBack(ask: OpenRequest): void {
+  ask.mayBeIn = mayBeDone(ask);
+  ask.contact = ask.expected = null;
+}
+
 /** Adds a request whose number is above those of all that are open in its group. */
 export function addRequest({ open, queues }: OpenRequests, ask: OpenRequest): void {
   open.set(ask.number, ask);
