@@ -152,32 +152,23 @@ function thrown(member: LocalMember, error: unknown): string {
 
 /** Carries out a verdict: multicasts the request, or refuses it. */
 function settle(member: LocalMember, item: RequestItem, verdict: unknown): void {
-  if (verdict instanceof Later) {
-    refuse(member, item, verdict.why, true);
-    return;
-  }
   const { request, payload, incarnation } = item;
+  if (verdict instanceof Later) return refuse(member, item, verdict.why, true);
   if (verdict !== true && !(verdict instanceof AdmittedBatch)) {
     noteHandled(member, item);
-    refuse(member, item, typeof verdict === 'string' ? verdict : 'accept said no', false);
-    return;
+    return refuse(member, item, typeof verdict === 'string' ? verdict : 'accept said no', false);
   }
   // the member may have left while `accept` was running
-  if (incarnation !== member.host.incarnation || !isJoined(member)) {
-    refuse(member, item, contactLeft, true);
-    return;
-  }
+  if (incarnation !== member.host.incarnation || !isJoined(member)) return refuse(member, item, contactLeft, true);
   try {
     if (verdict !== true) passOnBatch(member, request, verdict);
     else if (mustWait(member) && !mayPass(member, item)) holdRequest(member, item);
     else passOn(member, request, payload);
     noteHandled(member, item);
   } catch (error) {
-    const isFinal = error instanceof MessageTooLarge;
     const isForNow = error instanceof GroupFull || error instanceof GroupWedged || error instanceof NotAMember;
-    if (!isFinal && !isForNow) throw error;
-    if (isFinal) noteHandled(member, item);
-    refuse(member, item, error.message, !isFinal);
+    if (!isForNow && !(error instanceof MessageTooLarge)) throw error;
+    settle(member, item, isForNow ? new Later(error.message) : error.message);
   }
 }
 

@@ -21,12 +21,13 @@ import {
   strangerMillis,
 } from '../../lib/limits.js';
 import type { Config } from '../../lib/membership/configuration.js';
-import { MessageTooLarge, NotDecodable, NotEncodable, NotLocal, Unreachable } from '../types/errors.js';
+import { NotDecodable, NotEncodable, NotLocal, Unreachable } from '../types/errors.js';
 import { remoteType } from '../host/registry.js';
 import { tell, type Host } from '../host/host.js';
 import type { RemoteEvent } from '../host/incarnation/incarnation-state.js';
 import { pathOf, refWith, type NactActor, type NactRef } from '../host/nact/nact-internals.js';
 import { decodeValue, encodeValue } from '../codec/values.js';
+import { finished } from './payload.js';
 
 /** The place on its node that a remote ref leads to: an actor, the asker of a query, or the whole system. */
 export type RemoteTarget =
@@ -56,16 +57,10 @@ export class RemoteRef {
 /** A message from one node to another about their actors. Its encoded form begins with a version. */
 type RemoteCall =
   /** `query` is the number of the temporary ref that waits for an answer, or 0 if nobody waits. */
-  | {
-      readonly kind: 'dispatch';
-      readonly target: unknown;
-      readonly message: Uint8Array;
-      readonly sender: unknown;
-      readonly query: number;
-    }
-  | { readonly kind: 'stop'; readonly target: unknown }
+  | readonly [kind: 'dispatch', target: NactRef, message: Uint8Array, sender: unknown, query: number]
+  | readonly [kind: 'stop', target: NactRef]
   /** Reports that the target of a query does not exist. */
-  | { readonly kind: 'dead'; readonly query: number; readonly why: string };
+  | readonly [kind: 'dead', query: number, why: string];
 
 const version = 1;
 /** The longest timeout that nact allows. */
@@ -74,32 +69,22 @@ const timeoutMax = 2 ** 31 - 1;
 let lastQuery = 2 ** 32;
 
 function encodeCall(host: Host, call: RemoteCall): Uint8Array {
-  const fields =
-    call.kind === 'dispatch'
-      ? [call.target, call.message, call.sender, call.query]
-      : call.kind === 'stop'
-        ? [call.target]
-        : [call.query, call.why];
-  return encodeValue([version, call.kind, ...fields], host.refs);
+  return encodeValue([version, ...call], host.refs);
 }
 
 /** Throws {@link NotDecodable}. */
 function decodeCall(host: Host, payload: Uint8Array): RemoteCall {
   const value = decodeValue(payload, host.refs);
   if (!Array.isArray(value)) throw new NotDecodable('the call is not a list');
-  const [spoken, kind, ...fields] = value as unknown[];
+  const [spoken, kind, first, second, sender, query] = value as unknown[];
   if (spoken !== version) throw new NotDecodable(`version ${String(spoken)}, not ${version}`);
-  const [first, second, sender, query] = fields;
-  if (kind === 'dead' && typeof first === 'number' && typeof second === 'string') {
-    return { kind, query: first, why: second };
-  }
-  const target = first;
-  if (typeof target !== 'object' || target === null || !host.refs.isRef(target))
+  if (kind === 'dead' && typeof first === 'number' && typeof second === 'string') return [kind, first, second];
+  if (typeof first !== 'object' || first === null || !host.refs.isRef(first))
     throw new NotDecodable('the call has no target');
-  if (kind === 'stop') return { kind, target };
+  if (kind === 'stop') return [kind, first as NactRef];
   if (kind !== 'dispatch' || !(second instanceof Uint8Array) || typeof query !== 'number')
     throw new NotDecodable('the call is malformed');
-  return { kind, target, message: second, sender, query };
+  return [kind, first as NactRef, second, sender, query];
 }
 
 /** Returns what `find` gives nact for a remote ref: an object with the functions that nact calls on an actor. */
@@ -111,7 +96,7 @@ export function reach(host: Host, ref: RemoteRef): object {
     dispatch: (message: unknown, sender?: unknown) =>
       send(host, ref, 'dispatch', dispatchTo(host, ref, message, sender, 0)),
     query: (message: unknown, timeout: number) => query(host, ref, message, timeout),
-    stop: () => send(host, ref, 'stop', encodeCall(host, { kind: 'stop', target: ref })),
+    stop: () => send(host, ref, 'stop', encodeCall(host, ['stop', ref])),
     // nact reads both of these when it spawns an actor below a parent
     assertNotStopped: refuse,
     get system() {
@@ -121,19 +106,15 @@ export function reach(host: Host, ref: RemoteRef): object {
 }
 
 /** Encodes a `dispatch`. Throws {@link NotEncodable}, {@link MessageTooLarge}. */
-function dispatchTo(host: Host, target: unknown, message: unknown, sender: unknown, query: number): Uint8Array {
+function dispatchTo(host: Host, target: RemoteRef, message: unknown, sender: unknown, query: number): Uint8Array {
   const encoded = encodeValue(message, host.refs);
   const from = sender instanceof Nobody ? undefined : sender;
-  let payload: Uint8Array;
   try {
-    payload = encodeCall(host, { kind: 'dispatch', target, message: encoded, sender: from, query });
+    return finished(host, encodeCall(host, ['dispatch', target, encoded, from, query]));
   } catch (error) {
     if (!(error instanceof NotEncodable)) throw error;
     throw new NotEncodable(error.path.replace(/^message\[\d+\]/, 'sender'), error.why);
   }
-  const { messageBytesMax } = host.options;
-  if (payload.length > messageBytesMax) throw new MessageTooLarge(payload.length, messageBytesMax);
-  return payload;
 }
 
 function send(host: Host, ref: RemoteRef, what: string, payload: Uint8Array): void {
@@ -148,8 +129,7 @@ function send(host: Host, ref: RemoteRef, what: string, payload: Uint8Array): vo
  * {@link Unreachable}, or with nact's error when the time is up.
  */
 function query(host: Host, ref: RemoteRef, message: unknown, timeout: number): Promise<unknown> {
-  lastQuery += 1;
-  const id = lastQuery;
+  const id = ++lastQuery;
   const temporary = temporaryRef(host, id);
   const asked: unknown = typeof message === 'function' ? (message as (ref: NactRef) => unknown)(temporary) : message;
   const payload = dispatchTo(host, ref, asked, temporary, id);
@@ -157,23 +137,15 @@ function query(host: Host, ref: RemoteRef, message: unknown, timeout: number): P
   const why = post(host, { kind: 'remote', to: ref.node, payload });
   if (why !== undefined) return Promise.reject(new Unreachable(target, why, false));
   return new Promise((resolve, reject) => {
-    const end = () => {
+    const end = <T>(settle: (value: T) => void, value: T): void => {
       host.runtime.cancel(timer);
       host.queries.delete(id);
       host.system.removeTempReference({ id });
+      settle(value);
     };
-    const fail = (error: Error) => {
-      end();
-      reject(error);
-    };
-    const timer = host.runtime.after(Math.min(timeout, timeoutMax), () => fail(new Error('Query Timeout')));
-    host.queries.set(id, { node: ref.node, target, reject: fail });
-    host.system.addTempReference(temporary as { id: number }, {
-      resolve: (answer) => {
-        end();
-        resolve(answer);
-      },
-    });
+    const timer = host.runtime.after(Math.min(timeout, timeoutMax), () => end(reject, new Error('Query Timeout')));
+    host.queries.set(id, { node: ref.node, target, reject: (error) => end(reject, error) });
+    host.system.addTempReference(temporary as { id: number }, { resolve: (answer) => end(resolve, answer) });
   });
 }
 
@@ -263,18 +235,16 @@ export function receiveRemote(host: Host, from: NodeId, payload: Uint8Array): vo
     deadLetter(host, 'call', from, `it came from there, and this node cannot read it: ${String(error)}`);
     return;
   }
-  if (call.kind === 'dead') {
-    const query = host.queries.get(call.query);
-    if (query?.node === from) query.reject(new Unreachable(query.target, call.why, false));
+  if (call[0] === 'dead') {
+    const query = host.queries.get(call[1]);
+    if (query?.node === from) query.reject(new Unreachable(query.target, call[2], false));
     return;
   }
-  const target = call.target as NactRef;
-  const why = call.kind === 'stop' ? stopHere(host, target) : dispatchHere(host, target, call);
+  const why = callHere(host, call);
   if (why === undefined) return;
-  deadLetter(host, `${call.kind} from ${from}`, spelled(host, target), why, target.type === 'temp' ? 'debug' : 'warn');
-  if (call.kind === 'dispatch' && call.query > 0) {
-    post(host, { kind: 'remote', to: from, payload: encodeCall(host, { kind: 'dead', query: call.query, why }) });
-  }
+  const [kind, target, , , query = 0] = call;
+  deadLetter(host, `${kind} from ${from}`, spelled(host, target), why, target.type === 'temp' ? 'debug' : 'warn');
+  if (query > 0) post(host, { kind: 'remote', to: from, payload: encodeCall(host, ['dead', query, why]) });
 }
 
 /** The path of a local actor as other nodes write it. */
@@ -282,31 +252,21 @@ function spelled(host: Host, ref: NactRef): string {
   return `${host.incarnation.id}://${ref.type === 'temp' ? `query-${String(ref.id)}` : (ref.path?.parts.join('/') ?? '')}`;
 }
 
-/** The local actor, query or system that a ref leads to; an empty object if there is none. */
-function here(host: Host, ref: NactRef): Partial<NactActor> & { query?: unknown } {
-  const local = ref.system.name === host.system.name && ['actor', 'temp', 'system'].includes(ref.type);
-  return (local ? (host.system.find(ref) as Partial<NactActor> | undefined) : undefined) ?? {};
-}
-
-/** Passes a message on to a local actor. Returns the reason if that fails. */
-function dispatchHere(host: Host, ref: NactRef, call: RemoteCall & { kind: 'dispatch' }): string | undefined {
-  const target = here(host, ref);
-  if (!target.dispatch || (call.query > 0 && !target.query)) return 'no such actor here (any more)';
+/** Makes a call to a local actor, query or system. Returns the reason if that fails. */
+function callHere(host: Host, call: Exclude<RemoteCall, { 0: 'dead' }>): string | undefined {
+  const [kind, ref, message, sender, query = 0] = call;
+  const isLocal = ref.system.name === host.system.name && ['actor', 'temp', 'system'].includes(ref.type);
+  const target = (isLocal ? host.system.find(ref) : undefined) as (NactActor & { query?: unknown }) | undefined;
+  if (!target?.[kind] || (query > 0 && !target.query)) return 'no such actor here (any more)';
+  if (kind === 'stop') {
+    host.log.info(`${String(ref.path)} is stopped by another node`);
+    return void target.stop();
+  }
   try {
-    target.dispatch(decodeValue(call.message, host.refs), call.sender);
-    return undefined;
+    return void target.dispatch(decodeValue(message, host.refs), sender);
   } catch (error) {
     return String(error);
   }
-}
-
-/** Stops a local actor. Returns the reason if that fails. */
-function stopHere(host: Host, ref: NactRef): string | undefined {
-  const target = here(host, ref);
-  if (!target.stop) return 'no such actor here (any more)';
-  host.log.info(`${String(ref.path)} is stopped by another node`);
-  target.stop();
-  return undefined;
 }
 
 /**

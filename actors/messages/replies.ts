@@ -30,15 +30,14 @@ export function sendReply(
   value: unknown,
   isSpare: boolean,
 ): Uint8Array {
-  let payload;
   try {
-    payload = encodedReply(member, value);
+    const payload = encodedReply(member, value);
+    send(member, me, request, payload, isSpare);
+    return payload;
   } catch (error) {
     sendFailure(member, me, request, `its reply cannot be sent: ${messageOf(error)}`);
     throw error;
   }
-  send(member, me, request, payload, isSpare);
-  return payload;
 }
 
 /** Tells the asker why this member does not reply. */
