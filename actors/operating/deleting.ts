@@ -16,8 +16,7 @@ import { RequestFailed } from './requests.js';
 
 const markerSettings: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
 /** What `NotAMember` says. The toolkit recognizes it by its prefix. */
-/** Why a member of a deleted group has ended. */
-export const deletedText = 'an operator has deleted the group; open it again to begin anew';
+const deletedText = 'an operator has deleted the group; open it again to begin anew';
 /** How long a node waits for each step, and how often it polls, in milliseconds. */
 const patienceMillis = 10_000;
 const pollMillis = 10;
@@ -32,6 +31,13 @@ export function storedGroups({ incarnation }: Host): string[] {
   return [...(incarnation.core?.membership.ledger.groupRecords.keys() ?? [])].filter(
     (name) => deletedGroupOf(name) === undefined,
   );
+}
+
+/** True while a group is being deleted, and for a durable one until it has a member again. */
+export function isDeleted(host: Host, group: string): boolean {
+  const { core } = host.incarnation;
+  if (core?.domain?.groups.has(deletionMarkerOf(group))) return true;
+  return deletionOf(host, group) !== undefined && !core?.membership.ledger.groupRecords.has(group);
 }
 
 /** Has the domain delete a group. Resolves with the names of the nodes that had a member. An error names the remedy. */

@@ -9,10 +9,10 @@ import { keepTime } from '../../member/composing/alarm.js';
 import { relay } from '../../member/composing/relay.js';
 import { beginLeave } from '../../member/lifecycle.js';
 import { spawnReplicated } from '../../member/spawn.js';
+import { isDeleted } from '../../operating/deleting.js';
 import { GroupRefused } from '../../types/errors.js';
 import { isAssigned, type Slot } from '../placement/state.js';
 import { historyOf, type LocalShard, type Sharding } from './sharding.js';
-import { deletedText } from '../../operating/deleting.js';
 
 /** The pause after a member has ended by a fault, in milliseconds. */
 const retryMillis = 1000;
@@ -26,12 +26,20 @@ export function follow(sharding: Sharding, shard: LocalShard, slot: Slot): void 
   const isWanted = isAssigned(slot, host.incarnation.id);
   if (slot.holders.length > 0) shard.clash = undefined;
   if (!member) {
-    if (isWanted && !sharding.isLeaving) spawnWhenDue(sharding, shard, slot);
+    if (isWanted && !sharding.isLeaving && !awaitsGiveUp(sharding, shard, slot)) spawnWhenDue(sharding, shard, slot);
   } else if (isJoined(member)) {
     if (historyOf(shard)) member.waitsForHolders = settings.waitsForHolders;
     resumeEffects(shard, member);
     if (isInTheWay(member, slot) || (!isWanted && isSpare(member, slot))) beginLeave(member);
   }
+}
+
+/**
+ * True from the deletion of a lost shard until the placement gives it up. This node stays stuck meanwhile, without a
+ * member: the founder would have to wait for that member's log (rule Z6).
+ */
+export function awaitsGiveUp({ host, settings }: Sharding, { group }: LocalShard, { phase, stuck }: Slot): boolean {
+  return settings.isDurable && phase === 'begun' && stuck.includes(host.incarnation.id) && isDeleted(host, group);
 }
 
 /** Timers and sends wait until the placement has the epoch on record (rule Z6), and no message tells of that. */
@@ -77,14 +85,12 @@ function spawnWhenDue(sharding: Sharding, shard: LocalShard, { phase }: Slot): v
       const why = nameClash(shard.group);
       const cause = host.refusals.get(shard.group) ?? host.faults.get(shard.group);
       shard.clash = cause?.includes(why) ? new GroupRefused(settings.name, why) : undefined;
-      // a give-up follows the deletion, and its founder would wait for the log of a member that had begun meanwhile
-      const isDeleted = member.phase.kind === 'gone' && member.phase.fault === deletedText;
       // the holders may have dropped a key that kept the shard from being sent
       const triesAgain = hasFailed && !shard.hasFailed && member.membership.view === undefined;
       shard.hasFailed = hasFailed;
-      if (triesAgain && !isDeleted) return sharding.wake();
+      if (triesAgain) return sharding.wake();
       if (hasFailed || member.membership.view === undefined) shard.pausedUntil = host.runtime.now() + retryMillis;
-      if (hasFailed && !triesAgain) shard.avoidedUntil = host.runtime.now() + avoidMillis;
+      if (hasFailed) shard.avoidedUntil = host.runtime.now() + avoidMillis;
       sharding.wake();
     },
   });

@@ -7,6 +7,7 @@ import { storedGroups } from '../../operating/deleting.js';
 import { continues, endOf, type History, isInEpoch } from '../history.js';
 import type { PlacementState, Report, Slot, ReplicaStatus } from '../placement/state.js';
 import { traceGivenUp } from '../tracing.js';
+import { awaitsGiveUp } from './members.js';
 import { historyOf, type LocalShard, type Sharding } from './sharding.js';
 
 /** A member without a state is looked at this often, since nothing tells when it is stuck. In milliseconds. */
@@ -62,6 +63,7 @@ function newsOf(sharding: Sharding, shard: LocalShard, slot: Slot): ReplicaStatu
     const isOldest = shard.member?.membership.view?.rank === 0;
     return !isHolder || (isAhead && isOldest) ? flushedHistory(sharding, shard, history) : undefined;
   }
+  if (awaitsGiveUp(sharding, shard, slot)) return undefined;
   const isStuck = history !== undefined || isWaiting(sharding, shard) || isAvoiding(sharding, shard, slot);
   if (!isHolder && isStuck === slot.stuck.includes(node)) return undefined;
   return isStuck ? 'stuck' : null;

@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import { must } from '../../../lib/assert.js';
 import { incarnationOf, nameOf, type NodeId } from '../../../lib/ids.js';
 import { hasState } from '../../../lib/member/phase.js';
+import { nodeOf } from '../../../lib/membership/configuration.js';
 import { mayHaveSuccessor } from '../../../lib/membership/last-copy.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import { multicast, read } from '../../members.js';
@@ -10,7 +11,7 @@ import { deleteGroup, storedGroups } from '../../operating/deleting.js';
 import { InvalidOption } from '../../types/errors.js';
 import { placementOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isLost, type PlacementMessage, type PlacementState } from '../placement/state.js';
-import { currentPlacement, knownPlacement, type Sharding } from './sharding.js';
+import { currentPlacement, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
 
 /** A node that leaves polls this often for what no event tells: its open calls, and its quorum. In milliseconds. */
 const pollMillis = 10;
@@ -135,9 +136,17 @@ export async function giveUp(sharding: Sharding, number: number): Promise<void> 
   sharding.placement.log.error(`an operator gives up ${what}, with all its keys`);
   if (storedGroups(host).includes(shard.group)) await deleteGroup(host, shard.group);
   await multicast(placement, { kind: 'give-up', shard: number }, { uniform: true }).delivered;
-  await until(sharding, () => currentPlacement(sharding)?.slots[number]?.phase === 'begun');
-  if (currentPlacement(sharding)?.slots[number]?.holders.length === 0)
-    throw new InvalidOption(
-      `${what} is lost again, since the process that began it anew has gone: give it up once more`,
-    );
+  Object.assign(shard, { lostSince: undefined, isRefusing: false });
+  const isHeld = (): boolean => Boolean(currentPlacement(sharding)?.slots[number]?.holders.length);
+  await until(sharding, () => isHeld() || isLostAgain(sharding, shard));
+  if (!isHeld())
+    throw new InvalidOption(`${what} is lost again, since a member that began it anew has gone: give it up once more`);
+}
+
+/** A shard may count as lost for a moment, until a living host that has begun it too reports its log. */
+function isLostAgain(sharding: Sharding, { number, group, isRefusing }: LocalShard): boolean {
+  const { core } = sharding.host.incarnation;
+  if (currentPlacement(sharding)?.slots[number]?.phase !== 'begun') return false;
+  const former = core?.membership.ledger.groupRecords.get(group)?.former ?? [];
+  return isRefusing || former.some(({ node }) => core?.domain && !nodeOf(core.domain, node));
 }

@@ -46,7 +46,7 @@ export function applyToPlacement(
       break;
     case 'give-up': {
       const slot = state.slots[message.shard];
-      // the deletion of a durable shard's group ends the members that were stuck, so it no longer counts as lost
+      // a host of release 0.3.0 is not stuck after the deletion of the shard's group, so it may not count as lost
       if (slot?.phase === 'begun' && slot.holders.length === 0) giveUp(slot);
       break;
     }
