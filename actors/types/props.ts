@@ -296,8 +296,9 @@ export interface ReplicatedProps<State, Msg> extends CommonProps<State, Msg>, Ve
   readonly durable?: boolean | undefined;
   /**
    * Messages between two snapshots of a durable actor. After a crash the actor applies the messages since its last
-   * snapshot again. Default 100,000, or more while these have fewer bytes than the state or have come within two
-   * seconds. A log that has outgrown both the state and 64 MiB gets a snapshot in any case.
+   * snapshot again. Default 100,000 divided by the node's durable groups, and at least 1,000; more while these have fewer
+   * bytes than the state or have come within two seconds.
+   * A log that has outgrown both the state and 64 MiB gets a snapshot in any case.
    */
   readonly snapshotEvery?: number | undefined;
   /**

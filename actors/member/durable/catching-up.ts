@@ -28,6 +28,8 @@ interface Missed extends Pick<StateCopy, 'incarnation' | 'end'> {
 const head = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
 /** A smaller state is sent whole: that costs less than the search in the log. */
 const stateBytesMin = 64 * 1024;
+/** The joiner replays a log about as long as the donor's. A message costs as much as the transfer of so many bytes. */
+const bytesPerMessage = 100;
 /** Donor and joiner hold the records in memory. */
 const missedBytesMax = 64 * 1024 * 1024;
 
@@ -67,7 +69,7 @@ async function missedBy(
     (member.behavior.snapshot ? log.cursor.snapshotBytes : sizeOf(member.membership.state, bytes)) > bytes;
   const suffix = createSuffix(older.end, { domain: view.domain, view: view.id });
   try {
-    if (!isStateAbove(stateBytesMin)) return undefined;
+    if (!isStateAbove(Math.max(stateBytesMin, bytesPerMessage * log.cursor.messages))) return undefined;
     await log.writer.sync();
     for await (const batch of log.writer.read()) {
       for (const bytes of batch) seekSuffix(suffix, readRecord(bytes));

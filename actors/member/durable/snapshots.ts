@@ -15,8 +15,9 @@ import { withHeads } from '../state-head.js';
 
 /** A snapshot that has to wait for another tries again after so many milliseconds. */
 const retryMillis = 50;
-/** Messages between two snapshots by default. */
+/** Messages between two snapshots by default. A restart replays all logs of a node, so they divide this number. */
 const snapshotEveryDefault = 100_000;
+const snapshotEveryMin = 1000;
 /**
  * By default a log is at least this old when it is replaced. A restart applies its messages in no more time than they
  * took.
@@ -35,9 +36,10 @@ export function snapshotIfDue(member: LocalMember, journal: Journal): void {
   if (!cursor || journal.draft || cursor.messages < journal.snapshotFrom) return;
   const { snapshotEvery } = member;
   const isWorthIt = cursor.messageBytes >= cursor.snapshotBytes;
+  const share = Math.max(snapshotEveryMin, snapshotEveryDefault / (member.host.disk?.journals.size ?? 1));
   const isLong =
     snapshotEvery === undefined
-      ? isWorthIt && cursor.messages >= snapshotEveryDefault && member.host.runtime.now() >= journal.snapshotAfter
+      ? isWorthIt && cursor.messages >= share && member.host.runtime.now() >= journal.snapshotAfter
       : cursor.messages >= snapshotEvery;
   if (isLong || (isWorthIt && cursor.messageBytes >= messageBytesMax))
     beginSnapshot(member, journal, startAt(journal, cursor));

@@ -16,6 +16,7 @@ import { multicast } from '../../members.js';
 import { storedGroups } from '../../operating/deleting.js';
 import { GroupRefused, NotAMember } from '../../types/errors.js';
 import { isLost, type PlacementState, type Report, type Slot } from '../placement/state.js';
+import { slotFor } from './hurrying.js';
 import { ShardLogs } from './logs.js';
 import { follow } from './members.js';
 import { reportOf } from './reporting.js';
@@ -40,8 +41,12 @@ export class Reconciler {
   constructor(private readonly sharding: Sharding) {
     this.#logs = new ShardLogs(sharding);
     const { stream, group } = sharding.placement;
-    eventsOf(stream).subscribe({
-      next: () => this.wake(),
+    eventsOf<Partial<Report> | undefined>(stream).subscribe({
+      next: (event) => {
+        const small = event.kind === 'delivery' ? event.message?.small : undefined;
+        if (Array.isArray(small)) for (const shard of sharding.shards) shard.isHurried ||= small.includes(shard.number);
+        this.wake();
+      },
       complete: () =>
         this.#end(
           sharding.placement.phase.kind === 'gone' ? sharding.placement.phase.error : new NotAMember(group, stream.why),
@@ -89,7 +94,7 @@ export class Reconciler {
 
   #act(state: PlacementState): void {
     const { sharding } = this;
-    for (const [number, slot] of state.slots.entries()) follow(sharding, sharding.shards[number] as LocalShard, slot);
+    if (state.terms) for (const shard of sharding.shards) follow(sharding, shard, slotFor(sharding, state, shard));
     this.#logs.review(state);
     const report = this.#logs.found && reportOf(sharding, state, this.#logs.found);
     if (report) void this.#send(report);

@@ -7,6 +7,7 @@ import { storedGroups } from '../../operating/deleting.js';
 import { continues, endOf, type History, isInEpoch } from '../history.js';
 import type { PlacementState, Report, Slot, ReplicaStatus } from '../placement/state.js';
 import { traceGivenUp } from '../tracing.js';
+import { smallAmong } from './hurrying.js';
 import { historyOf, type LocalShard, type Sharding } from './sharding.js';
 
 /** A member without a state is looked at this often, since nothing tells when it is stuck. In milliseconds. */
@@ -31,7 +32,8 @@ export function reportOf(sharding: Sharding, state: PlacementState, logs: readon
   const hasOtherLogs = known.logs.join() !== logs.join();
   if (shards.length === 0 && !hasOtherLogs && known.isLeaving === isLeaving && !isPulseDue(sharding, state))
     return undefined;
-  return { kind: 'report', node, isLeaving, shards, ...(hasOtherLogs && { logs }) };
+  const small = smallAmong(sharding, state, shards);
+  return { kind: 'report', node, isLeaving, shards, ...(hasOtherLogs && { logs }), ...(small.length > 0 && { small }) };
 }
 
 /** A leaver's shards may wait their turn behind transfers that it cannot see. An empty report tells it that those move. */

@@ -52,6 +52,8 @@ export class LocalShard {
   /** The history of the member's state as of its last flush, which all members have and cannot lose. */
   flushed: History | undefined;
   isFlushing = false;
+  /** True while the node need not wait for the placement to give it the shard: see hurrying.ts. */
+  isHurried = false;
   /** The node spawns no member before this time. Infinity while it removes the shard's logs. */
   pausedUntil = 0;
   /** Until when the node asks not to get the shard, because its member has failed. */

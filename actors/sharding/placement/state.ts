@@ -68,6 +68,8 @@ export interface Report {
   readonly isLeaving: boolean;
   readonly logs?: readonly number[];
   readonly shards: readonly (readonly [shard: number, status: ReplicaStatus])[];
+  /** For node/hurrying.ts. The placement ignores it. */
+  readonly small?: readonly number[];
 }
 
 /** The history of the state that a host has, or `stuck` if it cannot get one, or null. */

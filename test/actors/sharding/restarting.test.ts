@@ -1,0 +1,78 @@
+/** What keeps a restart of durable shards short. */
+import test, { type ExecutionContext } from 'ava';
+import { hostOf } from '../../../actors/host/registry.js';
+import type { TestDomain } from '../../../actors/testkit/index.js';
+import { first, keysUpTo, type Lists, lists, loadsOf, placementOf, readAll, settled, started, writeAll } from './kit.js';
+
+const keys = keysUpTo(60);
+
+/** Nodes on one machine. The first that restarts under a new name takes all logs over. */
+function machine(t: ExecutionContext, nodes: number, shards: number): Promise<TestDomain<Lists>> {
+  return started(t, {
+    nodes,
+    groups: { directory: 'data' },
+    machine: () => 'one',
+    spawn: (system) => lists(system, { durable: true, shards, moves: 1 }),
+  });
+}
+
+/** The nodes with a member of a shard that the placement does not give them yet. */
+function early(domain: TestDomain<Lists>): string[] {
+  return domain.nodes.flatMap(({ name, system, actors }) => {
+    const given = placementOf(actors)?.shards.filter((each) => [...each.holders, ...each.incoming].includes(name));
+    return hostOf(system).members.size - 1 > (given?.length ?? 0) ? [name] : [];
+  });
+}
+
+async function restarted(t: ExecutionContext, message: string): Promise<TestDomain<Lists>> {
+  const domain = await machine(t, 3, 8);
+  for (const key of keys) await writeAll(domain, [key], message);
+  domain.losePower();
+  for (const name of ['x', 'y', 'z']) domain.start(name);
+  await domain.until(() => early(domain).length > 0 || placementOf(first(domain))?.isSettled === true);
+  return domain;
+}
+
+const meanwhile: Record<string, (domain: TestDomain<Lists>) => unknown> = {
+  'nothing else happens': () => undefined,
+  'a fourth host comes': (domain) => domain.start('w'),
+  'their holder dies': (domain) => {
+    const { shards } = placementOf(domain.node(early(domain)[0]!).actors)!;
+    domain.crash(shards.flatMap(({ holders }) => holders)[0]!);
+    domain.start('w');
+  },
+};
+
+for (const [what, disturb] of Object.entries(meanwhile)) {
+  test.serial(`small shards that have resumed go to the other hosts at once, and ${what}`, async (t) => {
+    const domain = await restarted(t, 'tea');
+    t.not(early(domain).length, 0);
+    disturb(domain);
+    const loads = loadsOf(await settled(domain));
+    t.deepEqual(new Set(loads), new Set([24 / loads.length]));
+    await domain.expectConverged();
+    t.deepEqual(new Set((await readAll(domain, keys)).map(String)), new Set(['tea']));
+  });
+}
+
+test.serial('large shards keep the pace of the placement', async (t) => {
+  t.deepEqual(early(await restarted(t, 'x'.repeat(600_000))), []);
+});
+
+test.serial('the logs of a node divide the messages between two snapshots', async (t) => {
+  const domain = await machine(t, 1, 100);
+  await domain.advance(2000);
+  await writeAll(domain, Array<string>(1100).fill('k'), 1);
+  await domain.expectConverged();
+  const journals = [...hostOf(domain.nodes[0]!.system).disk!.journals.values()];
+  t.true(journals.every(({ current }) => current!.cursor.messages <= 100));
+});
+
+test.serial('a joiner fetches a state that costs less than the replay of its log', async (t) => {
+  const domain = await machine(t, 3, 1);
+  await writeAll(domain, keysUpTo(1500), 'x'.repeat(40));
+  domain.crash('c');
+  await domain.join('c');
+  await settled(domain);
+  t.notRegex(domain.log.join('\n'), /has read \d+ bytes of state/);
+});
