@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { bestOf } from '../../lib/durable/choosing.js';
-import { advance, createCursor, foundAt, type Cursor } from '../../lib/durable/cursor.js';
+import { advance, Cursor, foundAt } from '../../lib/durable/cursor.js';
 import { readRecord } from '../../lib/durable/records.js';
 import { incarnationOf } from '../../lib/ids.js';
 import { bootstrapperOf } from '../../lib/membership/domain-ids.js';
@@ -143,7 +143,7 @@ async function checkLog(
     return tails.get(key);
   };
   const identity = { domain: (found.domain ??= head.domain), group: head.group, incarnation, tailOf };
-  const [cursor, reader, modified] = [createCursor(), new SendsReader(), statSync(path).mtimeMs];
+  const [cursor, reader, modified] = [new Cursor(), new SendsReader(), statSync(path).mtimeMs];
   let bytes = recordsOffset;
   try {
     for await (const batch of readLog(files, path, identity)) {

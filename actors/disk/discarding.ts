@@ -4,20 +4,28 @@
 import { basename, dirname, join } from 'node:path';
 import { filesIn, nodeFolders } from './directory.js';
 import { ifPossible } from './failures.js';
-import { logFile } from './log-file.js';
+import { LogFile } from './log-file.js';
 import type { Home } from './log-writer.js';
 import { asideEnd, escapeName, folderLock, logNameOf, parseLogName } from './names.js';
-import type { Discarding, LogFile } from './store.js';
 import type { Successor } from './taking-over.js';
 
+/** What becomes of a log of a deleted group. */
+export type Fate = 'keep' | 'remove' | 'aside';
+
+/** Which logs to discard. */
+export interface Discarding {
+  readonly groups: readonly string[];
+  /** True to remove the groups' files that were set aside too. */
+  readonly withAside: boolean;
+  /** Decides a log's fate. It may only read the file. */
+  fateOf(group: string, file: LogFile): Promise<Fate>;
+}
+
+type OwnFolder = Home & { readonly domain: string; readonly successor: Successor };
+
 /** See `Folder.discardLogs`. */
-export async function discardLogs(
-  home: Home,
-  successor: Successor,
-  domain: string,
-  discarding: Discarding,
-): Promise<string[]> {
-  const { files } = home;
+export async function discardLogs(home: OwnFolder, discarding: Discarding): Promise<string[]> {
+  const { files, domain } = home;
   const groups = new Map<string | undefined, string>(discarding.groups.map((group) => [escapeName(group), group]));
   const isFree = (path: string): boolean => path === home.path || !files.seemsLocked(join(path, folderLock));
   const setAside: string[] = [];
@@ -29,9 +37,9 @@ export async function discardLogs(
       const { escaped, incarnation = 0 } = parseLogName(name) ?? {};
       const group = groups.get(escaped);
       if (group === undefined) continue;
-      const at = (path: string): LogFile => logFile(home, path, { domain, group, incarnation });
+      const at = (path: string): LogFile => new LogFile(home, path, { domain, group, incarnation });
       const fate = await discarding.fateOf(group, at(join(folder, name)));
-      const path = fate === 'keep' ? undefined : bringHome(home, successor, folder, name);
+      const path = fate === 'keep' ? undefined : bringHome(home, folder, name);
       if (path === undefined) continue;
       if (fate === 'remove') await at(path).remove();
       else setAside.push(await at(path).setAside());
@@ -44,11 +52,11 @@ export async function discardLogs(
  * Moves a log into this node's folder, under the lock of the folder that has it. Undefined if another node has taken it
  * meanwhile.
  */
-function bringHome(home: Home, successor: Successor, folder: string, name: string): string | undefined {
+function bringHome(home: OwnFolder, folder: string, name: string): string | undefined {
   let path = folder === home.path ? join(folder, name) : undefined;
   if (path !== undefined) return path;
   home.checkHeld();
-  successor.take({
+  home.successor.take({
     wants: (from, each) => from === folder && each === name,
     rename: (_, n) => basename((path = join(home.path, name.replace(/(-\d+)?\.log$/, `-${n + 1}.log`)))),
   });

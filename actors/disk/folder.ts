@@ -1,13 +1,16 @@
-/** A node's folder in the data directory: its lock, its Paxos votes, and one write-ahead log for each durable group. */
+/**
+ * A node's folder in the data directory: its lock, its Paxos votes, and one write-ahead log for each durable group. For
+ * what the records mean see lib/durable/records.ts. Every failure is a `DiskFailed` that names the file and the remedy.
+ */
 import { dirname, join } from 'node:path';
 import { DiskFailed } from '../types/disk-failed.js';
 import { checkDirectory, nodeFolders, votesIn } from './directory.js';
-import { discardLogs } from './discarding.js';
+import { discardLogs, type Discarding } from './discarding.js';
 import { codeOf, failure, guarded, ifPossible, vanished } from './failures.js';
 import type { FileSystem, FileLock } from './file-system.js';
 import { checkDomain } from './format.js';
-import { logFile } from './log-file.js';
-import { LogFileWriter, type Home } from './log-writer.js';
+import { LogFile } from './log-file.js';
+import { LogWriter, type Home } from './log-writer.js';
 import {
   directoryLock,
   escapeName,
@@ -20,7 +23,6 @@ import {
   votesName,
 } from './names.js';
 import { SharedLog, type SharingNode } from './shared-log.js';
-import type { Discarding, Folder, InheritedVotes, LogFile, LogWriter } from './store.js';
 import { Successor, releaseFolder, removeDrafts } from './taking-over.js';
 import { createVotes, readVotes, replaceVotes, secureVotes, type FoundVotes, type VotesFile } from './votes.js';
 
@@ -46,7 +48,7 @@ export async function openFolder(files: FileSystem, options: FolderOptions): Pro
   guarded(directory, () => makeDirectories(files, directory));
   checkDirectory(files, directory, options.domain);
   const path = join(directory, escapeName(options.name));
-  const folder = new OpenFolder(files, path, options.domain, await lockFolder(files, path), options.node);
+  const folder = new Folder(files, path, options.domain, await lockFolder(files, path), options.node);
   try {
     folder.prepare();
     // a node of another domain may have started at the same time
@@ -99,10 +101,21 @@ async function lockFolder(files: FileSystem, path: string): Promise<FileLock> {
   }
 }
 
-class OpenFolder implements Folder, Home {
+/** The votes that a scan of the directory has found. */
+export interface InheritedVotes {
+  /** The votes that no earlier call has returned. The first call also returns those that were in this folder. */
+  readonly taken: readonly Uint8Array[];
+  /** The votes in the folders of living nodes, as far as they can be read. */
+  readonly others: readonly Uint8Array[];
+  /** An error for each file of votes that cannot be read. Such a file stays as it is. */
+  readonly damaged: readonly Error[];
+}
+
+/** The node holds the folder's lock until `close`. */
+export class Folder implements Home {
   readonly writers = new Set<LogWriter>();
   readonly shared: SharedLog;
-  readonly #successor: Successor;
+  readonly successor: Successor;
   /** The file to which this node writes its votes. */
   #own: VotesFile | undefined;
   /** The paths of the votes in this folder that the node knows. */
@@ -113,12 +126,12 @@ class OpenFolder implements Folder, Home {
   constructor(
     readonly files: FileSystem,
     readonly path: string,
-    private readonly domain: string,
+    readonly domain: string,
     private readonly lock: FileLock,
     node: SharingNode | undefined,
   ) {
     this.shared = new SharedLog({ files, path, writers: new Set(), checkHeld: () => this.checkHeld() }, domain, node);
-    this.#successor = new Successor(files, path, (left) => this.shared.adopt(left));
+    this.successor = new Successor(files, path, (left) => this.shared.adopt(left));
   }
 
   /** Removes the last process's temporary files, and preallocates the file of votes. */
@@ -166,9 +179,10 @@ class OpenFolder implements Folder, Home {
     }
   }
 
+  /** Moves the votes of all dead nodes of the directory into this folder, fsyncs, and returns them (rule P6). */
   inheritVotes(): InheritedVotes {
     return this.#changeVotes(() => {
-      this.#successor.take({
+      this.successor.take({
         wants: (folder, name) => isVotes(name) && isWhole(this.#read(join(folder, name))),
         rename: (_, n) => votesName(n),
       });
@@ -206,6 +220,10 @@ class OpenFolder implements Folder, Home {
     }
   }
 
+  /**
+   * Replaces this node's votes and removes the inherited ones, which the new bytes include. Both are durable when the
+   * call returns. A crash leaves the old votes or the new ones. `format` is the oldest that has these bytes; default 1.
+   */
   keepVotes(bytes: Uint8Array, format = 1): void {
     this.#changeVotes(() => {
       if (!this.#own) this.#learnVotes();
@@ -218,36 +236,38 @@ class OpenFolder implements Folder, Home {
     });
   }
 
-  inheritLogs(groups: readonly string[], along: () => readonly string[] = () => []): (readonly LogFile[])[] {
+  /**
+   * Moves the groups' logs of all dead nodes into this folder, durably. Returns for each group all its logs that are here.
+   * `along` names other groups that are about to ask. Their logs move too, since each visit to a folder takes long.
+   */
+  inheritLogs(groups: readonly string[], along: readonly string[] = []): (readonly LogFile[])[] {
     const incarnationOf = (name: string): number => parseLogName(name)?.incarnation ?? 0;
     this.checkHeld();
-    let wanted: ReadonlyMap<string | undefined, string> | undefined;
-    const groupOf = (name: string): string | undefined =>
-      (wanted ??= new Map([...groups, ...along()].map((each) => [escapeName(each), each]))).get(
-        parseLogName(name)?.escaped,
-      );
-    this.#successor.take({
+    const wanted = new Map<string | undefined, string>([...groups, ...along].map((each) => [escapeName(each), each]));
+    const groupOf = (name: string): string | undefined => wanted.get(parseLogName(name)?.escaped);
+    this.successor.take({
       wants: (_, name) => groupOf(name) !== undefined,
       rename: (name, n) => logName(groupOf(name) as string, incarnationOf(name), n),
     });
-    const names = new Map<string | undefined, string[]>(groups.map((group) => [escapeName(group), []]));
-    for (const name of guarded(this.path, () => this.files.list(this.path)))
-      names.get(parseLogName(name)?.escaped)?.push(name);
-    return groups.map((group) =>
-      (names.get(escapeName(group)) ?? []).map((name) =>
-        logFile(this, join(this.path, name), { domain: this.domain, group, incarnation: incarnationOf(name) }),
-      ),
-    );
+    const found = new Map<string | undefined, LogFile[]>(groups.map((group) => [group, []]));
+    for (const name of guarded(this.path, () => this.files.list(this.path))) {
+      const identity = { domain: this.domain, group: groupOf(name) as string, incarnation: incarnationOf(name) };
+      found.get(identity.group)?.push(new LogFile(this, join(this.path, name), identity));
+    }
+    return groups.map((group) => found.get(group) ?? []);
   }
 
+  /** Removes logs here and in the folders of dead nodes. Resolves with the paths of those that it has set aside instead. */
   discardLogs(discarding: Discarding): Promise<readonly string[]> {
-    return discardLogs(this, this.#successor, this.domain, discarding);
+    return discardLogs(this, discarding);
   }
 
+  /** Begins a log for one incarnation of this node. It does not count before `publish`. */
   createLog(group: string, incarnation: number): LogWriter {
-    return new LogFileWriter(this, { domain: this.domain, group, incarnation });
+    return new LogWriter(this, { domain: this.domain, group, incarnation });
   }
 
+  /** Waits for the writers that are closing, closes the others, and gives up the lock. Never rejects. */
   close(): Promise<void> {
     return (this.#closing ??= this.#close());
   }

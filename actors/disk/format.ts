@@ -121,17 +121,11 @@ export interface SyncedOffset {
   readonly incarnations: readonly [number, number];
 }
 
-function writeLong(bytes: Buffer, value: number, at: number): void {
-  bytes.writeUInt32LE(value >>> 0, at);
-  bytes.writeUInt32LE(Math.floor(value / 2 ** 32), at + 4);
-}
-
 /** Encodes a synced offset for the slot at `offset`. */
 export function encodeSyncedOffset({ synced, incarnations }: SyncedOffset, salt: number, offset: number): Buffer {
   const bytes = Buffer.allocUnsafe(syncedOffsetBytes);
-  writeLong(bytes, synced, frameBytes);
-  writeLong(bytes, incarnations[0], frameBytes + 8);
-  writeLong(bytes, incarnations[1], frameBytes + 16);
+  for (const [i, value] of [synced, ...incarnations].entries())
+    bytes.writeBigUInt64LE(BigInt(value), frameBytes + 8 * i);
   writeFrame(bytes, 0, syncedOffsetBytes, seedOf(salt, offset));
   return bytes;
 }

@@ -19,7 +19,6 @@ import {
 import { readBatches, readLog, readStart, type LogExtent, type LogIdentity, type SharedTail } from './log-reader.js';
 import { LogTail } from './log-tail.js';
 import { asidePath, draftOf, freePath, logName } from './names.js';
-import type { LogWriter, PinnedLog } from './store.js';
 
 /** The buffer is written out at this size, even if nobody asks for a sync. */
 const waitingBytesMax = 1024 * 1024;
@@ -44,11 +43,11 @@ export interface SyncSharing {
   /** How many syncs of logs wait or run. */
   syncing: number;
   /** True if the log is to call `sync` now. */
-  admits(log: LogFileWriter): boolean;
+  admits(log: LogWriter): boolean;
   /** Copies the records at once, and syncs them. False if that fails. */
-  sync(log: LogFileWriter, head: Uint8Array, records: Uint8Array): Promise<boolean>;
+  sync(log: LogWriter, head: Uint8Array, records: Uint8Array): Promise<boolean>;
   /** The log is detached, or will write nothing more. */
-  release(log: LogFileWriter, hasFailed: boolean): void;
+  release(log: LogWriter, hasFailed: boolean): void;
   /** What the shared logs of the directory have of the log at this path. */
   tailOf(path: string, key: string): Promise<SharedTail | undefined>;
 }
@@ -59,9 +58,18 @@ export interface FormerLog extends LogExtent {
   readonly incarnation: number;
 }
 
-/** Writes a new log, or appends to that of an earlier incarnation. */
-export class LogFileWriter implements LogWriter {
+/** What a log had on disk at one moment. It stays readable until `close`, whatever becomes of the file. */
+export interface PinnedLog extends Readonly<Record<'format' | 'salt' | 'bytes', number>> {
+  /** Some whole records with their frames, from the offset of a record on. */
+  read(offset: number): Promise<Uint8Array>;
+  /** Call it once. */
+  close(): void;
+}
+
+/** Writes a new log, or appends to that of an earlier incarnation. After a failure `sync` and `publish` reject. */
+export class LogWriter {
   path: string;
+  /** The format that the head says before any further record reaches the file. */
   format: number;
   readonly key: string;
   #formatInHead: number;
@@ -89,7 +97,7 @@ export class LogFileWriter implements LogWriter {
     private readonly identity: LogIdentity,
     former?: FormerLog,
   ) {
-    this.path = former?.path ?? this.#publicPath();
+    this.path = former?.path ?? join(home.path, this.#name());
     this.format = this.#formatInHead = former?.format ?? 1;
     this.#salt = former?.salt ?? home.files.salt();
     this.key = keyOf({ ...identity, salt: this.#salt });
@@ -107,20 +115,18 @@ export class LogFileWriter implements LogWriter {
     }
   }
 
-  #publicPath(): string {
-    return join(this.home.path, logName(this.identity.group, this.identity.incarnation));
+  #name(copy?: number): string {
+    return logName(this.identity.group, this.identity.incarnation, copy);
   }
 
   /** Another name for a log of this incarnation, under which it still counts. */
   #sparePath(): string {
-    return freePath(this.home.files, this.home.path, (n) =>
-      logName(this.identity.group, this.identity.incarnation, n + 1),
-    );
+    return freePath(this.home.files, this.home.path, (n) => this.#name(n + 1));
   }
 
   #create(): void {
     const { files, path } = this.home;
-    this.path = freePath(files, path, (n) => draftOf(logName(this.identity.group, this.identity.incarnation, n)));
+    this.path = freePath(files, path, (n) => draftOf(this.#name(n)));
     this.#file = files.open(this.path, 'create');
     this.#isDraft = true;
     this.#file.writeNow(Buffer.concat([this.#head()], recordsOffset), 0);
@@ -176,11 +182,8 @@ export class LogFileWriter implements LogWriter {
   }
 
   #nextSyncedOffset(synced: number): Uint8Array {
-    return encodeSyncedOffset(
-      { synced, incarnations: [this.#incarnationInName, this.identity.incarnation] },
-      this.#salt,
-      syncedOffsetSlots[this.#slot],
-    );
+    const incarnations = [this.#incarnationInName, this.identity.incarnation] as const;
+    return encodeSyncedOffset({ synced, incarnations }, this.#salt, syncedOffsetSlots[this.#slot]);
   }
 
   #writeSyncedOffset(file: OpenFile, syncedOffset = this.#nextSyncedOffset(this.#synced)): void {
@@ -188,10 +191,12 @@ export class LogFileWriter implements LogWriter {
     this.#slot = this.#slot === 0 ? 1 : 0;
   }
 
+  /** Bytes that were appended and are not synced yet. */
   get pendingBytes(): number {
     return this.#tail.end - this.#synced;
   }
 
+  /** Makes the head say at least this format. That is on disk before any later record is written. Never throws. */
   raiseFormat(format: number): void {
     if (format <= this.format) return;
     this.format = format;
@@ -214,6 +219,7 @@ export class LogFileWriter implements LogWriter {
     await this.#tail.writeTo(file, keeps);
   }
 
+  /** Appends one record that consists of both parts. Copies the bytes, and never throws. */
   append(head: Uint8Array, body?: Uint8Array): void {
     if (this.#failure || this.#closing) {
       // no earlier sync covers this record
@@ -228,6 +234,7 @@ export class LogFileWriter implements LogWriter {
     if (this.#tail.end - this.#tail.written >= waitingBytesMax) this.writeSoon();
   }
 
+  /** Hands the appended records to the operating system, without a sync. */
   writeSoon(): void {
     if (this.#isWriteQueued) return;
     this.#isWriteQueued = true;
@@ -237,6 +244,7 @@ export class LogFileWriter implements LogWriter {
     });
   }
 
+  /** Resolves when all records so far are durable. Group commit: one fsync serves all calls made during the last. */
   sync(): Promise<void> {
     if (!this.#failure && this.#lastSync && this.#lastSync.reaches >= this.#tail.end) return this.#lastSync.done;
     const { shared } = this.home;
@@ -307,7 +315,11 @@ export class LogFileWriter implements LogWriter {
     if (!this.home.files.exists(this.path)) throw vanished(this.path);
   }
 
-  publish(path = this.#publicPath()): Promise<void> {
+  /**
+   * Syncs, and then atomically renames this log over its incarnation's log. A crash leaves the old log or this one, and on
+   * Windows perhaps both. Appending may go on.
+   */
+  publish(path = join(this.home.path, this.#name())): Promise<void> {
     return this.#enqueue(async (file) => {
       await this.#flush(file);
       // fsync both copies of the synced offset before the rename, so that a corrupt snapshot never passes for a torn tail
@@ -322,14 +334,19 @@ export class LogFileWriter implements LogWriter {
     });
   }
 
+  /** Syncs, copies the log to where no node reads or removes it, and returns the path of the copy. */
   async copyAside(): Promise<string> {
     const { files, path } = this.home;
     await this.sync();
-    const aside = asidePath(files, path, logName(this.identity.group, this.identity.incarnation));
+    const aside = asidePath(files, path, this.#name());
     await writeLog(this.home, { ...this.identity, format: this.format }, this.read(), aside);
     return aside;
   }
 
+  /**
+   * As `LogFile.read`, for at least the records that were on disk when the reading began. Once begun, it goes on
+   * even if the file is renamed, replaced or closed.
+   */
   async *read(): AsyncGenerator<readonly Uint8Array[]> {
     if (!this.#file) {
       yield* readLog(this.home.files, this.path, { ...this.identity, incarnation: this.#incarnationInName });
@@ -344,6 +361,7 @@ export class LogFileWriter implements LogWriter {
     }
   }
 
+  /** Pins what is synced now. */
   pin(): PinnedLog {
     const [file, salt, to] = [this.#file, this.#salt, this.#synced];
     if (!file) throw vanished(this.path);
@@ -364,6 +382,7 @@ export class LogFileWriter implements LogWriter {
     this.#file = undefined;
   }
 
+  /** Syncs what it can and closes the file. Removes a new log that was never published. Never rejects. */
   close(): Promise<void> {
     return (this.#closing ??= this.#close());
   }
@@ -393,7 +412,7 @@ export async function writeLog(
   batches: AsyncIterable<readonly Uint8Array[]>,
   path?: string,
 ): Promise<void> {
-  const writer = new LogFileWriter(home, log);
+  const writer = new LogWriter(home, log);
   try {
     writer.raiseFormat(log.format);
     for await (const records of batches) {

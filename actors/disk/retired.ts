@@ -8,7 +8,7 @@ import { dirname } from 'node:path';
 import { dataIn, filesIn, headOf, unlessGone } from './directory.js';
 import { failure } from './failures.js';
 import { keyOf, sharedFormat, type FileHead } from './format.js';
-import { logFile, redo } from './log-file.js';
+import { LogFile } from './log-file.js';
 import type { Home } from './log-writer.js';
 import { asideEnd, asidePath, logNameOf, sharedName } from './names.js';
 import type { SharedReader } from './redo.js';
@@ -34,7 +34,7 @@ export class Retired {
     for (const path of dataIn([{ path: folder, names: files.list(folder) }])) {
       const log = this.#logAt(path);
       if (log && (log.format === sharedFormat || [...this.keys.values()].some((keys) => keys?.has(keyOf(log)))))
-        await redo(logFile(this.home, path, log));
+        await new LogFile(this.home, path, log).redo();
     }
   }
 

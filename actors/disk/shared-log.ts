@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { sharedFormat } from './format.js';
 import type { SharedTail } from './log-reader.js';
-import { LogFileWriter, type Home, type SyncSharing } from './log-writer.js';
+import { LogWriter, type Home, type SyncSharing } from './log-writer.js';
 import { freeName, sharedName } from './names.js';
 import { sharedIdentity, SharedReader } from './redo.js';
 import { Retired } from './retired.js';
@@ -31,10 +31,10 @@ export interface SharingNode {
 export class SharedLog implements SyncSharing {
   syncing = 0;
   /** Set while the file takes records. */
-  #writer: LogFileWriter | undefined;
+  #writer: LogWriter | undefined;
   #bytes = 0;
-  #crowdedSyncs = new WeakMap<LogFileWriter, number>();
-  readonly #attached = new Set<LogFileWriter>();
+  #crowdedSyncs = new WeakMap<LogWriter, number>();
+  readonly #attached = new Set<LogWriter>();
   /** The keys of the logs that have failed while they were attached. */
   #failed = new Set<string>();
   /** True from the decision to make the file until it is retired. */
@@ -54,7 +54,7 @@ export class SharedLog implements SyncSharing {
     this.#retired = new Retired({ ...home, shared: this }, this.#reader);
   }
 
-  admits(log: LogFileWriter): boolean {
+  admits(log: LogWriter): boolean {
     if (this.syncing < logsMin || !this.node?.mayShare()) return false;
     const syncs = (this.#crowdedSyncs.get(log) ?? 0) + 1;
     this.#crowdedSyncs.set(log, syncs);
@@ -66,7 +66,7 @@ export class SharedLog implements SyncSharing {
   }
 
   async #create(): Promise<void> {
-    const writer = new LogFileWriter(this.home, sharedIdentity(this.domain));
+    const writer = new LogWriter(this.home, sharedIdentity(this.domain));
     writer.raiseFormat(sharedFormat);
     await writer.publish(this.#path);
     [this.#writer, this.#bytes] = [writer, 0];
@@ -74,7 +74,7 @@ export class SharedLog implements SyncSharing {
   }
 
   /** Begins a checkpoint once the file is idle. Without a writer, that clears up after a failure. */
-  #watch(writer: LogFileWriter | undefined, bytes = this.#bytes): void {
+  #watch(writer: LogWriter | undefined, bytes = this.#bytes): void {
     this.node?.after(checkpointAfter.millis, () => {
       if (this.#writer !== writer) return;
       if (this.#bytes > bytes) return this.#watch(writer);
@@ -83,8 +83,8 @@ export class SharedLog implements SyncSharing {
     });
   }
 
-  async sync(log: LogFileWriter, head: Uint8Array, records: Uint8Array): Promise<boolean> {
-    const writer = this.#writer as LogFileWriter;
+  async sync(log: LogWriter, head: Uint8Array, records: Uint8Array): Promise<boolean> {
+    const writer = this.#writer as LogWriter;
     this.#attached.add(log);
     writer.append(head, records);
     this.#bytes += head.length + records.length;
@@ -94,7 +94,7 @@ export class SharedLog implements SyncSharing {
     return isSynced;
   }
 
-  release(log: LogFileWriter, hasFailed: boolean): void {
+  release(log: LogWriter, hasFailed: boolean): void {
     if (!hasFailed) for (const keys of [this.#failed, ...this.#retired.keys.values()]) keys?.delete(log.key);
     if (!this.#attached.delete(log) || !hasFailed) return;
     this.#failed.add(log.key);

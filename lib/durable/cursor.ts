@@ -9,48 +9,32 @@ import { isUpToDate, type LoggedView, type LogRecord, type LogRecordOf, restored
 import { requestsMax } from '../limits.js';
 
 /** What a log holds up to some record. */
-export interface Cursor {
+export class Cursor {
   /** The lineage in which the log's writer was last. */
-  domain: DomainId | null;
-  codec: string;
-  owner: GroupMember | null;
-  view: LoggedView | null;
+  domain: DomainId | null = null;
+  codec = '';
+  owner: GroupMember | null = null;
+  view: LoggedView | null = null;
   /** True if all members of that view run a release later than 0.2.0. */
-  isUpToDate: boolean;
-  position: Position;
-  time: WallTime;
+  isUpToDate = false;
+  position: Position = 0;
+  time: WallTime = 0;
   /** See `LogPoint`. */
-  order: number;
+  order = 0;
   /** True once the snapshot's last chunk has come. */
-  hasSnapshot: boolean;
-  records: number;
-  snapshotBytes: number;
+  hasSnapshot = false;
+  records = 0;
+  snapshotBytes = 0;
   /** The messages after the snapshot, and their bytes. */
-  messages: number;
-  messageBytes: number;
+  messages = 0;
+  messageBytes = 0;
   /** The writer's function has taken all up to this position, and threw at none but these. */
-  applied: Position;
-  readonly thrown: Set<Position>;
+  applied: Position = 0;
+  readonly thrown = new Set<Position>();
   /** The last position that the writer knew to be durable. */
-  durable: Position;
+  durable: Position = 0;
   /** The requests that were served, by client. */
-  readonly served: Map<NodeId, { floor: number; readonly numbers: Set<number> }>;
-}
-
-/** The cursor before the first record. */
-export function createCursor(): Cursor {
-  const counts = { records: 0, snapshotBytes: 0, messages: 0, messageBytes: 0 };
-  const place = { view: null, position: 0, time: 0, order: 0, applied: 0, thrown: new Set<Position>(), durable: 0 };
-  return {
-    domain: null,
-    codec: '',
-    owner: null,
-    isUpToDate: false,
-    hasSnapshot: false,
-    served: new Map(),
-    ...place,
-    ...counts,
-  };
+  readonly served = new Map<NodeId, { floor: number; readonly numbers: Set<number> }>();
 }
 
 /** Moves over the next record. Throws {@link Malformed} if it cannot follow the records before it. */

@@ -1,24 +1,21 @@
 /** Finds the part of a member's log that a joiner with an older log lacks (rule P5). */
-import type { ViewId } from '../ids.js';
 import { skipOne } from '../multicasts/deliveries.js';
 import type { LogPoint } from '../wire/durable-messages.js';
-import { advance, createCursor, orderAfter, type Cursor } from './cursor.js';
+import { advance, Cursor, orderAfter } from './cursor.js';
 import { deliveriesOf, messagesOf, viewInfoOf, type LogRecord } from './records.js';
 
 /** A search for the records from a point up to the beginning of a view. */
-export interface Suffix {
-  readonly from: LogPoint;
-  readonly until: { readonly domain: LogPoint['domain']; readonly view: ViewId };
-  readonly cursor: Cursor;
+export class Suffix {
+  readonly cursor = new Cursor();
   /** `absent`: the log does not pass through the point. */
-  phase: 'searching' | 'collecting' | 'found' | 'absent';
-  readonly records: LogRecord[];
-  bytes: number;
-}
+  phase: 'searching' | 'collecting' | 'found' | 'absent' = 'searching';
+  readonly records: LogRecord[] = [];
+  bytes = 0;
 
-/** A search before the log's first record. */
-export function createSuffix(from: LogPoint, until: Suffix['until']): Suffix {
-  return { from, until, cursor: createCursor(), phase: 'searching', records: [], bytes: 0 };
+  constructor(
+    readonly from: LogPoint,
+    readonly until: Pick<LogPoint, 'domain' | 'view'>,
+  ) {}
 }
 
 /** Takes in the log's next record. */

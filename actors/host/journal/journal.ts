@@ -5,12 +5,14 @@
  * be a *draft*, which is *published* and replaces it once it holds a whole state. Views and messages go into both, so
  * the disk has a whole log at every moment. One fsync covers all records that wait (group commit).
  */
-import { advance, createCursor, type Cursor } from '../../../lib/durable/cursor.js';
+import { advance, Cursor } from '../../../lib/durable/cursor.js';
 import { fieldsOf, type LogRecord } from '../../../lib/durable/records.js';
 import type { FoundLog, NodeEvent } from '../../../lib/events.js';
 import type { DomainId, NodeId } from '../../../lib/ids.js';
 import type { SnapshotDecoder } from '../../codec/snapshot.js';
-import type { Folder, LogFile, LogWriter } from '../../disk/store.js';
+import type { Folder } from '../../disk/folder.js';
+import type { LogFile } from '../../disk/log-file.js';
+import type { LogWriter } from '../../disk/log-writer.js';
 import type { DiskWatch } from './disk-watch.js';
 import type { IncarnationState } from '../incarnation/incarnation-state.js';
 import { formatFor, systemStateFormat, versionAt } from './log-format.js';
@@ -42,7 +44,7 @@ export interface OldLog {
   readonly file: LogFile;
   readonly found: FoundLog;
   readonly cursor: Cursor;
-  readonly damage: Error | undefined;
+  readonly damage?: Error;
   /** The version of its snapshot, and those of its switches. */
   readonly versions: readonly number[];
   /** The bodies of its records of progress: see member/comparing/logged.ts. */
@@ -58,15 +60,15 @@ export interface OpenLog extends Pick<OldLog, 'results'> {
 }
 
 /** What a member remembers about stalls of disks: see `member/durable/stalls.ts`. */
-interface Stall {
+class Stall {
   /** When it last told the others that its disk stalls. */
-  toldAt: number;
+  toldAt = -Infinity;
   /** When another member first said during this stall that its own disk is quick. */
-  answeredAt: number;
+  answeredAt = -Infinity;
   /** True while it probes its own disk, to answer another member. */
-  isTrying: boolean;
+  isTrying = false;
   /** How many memberships in a row have ended with a stall before the state was on disk. */
-  joinsInVain: number;
+  joinsInVain = 0;
 }
 
 /** The callbacks of a journal. */
@@ -111,7 +113,7 @@ export class Journal {
   readonly thrown: number[] = [];
   /** The same for the function's results, a line each. */
   readonly results: string[] = [];
-  readonly stall: Stall;
+  readonly stall = new Stall();
   isSurveying = false;
   isOver = false;
   #isDraftWhole = false;
@@ -126,7 +128,8 @@ export class Journal {
   #jobs = 0;
   /** Everything that still uses the files. */
   #work: Promise<unknown>;
-  #syncing: Promise<void> = Promise.resolve();
+  /** Ends when all that was written or published so far is on disk, or has failed. Never rejects. */
+  syncing: Promise<void> = Promise.resolve();
 
   constructor(
     readonly folder: Folder,
@@ -136,8 +139,7 @@ export class Journal {
     earlier: Journal | undefined,
   ) {
     this.#work = earlier?.close() ?? Promise.resolve();
-    const joinsInVain = earlier?.stall.joinsInVain ?? 0;
-    this.stall = { toldAt: -Infinity, answeredAt: -Infinity, isTrying: false, joinsInVain };
+    this.stall.joinsInVain = earlier?.stall.joinsInVain ?? 0;
   }
 
   /** Since when a record has waited for the running sync of the current log; Infinity if none waits. */
@@ -148,11 +150,6 @@ export class Journal {
   /** True while the files are about to change without another record. */
   get isBusy(): boolean {
     return this.#isSyncing || this.#jobs > 0 || this.draft !== undefined;
-  }
-
-  /** Ends when all that was written or published so far is on disk, or has failed. Never rejects. */
-  get syncing(): Promise<void> {
-    return this.#syncing;
   }
 
   /** Runs work on the files after all earlier work. The journal fails if the work does. */
@@ -170,12 +167,8 @@ export class Journal {
     const { number: incarnation } = this.incarnation;
     if (old) this.old.delete(old.file.path);
     const writer = old ? old.file.continueAs(incarnation) : this.folder.createLog(this.group, incarnation);
-    return (this.draft = {
-      writer,
-      cursor: old?.cursor ?? createCursor(),
-      version: old?.versions[0],
-      results: old?.results ?? [],
-    });
+    const { cursor = new Cursor(), versions = [], results = [] } = old ?? {};
+    return (this.draft = { writer, cursor, version: versions[0], results });
   }
 
   dropDraft(): void {
@@ -247,7 +240,7 @@ export class Journal {
   /** Syncs what was written and closes the files. Never rejects. */
   async close(): Promise<void> {
     this.isOver = true;
-    await this.#syncing;
+    await this.syncing;
     this.dropDraft();
     this.#retire(this.current);
     this.current = undefined;
@@ -266,7 +259,7 @@ export class Journal {
     if (this.#isSyncing) return;
     this.#isSyncing = true;
     // begins after this turn, so that one sync covers all its deliveries
-    this.#syncing = Promise.resolve()
+    this.syncing = Promise.resolve()
       .then(() => this.#sync())
       .catch((error: unknown) => this.fail(error));
   }

@@ -23,31 +23,26 @@ export function formatFor(cursor: Cursor, record: LogRecord, format: number): nu
   const version = versionAt(cursor, record);
   if (version !== undefined)
     return version > 0 ? versionedFormat : record.body && isPage(record.body) ? systemStateFormat : format;
-  const counts = format < systemStateFormat ? isOfNewerFormat : isSwitch;
-  const found = format < versionedFormat ? internalsIn(record, counts) : none;
-  if (found.length === 0) return format;
-  return found.some(([, payload]) => payload[1] === kindSwitch) ? versionedFormat : systemStateFormat;
+  const newer = format < versionedFormat ? internalsIn(record, format) : none;
+  return newer.reduce((most, [, payload]) => Math.max(most, formatOf(payload[1] as number)), format);
 }
 
-function isSwitch(kind: number): boolean {
-  return kind === kindSwitch;
-}
-
-function isOfNewerFormat(kind: number): boolean {
-  return isSwitch(kind) || (kind >= kindSent && kind <= kindRelayed);
+/** The first format that has this kind of internal multicast. */
+function formatOf(kind: number): number {
+  return kind === kindSwitch ? versionedFormat : kind >= kindSent && kind <= kindRelayed ? systemStateFormat : 1;
 }
 
 type Placed = readonly [position: number, payload: Uint8Array];
 
-/** The internal multicasts of a record whose kind counts; by default the switches. */
-export function internalsIn(record: LogRecord, counts = isSwitch): readonly Placed[] {
+/** The internal multicasts of a record that this format lacks; by default the switches. */
+export function internalsIn(record: LogRecord, format = systemStateFormat): readonly Placed[] {
   if (record.kind !== 'messages' || !record.body) return none;
   const { body } = record;
   const found: Placed[] = [];
   const place = { start: 0, end: record.firstBytes };
   for (let { position } = record; ; position++, locate(body, place.end, place)) {
     const { start, end } = place;
-    if (body[start] === Marker.internal && end > start + 1 && counts(body[start + 1] as number))
+    if (body[start] === Marker.internal && end > start + 1 && formatOf(body[start + 1] as number) > format)
       found.push([position, body.subarray(start, end)]);
     if (end >= body.length) return found;
   }

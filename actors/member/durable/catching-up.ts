@@ -3,7 +3,7 @@
  * (rule P5). They travel in a state transfer, behind a head that no state has (see ../state-head.ts).
  */
 import { fieldsOf, readRecord } from '../../../lib/durable/records.js';
-import { createSuffix, seekSuffix } from '../../../lib/durable/suffix.js';
+import { seekSuffix, Suffix } from '../../../lib/durable/suffix.js';
 import type { GroupItem, TransferToken } from '../../../lib/events.js';
 import type { StateCopy } from '../../../lib/wire/durable-messages.js';
 import { sizeOf, snapshotDecoder, stateEncoder } from '../../codec/snapshot.js';
@@ -67,7 +67,7 @@ async function missedBy(
   if (!older || !log) return undefined;
   const isStateAbove = (bytes: number) =>
     (member.behavior.snapshot ? log.cursor.snapshotBytes : sizeOf(member.membership.state, bytes)) > bytes;
-  const suffix = createSuffix(older.end, { domain: view.domain, view: view.id });
+  const suffix = new Suffix(older.end, { domain: view.domain, view: view.id });
   try {
     if (!isStateAbove(Math.max(stateBytesMin, bytesPerMessage * log.cursor.messages))) return undefined;
     await log.writer.sync();

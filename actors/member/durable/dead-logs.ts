@@ -5,10 +5,11 @@
  * Invariant: a log that continues past its group's tombstone is never touched. A new member of the group writes its
  * first file only after the dead ones are gone, since that file may get the name of one.
  */
-import { advance, createCursor, type Cursor } from '../../../lib/durable/cursor.js';
+import { advance, Cursor } from '../../../lib/durable/cursor.js';
 import { readRecord } from '../../../lib/durable/records.js';
 import { isBefore, type ConfigId, momentOf, tombstoneOf } from '../../../lib/membership/restart/ledger.js';
-import type { Fate, LogFile } from '../../disk/store.js';
+import type { Fate } from '../../disk/discarding.js';
+import type { LogFile } from '../../disk/log-file.js';
 import type { Host } from '../../host/host.js';
 import type { Disk } from '../../host/journal/journal.js';
 
@@ -53,7 +54,7 @@ export function sweepLogs(
 }
 
 async function judge(host: Host, group: string, deletion: ConfigId, file: LogFile, isWitness: boolean): Promise<Fate> {
-  const cursor = createCursor();
+  const cursor = new Cursor();
   let isWhole = true;
   try {
     for await (const batch of file.read()) {

@@ -7,7 +7,7 @@ import type { GroupItem } from '../../../lib/events.js';
 import { must } from '../../../lib/assert.js';
 import { hasState, isCurrent, isGone } from '../../../lib/member/phase.js';
 import { type LocalMember, schedule, tell } from '../../host/host.js';
-import { append, Journal, type Disk } from '../../host/journal/journal.js';
+import { append, Journal, type Disk, type JournalListener } from '../../host/journal/journal.js';
 import { takeMissed } from './catching-up.js';
 import { giveUpLog, stopNode } from './failing.js';
 import {
@@ -43,25 +43,20 @@ export function logAndPut(member: LocalMember, item: GroupItem): void {
 function openJournal(member: LocalMember, { folder, journals }: Disk): Journal {
   const { host, group, mailbox } = member;
   const { incarnation } = host;
-  const journal = new Journal(
-    folder,
-    group,
-    incarnation,
-    {
-      now: () => host.runtime.now(),
-      synced({ view, position, bytes }) {
-        if (host.incarnation === incarnation) tell(host, { kind: 'synced', group, view, position, bytes });
-      },
-      applied: () => (hasState(member) && isCurrent(member) ? member.membership.position : 0),
-      failed(error) {
-        if (host.incarnation !== incarnation) return;
-        // in the mailbox, because the actor may still be busy with an earlier membership
-        mailbox.put({ kind: 'task', run: () => void giveUpLog(member, error) });
-        schedule(member);
-      },
+  const listener: JournalListener = {
+    now: () => host.runtime.now(),
+    synced({ view, position, bytes }) {
+      if (host.incarnation === incarnation) tell(host, { kind: 'synced', group, view, position, bytes });
     },
-    journals.get(group),
-  );
+    applied: () => (hasState(member) && isCurrent(member) ? member.membership.position : 0),
+    failed(error) {
+      if (host.incarnation !== incarnation) return;
+      // in the mailbox, because the actor may still be busy with an earlier membership
+      mailbox.put({ kind: 'task', run: () => void giveUpLog(member, error) });
+      schedule(member);
+    },
+  };
+  const journal = new Journal(folder, group, incarnation, listener, journals.get(group));
   journals.set(group, journal);
   return journal;
 }

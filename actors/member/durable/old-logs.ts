@@ -1,6 +1,6 @@
 /** The logs of earlier memberships: a member reads them before it joins, and removes them once they are useless (rule P6). */
 import { compareOrigins, isRestored } from '../../../lib/durable/choosing.js';
-import { advance, createCursor, foundAt } from '../../../lib/durable/cursor.js';
+import { advance, Cursor, foundAt } from '../../../lib/durable/cursor.js';
 import { isSameLog } from '../../../lib/durable/bootstrap.js';
 import { type LogRecord, readRecord } from '../../../lib/durable/records.js';
 import type { GroupItem } from '../../../lib/events.js';
@@ -8,7 +8,7 @@ import type { DomainId } from '../../../lib/ids.js';
 import { must } from '../../../lib/assert.js';
 import { Malformed } from '../../../lib/wire/bytes.js';
 import type { StateCopy, HistoryId } from '../../../lib/wire/durable-messages.js';
-import type { LogFile } from '../../disk/store.js';
+import type { LogFile } from '../../disk/log-file.js';
 import { tell, type LocalMember } from '../../host/host.js';
 import type { Journal, OldLog } from '../../host/journal/journal.js';
 import { DiskFailed } from '../../types/disk-failed.js';
@@ -45,7 +45,7 @@ export function survey(member: LocalMember, journal: Journal, domain: DomainId):
 }
 
 async function readOld({ host, log, group }: LocalMember, file: LogFile): Promise<OldLog> {
-  const cursor = createCursor();
+  const cursor = new Cursor();
   const versions: (readonly [position: number, version: number])[] = [];
   const results: string[] = [];
   const take = (record: LogRecord): void => {
@@ -58,38 +58,22 @@ async function readOld({ host, log, group }: LocalMember, file: LogFile): Promis
     }
     advance(cursor, record);
   };
+  const stateless = (domain: DomainId | null, isDamaged: boolean): OldLog => {
+    const found = { incarnation: file.incarnation, isDamaged, domain, copy: null, served: [] };
+    return { file, cursor, found, results: [], versions: [] };
+  };
   try {
     for await (const batch of file.read()) for (const bytes of batch) take(readRecord(bytes));
     const found = foundAt(cursor, file.incarnation);
     // its node may have died between the sweep of dead logs and the scan
-    const isDead = isDeadLog(cursor, deletionOf(host, group));
-    return {
-      file,
-      cursor,
-      found: isDead ? { ...found, domain: null, copy: null, served: [] } : found,
-      damage: undefined,
-      results,
-      versions: versions.flatMap(([position, version]) =>
-        isDead || cursor.thrown.has(failedSwitchAt(position)) ? [] : version,
-      ),
-    };
+    if (isDeadLog(cursor, deletionOf(host, group))) return stateless(null, false);
+    const valid = versions.filter(([position]) => !cursor.thrown.has(failedSwitchAt(position)));
+    return { file, cursor, found, results, versions: valid.map(([, version]) => version) };
   } catch (error) {
-    const damage =
-      error instanceof Malformed
-        ? new DiskFailed(
-            file.path,
-            `record ${cursor.records} is wrong: ${error.message}; restore the directory from a backup`,
-          )
-        : (error as Error);
+    const why = `record ${cursor.records} is wrong: ${(error as Error).message}; restore the directory from a backup`;
+    const damage = error instanceof Malformed ? new DiskFailed(file.path, why) : (error as Error);
     log.error(`a log of '${group}' cannot be used, so the state has to come from another: ${damage.message}`);
-    return {
-      file,
-      cursor,
-      found: { incarnation: file.incarnation, isDamaged: true, domain: cursor.domain, copy: null, served: [] },
-      damage,
-      results: [],
-      versions: [],
-    };
+    return { ...stateless(cursor.domain, true), damage };
   }
 }
 
@@ -138,21 +122,17 @@ export function refuseOlderCopy(
   for (const { file, found, cursor } of old.values()) {
     const own = found.copy?.history;
     if (!own || compareOrigins(own, history) !== 0 || own.forced < history.forced) continue;
-    if (own.forced > history.forced) {
-      const why =
-        `the running members went on with '${member.group}' from a log that forceOn has given up. They lack what was ` +
-        'confirmed since. To keep that, stop them, move their directories away, start this node and run nact-groups force. To keep ' +
-        "the running state, move this node's directory away";
-      stopNode(member, new DiskFailed(file.path, why));
-      return true;
-    }
     const isSameRun = own.generation === history.generation && own.resumedAt === history.resumedAt;
     const shared = isSameRun ? position : history.resumedAt;
-    if (cursor.durable <= shared) continue;
-    const why =
-      `the running members went on with '${member.group}' from an older copy of the disks, such as a backup. They lack ` +
-      `positions ${shared + 1} to ${cursor.durable}, which were durable. To keep these, stop the running members, start ` +
-      "this node and run nact-groups force. To keep the running state, move this node's directory away";
+    const wasGivenUp = own.forced > history.forced;
+    if (!wasGivenUp && cursor.durable <= shared) continue;
+    const why = wasGivenUp
+      ? `the running members went on with '${member.group}' from a log that forceOn has given up. They lack what was ` +
+        'confirmed since. To keep that, stop them, move their directories away, start this node and run nact-groups force. To keep ' +
+        "the running state, move this node's directory away"
+      : `the running members went on with '${member.group}' from an older copy of the disks, such as a backup. They lack ` +
+        `positions ${shared + 1} to ${cursor.durable}, which were durable. To keep these, stop the running members, start ` +
+        "this node and run nact-groups force. To keep the running state, move this node's directory away";
     stopNode(member, new DiskFailed(file.path, why));
     return true;
   }

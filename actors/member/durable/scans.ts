@@ -8,7 +8,7 @@
  */
 import { fieldsOf } from '../../../lib/durable/records.js';
 import type { DomainId } from '../../../lib/ids.js';
-import type { LogFile } from '../../disk/store.js';
+import type { LogFile } from '../../disk/log-file.js';
 import type { Disk, Journal, Scan } from '../../host/journal/journal.js';
 
 /** More groups would hold up the event loop while they create their files. */
@@ -47,8 +47,9 @@ function isStillWanted({ journal, resolve }: Scan): boolean {
 async function scanTogether({ folder, journals }: Disk, batch: readonly Scan[]): Promise<void> {
   if (batch.length === 0) return;
   const groups = batch.map(({ journal }) => journal.group);
-  const along = (): string[] =>
-    [...journals.values()].filter(({ isSurveying, isOver }) => isSurveying && !isOver).map(({ group }) => group);
+  const along = [...journals.values()]
+    .filter(({ isSurveying, isOver }) => isSurveying && !isOver)
+    .map(({ group }) => group);
   let found = folder.inheritLogs(groups, along);
   const blank = batch.filter(
     ({ journal: { incarnation } }, at) => !found[at]?.some((file) => file.incarnation === incarnation.number),

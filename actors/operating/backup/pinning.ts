@@ -1,7 +1,7 @@
 /** A node's part in a backup: it holds its relays, pins its logs, and hands them out in pieces. See cutting.ts. */
 import { hasState } from '../../../lib/member/phase.js';
 import { membershipIn } from '../../../lib/membership/configuration.js';
-import type { PinnedLog } from '../../disk/store.js';
+import type { PinnedLog } from '../../disk/log-writer.js';
 import type { Host } from '../../host/host.js';
 import { holdSends } from '../../member/composing/transmitting.js';
 import { storedGroups } from '../deleting.js';

@@ -2,11 +2,12 @@
  * The logs of durable shards in this node's directory. The placement is in memory, so after a restart of all nodes these
  * logs tell who can bring a shard back. A log of a shard that has moved away is removed (rule Z7).
  */
-import { advance, createCursor } from '../../../lib/durable/cursor.js';
+import { advance, Cursor } from '../../../lib/durable/cursor.js';
 import { readRecord, restoredLineage } from '../../../lib/durable/records.js';
 import { incarnationOf } from '../../../lib/ids.js';
 import type { Config } from '../../../lib/membership/configuration.js';
-import type { Fate, LogFile } from '../../disk/store.js';
+import type { Fate } from '../../disk/discarding.js';
+import type { LogFile } from '../../disk/log-file.js';
 import { isAssigned, type PlacementState } from '../placement/state.js';
 import type { LocalShard, Sharding } from './sharding.js';
 
@@ -94,7 +95,7 @@ export class ShardLogs {
   /** A log that is damaged, or of another lineage, stays. So does that of a node that has died since the decision. */
   async #isOfEarlierView(config: Config, file: LogFile, origin = ''): Promise<boolean> {
     const { incarnation } = this.sharding.host;
-    const cursor = createCursor();
+    const cursor = new Cursor();
     try {
       for await (const batch of file.read()) for (const bytes of batch) advance(cursor, readRecord(bytes));
     } catch {

@@ -5,7 +5,8 @@
 import assert from 'node:assert/strict';
 import test from 'ava';
 import type { FileSystem } from '../../../actors/disk/file-system.js';
-import type { Folder, LogWriter } from '../../../actors/disk/store.js';
+import type { Folder } from '../../../actors/disk/folder.js';
+import type { LogWriter } from '../../../actors/disk/log-writer.js';
 import type { Mount } from '../../../actors/testkit/disk-mount.js';
 import type { SimulatedDisk } from '../../../actors/testkit/disk.js';
 import { DiskFailed } from '../../../actors/types/disk-failed.js';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { FileSystem } from '../../../actors/disk/file-system.js';
-import { openFolder } from '../../../actors/disk/folder.js';
-import type { Folder, LogWriter } from '../../../actors/disk/store.js';
+import { type Folder, openFolder } from '../../../actors/disk/folder.js';
+import type { LogWriter } from '../../../actors/disk/log-writer.js';
 import type { SimulatedDisk } from '../../../actors/testkit/disk.js';
 import { recordsOf } from './folders.js';
 

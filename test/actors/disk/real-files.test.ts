@@ -5,7 +5,7 @@ import test, { type ExecutionContext } from 'ava';
 import { frameBytes, syncedOffsetSlots, recordsOffset } from '../../../actors/disk/format.js';
 import { readBatches } from '../../../actors/disk/log-reader.js';
 import { LogTail } from '../../../actors/disk/log-tail.js';
-import type { Folder } from '../../../actors/disk/store.js';
+import type { Folder } from '../../../actors/disk/folder.js';
 import { systemFiles } from '../../../actors/disk/system-files.js';
 import { readVotes } from '../../../actors/disk/votes.js';
 import { DiskFailed } from '../../../actors/types/disk-failed.js';

@@ -1,7 +1,7 @@
 /** The promises of the store's interface, on the simulated disk. */
 import { setImmediate as turn } from 'node:timers/promises';
 import test from 'ava';
-import type { LogFile } from '../../../actors/disk/store.js';
+import type { LogFile } from '../../../actors/disk/log-file.js';
 import { DiskFailed } from '../../../actors/types/disk-failed.js';
 import { newDisk, open, processOn, published, recordsOf, texts } from './folders.js';
 
@@ -151,7 +151,7 @@ test('the logs of groups that are about to ask move along, and those of other gr
   disk.losePower();
   const successor = await open(processOn(disk), 'c');
   const contents = async (logs: readonly LogFile[]) => (await Promise.all(logs.map(recordsOf))).flat().sort();
-  t.deepEqual(await contents(successor.inheritLogs(['stock'], () => ['Carts', 'stock.1']).flat()), [
+  t.deepEqual(await contents(successor.inheritLogs(['stock'], ['Carts', 'stock.1']).flat()), [
     'stock of a',
     'stock of b',
   ]);

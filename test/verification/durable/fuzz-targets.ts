@@ -1,8 +1,8 @@
 /** The fuzz targets of durable groups: the packets of a restart, votes, and the records of a log. */
 import assert from 'node:assert/strict';
-import { advance, createCursor, foundAt } from '../../../lib/durable/cursor.js';
+import { advance, Cursor, foundAt } from '../../../lib/durable/cursor.js';
 import { deliveriesOf, fieldsOf, readRecord, viewInfoOf, type LogRecord } from '../../../lib/durable/records.js';
-import { createSuffix, seekSuffix } from '../../../lib/durable/suffix.js';
+import { seekSuffix, Suffix } from '../../../lib/durable/suffix.js';
 import type { FoundLog } from '../../../lib/events.js';
 import type { DomainId, NodeId } from '../../../lib/ids.js';
 import { durableMark, folderMark, traitsMark } from '../../../lib/wire/capabilities.js';
@@ -73,8 +73,8 @@ function spelled(records: readonly LogRecord[]): Uint8Array {
 
 /** Reads a log as a member does that surveys it, applies it, and searches it for a joiner. */
 function readLog(bytes: Uint8Array): FoundLog {
-  const cursor = createCursor();
-  const suffix = createSuffix({ domain, view: 4, position: 1, order: 0 }, { domain, view: 5 });
+  const cursor = new Cursor();
+  const suffix = new Suffix({ domain, view: 4, position: 1, order: 0 }, { domain, view: 5 });
   for (let from = 0; from < bytes.length; from += 1 + bytes[from]!) {
     const record = readRecord(bytes.subarray(from + 1, from + 1 + bytes[from]!));
     advance(cursor, record);
