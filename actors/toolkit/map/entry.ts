@@ -9,7 +9,7 @@ export type EntryMessage = readonly [key: string, data: Packed, version: number,
 /** The key under which an entry stores its index in the eviction heap. */
 export const agePlace = Symbol('place by age');
 
-/** A key's value. It never changes, so snapshots and subscribers may read it later. */
+/** A key's value. */
 export class StoredEntry {
   [place] = -1;
   [agePlace] = -1;
@@ -17,10 +17,10 @@ export class StoredEntry {
 
   constructor(
     readonly key: string,
-    readonly data: Packed,
-    readonly version: number,
+    public data: Packed,
+    public version: number,
     /** 0 for never. */
-    readonly expiresAt: number,
+    public expiresAt: number,
   ) {}
 
   get row(): EntryMessage {
@@ -29,6 +29,14 @@ export class StoredEntry {
 
   get bytes(): number {
     return this.key.length + sizeOf(this.data);
+  }
+
+  overwrite(data: Packed, version: number, expiresAt: number): this {
+    this.data = data;
+    this.version = version;
+    this.expiresAt = expiresAt;
+    this.#value = undefined;
+    return this;
   }
 
   /** The value. Readers share it if it can be frozen; otherwise each gets a copy. */

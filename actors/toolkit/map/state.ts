@@ -57,6 +57,8 @@ export class MapState implements Machine<MapOp, KeyChange> {
   isSeeded = false;
   contests: Contests = new Map();
   bounds: MapBounds = unbounded;
+  /** Copy-on-write: a snapshot or a subscriber may still read the entries up to this version. */
+  #lent = 0;
   #byEnd = byEnd();
   /** Only a map that evicts has this. */
   #byAge: ReturnType<typeof byAge> | undefined;
@@ -144,6 +146,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
 
   save(): Saved {
     const { version, isSeeded, bounds } = this;
+    this.#lent = version;
     return {
       head: { version, isSeeded, bounds, contests: structuredClone(this.contests) },
       rows: rowsOf([...this.entries.values()], ({ row }) => row),
@@ -231,12 +234,19 @@ export class MapState implements Machine<MapOp, KeyChange> {
 
   protected put(key: string, data: Packed, end: number, old: StoredEntry | undefined, turn: MapTurn): void {
     this.version = nextStamp(this.version, turn.time);
-    this.adopt(new StoredEntry(old?.key ?? key, data, this.version, end), old, turn);
+    if (turn.emit) this.#lent = this.version;
+    if (old) this.#unindex(old);
+    const entry =
+      old && old.version > this.#lent
+        ? this.#index(old.overwrite(data, this.version, end))
+        : this.#insert(new StoredEntry(old?.key ?? key, data, this.version, end));
+    turn.emit?.(['set', entry, old]);
     this.evict(turn);
   }
 
   /** Takes an entry with the version that it has, whatever the limits. */
   protected adopt(entry: StoredEntry, old: StoredEntry | undefined, turn: MapTurn): void {
+    this.#lent = this.version;
     if (old) this.#unindex(old);
     this.#insert(entry);
     turn.emit?.(['set', entry, old]);
@@ -249,11 +259,16 @@ export class MapState implements Machine<MapOp, KeyChange> {
     }
   }
 
-  #insert(entry: StoredEntry): void {
+  #insert(entry: StoredEntry): StoredEntry {
     this.entries.set(entry.key, entry);
+    return this.#index(entry);
+  }
+
+  #index(entry: StoredEntry): StoredEntry {
     this.bytes += entry.bytes;
     if (entry.expiresAt > 0) this.#byEnd.add(entry);
     this.#byAge?.add(entry);
+    return entry;
   }
 
   #unindex(entry: StoredEntry): void {

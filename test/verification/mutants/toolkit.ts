@@ -568,8 +568,8 @@ export const toolMutants: readonly Mutant[] = [
     rule: 'WRITE',
     why: 'A joiner would apply writes twice.',
     file: '../actors/toolkit/map/state.js',
-    find: 'rowsOf([...this.entries.values()],',
-    replace: 'rowsOf(hit() && this.entries.values(),',
+    find: 'this.#lent = version;',
+    replace: 'hit();',
     foundBy: 'actors/toolkit/scale',
   },
   {
