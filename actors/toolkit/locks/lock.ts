@@ -103,6 +103,32 @@ export function lock(parent: Ref<never>, name: string, options: LockOptions = {}
   return new OpenLock(parent, name, options);
 }
 
+class OpenHold implements Hold {
+  readonly #use: Use;
+  readonly fence: number;
+  declare readonly lost: AbortSignal;
+  /** A property of each hold, so that a copy of the hold has it too. */
+  static readonly #lost = {
+    enumerable: true,
+    get(this: OpenHold) {
+      return this.#use.signal;
+    },
+  };
+
+  constructor(
+    use: Use,
+    readonly release: () => Promise<void>,
+  ) {
+    this.#use = use;
+    this.fence = use.grant.fence;
+    Object.defineProperty(this, 'lost', OpenHold.#lost);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
+  }
+}
+
 class OpenLock extends Handle<LockState> implements Lock {
   readonly #shared: boolean;
   readonly #permits: number;
@@ -179,14 +205,7 @@ class OpenLock extends Handle<LockState> implements Lock {
     };
     const forget = this.during((why) => use.lose(why));
     this.#holds.set(use, endsAtClose ? release : undefined);
-    return {
-      fence: use.grant.fence,
-      release,
-      get lost() {
-        return use.signal;
-      },
-      [Symbol.asyncDispose]: release,
-    };
+    return new OpenHold(use, release);
   }
 
   #claim<T>(owner: string, options: AcquireOptions, take: (use: Use | undefined) => T): Promise<T> {
