@@ -35,7 +35,11 @@ export function send(
   uniform: boolean,
   isDispatch = false,
 ): number {
-  if (!member.host.tracing) return commit(member, message, order, uniform, isDispatch);
+  return (member.host.tracing ? sendTraced : commit)(member, message, order, uniform, isDispatch);
+}
+
+/** A function of its own, because its closure would take memory at each multicast. */
+function sendTraced(...[member, message, order, uniform, isDispatch]: Parameters<typeof commit>): number {
   return inSpan(member, (span) => {
     const number = commit(member, message, order, uniform, isDispatch, span && { context: span.context });
     span?.sent(`${member.outbox.node}:${number}`);
