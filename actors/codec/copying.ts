@@ -63,16 +63,12 @@ function isOwn(prototype: unknown): boolean {
 function copyFields(value: object, copy: object, made: Map<object, object>): void {
   for (const key of Reflect.ownKeys(value)) {
     const field = Object.getOwnPropertyDescriptor(value, key) as PropertyDescriptor;
-    // getters stay getters; frozen properties can be changed in the copy
-    if (!('value' in field)) Object.defineProperty(copy, key, { ...field, configurable: true });
-    else if (field.enumerable && key !== '__proto__')
+    if ('value' in field && field.enumerable && key !== '__proto__') {
       (copy as Record<PropertyKey, unknown>)[key] = copied(field.value, made);
-    else
-      Object.defineProperty(copy, key, {
-        ...field,
-        value: copied(field.value, made),
-        configurable: true,
-        writable: true,
-      });
+    } else {
+      // getters stay getters; frozen properties can be changed in the copy
+      const data = 'value' in field && { value: copied(field.value, made), writable: true };
+      Object.defineProperty(copy, key, { ...field, ...data, configurable: true });
+    }
   }
 }

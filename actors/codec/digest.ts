@@ -16,28 +16,16 @@ export function digestWith(refs: RefCodec, value: unknown): string {
 }
 
 function feed(hash: Hash, value: unknown, refs: RefCodec): void {
-  switch (typeof value) {
-    case 'string':
-      hash.update(`s${value.length}:${value}`);
-      return;
-    case 'number':
-      hash.update(Object.is(value, -0) ? 'n-0;' : `n${value};`);
-      return;
-    case 'bigint':
-      hash.update(`i${value};`);
-      return;
-    case 'boolean':
-      hash.update(value ? 't' : 'f');
-      return;
-    case 'object':
-      if (value === null) hash.update('0');
-      else feedObject(hash, value, refs);
-      return;
-    case 'undefined':
-    case 'function':
-    case 'symbol':
-      hash.update('u');
-  }
+  if (typeof value === 'object' && value !== null) feedObject(hash, value, refs);
+  else hash.update(textOf(value));
+}
+
+function textOf(value: unknown): string {
+  if (typeof value === 'string') return `s${value.length}:${value}`;
+  if (typeof value === 'number') return Object.is(value, -0) ? 'n-0;' : `n${value};`;
+  if (typeof value === 'bigint') return `i${value};`;
+  if (typeof value === 'boolean') return value ? 't' : 'f';
+  return value === null ? '0' : 'u';
 }
 
 function feedObject(hash: Hash, value: object, refs: RefCodec): void {

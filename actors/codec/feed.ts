@@ -5,75 +5,56 @@
 
 /** An async iterable that its source feeds. It ends or fails when the source says so. */
 export class Feed implements AsyncIterableIterator<unknown, undefined> {
-  #values: readonly unknown[] = [];
-  #at = 0;
-  #outcome: { readonly error: unknown } | 'open' | 'ended' | 'closed' = 'open';
-  /** Wakes the reader, if it waits. */
-  #wake: (() => void) | undefined;
-  /** Wakes the source, if it waits for the reader. */
-  #emptied: (() => void) | undefined;
+  #values: Iterator<unknown, undefined> | undefined;
+  #isOpen = true;
+  #failure: { readonly error: unknown } | undefined;
+  /** Source and reader take turns. These wake the one that waits. */
+  #wakeReader: (() => void) | undefined;
+  #wakeSource: (() => void) | undefined;
   #tellFailed!: () => void;
   /** Resolves when the feed fails, even if it has ended before. */
   readonly failed = new Promise<void>((resolve) => (this.#tellFailed = resolve));
 
   /** Offers values. Resolves when the reader has taken them and asks for more, or has stopped reading. */
   async offer(values: readonly unknown[]): Promise<void> {
-    if (this.#outcome !== 'open' || values.length === 0) return;
-    this.#values = values;
-    this.#at = 0;
-    const emptied = new Promise<void>((resolve) => (this.#emptied = resolve));
-    this.#wakeReader();
-    await emptied;
+    if (!this.#isOpen || values.length === 0) return;
+    this.#values = values.values();
+    this.#wakeReader?.();
+    await new Promise<void>((resolve) => (this.#wakeSource = resolve));
   }
 
-  /** Says that there are no more values. */
+  /** Says that there are no more values, or that nobody reads them any more. */
   end(): void {
-    this.#conclude('ended');
+    this.#isOpen = false;
+    this.#values = undefined;
+    this.#wakeSource?.();
+    this.#wakeReader?.();
   }
 
   /** Gives the reader an error at once. */
   fail(error: unknown): void {
-    this.#conclude({ error });
+    if (this.#isOpen) this.#failure = { error };
+    this.end();
     this.#tellFailed();
   }
 
-  /** Says that nobody reads any more. */
-  close(): void {
-    this.#conclude('closed');
-  }
-
-  #conclude(outcome: 'ended' | 'closed' | { readonly error: unknown }): void {
-    if (this.#outcome !== 'open') return;
-    this.#outcome = outcome;
-    this.#values = [];
-    this.#at = 0;
-    this.#emptied?.();
-    this.#wakeReader();
-  }
-
-  #wakeReader(): void {
-    this.#wake?.();
-    this.#wake = undefined;
-  }
-
   async next(): Promise<IteratorResult<unknown, undefined>> {
-    while (this.#at === this.#values.length && this.#outcome === 'open') {
-      this.#values = [];
-      this.#at = 0;
-      this.#emptied?.();
-      await new Promise<void>((resolve) => (this.#wake = resolve));
+    while (this.#isOpen) {
+      const result = this.#values?.next();
+      if (result?.done === false) return result;
+      this.#wakeSource?.();
+      await new Promise<void>((resolve) => (this.#wakeReader = resolve));
     }
-    if (this.#at < this.#values.length) return { done: false, value: this.#values[this.#at++] };
-    const outcome = this.#outcome;
-    // iterators report an end or an error only once
-    this.#outcome = 'closed';
-    if (typeof outcome === 'object') throw outcome.error;
+    const failure = this.#failure;
+    // iterators report an error only once
+    this.#failure = undefined;
+    if (failure) throw failure.error;
     return { done: true, value: undefined };
   }
 
   /** Called when the reader breaks off. */
   return(): Promise<IteratorResult<unknown, undefined>> {
-    this.close();
+    this.end();
     return Promise.resolve({ done: true, value: undefined });
   }
 

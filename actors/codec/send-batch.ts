@@ -8,6 +8,7 @@
  * The member that gets a batch multicasts its header, then each payload, then a closing request. So each send has a
  * position of its own, and carries two bytes beyond its message. Integers are big-endian.
  */
+import { concat } from '../../lib/wire/bytes.js';
 import { NotDecodable } from '../types/errors.js';
 import { decode } from './decoder.js';
 import { encode } from './encoder.js';
@@ -105,13 +106,9 @@ export function isCount(value: unknown): value is number {
 /** The request for these entries. */
 export function packBatch(header: BatchHeader, entries: Uint8Array): Uint8Array {
   const head = packHeader(header);
-  const start = prefixBytes + lengthBytes;
-  const bytes = new Uint8Array(start + head.length + entries.length);
-  bytes.set([Marker.internal, kindBatch]);
-  writeLength(bytes, prefixBytes, head.length);
-  bytes.set(head, start);
-  bytes.set(entries, start + head.length);
-  return bytes;
+  const start = Uint8Array.of(Marker.internal, kindBatch, 0, 0, 0, 0);
+  writeLength(start, prefixBytes, head.length);
+  return concat([start, head, entries]);
 }
 
 /** Reads a request with a batch. The payloads share its bytes. Throws {@link NotDecodable}. */

@@ -38,6 +38,8 @@ export const headBytes = 8;
  * UTF-8. A reader that does not know this mark sees a truncated chunk, and so gets no state either.
  */
 export const refusalMark = 0xffffffff;
+/** Longest reason for a missing state, in characters. */
+export const refusalCharsMax = 1000;
 
 /** The first byte of a value. `n` is a varint. */
 export const Tag = {

@@ -8,9 +8,17 @@
 import { announcedBytesMax, depthMax } from '../../lib/limits.js';
 import { NotDecodable } from '../types/errors.js';
 import { copyOf } from './pool.js';
-import { headBytes, Tag } from './snapshot-format.js';
+import { headBytes, Tag, Content, refusalCharsMax, refusalMark, snapshotVersion } from './snapshot-format.js';
 import { decodeValue } from './values.js';
 import type { RefCodec } from './wire-format.js';
+
+/** The donor cannot give the state, and says why. */
+export class StateRefused extends Error {
+  override readonly name = 'StateRefused';
+}
+
+/** The values of the first tags. */
+const constants = [undefined, null, false, true];
 
 /** An open container. Values are added to it until it is closed. */
 interface Open {
@@ -20,73 +28,89 @@ interface Open {
   close(): unknown;
 }
 
-/** Reads chunks one by one. */
-export class SnapshotReader {
-  readonly #refs: RefCodec;
+/** The narrow or the wide text of a chunk, and how much of it was read. */
+interface ChunkText {
+  readonly text: string;
+  at: number;
+}
+
+/** Decodes a snapshot from its chunks. */
+export class SnapshotDecoder {
+  /** Number of bytes so far. */
+  bytes = 0;
+  /** True if the snapshot came from an iterable; known from the first chunk on. */
+  iterable = false;
+  #completed = 0;
   readonly #open: Open[] = [];
   /** The keys of each shape. */
   readonly #shapes: (readonly string[])[] = [];
-  #bytes: Uint8Array = new Uint8Array(0);
-  #view: DataView = new DataView(this.#bytes.buffer);
+  #chunk!: Uint8Array;
+  #view!: DataView;
+  #narrow!: ChunkText;
+  #wide!: ChunkText;
   #at = 0;
   #isPadded = false;
-  #narrow = '';
-  #narrowAt = 0;
-  #wide = '';
-  #wideAt = 0;
 
-  constructor(refs: RefCodec) {
-    this.#refs = refs;
-  }
+  constructor(private readonly refs: RefCodec) {}
 
-  /** True if a value is open. */
-  get isInside(): boolean {
-    return this.#open.length > 0;
-  }
-
-  /** Reads the texts of a chunk. After that its values can be read. */
-  begin(chunk: Uint8Array): void {
-    if (chunk.length < headBytes) throw new NotDecodable('truncated');
-    const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
-    const narrow = bytes.readUInt32LE(0);
-    const wide = bytes.readUInt32LE(4);
-    if (narrow + wide > chunk.length - headBytes || wide % 2 !== 0) throw new NotDecodable('truncated');
-    this.#narrow = bytes.toString('latin1', headBytes, headBytes + narrow);
-    this.#wide = bytes.toString('ucs2', headBytes + narrow, headBytes + narrow + wide);
-    this.#narrowAt = 0;
-    this.#wideAt = 0;
-    this.#bytes = chunk;
-    this.#view = new DataView(chunk.buffer, chunk.byteOffset, chunk.length);
-    this.#at = headBytes + narrow + wide;
-  }
-
-  /** Reads one byte of a chunk's values. */
-  byte(): number {
-    if (this.#at >= this.#bytes.length) throw new NotDecodable('truncated');
-    return this.#bytes[this.#at++] as number;
-  }
-
-  /** Reads the rest of the chunk, and passes on each complete value of the top level. Throws {@link NotDecodable}. */
-  read(take: (value: unknown) => void): void {
-    while (this.#at < this.#bytes.length) {
-      const tag = this.byte();
-      if (tag >= Tag.openArray && tag < Tag.close) {
-        if (this.#open.length >= depthMax) throw new NotDecodable('nested too deeply');
-        this.#open.push(this.#opened(tag));
-        continue;
-      }
-      const inner = this.#open.at(-1);
-      if (tag === Tag.bytes && inner?.copies) {
-        inner.put(this.#bytes.subarray(...this.#range()));
-        continue;
-      }
-      const value = tag === Tag.close ? this.#closed() : this.#value(tag, this.#open.length);
-      const into = this.#open[this.#open.length - 1];
-      if (into === undefined) take(value);
-      else into.put(value);
-    }
-    if (this.#narrowAt < this.#narrow.length || this.#wideAt < this.#wide.length) {
+  /**
+   * Takes a chunk. Returns the values that it completes; for a state there is only one in total. Throws
+   * {@link NotDecodable} and {@link StateRefused}.
+   */
+  push(chunk: Uint8Array): unknown[] {
+    this.#readTexts(chunk);
+    if (this.bytes === 0) this.#readStart();
+    this.bytes += chunk.length;
+    const complete: unknown[] = [];
+    while (this.#at < chunk.length) this.#readItem(complete);
+    if ([this.#narrow, this.#wide].some(({ text, at }) => at < text.length)) {
       throw new NotDecodable('text that nothing refers to');
+    }
+    this.#completed += complete.length;
+    return complete;
+  }
+
+  /** Call this after the last chunk. Throws {@link NotDecodable} if something is missing. */
+  finish(): void {
+    if (this.#open.length > 0 || this.bytes === 0) throw new NotDecodable('the snapshot is cut off');
+    if (!this.iterable && this.#completed !== 1) throw new NotDecodable(`${this.#completed} states`);
+  }
+
+  #readTexts(chunk: Uint8Array): void {
+    const bytes = bufferOf(chunk);
+    this.#chunk = chunk;
+    this.#view = new DataView(chunk.buffer, chunk.byteOffset, chunk.length);
+    this.#at = 0;
+    const narrow = bytes.readUInt32LE(this.#skip(headBytes));
+    const wide = bytes.readUInt32LE(4);
+    if (narrow === refusalMark) throw new StateRefused(bytes.toString('utf8', headBytes).slice(0, refusalCharsMax));
+    if (wide % 2 !== 0) throw new NotDecodable('truncated');
+    this.#narrow = { text: bytes.toString('latin1', this.#skip(narrow), this.#at), at: 0 };
+    this.#wide = { text: bytes.toString('ucs2', this.#skip(wide), this.#at), at: 0 };
+  }
+
+  #readStart(): void {
+    const version = this.#byte();
+    if (version !== snapshotVersion) throw new NotDecodable(`a snapshot of layout ${version}, not ${snapshotVersion}`);
+    const content = this.#byte();
+    if (content !== Content.state && content !== Content.iterable) throw new NotDecodable('malformed snapshot');
+    this.iterable = content === Content.iterable;
+  }
+
+  /** Opens a container, or adds a value to the innermost one. A value of the top level goes to `complete`. */
+  #readItem(complete: unknown[]): void {
+    const tag = this.#byte();
+    const open = this.#open;
+    const inner = open[open.length - 1];
+    if (tag >= Tag.openArray && tag < Tag.close) {
+      if (open.length >= depthMax) throw new NotDecodable('nested too deeply');
+      open.push(this.#opened(tag));
+    } else if (tag === Tag.bytes && inner?.copies) inner.put(this.#chunk.subarray(...this.#range()));
+    else {
+      const value = tag === Tag.close ? this.#closed() : this.#value(tag, open.length);
+      const into = open[open.length - 1];
+      if (into === undefined) complete.push(value);
+      else into.put(value);
     }
   }
 
@@ -114,14 +138,10 @@ export class SnapshotReader {
         const object: Record<string, unknown> = {};
         return pairs((key, value) => void (object[checkedKey(key)] = value), object);
       }
-      case Tag.openBytes: {
-        const whole = pieces(this.#varint());
-        return this.#isPadded ? { ...whole, close: () => bufferOf(whole.close() as Uint8Array) } : whole;
-      }
-      case Tag.openOther: {
-        const whole = pieces(this.#varint());
-        return { ...whole, close: () => decodeValue(whole.close() as Uint8Array, this.#refs) };
-      }
+      case Tag.openBytes:
+        return pieces(this.#varint(), this.#isPadded ? bufferOf : (whole) => whole);
+      case Tag.openOther:
+        return pieces(this.#varint(), (whole) => decodeValue(whole, this.refs));
       default:
         return text();
     }
@@ -131,7 +151,7 @@ export class SnapshotReader {
   #varint(): number {
     let value = 0;
     for (let i = 0, scale = 1; i < 7; i++, scale *= 0x80) {
-      const byte = this.byte();
+      const byte = this.#byte();
       value += (byte & 0x7f) * scale;
       this.#isPadded = byte === 0 && i > 0;
       if (byte < 0x80) return value;
@@ -139,27 +159,13 @@ export class SnapshotReader {
     throw new NotDecodable('a number that is too long');
   }
 
-  /** The number of values that follow. Each takes at least one byte. */
-  #count(valuesEach: number): number {
-    const count = this.#varint();
-    if (count * valuesEach > this.#bytes.length - this.#at) throw new NotDecodable('truncated');
-    return count;
-  }
-
   #next(depth: number): unknown {
-    return this.#value(this.byte(), depth);
+    return this.#value(this.#byte(), depth);
   }
 
   #value(tag: number, depth: number): unknown {
+    if (tag <= Tag.true) return constants[tag];
     switch (tag) {
-      case Tag.undefined:
-        return undefined;
-      case Tag.null:
-        return null;
-      case Tag.false:
-        return false;
-      case Tag.true:
-        return true;
       case Tag.integer: {
         const zigzag = this.#varint();
         if (zigzag > 0xffff_ffff) throw new NotDecodable('an integer of more than 32 bits');
@@ -167,28 +173,22 @@ export class SnapshotReader {
       }
       case Tag.number:
         return this.#float();
-      case Tag.narrow: {
-        const from = this.#narrowAt;
-        const to = from + this.#varint();
-        if (to > this.#narrow.length) throw new NotDecodable('text that is not there');
-        this.#narrowAt = to;
-        return this.#narrow.slice(from, to);
-      }
+      case Tag.narrow:
       case Tag.wide: {
-        const from = this.#wideAt;
-        const to = from + this.#varint();
-        if (to > this.#wide.length) throw new NotDecodable('text that is not there');
-        this.#wideAt = to;
-        return this.#wide.slice(from, to);
+        const from = tag === Tag.narrow ? this.#narrow : this.#wide;
+        const start = from.at;
+        from.at += this.#varint();
+        if (from.at > from.text.length) throw new NotDecodable('text that is not there');
+        return from.text.slice(start, from.at);
       }
       case Tag.date:
         return new Date(this.#float());
       case Tag.bytes: {
-        const bytes = copyOf(this.#bytes, ...this.#range());
+        const bytes = copyOf(this.#chunk, ...this.#range());
         return this.#isPadded ? bufferOf(bytes) : bytes;
       }
       case Tag.other:
-        return decodeValue(this.#bytes.subarray(...this.#range()), this.#refs);
+        return decodeValue(this.#chunk.subarray(...this.#range()), this.refs);
       default:
         if (depth >= depthMax) throw new NotDecodable('nested too deeply');
         return this.#container(tag, depth + 1);
@@ -196,44 +196,21 @@ export class SnapshotReader {
   }
 
   #container(tag: number, depth: number): unknown {
-    switch (tag) {
-      case Tag.array: {
-        const array: unknown[] = [];
-        for (let left = this.#count(1); left > 0; left--) array.push(this.#next(depth));
-        return array;
-      }
-      case Tag.set: {
-        const set = new Set<unknown>();
-        for (let left = this.#count(1); left > 0; left--) set.add(this.#next(depth));
-        return set;
-      }
-      case Tag.map: {
-        const map = new Map<unknown, unknown>();
-        for (let left = this.#count(2); left > 0; left--) {
-          const key = this.#next(depth);
-          map.set(key, this.#next(depth));
-        }
-        return map;
-      }
-      case Tag.object: {
-        const object: Record<string, unknown> = {};
-        for (let left = this.#count(2); left > 0; left--) {
-          const key = checkedKey(this.#next(depth));
-          object[key] = this.#next(depth);
-        }
-        return object;
-      }
-      case Tag.shape: {
-        const keys: string[] = [];
-        for (let left = this.#count(1); left > 0; left--) keys.push(checkedKey(this.#next(depth)));
-        this.#shapes.push(keys);
-        return this.#shaped(keys, depth);
-      }
-      case Tag.shaped:
-        return this.#shaped(this.#shapes[this.#varint()], depth);
-      default:
-        throw new NotDecodable(`unknown tag ${tag}`);
+    if (tag === Tag.shaped) return this.#shaped(this.#shapes[this.#varint()], depth);
+    if (tag > Tag.shape) throw new NotDecodable(`unknown tag ${tag}`);
+    const items: unknown[] = [];
+    // each item takes at least a byte, so a false count soon finds the chunk truncated
+    const count = this.#varint() * (tag === Tag.map || tag === Tag.object ? 2 : 1);
+    while (items.length < count) items.push(this.#next(depth));
+    if (tag === Tag.array) return items;
+    if (tag === Tag.set) return new Set(items);
+    if (tag === Tag.shape) {
+      this.#shapes.push(items.map(checkedKey));
+      return this.#shaped(this.#shapes.at(-1), depth);
     }
+    const container = this.#opened(tag === Tag.map ? Tag.openMap : Tag.openObject);
+    for (const item of items) container.put(item);
+    return container.close();
   }
 
   #shaped(keys: readonly string[] | undefined, depth: number): unknown {
@@ -243,19 +220,23 @@ export class SnapshotReader {
     return object;
   }
 
+  /** Passes over so many bytes. Returns where they begin. */
+  #skip(length: number): number {
+    if (length > this.#chunk.length - this.#at) throw new NotDecodable('truncated');
+    return (this.#at += length) - length;
+  }
+
+  #byte(): number {
+    if (this.#at >= this.#chunk.length) throw new NotDecodable('truncated');
+    return this.#chunk[this.#at++] as number;
+  }
+
   #float(): number {
-    const from = this.#at;
-    this.#at += 8;
-    if (this.#at > this.#bytes.length) throw new NotDecodable('truncated');
-    return this.#view.getFloat64(from, true);
+    return this.#view.getFloat64(this.#skip(8), true);
   }
 
   #range(): readonly [number, number] {
-    const length = this.#varint();
-    const from = this.#at;
-    this.#at += length;
-    if (this.#at > this.#bytes.length) throw new NotDecodable('truncated');
-    return [from, this.#at];
+    return [this.#skip(this.#varint()), this.#at];
   }
 }
 
@@ -300,7 +281,8 @@ function text(): Open {
 /** The longest string in V8. No writer has a longer one. */
 const textLengthMax = 2 ** 29 - 24;
 
-function pieces(length: number): Open {
+/** Collects so many bytes, of which `make` makes the value. */
+function pieces(length: number, make: (whole: Uint8Array) => unknown): Open {
   let whole = new Uint8Array(Math.min(length, announcedBytesMax));
   let filled = 0;
   return {
@@ -317,7 +299,7 @@ function pieces(length: number): Open {
     },
     close() {
       if (filled < length) throw new NotDecodable('bytes are missing');
-      return whole;
+      return make(whole);
     },
   };
 }

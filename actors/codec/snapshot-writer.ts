@@ -26,7 +26,6 @@ const float = new DataView(new ArrayBuffer(8));
 
 /** Writes values. {@link SnapshotWriter.stream} runs until it yields, when a chunk is full. */
 export class SnapshotWriter {
-  readonly #refs: RefCodec;
   /** The three parts of the current chunk. */
   #narrow = '';
   #wide = '';
@@ -39,14 +38,7 @@ export class SnapshotWriter {
   /** Keys of the last object that did not fit, as listing the keys of a large object takes long. */
   #listed: { readonly object: object; readonly keys: readonly string[] } | undefined;
 
-  constructor(refs: RefCodec) {
-    this.#refs = refs;
-  }
-
-  /** True if a chunk is full. */
-  get full(): boolean {
-    return this.#size >= chunkBytes;
-  }
+  constructor(private readonly refs: RefCodec) {}
 
   get #size(): number {
     return this.#values.length + this.#narrow.length + this.#wide.length;
@@ -75,7 +67,7 @@ export class SnapshotWriter {
   /** Writes a value of any size. Yields whenever a chunk is full. */
   *stream(value: unknown, depth = 0): Generator<void, void> {
     if (!this.#attempt(value, depth)) yield* this.#open(value, depth);
-    if (this.full) yield;
+    if (this.#size >= chunkBytes) yield;
   }
 
   /** Writes a value in one go if it is small enough. Otherwise writes nothing, and returns false. */
@@ -103,7 +95,7 @@ export class SnapshotWriter {
     if (depth >= depthMax) throw refused;
     for (const part of this.#beginParts(value)) {
       if (!this.#attempt(part, depth + 1)) yield* this.#open(part, depth + 1);
-      if (this.full) yield;
+      if (this.#size >= chunkBytes) yield;
     }
     this.byte(Tag.close);
   }
@@ -119,7 +111,7 @@ export class SnapshotWriter {
     if (value instanceof Set) return begin(Tag.openSet, value);
     if (value instanceof Map) return begin(Tag.openMap, entriesOf(value));
     if (isPlain(value)) return begin(Tag.openObject, propertiesOf(value, this.#keysOf(value)));
-    const bytes = isBytes(value) ? value : encodeValue(value, this.#refs);
+    const bytes = isBytes(value) ? value : encodeValue(value, this.refs);
     this.#putHead(isBytes(value) ? Tag.openBytes : Tag.openOther, bytes.length, Buffer.isBuffer(value));
     return piecesOf(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
   }
@@ -191,7 +183,7 @@ export class SnapshotWriter {
     } else if (isBytes(value)) this.#putBytes(Tag.bytes, value);
     else if (prototype === Date.prototype && countKeys(value) === 0)
       this.#putFloat(Tag.date, (value as Date).getTime());
-    else this.#putBytes(Tag.other, encodeValue(value, this.#refs));
+    else this.#putBytes(Tag.other, encodeValue(value, this.refs));
   }
 
   #putCount(tag: number, entries: number): void {

@@ -5,34 +5,23 @@
  * whose values are encoded as they come and passed on at the other end as soon as their last byte is there.
  */
 import { depthMax } from '../../lib/limits.js';
-import { NotDecodable, NotEncodable } from '../types/errors.js';
-import { Content, headBytes, refusalMark, snapshotVersion } from './snapshot-format.js';
-import { SnapshotReader } from './snapshot-reader.js';
+import { NotEncodable } from '../types/errors.js';
+import { Content, headBytes, refusalMark, snapshotVersion, refusalCharsMax } from './snapshot-format.js';
+import { SnapshotDecoder } from './snapshot-reader.js';
 import { SnapshotWriter } from './snapshot-writer.js';
 import { unsendable } from './unsendable.js';
 import type { RefCodec } from './wire-format.js';
 
-/** Longest reason for a missing state, in characters. */
-const refusalCharsMax = 1000;
-
-/** The donor cannot give the state, and says why. */
-export class StateRefused extends Error {
-  override readonly name = 'StateRefused';
-}
+export { type SnapshotDecoder, StateRefused } from './snapshot-reader.js';
 
 /** Gives out a state chunk by chunk. */
-export interface SnapshotEncoder {
+export interface SnapshotEncoder<Next = SnapshotChunk | Promise<SnapshotChunk>> {
   /**
    * The next chunk, or a promise of it if it waits for the user's iterable. Must not be called after the last chunk.
    */
-  next(): SnapshotChunk | Promise<SnapshotChunk>;
+  next(): Next;
   /** Says that no more chunks are needed, so that a user's iterable can close its resources. */
   cancel(): void;
-}
-
-/** An encoder that never waits. */
-export interface StateEncoder extends SnapshotEncoder {
-  next(): SnapshotChunk;
 }
 
 /** A chunk of a snapshot. */
@@ -50,23 +39,10 @@ export function refusalOf(why: string): SnapshotChunk {
   return { chunk, last: true };
 }
 
-function throwIfRefused(chunk: Uint8Array): void {
-  const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
-  if (bytes.length < headBytes || bytes.readUInt32LE(0) !== refusalMark) return;
-  throw new StateRefused(bytes.toString('utf8', headBytes).slice(0, refusalCharsMax));
-}
-
 /** Encodes the result of a user's `snapshot`. `next` throws {@link NotEncodable}. */
 export function snapshotEncoder(value: unknown, refs: RefCodec): SnapshotEncoder {
   const content = contentOf(value);
-  return content === undefined ? stateEncoder(value, refs) : iterableEncoder(content, refs);
-}
-
-function writerOf(content: number, refs: RefCodec): SnapshotWriter {
-  const writer = new SnapshotWriter(refs);
-  writer.byte(snapshotVersion);
-  writer.byte(content);
-  return writer;
+  return content === undefined ? stateEncoder(value, refs) : encoderOf(Content.iterable, content, refs);
 }
 
 type SnapshotSource = Iterator<unknown> | AsyncIterator<unknown>;
@@ -81,50 +57,44 @@ export function contentOf(value: unknown): SnapshotSource | undefined {
 }
 
 /** Encodes a state as it is, and never waits. `next` throws {@link NotEncodable}. */
-export function stateEncoder(state: unknown, refs: RefCodec): StateEncoder {
-  const writer = writerOf(Content.state, refs);
-  const writing = writer.stream(state);
-  return {
-    next() {
-      const last = located(state, 'state', refs, () => writing.next().done === true);
-      return { chunk: writer.take(), last };
-    },
-    cancel: () => undefined,
-  };
+export function stateEncoder(state: unknown, refs: RefCodec): SnapshotEncoder<SnapshotChunk> {
+  return encoderOf(Content.state, [state].values(), refs) as SnapshotEncoder<SnapshotChunk>;
 }
 
-function iterableEncoder(source: SnapshotSource, refs: RefCodec): SnapshotEncoder {
-  const writer = writerOf(Content.iterable, refs);
-  /** Writes a value that takes more than one chunk. */
-  let writing: Iterator<void> | undefined;
+/** Encodes the values of a source. It waits only if the source does. */
+function encoderOf(content: number, source: SnapshotSource, refs: RefCodec): SnapshotEncoder {
+  const writer = new SnapshotWriter(refs);
+  writer.byte(snapshotVersion);
+  writer.byte(content);
   let value: unknown;
+  let writing: Iterator<void> | undefined;
 
-  function write(): boolean {
-    writing ??= writer.stream(value);
-    if (writing.next().done !== true) return false;
-    writing = undefined;
-    return true;
-  }
-
-  /** Writes a value, if there is one. Returns a chunk if one is full. */
-  function take(result: IteratorResult<unknown> | undefined): SnapshotChunk | undefined {
-    if (result?.done) return { chunk: writer.take(), last: true };
-    if (result) ({ value } = result);
-    const whole = located(value, 'a value of the snapshot', refs, write);
-    return whole && !writer.full ? undefined : { chunk: writer.take(), last: false };
-  }
-
-  async function later(pending: Promise<IteratorResult<unknown>>): Promise<SnapshotChunk> {
-    for (;;) {
-      const chunk = take(await pending);
-      if (chunk) return chunk;
-      pending = Promise.resolve(source.next());
+  /** Goes on with the value. Returns a chunk if one is full. Errors name the path to the part that caused them. */
+  function write(): SnapshotChunk | undefined {
+    try {
+      return writing?.next().done === false ? { chunk: writer.take(), last: false } : undefined;
+    } catch (error) {
+      const name = content === Content.state ? 'state' : 'a value of the snapshot';
+      throw unsendable(value, name, refs, error instanceof NotEncodable ? undefined : String(error));
     }
   }
 
+  function take(result: IteratorResult<unknown>): SnapshotChunk | undefined {
+    if (result.done) return { chunk: writer.take(), last: true };
+    ({ value } = result);
+    writing = writer.stream(value);
+    return write();
+  }
+
+  async function later(pending: Promise<IteratorResult<unknown>>): Promise<SnapshotChunk> {
+    let chunk = take(await pending);
+    while (!chunk) chunk = take(await source.next());
+    return chunk;
+  }
+
   return {
     next() {
-      let chunk = writing ? take(undefined) : undefined;
+      let chunk = write();
       while (!chunk) {
         const result = source.next();
         if (result instanceof Promise) return later(result);
@@ -137,15 +107,6 @@ function iterableEncoder(source: SnapshotSource, refs: RefCodec): SnapshotEncode
       if (closed instanceof Promise) closed.catch(() => undefined);
     },
   };
-}
-
-/** Runs a function that writes a value. Errors name the path to the part of the value that caused them. */
-function located<T>(value: unknown, name: string, refs: RefCodec, write: () => T): T {
-  try {
-    return write();
-  } catch (error) {
-    throw unsendable(value, name, refs, error instanceof NotEncodable ? undefined : String(error));
-  }
 }
 
 /** An estimate of the bytes that a value takes. Stops counting above `most`, at a cycle and at a getter that throws. */
@@ -172,55 +133,7 @@ export function sizeOf(value: unknown, most: number, depth = 0): number {
   return size;
 }
 
-/** Decodes a snapshot from its chunks. */
-export interface SnapshotDecoder {
-  /** Number of bytes so far. */
-  readonly bytes: number;
-  /** True if the snapshot came from an iterable; known from the first chunk on. */
-  readonly iterable: boolean;
-  /**
-   * Takes a chunk. Returns the values that it completes; for a state there is only one in total. Throws
-   * {@link NotDecodable} and {@link StateRefused}.
-   */
-  push(chunk: Uint8Array): unknown[];
-  /** Call this after the last chunk. Throws {@link NotDecodable} if something is missing. */
-  finish(): void;
-}
-
 /** Starts to decode a snapshot. */
 export function snapshotDecoder(refs: RefCodec): SnapshotDecoder {
-  const reader = new SnapshotReader(refs);
-  let bytes = 0;
-  let content: number | undefined;
-  let values = 0;
-
-  function readStart(): void {
-    const version = reader.byte();
-    if (version !== snapshotVersion) throw new NotDecodable(`a snapshot of layout ${version}, not ${snapshotVersion}`);
-    content = reader.byte();
-    if (content !== Content.state && content !== Content.iterable) throw new NotDecodable('malformed snapshot');
-  }
-
-  return {
-    get bytes() {
-      return bytes;
-    },
-    get iterable() {
-      return content === Content.iterable;
-    },
-    push(chunk) {
-      bytes += chunk.length;
-      throwIfRefused(chunk);
-      reader.begin(chunk);
-      if (content === undefined) readStart();
-      const complete: unknown[] = [];
-      reader.read((value) => void complete.push(value));
-      values += complete.length;
-      return complete;
-    },
-    finish() {
-      if (reader.isInside || content === undefined) throw new NotDecodable('the snapshot is cut off');
-      if (content === Content.state && values !== 1) throw new NotDecodable(`${values} states`);
-    },
-  };
+  return new SnapshotDecoder(refs);
 }

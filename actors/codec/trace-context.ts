@@ -5,6 +5,7 @@
  *
  * The core does not know about it. Members without telemetry skip it, and contacts of clients pass it on.
  */
+import { concat } from '../../lib/wire/bytes.js';
 import { NotDecodable } from '../types/errors.js';
 import { kindTraced } from './internal.js';
 import { Marker } from './wire-format.js';
@@ -14,19 +15,10 @@ export const contextBytes = 25;
 /** The bytes that a context adds to a message. A marker and a kind come first. */
 export const tracedBytes = 2 + contextBytes;
 
-/** A message with its trace context. */
-function withContext(context: Uint8Array, message: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(tracedBytes + message.length);
-  bytes[0] = Marker.internal;
-  bytes[1] = kindTraced;
-  bytes.set(context, 2);
-  bytes.set(message, tracedBytes);
-  return bytes;
-}
-
-/** The same, but without the context if the message would then exceed the limit. */
+/** A message with its trace context; without it if the message would then exceed the limit. */
 export function contextIfFits(context: Uint8Array, message: Uint8Array, bytesMax: number): Uint8Array {
-  return message.length + tracedBytes > bytesMax ? message : withContext(context, message);
+  if (message.length + tracedBytes > bytesMax) return message;
+  return concat([Uint8Array.of(Marker.internal, kindTraced), context, message]);
 }
 
 /** True if a message with a trace context, well-formed or not, begins at `start`. */

@@ -152,7 +152,7 @@ function startRestore(member: LocalMember, incoming: IncomingTransfer): Feed {
     )
     .then(() => {
       // `restore` has ended, so nobody reads the rest
-      source.close();
+      source.end();
       if (member.restoring === ended) member.restoring = undefined;
     });
   incoming.ended = member.restoring = ended;
