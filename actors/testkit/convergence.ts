@@ -51,13 +51,7 @@ function lossOf({ routes }: Host, group: string): ShardLost | undefined {
 
 /** The error of a call to the first lost shard, if there is one. */
 export function lostShard(hosts: readonly Host[]): ShardLost | undefined {
-  for (const host of hosts) {
-    for (const group of host.routes.keys()) {
-      const loss = lossOf(host, group);
-      if (loss) return loss;
-    }
-  }
-  return undefined;
+  return hosts.flatMap((host) => [...host.routes.keys()].flatMap((group) => lossOf(host, group) ?? []))[0];
 }
 
 /** Why a node is not in one domain with exactly these nodes; undefined if it is. */

@@ -20,8 +20,9 @@ import { encode } from '../codec/encoder.js';
 import { noRefs } from '../codec/wire-format.js';
 import { Misused, NotDeterministic, show } from './errors.js';
 import type { Load } from './replay-process.js';
-import type { Replay, Replayed, ReplayStep } from './replay.js';
+import type { Replay, Replayed, ReplayStep, Outcome } from './replay.js';
 import { seedOf } from './seeds.js';
+import type { AmbientCall } from './ambient.js';
 
 /**
  * Options of {@link expectDeterministic}.
@@ -98,59 +99,59 @@ const otherPlace = { TZ: 'Asia/Kathmandu', LANG: 'az_AZ', LC_ALL: 'az_AZ' };
  * await expectDeterministic({ module: new URL('./stock.js', import.meta.url), name: 'stock', messages: changes });
  */
 export async function expectDeterministic<Msg>(check: DeterminismCheck<Msg>): Promise<void> {
-  if (!(check.module instanceof URL)) {
-    throw new Misused(
-      `module must be a URL, such as new URL('./stock.js', import.meta.url), not ${show(check.module)}`,
-    );
+  const { module, name = 'default', execArgv = process.execArgv } = check;
+  if (!(module instanceof URL)) {
+    throw new Misused(`module must be a URL, such as new URL('./stock.js', import.meta.url), not ${show(module)}`);
   }
-  if (check.module.protocol === 'file:' && !existsSync(check.module)) {
-    throw new Misused(`module: there is no file ${fileURLToPath(check.module)}`);
+  if (module.protocol === 'file:' && !existsSync(module)) {
+    throw new Misused(`module: there is no file ${fileURLToPath(module)}`);
   }
-  const at = (now: number, where = place, directory: string | null = null) => replicaOf(check, now, where, directory);
+  const children: ChildProcess[] = [];
+  const at = (now: number, where = place, directory: string | null = null) =>
+    replicaOf({ module: module.href, name, clock: now, directory }, where, execArgv, children);
   const [one, two] = [at(clock), at(clock, otherMachine, tmpdir())];
   const [late, joiner, abroad] = [at(otherClock), at(clock), at(clock, otherPlace)];
   try {
     const steps = stepsOf(check);
     const state = encode(check.key ? new Map() : check.initialState, noRefs);
     const whole: Replay = { steps, members, rank: 0, lag: 0, state, clock };
-    const first = await one.replay(whole);
-    refuseCalls(check, first);
-    await refuseRepeated(check, first, () => two.replay({ ...whole, rank: 1 }));
+    const first = await one(whole);
+    await refuseCalls(check, first, () => two({ ...whole, rank: 1 }));
     refuseStateless(first);
     refuseUnordered(steps, first);
     const compare = comparisonOf(check.messages, first);
     compare(
-      await two.replay(whole),
+      await two(whole),
       'Two processes that applied the same messages have different states: the function uses random values, or something ' +
         'that differs from process to process (its number, a measured time, the working directory, HOSTNAME or USER of the environment).',
     );
     compare(
-      await late.replay({ ...whole, clock: otherClock }),
+      await late({ ...whole, clock: otherClock }),
       'At another time the same messages lead to a different state: the function reads the clock.',
     );
     compare(
-      await abroad.replay(whole),
+      await abroad(whole),
       'In another time zone and locale the same messages lead to a different state: the function uses those of its machine. Use the methods of ' +
         "Date with UTC in their names, or toISOString(), and give locale and time zone to the others: toLocaleString('en', { timeZone: 'UTC' }).",
     );
     compare(
-      await one.replay(whole),
+      await one(whole),
       'The same messages, applied once more in the same process, lead to a different state: the function keeps something outside of its ' +
         'state (a variable of its module, say), which a replica that joins later does not have.',
     );
     compare(
-      await two.replay({ ...whole, rank: 1 }),
+      await two({ ...whole, rank: 1 }),
       'At another member the same messages lead to a different state: the function stores what differs between members ' +
         '(ctx.me, ctx.rank, ctx.mine).',
     );
     compare(
-      await two.replay({ ...whole, lag: otherClock - clock }),
+      await two({ ...whole, lag: otherClock - clock }),
       'At another ctx.time the same messages lead to a different state. Members agree on ctx.time in total order only: put the time into the message.',
     );
     await checkTransfer(check.messages, whole, one, joiner);
     await checkOrders(check, whole, two);
   } finally {
-    for (const replica of [one, two, late, joiner, abroad]) replica.end();
+    for (const child of children) child.kill();
   }
 }
 
@@ -184,96 +185,80 @@ function actorOf<Msg>(check: DeterminismCheck<Msg>, message: Msg, index: number)
 
 /**
  * Throws if the function makes a call whose result differs between replicas: a few messages may not show the effect.
- */
-function refuseCalls<Msg>({ messages, allow = [] }: DeterminismCheck<Msg>, { calls }: Replayed): void {
-  const call = calls.find(({ name }) => !allow.includes(name));
-  if (!call) return;
-  const { name, where, instead, step } = call;
-  throw new NotDeterministic(
-    `The function calls ${name}(), whose result differs between replicas: use ${instead}. The call is at ${where}. If its result does ` +
-      `not get into the state, set allow: ['${name}'].`,
-    step,
-    messages[step],
-    null,
-  );
-}
-
-/**
- * Throws if two replicas make the same plain `dispatch` or set the same timer at one message. Behind `if (ctx.mine)` only
+ * Also if two replicas make the same plain `dispatch` or set the same timer at one message. Behind `if (ctx.mine)` only
  * one does.
  */
-async function refuseRepeated<Msg>(
+async function refuseCalls<Msg>(
   { messages, allow = [] }: DeterminismCheck<Msg>,
-  { outward }: Replayed,
+  { outcomes }: Replayed,
   atAnotherMember: () => Promise<Replayed>,
 ): Promise<void> {
-  const suspects = outward.map((calls) => calls.filter(({ name }) => !allow.includes(name)));
-  if (suspects.every((calls) => calls.length === 0)) return;
-  const other = await atAnotherMember();
-  for (const [step, calls] of suspects.entries()) {
-    const call = calls.find(({ where }) => other.outward[step]?.some((each) => each.where === where));
-    if (!call) continue;
-    const harm =
-      call.name === 'dispatch' || call.name === 'multicast'
-        ? 'so the target gets the message several times: use ctx.send, which delivers it once'
-        : 'and a joiner or a restarted replica lacks the timer: use ctx.after, whose timer fires once for the group';
-    throw new NotDeterministic(
-      `The function calls ${call.name}() at every replica, ${harm}. The call is at ${call.where}. If each replica is ` +
-        `meant to do this for its own process, set allow: ['${call.name}'].`,
-      step,
-      messages[step],
-      null,
-    );
+  const refuse = (step: number, { name, where }: Omit<AmbientCall, 'instead'>, harm: string, excuse: string): void => {
+    const because = `The function calls ${name}()${harm}. The call is at ${where}. If ${excuse}, set allow: ['${name}'].`;
+    throw new NotDeterministic(because, step, messages[step], null);
+  };
+  for (const [step, { calls }] of outcomes.entries()) {
+    for (const call of calls.filter(({ name }) => !allow.includes(name))) {
+      const harm = `, whose result differs between replicas: use ${call.instead}`;
+      refuse(step, call, harm, 'its result does not get into the state');
+    }
+  }
+  let other: Replayed | undefined;
+  for (const [step, { outward }] of outcomes.entries()) {
+    for (const call of outward.filter(({ name }) => !allow.includes(name))) {
+      other ??= await atAnotherMember();
+      if (!other.outcomes[step]?.outward.some(({ where }) => where === call.where)) continue;
+      const harm =
+        call.name === 'dispatch' || call.name === 'multicast'
+          ? 'so the target gets the message several times: use ctx.send, which delivers it once'
+          : 'and a joiner or a restarted replica lacks the timer: use ctx.after, whose timer fires once for the group';
+      refuse(step, call, ` at every replica, ${harm}`, 'each replica is meant to do this for its own process');
+    }
   }
 }
 
 /** Throws if the function sends or keeps a timer in a group that would refuse it. */
-function refuseUnordered(steps: readonly ReplayStep[], { effects }: Replayed): void {
+function refuseUnordered(steps: readonly ReplayStep[], { outcomes }: Replayed): void {
   const weaker = steps.find(({ order }) => order !== 'total');
-  const step = effects.findIndex((each) => each.length > 0);
+  const step = outcomes.findIndex(({ effects }) => effects.length > 0);
   if (!weaker || step < 0) return;
   throw new Misused(
-    `at message ${step} the function calls ${String(effects[step]?.[0]?.shown)}, which needs a group in total order, not '${weaker.order}'`,
+    `at message ${step} the function calls ${String(outcomes[step]?.effects[0]?.shown)}, which needs a group in total order, not '${weaker.order}'`,
   );
 }
 
 /**
  * Throws if the function never returned a state, as there would be nothing to compare. It may refuse single messages.
  */
-function refuseStateless({ thrown, waitedAt, shown }: Replayed): void {
-  if (waitedAt !== null) {
+function refuseStateless({ outcomes }: Replayed): void {
+  const waitedAt = outcomes.findIndex(({ hasWaited }) => hasWaited);
+  if (waitedAt >= 0) {
     throw new Misused(
       `at message ${waitedAt} the function waits for Date, which stands still in this check: use ctx.time`,
     );
   }
-  if (thrown.includes(null)) {
-    if (shown.some((state, step) => thrown[step] === null && state !== 'undefined')) return;
+  if (outcomes.some(({ thrown }) => thrown === null)) {
+    if (outcomes.some(({ thrown, shown }) => thrown === null && shown !== 'undefined')) return;
     throw new Misused('the function returned undefined whenever it returned: it must return the new state');
   }
   throw new Misused(
-    `the function throws at every message, so there are no states to compare: ${String(thrown[0])}. Give it an initialState and ` +
+    `the function throws at every message, so there are no states to compare: ${String(outcomes[0]?.thrown)}. Give it an initialState and ` +
       'messages that it can take',
   );
 }
 
 /** Compares replays of the same steps, from `first` on, with the first replay. */
 function comparisonOf(messages: readonly unknown[], one: Replayed) {
-  const effectsAt = ({ effects }: Replayed, step: number, part: 'digest' | 'shown'): string =>
-    (effects[step] ?? []).map((effect) => effect[part]).join(', ');
+  const effectsOf = ({ effects }: Outcome, part: 'digest' | 'shown') => effects.map((each) => each[part]).join(', ');
+  const withEffects = (each: Outcome): string => `${each.shown} with ${effectsOf(each, 'shown') || 'no send or timer'}`;
   return (other: Replayed, because: string, first = 0): void => {
-    const at = other.digests.findIndex(
-      (digest, i) =>
-        digest !== one.digests[first + i] || effectsAt(other, i, 'digest') !== effectsAt(one, first + i, 'digest'),
-    );
-    if (at < 0) return;
-    if (other.digests[at] === one.digests[first + at]) {
-      const shown = (replayed: Replayed, step: number): string =>
-        `${String(replayed.shown[step])} with ${effectsAt(replayed, step, 'shown') || 'no send or timer'}`;
+    for (let at = first; at < messages.length; at++) {
+      const [a, b] = [one.outcomes[at], other.outcomes[at - first]] as [Outcome, Outcome];
+      if (a.digest !== b.digest) throw new NotDeterministic(because, at, messages[at], [a.shown, b.shown]);
+      if (effectsOf(a, 'digest') === effectsOf(b, 'digest')) continue;
       const why = `The sends or timers differ, and they are a part of the state. ${because}`;
-      throw new NotDeterministic(why, first + at, messages[first + at], [shown(one, first + at), shown(other, at)]);
+      throw new NotDeterministic(why, at, messages[at], [withEffects(a), withEffects(b)]);
     }
-    const states = [one.shown[first + at] as string, other.shown[at] as string] as const;
-    throw new NotDeterministic(because, first + at, messages[first + at], states);
   };
 }
 
@@ -281,22 +266,21 @@ function comparisonOf(messages: readonly unknown[], one: Replayed) {
 async function checkTransfer(
   messages: readonly unknown[],
   whole: Replay,
-  one: ReplayProcess,
-  joiner: ReplayProcess,
+  one: Replica,
+  joiner: Replica,
 ): Promise<void> {
   const middle = Math.ceil(whole.steps.length / 2);
-  const before = await one.replay({ ...whole, steps: whole.steps.slice(0, middle) });
-  if (before.state === null) {
+  const { state, outcomes } = await one({ ...whole, steps: whole.steps.slice(0, middle) });
+  if (typeof state === 'string') {
     throw new NotDeterministic(
-      `The state cannot be sent to a joiner: ${before.why}. Give the actor the props 'snapshot' and 'restore', or keep plain values.`,
+      `The state cannot be sent to a joiner: ${state}. Give the actor the props 'snapshot' and 'restore', or keep plain values.`,
       middle - 1,
       messages[middle - 1],
-      [before.shown.at(-1) as string, 'none'],
+      [outcomes.at(-1)?.shown as string, 'none'],
     );
   }
-  const { state } = before;
-  comparisonOf(messages, await one.replay(whole))(
-    await joiner.replay({ ...whole, steps: whole.steps.slice(middle), state, rank: 2 }),
+  comparisonOf(messages, await one(whole))(
+    await joiner({ ...whole, steps: whole.steps.slice(middle), state, rank: 2 }),
     'A replica that joined in the middle and received the state ends with a different one: the function keeps something ' +
       'outside of its state, or the state changes when it is sent (an instance of a class, for example, arrives as a plain object).',
     middle,
@@ -304,23 +288,23 @@ async function checkTransfer(
 }
 
 /** Checks that other orders which the group's order allows lead to the same state. */
-async function checkOrders<Msg>(check: DeterminismCheck<Msg>, whole: Replay, replica: ReplayProcess): Promise<void> {
+async function checkOrders<Msg>(check: DeterminismCheck<Msg>, whole: Replay, replica: Replica): Promise<void> {
   const { messages, orders = ordersDefault } = check;
   const loose = (['fifo', 'causal'] as const).find((order) => whole.steps.some((step) => step.order === order));
   if (loose === undefined) return;
   const random = createRandom(seedOf(check.seed));
-  const first = await replica.replay(whole);
+  const first = (await replica(whole)).outcomes.at(-1) as Outcome;
   for (let i = 0; i < orders; i += 1) {
     const steps = reordered(whole.steps, (index) => check.after?.(messages[index] as Msg, index) ?? [], random);
-    const other = await replica.replay({ ...whole, steps });
-    if (other.digests.at(-1) === first.digests.at(-1)) continue;
+    const other = (await replica({ ...whole, steps })).outcomes.at(-1) as Outcome;
+    if (other.digest === first.digest) continue;
     const spelled = steps.map(({ index }) => index).join(', ');
     throw new NotDeterministic(
       `'${loose}' order does not fix the order of messages from different senders, and the order ${spelled} leads to a different state. ` +
         'Use total order, or a function that gives the same state in any order (the order of entries in a Map or Set counts too).',
       messages.length - 1,
       messages.at(-1),
-      [first.shown.at(-1) as string, other.shown.at(-1) as string],
+      [first.shown, other.shown],
     );
   }
 }
@@ -358,20 +342,11 @@ function reordered(
   return result;
 }
 
-/** A process with the function. It starts when it is first needed. */
-interface ReplayProcess {
-  replay(what: Replay): Promise<Replayed>;
-  end(): void;
-}
+/** Replays in a process with the function, which starts when it is first needed. */
+type Replica = (what: Replay) => Promise<Replayed>;
 
-/** `clock` is `Date.now()` while the module loads. `place` has variables of the environment, such as the time zone. */
-function replicaOf<Msg>(
-  check: DeterminismCheck<Msg>,
-  clock: number,
-  place: object,
-  directory: string | null,
-): ReplayProcess {
-  const { module, name = 'default', execArgv = process.execArgv } = check;
+/** `place` has variables of the environment, such as the time zone. The process is added to `children`. */
+function replicaOf(load: Load, place: object, execArgv: readonly string[], children: ChildProcess[]): Replica {
   let running: { readonly child: ChildProcess; readonly ended: Promise<never> } | undefined;
   const start = () => {
     const child = fork(new URL('./replay-process.js', import.meta.url), [], {
@@ -381,22 +356,19 @@ function replicaOf<Msg>(
       // parent-watch.ts uses the last one
       stdio: ['inherit', 'inherit', 'inherit', 'ipc', 'pipe'],
     });
+    children.push(child);
     const ended = once(child, 'exit').then(([code]): never => {
       throw new Misused(`the process with the function has ended (${String(code)}): its output says why`);
     });
     ended.catch(() => undefined);
-    child.send({ module: module.href, name, clock, directory } satisfies Load);
     return { child, ended };
   };
-  return {
-    async replay(what) {
-      const { child, ended } = (running ??= start());
-      const answer = once(child, 'message') as Promise<[Replayed | { readonly error: string }]>;
-      child.send(what);
-      const [replayed] = await Promise.race([answer, ended]);
-      if ('error' in replayed) throw new Misused(replayed.error);
-      return replayed;
-    },
-    end: () => running?.child.kill(),
+  return async (what) => {
+    const { child, ended } = (running ??= start());
+    const answer = once(child, 'message') as Promise<[Replayed | { readonly error: string }]>;
+    child.send([load, what]);
+    const [replayed] = await Promise.race([answer, ended]);
+    if ('error' in replayed) throw new Misused(replayed.error);
+    return replayed;
   };
 }

@@ -10,7 +10,6 @@ import { gauge } from '../../lib/inspection/inspect.js';
 import { check, type Report } from '../../lib/trace/check.js';
 import type { Traced } from '../../lib/trace/format.js';
 import { optionsFault } from '../../transport/options.js';
-import { fork } from '../../transport/simulation/random.js';
 import { leaveDomain, ready } from '../domain.js';
 import { hostOf } from '../host/registry.js';
 import type { Host, LocalMember } from '../host/host.js';
@@ -31,7 +30,7 @@ import { Restores } from './restores.js';
 import { seedOf } from './seeds.js';
 import { checkFakeTimers } from './fake-timers.js';
 import { type ActorActivity, Simulation, type NetworkConditions } from './simulation.js';
-import { begin, end, goOn, runtimeOf, transportOf, type Apart, SimulatedProcess } from './station.js';
+import { begin, end, goOn, runtimeOf, transportOf, type Apart, type SimulatedProcess } from './station.js';
 
 /**
  * Options of {@link testDomain}.
@@ -177,7 +176,6 @@ export class TestDomain<Actors> {
   /** The program of a node that starts, unless a deploy under way has given it the next. */
   #spawn: TestDomainOptions<Actors>['spawn'];
   readonly #deployed = new Map<string, TestDomainOptions<Actors>['spawn']>();
-  #incarnations = 0;
 
   /** @internal */
   constructor(private readonly options: TestDomainOptions<Actors>) {
@@ -264,24 +262,12 @@ export class TestDomain<Actors> {
     if (this.#living.has(name)) throw new Misused(`a node '${name}' is running already`);
     const metadata = this.#metadataOf(name);
     const simulation = this.#simulation;
-    let process = simulation.processes.find((candidate) => candidate.name === name);
-    if (!process) {
-      process = new SimulatedProcess(name);
-      simulation.add(process);
-    }
+    const process = simulation.processOf(name);
     begin(process, apart);
     systems += 1;
     this.#restores.noteStart(this.#machines.diskOf(name), this.#living.size === 0);
     const files = this.#machines.mount(simulation, process);
-    const runtime = runtimeOf(
-      simulation,
-      process,
-      fork(simulation.random),
-      () => (this.#incarnations += 1),
-      files,
-      simulation.workClock,
-      this.options.groups?.quorum === 'verified-deaths',
-    );
+    const runtime = runtimeOf(simulation, process, files, this.options.groups?.quorum === 'verified-deaths');
     const plugin = groupsIn(
       {
         quorum: 'majority',
@@ -337,13 +323,9 @@ export class TestDomain<Actors> {
     this.#living.delete(name);
     end(this.#simulation, process);
     this.#machines.kill(name);
-    forEachActor(host.system, (actor) => {
-      (actor as { afterStop?: unknown }).afterStop = () => undefined;
-    });
+    for (const actor of actorsUnder(host.system)) (actor as { afterStop?: unknown }).afterStop = () => undefined;
     endHost(host, new Error(`node ${name} has crashed`));
-    forEachActor(host.system, (actor) => {
-      if (!actor.stopped) actor.stop();
-    });
+    for (const actor of actorsUnder(host.system)) if (!actor.stopped) actor.stop();
     stopNact(system);
   }
 
@@ -595,9 +577,6 @@ function hasBusyActor({ children }: NactParent): boolean {
   return false;
 }
 
-function forEachActor(parent: NactParent, f: (actor: NactActor) => void): void {
-  for (const actor of [...parent.children.values()]) {
-    f(actor);
-    forEachActor(actor, f);
-  }
+function actorsUnder({ children }: NactParent): NactActor[] {
+  return [...children.values()].flatMap((actor) => [actor, ...actorsUnder(actor)]);
 }

@@ -2,6 +2,7 @@
 import { schedule } from '../../transport/simulation/event-queue.js';
 import type { Medium } from '../../transport/simulation/medium.js';
 import { createRandom, fork, type SimulationRandom } from '../../transport/simulation/random.js';
+import { entryOf } from '../../lib/lists.js';
 import type { Mount } from './disk-mount.js';
 import { SimulatedDisk } from './disk.js';
 import { Misused, show } from './errors.js';
@@ -25,10 +26,7 @@ export class Machines {
 
   /** The disk of the node with this name, whether it runs or not. */
   diskOf(node: string): SimulatedDisk {
-    const machine = this.machineOf(node);
-    const disk = this.#disks.get(machine) ?? new SimulatedDisk(fork(this.#random));
-    this.#disks.set(machine, disk);
-    return disk;
+    return entryOf(this.#disks, this.machineOf(node), () => new SimulatedDisk(fork(this.#random)));
   }
 
   /** The file system of a new incarnation. It outlasts the transport, which a leaving node may close first. */

@@ -8,7 +8,7 @@ import { wrapSources } from './ambient.js';
 import { wrapOutward } from './outward.js';
 import type { Reducer, Replay } from './replay.js';
 
-/** The first message to the process. */
+/** What the process loads before its first replay. */
 export interface Load {
   readonly module: string;
   readonly name: string;
@@ -31,17 +31,12 @@ const replaying = import('./replay.js');
 
 let reducer: Promise<Reducer> | undefined;
 
-process.on('message', (message: Load | Replay) => {
-  if ('module' in message) {
-    reducer = watching.then(() => load(message));
-  } else if (reducer) {
-    void reducer
-      .then(async (f) => (await replaying).replay(f, message))
-      .then(
-        (replayed) => process.send?.(replayed),
-        (error: unknown) => process.send?.({ error: String(error) }),
-      );
-  }
+process.on('message', ([what, replay]: [Load, Replay]) => {
+  reducer ??= watching.then(() => load(what));
+  void reducer
+    .then(async (f) => (await replaying).replay(f, replay))
+    .catch((error: unknown) => ({ error: String(error) }))
+    .then((answer) => process.send?.(answer));
 });
 
 async function load({ module, name, clock, directory }: Load): Promise<Reducer> {

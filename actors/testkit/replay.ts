@@ -50,25 +50,28 @@ export interface Replay {
   readonly clock: number;
 }
 
+/** What has happened in one step. */
+export interface Outcome {
+  /** The digest of the state after it, and that state as text. */
+  readonly digest: string;
+  readonly shown: string;
+  /** The sends, timers and cancellations. A step that throws has none. */
+  readonly effects: readonly RecordedEffect[];
+  /** The plain messages, and the timers that were still pending when the function returned. */
+  readonly outward: readonly Pick<OutwardCall, 'name' | 'where'>[];
+  /** What the function threw, or null if it returned a state. */
+  readonly thrown: string | null;
+  /** True if the function waited for `Date`. */
+  readonly hasWaited: boolean;
+  /** The first call of each kind whose result differs between replicas. */
+  readonly calls: readonly AmbientCall[];
+}
+
 /** The result of a replay. */
 export interface Replayed {
-  /** The digest of the state after each step. */
-  readonly digests: readonly string[];
-  /** The same states as text. */
-  readonly shown: readonly string[];
-  /** By step: the sends, timers and cancellations. A step that throws has none. */
-  readonly effects: readonly (readonly RecordedEffect[])[];
-  /** By step: the plain messages, and the timers that were still pending when the function returned. */
-  readonly outward: readonly (readonly Pick<OutwardCall, 'name' | 'where'>[])[];
-  /** The last state, encoded; null if it cannot be sent, with the reason in `why`. */
-  readonly state: Uint8Array | null;
-  readonly why: string;
-  /** By step: what the function threw, or null if it returned a state. */
-  readonly thrown: readonly (string | null)[];
-  /** The first step at which the function waited for `Date`; null if there is none. */
-  readonly waitedAt: number | null;
-  /** The first call of each kind whose result differs between replicas, with its step. */
-  readonly calls: readonly (AmbientCall & { readonly step: number })[];
+  readonly outcomes: readonly Outcome[];
+  /** The last state, encoded; or the reason why it cannot be sent. */
+  readonly state: Uint8Array | string;
 }
 
 /** The function of an actor, as a user writes it. */
@@ -136,13 +139,7 @@ export async function replay(f: Reducer, what: Replay): Promise<Replayed> {
 
 async function replaySteps(f: Reducer, { steps, members, rank, lag, state }: Replay): Promise<Replayed> {
   const view = viewOf(members, rank);
-  const digests: string[] = [];
-  const shown: string[] = [];
-  const thrown: (string | null)[] = [];
-  const effects: (readonly RecordedEffect[])[] = [];
-  const outward: Replayed['outward'][number][] = [];
-  let waitedAt: number | null = null;
-  const calls: (AmbientCall & { readonly step: number })[] = [];
+  const outcomes: Outcome[] = [];
   let now = decode(state, noRefs);
   for (const [place, { index, from, order, message, actor }] of steps.entries()) {
     const isTotal = order === 'total';
@@ -153,29 +150,23 @@ async function replaySteps(f: Reducer, { steps, members, rank, lag, state }: Rep
     const done: OutwardCall[] = [];
     const made: AmbientCall[] = [];
     const g = actor ? keyed(f, actor) : f;
+    let result: Omit<Outcome, 'outward' | 'hasWaited' | 'calls'>;
     looks = 0;
     try {
       const apply = (): unknown => g.call(ctx, now, decode(message, noRefs), ctx);
       now = await watched.run(made, () => watchedOutward.run(done, apply));
-      digests.push(digestWith(noRefs, now));
-      shown.push(show(now));
-      thrown.push(null);
+      result = { digest: digestWith(noRefs, now), shown: show(now), effects: [...asked], thrown: null };
     } catch (error) {
-      asked.length = 0;
-      digests.push(`threw ${String(error)}`);
-      shown.push(`it threw ${String(error)}; state ${show(now)}`);
-      thrown.push(String(error));
+      const thrown = String(error);
+      result = { digest: `threw ${thrown}`, shown: `it threw ${thrown}; state ${show(now)}`, effects: [], thrown };
     }
-    effects.push([...asked]);
-    outward.push(done.filter((call) => !isHarmless(call, ctx)).map(({ name, where }) => ({ name, where })));
-    if (looks > looksMax) waitedAt ??= place;
-    for (const call of made) if (!calls.some(({ name }) => name === call.name)) calls.push({ ...call, step: place });
+    const outward = done.filter((call) => !isHarmless(call, ctx)).map(({ name, where }) => ({ name, where }));
+    outcomes.push({ ...result, outward, hasWaited: looks > looksMax, calls: [...made] });
   }
-  const replayed = { digests, shown, effects, outward, thrown, waitedAt, calls };
   try {
-    return { ...replayed, state: encode(now, noRefs), why: '' };
+    return { outcomes, state: encode(now, noRefs) };
   } catch (error) {
-    return { ...replayed, state: null, why: String(error) };
+    return { outcomes, state: String(error) };
   }
 }
 

@@ -8,10 +8,10 @@
  */
 import { nextTime, takeNext, createEventQueue, type EventQueue } from '../../transport/simulation/event-queue.js';
 import { resumeStreams, type Medium } from '../../transport/simulation/medium.js';
-import { cut, createNetwork, mend, type Network, type NetworkRule } from '../../transport/simulation/network.js';
+import { cut, mend, type NetworkRule, Network } from '../../transport/simulation/network.js';
 import { chance, createRandom, fork, type SimulationRandom } from '../../transport/simulation/random.js';
 import { budgetMillis } from '../host/runtime/run-loop.js';
-import { addressOf, post, type SimulatedProcess } from './station.js';
+import { addressOf, post, SimulatedProcess } from './station.js';
 import { VirtualTimers } from './virtual-timers.js';
 
 /**
@@ -60,6 +60,8 @@ export class Simulation implements Medium<SimulatedProcess> {
   readonly holds: Promise<unknown>[] = [];
   /** The clock of the network and of the protocol. It stands still while idle time is skipped. */
   now = 0;
+  /** How many incarnations of nodes there have been. */
+  incarnations = 0;
   /** Called before each event. True if it has skipped time, which then counts as the step. */
   skip: () => boolean = () => false;
   /** The chance that the system takes the processor away between two readings of a budget, which cuts the turn short. */
@@ -67,7 +69,8 @@ export class Simulation implements Medium<SimulatedProcess> {
   readonly #preemptions: SimulationRandom;
   #worked = 0;
   #stepping: Promise<boolean> | undefined;
-  #sides: readonly (readonly string[])[] = [];
+  /** The sides of the partition, as given; empty if there is none. */
+  sides: readonly (readonly string[])[] = [];
   #cuts: (readonly [string, string])[] = [];
 
   constructor(
@@ -79,7 +82,7 @@ export class Simulation implements Medium<SimulatedProcess> {
     this.#preemptions = fork(createRandom(seed));
     const [delayMin, delayMax] = conditions.delay;
     this.options = { delayMin, delayMax, loopback: false, streamPatience, socketBytes };
-    this.network = createNetwork(fork(this.random), delayMin, delayMax);
+    this.network = new Network(fork(this.random), delayMin, delayMax);
     this.network.rules.add(rule(conditions, fork(this.random), delayMax));
   }
 
@@ -128,19 +131,14 @@ export class Simulation implements Medium<SimulatedProcess> {
   /** Partitions the network into these sides. All processes that are not named form one more side. */
   separate(sides: readonly (readonly string[])[]): void {
     this.join();
-    this.#sides = sides;
-    for (const process of this.processes) this.#cutOff(process, this.processes.indexOf(process));
-  }
-
-  /** The sides of the partition, as given; empty if there is none. */
-  get sides(): readonly (readonly string[])[] {
-    return this.#sides;
+    this.sides = sides;
+    this.#cutSides();
   }
 
   /** Heals the partition. */
   join(): void {
     for (const [a, b] of this.#cuts.splice(0)) mend(this.network, a, b);
-    this.#sides = [];
+    this.sides = [];
     resumeStreams(this);
   }
 
@@ -153,23 +151,23 @@ export class Simulation implements Medium<SimulatedProcess> {
     this.#cuts = cuts;
   }
 
-  /** Adds a process, on its side of the partition. */
-  add(process: SimulatedProcess): void {
+  /** The process of this name. A new one is on its side of the partition. */
+  processOf(name: string): SimulatedProcess {
+    const known = this.processes.find((process) => process.name === name);
+    if (known) return known;
+    const process = new SimulatedProcess(name);
     this.processes.push(process);
-    this.#cutOff(process, this.processes.length - 1);
+    this.#cutSides();
+    return process;
   }
 
-  /** Cuts a process off from the processes before it that are on another side. */
-  #cutOff(process: SimulatedProcess, before: number): void {
-    const sideOf = ({ name }: SimulatedProcess): number => this.#sides.findIndex((side) => side.includes(name));
-    for (const other of this.processes.slice(0, before)) {
-      if (sideOf(other) === sideOf(process)) continue;
-      for (const [from, to] of [
-        [other.address, process.address],
-        [process.address, other.address],
-      ] as const) {
-        cut(this.network, from, to);
-        this.#cuts.push([from, to]);
+  /** Cuts each process off from those on other sides. To cut a link twice does no harm. */
+  #cutSides(): void {
+    const sideOf = ({ name }: SimulatedProcess): number => this.sides.findIndex((side) => side.includes(name));
+    for (const from of this.processes) {
+      for (const to of this.processes.filter((other) => sideOf(other) !== sideOf(from))) {
+        cut(this.network, from.address, to.address);
+        this.#cuts.push([from.address, to.address]);
       }
     }
   }

@@ -18,7 +18,7 @@ import {
   type Station,
 } from '../../transport/simulation/medium.js';
 import { isStreamCut } from '../../transport/simulation/network.js';
-import { integer, type SimulationRandom } from '../../transport/simulation/random.js';
+import { integer, fork } from '../../transport/simulation/random.js';
 import type { FileSystem } from '../disk/file-system.js';
 import { afterCallback } from '../host/runtime/run-loop.js';
 import type { Runtime, Timer } from '../host/runtime/runtime.js';
@@ -173,19 +173,20 @@ function identityOf({ name, incarnation }: SimulatedProcess): string {
   return `${name} ${incarnation}`;
 }
 
+/** What the runtimes of a simulation share. */
+interface World extends Medium<SimulatedProcess> {
+  readonly timers: VirtualTimers;
+  readonly holds: Promise<unknown>[];
+  readonly workClock: () => number;
+  incarnations: number;
+}
+
 /**
  * The scheduler, the clock and the random numbers of one incarnation, and what the shared machine reports about other
- * processes. Budgets go by `clock`. Unless `isOneMachine`, the far side of a partition stands for other machines.
+ * processes. Unless `isOneMachine`, the far side of a partition stands for other machines.
  */
-export function runtimeOf(
-  medium: Medium<SimulatedProcess> & { readonly timers: VirtualTimers; readonly holds: Promise<unknown>[] },
-  process: SimulatedProcess,
-  random: SimulationRandom,
-  incarnation: () => number,
-  files: FileSystem,
-  clock: () => number,
-  isOneMachine = true,
-): Runtime {
+export function runtimeOf(medium: World, process: SimulatedProcess, files: FileSystem, isOneMachine: boolean): Runtime {
+  const random = fork(medium.random);
   const { incarnation: ownIncarnation } = process;
   const { timers } = medium;
   const inline = (run: () => void): void =>
@@ -197,7 +198,7 @@ export function runtimeOf(
   const runtime: Runtime = {
     isVirtual: true,
     hold: (promise) => void medium.holds.push(promise),
-    scheduler: { clock, inline, defer: (run) => void runtime.after(0, run) },
+    scheduler: { clock: medium.workClock, inline, defer: (run) => void runtime.after(0, run) },
     now: () => medium.now - process.lost.monotonic,
     nanos: () => Math.round((medium.now + timers.skipped) * 1e6),
     wall: () => wallTime + timers.skipped + Math.floor(medium.now - process.lost.wall),
@@ -220,7 +221,7 @@ export function runtimeOf(
       if (timer) (timer as VirtualTimer).cancelled = true;
     },
     random: (limit) => integer(random, 0, limit - 1),
-    incarnation,
+    incarnation: () => (medium.incarnations += 1),
     files,
     process: identityOf(process),
     isDead: (identity) =>

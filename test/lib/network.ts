@@ -107,7 +107,7 @@ export function createNetwork(options: Partial<NodeOptions> = {}): Network {
     now: 0,
     members: new Map(),
     rule: () => 'pass',
-    network: simulated.createNetwork(createRandom(0), 1, 1),
+    network: new simulated.Network(createRandom(0), 1, 1),
     agenda: createEventQueue(),
     held: [],
     sent: 0,

@@ -122,8 +122,7 @@ export function deliverHeld<S extends Station>(medium: Medium<S>, packet: Simula
   const peer = processAt(medium, packet.to);
   if (peer === undefined) return;
   if (packet.kind !== 'stream') return arriveLater(medium, packet, peer, medium.options.delayMin);
-  const { epoch } = connectionOf(medium.network, packet.from, packet.to);
-  arriveOnStream(medium, packet, medium.now + medium.options.delayMin, epoch);
+  arriveOnStream(medium, packet, medium.now + medium.options.delayMin);
 }
 
 // Streams ---------------------------------------------------------------------------------------------------------
@@ -137,18 +136,14 @@ export function sendStream<S extends Station>(medium: Medium<S>, process: S, to:
 
 function sendStreamPacket<S extends Station>(medium: Medium<S>, packet: SimulatedPacket): void {
   const fate = sendOnStream(medium.network, packet, medium.now);
-  if (fate.kind === 'arrives') arriveOnStream(medium, packet, fate.at, fate.epoch);
+  if (fate.kind === 'arrives') arriveOnStream(medium, packet, fate.at);
   else if (fate.kind === 'stalls' && fate.first) {
     after(medium, medium.options.streamPatience, () => loseTouch(medium, packet.from, packet.to, fate.epoch));
   }
 }
 
-function arriveOnStream<S extends Station>(
-  medium: Medium<S>,
-  packet: SimulatedPacket,
-  at: number,
-  epoch: number,
-): void {
+function arriveOnStream<S extends Station>(medium: Medium<S>, packet: SimulatedPacket, at: number): void {
+  const { epoch } = connectionOf(medium.network, packet.from, packet.to);
   schedule(medium.agenda, at, () => {
     if (connectionOf(medium.network, packet.from, packet.to).epoch !== epoch) return;
     const peer = processAt(medium, packet.to);

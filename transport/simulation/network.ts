@@ -9,7 +9,8 @@
  */
 import type { Found } from '../../lib/events.js';
 import { entryOf } from '../../lib/lists.js';
-import { checksumBytes, checksumOf, verifyChecksum } from '../encryption/checksum.js';
+import { concat } from '../../lib/wire/bytes.js';
+import { checksumOf, verifyChecksum } from '../encryption/checksum.js';
 import { type SimulationRandom, between } from './random.js';
 
 /** A packet on its way from one address to one other. */
@@ -53,27 +54,19 @@ interface SimulatedConnection {
   readonly stalled: SimulatedPacket[];
 }
 
-export interface Network {
-  readonly random: SimulationRandom;
-  readonly delayMin: number;
-  readonly delayMax: number;
-  readonly rules: Set<NetworkRule>;
-  readonly middleboxes: Set<Middlebox>;
+/** The delays, rules, partitions and connections of a simulation. */
+export class Network {
+  readonly rules = new Set<NetworkRule>();
+  readonly middleboxes = new Set<Middlebox>();
   /** By `from>to`: how many partitions keep packets of this direction from getting through. */
-  readonly cuts: Map<string, number>;
-  readonly connections: Map<string, SimulatedConnection>;
-}
+  readonly cuts = new Map<string, number>();
+  readonly connections = new Map<string, SimulatedConnection>();
 
-export function createNetwork(random: SimulationRandom, delayMin: number, delayMax: number): Network {
-  return {
-    random,
-    delayMin,
-    delayMax,
-    rules: new Set(),
-    middleboxes: new Set(),
-    cuts: new Map(),
-    connections: new Map(),
-  };
+  constructor(
+    readonly random: SimulationRandom,
+    readonly delayMin: number,
+    readonly delayMax: number,
+  ) {}
 }
 
 /** An address may end in `#` and a port. A partition holds for all ports. */
@@ -115,10 +108,7 @@ function delayOf(network: Network): number {
 
 /** Checksums a datagram, damages it, and verifies the checksum. Returns true if it is still what was sent. */
 function survives(bytes: Uint8Array, damage: (checksummed: Uint8Array) => Uint8Array): boolean {
-  const checksummed = new Uint8Array(bytes.length + checksumBytes);
-  checksummed.set(bytes);
-  checksummed.set(checksumOf(bytes), bytes.length);
-  const opened = verifyChecksum(damage(checksummed));
+  const opened = verifyChecksum(damage(concat([bytes, checksumOf(bytes)])));
   return opened !== null && Buffer.compare(opened, bytes) === 0;
 }
 

@@ -96,7 +96,10 @@ async function replayHere(f: Reducer, applied: readonly unknown[]): Promise<Repl
 }
 
 test.serial('each call is found by name and line, even if its result is not used', async (t) => {
-  const { calls } = await replayHere(callsOne as Reducer, calling);
+  const { outcomes } = await replayHere(callsOne as Reducer, calling);
+  const calls = outcomes
+    .flatMap((outcome, step) => outcome.calls.map((call) => ({ ...call, step })))
+    .filter((call, i, all) => all.findIndex(({ name }) => name === call.name) === i);
   t.deepEqual(
     calls.map(({ name }) => name),
     sourceNames,

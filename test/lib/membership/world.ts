@@ -39,7 +39,7 @@ import type { Config, GroupSettings } from '../../../lib/membership/configuratio
 import { defaults } from '../../../lib/state/options.js';
 import { Reader, Writer } from '../../../lib/wire/bytes.js';
 import { createEventQueue, nextTime, schedule, takeNext } from '../../../transport/simulation/event-queue.js';
-import { type Network, createNetwork, datagramDelays } from '../../../transport/simulation/network.js';
+import { datagramDelays, Network } from '../../../transport/simulation/network.js';
 import { type SimulationRandom, between, chance, createRandom } from '../../../transport/simulation/random.js';
 
 /** What a process is set up with; see {@link ControlOptions}. */
@@ -116,7 +116,7 @@ export class World {
   ) {
     this.chance = createRandom(seed);
     // all delay comes from the weather, which tests change during a run
-    this.network = createNetwork(createRandom(seed), 0, 0);
+    this.network = new Network(createRandom(seed), 0, 0);
     const delay = () => between(this.chance, this.weather.delayMin, this.weather.delayMax);
     this.network.rules
       .add(() => (chance(this.chance, this.weather.loss) ? { kind: 'drop' } : undefined))

@@ -62,7 +62,7 @@ import {
   sendStream,
   sendUnicast,
 } from '../../../transport/simulation/medium.js';
-import { type Network, createNetwork } from '../../../transport/simulation/network.js';
+import { Network } from '../../../transport/simulation/network.js';
 import { type SimulationRandom, between, fork, integer, pick } from '../../../transport/simulation/random.js';
 
 /** A view as it was traced. */
@@ -217,7 +217,7 @@ export function createWorld(options: WorldOptions): World {
     options,
     core: options.core,
     random: options.random,
-    network: createNetwork(fork(options.random), options.delayMin, options.delayMax),
+    network: new Network(fork(options.random), options.delayMin, options.delayMax),
     agenda: createEventQueue(),
     now: 0,
     byHand: false,
