@@ -19,7 +19,6 @@ import { Reader } from '../../lib/wire/bytes.js';
 import { Section, sectionHeaderBytes, tagOf } from '../../lib/wire/packet.js';
 import { takeApart } from '../../lib/wire/parts.js';
 import { blocksOf } from '../../transport/encryption/aes-gcm.js';
-import { cipherOf } from '../../transport/encryption/group-key.js';
 import { KeyPair } from '../../transport/encryption/key-agreement.js';
 import { Rekeying, type RekeyingClock } from '../../transport/encryption/rekeying.js';
 import { open, packet } from '../lib/packets.js';
@@ -509,10 +508,7 @@ test('a sender without a key limits what it holds back: it drops datagrams and r
 
 test('a node accepts a former key only for a while, and uses no nonce twice', (t) => {
   const [a, b] = [new KeyPair(), new KeyPair()];
-  const [ofA, ofB] = [a, b].map((pair) => createGroupKeys(cipherOf(pair), encryptedBlocksMax)) as [
-    GroupKeys,
-    GroupKeys,
-  ];
+  const [ofA, ofB] = [a, b].map((pair) => createGroupKeys(pair, encryptedBlocksMax)) as [GroupKeys, GroupKeys];
   const head = Buffer.from('head');
   const nothing = new Uint8Array(0);
   const keys = [1, 2].map((epoch) => new Uint8Array(32).fill(epoch)) as [Uint8Array, Uint8Array];

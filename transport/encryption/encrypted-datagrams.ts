@@ -21,22 +21,11 @@
  */
 import { randomBytes } from 'node:crypto';
 import { challengesPerSecondMax, challengesToAllPerSecondMax } from '../../lib/limits.js';
-import type { HostPort } from '../addresses.js';
+import { type HostPort, domainTag } from '../addresses.js';
 import type { Keyring } from '../keyring.js';
 import { TokenBucket } from '../token-bucket.js';
-import { decrypt } from './aes-gcm.js';
-import {
-  authenticatedBytes,
-  counterOf,
-  Frames,
-  incarnationBytes,
-  incarnationOf,
-  Kind,
-  kindOf,
-  encryptedBytes,
-  sentAtOf,
-} from './frame.js';
-import { Incarnations, type SenderIncarnation } from './incarnations.js';
+import { incarnationBytes, Kind, encryptedBytes, blankHeader, headerOf, SenderIncarnation, senderOf } from './frame.js';
+import { Incarnations } from './incarnations.js';
 import { KnownSender, numberBytes, Senders } from './senders.js';
 
 const challengeBytes = incarnationBytes + 2 * numberBytes;
@@ -65,22 +54,12 @@ export type DecryptedFrame =
   | { readonly kind: 'datagram'; readonly bytes: Uint8Array; readonly from: string }
   /** It was a challenge, or the answer to one. */
   | { readonly kind: 'challenge' }
-  | { readonly kind: 'refused'; readonly why: FrameRefusal };
-
-/** Why a frame is dropped. */
-type FrameRefusal = 'not authentic' | 'seen before' | 'not proven yet';
+  | { readonly kind: 'refused'; readonly why: 'not authentic' | 'seen before' | 'not proven yet' };
 
 /** Limits how many challenges are sent, and how many of them go to all. */
-interface ChallengeBudget {
-  readonly tokens: TokenBucket;
-  readonly toAll: TokenBucket;
-}
-
-function createBudget(): ChallengeBudget {
-  return {
-    tokens: new TokenBucket(challengesPerSecondMax, challengesPerSecondMax),
-    toAll: new TokenBucket(challengesToAllPerSecondMax, challengesToAllPerSecondMax),
-  };
+class ChallengeBudget {
+  readonly tokens = new TokenBucket(challengesPerSecondMax, challengesPerSecondMax);
+  readonly toAll = new TokenBucket(challengesToAllPerSecondMax, challengesToAllPerSecondMax);
 }
 
 /** What encrypted datagrams need. */
@@ -97,86 +76,79 @@ export interface EncryptedDatagramsOptions {
 
 /** The datagrams of one node. */
 export class EncryptedDatagrams {
-  readonly #frames: Frames;
-  readonly #senders: Senders;
+  readonly #tag: Uint8Array;
+  readonly #header: Buffer;
+  readonly #senders = new Senders();
   readonly #incarnations: Incarnations;
   readonly #handshake = randomBytes(numberBytes);
   readonly #now: () => number;
   readonly #openedAt: number;
-  readonly #budgets = { strangers: createBudget(), late: createBudget(), answers: createBudget() };
-  #openedCount = 0;
+  readonly #budgets = { strangers: new ChallengeBudget(), late: new ChallengeBudget(), answers: new ChallengeBudget() };
 
   constructor(private readonly options: EncryptedDatagramsOptions) {
     const { keyring, domain, own, now = () => performance.now() } = options;
     this.#now = now;
     this.#openedAt = now();
-    this.#frames = new Frames(domain);
-    this.#senders = new Senders(this.#frames, keyring);
-    const challengeAll = (next: SenderIncarnation): void => this.challengeAll(next);
-    this.#incarnations = new Incarnations({ frames: this.#frames, keyring, own, now, challengeAll });
+    this.#tag = domainTag(domain);
+    this.#header = blankHeader(own);
+    this.#incarnations = new Incarnations(this.#tag, keyring.blocksMax, (next) => this.challengeAll(next));
   }
 
   /** How many sender incarnations of other nodes have answered a challenge. */
   get provenCount(): number {
-    return this.#senders.provenCount;
+    return this.#senders.proven.size;
   }
 
   /** Challenges everybody, so that the nodes have authenticated each other before the first datagram. */
-  challengeAll(incarnation = this.#incarnations.current): void {
-    this.#send(Buffer.concat([everybody, this.#handshake, none]), null, incarnation);
+  challengeAll(as?: SenderIncarnation): void {
+    this.#send(Buffer.concat([everybody, this.#handshake, none]), null, as);
   }
 
   /** Encrypts a multicast. Returns the pieces of one frame. */
   encryptMulticast(bytes: Uint8Array): readonly Uint8Array[] {
-    return this.#incarnations.encrypt(Kind.multicast, bytes);
+    return this.#encrypt(Kind.multicast, bytes);
   }
 
   /** Encrypts a unicast. */
   encryptUnicast(bytes: Uint8Array): readonly Uint8Array[] {
-    return this.#incarnations.encrypt(Kind.unicast, bytes);
+    return this.#encrypt(Kind.unicast, bytes);
+  }
+
+  #encrypt(kind: Kind, bytes: Uint8Array, as?: SenderIncarnation): readonly Uint8Array[] {
+    const sentAt = Math.floor(this.#now() - this.#openedAt);
+    return this.#incarnations.senderOf(bytes, as).encrypt(this.options.keyring.used, this.#header, kind, sentAt, bytes);
   }
 
   /** Decrypts a received frame, and checks it for replay. */
   open(frame: Buffer): DecryptedFrame {
-    const keyId = this.#frames.keyIdOf(frame);
-    const domainKey = keyId === undefined ? undefined : this.options.keyring.find(keyId);
-    if (domainKey === undefined) return refusals['not authentic'];
-    if (this.#incarnations.hasSent(frame)) return refusals['seen before'];
-    const kind = kindOf(frame);
-    const counter = counterOf(frame);
-    const known = this.#senders.find(frame);
-    if (known?.windows[kind]?.isNew(counter) === false) return refusals['seen before'];
-    const key =
-      known === undefined
-        ? this.#frames.derive(domainKey, incarnationOf(frame))
-        : this.#senders.keyOf(known, domainKey);
-    const plain = decrypt(
-      key,
-      counter,
-      frame.subarray(encryptedBytes),
-      frame.subarray(0, authenticatedBytes),
-      frame.subarray(authenticatedBytes, encryptedBytes),
-    );
-    if (plain === null) return refusals['not authentic'];
-    const sender = known ?? new KnownSender(frame, domainKey.id, key);
+    const header = headerOf(frame, this.#tag);
+    const key = header && this.options.keyring.find(header.keyId);
+    if (!header || !key) return { kind: 'refused', why: 'not authentic' };
+    const { kind, counter, incarnation: id } = header;
+    if (this.#incarnations.has(id)) return { kind: 'refused', why: 'seen before' };
+    const known = this.#senders.find(id);
+    if (known?.windows[kind]?.isNew(counter) === false) return { kind: 'refused', why: 'seen before' };
+    const incarnation = known?.incarnation ?? new SenderIncarnation(this.#tag, id);
+    const plain = incarnation.decrypt(key, counter, frame);
+    if (plain === null) return { kind: 'refused', why: 'not authentic' };
+    const sender = known ?? new KnownSender(incarnation, senderOf(frame));
     sender.windows[kind]?.take(counter);
-    this.#openedCount += 1;
-    sender.heardAt = this.#openedCount;
+    this.#senders.noteHeard(sender);
+    const lag = this.#now() - header.sentAt;
     if (kind === Kind.challenge) {
-      this.#onChallenge(sender, plain, counter, this.#lagOf(frame));
+      this.#onChallenge(sender, plain, counter, lag);
       return { kind: 'challenge' };
     }
-    if (!this.#isThere(sender, frame)) {
+    if (!this.#isThere(sender, lag)) {
       this.#challenge(sender, frame.length);
-      return refusals['not proven yet'];
+      return { kind: 'refused', why: 'not proven yet' };
     }
     return { kind: 'datagram', bytes: plain, from: sender.address };
   }
 
   /** True if the sender of a frame has proven itself, and the frame was under way for no longer than a network takes. */
-  #isThere(sender: KnownSender, frame: Buffer): boolean {
+  #isThere(sender: KnownSender, lag: number): boolean {
     if (sender.state === 'unproven') return false;
-    const lag = this.#lagOf(frame);
     if (lag < sender.lag) sender.lag = lag;
     if (lag <= sender.lag + lateMillisMax) return true;
     if (sender.state === 'proven') {
@@ -184,10 +156,6 @@ export class EncryptedDatagrams {
       sender.number = randomBytes(numberBytes);
     }
     return false;
-  }
-
-  #lagOf(frame: Buffer): number {
-    return this.#now() - sentAtOf(frame);
   }
 
   // --- challenges ---
@@ -219,19 +187,19 @@ export class EncryptedDatagrams {
     if (sender.state === 'unproven') this.#senders.remember(sender);
     const mine = sender.state === 'proven' ? none : sender.number;
     const to = wantsAll && toAll.take(now) ? null : sender.endpoint;
-    this.#send(Buffer.concat([sender.incarnation, mine, theirs]), to, as);
+    this.#send(Buffer.concat([Buffer.from(sender.incarnation.id, 'hex'), mine, theirs]), to, as);
     return true;
   }
 
   #send(challenge: Uint8Array, to: HostPort | null, as?: SenderIncarnation): void {
-    this.options.send(this.#incarnations.encrypt(Kind.challenge, challenge, as), to);
+    this.options.send(this.#encrypt(Kind.challenge, challenge, as), to);
   }
 
   #onChallenge(sender: KnownSender, plain: Uint8Array, counter: number, lag: number): void {
     if (plain.length !== challengeBytes) return;
     const bytes = Buffer.from(plain.buffer, plain.byteOffset, plain.byteLength);
     const asked = bytes.subarray(0, incarnationBytes);
-    const own = this.#incarnations.find(asked);
+    const own = this.#incarnations.find(asked.toString('hex'));
     if (own === undefined && !asked.equals(everybody)) return;
     const theirs = bytes.subarray(incarnationBytes, incarnationBytes + numberBytes);
     const mine = bytes.subarray(incarnationBytes + numberBytes);
@@ -260,10 +228,3 @@ export class EncryptedDatagrams {
     this.#senders.prove(sender, counter);
   }
 }
-
-/** Shared objects, so that a flood of bad frames allocates none. */
-const refusals: Readonly<Record<FrameRefusal, DecryptedFrame>> = {
-  'not authentic': { kind: 'refused', why: 'not authentic' },
-  'seen before': { kind: 'refused', why: 'seen before' },
-  'not proven yet': { kind: 'refused', why: 'not proven yet' },
-};

@@ -7,9 +7,10 @@
  *
  * Everything before the tag is authenticated.
  */
-import { addressBytes, domainTag, endpointAt, type HostPort } from '../addresses.js';
+import { entryOf } from '../../lib/lists.js';
+import { addressBytes, endpointAt, type HostPort } from '../addresses.js';
 import type { DomainKey } from '../keyring.js';
-import { tagBytes } from './aes-gcm.js';
+import { tagBytes, blocksOf, decrypt, encrypt } from './aes-gcm.js';
 
 /** "\x8bNGD". */
 const magic = 0x8b4e4744;
@@ -45,68 +46,31 @@ export function isUnderKey(bytes: Buffer): boolean {
   return bytes.length >= encryptedBytes && bytes.readUInt32BE(0) === magic;
 }
 
-/** The frames of one domain. */
-export class Frames {
-  readonly #tag: Buffer;
-  readonly #tagHigh: number;
-  readonly #tagLow: number;
-
-  constructor(domain: string) {
-    this.#tag = Buffer.from(domainTag(domain));
-    this.#tagHigh = this.#tag.readUInt32BE(0);
-    this.#tagLow = this.#tag.readUInt32BE(4);
-  }
-
-  /** The id of the key that a frame names; undefined if it is no frame of this domain, or not as long as it says. */
-  keyIdOf(bytes: Buffer): number | undefined {
-    if (!isUnderKey(bytes) || bytes[at.version] !== version) return undefined;
-    if ((bytes[at.kind] ?? kinds) >= kinds || bytes.readUInt16BE(at.length) !== bytes.length) return undefined;
-    if (bytes.readUInt32BE(at.tag) !== this.#tagHigh || bytes.readUInt32BE(at.tag + 4) !== this.#tagLow) {
-      return undefined;
-    }
-    // nothing can be sent there
-    if (bytes.readUInt16BE(at.port) === 0) return undefined;
-    return bytes.readUInt32BE(at.keyId);
-  }
-
-  /** The key under which an incarnation encrypts. */
-  derive(key: DomainKey, incarnation: Uint8Array): Buffer {
-    return key.derive('datagrams', Buffer.concat([this.#tag, incarnation]));
-  }
-
-  /** The part of a header that all frames of an incarnation share, with room for the rest and for the tag. */
-  header(key: DomainKey, incarnation: Uint8Array, { host, port }: HostPort): Buffer {
-    const header = Buffer.alloc(encryptedBytes);
-    header.writeUInt32BE(magic, 0);
-    header.writeUInt8(version, at.version);
-    header.writeUInt32BE(key.id, at.keyId);
-    header.set(this.#tag, at.tag);
-    header.set(incarnation, at.incarnation);
-    header.set(addressBytes(host), at.address);
-    header.writeUInt16BE(port, at.port);
-    return header;
-  }
+/** What differs from header to header, apart from the sender's address. */
+export interface FrameHeader {
+  readonly kind: Kind;
+  readonly keyId: number;
+  /** In hexadecimal digits. */
+  readonly incarnation: string;
+  readonly counter: number;
+  /** By the sender's clock: milliseconds since it was opened. */
+  readonly sentAt: number;
 }
 
-/** Fills in what differs from frame to frame. `length`: that of the ciphertext; `sentAt`: milliseconds since the sender was opened. */
-export function complete(header: Buffer, kind: Kind, length: number, counter: number, sentAt: number): void {
-  header[at.kind] = kind;
-  header.writeUInt16BE(encryptedBytes + length, at.length);
-  header.writeUIntBE(counter, at.counter, 6);
-  header.writeUIntBE(sentAt, at.sentAt, 6);
-}
-
-export function kindOf(frame: Buffer): Kind {
-  return frame[at.kind] as Kind;
-}
-
-export function counterOf(frame: Buffer): number {
-  return frame.readUIntBE(at.counter, 6);
-}
-
-/** When a frame was sent, by its sender's clock: milliseconds since the sender was opened. */
-export function sentAtOf(frame: Buffer): number {
-  return frame.readUIntBE(at.sentAt, 6);
+/** The header of a frame; undefined if it is no frame of the domain with this tag, or not as long as it says. */
+export function headerOf(frame: Buffer, tag: Uint8Array): FrameHeader | undefined {
+  if (!isUnderKey(frame) || frame[at.version] !== version) return undefined;
+  if (frame.readUInt8(at.kind) >= kinds || frame.readUInt16BE(at.length) !== frame.length) return undefined;
+  for (let i = 0; i < tag.length; i++) if (frame[at.tag + i] !== tag[i]) return undefined;
+  // nothing can be sent there
+  if (frame.readUInt16BE(at.port) === 0) return undefined;
+  return {
+    kind: frame[at.kind] as Kind,
+    keyId: frame.readUInt32BE(at.keyId),
+    incarnation: frame.toString('hex', at.incarnation, at.counter),
+    counter: frame.readUIntBE(at.counter, 6),
+    sentAt: frame.readUIntBE(at.sentAt, 6),
+  };
 }
 
 /** Where the sender says that it is. */
@@ -114,15 +78,55 @@ export function senderOf(frame: Buffer): HostPort {
   return endpointAt(frame.subarray(at.address, at.port), frame.readUInt16BE(at.port));
 }
 
-/** The incarnation that has sent a frame, as a part of the frame's memory. */
-export function incarnationOf(frame: Buffer): Buffer {
-  return frame.subarray(at.incarnation, at.counter);
+/** The part of a header that all frames of a node share, with room for the rest and for the tag. */
+export function blankHeader({ host, port }: HostPort): Buffer {
+  const header = Buffer.alloc(encryptedBytes);
+  header.writeUInt32BE(magic, 0);
+  header.writeUInt8(version, at.version);
+  header.set(addressBytes(host), at.address);
+  header.writeUInt16BE(port, at.port);
+  return header;
 }
 
-/** True if a frame says that this incarnation has sent it. */
-export function isOf(incarnation: Buffer, frame: Buffer): boolean {
-  for (let i = 0; i < incarnationBytes; i += 4) {
-    if (incarnation.readUInt32BE(i) !== frame.readUInt32BE(at.incarnation + i)) return false;
+/** A sender incarnation, of this node or another. Under each key of the domain it has a key of its own. */
+export class SenderIncarnation {
+  /** Blocks that it has encrypted, under all its keys together. */
+  blocks = 0;
+  #counter = 0;
+  /** The domain's tag and the id, as a header has them. */
+  readonly #name: Buffer;
+  readonly #keys = new WeakMap<DomainKey, Buffer>();
+
+  constructor(
+    tag: Uint8Array,
+    readonly id: string,
+  ) {
+    this.#name = Buffer.concat([tag, Buffer.from(id, 'hex')]);
   }
-  return true;
+
+  /** Encrypts a datagram under the next counter. Returns the pieces of one frame. */
+  encrypt(key: DomainKey, blank: Buffer, kind: Kind, sentAt: number, bytes: Uint8Array): readonly Uint8Array[] {
+    const counter = this.#counter++;
+    this.blocks += blocksOf(bytes.length, authenticatedBytes);
+    const header = Buffer.from(blank);
+    header[at.kind] = kind;
+    header.writeUInt16BE(encryptedBytes + bytes.length, at.length);
+    header.writeUInt32BE(key.id, at.keyId);
+    header.set(this.#name, at.tag);
+    header.writeUIntBE(counter, at.counter, 6);
+    header.writeUIntBE(sentAt, at.sentAt, 6);
+    const authenticated = header.subarray(0, authenticatedBytes);
+    return [header, encrypt(this.#keyUnder(key), counter, bytes, authenticated, header, authenticatedBytes)];
+  }
+
+  /** Decrypts one of its frames; null if that is not authentic. */
+  decrypt(key: DomainKey, counter: number, frame: Buffer): Uint8Array | null {
+    const authenticated = frame.subarray(0, authenticatedBytes);
+    const tag = frame.subarray(authenticatedBytes, encryptedBytes);
+    return decrypt(this.#keyUnder(key), counter, frame.subarray(encryptedBytes), authenticated, tag);
+  }
+
+  #keyUnder(key: DomainKey): Buffer {
+    return entryOf(this.#keys, key, () => key.derive('datagrams', this.#name));
+  }
 }

@@ -12,9 +12,9 @@ import {
   hkdfSync,
   type KeyObject,
 } from 'node:crypto';
-import { givenBytes } from '../../lib/keying/cipher.js';
+import { givenBytes, type Cipher } from '../../lib/keying/cipher.js';
 import { entryOf } from '../../lib/lists.js';
-import { decrypt, encrypt, tagBytes } from './aes-gcm.js';
+import { decrypt, encrypt, tagBytes, blocksOf } from './aes-gcm.js';
 import { domainKey, keyBytes, type DomainKey } from '../keyring.js';
 
 /** One end's ephemeral key share, for one connection. */
@@ -67,16 +67,18 @@ const none = new Uint8Array(0);
  */
 const renewalBit = 0x80;
 
-/** One incarnation's key pair. The private key never leaves it. */
-export class KeyPair {
+/** One incarnation's key pair, and the real cryptography behind `lib/keying`. The private key never leaves it. */
+export class KeyPair implements Cipher {
+  readonly blocksOf = blocksOf;
+  readonly encrypt = encrypt;
+  readonly decrypt = decrypt;
   /** 32 bytes in base64url, see {@link renewalBit}. */
   readonly publicKey: string;
-  readonly #own: Share;
+  readonly #own = drawShare();
   /** The shared keys, by the peer's public key; null if that is not valid. */
   readonly #shared = new Map<string, DomainKey | null>();
 
   constructor() {
-    this.#own = drawShare();
     const told = Buffer.from(this.#own.bytes);
     told.writeUInt8(told.readUInt8(keyBytes - 1) | renewalBit, keyBytes - 1);
     this.publicKey = told.toString('base64url');
@@ -84,10 +86,10 @@ export class KeyPair {
 
   /** Encrypts a group key for the node with this public key. Two keys need two contexts. Null if the public key is not valid. */
   give(to: string, context: string, key: Uint8Array): Uint8Array | null {
-    const shared = this.#sharedWith(to);
+    const shared = this.#keyFor(to, context);
     if (shared === null) return null;
     const given = new Uint8Array(givenBytes);
-    given.set(encrypt(keyFor(shared, context), 0, key, none, given, 0), tagBytes);
+    given.set(encrypt(shared, 0, key, none, given, 0), tagBytes);
     return given;
   }
 
@@ -96,9 +98,14 @@ export class KeyPair {
    * context.
    */
   take(from: string, context: string, given: Uint8Array): Uint8Array | null {
-    const shared = this.#sharedWith(from);
+    const shared = this.#keyFor(from, context);
     if (shared === null || given.length !== givenBytes) return null;
-    return decrypt(keyFor(shared, context), 0, given.subarray(tagBytes), none, given.subarray(0, tagBytes));
+    return decrypt(shared, 0, given.subarray(tagBytes), none, given.subarray(0, tagBytes));
+  }
+
+  /** The key of one sender, derived from the group key and the sender's public key (HMAC with SHA-256). */
+  senderKey(groupKey: Uint8Array, publicKey: string, renewals: number): Uint8Array {
+    return domainKey(groupKey).derive(renewals === 0 ? 'payload' : `payload ${renewals}`, Buffer.from(publicKey));
   }
 
   /** Forgets the secrets that it shares with all nodes but these. */
@@ -106,8 +113,9 @@ export class KeyPair {
     for (const each of this.#shared.keys()) if (!publicKeys.has(each)) this.#shared.delete(each);
   }
 
-  #sharedWith(publicKey: string): DomainKey | null {
-    return entryOf(this.#shared, publicKey, () => this.#agree(publicKey));
+  #keyFor(publicKey: string, context: string): Uint8Array | null {
+    const shared = entryOf(this.#shared, publicKey, () => this.#agree(publicKey));
+    return shared && shared.derive('group key', Buffer.from(context));
   }
 
   #agree(publicKey: string): DomainKey | null {
@@ -115,8 +123,4 @@ export class KeyPair {
     if (secret === null) return null;
     return domainKey(new Uint8Array(hkdfSync('sha256', secret, none, 'nact-groups key agreement', keyBytes)));
   }
-}
-
-function keyFor(shared: DomainKey, context: string): Uint8Array {
-  return shared.derive('group key', Buffer.from(context));
 }

@@ -31,170 +31,133 @@ export interface RecordsOptions {
   readonly writer: 'connecting' | 'accepting';
 }
 
-/** The key of a direction after so many renewals. */
-function derive(key: DomainKey, { writer, transcript }: RecordsOptions, renewals: number): Buffer {
-  return key.derive(renewals === 0 ? `${writer} connection` : `${writer} connection ${renewals}`, transcript);
+/** The key and the nonce of one direction. Its writer and its reader change them in step. */
+class Direction {
+  protected domainKey!: DomainKey;
+  protected key!: Buffer;
+  protected counter = 0;
+  #renewals = 0;
+
+  constructor(protected readonly options: RecordsOptions) {
+    this.use(options.key);
+  }
+
+  protected use(domainKey: DomainKey): void {
+    const { writer, transcript } = this.options;
+    this.domainKey = domainKey;
+    this.key = domainKey.derive(`${writer} connection${this.#renewals === 0 ? '' : ` ${this.#renewals}`}`, transcript);
+  }
+
+  protected renew(): void {
+    this.#renewals += 1;
+    this.use(this.domainKey);
+  }
 }
 
 const nothing = new Uint8Array(0);
 const renewalBlocks = blocksOf(0, headerBytes);
 
 /** Encrypts one direction. */
-export class RecordWriter {
-  #domainKey: DomainKey;
-  #key: Buffer;
-  #counter = 0;
-  #renewals = 0;
+export class RecordWriter extends Direction {
   #blocks = 0;
-
-  constructor(private readonly options: RecordsOptions) {
-    this.#domainKey = options.key;
-    this.#key = derive(options.key, options, 0);
-  }
 
   /** Encrypts bytes. Returns the pieces to write in their place. */
   encrypt(bytes: Uint8Array): Uint8Array[] {
     const pieces = this.rekey();
-    let from = 0;
-    do {
-      this.#record(pieces, Kind.bytes, bytes.subarray(from, from + recordBytesMax));
-      from += recordBytesMax;
-    } while (from < bytes.length);
+    for (let from = 0; from === 0 || from < bytes.length; from += recordBytesMax) {
+      pieces.push(...this.#record(Kind.bytes, bytes.subarray(from, from + recordBytesMax)));
+    }
     return pieces;
   }
 
   /** An empty record under the key that the connection began with. It proves that the end that connected has the key and is there. */
   prove(): Uint8Array[] {
-    const pieces: Uint8Array[] = [];
-    this.#record(pieces, Kind.bytes, new Uint8Array(0));
-    return pieces;
+    return this.#record(Kind.bytes, nothing);
   }
 
   /** Goes over to the domain's key if that has changed. Returns the pieces to write, none if it has not changed. */
   rekey(): Uint8Array[] {
     const { used } = this.options.keyring;
-    const pieces: Uint8Array[] = [];
-    if (used.id === this.#domainKey.id) return pieces;
+    if (used.id === this.domainKey.id) return [];
     const id = Buffer.alloc(4);
     id.writeUInt32BE(used.id);
-    this.#record(pieces, Kind.rekey, id);
-    this.#domainKey = used;
-    this.#key = derive(used, this.options, this.#renewals);
+    const pieces = this.#record(Kind.rekey, id);
+    this.use(used);
     return pieces;
   }
 
-  #record(pieces: Uint8Array[], kind: number, bytes: Uint8Array): void {
+  #record(kind: number, bytes: Uint8Array): Uint8Array[] {
     const blocks = blocksOf(bytes.length, headerBytes);
-    // the old key still has to encrypt the record that renews it
-    if (this.#blocks + blocks + renewalBlocks > this.options.keyring.blocksMax) {
-      this.#encrypt(pieces, Kind.renew, nothing);
-      this.#renewals += 1;
-      this.#blocks = 0;
-      this.#key = derive(this.#domainKey, this.options, this.#renewals);
-    }
     this.#blocks += blocks;
-    this.#encrypt(pieces, kind, bytes);
+    // the old key still has to encrypt the record that renews it
+    if (this.#blocks + renewalBlocks <= this.options.keyring.blocksMax) return this.#encrypt(kind, bytes);
+    const renewal = this.#encrypt(Kind.renew, nothing);
+    this.renew();
+    this.#blocks = blocks;
+    return [...renewal, ...this.#encrypt(kind, bytes)];
   }
 
-  #encrypt(pieces: Uint8Array[], kind: number, bytes: Uint8Array): void {
+  #encrypt(kind: number, bytes: Uint8Array): Uint8Array[] {
     const head = Buffer.allocUnsafe(headBytes);
     head.writeUInt32BE(kind * 0x100_0000 + bytes.length);
-    pieces.push(head, encrypt(this.#key, this.#counter, bytes, head.subarray(0, headerBytes), head, headerBytes));
-    this.#counter += 1;
+    return [head, encrypt(this.key, this.counter++, bytes, head.subarray(0, headerBytes), head, headerBytes)];
   }
 }
 
-/** Decrypts one direction. */
-export class RecordReader {
-  #domainKey: DomainKey;
-  #key: Buffer;
-  #counter = 0;
-  #renewals = 0;
-  readonly #head = Buffer.alloc(headBytes);
-  #headFilled = 0;
-  #kind: number = Kind.bytes;
-  #missing = 0;
-  #pieces: Uint8Array[] = [];
-
-  constructor(private readonly options: RecordsOptions) {
-    this.#domainKey = options.key;
-    this.#key = derive(options.key, options, 0);
-  }
+/** Decrypts one direction. It collects a head and its ciphertext in turn. */
+export class RecordReader extends Direction {
+  /** Undefined while a head is collected. */
+  #head: Buffer | undefined;
+  readonly #pieces: Uint8Array[] = [];
+  #missing = headBytes;
 
   /** True if a record has come: the other end has the key and is there. */
   get isProven(): boolean {
-    return this.#counter > 0;
+    return this.counter > 0;
   }
 
   /** Takes in a chunk that nobody will write to again, and hands on what is authentic. Returns a reason to hang up, or null. */
   push(chunk: Uint8Array, take: (bytes: Uint8Array) => void): string | null {
-    let at = 0;
-    while (at < chunk.length || this.#isWhole) {
-      if (this.#headFilled < headBytes) {
-        const end = Math.min(chunk.length, at + headBytes - this.#headFilled);
-        this.#head.set(chunk.subarray(at, end), this.#headFilled);
-        this.#headFilled += end - at;
-        at = end;
-        if (this.#headFilled < headBytes) return null;
-        const word = this.#head.readUInt32BE(0);
-        this.#kind = word >>> 24;
-        this.#missing = word & 0xff_ffff;
-        if (this.#kind > Kind.renew || this.#missing > this.#bytesMax) return notAuthentic;
-        continue;
-      }
-      if (this.#missing > 0) {
-        const end = Math.min(chunk.length, at + this.#missing);
-        this.#pieces.push(chunk.subarray(at, end));
-        this.#missing -= end - at;
-        at = end;
-      }
+    for (let at = 0; ;) {
+      const piece = chunk.subarray(at, at + this.#missing);
+      if (piece.length > 0) this.#pieces.push(piece);
+      at += piece.length;
+      this.#missing -= piece.length;
       if (this.#missing > 0) return null;
-      const reason = this.#open(take);
+      const pieces = this.#pieces.splice(0);
+      const reason = this.#head ? this.#open(this.#head, pieces, take) : this.#begin(Buffer.concat(pieces));
       if (reason !== null) return reason;
     }
-    return null;
   }
 
-  /** The first record of the end that connected is empty: nothing is kept for it before it has proven itself. */
-  get #bytesMax(): number {
-    return this.#counter === 0 && this.options.writer === 'connecting' ? 0 : recordBytesMax;
+  #begin(head: Buffer): string | null {
+    this.#head = head;
+    this.#missing = head.readUIntBE(1, 3);
+    // the first record of the end that connected is empty: nothing is kept for it before it has proven itself
+    const bytesMax = !this.isProven && this.options.writer === 'connecting' ? 0 : recordBytesMax;
+    return head.readUInt8(0) > Kind.renew || this.#missing > bytesMax ? notAuthentic : null;
   }
 
-  /** All of a record has come. */
-  get #isWhole(): boolean {
-    return this.#headFilled === headBytes && this.#missing === 0;
-  }
-
-  #open(take: (bytes: Uint8Array) => void): string | null {
-    if (this.options.keyring.find(this.#domainKey.id) === undefined) {
-      return `the other end still uses key ${this.#domainKey.name}, which was removed here`;
+  #open(head: Buffer, pieces: readonly Uint8Array[], take: (bytes: Uint8Array) => void): string | null {
+    this.#head = undefined;
+    this.#missing = headBytes;
+    if (this.options.keyring.find(this.domainKey.id) === undefined) {
+      return `the other end still uses key ${this.domainKey.name}, which was removed here`;
     }
-    const opened = decryptPieces(
-      this.#key,
-      this.#counter,
-      this.#pieces,
-      this.#head.subarray(0, headerBytes),
-      this.#head.subarray(headerBytes),
-    );
-    this.#pieces = [];
-    this.#headFilled = 0;
+    const tag = head.subarray(headerBytes);
+    const opened = decryptPieces(this.key, this.counter, pieces, head.subarray(0, headerBytes), tag);
     if (opened === null) return notAuthentic;
-    this.#counter += 1;
-    if (this.#kind === Kind.rekey) return this.#rekey(Buffer.concat(opened));
-    if (this.#kind === Kind.renew) {
-      this.#renewals += 1;
-      this.#key = derive(this.#domainKey, this.options, this.#renewals);
-      return null;
-    }
-    for (const bytes of opened) take(bytes);
+    this.counter += 1;
+    if (head[0] === Kind.rekey) return this.#rekey(Buffer.concat(opened));
+    if (head[0] === Kind.renew) this.renew();
+    else for (const bytes of opened) take(bytes);
     return null;
   }
 
   #rekey(content: Buffer): string | null {
     const key = content.length === 4 ? this.options.keyring.find(content.readUInt32BE(0)) : undefined;
     if (key === undefined) return 'the other end uses a key that is not installed here';
-    this.#domainKey = key;
-    this.#key = derive(key, this.options, this.#renewals);
+    this.use(key);
     return null;
   }
 }

@@ -13,7 +13,6 @@ import {
   ready,
   statisticsOf,
   step,
-  type KeyingEffect,
   type KeyingEvent,
   type PacketRoute,
   Keying,
@@ -21,7 +20,6 @@ import {
 import { encryptedBlocksMax } from '../../lib/limits.js';
 import type { Config } from '../../lib/membership/configuration.js';
 import type { Transport } from '../transport.js';
-import { cipherOf } from './group-key.js';
 import type { KeyPair } from './key-agreement.js';
 
 /** A clock in milliseconds, and timers that run by it. */
@@ -59,7 +57,7 @@ export class Rekeying {
 
   constructor(private readonly options: RekeyingOptions) {
     const { domain, self, keyPair, blocksMax = encryptedBlocksMax } = options;
-    this.#keying = new Keying({ domain, self, cipher: cipherOf(keyPair), blocksMax });
+    this.#keying = new Keying({ domain, self, cipher: keyPair, blocksMax });
   }
 
   /** This incarnation's key pair. The node tells the domain the public key. */
@@ -119,34 +117,21 @@ export class Rekeying {
 
   /** Steps the protocol and carries out its effects. False if the transport still needs the memory of `given`. */
   #step(event: KeyingEvent, given?: Uint8Array): boolean {
-    step(this.#keying, event, this.options.clock.now());
+    const { take, streamDown, warn, clock } = this.options;
+    step(this.#keying, event, clock.now());
     let isDone = true;
     for (const effect of ready(this.#keying)) {
-      const wasSent = this.#perform(effect);
-      if (effect.kind === 'send' && effect.bytes === given) isDone = wasSent;
+      if (effect.kind === 'send') {
+        const wasSent = this.#carry(effect.bytes, effect.way);
+        if (effect.bytes === given) isDone = wasSent;
+      } else if (effect.kind === 'take') take(effect.by, effect.bytes, effect.from);
+      else if (effect.kind === 'warn') warn(effect.message);
+      // as transports do: never while the core sends
+      else if (effect.kind === 'stream-down') clock.after(0, () => streamDown(effect.to, effect.why));
+      else assertNever(effect);
     }
     this.#armTimer();
     return isDone;
-  }
-
-  #perform(effect: KeyingEffect): boolean {
-    const { take, streamDown, warn, clock } = this.options;
-    switch (effect.kind) {
-      case 'send':
-        return this.#carry(effect.bytes, effect.way);
-      case 'take':
-        take(effect.by, effect.bytes, effect.from);
-        return true;
-      case 'stream-down':
-        // as transports do: never while the core sends
-        clock.after(0, () => streamDown(effect.to, effect.why));
-        return true;
-      case 'warn':
-        warn(effect.message);
-        return true;
-      default:
-        return assertNever(effect);
-    }
   }
 
   #carry(bytes: Uint8Array, way: PacketRoute): boolean {
