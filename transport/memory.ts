@@ -76,7 +76,7 @@ export class MemoryHub {
   lastPort = 0;
   /** @internal */
   readonly rule: Rule;
-  #due: (() => void)[] = [];
+  readonly #due: (() => void)[] = [];
 
   /** @internal */
   constructor(rule: Rule) {
@@ -85,25 +85,17 @@ export class MemoryHub {
 
   /** @internal Runs something in the next turn of the event loop, in order. */
   later(run: () => void): void {
-    if (this.#due.length === 0) setImmediate(() => this.#turn());
-    this.#due.push(run);
+    if (this.#due.push(run) === 1) setImmediate(() => this.#turn());
   }
 
   #turn(): void {
-    const due = this.#due;
-    this.#due = [];
-    let done = 0;
+    const due = this.#due.splice(0).values();
     try {
-      for (const run of due) {
-        done += 1;
-        run();
-      }
-    } finally {
+      for (const run of due) run();
+    } catch (error) {
       // a handler that throws takes nothing from the others
-      if (done < due.length) {
-        if (this.#due.length === 0) setImmediate(() => this.#turn());
-        this.#due.unshift(...due.slice(done));
-      }
+      for (const run of [...due, ...this.#due.splice(0)]) this.later(run);
+      throw error;
     }
   }
 }

@@ -4,6 +4,7 @@
  * After a stall the overdue timers fire before the process reads what arrived meanwhile. A plain timeout would then
  * give up on a peer whose answer lies unread. So these timeouts count turns of the event loop as well.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /** One turn of the event loop shortens a wait by this much at most: a wait of 2 s lasts 40 turns, however long each takes. */
 const partMillis = 50;
@@ -31,6 +32,14 @@ export function within<T>(millis: number, promise: Promise<T>, otherwise: T): Pr
     const patience = afterAwake(millis, () => resolve(otherwise));
     promise.then(resolve, reject).finally(() => patience.clear());
   });
+}
+
+/** Polls until a condition holds, or for this long, measured as by {@link afterAwake}. For opening and closing only. */
+export async function pollUntil(millis: number, holds: () => boolean): Promise<void> {
+  let isLate = false;
+  const patience = afterAwake(millis, () => (isLate = true));
+  while (!isLate && !holds()) await sleep(1);
+  patience.clear();
 }
 
 /** Exponential back-off: each wait is twice as long as the one before, up to a limit. */

@@ -10,7 +10,7 @@ import path from 'node:path';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import { formatAddress, type HostPort } from '../../transport/addresses.js';
-import { createDiscovery, type PeerDiscoveryOptions } from '../../transport/discovery/discovery.js';
+import { PeerDiscovery, type PeerDiscoveryOptions } from '../../transport/discovery/discovery.js';
 import { savedAs } from '../harness/saved-text.js';
 import { nameServer, types } from './name-server.js';
 
@@ -24,7 +24,7 @@ function follow(t: ExecutionContext, options: Partial<PeerDiscoveryOptions>) {
     waiting = [];
     for (const wake of now) wake();
   };
-  const finding = createDiscovery({
+  const finding = new PeerDiscovery({
     seeds: [],
     dns: undefined,
     file: undefined,

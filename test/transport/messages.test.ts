@@ -5,12 +5,12 @@
 import test from 'ava';
 import fc from 'fast-check';
 import { streamMessageBytesMax } from '../../lib/limits.js';
-import { MessageReader, writeMessages } from '../../transport/connections/messages.js';
+import { MessageReader, unitsOf } from '../../transport/connections/messages.js';
 import { pattern, same } from './listener.js';
 
 function encode(messages: readonly Uint8Array[]): Buffer {
   const pieces: Uint8Array[] = [];
-  writeMessages(messages, (bytes) => pieces.push(bytes));
+  for (const unit of unitsOf(messages)) pieces.push(...unit.pieces);
   return Buffer.concat(pieces);
 }
 

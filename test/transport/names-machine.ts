@@ -3,7 +3,7 @@
  * became of each look-up, as one object in JSON.
  */
 import { lookup } from 'node:dns/promises';
-import { createDiscovery } from '../../transport/discovery/discovery.js';
+import { PeerDiscovery } from '../../transport/discovery/discovery.js';
 import { addressesOf } from '../../transport/discovery/names.js';
 import { nameServer } from './name-server.js';
 
@@ -32,7 +32,7 @@ async function found(name: string): Promise<string> {
 async function waitBeside(): Promise<number> {
   let tellSilent: () => void = () => {};
   const silent = new Promise<void>((resolve) => (tellSilent = resolve));
-  const finding = createDiscovery({
+  const finding = new PeerDiscovery({
     seeds: ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => `${name}.example:7000`),
     dns: undefined,
     file: undefined,

@@ -84,15 +84,11 @@ test('a seed counts as free if nobody or only this node listens there, but not i
   t.deepEqual([seed.isFree, seed.muteSince], [true, null]);
 });
 
-test('the targets are settled once no attempt is under way', async (t) => {
+test('the targets are settled once no attempt is under way', (t) => {
   const targets = new Targets(self);
   const target = targets.at(parseAddress(one));
   target.isDialled = true;
-  let isSettled = false;
-  const settled = targets.settled().then(() => (isSettled = true));
-  await Promise.resolve();
-  t.false(isSettled);
-  targets.noteEnd(target);
-  await settled;
-  t.true(isSettled);
+  t.false(targets.isSettled);
+  target.isDialled = false;
+  t.true(targets.isSettled);
 });

@@ -3,7 +3,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { guestsMax, nodesMax, strangersMax } from '../../lib/limits.js';
 import { domainTag } from '../../transport/addresses.js';
-import { type Listener, listen, openListener } from '../../transport/connections/listener.js';
+import { Listener, listen } from '../../transport/connections/listener.js';
 import { encodeHandshake, streamsMagic } from '../../transport/connections/handshake.js';
 import { createReporter } from '../../transport/reporter.js';
 
@@ -30,7 +30,7 @@ async function house(t: ExecutionContext): Promise<House> {
   const identified: string[] = [];
   const lines: string[] = [];
   const reporter = createReporter(({ message }) => void lines.push(message));
-  const listener = openListener(
+  const listener = new Listener(
     {
       server,
       address: `127.0.0.1:${port}`,
@@ -46,7 +46,7 @@ async function house(t: ExecutionContext): Promise<House> {
   const visitors: Socket[] = [];
   t.teardown(() => {
     reporter.close();
-    return listener.close(visitors, Promise.resolve());
+    return listener.close(visitors, () => true);
   });
   return {
     listener,

@@ -10,7 +10,7 @@ import { silentMillisMax } from '../../lib/limits.js';
 import { codeOf, reasonOf } from '../errors.js';
 import { afterAwake, type CancellableWait } from '../waiting.js';
 import type { Handshake, RecordChannel } from './handshake.js';
-import { MessageKind, messageKindMax, MessageReader, writeMessages } from './messages.js';
+import { MessageKind, messageKindMax, MessageReader, unitsOf } from './messages.js';
 
 /**
  * The callbacks of a connection. They run from the event loop, except for the messages in a call of
@@ -50,7 +50,8 @@ const lingerMillisMax = 1000;
 
 /** A connection. */
 export class Connection {
-  readonly socket: Socket;
+  /** Once this is true, no event follows. */
+  hasEnded = false;
   /** When something last came over it. */
   heardAt = performance.now();
   readonly #messages: MessageReader;
@@ -58,7 +59,6 @@ export class Connection {
   #records: RecordChannel | undefined;
   #patience: CancellableWait | undefined;
   #timer: NodeJS.Timeout | undefined;
-  #hasEnded = false;
   #bytesRead = 0;
   #bytesWritten = 0;
   #silentTicks = 0;
@@ -68,12 +68,11 @@ export class Connection {
    * highest kind of message that is allowed.
    */
   constructor(
-    socket: Socket,
+    readonly socket: Socket,
     beginning: Handshake | RecordChannel | undefined,
     private readonly events: ConnectionEvents,
     kindMax: number = messageKindMax,
   ) {
-    this.socket = socket;
     this.#handshake = beginning !== undefined && 'push' in beginning ? beginning : null;
     this.#records = beginning !== undefined && 'writer' in beginning ? beginning : undefined;
     this.#messages = new MessageReader(kindMax);
@@ -88,13 +87,8 @@ export class Connection {
     socket.on('close', closed);
   }
 
-  /** Whether it has ended. */
-  get hasEnded(): boolean {
-    return this.#hasEnded;
-  }
-
   #feed(chunk: Uint8Array): void {
-    if (this.#hasEnded) return;
+    if (this.hasEnded) return;
     this.heardAt = performance.now();
     if (this.#handshake !== null) this.#shake(this.#handshake, chunk);
     else if (this.events.message === undefined) this.fail('it does not speak this protocol', brokenProtocol);
@@ -113,7 +107,7 @@ export class Connection {
     const objection = this.events.objection?.(result.address) ?? null;
     if (objection !== null) return this.fail(objection);
     this.#records = result.records;
-    this.#noteStep();
+    this.#awaitStep();
     if (result.answer !== undefined) this.socket.write(result.answer);
     this.events.identified?.(result.address);
     this.take(result.rest);
@@ -121,27 +115,31 @@ export class Connection {
 
   /** Takes in what was read, decrypted if it was encrypted. */
   take(chunk: Uint8Array): void {
-    if (this.#hasEnded) return;
+    if (this.hasEnded) return;
     const reason = this.#messages.push(chunk, (bytes, kind) => {
-      if (!this.#hasEnded) this.events.message?.(kind, bytes);
+      if (!this.hasEnded) this.events.message?.(kind, bytes);
     });
     if (reason !== null) this.fail(`it broke the protocol: ${reason}`, brokenProtocol);
   }
 
-  /** Writes a message ahead of everything that waits. */
-  say(kind: number, bytes: Uint8Array): void {
-    if (!this.#hasEnded) writeMessages([bytes], (piece) => this.write(piece), kind);
+  /** Writes messages of one kind, ahead of everything that waits elsewhere. */
+  say(kind: number, messages: readonly Uint8Array[] = [new Uint8Array(0)]): void {
+    if (this.hasEnded) return;
+    this.socket.cork();
+    for (const { pieces } of unitsOf(messages, kind)) this.write(pieces);
+    this.socket.uncork();
   }
 
-  /** Writes bytes of framed messages. Calls `taken` when the kernel has them. */
-  write(piece: Uint8Array, taken?: () => void): void {
-    if (this.#records === undefined) return void this.socket.write(piece, taken);
-    writeAll(this.socket, this.#records.writer.encrypt(piece), taken);
+  /** Writes framed messages; the caller corks the socket. Calls `taken` when the kernel has them all. */
+  write(pieces: readonly Uint8Array[], taken?: () => void): void {
+    const all: Uint8Array[] = [];
+    for (const piece of pieces) all.push(...(this.#records?.writer.encrypt(piece) ?? [piece]));
+    all.forEach((piece, i) => this.socket.write(piece, i === all.length - 1 ? taken : undefined));
   }
 
   /** Tells the other end if the domain's key has changed. */
   rekey(): void {
-    if (!this.#hasEnded && this.#records !== undefined) writeAll(this.socket, this.#records.writer.rekey());
+    if (!this.hasEnded) for (const piece of this.#records?.writer.rekey() ?? []) this.socket.write(piece);
   }
 
   /**
@@ -150,28 +148,17 @@ export class Connection {
    */
   hurry(): void {
     this.#awaitStep();
-    this.socket.once('connect', () => this.#noteStep());
-    this.socket.once('close', () => this.keep());
-  }
-
-  #noteStep(): void {
-    if (this.#patience === undefined) return;
-    this.#patience.clear();
-    this.#awaitStep();
+    this.socket.once('connect', () => this.#awaitStep());
   }
 
   #awaitStep(): void {
-    this.#patience = afterAwake(answerMillisMax, () => {
-      this.fail(`no answer within ${answerMillisMax} ms`, noAnswer);
-      // `fail` does nothing if `finish` was called before the connection was established
-      this.socket.destroy();
-    });
+    this.#patience?.clear();
+    this.#patience = afterAwake(answerMillisMax, () => this.fail(`no answer within ${answerMillisMax} ms`, noAnswer));
   }
 
   /** Cancels the handshake's timeout. */
   keep(): void {
     this.#patience?.clear();
-    this.#patience = undefined;
   }
 
   /** Cancels the handshake's timeout, and starts to send and to expect keep-alives. */
@@ -182,7 +169,7 @@ export class Connection {
 
   /** Ends it, and tells why. */
   fail(why: string, code?: string): void {
-    if (this.#hasEnded) return;
+    if (this.hasEnded) return;
     this.drop();
     this.events.ended(why, code);
   }
@@ -190,7 +177,6 @@ export class Connection {
   /** Closes it at once, without calling `ended`. */
   drop(): void {
     this.#stop();
-    this.keep();
     this.socket.destroy();
   }
 
@@ -209,7 +195,8 @@ export class Connection {
   }
 
   #stop(): void {
-    this.#hasEnded = true;
+    this.hasEnded = true;
+    this.keep();
     clearInterval(this.#timer);
   }
 
@@ -218,18 +205,8 @@ export class Connection {
     const { bytesRead, bytesWritten } = this.socket;
     this.#silentTicks = bytesRead === this.#bytesRead ? this.#silentTicks + 1 : 0;
     if (this.#silentTicks >= silentTicksMax) return this.fail(`silent for ${silentMillisMax / 1000} s`);
-    if (bytesWritten === this.#bytesWritten) this.say(MessageKind.alive, new Uint8Array(0));
+    if (bytesWritten === this.#bytesWritten) this.say(MessageKind.alive);
     this.#bytesRead = bytesRead;
     this.#bytesWritten = this.socket.bytesWritten;
   }
-}
-
-/** Writes pieces in one go; `taken` is called when the system has the last. */
-function writeAll(socket: Socket, pieces: readonly Uint8Array[], taken?: () => void): void {
-  const last = pieces.at(-1);
-  if (last === undefined) return;
-  socket.cork();
-  for (let i = 0; i < pieces.length - 1; i++) socket.write(pieces[i] as Uint8Array);
-  socket.write(last, taken);
-  socket.uncork();
 }

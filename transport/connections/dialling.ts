@@ -3,7 +3,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import type { Found } from '../../lib/membership/found.js';
 import { type HostPort, endpointOf } from '../addresses.js';
 import { codeOf } from '../errors.js';
-import { afterAwake } from '../waiting.js';
+import { within } from '../waiting.js';
 import { Connection, type ConnectionEvents, answerMillisMax } from './connection.js';
 import { ConnectingHandshake } from './encrypted-handshake.js';
 import { encodeHandshake, type HandshakeOptions, HandshakeReader, meshMagic } from './handshake.js';
@@ -51,21 +51,16 @@ export class Dialler {
    * Probes whether anybody listens at an address: connects, and closes at once. It cannot tell who is there, nor a dead
    * machine from an unreachable one. Never rejects.
    */
-  probe(to: string): Promise<Found> {
-    return new Promise((resolve) => {
-      const endpoint = endpointOf(to);
-      if (endpoint === null) return resolve('silence');
-      const socket = this.#open(endpoint);
-      const patience = afterAwake(answerMillisMax, () => end('silence'));
-      const end = (found: Found): void => {
-        patience.clear();
-        socket.destroy();
-        resolve(found);
-      };
+  async probe(to: string): Promise<Found> {
+    const endpoint = endpointOf(to);
+    if (endpoint === null) return 'silence';
+    const socket = this.#open(endpoint);
+    const found = new Promise<Found>((end) => {
       socket.once('connect', () => end(isToItself(socket) ? 'nobody' : 'somebody'));
       socket.on('error', (error) => end(codeOf(error) === 'ECONNREFUSED' ? 'nobody' : 'silence'));
       socket.once('close', () => end('silence'));
     });
+    return within(answerMillisMax, found, 'silence').finally(() => socket.destroy());
   }
 
   #open({ host, port, family }: HostPort): Socket {

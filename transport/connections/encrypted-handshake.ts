@@ -42,13 +42,7 @@ type Role = RecordsOptions['writer'];
 const none = Buffer.alloc(0);
 
 /** The hello of this end. `before`: the earlier bytes that its proof covers too. */
-function handshakeOf(
-  own: EncryptedHandshakeOptions,
-  key: DomainKey,
-  role: Role,
-  share: Share,
-  before: Uint8Array,
-): Buffer {
+function handshakeOf(own: HandshakeOptions, key: DomainKey, role: Role, share: Share, before: Uint8Array): Buffer {
   const { magic, tag, address } = own;
   const text = Buffer.from(address, 'latin1');
   const start = Buffer.from([...magic, encryptedVersion, 0, 0, 0, 0]);
@@ -63,11 +57,8 @@ function handshakeOf(
  */
 function drawNonce(): Buffer {
   const drawn = randomBytes(nonceBytes - markBytes);
-  return Buffer.concat([drawn, markOf(drawn)]);
-}
-
-function markOf(drawn: Uint8Array): Buffer {
-  return createHash('sha256').update('nact-groups renews keys\0').update(drawn).digest().subarray(0, markBytes);
+  const mark = createHash('sha256').update('nact-groups renews keys\0').update(drawn).digest();
+  return Buffer.concat([drawn, mark], nonceBytes);
 }
 
 function proofOf(tag: Uint8Array, key: DomainKey, role: Role, before: Uint8Array, body: Uint8Array): Buffer {
@@ -92,9 +83,7 @@ function readHandshake(
   bytes: Buffer,
 ): HandshakeRead | Extract<HandshakeMessage, { kind: 'more' | 'bad' }> {
   const { magic, tag, keyring } = options;
-  for (let i = 0; i < Math.min(magic.length, bytes.length); i++) {
-    if (bytes[i] !== magic[i]) return bad('it does not speak this protocol');
-  }
+  if (magic.some((byte, i) => (bytes[i] ?? byte) !== byte)) return bad('it does not speak this protocol');
   if (bytes.length <= at.version) return { kind: 'more' };
   const version = bytes.readUInt8(at.version);
   if (version !== encryptedVersion) return bad(version === 1 ? 'it has no key' : `it speaks version ${version}`);
@@ -117,15 +106,10 @@ function bad(reason: string): Extract<HandshakeMessage, { kind: 'bad' }> {
   return { kind: 'bad', reason, isStranger: true };
 }
 
-function recordsOf(
-  keyring: Keyring,
-  key: DomainKey,
-  secret: Uint8Array,
-  handshakes: readonly [connecting: Uint8Array, accepting: Uint8Array],
-  role: Role,
-): RecordChannel {
-  const hash = createHash('sha256').update(secret);
-  for (const handshakeMessage of handshakes) hash.update(handshakeMessage);
+/** `transcript`: the ephemeral secret, the hello of the end that connects, and that of the end that accepts. */
+function recordsOf(keyring: Keyring, key: DomainKey, transcript: readonly Uint8Array[], role: Role): RecordChannel {
+  const hash = createHash('sha256');
+  for (const part of transcript) hash.update(part);
   const common = { keyring, key, transcript: hash.digest() };
   const other = role === 'connecting' ? 'accepting' : 'connecting';
   return {
@@ -155,8 +139,8 @@ export class ConnectingHandshake implements Handshake {
     if (read.key.id !== this.#key.id) return bad('it answers under another key');
     const secret = this.#share.secretWith(read.share);
     if (secret === null) return bad('its share is none');
-    const handshakes = [this.handshakeMessage, read.bytes] as const;
-    const records = recordsOf(this.options.keyring, read.key, secret, handshakes, 'connecting');
+    const transcript = [secret, this.handshakeMessage, read.bytes];
+    const records = recordsOf(this.options.keyring, read.key, transcript, 'connecting');
     const answer = Buffer.concat(records.writer.prove());
     return hello(read.address, records, read.rest, answer);
   }
@@ -189,7 +173,7 @@ export class AcceptingHandshake implements Handshake {
     const secret = share.secretWith(read.share);
     if (secret === null) return bad('its share is none');
     const answer = handshakeOf(this.options, read.key, 'accepting', share, read.bytes);
-    this.#records = recordsOf(this.options.keyring, read.key, secret, [read.bytes, answer], 'accepting');
+    this.#records = recordsOf(this.options.keyring, read.key, [secret, read.bytes, answer], 'accepting');
     this.#address = read.address;
     this.#bytes = none;
     return { kind: 'more', answer };

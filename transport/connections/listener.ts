@@ -11,7 +11,7 @@ import { codeOf } from '../errors.js';
 import { AcceptingHandshake } from './encrypted-handshake.js';
 import { HandshakeBudget } from './handshake-budget.js';
 import { type RecordChannel, encodeHandshake, type HandshakeOptions, HandshakeReader, meshMagic } from './handshake.js';
-import { afterAwake, type CancellableWait, within } from '../waiting.js';
+import { afterAwake, type CancellableWait, pollUntil } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
 
 /**
@@ -35,112 +35,104 @@ interface ListenerEvents {
   readonly identified: (socket: Socket, address: string, rest: Uint8Array, records: RecordChannel | undefined) => void;
 }
 
-/** An open listener. */
-export interface Listener {
-  /** All connections that came in and are open. */
-  readonly sockets: ReadonlySet<Socket>;
-  /** How many connections were refused for their handshake: another domain, another key or none, or noise. */
-  readonly refused: number;
-  /** Closes a connection and reports why. */
-  hangUp(socket: Socket, kind: string, why: string): void;
-  /**
-   * Stops accepting. Once `written` has resolved or taken too long, destroys all connections, also those that this node
-   * has `dialled`. Resolves when nothing is open any more.
-   */
-  close(dialled: Iterable<Socket>, written: Promise<unknown>): Promise<void>;
-}
-
 /** Has a server listen. `exclusive`: otherwise the primary of a Node.js cluster would listen for all its workers. */
 export async function listen(server: Server, host: string, port: number): Promise<void> {
   await once(server.listen({ host, port, exclusive: true }), 'listening');
 }
 
 /** Accepts the connections of a listening server. */
-export function openListener(options: ListenerOptions, events: ListenerEvents): Listener {
-  const { server, reporter, keyring, tag, address, magic } = options;
-  /** How a mesh without a key answers. A refused peer that speaks the protocol gets it too, so that it can log the reason. */
-  const hello = keyring === undefined && magic === meshMagic ? encodeHandshake(tag, address, magic) : undefined;
-  const budget = new HandshakeBudget();
+export class Listener {
+  /** All connections that came in and are open. */
+  readonly sockets = new Set<Socket>();
+  /** How many connections were refused for their handshake: another domain, another key or none, or noise. */
+  refused = 0;
+  readonly #budget = new HandshakeBudget();
   /** The oldest first. */
-  const strangers = new Map<Socket, CancellableWait>();
-  const sockets = new Set<Socket>();
-  let guests = 0;
-  let refused = 0;
-  let closing = false;
+  readonly #strangers = new Map<Socket, CancellableWait>();
+  #guests = 0;
 
-  function hangUp(socket: Socket, kind: string, why: string, farewell?: Uint8Array): void {
-    if (!closing) {
-      const remote = formatAddress(socket.remoteAddress ?? 'unknown', socket.remotePort ?? 0);
-      reporter.report(kind, `connection from ${remote} to ${address} closed: ${why}`);
-    }
+  constructor(
+    private readonly options: ListenerOptions,
+    private readonly events: ListenerEvents,
+  ) {
+    const { server, reporter } = options;
+    server.on('connection', (socket) => this.#accept(socket));
+    server.on('error', (error) =>
+      reporter.report(`server-${codeOf(error)}`, `accepting connections: ${error.message}`),
+    );
+  }
+
+  /** Closes a connection and reports why. */
+  hangUp(socket: Socket, kind: string, why: string, farewell?: Uint8Array): void {
+    const remote = formatAddress(socket.remoteAddress ?? 'unknown', socket.remotePort ?? 0);
+    this.options.reporter.report(kind, `connection from ${remote} to ${this.options.address} closed: ${why}`);
     if (farewell === undefined) socket.destroy();
     else socket.end(farewell, () => socket.destroy());
   }
 
-  function refuse(socket: Socket, why: string, farewell?: Uint8Array): void {
-    refused += 1;
-    hangUp(socket, 'greeting-bad', why, farewell);
+  /**
+   * Stops accepting. Once `isWritten` holds or that has taken too long, destroys all connections, also those that this
+   * node has `dialled`. Resolves when nothing is open any more.
+   */
+  async close(dialled: Iterable<Socket>, isWritten: () => boolean): Promise<void> {
+    const closed = new Promise((resolve) => this.options.server.close(resolve));
+    await pollUntil(closeMillisMax, isWritten);
+    for (const socket of [...dialled, ...this.sockets]) socket.destroy();
+    await closed;
   }
 
-  function forget(socket: Socket): void {
-    strangers.get(socket)?.clear();
-    strangers.delete(socket);
+  #forget(socket: Socket): void {
+    this.#strangers.get(socket)?.clear();
+    this.#strangers.delete(socket);
   }
 
-  function accept(socket: Socket): void {
+  #accept(socket: Socket): void {
     // an unhandled 'error' event would end the process
     socket.on('error', () => socket.destroy());
-    if (closing) return void socket.destroy();
-    const [oldest] = strangers.keys();
-    if (oldest && strangers.size >= strangersMax) {
-      forget(oldest);
-      hangUp(oldest, 'strangers', `${strangersMax} others are waiting to say whose they are`);
+    if (!this.options.server.listening) return void socket.destroy();
+    const [oldest] = this.#strangers.keys();
+    if (oldest && this.#strangers.size >= strangersMax) {
+      this.#forget(oldest);
+      this.hangUp(oldest, 'strangers', `${strangersMax} others are waiting to say whose they are`);
     }
-    sockets.add(socket);
-    strangers.set(
-      socket,
-      afterAwake(handshakeMillisMax, () => hangUp(socket, 'greeting-late', 'it did not say whose it is in time')),
-    );
+    const late = (): void => this.hangUp(socket, 'greeting-late', 'it did not say whose it is in time');
+    this.sockets.add(socket);
+    this.#strangers.set(socket, afterAwake(handshakeMillisMax, late));
+    socket.once('close', () => {
+      this.sockets.delete(socket);
+      this.#forget(socket);
+    });
+    this.#greet(socket);
+  }
+
+  #greet(socket: Socket): void {
+    const { keyring, tag, address, magic } = this.options;
+    /** How a mesh without a key answers. A refused peer that speaks the protocol gets it too, so that it can log the reason. */
+    const hello = keyring === undefined && magic === meshMagic ? encodeHandshake(tag, address, magic) : undefined;
     const remoteHost = socket.remoteAddress ?? '';
     const handshake = keyring
-      ? new AcceptingHandshake({ keyring, tag, address, magic }, () => budget.take(remoteHost))
+      ? new AcceptingHandshake({ keyring, tag, address, magic }, () => this.#budget.take(remoteHost))
       : new HandshakeReader(tag, magic);
-    const readHandshake = (chunk: Buffer): void => {
+    const refuse = (why: string, isStranger = false): void => {
+      this.refused += 1;
+      this.hangUp(socket, 'greeting-bad', why, isStranger ? undefined : hello);
+    };
+    const read = (chunk: Buffer): void => {
       const result = handshake.push(chunk);
       if (result.kind !== 'bad' && result.answer !== undefined) socket.write(result.answer);
       if (result.kind === 'more') return;
-      socket.off('data', readHandshake);
-      if (result.kind === 'bad') return refuse(socket, result.reason, result.isStranger ? undefined : hello);
-      const reason = addressFault(result.address) ?? events.objection?.(socket, result.address) ?? null;
-      if (reason !== null) return refuse(socket, reason, hello);
-      if (guests >= guestsMax) return hangUp(socket, 'guests-max', `there are ${guestsMax} connections already`);
-      forget(socket);
-      guests += 1;
-      socket.once('close', () => (guests -= 1));
+      socket.off('data', read);
+      if (result.kind === 'bad') return refuse(result.reason, result.isStranger);
+      const reason = addressFault(result.address) ?? this.events.objection?.(socket, result.address) ?? null;
+      if (reason !== null) return refuse(reason);
+      if (this.#guests >= guestsMax)
+        return this.hangUp(socket, 'guests-max', `there are ${guestsMax} connections already`);
+      this.#forget(socket);
+      this.#guests += 1;
+      socket.once('close', () => (this.#guests -= 1));
       if (hello !== undefined) socket.write(hello);
-      events.identified(socket, result.address, result.rest, result.records);
+      this.events.identified(socket, result.address, result.rest, result.records);
     };
-    socket.on('data', readHandshake);
-    socket.once('close', () => {
-      sockets.delete(socket);
-      forget(socket);
-    });
+    socket.on('data', read);
   }
-
-  server.on('connection', accept);
-  server.on('error', (error) => reporter.report(`server-${codeOf(error)}`, `accepting connections: ${error.message}`));
-  return {
-    sockets,
-    get refused() {
-      return refused;
-    },
-    hangUp,
-    async close(dialled, written) {
-      closing = true;
-      const closed = new Promise((resolve) => server.close(resolve));
-      await within(closeMillisMax, written, undefined);
-      for (const socket of [...dialled, ...sockets]) socket.destroy();
-      await closed;
-    },
-  };
 }

@@ -37,11 +37,11 @@ const lengthMask = 0xff_ffff;
  * so that a message that is kept holds at most four times its size in memory. A message that spans chunks is copied too.
  */
 export class MessageReader {
-  readonly #header = new Uint8Array(messageHeaderBytes);
+  /** The last four bytes of headers, as a number. */
+  #header = 0;
   #headerFilled = 0;
   #body: Uint8Array | null = null;
   #bodyFilled = 0;
-  #kind = 0;
 
   /** `kindMax`: the highest kind of message that is allowed. */
   constructor(private readonly kindMax = 0) {}
@@ -59,28 +59,18 @@ export class MessageReader {
         at = this.#fill(chunk, at, this.#body, take);
         continue;
       }
-      let word: number;
-      if (this.#headerFilled === 0 && chunk.length - at >= messageHeaderBytes) {
-        word = wordAt(chunk, at);
-        at += messageHeaderBytes;
-      } else {
-        while (this.#headerFilled < messageHeaderBytes && at < chunk.length) {
-          this.#header[this.#headerFilled++] = chunk[at++] ?? 0;
-        }
-        if (this.#headerFilled < messageHeaderBytes) return null;
-        this.#headerFilled = 0;
-        word = wordAt(this.#header, 0);
-      }
+      this.#header = (this.#header << 8) | (chunk[at++] as number);
+      if (++this.#headerFilled < messageHeaderBytes) continue;
+      this.#headerFilled = 0;
       // an unknown kind counts as a part of the length, which is then too large: it is garbage rather than a later version
-      const kind = word >>> kindShift;
-      const length = kind <= this.kindMax ? word & lengthMask : word;
+      const kind = this.#header >>> kindShift;
+      const length = kind <= this.kindMax ? this.#header & lengthMask : this.#header >>> 0;
       if (length > streamMessageBytesMax)
         return `it announced a message of ${length} bytes; the limit is ${streamMessageBytesMax}`;
       const end = at + length;
       if (end > chunk.length) {
         // the system gives the memory only as bytes are written to it
         this.#body = new Uint8Array(length);
-        this.#kind = kind;
       } else {
         // a plain Uint8Array: on a Buffer `slice` would mean something else
         const part = new Uint8Array(chunk.buffer, chunk.byteOffset + at, length);
@@ -98,15 +88,10 @@ export class MessageReader {
     if (this.#bodyFilled === body.length) {
       this.#body = null;
       this.#bodyFilled = 0;
-      take(body, this.#kind);
+      take(body, this.#header >>> kindShift);
     }
     return end;
   }
-}
-
-function wordAt(bytes: Uint8Array, at: number): number {
-  const high = bytes[at] ?? 0;
-  return high * 0x100_0000 + (((bytes[at + 1] ?? 0) << 16) | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0));
 }
 
 /** Messages up to this size are copied into one buffer: a copy costs less than a system call and a list entry. */
@@ -115,8 +100,16 @@ const packedMessageBytesMax = 8 * 1024;
 /** The size of such a buffer: as much as one read takes at the other end. */
 const packBytesMax = 64 * 1024;
 
-/** Hands messages with their headers to `write` in few pieces: small messages packed, large ones as they are. */
-export function writeMessages(messages: readonly Uint8Array[], write: (bytes: Uint8Array) => void, kind = 0): void {
+/** Framed messages, ready to be written. All peers can share the same bytes. */
+export interface Unit {
+  readonly pieces: readonly Uint8Array[];
+  readonly bytes: number;
+  readonly count: number;
+}
+
+/** Frames messages of one kind in few pieces: small messages packed, large ones as they are. */
+export function unitsOf(messages: readonly Uint8Array[], kind: number = MessageKind.stream): Unit[] {
+  const units: Unit[] = [];
   const kindBits = kind * 2 ** kindShift;
   for (let from = 0, to = 0; from < messages.length;) {
     let size = 0;
@@ -130,13 +123,13 @@ export function writeMessages(messages: readonly Uint8Array[], write: (bytes: Ui
       if (length > packedMessageBytesMax) large = messages[to];
     }
     const pack = Buffer.allocUnsafe(size);
+    units.push({ pieces: large ? [pack, large] : [pack], bytes: size + (large?.length ?? 0), count: to - from });
     for (let at = 0; from < to; from++) {
       const message = messages[from] as Uint8Array;
       pack.writeUInt32BE(kindBits + message.length, at);
       if (message !== large) pack.set(message, at + messageHeaderBytes);
       at += messageHeaderBytes + message.length;
     }
-    write(pack);
-    if (large) write(large);
   }
+  return units;
 }

@@ -2,9 +2,8 @@
  * Peer discovery for the TCP transport: from a list of seeds, DNS records or a file. Names, records and the file may
  * change while a node runs, so they are polled. If a poll fails, the last result stays in force.
  */
-import { setMaxListeners } from 'node:events';
 import { isIP } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { endpointsMax } from '../../lib/limits.js';
 import { parseHostPort, type HostPort } from '../addresses.js';
 import type { Reporter } from '../reporter.js';
@@ -28,56 +27,50 @@ export interface PeerDiscoveryOptions {
 }
 
 /** A discovery, which looks nothing up before its start. */
-export interface PeerDiscovery {
+export class PeerDiscovery {
+  /** The addresses that were found so far. */
+  endpoints: readonly HostPort[] = [];
+  readonly #answers: LastAnswer[] = [];
+  readonly #timers = new Map<AddressSource, NodeJS.Timeout>();
+  #isStopped = false;
+
+  constructor(private readonly options: PeerDiscoveryOptions) {}
+
   /** Starts to poll the sources. Resolves when each was read or tried once. Call it once. */
-  start(): Promise<unknown>;
-  stop(): void;
-}
-
-/** Creates a discovery. */
-export function createDiscovery(options: PeerDiscoveryOptions): PeerDiscovery {
-  const { reporter } = options;
-  const results = new Set<LastAnswer>();
-  const stopping = new AbortController();
-  const { signal } = stopping;
-  // each source listens to it
-  setMaxListeners(0, signal);
-  let told = '';
-
-  function tell(): void {
-    // one long answer must not displace the others
-    const lists = [...results].map(({ endpoints }) => endpoints);
-    if (lists.flat().length > endpointsMax) lists.sort((a, b) => a.length - b.length);
-    const all = lists.flat().slice(0, endpointsMax);
-    const text = all.map(({ host, port }) => `${host} ${port}`).join('\n');
-    if (text === told || signal.aborted) return;
-    told = text;
-    options.found(all);
+  start(): Promise<unknown> {
+    return Promise.all(
+      sourcesOf(this.options).map((each, i) => this.#poll(each, (this.#answers[i] = new LastAnswer()))),
+    );
   }
 
-  /** Reads a source until the node stops; `tried` is called after the first time. */
-  async function follow(source: AddressSource, tried: () => void): Promise<void> {
-    const answer = new LastAnswer();
-    results.add(answer);
+  stop(): void {
+    this.#isStopped = true;
+    for (const timer of this.#timers.values()) clearTimeout(timer);
+  }
+
+  /** Reads a source now, and again until the node stops. */
+  async #poll(source: AddressSource, answer: LastAnswer): Promise<void> {
     const soFar = (some: readonly HostPort[]): void => {
       answer.endpoints = some;
-      tell();
+      this.#tell();
     };
-    while (!signal.aborted) {
-      await answer.renew(() => source.read(soFar));
-      if (signal.aborted) return;
-      answer.report(reporter, source.what, true);
-      tell();
-      tried();
-      if (source.millis === Infinity) return;
-      const isComplete = answer.fault === '' && answer.endpoints.length > 0;
-      const millis = isComplete ? source.millis : Math.min(soonMillis, source.millis);
-      await sleep(millis, undefined, { ref: false, signal }).catch(() => undefined);
-    }
+    await answer.renew(() => source.read(soFar));
+    if (this.#isStopped) return;
+    answer.report(this.options.reporter, source.what, true);
+    this.#tell();
+    if (source.millis === Infinity) return;
+    const isComplete = answer.fault === '' && answer.endpoints.length > 0;
+    const millis = isComplete ? source.millis : Math.min(soonMillis, source.millis);
+    this.#timers.set(source, setTimeout(() => void this.#poll(source, answer), millis).unref());
   }
 
-  const firstTry = (source: AddressSource) => new Promise<void>((resolve) => void follow(source, resolve));
-  return { start: () => Promise.all(sourcesOf(options).map(firstTry)), stop: () => stopping.abort() };
+  #tell(): void {
+    // one long answer must not displace the others
+    const lists = this.#answers.map(({ endpoints }) => endpoints);
+    if (lists.flat().length > endpointsMax) lists.sort((a, b) => a.length - b.length);
+    const all = lists.flat().slice(0, endpointsMax);
+    if (!this.#isStopped && !isDeepStrictEqual(all, this.endpoints)) this.options.found((this.endpoints = all));
+  }
 }
 
 function sourcesOf({ seeds, dns, file, refreshMillis, reporter }: PeerDiscoveryOptions): AddressSource[] {

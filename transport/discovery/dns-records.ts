@@ -1,8 +1,7 @@
 /** Peer discovery by DNS: A and AAAA records with a given port, or SRV records. */
 import { Resolver } from 'node:dns/promises';
-import type { HostPort } from '../addresses.js';
 import type { Reporter } from '../reporter.js';
-import { questionOptions, saysNone } from './names.js';
+import { questionOptions, orNone, recordsOfFamily } from './names.js';
 import { type AddressSource, LastAnswer } from './source.js';
 
 /**
@@ -42,16 +41,18 @@ export function dnsSource(dns: DnsOptions, millis: number, reporter: Reporter): 
       if (dns.servers !== undefined) resolver.setServers(dns.servers);
       const places = port === undefined ? await services(resolver, name) : [{ name, port }];
       const questions = places.flatMap((place) => [
-        { what: `A of ${place.name}:${place.port}`, ask: () => hosts(resolver, place.name, place.port, 4) },
-        { what: `AAAA of ${place.name}:${place.port}`, ask: () => hosts(resolver, place.name, place.port, 6) },
+        { what: `A of ${place.name}:${place.port}`, place, family: 4 as const },
+        { what: `AAAA of ${place.name}:${place.port}`, place, family: 6 as const },
       ]);
       known = new Map(questions.map(({ what }) => [what, known.get(what) ?? new LastAnswer()]));
       const answers = [...known.values()];
       const found = () => answers.flatMap(({ endpoints }) => endpoints);
       await Promise.all(
-        questions.map(async ({ what, ask }) => {
+        questions.map(async ({ what, place: { name, port }, family }) => {
           const answer = known.get(what) as LastAnswer;
-          await answer.renew(ask);
+          await answer.renew(async () =>
+            (await recordsOfFamily(resolver, name, family)).map((at) => ({ ...at, port })),
+          );
           if (answer.fault === '') soFar(found());
         }),
       );
@@ -62,18 +63,8 @@ export function dnsSource(dns: DnsOptions, millis: number, reporter: Reporter): 
   };
 }
 
-/** The records of one family. Sorted, since servers rotate the records, and another order is no change. */
-async function hosts(resolver: Resolver, name: string, port: number, family: 4 | 6): Promise<HostPort[]> {
-  const found = await orNone(family === 4 ? resolver.resolve4(name) : resolver.resolve6(name));
-  return found.sort().map((host) => ({ host, port, family }));
-}
-
 /** SRV records: hosts and their ports. */
 async function services(resolver: Resolver, name: string): Promise<{ readonly name: string; readonly port: number }[]> {
   const records = await orNone(resolver.resolveSrv(name));
   return records.sort((a, b) => (a.name === b.name ? a.port - b.port : a.name < b.name ? -1 : 1));
-}
-
-function orNone<T>(records: Promise<T[]>): Promise<T[]> {
-  return records.catch((error: Error) => (saysNone(error) ? [] : Promise.reject(error)));
 }

@@ -153,22 +153,27 @@ async function recordsOf(name: string): Promise<readonly Address[]> {
   const resolver = new Resolver(questionOptions);
   let patience: NodeJS.Timeout | undefined;
   const ask = async (family: 4 | 6): Promise<readonly Address[]> => {
-    const found = await (family === 4 ? resolver.resolve4(name) : resolver.resolve6(name));
+    const found = await recordsOfFamily(resolver, name, family);
     if (found.length > 0) patience ??= setTimeout(() => resolver.cancel(), otherFamilyMillis);
-    return found.sort().map((host) => ({ host, family }));
+    return found;
   };
   const answers = await Promise.allSettled([ask(4), ask(6)]);
   clearTimeout(patience);
   const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
   if (found.length > 0) return found;
-  for (const answer of answers) if (answer.status === 'rejected' && !saysNone(answer.reason)) throw answer.reason;
+  for (const answer of answers) if (answer.status === 'rejected') throw answer.reason;
   return [];
 }
 
-/** True if an error is the answer that there is no such name or record. */
-export function saysNone(error: unknown): boolean {
-  const code = codeOf(error);
-  return code === 'ENOTFOUND' || code === 'ENODATA';
+/** The records of one family. Sorted, since servers rotate the records, and another order is no change. */
+export async function recordsOfFamily(resolver: Resolver, name: string, family: 4 | 6): Promise<Address[]> {
+  const found = await orNone(family === 4 ? resolver.resolve4(name) : resolver.resolve6(name));
+  return found.sort().map((host) => ({ host, family }));
+}
+
+/** Takes the answer that there is no such name or record for an empty list. */
+export function orNone<T>(records: Promise<T[]>): Promise<T[]> {
+  return records.catch((error: Error) => (/^(ENOTFOUND|ENODATA)$/.test(codeOf(error)) ? [] : Promise.reject(error)));
 }
 
 // --- the system ---

@@ -8,7 +8,7 @@
 import { randomBytes } from 'node:crypto';
 import { canonicalAddress, endpointAt, formatAddress, isLoopback, parseAddress, type HostPort } from '../addresses.js';
 import type { DialEvents } from '../connections/dialling.js';
-import type { Mesh } from './state.js';
+import type { Mesh } from './mesh.js';
 import type { DialTarget } from './targets.js';
 
 /** The search for a better address checks so many seeds. */
@@ -16,7 +16,7 @@ const seedsAskedMax = 16;
 
 /** Reports once who answers at a seed with this node's address. `reachedFrom` is the connection's local address. */
 export async function reportOwnAddress(mesh: Mesh, target: DialTarget, reachedFrom: string | undefined): Promise<void> {
-  if (target.isOwnTold || !mesh.targets.isSeed(target.key)) return;
+  if (target.isOwnTold || !mesh.targets.seeds.has(target.key)) return;
   target.isOwnTold = true;
   const answer = await whoAnswers(mesh, target.endpoint);
   if (answer === 'nobody') {
@@ -27,7 +27,7 @@ export async function reportOwnAddress(mesh: Mesh, target: DialTarget, reachedFr
     answer === 'another'
       ? remedy(mesh.self, await betterAddress(mesh, reachedFrom))
       : 'this node itself answers there; it is tried again now and then, in case that others do, too';
-  mesh.reporter.report(`seed-${target.key}`, `seed ${target.key}: ${what}`);
+  mesh.options.reporter.report(`seed-${target.key}`, `seed ${target.key}: ${what}`);
 }
 
 /** What to do where two nodes advertise one address. `better`: an address that leads to this node, if any is known. */
@@ -44,7 +44,7 @@ function remedy(self: string, better: string | undefined): string {
 
 /** Another address of this node: a seed that leads here, or the address from which this node connects. */
 async function betterAddress(mesh: Mesh, reachedFrom: string | undefined): Promise<string | undefined> {
-  const asked = [...mesh.targets.seeds()].slice(0, seedsAskedMax);
+  const asked = mesh.targets.otherSeeds.slice(0, seedsAskedMax);
   const answers = await Promise.all(asked.map(({ endpoint }) => whoAnswers(mesh, endpoint)));
   const leadsHere = asked[answers.indexOf('this node')]?.key;
   if (leadsHere !== undefined && leadsHere !== mesh.self) return leadsHere;

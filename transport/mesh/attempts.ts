@@ -4,8 +4,15 @@ import { noAnswer } from '../connections/connection.js';
 import { MessageKind } from '../connections/messages.js';
 import { reportOwnAddress } from './address-conflicts.js';
 import type { ConnectAttempt } from './peers.js';
-import type { Mesh } from './state.js';
+import type { Mesh } from './mesh.js';
 import type { DialTarget } from './targets.js';
+
+/** Dials whoever ought to be connected and is not. */
+export function dialDue(mesh: Mesh): void {
+  if (mesh.peers.isClosing) return;
+  const isLinked = (peer: string): boolean => Boolean(mesh.peers.known.get(peer)?.link);
+  for (const target of mesh.targets.due(performance.now(), isLinked)) beginAttempt(mesh, target);
+}
 
 /** Dials a target for which no attempt is under way. */
 export function beginAttempt(mesh: Mesh, target: DialTarget): void {
@@ -33,7 +40,7 @@ function refuse(mesh: Mesh, target: DialTarget): void {
   const remedy = "have it listen on '0.0.0.0:0' (--listen), or on an address that the others reach";
   report(mesh, target, `it is no loopback address, and this node listens on the loopback interface only: ${remedy}`);
   target.retryAt = Infinity;
-  const peer = mesh.peers.get(target.key);
+  const peer = mesh.peers.known.get(target.key);
   if (peer !== undefined) mesh.peers.doom(peer, 'no loopback address');
 }
 
@@ -74,8 +81,8 @@ function failed(mesh: Mesh, attempt: ConnectAttempt, why: string, code: string |
 }
 
 /** Logs a seed's fault, unless it is the same as before. Faults of the domain's nodes are for the failure detector. */
-function report({ targets, reporter }: Mesh, target: DialTarget, why: string): void {
-  if (!targets.isSeed(target.key) || target.fault === why) return;
+function report({ targets, options }: Mesh, target: DialTarget, why: string): void {
+  if (!targets.seeds.has(target.key) || target.fault === why) return;
   target.fault = why;
-  reporter.report(`seed-${target.key}`, `seed ${target.key}: ${why}; it is tried again and again`);
+  options.reporter.report(`seed-${target.key}`, `seed ${target.key}: ${why}; it is tried again and again`);
 }

@@ -13,17 +13,11 @@
  * | the write queue of one peer | `write-queue.ts` |
  */
 import { Dialler } from '../connections/dialling.js';
-import { openListener, type ListenerOptions } from '../connections/listener.js';
+import { type ListenerOptions, Listener } from '../connections/listener.js';
 import { meshMagic } from '../connections/handshake.js';
 import type { TransportHandlers } from '../transport.js';
-import { beginAttempt } from './attempts.js';
 import { Peers } from './peers.js';
-import { flush } from './sending.js';
-import type { Mesh } from './state.js';
 import { Targets } from './targets.js';
-
-/** How often a node polls for peers to connect to. */
-const pollMillis = 100;
 
 /** What a mesh needs from its transport. */
 export interface MeshOptions extends Omit<ListenerOptions, 'magic'> {
@@ -32,52 +26,43 @@ export interface MeshOptions extends Omit<ListenerOptions, 'magic'> {
   readonly localAddress: string | undefined;
 }
 
-/** Opens a mesh. */
-export function openMesh(options: MeshOptions): Mesh {
-  const { address: self, keyring, handlers, reporter, localAddress } = options;
-  const own = { ...options, magic: meshMagic };
-  const targets = new Targets(self);
-  const peers = new Peers(self, targets, handlers, reporter);
-  const timer = setInterval(() => {
-    dialDue(mesh);
-    peers.tellOfParts();
-  }, pollMillis).unref();
-  const unwatch = keyring?.watch(() => {
-    for (const { link } of peers.all()) link?.rekey();
-  });
-  const listener = openListener(own, {
-    identified(socket, address, rest, records) {
-      if (mesh.selfChecks.has(address)) {
-        mesh.selfChecks.set(address, true);
-        socket.destroy();
-      } else if (address === self) socket.end(() => socket.destroy());
-      else peers.arrive(address, socket, rest, records);
-    },
-  });
-  const mesh: Mesh = {
-    self,
-    dialler: new Dialler(own, localAddress),
-    listener,
-    targets,
-    peers,
-    handlers,
-    reporter,
-    selfChecks: new Map(),
-    multicasts: [],
-    isFlushDue: false,
-    close() {
-      flush(mesh);
-      clearInterval(timer);
-      unwatch?.();
-      return listener.close(mesh.dialler.sockets, peers.finish());
-    },
-  };
-  return mesh;
-}
+/** One node's mesh: the state that the functions of this folder share. */
+export class Mesh {
+  /** The address that this node advertises. */
+  readonly self: string;
+  readonly dialler: Dialler;
+  readonly listener: Listener;
+  readonly targets: Targets;
+  readonly peers: Peers;
+  /** The random addresses of running self-checks, and whether each has arrived at this node's listener. */
+  readonly selfChecks = new Map<string, boolean>();
+  /** The multicasts of this turn of the event loop. */
+  readonly multicasts: Uint8Array[] = [];
+  isFlushDue = false;
+  readonly #unwatch: (() => void) | undefined;
 
-/** Dials whoever ought to be connected and is not. */
-export function dialDue(mesh: Mesh): void {
-  if (mesh.peers.isClosing) return;
-  const isLinked = (peer: string): boolean => (mesh.peers.get(peer)?.link ?? null) !== null;
-  for (const target of mesh.targets.due(performance.now(), isLinked)) beginAttempt(mesh, target);
+  constructor(readonly options: MeshOptions) {
+    const own = { ...options, magic: meshMagic };
+    this.self = options.address;
+    this.targets = new Targets(this.self);
+    this.peers = new Peers(this.self, this.targets, options.handlers, options.reporter);
+    this.dialler = new Dialler(own, options.localAddress);
+    this.listener = new Listener(own, {
+      identified: (socket, address, rest, records) => {
+        if (this.selfChecks.has(address)) {
+          this.selfChecks.set(address, true);
+          socket.destroy();
+        } else if (address === this.self) socket.end(() => socket.destroy());
+        else this.peers.arrive(address, socket, rest, records);
+      },
+    });
+    this.#unwatch = options.keyring?.watch(() => this.peers.known.forEach(({ link }) => link?.rekey()));
+  }
+
+  /** Writes what is queued and calls no handler any more. Call it once. */
+  close(): Promise<void> {
+    this.#unwatch?.();
+    this.peers.isClosing = true;
+    return this.listener.close(this.dialler.sockets, () => this.peers.finishIdle());
+  }
 }

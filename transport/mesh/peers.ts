@@ -16,6 +16,7 @@
  *   A failed dial counts as a break if stream messages were queued.
  */
 import type { Socket } from 'node:net';
+import { entryOf } from '../../lib/lists.js';
 import { Connection } from '../connections/connection.js';
 import type { RecordChannel } from '../connections/handshake.js';
 import { MessageKind } from '../connections/messages.js';
@@ -41,11 +42,9 @@ export class MeshPeer {
   hasSpoken = false;
   /** The arrival time of the last bytes that were reported to the handlers. */
   toldAt = Infinity;
+  readonly flow = new WriteQueue();
 
-  constructor(
-    readonly address: string,
-    readonly flow: WriteQueue,
-  ) {}
+  constructor(readonly address: string) {}
 }
 
 /** A connection that this node has opened, before it is decided about. */
@@ -66,10 +65,10 @@ export class Peers {
   droppedCount = 0;
   /** The node is closing: no handler is called any more. */
   isClosing = false;
-  readonly #peers = new Map<string, MeshPeer>();
-  /** Connections that are finished and that the other end has not closed yet. */
-  #finishing = 0;
-  #finished: (() => void) | undefined;
+  /** By address. */
+  readonly known = new Map<string, MeshPeer>();
+  /** Connections that are finished, and that the other end may not have closed yet. */
+  readonly #finishing: Connection[] = [];
 
   constructor(
     private readonly self: string,
@@ -78,33 +77,15 @@ export class Peers {
     private readonly reporter: Reporter,
   ) {}
 
-  /** All that are known. */
-  all(): Iterable<MeshPeer> {
-    return this.#peers.values();
-  }
-
-  /** The peer of this address, if it is known. */
-  get(address: string): MeshPeer | undefined {
-    return this.#peers.get(address);
-  }
-
   /** The peer of this address. */
   at(address: string): MeshPeer {
-    const known = this.#peers.get(address);
-    if (known !== undefined) return known;
-    const flow = new WriteQueue(() => {
-      if (peer.link !== null) flow.pump(peer.link);
-      this.#finishIdle();
-    });
-    const peer = new MeshPeer(address, flow);
-    this.#peers.set(address, peer);
-    return peer;
+    return entryOf(this.known, address, () => new MeshPeer(address));
   }
 
   /** Forgets a peer that has no connection and no attempt under way. */
   prune(peer: MeshPeer): void {
-    if (!isReachable(peer) && !peer.isDoomed && this.#peers.get(peer.address) === peer) {
-      this.#peers.delete(peer.address);
+    if (!isReachable(peer) && !peer.isDoomed && this.known.get(peer.address) === peer) {
+      this.known.delete(peer.address);
     }
   }
 
@@ -128,7 +109,7 @@ export class Peers {
     });
     connection.hurry();
     peer.arriving.add(connection);
-    connection.say(MessageKind.reply, Uint8Array.of(peer.link === null ? 0 : 1));
+    connection.say(MessageKind.reply, [Uint8Array.of(peer.link === null ? 0 : 1)]);
     connection.take(rest);
   }
 
@@ -142,7 +123,7 @@ export class Peers {
     }
     attempt.isHeld = peer.arriving.size > 0 && (attempt.peerHas || this.self > peer.address);
     if (attempt.isHeld) return;
-    connection.say(MessageKind.go, new Uint8Array(0));
+    connection.say(MessageKind.go);
     this.forget(attempt);
     for (const other of peer.arriving) other.drop();
     peer.arriving.clear();
@@ -152,7 +133,7 @@ export class Peers {
   /** Removes an attempt that has succeeded or failed. */
   forget(attempt: ConnectAttempt): void {
     attempt.peer.attempts.delete(attempt);
-    this.targets.noteEnd(attempt.target);
+    attempt.target.isDialled = false;
   }
 
   /** Closes and removes an attempt that is not needed. */
@@ -191,7 +172,6 @@ export class Peers {
     targets.noteLink(peer.address);
     for (const attempt of peer.attempts) if (attempt.isHeld) this.abandon(attempt);
     peer.flow.pump(connection);
-    this.#finishIdle();
   }
 
   // --- the connection in use ---
@@ -209,7 +189,7 @@ export class Peers {
 
   /** Reports partly received messages as signs of life: on a slow path the rest may take seconds. */
   tellOfParts(): void {
-    for (const peer of this.all()) {
+    for (const peer of this.known.values()) {
       if (this.isClosing || peer.link === null || peer.link.heardAt <= peer.toldAt) continue;
       peer.toldAt = peer.link.heardAt;
       this.handlers.arriving?.(peer.address);
@@ -246,7 +226,6 @@ export class Peers {
     this.droppedCount += peer.flow.clear();
     peer.hasMessages = false;
     if (isNews && !this.isClosing) this.handlers.streamDown(peer.address, why, wasUp);
-    this.#finishIdle();
   }
 
   /** Counts datagrams that a peer does not get. */
@@ -258,33 +237,16 @@ export class Peers {
     this.reporter.report('dropped', `${what}; ${this.droppedCount} in all`);
   }
 
-  // --- the end ---
-
-  /** Resolves when each peer has what waits for it. Connections are closed as soon as nothing does. */
-  finish(): Promise<void> {
-    this.isClosing = true;
-    return new Promise((resolve) => {
-      this.#finished = resolve;
-      this.#finishIdle();
-    });
-  }
-
-  /** While the node closes: ends connections on which nothing is left to write. */
-  #finishIdle(): void {
-    if (!this.isClosing) return;
-    for (const peer of this.#peers.values()) {
-      const { link, flow } = peer;
-      if (link === null || !flow.isEmpty) continue;
+  /** While the node closes: ends connections on which nothing is left to write. True once all have closed. */
+  finishIdle(): boolean {
+    for (const peer of this.known.values()) {
+      if (peer.link === null || !peer.flow.isEmpty) continue;
+      this.#finishing.push(peer.link);
+      peer.link.finish();
       peer.link = null;
-      this.#finishing += 1;
-      link.socket.once('close', () => {
-        this.#finishing -= 1;
-        this.#finishIdle();
-      });
-      link.finish();
     }
-    for (const peer of this.#peers.values()) if (!peer.flow.isEmpty && isReachable(peer)) return;
-    if (this.#finishing === 0) this.#finished?.();
+    const isWriting = [...this.known.values()].some((peer) => !peer.flow.isEmpty && isReachable(peer));
+    return !isWriting && this.#finishing.every(({ socket }) => socket.destroyed);
   }
 }
 

@@ -4,7 +4,7 @@
  * for long.
  */
 import type { Found } from '../../lib/events.js';
-import type { Mesh } from './state.js';
+import type { Mesh } from './mesh.js';
 
 /** A living node answers a handshake in less than this, in milliseconds, and then speaks: it looks for a domain, or is in one. */
 const answerMillis = 150;
@@ -20,9 +20,9 @@ const firstWordMillisMax = 5000;
 
 /** `somebody`: a seed is frozen. `nobody`: no seed is. `silence`: it is too early to tell. */
 export function localProbeOf({ targets, peers }: Mesh, now: number): Found {
-  let found: Found = targets.hasSeeds ? 'nobody' : 'silence';
-  for (const { peer, muteSince, handshakeAt, isFree } of targets.seeds()) {
-    const { link, hasSpoken } = peers.get(peer) ?? {};
+  let found: Found = targets.seeds.size > 0 ? 'nobody' : 'silence';
+  for (const { peer, muteSince, handshakeAt, isFree } of targets.otherSeeds) {
+    const { link, hasSpoken } = peers.known.get(peer) ?? {};
     if (handshakeAt !== null && !hasSpoken && now - handshakeAt < firstWordMillisMax) return 'somebody';
     if (link) {
       if (now - link.heardAt > aliveMillis) return 'somebody';

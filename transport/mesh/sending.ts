@@ -6,12 +6,11 @@ import {
   streamMessageBytesMax,
 } from '../../lib/limits.js';
 import { addressFault, parseAddress } from '../addresses.js';
-import { MessageKind } from '../connections/messages.js';
+import { MessageKind, unitsOf } from '../connections/messages.js';
 import { checkSize } from '../errors.js';
 import { beginAttempt } from './attempts.js';
-import { unitsOf } from './write-queue.js';
 import { isReachable, type MeshPeer } from './peers.js';
-import type { Mesh } from './state.js';
+import type { Mesh } from './mesh.js';
 
 /** As with UDP. The core packs up to so many bytes together, and a heartbeat may have to wait behind as many. */
 export const datagramBytesMax = 60_000;
@@ -30,16 +29,15 @@ export function unicast(mesh: Mesh, to: string, bytes: Uint8Array): void {
   checkSize('datagram', bytes, datagramBytesMax);
   if (peers.isClosing) return;
   if (to === mesh.self) return loopBack(mesh, 'datagram', bytes);
-  const fault = peers.get(to) === undefined ? addressFault(to) : null;
-  if (fault !== null) return mesh.reporter.report('unicast-address', `unicast to '${to}': ${fault}`);
+  const fault = peers.known.has(to) ? null : addressFault(to);
+  if (fault !== null) return mesh.options.reporter.report('unicast-address', `unicast to '${to}': ${fault}`);
   const peer = peers.at(to);
-  if (!reach(mesh, peer, false)) {
-    peers.drop(peer, 1);
-    peers.prune(peer);
-  } else if (!hasRoom(peer, bytes.length)) peers.drop(peer, 1);
-  else {
+  if (reach(mesh, peer, false) && hasRoom(peer, bytes.length)) {
     peer.flow.datagrams.add(bytes);
     flushSoon(mesh);
+  } else {
+    peers.drop(peer, 1);
+    peers.prune(peer);
   }
 }
 
@@ -49,7 +47,7 @@ export function stream(mesh: Mesh, to: string, bytes: Uint8Array): void {
   checkSize('stream message', bytes, streamMessageBytesMax);
   if (peers.isClosing) return;
   if (to === mesh.self) return loopBack(mesh, 'stream', bytes);
-  const fault = peers.get(to) === undefined ? addressFault(to) : null;
+  const fault = peers.known.has(to) ? null : addressFault(to);
   const peer = peers.at(to);
   if (fault !== null) return peers.doom(peer, fault);
   if (!reach(mesh, peer, true)) return;
@@ -60,9 +58,9 @@ export function stream(mesh: Mesh, to: string, bytes: Uint8Array): void {
   flushSoon(mesh);
 }
 
-function loopBack({ self, peers, handlers }: Mesh, by: 'datagram' | 'stream', bytes: Uint8Array): void {
+function loopBack({ self, peers, options }: Mesh, by: 'datagram' | 'stream', bytes: Uint8Array): void {
   setImmediate(() => {
-    if (!peers.isClosing) handlers[by](bytes.slice(), self);
+    if (!peers.isClosing) options.handlers[by](bytes.slice(), self);
   });
 }
 
@@ -85,16 +83,15 @@ function flushSoon(mesh: Mesh): void {
 /** Frames this turn's multicasts once for all peers, and writes each connection's queue in one system call. */
 export function flush(mesh: Mesh): void {
   const { peers } = mesh;
-  const shared = unitsOf(mesh.multicasts, MessageKind.datagram);
-  mesh.multicasts = [];
+  const shared = unitsOf(mesh.multicasts.splice(0), MessageKind.datagram);
   mesh.isFlushDue = false;
-  for (const peer of peers.all()) {
+  for (const peer of peers.known.values()) {
     for (const unit of shared) {
       if (peer.isDoomed) continue;
       if (hasRoom(peer, unit.bytes)) peer.flow.datagrams.addShared(unit);
       else peers.drop(peer, unit.count);
     }
-    if (peer.link !== null) peer.flow.pump(peer.link);
+    peer.flow.pump(peer.link);
   }
 }
 

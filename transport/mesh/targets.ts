@@ -50,11 +50,11 @@ export class DialTarget {
 
 /** All targets of a node. */
 export class Targets {
+  /** By key. This node itself may be among them. */
+  seeds: ReadonlyMap<string, DialTarget> = new Map();
   readonly #targets = new Map<string, DialTarget>();
-  #seeds: ReadonlySet<string> = new Set();
   #nodes: ReadonlySet<string> = new Set();
   #livenessConnections: ReadonlySet<string> = new Set();
-  readonly #settling: (() => void)[] = [];
 
   /** `self`: this node's own address. */
   constructor(private readonly self: string) {}
@@ -66,44 +66,32 @@ export class Targets {
 
   /** Replaces the seeds. */
   setSeeds(endpoints: readonly HostPort[]): void {
-    this.#seeds = new Set(endpoints.map(canonicalAddress));
-    for (const endpoint of endpoints) this.at(endpoint);
+    this.seeds = new Map(endpoints.map((endpoint) => [canonicalAddress(endpoint), this.at(endpoint)]));
   }
 
   /** Replaces the nodes of the domain. */
   setNodes(addresses: readonly string[]): void {
-    this.#nodes = new Set(addresses);
-    this.#want(addresses);
+    this.#nodes = this.#wanted(addresses);
   }
 
   /** Replaces the addresses of the liveness connections. */
   tether(addresses: readonly string[]): void {
-    this.#livenessConnections = new Set(addresses);
-    this.#want(addresses);
+    this.#livenessConnections = this.#wanted(addresses);
   }
 
-  #want(addresses: readonly string[]): void {
-    for (const address of addresses) {
-      if (address !== this.self && addressFault(address) === null) this.at(parseAddress(address));
-    }
-  }
-
-  /** True if an address is one of the seeds. */
-  isSeed(key: string): boolean {
-    return this.#seeds.has(key);
-  }
-
-  /** True if there are seeds, if only this node itself. */
-  get hasSeeds(): boolean {
-    return this.#seeds.size > 0;
+  #wanted(addresses: readonly string[]): ReadonlySet<string> {
+    const others = addresses.filter((address) => address !== this.self && addressFault(address) === null);
+    return new Set(others.map((address) => this.at(parseAddress(address)).key));
   }
 
   /** The seeds, except for this node itself. */
-  *seeds(): Generator<DialTarget> {
-    for (const key of this.#seeds) {
-      const target = this.#targets.get(key);
-      if (target !== undefined && key !== this.self) yield target;
-    }
+  get otherSeeds(): DialTarget[] {
+    return [...this.seeds.values()].filter(({ key }) => key !== this.self);
+  }
+
+  /** True if no attempt is under way. */
+  get isSettled(): boolean {
+    return [...this.#targets.values()].every(({ isDialled }) => !isDialled);
   }
 
   /** The targets to dial now. `isLinked` tells whether there is a connection to a node. */
@@ -133,7 +121,7 @@ export class Targets {
   }
 
   #isWanted(key: string): boolean {
-    return (this.#seeds.has(key) || !this.#isOnlySeed(key)) && key !== this.self;
+    return (this.seeds.has(key) || !this.#isOnlySeed(key)) && key !== this.self;
   }
 
   #isOnlySeed(key: string): boolean {
@@ -141,12 +129,6 @@ export class Targets {
   }
 
   // --- what became of an attempt ---
-
-  /** An attempt is over, one way or the other. */
-  noteEnd(target: DialTarget): void {
-    target.isDialled = false;
-    this.#noteSettled();
-  }
 
   /** The node of this address has answered at a target. */
   noteAnswer(target: DialTarget, address: string, now: number): void {
@@ -167,7 +149,7 @@ export class Targets {
 
   /** There is a connection to a node. */
   noteLink(peer: string): void {
-    for (const target of this.#leadingTo(peer)) this.noteSuccess(target);
+    for (const target of this.#targets.values()) if (target.peer === peer) this.noteSuccess(target);
   }
 
   /** A target leads to a node that is connected. */
@@ -181,24 +163,6 @@ export class Targets {
    * in a loop.
    */
   noteBreak(peer: string, now: number): void {
-    for (const target of this.#leadingTo(peer)) target.retryAt = now + retryMillisMin / 2;
-  }
-
-  *#leadingTo(peer: string): Generator<DialTarget> {
-    for (const target of this.#targets.values()) if (target.peer === peer) yield target;
-  }
-
-  /** Resolves when no attempt is under way. */
-  settled(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#settling.push(resolve);
-      this.#noteSettled();
-    });
-  }
-
-  #noteSettled(): void {
-    if (this.#settling.length === 0) return;
-    for (const { isDialled } of this.#targets.values()) if (isDialled) return;
-    for (const resolve of this.#settling.splice(0)) resolve();
+    for (const target of this.#targets.values()) if (target.peer === peer) target.retryAt = now + retryMillisMin / 2;
   }
 }

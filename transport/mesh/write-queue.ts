@@ -9,35 +9,10 @@
  */
 import { Queue } from '../../lib/queue.js';
 import type { Connection } from '../connections/connection.js';
-import { messageHeaderBytes, MessageKind, writeMessages } from '../connections/messages.js';
+import { messageHeaderBytes, MessageKind, type Unit, unitsOf } from '../connections/messages.js';
 
 /** Bytes that a socket may buffer beyond what the kernel takes at once: two or three turns at full speed. */
 const aheadBytesMax = 256 * 1024;
-
-/** Messages are written, and datagrams dropped, in portions of about this size. */
-const unitBytes = 64 * 1024;
-
-/** Framed messages, ready to be written. All peers can share the same bytes. */
-export interface Unit {
-  readonly pieces: readonly Uint8Array[];
-  readonly bytes: number;
-  readonly count: number;
-}
-
-/** Frames messages of one kind, in units of about `unitBytes`. */
-export function unitsOf(messages: readonly Uint8Array[], kind: number): Unit[] {
-  const units: Unit[] = [];
-  for (let from = 0; from < messages.length;) {
-    let bytes = 0;
-    let to = from;
-    while (to < messages.length && bytes < unitBytes) bytes += messageHeaderBytes + (messages[to++]?.length ?? 0);
-    const pieces: Uint8Array[] = [];
-    writeMessages(messages.slice(from, to), (piece) => pieces.push(piece), kind);
-    units.push({ pieces, bytes, count: to - from });
-    from = to;
-  }
-  return units;
-}
 
 /** The messages of one kind that wait for a peer. */
 class Lane {
@@ -45,7 +20,7 @@ class Lane {
   count = 0;
   bytes = 0;
   readonly #units = new Queue<Unit>();
-  #unframed: Uint8Array[] = [];
+  readonly #unframed: Uint8Array[] = [];
 
   constructor(private readonly kind: number) {}
 
@@ -63,13 +38,9 @@ class Lane {
     this.bytes += unit.bytes;
   }
 
-  /** Frames what was added. True if there is anything to write. */
-  frame(): boolean {
-    if (this.#unframed.length > 0) {
-      for (const unit of unitsOf(this.#unframed, this.kind)) this.#units.push(unit);
-      this.#unframed = [];
-    }
-    return this.#units.length > 0;
+  /** Frames what was added. */
+  frame(): void {
+    for (const unit of unitsOf(this.#unframed.splice(0), this.kind)) this.#units.push(unit);
   }
 
   /** Writes one unit, and more while the socket has room. */
@@ -78,9 +49,7 @@ class Lane {
       const unit = this.#units.shift();
       if (unit === undefined) return;
       const { pieces, bytes, count } = unit;
-      const last = pieces.length - 1;
-      for (let i = 0; i < last; i++) connection.write(pieces[i] as Uint8Array);
-      connection.write(pieces[last] as Uint8Array, () => {
+      connection.write(pieces, () => {
         this.count -= count;
         this.bytes -= bytes;
         taken();
@@ -94,23 +63,21 @@ export class WriteQueue {
   datagrams = new Lane(MessageKind.datagram);
   stream = new Lane(MessageKind.stream);
 
-  /** `taken` is called whenever the system has taken something, and there is room for more. */
-  constructor(private readonly taken: () => void) {}
-
   /** True if the system has taken everything. */
   get isEmpty(): boolean {
     return this.datagrams.count === 0 && this.stream.count === 0;
   }
 
-  /** Gives the connection as much as its socket takes now. */
-  pump(connection: Connection): void {
+  /** Gives the connection as much as its socket takes now, and the rest whenever the system has taken something. */
+  pump(connection: Connection | null): void {
+    if (connection === null || connection.hasEnded || this.isEmpty) return;
     const { socket } = connection;
-    const hasDatagrams = this.datagrams.frame();
-    const hasMessages = this.stream.frame();
-    if (!(hasDatagrams || hasMessages) || socket.writableLength >= aheadBytesMax) return;
+    this.datagrams.frame();
+    this.stream.frame();
+    if (socket.writableLength >= aheadBytesMax) return;
     socket.cork();
-    this.datagrams.write(connection, this.taken);
-    this.stream.write(connection, this.taken);
+    this.datagrams.write(connection, () => this.pump(connection));
+    this.stream.write(connection, () => this.pump(connection));
     socket.uncork();
   }
 

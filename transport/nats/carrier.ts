@@ -103,8 +103,8 @@ export class Carrier implements Signalling {
 
   /** Subscribes to these channels, and to no other. */
   subscribe(channels: readonly number[]): void {
-    const subjects = channels.map((channel) => `${this.subject}.${channelName(channel)}`);
-    this.#uplink.follow({ subjects, take: (bytes) => this.#take(bytes) });
+    this.#uplink.interest.channels = channels.map((channel) => `${this.subject}.${channelName(channel)}`);
+    this.#uplink.session?.follow();
   }
 
   /** Takes note of the addresses of the domain's nodes. */
@@ -147,17 +147,18 @@ export class Carrier implements Signalling {
 
   #interest(): Interest {
     const [common, own] = [`${this.subject}.${all}`, `${this.subject}.${this.id}`];
-    const take = (bytes: Uint8Array): void => this.#take(bytes);
-    const takeCommon = (bytes: Uint8Array): void => {
-      take(bytes);
-      this.#audience.countCommon(bytes.length);
+    const bounces = `${own}.`;
+    const take = (bytes: Uint8Array, subject: string): void => {
+      if (subject.startsWith(bounces)) {
+        const number = Number(subject.slice(bounces.length));
+        this.#audience.bounced(number);
+        return this.#events?.bounced(number);
+      }
+      const joined = this.#events && bytes.length > 0 ? this.#joiner.join(bytes) : null;
+      if (joined !== null) this.#incoming.take(joined.frame, addressOf(joined.id));
+      if (subject === common) this.#audience.countCommon(bytes.length);
     };
-    const bounce = (_: Uint8Array, subject: string): void => {
-      const number = Number(subject.slice(own.length + 1));
-      this.#audience.bounced(number);
-      this.#events?.bounced(number);
-    };
-    return { publications: [common, own], subscriptions: { [common]: takeCommon, [own]: take, [`${own}.*`]: bounce } };
+    return { publications: [common, own], subscriptions: [common, own, `${bounces}*`], channels: [], take };
   }
 
   #audienceActions(): AudienceActions {
@@ -190,12 +191,6 @@ export class Carrier implements Signalling {
     }
     const bytesMax = Math.min(session.payloadBytesMax, this.options.settings.payloadBytesMax);
     for (const piece of this.#cutter.cut(parts, bytesMax)) session.publish(`${this.subject}.${id}`, piece, reply);
-  }
-
-  #take(message: Uint8Array): void {
-    if (this.#events === undefined || message.length === 0) return;
-    const joined = this.#joiner.join(message);
-    if (joined !== null) this.#incoming.take(joined.frame, addressOf(joined.id));
   }
 
   #hear(packet: Uint8Array, from: string): void {

@@ -8,7 +8,7 @@
 import type { Found } from '../../lib/events.js';
 import { knownAddressesMax } from '../../lib/limits.js';
 import { answerMillisMax } from '../connections/connection.js';
-import { afterAwake } from '../waiting.js';
+import { within } from '../waiting.js';
 import { keepAsking, PacketKind, type Signal, type Signalling } from './signals.js';
 
 interface Probe {
@@ -29,17 +29,12 @@ export class Probes {
   /** Probes an address. Never rejects. */
   probe(to: string, isKnown = false): Promise<Found> {
     if (this.#known.get(to) === 'gone') return Promise.resolve('nobody');
-    return new Promise((resolve) => {
-      const number = this.signalling.nextNumber();
-      const asking = keepAsking(this.signalling, to, { kind: PacketKind.probe, number, offset: 0 });
-      const patience = afterAwake(answerMillisMax, () => end('silence'));
-      const end = (found: Found): void => {
-        clearInterval(asking);
-        patience.clear();
-        this.#open.delete(number);
-        resolve(found);
-      };
-      this.#open.set(number, { to, isKnown, end });
+    const number = this.signalling.nextNumber();
+    const asking = keepAsking(this.signalling, to, { kind: PacketKind.probe, number, offset: 0 });
+    const found = new Promise<Found>((end) => this.#open.set(number, { to, isKnown, end }));
+    return within(answerMillisMax, found, 'silence').finally(() => {
+      clearInterval(asking);
+      this.#open.delete(number);
     });
   }
 

@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { NatsConnection, ServerInfo, Subscription } from '@nats-io/transport-node';
 import { silentMillisMax } from '../../lib/limits.js';
+import { entryOf } from '../../lib/lists.js';
 import { within } from '../waiting.js';
 import { loginMillisMax } from './client.js';
 import { payloadBytesMin, type NatsServer } from './nats-options.js';
@@ -9,16 +10,13 @@ import { startTicks, tickMillis } from './ticks.js';
 
 /** The subjects that a node subscribes and publishes to, on every connection. */
 export interface Interest {
-  /** Subjects, each with the function that takes its messages. The bytes stay the client's. */
-  readonly subscriptions: Readonly<Record<string, (bytes: Uint8Array, subject: string) => void>>;
+  /** The subjects that it cannot do without, and those of its channels. */
+  readonly subscriptions: readonly string[];
+  channels: readonly string[];
   /** Subjects to which the node must be allowed to publish. Their subscribers ignore empty messages. */
   readonly publications: readonly string[];
-}
-
-/** The subjects of a node's channels, and the function that takes their messages. */
-export interface Channels {
-  readonly subjects: readonly string[];
-  readonly take: (bytes: Uint8Array) => void;
+  /** Takes a message. The bytes stay the client's. */
+  readonly take: (bytes: Uint8Array, subject: string) => void;
 }
 
 /** After so many bytes the session asks the server to confirm them. */
@@ -26,7 +24,6 @@ const confirmBytes = 256 * 1024;
 
 /** A connection on which the server has let the node in. */
 export class NatsSession {
-  readonly server: NatsServer;
   /** Resolves when the connection is over, with the reason if one is known. */
   readonly ended: Promise<unknown>;
   /** The client forgets this when the connection ends. */
@@ -41,9 +38,9 @@ export class NatsSession {
 
   constructor(
     private readonly connection: NatsConnection,
-    server: NatsServer,
+    readonly server: NatsServer,
+    private readonly interest: Interest,
   ) {
-    this.server = server;
     this.#info = connection.info;
     const timer = startTicks((weight) => this.#tick(weight));
     this.ended = connection.closed().then((error) => {
@@ -71,9 +68,9 @@ export class NatsSession {
   }
 
   /** Subscribes, and tries the permissions. If the server objects, closes the connection and rejects. */
-  async begin({ subscriptions, publications }: Interest): Promise<void> {
-    for (const [subject, take] of Object.entries(subscriptions)) this.#subscribe(subject, take);
-    for (const subject of publications) this.publish(subject, new Uint8Array(0));
+  async begin(): Promise<void> {
+    for (const subject of this.interest.subscriptions) this.#subscribe(subject);
+    for (const subject of this.interest.publications) this.publish(subject, new Uint8Array(0));
     if (this.payloadBytesMax < payloadBytesMin) {
       this.#fail(new Error(`its max_payload is ${this.payloadBytesMax}: set at least ${payloadBytesMin}`));
     }
@@ -84,21 +81,20 @@ export class NatsSession {
     this.#hasBegun = true;
   }
 
-  /** Subscribes to these channels, and to no other. */
-  follow({ subjects, take }: Channels): void {
+  /** Subscribes to the node's present channels, and to no other. */
+  follow(): void {
     if (this.connection.isClosed()) return;
     for (const [subject, subscription] of this.#channels) {
-      if (!subjects.includes(subject) && this.#channels.delete(subject)) subscription.unsubscribe();
+      if (!this.interest.channels.includes(subject) && this.#channels.delete(subject)) subscription.unsubscribe();
     }
-    for (const subject of subjects)
-      if (!this.#channels.has(subject)) this.#channels.set(subject, this.#subscribe(subject, take));
+    for (const subject of this.interest.channels) entryOf(this.#channels, subject, () => this.#subscribe(subject));
   }
 
-  #subscribe(subject: string, take: Interest['subscriptions'][string]): Subscription {
+  #subscribe(subject: string): Subscription {
     return this.connection.subscribe(subject, {
       callback: (error, message) => {
         this.#silentTicks = 0;
-        if (error === null) take(message.data, message.subject);
+        if (error === null) this.interest.take(message.data, message.subject);
       },
     });
   }

@@ -3,7 +3,7 @@
  */
 import { silentMillisMax } from '../../lib/limits.js';
 import { Queue } from '../../lib/queue.js';
-import { messageHeaderBytes, writeMessages } from '../connections/messages.js';
+import { messageHeaderBytes, unitsOf } from '../connections/messages.js';
 import { keepAsking, PacketKind, type Signalling } from './signals.js';
 import { StreamWindow } from './stream-window.js';
 import { tickMillis } from './ticks.js';
@@ -16,7 +16,6 @@ const chunkBytesMax = 60_000;
 
 /** A stream to one address. */
 export class StreamWriter {
-  readonly to: string;
   readonly number: number;
   /** True once the reader has answered. */
   isUp = false;
@@ -26,15 +25,14 @@ export class StreamWriter {
   readonly #opening: NodeJS.Timeout;
   readonly #chunks = new Queue<Uint8Array>();
   readonly #window = new StreamWindow();
-  #messages: Uint8Array[] = [];
+  readonly #messages: Uint8Array[] = [];
   #written = 0;
   #isStopped = false;
 
   constructor(
     private readonly signalling: Signalling,
-    to: string,
+    readonly to: string,
   ) {
-    this.to = to;
     this.number = signalling.nextNumber();
     this.#opening = keepAsking(signalling, to, { kind: PacketKind.open, number: this.number, offset: 0 });
   }
@@ -80,19 +78,17 @@ export class StreamWriter {
   }
 
   #pack(): void {
-    writeMessages(this.#messages, (bytes) => {
+    for (const bytes of unitsOf(this.#messages.splice(0)).flatMap(({ pieces }) => pieces)) {
       for (let at = 0; at < bytes.length; at += chunkBytesMax)
         this.#chunks.push(bytes.subarray(at, at + chunkBytesMax));
-    });
-    this.#messages = [];
+    }
     this.#send();
   }
 
   #send(): void {
     while (this.isUp && !this.#isStopped && this.#window.isOpen) {
-      const bytes = this.#chunks.first;
+      const bytes = this.#chunks.shift();
       if (bytes === undefined) return;
-      this.#chunks.shift();
       this.signalling.send(this.to, { kind: PacketKind.bytes, number: this.number, offset: this.#window.sent, bytes });
       this.#window.send(bytes.length);
     }

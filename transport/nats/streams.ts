@@ -12,7 +12,7 @@
 import { guestsMax, silentMillisMax, streamBacklogBytesMax } from '../../lib/limits.js';
 import { entryOf } from '../../lib/lists.js';
 import { MessageReader } from '../connections/messages.js';
-import { Backoff, within } from '../waiting.js';
+import { Backoff, pollUntil } from '../waiting.js';
 import type { TransportHandlers } from '../transport.js';
 import { PacketKind, type Signal, type Signalling } from './signals.js';
 import { silentTicksMax, StreamWriter } from './stream-writer.js';
@@ -45,7 +45,6 @@ export class NatsStreams {
   readonly #timer: NodeJS.Timeout;
   /** Undefined from the call of `close` on. */
   #handlers: Pick<TransportHandlers, 'stream' | 'streamDown'> | undefined;
-  #drained: (() => void) | undefined;
 
   constructor(
     private readonly signalling: Signalling,
@@ -91,7 +90,6 @@ export class NatsStreams {
     else if (kind === PacketKind.taken && writer?.number === number) {
       writer.confirm(offset);
       this.#livenessConnections.get(from)?.backoff.reset();
-      this.#noteDrained();
     }
   }
 
@@ -119,15 +117,9 @@ export class NatsStreams {
   async close(): Promise<void> {
     this.#handlers = undefined;
     this.#livenessConnections.clear();
-    const drained = new Promise<void>((resolve) => (this.#drained = resolve));
-    this.#noteDrained();
-    await within(silentMillisMax, drained, undefined);
+    await pollUntil(silentMillisMax, () => [...this.#writers.values()].every(({ backlog }) => backlog === 0));
     clearInterval(this.#timer);
     this.lost('closed');
-  }
-
-  #noteDrained(): void {
-    if (this.#drained && [...this.#writers.values()].every(({ backlog }) => backlog === 0)) this.#drained();
   }
 
   #writerTo(to: string): StreamWriter {
@@ -142,7 +134,6 @@ export class NatsStreams {
     const [reader, livenessConnection] = [this.#readers.get(to), this.#livenessConnections.get(to)];
     if (reader !== undefined && wasUp) reader.isTold = true;
     if (livenessConnection !== undefined) livenessConnection.wait = livenessConnection.backoff.next();
-    this.#noteDrained();
     if (wasUp || writer.hasMessages) this.#handlers?.streamDown(to, why, wasUp);
   }
 

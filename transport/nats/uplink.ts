@@ -10,7 +10,7 @@ import { Backoff } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
 import { explain, hintFor, logIn, type NatsClient } from './client.js';
 import type { NatsSettings, NatsServer } from './nats-options.js';
-import { NatsSession, type Channels, type Interest } from './session.js';
+import { NatsSession, type Interest } from './session.js';
 
 /** Pauses between rounds of attempts. The nodes of a restarted server must all be back well within a detector's timeout. */
 const pauseMillisMin = 20;
@@ -22,13 +22,12 @@ export class Uplink {
   session: NatsSession | undefined;
   /** How often the node has lost its server. */
   losses = 0;
-  #channels: Channels | undefined;
   readonly #closing = new AbortController();
 
   constructor(
     private readonly client: NatsClient,
     private readonly settings: NatsSettings,
-    private readonly interest: Interest,
+    readonly interest: Interest,
     private readonly reporter: Reporter,
   ) {}
 
@@ -38,12 +37,6 @@ export class Uplink {
     if (typeof session === 'string') throw new TransportError(session);
     void this.#keep(session, lost);
     return session;
-  }
-
-  /** Subscribes to these channels and to no other, also at later servers. */
-  follow(channels: Channels): void {
-    this.#channels = channels;
-    this.session?.follow(channels);
   }
 
   /** Gives the server what was published, and closes the connection. */
@@ -62,7 +55,7 @@ export class Uplink {
     let session: NatsSession | undefined = first;
     while (session !== undefined && !this.#isClosed()) {
       this.session = session;
-      if (this.#channels) session.follow(this.#channels);
+      session.follow();
       const why = `lost ${this.#blame(session.server, await session.ended)}`;
       this.session = undefined;
       if (this.#isClosed()) return;
@@ -99,8 +92,8 @@ export class Uplink {
     const faults: string[] = [];
     for (const server of servers) {
       try {
-        const session = new NatsSession(await logIn(client, server, this.#closing.signal), server);
-        await session.begin(interest);
+        const session = new NatsSession(await logIn(client, server, this.#closing.signal), server, interest);
+        await session.begin();
         return session;
       } catch (error) {
         faults.push(this.#blame(server, error) + hintFor(error));

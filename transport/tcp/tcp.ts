@@ -10,12 +10,13 @@ import { datagramBacklogBytesMax, streamMessageBytesMax } from '../../lib/limits
 import { canonicalAddress, isLoopback, type HostPort, domainTag } from '../addresses.js';
 import { listen } from '../connections/listener.js';
 import { codeOf, failedTo } from '../errors.js';
-import { createDiscovery } from '../discovery/discovery.js';
+import { PeerDiscovery } from '../discovery/discovery.js';
 import { doubtOf, placeOf, type NodeAddresses } from '../discovery/node-addresses.js';
-import { openMesh, dialDue } from '../mesh/mesh.js';
+import { dialDue } from '../mesh/attempts.js';
+import { Mesh } from '../mesh/mesh.js';
 import { localProbeOf } from '../mesh/seed-probe.js';
-import { datagramBytesMax, multicast, stream, unicast } from '../mesh/sending.js';
-import { within } from '../waiting.js';
+import { datagramBytesMax, multicast, stream, unicast, flush } from '../mesh/sending.js';
+import { within, pollUntil } from '../waiting.js';
 import { createReporter } from '../reporter.js';
 import { refuseExposure } from '../encryption/exposure.js';
 import type { Transport, TransportFactory } from '../transport.js';
@@ -23,6 +24,8 @@ import { checkTcpOptions, type CheckedTcpOptions, type TcpOptions } from './tcp-
 
 /** Opening waits so long for the seeds to answer, in milliseconds, so that the first hello finds the nodes that are there. */
 const openMillisMax = 1000;
+/** How often a node polls for peers to connect to. */
+const pollMillis = 100;
 
 /**
  * A mesh of TCP connections.
@@ -41,12 +44,12 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
   return async (domain, handlers, keyring, insecure = false): Promise<Transport> => {
     const checked = checkTcpOptions(options);
     const reporter = createReporter((error) => handlers.error(error));
-    let seeds: readonly HostPort[] = [];
     // until there is a mesh, the seeds only help to choose this node's address
-    let follow = (endpoints: readonly HostPort[]): void => void (seeds = endpoints);
-    const discovery = createDiscovery({ ...checked, reporter, found: (endpoints) => follow(endpoints) });
+    let follow = (_: readonly HostPort[]): void => undefined;
+    const discovery = new PeerDiscovery({ ...checked, reporter, found: (endpoints) => follow(endpoints) });
     let started: Promise<unknown> | undefined;
-    const seek = () => (started ??= within(openMillisMax, discovery.start(), undefined)).then(() => seeds);
+    const seek = () =>
+      (started ??= within(openMillisMax, discovery.start(), undefined)).then(() => discovery.endpoints);
     const refuse = (listens: HostPort, reached: string): void => {
       const what = `TCP mesh, listening on ${canonicalAddress(listens)}, advertised as ${reached},`;
       refuseExposure({ what, isLocal: isLoopback(listens.host) && isLoopback(reached), keyring, insecure });
@@ -64,21 +67,23 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
     const address = canonicalAddress({ ...advertised, port: advertised.port === 0 ? bound.port : advertised.port });
     if (place.note !== '') reporter.report('advertise', place.note);
     const localAddress = isLocal ? bound.host : undefined;
-    const mesh = openMesh({ server, address, tag: domainTag(domain), keyring, handlers, reporter, localAddress });
+    const mesh = new Mesh({ server, address, tag: domainTag(domain), keyring, handlers, reporter, localAddress });
+    const timer = setInterval(() => {
+      dialDue(mesh);
+      mesh.peers.tellOfParts();
+    }, pollMillis).unref();
     let doubt = '';
-    let isOnlySeed = false;
     follow = (endpoints) => {
       mesh.targets.setSeeds(endpoints);
       dialDue(mesh);
-      isOnlySeed = endpoints.length === 1 && endpoints.every((seed) => canonicalAddress(seed) === address);
       void doubtOf(place, address, endpoints).then((found) => {
         if (found !== '' && doubt === '') reporter.report('advertise', found);
         doubt ||= found;
       });
     };
-    if (seeds.length > 0) follow(seeds);
+    follow(discovery.endpoints);
     await seek();
-    await within(openMillisMax, mesh.targets.settled(), undefined);
+    await pollUntil(openMillisMax, () => mesh.targets.isSettled);
 
     const isAlone = checked.seeds.length === 0 && checked.dns === undefined && checked.file === undefined;
     let closed: Promise<void> | undefined;
@@ -87,7 +92,7 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
       isLocal,
       isProtected: keyring !== undefined,
       get hasSeeds() {
-        return !isAlone && !isOnlySeed;
+        return !isAlone && !(discovery.endpoints.length === 1 && mesh.targets.seeds.has(address));
       },
       datagramBytesMax,
       receiveBufferBytes: datagramBacklogBytesMax,
@@ -100,7 +105,7 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
       },
       unicast: (to, bytes) => unicast(mesh, to, bytes),
       stream: (to, bytes) => stream(mesh, to, bytes),
-      streamBacklog: (to) => mesh.peers.get(to)?.flow.stream.bytes ?? 0,
+      streamBacklog: (to) => mesh.peers.known.get(to)?.flow.stream.bytes ?? 0,
       tether(addresses) {
         mesh.targets.tether(addresses);
         dialDue(mesh);
@@ -113,10 +118,12 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
       statistics: () => ({ datagramsDropped: mesh.peers.droppedCount, connectionsRefused: mesh.listener.refused }),
       look: () => (isAlone ? 'nobody' : localProbeOf(mesh, performance.now())),
       get datagramsPending() {
-        return [...mesh.peers.all()].reduce((sum, { flow }) => sum + flow.datagrams.count, 0);
+        return [...mesh.peers.known.values()].reduce((sum, { flow }) => sum + flow.datagrams.count, 0);
       },
       close() {
         stop();
+        clearInterval(timer);
+        flush(mesh);
         return (closed ??= mesh.close());
       },
     };

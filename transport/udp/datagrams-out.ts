@@ -3,13 +3,12 @@
  *
  * On ENOBUFS sending backs off. Datagrams then queue here and in Node up to a limit, beyond which the newest are dropped.
  */
-import type { Socket } from 'node:dgram';
 import { datagramBacklogBytesMax } from '../../lib/limits.js';
 import type { HostPort } from '../addresses.js';
 import { codeOf } from '../errors.js';
-import { afterAwake, Backoff } from '../waiting.js';
+import { Backoff, pollUntil } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
-import { withSendQueue } from './send-queue.js';
+import type { SendingSocket } from './send-queue.js';
 
 /**
  * When the kernel has no buffers, sending pauses for 2 ms, with exponential back-off up to 64 ms. The limit keeps a
@@ -43,7 +42,7 @@ const meanings: Readonly<Record<string, string>> = {
 
 /** What sending needs. */
 export interface DatagramsOutOptions {
-  readonly socket: Socket;
+  readonly socket: SendingSocket;
   /** The address of this node, for the log. */
   readonly address: string;
   /** Protects a datagram: returns what to send in its place. */
@@ -55,116 +54,77 @@ export interface DatagramsOutOptions {
   readonly refused: (host: string | undefined) => void;
 }
 
-/** Sends datagrams. */
-export interface DatagramsOut {
-  /** Sends a datagram. Returns true if the caller may change the bytes again. */
-  send(bytes: Uint8Array, to: HostPort): boolean;
-  /** Sends a datagram that is protected already, or drops it if the system has no buffers. */
-  sendPieces(pieces: readonly Uint8Array[], to: HostPort): void;
-  /** Datagrams that the system has not taken yet. */
-  readonly pending: number;
+/** Sends datagrams over a socket. */
+export class DatagramsOut {
   /** Datagrams that the system refused, and datagrams that were dropped because too many waited. */
-  readonly counts: { readonly refused: number; readonly dropped: number };
-  /** Takes no more datagrams. Resolves when none is left, or after a second. */
-  close(): Promise<void>;
-}
+  readonly counts = { datagramsRefused: 0, datagramsDropped: 0 };
+  readonly #held: { readonly bytes: Uint8Array; readonly to: HostPort }[] = [];
+  #heldBytes = 0;
+  readonly #backoff = new Backoff(restMillisMin, restMillisMax);
+  #resting: NodeJS.Timeout | undefined;
+  #hasToldTooLarge = false;
 
-/** Begins to send over a socket. */
-export function sendOver(options: DatagramsOutOptions): DatagramsOut {
-  const { reporter } = options;
-  const socket = withSendQueue(options.socket);
-  const counts = { refused: 0, dropped: 0 };
-  let held: { bytes: Uint8Array; to: HostPort }[] = [];
-  let heldBytes = 0;
-  const backoff = new Backoff(restMillisMin, restMillisMax);
-  let resting: NodeJS.Timeout | undefined;
-  let toldTooLarge = false;
-  let drained: (() => void) | undefined;
-  let isOver = false;
+  constructor(private readonly options: DatagramsOutOptions) {}
 
-  function send(bytes: Uint8Array, to: HostPort): boolean {
-    if (heldBytes + socket.getSendQueueSize() + bytes.length > datagramBacklogBytesMax) {
-      counts.dropped += 1;
-      reporter.report(
-        'send-waiting',
-        `a datagram from ${options.address} is dropped: ${datagramBacklogBytesMax} bytes wait for the system to take them`,
-      );
-    } else if (resting !== undefined) {
-      held.push({ bytes, to });
-      heldBytes += bytes.length;
-      return false;
-    } else put(bytes, to);
-    // the system takes a datagram at once, unless it has no room for it
-    return socket.getSendQueueCount() === 0;
+  /** Datagrams that the system has not taken yet. */
+  get pending(): number {
+    return this.#held.length + this.options.socket.getSendQueueCount();
   }
 
-  function put(bytes: Uint8Array, to: HostPort): void {
-    socket.send(options.wrap(bytes, to), to.port, to.host, onSent);
+  /** Sends a datagram. Returns true if the caller may change the bytes again. */
+  send(bytes: Uint8Array, to: HostPort): boolean {
+    const { socket, address, wrap, reporter } = this.options;
+    if (this.#heldBytes + socket.getSendQueueSize() + bytes.length > datagramBacklogBytesMax) {
+      this.counts.datagramsDropped += 1;
+      const why = `${datagramBacklogBytesMax} bytes wait for the system to take them`;
+      reporter.report('send-waiting', `a datagram from ${address} is dropped: ${why}`);
+    } else if (this.#resting !== undefined) {
+      this.#held.push({ bytes, to });
+      this.#heldBytes += bytes.length;
+    } else this.sendWrapped(wrap(bytes, to), to);
+    // the system takes a datagram at once, unless it has no room for it
+    return this.pending === 0;
+  }
+
+  /** Sends a datagram that is protected already, or drops it if the system has no buffers. */
+  sendWrapped(pieces: Uint8Array | readonly Uint8Array[], to: HostPort): void {
+    if (this.#resting === undefined) this.options.socket.send(pieces, to.port, to.host, this.#onSent);
+    else this.counts.datagramsDropped += 1;
+  }
+
+  /** Resolves when no datagram is left, or after a second. */
+  async close(): Promise<void> {
+    await pollUntil(drainMillisMax, () => this.pending === 0);
+    this.counts.datagramsDropped += this.#held.splice(0).length;
   }
 
   /** One function for all datagrams: making one for each would cost more than everything else here. */
-  function onSent(error: Error | null): void {
-    if (error !== null && error !== undefined) fail(error);
-    else backoff.reset();
-    if (drained !== undefined && pending() === 0) drained();
-  }
+  readonly #onSent = (error: Error | null): void => (error ? this.#fail(error) : this.#backoff.reset());
 
-  function fail(error: Error): void {
-    counts.refused += 1;
+  #fail(error: Error): void {
+    const { address, reporter, tooLarge, refused } = this.options;
+    this.counts.datagramsRefused += 1;
     const code = codeOf(error);
-    if (code === 'ENOBUFS' || code === 'ENOMEM') {
-      clearTimeout(resting);
-      const millis = backoff.next();
-      if (!isOver) resting = setTimeout(goOn, millis);
-    } else if (code === 'EMSGSIZE') {
-      options.tooLarge();
-      if (toldTooLarge) return;
-      toldTooLarge = true;
-    } else options.refused('address' in error && typeof error.address === 'string' ? error.address : undefined);
+    if (code === 'ENOBUFS' || code === 'ENOMEM') this.#rest(this.#backoff.next());
+    else if (code === 'EMSGSIZE') {
+      tooLarge();
+      if (this.#hasToldTooLarge) return;
+      this.#hasToldTooLarge = true;
+    } else refused('address' in error && typeof error.address === 'string' ? error.address : undefined);
     const meaning = meanings[code];
     const why = meaning === undefined ? error.message : `${error.message}: ${meaning}`;
-    reporter.report(`send-${code}`, `sending a datagram from ${options.address}: ${why}`);
+    reporter.report(`send-${code}`, `sending a datagram from ${address}: ${why}`);
   }
 
-  function goOn(): void {
-    const now = held.slice(0, afterRest);
-    held = held.slice(afterRest);
-    for (const { bytes, to } of now) {
-      heldBytes -= bytes.length;
-      put(bytes, to);
-    }
-    resting = held.length > 0 ? setTimeout(goOn, afterRestMillis) : undefined;
+  #rest(millis: number): void {
+    clearTimeout(this.#resting);
+    this.#resting = setTimeout(() => {
+      this.#resting = undefined;
+      for (const { bytes, to } of this.#held.splice(0, afterRest)) {
+        this.#heldBytes -= bytes.length;
+        this.sendWrapped(this.options.wrap(bytes, to), to);
+      }
+      if (this.#held.length > 0) this.#rest(afterRestMillis);
+    }, millis).unref();
   }
-
-  function pending(): number {
-    return held.length + socket.getSendQueueCount();
-  }
-
-  return {
-    send,
-    sendPieces(pieces, to) {
-      if (resting === undefined) socket.send(pieces, to.port, to.host, onSent);
-      else counts.dropped += 1;
-    },
-    get pending() {
-      return pending();
-    },
-    counts,
-    close: () =>
-      new Promise((resolve) => {
-        const end = (): void => {
-          isOver = true;
-          // the callbacks of what is still with Node come when the socket closes
-          drained = undefined;
-          counts.dropped += held.length;
-          held = [];
-          clearTimeout(resting);
-          patience.clear();
-          resolve();
-        };
-        const patience = afterAwake(drainMillisMax, end);
-        drained = end;
-        if (pending() === 0) end();
-      }),
-  };
 }

@@ -12,28 +12,27 @@
  * one counts as lost. On the loopback interface they never leave the machine's memory, and a checksum would add about
  * half to their cost (60 KB: 16 microseconds at each end).
  */
-import type { Socket, RemoteInfo } from 'node:dgram';
-import type { Server } from 'node:net';
+import type { RemoteInfo } from 'node:dgram';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { channelsMax } from '../../lib/limits.js';
 import { entryOf } from '../../lib/lists.js';
 import { formatAddress, type HostPort, endpointOf, domainTag, isLoopback } from '../addresses.js';
 import { DatagramsIn } from '../encryption/datagrams-in.js';
-import { checkSize, codeOf, failedTo } from '../errors.js';
-import type { Keyring } from '../keyring.js';
+import { checkSize, codeOf } from '../errors.js';
 import { createReporter } from '../reporter.js';
 import { refuseExposure } from '../encryption/exposure.js';
 import { encryptedBytes } from '../encryption/frame.js';
 import { checksumBytes, checksumOf } from '../encryption/checksum.js';
 import { EncryptedDatagrams } from '../encryption/encrypted-datagrams.js';
-import type { Transport, TransportFactory, TransportHandlers } from '../transport.js';
-import { channelEndpoint, ChannelSockets, hasChannels } from './channels.js';
-import { type DatagramsOut, sendOver } from './datagrams-out.js';
-import { keepMembership } from './group-membership.js';
+import type { Transport, TransportFactory } from '../transport.js';
+import { channelEndpoint, hasChannels } from './channels.js';
+import { DatagramsOut } from './datagrams-out.js';
+import { GroupMembership } from './group-membership.js';
 import { multicastPlaceOf, type MulticastPlace, type UdpMulticastOptions } from './multicast-options.js';
 import { lookForUnread } from './stall-probe.js';
 import { TcpStreams } from './streams.js';
-import { bufferBytesWanted, checkRoute, closeSocket, openGroup, openPair, setBuffer } from './udp-sockets.js';
+import { bufferBytesWanted, closeSocket, setBuffer, openSockets, type Sockets } from './udp-sockets.js';
+import { withSendQueue } from './send-queue.js';
 
 /**
  * With a key, peers drop a node's datagrams until it has answered their challenge. Opening waits so many milliseconds for
@@ -61,44 +60,22 @@ const introductionMillis = 20;
 export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactory {
   return async (domain, handlers, keyring, insecure = false): Promise<Transport> => {
     const place = multicastPlaceOf(options, domain);
-    const { on, multicast, ttl, unicastPort } = place;
+    const { on, multicast } = place;
     const where = `UDP multicast ${formatAddress(multicast.host, multicast.port)} on ${on.address} (${on.name})`;
     refuseExposure({ what: where, isLocal: on.loopback, keyring, insecure });
-    await checkRoute(multicast, on);
-    const group = await openGroup(multicast, on);
-    try {
-      const pair = await openPair(on, unicastPort);
-      try {
-        pair.unicast.setMulticastInterface(on.forMulticast);
-        pair.unicast.setMulticastLoopback(true);
-        pair.unicast.setMulticastTTL(ttl);
-      } catch (error) {
-        await Promise.all([closeSocket(pair.unicast), new Promise((resolve) => pair.server.close(resolve))]);
-        throw failedTo(`cannot send multicasts from ${on.address}`, error, 'choose another interface or ttl');
-      }
-      const transport = run({ domain, handlers, keyring, place, group, ...pair });
-      if (keyring !== undefined) await sleep(introductionMillis);
-      return transport;
-    } catch (error) {
-      await closeSocket(group);
-      throw error;
-    }
+    const transport = run(await openSockets(place), place, domain, handlers, keyring);
+    if (keyring !== undefined) await sleep(introductionMillis);
+    return transport;
   };
 }
 
-interface OpenedUdp {
-  readonly domain: string;
-  readonly handlers: TransportHandlers;
-  readonly keyring: Keyring | undefined;
-  readonly place: MulticastPlace;
-  readonly group: Socket;
-  readonly unicast: Socket;
-  readonly server: Server;
-  readonly port: number;
-}
-
 /** The transport over sockets that are open. */
-function run({ domain, handlers, keyring, place, group, unicast, server, port }: OpenedUdp): Transport {
+function run(
+  { group, unicast, server }: Sockets,
+  place: MulticastPlace,
+  ...[domain, handlers, keyring]: Parameters<TransportFactory>
+): Transport {
+  const { port } = unicast.address();
   const { on, multicast } = place;
   const hasChecksums = keyring === undefined && !on.loopback;
   const datagramBytesMax =
@@ -112,29 +89,18 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
   let isClosing = false;
   let closed: Promise<void> | undefined;
 
-  const encrypted =
-    keyring === undefined
-      ? null
-      : new EncryptedDatagrams({
-          keyring,
-          domain,
-          own,
-          send(pieces, to) {
-            if (!isClosing && (to === null || to.family === on.family)) out.sendPieces(pieces, to ?? multicast);
-          },
-        });
+  const sendChallenge = (pieces: readonly Uint8Array[], to: HostPort | null): void => {
+    if (!isClosing && (to === null || to.family === on.family)) out.sendWrapped(pieces, to ?? multicast);
+  };
+  const encrypted = keyring && new EncryptedDatagrams({ keyring, domain, own, send: sendChallenge });
   const protection = encrypted ?? (hasChecksums ? 'checksum' : 'none');
   const incoming = new DatagramsIn(protection, reporter, (bytes, from) => handlers.datagram(bytes, from));
-  const sockets = new ChannelSockets(multicast, on, reporter, takeMulticast);
-  const membership = keepMembership(group, {
+  const membership = new GroupMembership(group, {
     multicast,
     on,
     reporter,
     received: takeMulticast,
-    joinedAnew(anew) {
-      unicast.setMulticastInterface(anew.forMulticast);
-      sockets.rejoin(anew);
-    },
+    joinedAnew: (anew) => unicast.setMulticastInterface(anew.forMulticast),
     moved(from, to) {
       const gone = `${from.address} is gone from interface ${from.name}, which has ${to.address} now`;
       if (place.isByName) handlers.moved(gone);
@@ -143,19 +109,17 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
   });
   const receiveBytes = [membership.receiveBufferBytes, setBuffer(unicast, 'Recv')] as const;
   const sendBytes = setBuffer(unicast, 'Send');
-  const out: DatagramsOut = sendOver({
-    socket: unicast,
+  const out: DatagramsOut = new DatagramsOut({
+    socket: withSendQueue(unicast),
     address,
     wrap(bytes, to) {
-      if (encrypted === null) return hasChecksums ? [bytes, checksumOf(bytes)] : bytes;
+      if (!encrypted) return hasChecksums ? [bytes, checksumOf(bytes)] : bytes;
       // the kind only chooses a replay window, so it does no harm if a node's own port has the same number
       return to.port === multicast.port ? encrypted.encryptMulticast(bytes) : encrypted.encryptUnicast(bytes);
     },
     reporter,
     tooLarge: () => handlers.tooLarge(),
-    refused(host) {
-      if (host === multicast.host) membership.suspect();
-    },
+    refused: (host) => (membership.isSuspect ||= host === multicast.host),
   });
   const streams = new TcpStreams({
     server,
@@ -187,22 +151,21 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
     isClosing = true;
     reporter.close();
     await Promise.all([out.close(), streams.close()]);
-    await Promise.all([membership.close(), sockets.close(), closeSocket(unicast)]);
+    await Promise.all([membership.close(), closeSocket(unicast)]);
+  }
+
+  function send(bytes: Uint8Array, to: HostPort): boolean {
+    checkSize('datagram', bytes, datagramBytesMax);
+    return isClosing || out.send(bytes, to);
   }
 
   const published = new Map<number, HostPort>();
   const channels: Transport['channels'] = {
-    subscribe: (numbers) => sockets.subscribe(numbers),
+    subscribe: (numbers) => membership.subscribe(isClosing ? [] : numbers),
     publish(channel, bytes) {
-      checkSize('datagram', bytes, datagramBytesMax);
       if (published.size > channelsMax) published.clear();
-      return (
-        isClosing ||
-        out.send(
-          bytes,
-          entryOf(published, channel, () => channelEndpoint(multicast, channel)),
-        )
-      );
+      const to = entryOf(published, channel, () => channelEndpoint(multicast, channel));
+      return send(bytes, to);
     },
   };
 
@@ -217,14 +180,11 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
       `UDP multicast ${formatAddress(multicast.host, multicast.port)} ttl ${place.ttl} on ${own.host} (${on.name}), ` +
       `unicast and streams ${address}, ${keyring === undefined ? '' : 'encrypted '}datagrams up to ${datagramBytesMax} B, buffers asked ${bufferBytesWanted} B, ` +
       `granted: multicast receive ${receiveBytes[0]} B, unicast receive ${receiveBytes[1]} B, send ${sendBytes} B`,
-    multicast(bytes) {
-      checkSize('datagram', bytes, datagramBytesMax);
-      return isClosing || out.send(bytes, multicast);
-    },
+    multicast: (bytes) => send(bytes, multicast),
     unicast(to, bytes) {
       checkSize('datagram', bytes, datagramBytesMax);
       if (isClosing) return;
-      if (encrypted !== null && to === address) {
+      if (encrypted && to === address) {
         // a node does not decrypt what it has encrypted itself: it could be a reflection
         setImmediate(() => {
           if (!isClosing) handlers.datagram(bytes.slice(), address);
@@ -238,7 +198,7 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
     ...(hasChannels(multicast) ? { channels } : {}),
     stream: (to, bytes) => streams.write(to, bytes),
     tether: (to) => streams.tether(to),
-    probe: (to) => streams.probe(to),
+    probe: (to) => streams.dialler.probe(to),
     look() {
       const found = lookForUnread(multicast);
       // of other machines nothing is known
@@ -252,8 +212,7 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
       return isClosing ? 0 : out.pending;
     },
     statistics: () => ({
-      datagramsRefused: out.counts.refused,
-      datagramsDropped: out.counts.dropped,
+      ...out.counts,
       datagramsForeign,
       ...incoming.statistics(),
       multicastRejoined: membership.rejoined,

@@ -1,13 +1,12 @@
 /** Opens the sockets of UDP multicast. An error says what to do. */
 import { randomInt } from 'node:crypto';
-import { createSocket, type SocketOptions } from 'node:dgram';
-import type { Socket } from 'node:dgram';
-import { createServer } from 'node:net';
-import type { Server } from 'node:net';
-import { formatAddress } from '../addresses.js';
-import type { HostPort, Interface } from '../addresses.js';
+import { createSocket, type SocketOptions, type Socket } from 'node:dgram';
+import { createServer, type Server } from 'node:net';
+import { once } from 'node:events';
+import { formatAddress, type HostPort, type Interface } from '../addresses.js';
 import { listen } from '../connections/listener.js';
 import { codeOf, failedTo, TransportError } from '../errors.js';
+import type { MulticastPlace } from './multicast-options.js';
 
 /**
  * The size of the buffers that sockets ask for, in both directions. Systems grant less (Linux: `net.core.rmem_max`). Larger buffers would only delay the
@@ -34,14 +33,11 @@ function open(family: 4 | 6, reuseAddr: boolean): Socket {
 }
 
 /** Binds a UDP socket. `exclusive`: otherwise the primary of a Node.js cluster would bind one socket for all its workers. */
-function bind(socket: Socket, address: string, port: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    socket.once('error', reject);
-    socket.bind({ address, port, exclusive: true }, () => {
-      socket.off('error', reject);
-      resolve();
-    });
-  });
+async function bind(socket: Socket, address: string, port: number): Promise<void> {
+  // it may be bound before the call returns
+  const bound = once(socket, 'listening');
+  socket.bind({ address, port, exclusive: true });
+  await bound;
 }
 
 /** Windows says EACCES for a port that is reserved, or that another program has for itself alone. */
@@ -50,24 +46,42 @@ function isPortTaken(error: unknown): boolean {
 }
 
 /** Closes a socket. */
-export function closeSocket(socket: Socket): Promise<void> {
+export function closeSocket(socket: Socket | Server): Promise<void> {
   return new Promise((resolve) => socket.close(() => resolve()));
 }
 
+/** The three sockets of a node. */
+export type Sockets = { readonly group: Socket; readonly unicast: Socket; readonly server: Server };
+
+/** Opens all sockets of a node, or none. */
+export async function openSockets({ on, multicast, ttl, unicastPort }: MulticastPlace): Promise<Sockets> {
+  await checkRoute(multicast, on);
+  const group = await openGroup(multicast, on);
+  const { unicast, server } = await openPair(on, unicastPort).catch(async (error: unknown) => {
+    await closeSocket(group);
+    throw error;
+  });
+  try {
+    unicast.setMulticastInterface(on.forMulticast);
+    unicast.setMulticastLoopback(true);
+    unicast.setMulticastTTL(ttl);
+    return { group, unicast, server };
+  } catch (error) {
+    await Promise.all([group, unicast, server].map(closeSocket));
+    throw failedTo(`cannot send multicasts from ${on.address}`, error, 'choose another interface or ttl');
+  }
+}
+
 /** Opens a UDP socket and a TCP server on one port, which becomes this node's. `wanted`: the port; 0: the system chooses. */
-export async function openPair(
-  { address, family }: Interface,
-  wanted: number,
-): Promise<{ unicast: Socket; server: Server; port: number }> {
+async function openPair({ address, family }: Interface, wanted: number): Promise<Omit<Sockets, 'group'>> {
   let last: unknown;
   for (let tries = 0; tries < portTriesMax; tries++) {
     const unicast = open(family, false);
     const server = createServer({ noDelay: true });
     try {
       await bind(unicast, address, tries === 0 ? wanted : randomInt(...dynamicPorts));
-      const { port } = unicast.address();
-      await listen(server, address, port);
-      return { unicast, server, port };
+      await listen(server, address, unicast.address().port);
+      return { unicast, server };
     } catch (error) {
       last = error;
       await closeSocket(unicast);
@@ -106,7 +120,7 @@ export async function openGroup({ host, port, family }: HostPort, on: Interface)
  * Throws if multicasts cannot leave by this interface. IPv4 needs no route once the interface is named. IPv6 does, and a loopback interface has
  * none on Linux.
  */
-export async function checkRoute({ host, port, family }: HostPort, on: Interface): Promise<void> {
+async function checkRoute({ host, port, family }: HostPort, on: Interface): Promise<void> {
   if (family === 4) return;
   const socket = open(family, false);
   try {

@@ -35,7 +35,7 @@ import { takeApart } from '../../../lib/wire/parts.js';
 import type { WireCodec } from '../../../lib/wire/schema.js';
 import { addressFault, domainTag, parseAddress } from '../../../transport/addresses.js';
 import { encodeHandshake, HandshakeReader, meshMagic } from '../../../transport/connections/handshake.js';
-import { messageKindMax, MessageReader, writeMessages } from '../../../transport/connections/messages.js';
+import { messageKindMax, MessageReader, unitsOf } from '../../../transport/connections/messages.js';
 import { KeyPair } from '../../../transport/encryption/key-agreement.js';
 import { RecordReader, RecordWriter } from '../../../transport/encryption/records.js';
 import { Rekeying } from '../../../transport/encryption/rekeying.js';
@@ -185,7 +185,7 @@ const streams: Target = {
     [false, true].map((isMesh) => {
       const pieces = [encodeHandshake(tag, '127.0.0.1:4000', ...(isMesh ? [meshMagic] : []))];
       for (let kind = 0; kind <= (isMesh ? messageKindMax : 0); kind++)
-        writeMessages([Uint8Array.of(1, 2, 3), new Uint8Array(0)], (bytes) => pieces.push(bytes), kind);
+        for (const unit of unitsOf([Uint8Array.of(1, 2, 3), new Uint8Array(0)], kind)) pieces.push(...unit.pieces);
       return Uint8Array.of(isMesh ? 1 : 0, ...pieces.flatMap((bytes) => [...bytes]));
     }),
   run(input) {
