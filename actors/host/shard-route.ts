@@ -23,6 +23,8 @@ export interface ShardRoute {
   ended: number;
   /** The function of the shard's members; undefined once this node's part in it has ended. */
   readonly f: unknown;
+  /** The class of the keyed refs, if a layer gives them methods. */
+  readonly refClass: unknown;
   /** The error for a new call, if the shard cannot serve it. */
   refusal(): Error | undefined;
   /** The error for a call that has failed, if the shard is the cause. */

@@ -145,6 +145,7 @@ function answerProbe(member: LocalMember, client: RequestItem['request']['client
 }
 
 function thrown(member: LocalMember, error: unknown): string {
+  if (error instanceof GroupFull) return error.message;
   const why = textOf(error);
   noteOf(member, 'error', 'accept', `accept of '${member.group}' threw: ${why}`);
   return 'accept threw an error';

@@ -72,6 +72,11 @@ export class KeyedRef extends OutsideRef implements SendTarget<unknown> {
   }
 }
 
+/** A ref to a keyed actor, with the methods of its layer. */
+export function keyedRef(host: Host, group: string, key: string): KeyedRef {
+  return new ((host.routes.get(group)?.refClass ?? KeyedRef) as typeof KeyedRef)(host, group, key);
+}
+
 /** The ref itself if it is a keyed one. */
 export function keyedBehind(ref: object): KeyedRef | undefined {
   return ref instanceof KeyedRef ? ref : undefined;
@@ -254,7 +259,7 @@ function unpack(host: Host, packed: unknown): unknown {
   if (kind === 'nobody') return new Nobody();
   if (typeof name !== 'string') throw new NotDecodable('malformed ref');
   if (kind === 'group') return host.members.get(name)?.ref ?? refToGroup(host, name);
-  if (kind === 'keyed' && typeof rest === 'string') return new KeyedRef(host, name, rest);
+  if (kind === 'keyed' && typeof rest === 'string') return keyedRef(host, name, rest);
   if (kind === 'member' && typeof rest === 'string') return new GroupsRef('groups-member', host, name, rest);
   const place = placeOf(kind, rest);
   if (!place || !/^[^#]+#\d+$/.test(name)) throw new NotDecodable('malformed ref');

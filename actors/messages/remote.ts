@@ -28,6 +28,7 @@ import type { RemoteEvent } from '../host/incarnation/incarnation-state.js';
 import { pathOf, refWith, type NactActor, type NactRef } from '../host/nact/nact-internals.js';
 import { decodeValue, encodeValue } from '../codec/values.js';
 import { finished } from './payload.js';
+import { entryOf } from '../../lib/lists.js';
 
 /** The place on its node that a remote ref leads to: an actor, the asker of a query, or the whole system. */
 export type RemoteTarget =
@@ -59,6 +60,8 @@ type RemoteCall =
   /** `query` is the number of the temporary ref that waits for an answer, or 0 if nobody waits. */
   | readonly [kind: 'dispatch', target: NactRef, message: Uint8Array, sender: unknown, query: number]
   | readonly [kind: 'stop', target: NactRef]
+  /** For the connections of sharded actors. */
+  | readonly [kind: 'layer', name: string, frame: unknown]
   /** Reports that the target of a query does not exist. */
   | readonly [kind: 'dead', query: number, why: string];
 
@@ -79,6 +82,7 @@ function decodeCall(host: Host, payload: Uint8Array): RemoteCall {
   const [spoken, kind, first, second, sender, query] = value as unknown[];
   if (spoken !== version) throw new NotDecodable(`version ${String(spoken)}, not ${version}`);
   if (kind === 'dead' && typeof first === 'number' && typeof second === 'string') return [kind, first, second];
+  if (kind === 'layer' && Array.isArray(second) && second.every(Array.isArray)) return [kind, String(first), second];
   if (typeof first !== 'object' || first === null || !host.refs.isRef(first))
     throw new NotDecodable('the call has no target');
   if (kind === 'stop') return [kind, first as NactRef];
@@ -226,6 +230,24 @@ function rejectQueries(host: Host, node: NodeId, why: string, maybeDone: boolean
   }
 }
 
+type LayerListener = (from: NodeId, frame: never) => void;
+
+const layers = new WeakMap<Host, Map<string, LayerListener>>();
+
+/** Takes what other nodes post to the sharded actors of this name, until the result is called. */
+export function listenForLayer(host: Host, name: string, listener: LayerListener): () => void {
+  const listeners = entryOf(layers, host, () => new Map<string, LayerListener>()).set(name, listener);
+  return () => void (listeners.get(name) === listener && listeners.delete(name));
+}
+
+/** Posts a frame to the sharded actors of another node. False if it cannot leave now. */
+export function postToLayer(host: Host, to: NodeId, name: string, frame: unknown): boolean {
+  const { core, posted } = host.incarnation;
+  // the rest of the room is for the largest frame, and for what else the core sends in this turn
+  if (!core || heldBytes(core, to) + posted > p2pHeldBytesMax / 8) return false;
+  return post(host, { kind: 'remote', to, payload: encodeCall(host, ['layer', name, frame]) }) === undefined;
+}
+
 /** Handles a call from another node. */
 export function receiveRemote(host: Host, from: NodeId, payload: Uint8Array): void {
   let call: RemoteCall;
@@ -235,6 +257,7 @@ export function receiveRemote(host: Host, from: NodeId, payload: Uint8Array): vo
     deadLetter(host, 'call', from, `it came from there, and this node cannot read it: ${String(error)}`);
     return;
   }
+  if (call[0] === 'layer') return layers.get(host)?.get(call[1])?.(from, call[2] as never);
   if (call[0] === 'dead') {
     const query = host.queries.get(call[1]);
     if (query?.node === from) query.reject(new Unreachable(query.target, call[2], false));

@@ -3,6 +3,7 @@
  * In each turn of the run loop, the actor steps the core with all these events and carries out the effects, in order. So
  * it sends packets, and feeds the members' mailboxes. Stopping it leaves the domain.
  */
+import { AsyncResource } from 'node:async_hooks';
 import { gauge } from '../../lib/inspection/inspect.js';
 import { nextTick, ready, step } from '../../lib/partitions/node.js';
 import type { Node } from '../../lib/state/node.js';
@@ -28,9 +29,11 @@ const pollMessage = { type: 'poll' } as const;
 
 /** The run loop of a node. It polls by a nact message to the transport actor. Its errors count as faults of that actor. */
 export function createLoop(runtime: Runtime, hostOf: () => Host): RunLoop<LocalMember> {
+  // no AsyncLocalStorage of whoever wakes the loop may reach the functions and subscribers of others
+  const scope = new AsyncResource('nact-groups');
   return new RunLoop(runtime.scheduler, {
     requestPoll: () => hostOf().actor?.dispatch(pollMessage),
-    guard: (turn) => guard(hostOf(), turn),
+    guard: (turn) => scope.runInAsyncScope(guard, undefined, hostOf(), turn),
     mustPoll() {
       const { core } = hostOf().incarnation;
       // a tick suspects silent nodes, so the event loop must read the sockets first (E6)

@@ -18,7 +18,7 @@ const nameLengthMax = 200;
 
 /** The props with their defaults. */
 export interface Settings
-  extends Terms, Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc' | 'snapshotEvery'> {
+  extends Terms, Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc' | 'snapshotEvery' | 'layer'> {
   /** The oldest first. */
   readonly versions: readonly Version<ShardedProps<unknown>>[];
   readonly name: string;
@@ -45,6 +45,7 @@ const propNames = Object.keys({
   moves: 1,
   rebalanceAfter: 1,
   label: 1,
+  layer: 1,
   digests: 1,
   restore: 1,
   version: 1,
@@ -63,7 +64,7 @@ export function settingsOf(
   checkKeys(`the sharded actors ${inspect(name)}`, props, propNames);
   if (typeof name !== 'string' || name.length > nameLengthMax)
     throw new InvalidOption(`sharded actors need a name of up to ${nameLengthMax} characters, not ${inspect(name)}`);
-  const { initialState, initialStateFunc, snapshotEvery, label = String } = props;
+  const { initialState, initialStateFunc, snapshotEvery, layer, label = String } = props;
   if (initialStateFunc !== undefined && typeof initialStateFunc !== 'function')
     throw new InvalidOption(`initialStateFunc must be a function of { key }, not ${inspect(initialStateFunc)}`);
   if (typeof label !== 'function') throw new InvalidOption(`label must be a function of a key, not ${inspect(label)}`);
@@ -71,7 +72,7 @@ export function settingsOf(
     throw new InvalidOption(`restore must be a function of a state, not ${inspect(props.restore)}`);
   const isHost = checkedFlag('replica', props.replica ?? true);
   const settings = {
-    ...{ name, initialState, initialStateFunc, snapshotEvery, isHost, label },
+    ...{ name, initialState, initialStateFunc, snapshotEvery, isHost, label, layer },
     versions: versionsIn(name, f, props, {
       stated: [['initialState', 'initialStateFunc'], ['restore'], ['immutable']],
       inherited: [],

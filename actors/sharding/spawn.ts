@@ -10,9 +10,9 @@ import { shardedStatuses } from '../host/shards/sharded-status.js';
 import { Reloads } from '../member/reloading.js';
 import { reloadMember, spawnReplicated } from '../member/spawn.js';
 import { multicast } from '../members.js';
-import { KeyedRef, refToGroup } from '../messages/references.js';
+import { KeyedRef, keyedRef, refToGroup } from '../messages/references.js';
 import { onLeave } from '../node/finishing.js';
-import { DuplicateMember, InvalidOption } from '../types/errors.js';
+import { DuplicateMember, GroupFull, InvalidOption } from '../types/errors.js';
 import type { GroupRef } from '../types/group-ref.js';
 import { checkedKey } from './keys.js';
 import { watchKeys } from './node/key-checks.js';
@@ -20,7 +20,7 @@ import { KeyMeter } from './node/key-meter.js';
 import { offerActors, offerShards } from './node/operating.js';
 import { Reconciler } from './node/reconciling.js';
 import { command, Route } from './node/routes.js';
-import { currentPlacement, knownPlacement, LocalShard, shardFor, type Sharding } from './node/sharding.js';
+import { currentPlacement, knownPlacement, labelOf, LocalShard, shardFor, type Sharding } from './node/sharding.js';
 import { takeSlowCall, timed } from './node/slow-keys.js';
 import { shardedStatus } from './node/status.js';
 import { giveUp, handOver, untilReady } from './node/waiting.js';
@@ -29,13 +29,17 @@ import { placementOf, tablesOf } from './placement/describing.js';
 import { type Settings, settingsOf } from './settings.js';
 import type { KeysReply } from './shard/listing.js';
 import { shardFunction } from './shard/shard.js';
-import type { ShardCommand } from './shard/state.js';
+import type { ShardCommand, ShardState } from './shard/state.js';
 import { traced } from './tracing.js';
 import type { KeyedFunc, Sharded, ShardedProps } from './types.js';
 import { Rollout, rollouts } from '../member/versions/rollout.js';
 import { type ShardVersion, shardVersions, upgradeShard } from './shard/versions.js';
 import { noteKey } from '../member/comparing/recording.js';
 import { memberOfCall } from '../member/context.js';
+import type { NodeId } from '../../lib/ids.js';
+import { listenForLayer } from '../messages/remote.js';
+import type { Request } from '../types/props.js';
+import { services, servicesOf } from './serving/services.js';
 
 const reloads = new Reloads<Settings>();
 
@@ -98,17 +102,22 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
     lacks: (needed) => reconciler.lacks(needed),
   });
   const watch: Parameters<typeof shardFunction>[2] = (key, ctx) => {
+    services.get(sharding)?.touch(memberOfCall(ctx), key);
+    if (key === undefined) return;
     meter.count(key, ctx);
     noteKey(memberOfCall(ctx).membership.comparing, ctx.position, key);
-    if (ctx.view.rank === 0) noteChanged(key);
+    if (ctx.view.rank === 0 && !settings.layer) noteChanged(key);
   };
   const self = (): Sharding => sharding;
-  const code = (): Pick<Sharding, 'f' | 'props'> => {
+  const code = (): Pick<Sharding, 'f' | 'props' | 'refClass'> => {
     const versions = shardVersions(host, settings, (f, own) => traced(host, shardFunction(timed(f, self), own, watch)));
     const { f, ...newest } = versions.at(-1) as ShardVersion;
     const upgrade = upgradeShard.bind(undefined, host, settings);
     const props = { ...newest, version, compare, [asShard]: { versions, upgrade, first: () => rollout.first() } };
-    return { f: f as Sharding['f'], props };
+    const refClass = settings.layer && class extends KeyedRef {};
+    if (refClass) Object.assign(refClass.prototype, settings.layer?.methods);
+    const accept = settings.layer && (({ message }: Request) => admit(sharding, message));
+    return { f: f as Sharding['f'], props: { ...props, accept }, refClass };
   };
   const sharding: Sharding = {
     ...{ host, settings, placement, shards, ...code() },
@@ -127,6 +136,10 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
   sharding.rounds.subscribe({ complete: offerShards(sharding) });
   sharding.rounds.subscribe({ complete: offerActors(sharding) });
   sharding.rounds.subscribe(() => rollout.poll());
+  const receive = (from: NodeId, frame: never): void => servicesOf(sharding).connections.receive(from, frame);
+  sharding.rounds.subscribe({ complete: listenForLayer(host, name, receive) });
+  const port = settings.layer && servicesOf(sharding);
+  if (port) settings.layer?.attach?.(port);
   reloads.add(placement, given, (next) => {
     if (sharding.isLeaving) throw new DuplicateMember(settings.name, String(placement.ref.path));
     Object.assign(settings, next);
@@ -142,12 +155,24 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
   return sharding;
 }
 
+/** Throws {@link GroupFull} if the layer says that the message's key is full. */
+function admit(sharding: Sharding, message: unknown): true {
+  const [key] = Array.isArray(message) ? (message as unknown[]) : [];
+  if (typeof key !== 'string') return true;
+  const { member, group } = shardFor(sharding, key);
+  const shared = (member?.membership.state as ShardState | undefined)?.shared;
+  if (shared === undefined || !sharding.settings.layer?.isFull?.(shared, key)) return true;
+  throw Object.assign(new GroupFull(group, 0, 0), {
+    message: `key '${labelOf(sharding, key)}' is full: try again later`,
+  });
+}
+
 function handleOf(sharding: Sharding): Omit<Sharded<unknown>, keyof GroupRef<never>> {
   const { host, shards } = sharding;
   const clear = ({ group }: LocalShard): Promise<number> =>
     multicast(outside<ShardCommand>(refToGroup(host, group)), [null, 'clear']).delivered;
   return {
-    of: (key) => outside(new KeyedRef(host, shardFor(sharding, checkedKey(key)).group, key)),
+    of: (key) => outside(keyedRef(host, shardFor(sharding, checkedKey(key)).group, key)),
     shardOf: (key) => shardFor(sharding, checkedKey(key)).number,
     ready: () => untilReady(sharding),
     placement: sharding.rounds.pipe(

@@ -3,6 +3,7 @@ import type { Observable } from 'rxjs';
 import type { ReplicatedContext } from '../types/composing.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { VersionProps } from '../types/versions.js';
+import type { ShardLayer } from './layer.js';
 
 /**
  * The context of a keyed actor's function. `self` is its keyed ref, and the names of its timers are its own. `view`,
@@ -29,6 +30,10 @@ export interface KeyedContext<Msg = never, Answer = unknown> extends ReplicatedC
    * clock, so it grows even if the shard begins anew.
    */
   readonly stamp: () => number;
+  /** Who has sent the message: the name of a group for a `ctx.send`, or else the id of a node. */
+  readonly source?: string;
+  /** With a `layer`: the replicated state that all keys of the shard share. Change it in place. */
+  readonly shared?: unknown;
 }
 
 /**
@@ -108,6 +113,8 @@ export interface ShardedProps<State> extends VersionProps<State> {
    * session ids: `(key) => key.slice(0, 4) + '…'`. Default: the key itself.
    */
   readonly label?: ((key: string) => string) | undefined;
+  /** Lets one holder of each shard do work for all. It is for authors of libraries. */
+  readonly layer?: ShardLayer<State> | undefined;
 }
 
 /**

@@ -21,7 +21,7 @@ import { encodeValue } from '../../codec/values.js';
 import { isWellFormed } from '../../codec/wire-format.js';
 import type { Staged, StagedEffect } from '../../host/replica/effect-state.js';
 import { followView, SystemState } from '../../host/replica/system-state.js';
-import type { LocalMember } from '../../host/host.js';
+import type { Host, LocalMember } from '../../host/host.js';
 import { checkKeys } from '../../host/options/options.js';
 import { traceContextOf } from '../../messages/payload.js';
 import { groupBehind } from '../../messages/references.js';
@@ -109,14 +109,9 @@ export function cancelAll(member: LocalMember): void {
 /** Stages a `ctx.send`. `cause` is the message for which the function runs. */
 export function stageSend(member: LocalMember, staged: Staged, to: unknown, given: unknown, cause?: Delivery): void {
   const { host, group, membership } = member;
-  const redirected = isSendTarget(to) ? to[sendTo](given) : undefined;
-  const target = redirected ? redirected.group : groupBehind(host, to);
-  if (typeof target !== 'string' || target === '') {
-    const kinds = 'the ref of a group in this domain, a jobs queue or a topic';
-    throw new InvalidOption(`ctx.send needs ${kinds}, not ${inspect(to, { depth: 0, breakLength: Infinity })}`);
-  }
+  const { group: target, message: sent } = addressOf(host, to, given);
   // not in the target's codec: a replica without a member of the target does not know it
-  const message = checked(encodeValue(redirected ? redirected.message : given, host.refs));
+  const message = checked(encodeValue(sent, host.refs));
   const count = (membership.systemState?.unconfirmed ?? 0) + staged.sends;
   const weight = (membership.systemState?.unconfirmedWeight ?? 0) + staged.sendsWeight;
   if (count >= sendsMax || weight + message.length > sendsBytesMax)
@@ -133,6 +128,17 @@ export function stageSend(member: LocalMember, staged: Staged, to: unknown, give
     message: inTrace(member, target, message, cause),
     hash: hashOfBytes(message),
   });
+}
+
+/** The group that gets a send, and the form in which it does. Throws {@link InvalidOption}. */
+export function addressOf(host: Host, to: unknown, given: unknown): { group: string; message: unknown } {
+  const { group, message } = (isSendTarget(to) && to[sendTo](given)) || {
+    group: groupBehind(host, to),
+    message: given,
+  };
+  if (typeof group === 'string' && group !== '') return { group, message };
+  const kinds = 'the ref of a group in this domain, a jobs queue or a topic';
+  throw new InvalidOption(`ctx.send needs ${kinds}, not ${inspect(to, { depth: 0, breakLength: Infinity })}`);
 }
 
 /** One target may take half of the outbox, so that it cannot block the others. All sends of the call count for it. */

@@ -15,6 +15,9 @@ import type { ShardCommand, ShardState } from '../shard/state.js';
 import { historyOf, isOnDisk, knownPlacement, labelOf, type LocalShard, type Sharding } from './sharding.js';
 import { whyLate } from './slow-keys.js';
 import { lackOf, upgraded } from '../../host/callbacks/versioning.js';
+import { map, Observable } from 'rxjs';
+import { decodeValue } from '../../codec/values.js';
+import { servicesOf } from '../serving/services.js';
 
 type Reader = (state: unknown, at: ReadContext) => unknown;
 
@@ -37,6 +40,10 @@ export class Route implements ShardRoute {
 
   get f(): unknown {
     return this.sharding.end && !this.shard.member ? undefined : this.sharding.f;
+  }
+
+  get refClass(): unknown {
+    return this.sharding.refClass;
   }
 
   refusal(): Error | undefined {
@@ -110,9 +117,19 @@ export class Route implements ShardRoute {
     return this.#fetch(key, f);
   }
 
+  /** `watch` for a keyed actor. */
+  watch(key: string): Observable<unknown> {
+    const { sharding } = this;
+    return new Observable<Uint8Array>((each) => servicesOf(sharding).watchingOf(key).subscribe(key, each)).pipe(
+      map((bytes) => decodeValue(bytes, sharding.host.refs) as [state?: unknown, version?: number]),
+      map((found) => this.#shown(key, found.length > 0, found[0], found[1])),
+    );
+  }
+
   /** A reader gets the state in the program's newest version, also before the switch. */
   #shown(key: string, hasBegun: boolean, state: unknown, version = 0): unknown {
     const { settings } = this.sharding;
+    if (settings.layer?.present) return settings.layer.present(hasBegun ? state : initialOf(settings, key), key);
     const own = settings.versions.map((each) => each.version);
     if (hasBegun && !own.includes(version)) throw new GroupRefused(settings.name, lackOf(version, own));
     return hasBegun ? upgraded(settings.versions, state, key, version) : initialOf(settings, key);

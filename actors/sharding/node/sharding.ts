@@ -25,6 +25,8 @@ export interface Sharding {
   /** The function and the props of each shard's group. */
   readonly f: ReplicatedFunc<ShardState, ShardMessage>;
   readonly props: ReplicatedProps<ShardState, ShardMessage>;
+  /** See `ShardRoute.refClass`. */
+  readonly refClass: unknown;
   /** Emits after each round of reconciling, and completes at the end. */
   readonly rounds: Subject<void>;
   /** Asks for a round, at once or after so many milliseconds. */

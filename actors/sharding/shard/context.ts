@@ -12,6 +12,7 @@ import type { KeyedContext } from '../types.js';
 import { noteAdded } from './listing.js';
 import type { KeyedMessage, ShardState } from './state.js';
 import { addTimer, dropTimer, nameInShard, type TimerName, timersOf } from './timers.js';
+import { memberOfCall } from '../../member/context.js';
 
 /** The fields that a keyed actor has in common with its shard. */
 const shared = ['parent', 'sender', 'log', 'view', 'from', 'client', 'position', 'time', 'rank', 'me', 'mine'] as const;
@@ -39,6 +40,8 @@ export class KeyedCall implements KeyedContext<unknown> {
     state: ShardState,
     ctx: ReplicatedContext<KeyedMessage>,
     readonly key: string,
+    /** True for a timer or a commit. */
+    private readonly isOwn = false,
   ) {
     this.#state = state;
     this.#ctx = ctx;
@@ -100,6 +103,16 @@ export class KeyedCall implements KeyedContext<unknown> {
       this.#ctx.cancel(nameInShard(this.key, checkedName('ctx.cancel', name)));
       (this.#timers ??= new Map()).set(name, false);
     };
+  }
+
+  get shared(): unknown {
+    return this.#state.shared;
+  }
+
+  get source(): string {
+    const { client, from } = this.#ctx;
+    const cursors = memberOfCall(this.#ctx).membership.systemState?.cursors;
+    return client?.id ?? (this.isOwn ? undefined : cursors?.get(from.id)?.counter.source) ?? from.id;
   }
 
   get send(): KeyedContext['send'] {

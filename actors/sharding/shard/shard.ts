@@ -45,18 +45,30 @@ export function initialOf({ initialState, initialStateFunc, isImmutable }: Setti
 export function shardFunction(
   f: KeyedFunc<unknown, unknown>,
   settings: Settings,
-  watch?: (key: string, ctx: ReplicatedContext<ShardMessage>) => void,
+  watch?: (key: string | undefined, ctx: ReplicatedContext<ShardMessage>) => void,
 ): ReplicatedFunc<ShardState, ShardMessage> {
   return (state, message, ctx) => {
-    if (!isKeyed(message)) return obey(state, message, ctx, settings);
-    const [key, given, timer] = message;
+    if (settings.layer) state.shared ??= settings.layer.shared();
+    if (!isKeyed(message)) {
+      if (Array.isArray(message) && ['clear', 'purge', 'claim'].includes(message[1])) watch?.(undefined, ctx);
+      return obey(state, message, ctx, settings);
+    }
+    const [key, given, timer, termId, number] = message;
+    const { term } = state;
+    const isCommit = term !== undefined && termId === term.id && ctx.from.id === term.node && ctx.client === null;
+    if (termId !== undefined && !(isCommit && number === term.commits + 1)) return state;
     if (timer !== undefined) dropTimer(state.timers, key, timer);
     state.isWritten = true;
     watch?.(key, ctx);
     if (settings.digests > 0) touched.get(state.timers)?.add(key);
     let actor = state.actors.get(key);
     if (actor === undefined && !state.actors.has(key)) actor = initialOf(settings, key);
-    const call = new KeyedCall(state, ctx, key);
+    const call = new KeyedCall(state, ctx, key, message.length > 2);
+    if (isCommit) {
+      const committed = settings.layer?.commit(actor, given, call as never);
+      term.commits += 1;
+      return KeyedCall.commit(call, actor, committed);
+    }
     if (state.history?.isPurging) {
       const called = new Promise((resolve) => resolve(f.call(call, actor, given, call)));
       // a function that throws may have changed the state in place
@@ -124,6 +136,11 @@ function obey(
       cancelAll(memberOfCall(ctx));
       state.timers.clear();
       actors.clear();
+      // a coordinator must not build on the old states
+      if (state.term) state.term = { id: state.term.id + 1, node: '', commits: 0 };
+      break;
+    case 'claim':
+      state.term = { id: (state.term?.id ?? 0) + 1, node: ctx.from.id, commits: 0 };
       break;
     case 'purge':
       return purge(state, actors, ctx, settings);
@@ -151,6 +168,6 @@ export function shardProps(settings: Settings): ReplicatedProps<ShardState, Shar
     setAside: ({ actors }) => (actors.size > 0 ? actors : undefined),
     ...(digests > 0 && { digests, digest: digestOfTouched }),
     ...(isDurable && { durable: true, snapshotEvery }),
-    ...(isImmutable && { snapshot: snapshotOf }),
+    ...(isImmutable && !settings.layer && { snapshot: snapshotOf }),
   };
 }

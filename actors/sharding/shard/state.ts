@@ -15,16 +15,25 @@ export interface ShardState {
   lastStamp: number;
   /** True once an actor has had a message. */
   isWritten: boolean;
+  /** With a layer: what the keys share, and the last claim with the number of its commits. */
+  shared?: unknown;
+  term?: { readonly id: number; readonly node: string; commits: number };
 }
 
-/** A message to one actor. That of a timer ends with the timer's name. */
-export type KeyedMessage = readonly [key: string, message: unknown, timer?: TimerName];
+/** A message to one actor. That of a timer ends with the timer's name, and a commit with its term and number. */
+export type KeyedMessage = readonly [
+  key: string,
+  message: unknown,
+  timer?: TimerName | undefined,
+  term?: number,
+  commit?: number,
+];
 
 /** A message to the shard itself. */
 export type ShardCommand =
   | readonly [null, 'read', key: string]
   | readonly [null, 'keys', after: string | null, prefix?: string]
-  | readonly [null, 'count' | 'clear' | 'purge'];
+  | readonly [null, 'count' | 'clear' | 'purge' | 'claim'];
 
 /** The state with which a shard begins. */
 export function emptyShard(): ShardState {

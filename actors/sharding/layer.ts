@@ -1,0 +1,110 @@
+/** The hooks for a layer in which one holder does the work of a shard, as that of objects: see docs/layers.md. */
+
+/**
+ * A message of a {@link Connection}.
+ *
+ * @example
+ * ```ts
+ * const question: Cells = [7, 'tea', Uint8Array.of(1, 2)];
+ * ```
+ */
+export type Cells = readonly (number | string | Uint8Array | undefined)[];
+
+/**
+ * One end of a connection between a process and a holder. Messages arrive once and in order until it closes.
+ *
+ * @example
+ * ```ts
+ * const echo = (connection: Connection) => void (connection.onMessage = (cells) => connection.send(cells));
+ * ```
+ */
+export interface Connection {
+  /** The id of the node that has asked for it. */
+  readonly client: string;
+  /** True while so much waits for the other end that nothing optional should follow. */
+  readonly isFull: boolean;
+  send(cells: Cells): void;
+  onMessage?: (cells: Cells) => void;
+  onClose?: () => void;
+}
+
+/**
+ * The time for which this process coordinates a shard. The shard applies its commits in order, up to some point.
+ *
+ * @example
+ * ```ts
+ * const store = (term: Term<number, object, number>, key: string, n: number) => (term.commit(key, n), term.confirmed());
+ * ```
+ */
+export interface Term<State, Shared, Commit> {
+  readonly shard: number;
+  /** Aborts when the term is over. Its connections close then. */
+  readonly signal: AbortSignal;
+  /** The version that the shard runs. */
+  readonly version: number;
+  /** What the shard's keys share, as far as this replica has applied it. Do not change it. */
+  readonly shared: Shared;
+  /** How near the shard's unconfirmed sends are to their limit, from 0 to 1. */
+  readonly backlog: number;
+  /** A key's state, as far as this replica has applied it. Do not change it. */
+  stateOf(key: string): State | undefined;
+  /** Sends a commit to all replicas. The term ends if it cannot be sent or applied. */
+  commit(key: string, commit: Commit): void;
+  /**
+   * Resolves with true when no crash can take back the commits so far, nor what this replica has applied, and no later
+   * term had begun at the call. Resolves with false if the term is over. The promises resolve in their order.
+   */
+  confirmed(): Promise<boolean>;
+  /** The group that `ctx.send` would send to, and the message for it. Throws `InvalidOption`. */
+  addressOf(target: unknown, message: unknown): { readonly group: string; readonly message: unknown };
+  onConnection?: (connection: Connection) => void;
+  /** Called as the replica begins to apply a message or commit. Only note the key here. */
+  onApply?: (key: string) => void;
+}
+
+/**
+ * What a process can ask of the shards of a layer.
+ *
+ * @example
+ * ```ts
+ * const greet = (port: LayerPort) => port.dialer(0, (connection) => connection.send(['hello']), console.error)();
+ * ```
+ */
+export interface LayerPort {
+  /**
+   * Returns a function that connects to a shard's coordinator. From then on `onOpen` gets a new connection for each term.
+   * After `onError`, as for a lost shard, call the function again to try anew.
+   */
+  dialer(shard: number, onOpen: (connection: Connection) => void, onError: (error: Error) => void): () => void;
+  /** Calls `then` once this process's watchers of a key have all that is confirmed now. */
+  whenWatched(key: string, then: () => void): void;
+}
+
+/**
+ * The prop `layer` of `spawnSharded`.
+ *
+ * @example
+ * ```ts
+ * const dice: ShardLayer<number, object, number> = {
+ *   shared: () => ({}),
+ *   commit: (_last, thrown) => thrown,
+ *   coordinate: (term) => void (term.onConnection = (each) => (each.onMessage = ([key]) => term.commit(String(key), Math.random()))),
+ * };
+ * ```
+ */
+export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
+  /** Makes `ctx.shared` of a new shard. */
+  shared(): Shared;
+  /** The replicated function for commits. `ctx` is a `KeyedContext`. */
+  commit(state: State, commit: Commit, ctx: never): State | void;
+  /** Called when a term of this process has begun. */
+  coordinate(term: Term<State, Shared, Commit>): void;
+  /** Called once, before `spawnSharded` returns. */
+  attach?(port: LayerPort): void;
+  /** While it returns true, sends to the key wait at their sources, and other messages are refused. */
+  isFull?(shared: Shared, key: string): boolean;
+  /** Turns a state into what `read` and `watch` give. */
+  present?(state: State, key: string): unknown;
+  /** The keyed refs of this process have these methods, also those that come in messages. */
+  readonly methods?: Readonly<Record<string, (this: { readonly key: string }, ...args: never[]) => unknown>>;
+}

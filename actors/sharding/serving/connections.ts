@@ -1,0 +1,204 @@
+/**
+ * Connections from any process to a service of a shard's holder (rule Z11). All that one node has for another in a turn
+ * shares one point-to-point message. Those are reliable while both nodes stay in the domain.
+ */
+import type { NodeId } from '../../../lib/ids.js';
+import { entryOf } from '../../../lib/lists.js';
+import { objectionTo } from '../../host/callbacks/authorizing.js';
+import { postToLayer } from '../../messages/remote.js';
+import { RequestRefused } from '../../types/errors.js';
+import type { Cells, Connection } from '../layer.js';
+import type { LocalShard, Sharding } from '../node/sharding.js';
+import { isAmong, serverOf, type Server, type ServiceName } from './servers.js';
+
+/** A message to a node is full at about this size. */
+const frameBytes = 256 * 1024;
+/** The pause while a node takes no more messages, in milliseconds. */
+const retryMillis = 10;
+
+/** What travels: the number of the receiving end, and cells or a step. A server's end has its client's number, negated. */
+type Entry =
+  | readonly [end: number, cells: Cells]
+  | readonly [end: number, step: 'hello', shard: number, service: ServiceName]
+  | readonly [end: number, step: 'open' | 'close', refusal?: string];
+
+/** A client's wish for a connection. */
+interface Dialer {
+  readonly shard: LocalShard;
+  readonly service: ServiceName;
+  readonly onOpen: (connection: Connection) => void;
+  readonly onError: (error: Error) => void;
+  attempt?: { readonly end: End; readonly server: Server } | undefined;
+}
+
+/** Another node, or this one. */
+class Peer {
+  readonly ends = new Map<number, End>();
+  /** What waits to be sent, and the size of the last frame. */
+  readonly frames: Entry[][] = [];
+  #bytes = 0;
+  isFull = false;
+
+  constructor(
+    readonly node: NodeId,
+    private readonly wake: () => void,
+  ) {}
+
+  put(entry: Entry, bytes = 0): void {
+    if (this.frames.length === 0) this.wake();
+    if (this.frames.length > 0 && (this.#bytes += bytes) < frameBytes) return void this.frames.at(-1)?.push(entry);
+    this.frames.push([entry]);
+    this.#bytes = bytes;
+  }
+}
+
+/** A connection's end. A server's end waits unopened until its service runs. */
+class End implements Connection {
+  isOpen = false;
+  onMessage?: (cells: Cells) => void;
+  onClose?: () => void;
+
+  constructor(
+    private readonly peer: Peer,
+    private readonly number: number,
+    readonly client: string,
+    readonly to: Dialer | Pick<Dialer, 'shard' | 'service'>,
+  ) {
+    peer.ends.set(number, this);
+  }
+
+  get isFull(): boolean {
+    return this.peer.isFull;
+  }
+
+  send(cells: Cells): void {
+    let bytes = 0;
+    for (const cell of cells) bytes += typeof cell === 'number' ? 8 : (cell?.length ?? 1);
+    if (this.isOpen) this.peer.put([-this.number, cells], bytes);
+  }
+
+  open(accept: (connection: Connection) => void): void {
+    this.isOpen = true;
+    if (this.number < 0) this.peer.put([-this.number, 'open']);
+    accept(this);
+  }
+
+  close(refusal = ''): void {
+    if (!this.peer.ends.delete(this.number)) return;
+    this.isOpen = false;
+    this.peer.put([-this.number, 'close', refusal]);
+    if ('onOpen' in this.to) this.to.attempt = undefined;
+    this.onClose?.();
+  }
+}
+
+/** The last number of an end, by host: late messages for earlier actors of the same name must find none. */
+const numbers = new WeakMap<object, number>();
+
+/** The connections of one node's sharded actors. */
+export class Connections {
+  readonly #peers = new Map<NodeId, Peer>();
+  readonly #dialers = new Set<Dialer>();
+  /** The services that run here, by their name and shard. */
+  readonly #services = new Map<string, (connection: Connection) => void>();
+  #self: NodeId | undefined;
+
+  constructor(private readonly sharding: Sharding) {}
+
+  /** See `LayerPort.dialer`. */
+  dialer(dialer: Dialer): () => void {
+    return () => {
+      if (this.#dialers.has(dialer)) return;
+      this.#dialers.add(dialer);
+      if (this.sharding.end) this.#dial(dialer);
+      this.sharding.wake();
+    };
+  }
+
+  /** Runs a service until the signal aborts. */
+  serve(shard: LocalShard, service: ServiceName, signal: AbortSignal, accept: (connection: Connection) => void): void {
+    const isServed = ({ to }: End): boolean => !('onOpen' in to) && to.shard === shard && to.service === service;
+    const ends = (): End[] => [...this.#peers.values()].flatMap((peer) => [...peer.ends.values()].filter(isServed));
+    this.#services.set(service + shard.number, accept);
+    signal.addEventListener('abort', () => {
+      this.#services.delete(service + shard.number);
+      for (const end of ends()) end.close();
+    });
+    for (const end of ends()) end.open(accept);
+  }
+
+  /** Follows the domain and the placement. */
+  poll(): void {
+    this.#dropDeparted();
+    for (const dialer of [...this.#dialers]) this.#dial(dialer);
+  }
+
+  /** Takes a frame. */
+  receive(from: NodeId, frame: readonly Entry[]): void {
+    const { host, shards, settings } = this.sharding;
+    const peer = this.#peerOf(from);
+    const isClient = frame.some(([number]) => number < 0);
+    const objection = isClient ? objectionTo(host, settings.name, from) : null;
+    for (const entry of frame) {
+      const shard = entry[1] === 'hello' && shards[entry[2]];
+      const end = shard ? new End(peer, entry[0], from, { shard, service: entry[3] }) : peer.ends.get(entry[0]);
+      if (!end) continue;
+      const { to } = end;
+      if (objection !== null && entry[0] < 0) end.close(objection);
+      else if (typeof entry[1] === 'object') end.onMessage?.(entry[1]);
+      else if (entry[1] === 'close') {
+        end.close();
+        if ('onOpen' in to) this.#dial(to, entry[2] ? new RequestRefused(settings.name, entry[2]) : undefined);
+      } else {
+        const accept = 'onOpen' in to ? to.onOpen : this.#services.get(to.service + to.shard.number);
+        if (accept) end.open(accept);
+      }
+    }
+  }
+
+  /** An open connection stays while its server is a member, so that a client never has two in one term. */
+  #dial(dialer: Dialer, refusal?: Error): void {
+    const { sharding } = this;
+    const { host } = sharding;
+    const { shard, service, attempt } = dialer;
+    const error = refusal ?? sharding.end ?? host.routes.get(shard.group)?.refusal();
+    const server = error ? undefined : serverOf(sharding, shard, service);
+    const isWanted = attempt && !error && (attempt.end.isOpen || attempt.server.node === server?.node);
+    if (isWanted && isAmong(sharding, shard, attempt.server)) return;
+    attempt?.end.close();
+    if (error && this.#dialers.delete(dialer)) dialer.onError(error);
+    if (!server) return;
+    const [peer, number] = [this.#peerOf(server.node), (numbers.get(host) ?? 0) + 1];
+    numbers.set(host, number);
+    dialer.attempt = { server, end: new End(peer, number, host.incarnation.id, dialer) };
+    peer.put([-number, 'hello', shard.number, service]);
+  }
+
+  #peerOf(node: NodeId): Peer {
+    const { loop, incarnation } = this.sharding.host;
+    if (this.#self !== incarnation.id) this.#dropDeparted();
+    return entryOf(this.#peers, node, () => new Peer(node, () => loop.beforeSend(() => this.#flush(node))));
+  }
+
+  #dropDeparted(): void {
+    const { id, domain } = this.sharding.host.incarnation;
+    const present = new Set(this.#self === id ? domain?.nodes.map((node) => node.id) : []);
+    this.#self = id;
+    for (const { node, ends } of [...this.#peers.values()]) {
+      if (present.has(node)) continue;
+      this.#peers.delete(node);
+      for (const end of ends.values()) end.close();
+    }
+  }
+
+  #flush(node: NodeId): void {
+    const { host, settings } = this.sharding;
+    const peer = this.#peers.get(node);
+    if (!peer || this.#self !== host.incarnation.id) return;
+    const { frames } = peer;
+    if (node === this.#self) return frames.splice(0).forEach((frame) => this.receive(node, frame));
+    while (frames[0] && postToLayer(host, node, settings.name, frames[0])) frames.shift();
+    peer.isFull = frames.length > 0;
+    if (peer.isFull && !this.sharding.end) host.runtime.after(retryMillis, () => this.#flush(node), 'background');
+  }
+}

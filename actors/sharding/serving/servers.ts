@@ -1,0 +1,68 @@
+/** Which holder serves a shard's watchers, and which coordinates it. Nodes may disagree for a moment, without harm. */
+import { isJoined, isSettled } from '../../../lib/member/phase.js';
+import type { GroupState } from '../../../lib/membership/configuration.js';
+import { sequencerOf } from '../../../lib/membership/shards.js';
+import type { LocalMember } from '../../host/host.js';
+import { outside } from '../../host/nact/nact-internals.js';
+import { isFenced } from '../../host/shard-route.js';
+import { flush, readMember } from '../../members.js';
+import { knownPlacement, type LocalShard, type Sharding } from '../node/sharding.js';
+import type { ShardState } from '../shard/state.js';
+
+export type ServiceName = 'watch' | 'term';
+
+/** One membership of a node in a shard's group. */
+export type Server = GroupState['members'][number];
+
+/** The sequencer saves a hop, and a watcher's own replica saves all. Holders of release 0.3.0 serve nothing. */
+export function serverOf(sharding: Sharding, { group, number }: LocalShard, service: ServiceName): Server | undefined {
+  const { incarnation, releases } = sharding.host;
+  const state = incarnation.domain?.groups.get(group);
+  if (!incarnation.domain || !state) return undefined;
+  const holders = knownPlacement(sharding)?.slots[number]?.holders ?? [];
+  const able = state.members.filter(({ node }) => holders.includes(node) && releases.areCurrent([{ id: node }]));
+  const own = service === 'watch' ? able.find(({ node }) => node === incarnation.id) : undefined;
+  const sequencer = state.members[sequencerOf(incarnation.domain, state)];
+  return own ?? able.find((each) => each === sequencer) ?? able[0];
+}
+
+/** True while this membership lasts. */
+export function isAmong({ host }: Sharding, { group }: LocalShard, { node, joined }: Server): boolean {
+  const members = host.incarnation.domain?.groups.get(group)?.members ?? [];
+  return members.some((each) => each.node === node && each.joined === joined);
+}
+
+/** True if a member has the state of its shard that counts. */
+export function canServe(member: LocalMember): boolean {
+  return isSettled(member) && isJoined(member) && !isFenced(member);
+}
+
+/** A service of one membership. It ends with that, or when the member cannot serve. */
+export class Service {
+  readonly #ending = new AbortController();
+  readonly signal: AbortSignal = this.#ending.signal;
+  protected readonly membership: LocalMember['membership'];
+
+  constructor(
+    protected readonly sharding: Sharding,
+    protected readonly member: LocalMember,
+  ) {
+    this.membership = member.membership;
+  }
+
+  /** Ends the service unless it may go on, and tells whether it does. */
+  check(isWanted = true): boolean {
+    if (this.signal.aborted) return false;
+    if (isWanted && this.member.membership === this.membership && canServe(this.member)) return true;
+    this.#ending.abort(new Error(`this process no longer serves '${this.member.group}'`));
+    this.sharding.wake();
+    return false;
+  }
+
+  /** Reads a state with all that is confirmed. Resolves when no crash can take that state back, if the service goes on. */
+  protected async readSafely<Result>(f: (state: ShardState) => Result): Promise<Result> {
+    const result = await readMember(this.member, f, { lease: true });
+    if (this.member.isDurable) await flush(outside(this.member.ref));
+    return result;
+  }
+}

@@ -1,0 +1,27 @@
+/** `watch`: the states of one key, in any process. */
+import { inspect } from 'node:util';
+import type { Observable } from 'rxjs';
+import { ownerOfGroup } from '../../lib/shard-names.js';
+import { outsideOf } from '../messages/references.js';
+import { InvalidOption, NotAMember } from '../types/errors.js';
+import type { GroupRef } from '../types/group-ref.js';
+import { Route } from './node/routes.js';
+
+/**
+ * The present state of a keyed actor or an object, and then later ones, through moves and crashes. Each is confirmed, and
+ * none is older than the one before. States that follow each other quickly may be skipped.
+ *
+ * Fails with `ShardLost`, and completes when this process leaves the actors. Throws `InvalidOption` and `NotAMember`.
+ *
+ * @example
+ * ```ts
+ * const visits = spawnSharded(system, (n: number) => n + 1, 'visits', { initialState: 0 });
+ * watch(visits.of('/tea')).subscribe((n) => console.log(`${n} visits`));
+ * ```
+ */
+export function watch<State>(ref: GroupRef<never, State>): Observable<State> {
+  const { key, route, group = '' } = outsideOf(ref) ?? {};
+  if (key === undefined) throw new InvalidOption(`watch needs a ref from .of(key), not ${inspect(ref, { depth: 0 })}`);
+  if (route instanceof Route) return route.watch(key) as Observable<State>;
+  throw new NotAMember(ownerOfGroup(group), 'spawn these actors in this process too, if need be with replica: false');
+}
