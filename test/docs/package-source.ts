@@ -10,6 +10,7 @@ const entries = [
   'index',
   'nats',
   'sharding/index',
+  'objects/index',
   'toolkit/index',
   'testkit/index',
   'telemetry/index',

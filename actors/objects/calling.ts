@@ -1,0 +1,171 @@
+/** A process's calls to the objects of one shard. It sends the open ones, in their order, to each new coordinator. */
+import { createHash } from 'node:crypto';
+import { type Environment, GroupRefused, RequestRefused, ShardLost } from '../index.js';
+import type { Connection, LayerPort } from '../sharding/index.js';
+import { pack, type Packed, unpack } from '../toolkit/base/packing.js';
+import type { Thrown } from '../toolkit/jobs/thrown.js';
+import type { Kind } from './definition.js';
+import { CallFailed, errorOf } from './errors.js';
+import { type FromFeed, Listening } from './events.js';
+import type { Answer } from './replica.js';
+import { type Origin, type Run, running } from './run.js';
+import type { CallMessage } from './sessions.js';
+
+interface OpenCall {
+  readonly key: string;
+  readonly call: Uint8Array;
+  readonly origin: Packed | undefined;
+  readonly until: number;
+  readonly resolve: (result: unknown) => void;
+  readonly reject: (error: unknown) => void;
+  /** The incarnation of this node that has sent it. */
+  sentBy?: string;
+  /** Set while it only waits for this process's watchers. */
+  answer?: Answer;
+}
+
+/** The number of each system's last call. With the node's id it makes `ctx.id`. */
+const numbers = new WeakMap<Environment, number>();
+
+/** The calls and the subscriptions to events, for one shard. */
+export class Calls {
+  readonly listening: Listening;
+  readonly dial: () => void;
+  readonly #open = new Map<number, OpenCall>();
+  #lowest = 0;
+  #connection: Connection | undefined;
+  #cancelAlarm: (() => void) | undefined;
+  #idle: { readonly last: number; readonly resolve: () => void } | undefined;
+
+  constructor(
+    private readonly env: Environment,
+    private readonly kind: Kind,
+    private readonly port: LayerPort,
+    shard: number,
+  ) {
+    this.listening = new Listening(env.codec);
+    this.dial = port.dialer(
+      shard,
+      (connection) => this.#use(connection),
+      (error) => this.#failAll(error),
+    );
+  }
+
+  /** Calls a method. */
+  call(key: string, method: string, args: readonly unknown[]): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const { env, kind } = this;
+      if (env.isApplying())
+        throw new CallFailed(
+          'unavailable',
+          `each replica would call ${kind.title(key)}: write ctx.send(ref, ['${method}', ...args])`,
+        );
+      const call = env.codec.encode([method, ...args]);
+      kind.checkSize(key, 'the arguments', call.length);
+      const run = running.getStore();
+      const origin = run && !run.hasReturned ? pack(env.codec, originIn(run.check(), kind, key, method)) : undefined;
+      const begin = (): void =>
+        this.#begin({ key, call, origin, until: env.now() + kind.limits.timeout, resolve, reject });
+      if (origin === undefined) begin();
+      else run?.confirmed().then(() => running.run(undefined, begin), reject);
+    });
+  }
+
+  /** Resolves when the calls so far have ended. Undefined if they have. */
+  finished(): Promise<void> | undefined {
+    if (this.#open.size === 0 || this.env.isCutOff()) return undefined;
+    return new Promise((resolve) => (this.#idle = { last: numbers.get(this.env) ?? 0, resolve }));
+  }
+
+  #begin(open: OpenCall): void {
+    const number = (numbers.get(this.env) ?? 0) + 1;
+    numbers.set(this.env, number);
+    if (this.#open.set(number, open).size === 1) this.#lowest = number;
+    this.#cancelAlarm ??= this.env.after(this.kind.limits.timeout, () => this.#expire());
+    if (this.#connection) this.#send(this.#connection, number, open);
+    else this.dial();
+  }
+
+  #send(connection: Connection, number: number, open: OpenCall): void {
+    open.sentBy = connection.client;
+    connection.send([
+      number,
+      this.#lowest,
+      open.key,
+      open.call,
+      this.kind.limits.timeout,
+      open.origin,
+    ] satisfies CallMessage);
+  }
+
+  #use(connection: Connection): void {
+    this.#connection = connection;
+    connection.onClose = () => this.listening.use((this.#connection = undefined));
+    connection.onMessage = (cells) => {
+      const [kind, number, data] = cells as FromFeed | readonly [Answer[0], number, Packed];
+      if (kind !== 'result' && kind !== 'error') return this.listening.take(cells as FromFeed);
+      const open = this.#open.get(number);
+      if (!open) return;
+      open.answer = [kind, data];
+      this.port.whenWatched(open.key, () => this.#end(number, open));
+    };
+    this.listening.use(connection);
+    for (const [number, open] of this.#open) {
+      if ((open.sentBy ?? connection.client) !== connection.client)
+        this.#end(number, open, new Error('this node was excluded'));
+      else if (!open.answer) this.#send(connection, number, open);
+    }
+  }
+
+  #expire(): void {
+    this.#cancelAlarm = undefined;
+    for (const [number, open] of this.#open) {
+      const left = open.until - this.env.now();
+      if (left > 0) return void (this.#cancelAlarm = this.env.after(left, () => this.#expire()));
+      this.#end(number, open);
+    }
+  }
+
+  #failAll(error: Error): void {
+    this.#cancelAlarm = void this.#cancelAlarm?.();
+    for (const [number, open] of this.#open) this.#end(number, open, error);
+    this.listening.end(
+      [GroupRefused, RequestRefused, ShardLost].some((fault) => error instanceof fault) ? error : undefined,
+    );
+  }
+
+  /** Without an answer or a cause, the call has timed out. */
+  #end(number: number, { key, answer, sentBy, resolve, reject }: OpenCall, cause?: Error): void {
+    if (!this.#open.delete(number)) return;
+    if (number === this.#lowest) this.#lowest = this.#open.keys().next().value ?? Infinity;
+    if (this.#idle && this.#lowest > this.#idle.last) this.#idle.resolve();
+    if (answer?.[0] === 'result') return resolve(unpack(this.env.codec, answer[1]));
+    if (answer) return reject(errorOf(unpack(this.env.codec, answer[1]) as Thrown));
+    const late = this.#connection ? 'its coordinator has not answered' : 'its shard has had no coordinator';
+    const why = cause?.message ?? `${late} within ${this.kind.limits.timeout} ms: see explain`;
+    const text = `a call of ${this.kind.title(key)} ${sentBy ? 'has an unknown outcome' : 'was not made'}: ${why}`;
+    reject(new CallFailed(cause ? 'unavailable' : 'timeout', text, sentBy !== undefined, cause && { cause }));
+  }
+}
+
+/** The origin of a call that a method makes. Throws if its target waits for that method. */
+function originIn(run: Run, target: Kind, key: string, method: string): Origin {
+  const { origin, runner } = run;
+  const chain = [
+    ...(origin.chain ?? []),
+    [JSON.stringify([runner.kind.name, run.key]), Buffer.from(run.title).toString()] as const,
+  ];
+  const address = JSON.stringify([target.name, key]);
+  const first = chain.findIndex(([each]) => each === address);
+  if (first >= 0) {
+    const members = [...chain.slice(first).map(([, title]) => title), `${target.title(key)}.${method}`];
+    throw new CallFailed('cycle', `these would wait for each other: ${members.join(' > ')}; make one a ctx.send`);
+  }
+  const number = (run.calls?.get(address + method) ?? 0) + 1;
+  (run.calls ??= new Map()).set(address + method, number);
+  const id = createHash('sha256')
+    .update(`${origin.id} ${address}${method} ${number}`)
+    .digest()
+    .toString('base64url', 0, 18);
+  return { ...origin, id, chain, keep: origin.keep + runner.kind.limits.timeLimit + 2 * target.limits.timeout };
+}

@@ -1,0 +1,224 @@
+/**
+ * Runs the methods of a shard's objects during one term. Each key has a queue, and goes on from its last outcome before
+ * that is confirmed. The outcomes of one turn are a *round*: one commit for each key, and one confirmation for all.
+ *
+ * Invariant: nothing leaves for a caller before its round is confirmed.
+ */
+import type { Environment } from '../index.js';
+import type { Term } from '../sharding/index.js';
+import type { Packed } from '../toolkit/base/packing.js';
+import type { Kind } from './definition.js';
+import { CallFailed } from './errors.js';
+import type { Effect, Shared } from './replica.js';
+import { failure, type Origin, type Outcome, Run, type Runner, weightOf } from './run.js';
+
+/** A term of a shard of objects. */
+export type ObjectTerm = Term<Packed | undefined, Shared, readonly Effect[]>;
+
+/** Work that has its key to itself. It never throws or rejects. */
+export type Task = (activation: Activation) => Promise<void> | void;
+
+/** A key has so many runs in a turn, and a shard so many milliseconds. Then others come first. */
+const runsMax = 64;
+const turnMillis = 5;
+/** From this backlog on, the sends of calls wait. Those of letters go on up to the next, so that a cycle can drain. */
+const backlogHigh = { calls: 1 / 8, letters: 1 / 2 };
+const backlogPollMillis = 20;
+
+/** An object with work, or with unconfirmed commits. */
+export class Activation {
+  readonly tasks: Task[] = [];
+  isBusy = false;
+  /** The effects for its next commit, and the round of its last. */
+  readonly draft: Effect[] = [];
+  round = 0;
+
+  constructor(
+    readonly key: string,
+    public stored: Packed | undefined,
+  ) {}
+}
+
+/** The coordinator of one shard. */
+export class Coordinator implements Runner {
+  readonly runs = new Set<Run>();
+  readonly activations = new Map<string, Activation>();
+  /** Gets each event when it is confirmed. */
+  onEvent?: (key: string, event: Packed) => void;
+  isOver = false;
+  readonly #runnable = new Set<Activation>();
+  /** The open round: its number, the keys with drafts, their size, and what waits for it. */
+  #round = { number: 1, changed: [] as Activation[], bytes: 0, waiting: [] as (() => void)[] };
+  #unconfirmedBytes = 0;
+  #isDue = false;
+  readonly #refusals = new Set<(isSafe: false) => void>();
+
+  constructor(
+    readonly env: Environment,
+    readonly kind: Kind,
+    readonly term: ObjectTerm,
+    readonly refOf: (key: string) => unknown,
+  ) {
+    term.signal.addEventListener('abort', () => {
+      this.isOver = true;
+      for (const run of this.runs) run.abort(new CallFailed('ended', `another coordinator runs ${run.title} again`));
+      for (const refuse of this.#refusals) refuse(false);
+    });
+  }
+
+  get version(): number {
+    return this.term.version;
+  }
+
+  addressOf(target: unknown, message: unknown): ReturnType<ObjectTerm['addressOf']> {
+    return this.term.addressOf(target, message);
+  }
+
+  /** Puts a task behind those of its key. */
+  enqueue(key: string, task: Task): void {
+    let activation = this.activations.get(key);
+    if (!activation) this.activations.set(key, (activation = new Activation(key, this.term.stateOf(key))));
+    activation.tasks.push(task);
+    if (!activation.isBusy) this.#wake(activation);
+  }
+
+  /** Runs a method. Calls `end` when there is room for its effects, unless the term is over first. */
+  run(activation: Activation, call: Packed, origin: Origin, end: (outcome: Outcome) => void): Promise<void> | void {
+    const { key, stored } = activation;
+    const admit = (outcome: Outcome): Promise<void> | void => {
+      const { effects } = outcome;
+      if (this.isOver) return;
+      if (effects.length === 0) return end(outcome);
+      if (this.#unconfirmedBytes > this.kind.bytesMax) return this.confirmed().then(() => admit(outcome));
+      const backlog = effects.some(([kind]) => kind === 'send') ? this.term.backlog : 0;
+      if (!origin.root && backlog >= backlogHigh.calls) return this.#awaitBacklog(activation, outcome, admit, end);
+      const why =
+        backlog >= backlogHigh.letters
+          ? 'its shard has too many unconfirmed sends'
+          : this.#excessOfTimers(key, effects);
+      end(why === undefined ? outcome : this.busy(key, why));
+    };
+    const outcome = new Run(this, key, origin).begin(stored, call);
+    return outcome instanceof Promise ? outcome.then(admit) : admit(outcome);
+  }
+
+  /** The outcome of a call that a limit refuses. */
+  busy(key: string, why: string): Outcome {
+    return failure(this.kind, new CallFailed('busy', `${this.kind.title(key)} is busy: ${why}`));
+  }
+
+  /** Adds effects to the key's next commit. They commit together. */
+  stage(activation: Activation, effects: readonly Effect[]): void {
+    if (this.#round.bytes > this.kind.bytesMax) this.#seal();
+    const [round, bytes] = [this.#round, weightOf(effects)];
+    const { draft, key } = activation;
+    if (activation.round !== round.number) round.changed.push(activation);
+    activation.round = round.number;
+    round.bytes += bytes;
+    this.#unconfirmedBytes += bytes;
+    for (const effect of effects) {
+      if (effect[0] === 'state' || effect[0] === 'remove') activation.stored = effect[1];
+      else if (effect[0] === 'emit') round.waiting.push(() => this.onEvent?.(key, effect[1]));
+      // only the last state travels
+      const earlier = effect[0] === 'state' ? draft.findLastIndex(([kind]) => kind === 'state') : -1;
+      if (earlier >= 0) draft.splice(earlier, 1);
+      draft.push(effect);
+    }
+    this.#wake();
+  }
+
+  /** Calls `then` when all so far is confirmed, in order; never if the term ends first. */
+  whenConfirmed(then: () => void): void {
+    this.#round.waiting.push(then);
+    this.#wake();
+  }
+
+  /** As {@link whenConfirmed}. Resolves with false if the term ends first. */
+  confirmed(): Promise<boolean> {
+    return new Promise((resolve) => {
+      if (this.isOver) return resolve(false);
+      this.#refusals.add(resolve);
+      this.whenConfirmed(() => resolve(this.#refusals.delete(resolve)));
+    });
+  }
+
+  /** The backlog may wait for this very key's inbox, so the call gives way to that. */
+  async #awaitBacklog(
+    { key }: Activation,
+    outcome: Outcome,
+    admit: (outcome: Outcome) => unknown,
+    end: typeof admit,
+  ): Promise<void> {
+    for (
+      let left = this.kind.limits.timeLimit;
+      left > 0 && !this.term.shared.inboxes.has(key);
+      left -= backlogPollMillis
+    ) {
+      await new Promise<void>((resolve) => this.env.after(backlogPollMillis, resolve));
+      if (this.isOver || this.term.backlog < backlogHigh.calls) return void (await admit(outcome));
+    }
+    end(this.busy(key, 'its shard has too many unconfirmed sends'));
+  }
+
+  #excessOfTimers(key: string, effects: readonly Effect[]): string | undefined {
+    const [timers, { inboxMax }] = [this.term.shared.timers.get(key), this.kind.limits];
+    const added = effects.filter((effect) => effect[0] === 'after' && !timers?.has(effect[3] ?? '')).length;
+    return added > 0 && added + (timers?.size ?? 0) > inboxMax
+      ? `it may have ${inboxMax} timers; raise inboxMax`
+      : undefined;
+  }
+
+  #wake(activation?: Activation): void {
+    if (activation) this.#runnable.add(activation);
+    if (!this.#isDue) this.env.beforeSend(() => this.#turn());
+    this.#isDue = true;
+  }
+
+  #turn(): void {
+    const until = this.env.now() + turnMillis;
+    for (const activation of [...this.#runnable]) {
+      this.#runnable.delete(activation);
+      if (!this.#work(activation, until)) break;
+    }
+    if (this.isOver) return;
+    this.#seal();
+    this.#isDue = false;
+    if (this.#runnable.size > 0) this.#wake();
+  }
+
+  /** False if the turn's time is up. */
+  #work(activation: Activation, until: number): boolean {
+    const { tasks } = activation;
+    let hasTime = this.env.now() < until;
+    for (let runs = 0; runs < runsMax && hasTime && tasks.length > 0 && !this.isOver; runs++) {
+      activation.isBusy = true;
+      const pending = tasks.shift()?.(activation);
+      hasTime = this.env.now() < until;
+      if (!pending) continue;
+      // a method that awaits no I/O need not wait for the next turn
+      void pending.then(() => this.#work(activation, until - turnMillis / runsMax));
+      return hasTime;
+    }
+    activation.isBusy = false;
+    if (tasks.length > 0) this.#wake(activation);
+    else if (activation.round === 0) this.activations.delete(activation.key);
+    return hasTime;
+  }
+
+  #seal(): void {
+    const { number, changed, bytes, waiting } = this.#round;
+    if (changed.length + waiting.length === 0) return;
+    this.#round = { number: number + 1, changed: [], bytes: 0, waiting: [] };
+    for (const activation of changed) this.term.commit(activation.key, activation.draft.splice(0));
+    void this.term.confirmed().then((isSafe) => {
+      if (!isSafe || this.isOver) return;
+      this.#unconfirmedBytes -= bytes;
+      for (const activation of changed) {
+        if (activation.round !== number) continue;
+        activation.round = 0;
+        if (!activation.isBusy && activation.tasks.length === 0) this.activations.delete(activation.key);
+      }
+      for (const then of waiting) then();
+    });
+  }
+}

@@ -1,0 +1,121 @@
+/** Checks the code and the limits of a kind of objects, and converts their states to bytes and back. */
+import { type Environment, InvalidOption } from '../index.js';
+import { checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../toolkit/base/checks.js';
+import { pack, type Packed, unpack } from '../toolkit/base/packing.js';
+import { CallFailed } from './errors.js';
+import type { ObjectContext, ObjectDefinition, ObjectProps } from './types.js';
+
+/** A definition without its user's types. */
+export type Code = ObjectDefinition<unknown, object, unknown>;
+
+/** What a ref has, and what nact, promises and JSON look for in it. */
+const reserved = 'name path key type system group codec timeout parent dispatch then toJSON watch'.split(' ');
+
+/**
+ * Defines a kind of objects. Their methods run in one process, so they may await anything and read any clock. Throws
+ * `InvalidOption`.
+ *
+ * @example
+ * ```ts
+ * const counter = defineObject({ state: () => 0, methods: { add: (ctx, n: number) => (ctx.state += n) } });
+ * ```
+ */
+export function defineObject<
+  State,
+  // `any` keeps the compiler from the results, so that two kinds of objects may name each other
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any
+  Methods extends Record<string, (ctx: ObjectContext<State, Event>, ...args: any[]) => any>,
+  Event = never,
+>(definition: ObjectDefinition<State, Methods & ThisType<Methods>, Event>): ObjectDefinition<State, Methods, Event> {
+  checkCode(definition);
+  return definition;
+}
+
+function checkCode(code: Code): void {
+  checkOptions('defineObject', code, ['state', 'methods', 'emits', 'version', 'upgrade', 'previous']);
+  const { state, methods, version = 0, upgrade, previous } = code;
+  checkFunction('state', state);
+  if (typeof methods !== 'object' || Object.keys(methods ?? {}).length === 0)
+    throw invalid('methods', 'a plain object with at least one function', methods);
+  for (const [name, method] of Object.entries(methods)) {
+    checkFunction(`the method '${name}'`, method);
+    if (reserved.includes(name) || name in Object.prototype)
+      throw new InvalidOption(`an object's ref needs the name '${name}' itself: give the method another`);
+  }
+  checkCount('version', version, 0);
+  if (upgrade !== undefined || previous !== undefined) checkFunction('upgrade', upgrade);
+  if (previous === undefined) return;
+  checkCode(previous);
+  if ((previous.version ?? 0) >= version) throw invalid('version', 'above that of previous', version);
+}
+
+/** The limits in these props, with their defaults. */
+export function limitsIn(props: ObjectProps) {
+  const { timeLimit = 10_000, timeout = timeLimit + 20_000 } = props;
+  const { stateBytesMax = 2 * 1024 * 1024, callsMax = 10_000, inboxMax = 10_000, attempts = 16 } = props;
+  const counts = { stateBytesMax, callsMax, inboxMax, attempts };
+  checkMillis('timeLimit', timeLimit);
+  checkMillis('timeout', timeout);
+  for (const [name, count] of Object.entries(counts)) checkCount(name, count);
+  return { timeLimit, timeout, ...counts };
+}
+
+/** The objects of one name, as this process knows them. */
+export class Kind {
+  /** The definitions, the newest first. */
+  versions: readonly Code[] = [];
+  limits = limitsIn({});
+  /** The most that one call may take or commit. A few of that size fit into a message, and each into a send. */
+  readonly bytesMax: number;
+  #label: (key: string) => string = String;
+
+  constructor(
+    readonly env: Pick<Environment, 'codec' | 'messageBytesMax' | 'now' | 'after'>,
+    readonly name: string,
+  ) {
+    this.bytesMax = Math.min(Math.floor(env.messageBytesMax / 4), 4_000_000);
+  }
+
+  /** Takes on code and props. Throws `InvalidOption`. */
+  load(code: Code, props: ObjectProps): this {
+    checkCode(code);
+    this.limits = limitsIn(props);
+    const from = (each?: Code): Code[] => (each ? [each, ...from(each.previous)] : []);
+    this.versions = from(code);
+    this.#label = props.label ?? String;
+    return this;
+  }
+
+  /** An object as logs and errors show it. */
+  title(key: string): string {
+    try {
+      return `${this.name}.of('${this.#label(key).slice(0, 80)}')`;
+    } catch {
+      return `${this.name}.of(label has thrown)`;
+    }
+  }
+
+  /** Throws if a part of a call is too large. */
+  checkSize(key: string, what: string, bytes: number, most = this.bytesMax, remedy = 'pass less at a time'): void {
+    if (bytes <= most) return;
+    throw new CallFailed('too-large', `${what} of ${this.title(key)}: ${bytes} bytes, and ${most} may be; ${remedy}`);
+  }
+
+  /** A state as the replicas keep it. Throws `NotEncodable`. */
+  stored({ version = 0 }: Code, state: unknown): Packed {
+    return pack(this.env.codec, [version, state]);
+  }
+
+  /** A new copy of a state, in the shape that this code knows. */
+  stateIn(stored: Packed | undefined, key: string, code = this.versions[0] as Code): unknown {
+    if (stored === undefined) return code.state({ key });
+    const [version, state] = unpack(this.env.codec, stored) as [number, unknown];
+    const own = code.version ?? 0;
+    if (version === own) return state;
+    const upgraded = version < own ? code.upgrade?.(state as never, { key, version }) : undefined;
+    if (upgraded !== undefined && !(upgraded instanceof Promise)) return upgraded;
+    upgraded?.catch(() => undefined);
+    const remedy = version > own ? 'start the newer program' : 'upgrade must return a state for it, and no promise';
+    throw new CallFailed('unknown', `${this.title(key)} has version ${version}, and this code has ${own}: ${remedy}`);
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * Brings confirmed events to their subscribers. A shard numbers its events, and its replicas keep the last ones. So a
+ * subscriber resumes at the next coordinator, or learns of a gap.
+ */
+import type { Subscriber } from 'rxjs';
+import type { Codec } from '../index.js';
+import type { Connection } from '../sharding/index.js';
+import { type Packed, unpack } from '../toolkit/base/packing.js';
+import type { Coordinator } from './coordinator.js';
+import type { Emitted } from './types.js';
+
+/** What a subscriber says. It has had all events up to `cursor`. */
+export type ToFeed = readonly [verb: 'listen' | 'unlisten', key: string, cursor?: number | undefined];
+
+/** What a coordinator says: a key has come this far, with this event or after a gap. `all` speaks of all live keys. */
+export type FromFeed = readonly [kind: 'event' | 'gap' | 'live' | 'all', cursor: number, key: string, event?: Packed];
+
+/** The coordinator's end. */
+export class Feed {
+  /** For each key of a subscriber: whether it is in a gap. */
+  readonly #listeners = new Map<Connection, Map<string, boolean>>();
+  #count: number;
+  #isTelling = false;
+
+  constructor(private readonly coordinator: Coordinator) {
+    this.#count = coordinator.term.shared.events.count;
+    coordinator.onEvent = (key, event) => this.#publish(key, event);
+  }
+
+  take(connection: Connection, [verb, key, cursor]: ToFeed): void {
+    const { coordinator } = this;
+    const keys = this.#listeners.get(connection) ?? new Map<string, boolean>();
+    this.#listeners.set(connection, keys);
+    connection.onClose = () => this.#listeners.delete(connection);
+    coordinator.whenConfirmed(() => {
+      if (verb === 'unlisten') return void keys.delete(key);
+      const { last, count } = coordinator.term.shared.events;
+      const [from, before] = [cursor ?? this.#count, count - last.length];
+      if (from < Math.min(before, this.#count) || from > this.#count) connection.send(['gap', this.#count, key]);
+      else {
+        for (let at = from; at < this.#count; at++) {
+          const [source, event] = last[at - before] ?? [];
+          if (source === key) connection.send(['event', at + 1, key, event]);
+        }
+      }
+      keys.set(key, false);
+      connection.send(['live', this.#count, key]);
+    });
+  }
+
+  #publish(key: string, event: Packed): void {
+    this.#count += 1;
+    for (const [connection, keys] of this.#listeners) {
+      if (!keys.has(key)) continue;
+      if (!connection.isFull) connection.send(['event', this.#count, key, event]);
+      else if (!keys.get(key)) connection.send(['gap', this.#count, key]);
+      keys.set(key, connection.isFull);
+    }
+    if (this.#isTelling) return;
+    this.#isTelling = true;
+    this.coordinator.env.beforeSend(() => {
+      this.#isTelling = false;
+      for (const [each, { size }] of this.#listeners) if (size > 0 && !each.isFull) each.send(['all', this.#count, '']);
+    });
+  }
+}
+
+/** The subscribers of a key. Their cursor is -1 from the first request to its answer. */
+interface Audience {
+  readonly subscribers: Set<Subscriber<Emitted<unknown>>>;
+  cursor?: number;
+  isLive?: boolean;
+}
+
+/** A process's end, for the keys of one shard. */
+export class Listening {
+  readonly #audiences = new Map<string, Audience>();
+  #connection: Connection | undefined;
+  #cursor = 0;
+
+  constructor(private readonly codec: Codec) {}
+
+  subscribe(key: string, subscriber: Subscriber<Emitted<unknown>>): void {
+    const audience = this.#audiences.get(key) ?? { subscribers: new Set() };
+    this.#audiences.set(key, audience);
+    if (audience.subscribers.add(subscriber).size === 1) this.#listen(key, audience);
+    subscriber.add(() => {
+      audience.subscribers.delete(subscriber);
+      if (audience.subscribers.size === 0 && this.#audiences.delete(key)) this.#connection?.send(['unlisten', key]);
+    });
+  }
+
+  /** Resumes over a new connection, or waits for one. */
+  use(connection: Connection | undefined): void {
+    this.#connection = connection;
+    for (const [key, audience] of this.#audiences) {
+      if (audience.isLive) audience.cursor = Math.max(audience.cursor ?? 0, this.#cursor);
+      audience.isLive = false;
+      this.#listen(key, audience);
+    }
+    this.#cursor = 0;
+  }
+
+  take([kind, cursor, key, event = '']: FromFeed): void {
+    const audience = this.#audiences.get(key);
+    if (kind === 'all') this.#cursor = cursor;
+    // what comes before the answer to a first request was meant for earlier subscribers
+    if (kind === 'all' || !audience || (kind === 'event' && audience.cursor === -1)) return;
+    audience.cursor = cursor;
+    if (kind === 'live') audience.isLive = true;
+    else
+      for (const each of [...audience.subscribers])
+        each.next(kind === 'gap' ? { kind } : { kind, event: unpack(this.codec, event) });
+  }
+
+  /** Ends all subscriptions. */
+  end(error: Error | undefined): void {
+    const all = [...this.#audiences.values()].flatMap(({ subscribers }) => [...subscribers]);
+    for (const subscriber of all) subscriber[error ? 'error' : 'complete'](error);
+  }
+
+  #listen(key: string, audience: Audience): void {
+    this.#connection?.send(['listen', key, audience.cursor] satisfies ToFeed);
+    if (this.#connection) audience.cursor ??= -1;
+  }
+}

@@ -1,0 +1,10 @@
+/**
+ * Replicated actors with ordinary async methods: see docs/objects.md.
+ *
+ * @module nact-groups/objects
+ */
+export { watch } from '../sharding/index.js';
+export { defineObject } from './definition.js';
+export { CallFailed } from './errors.js';
+export { emitted, spawnObjects } from './spawn.js';
+export type * from './types.js';

@@ -1,0 +1,124 @@
+/**
+ * A coordinator's part in sends and timers. They wait in the replicated state until the commit of their method takes
+ * them out. A letter runs only when no crash can lose it, so its `ctx.id` never changes.
+ */
+import { unpack } from '../toolkit/base/packing.js';
+import type { Thrown } from '../toolkit/jobs/thrown.js';
+import type { Activation, Coordinator } from './coordinator.js';
+import { errorOf } from './errors.js';
+import type { Effect, Letter, Slot } from './replica.js';
+import type { Outcome } from './run.js';
+
+/** The first and the longest pause after a failure. In milliseconds, as the next. */
+const pauseMillis = { first: 100, last: 60_000 };
+/** After so long, a key's letters give way to other work. */
+const sliceMillis = 10;
+
+type Found = readonly [box: 'inboxes' | 'timers', slot: Slot, letter: Letter];
+
+/** The letters of one shard. */
+export class Letters {
+  /** The keys that may have new letters, and those whose letters are running or not confirmed yet. */
+  readonly #touched = new Set<string>();
+  readonly #draining = new Set<string>();
+  readonly #alarms = new Map<string, { readonly at: number; readonly cancel: () => void }>();
+
+  constructor(
+    private readonly coordinator: Coordinator,
+    private readonly afterApplying: () => void,
+  ) {
+    const { term } = coordinator;
+    term.onApply = (key) => this.#touch(key);
+    term.signal.addEventListener('abort', () => this.#alarms.forEach(({ cancel }) => cancel()));
+    for (const boxes of [term.shared.inboxes, term.shared.timers]) for (const key of boxes.keys()) this.#touch(key);
+  }
+
+  #touch(key: string): void {
+    if (this.#touched.size === 0) this.coordinator.env.beforeSend(() => this.#poll());
+    this.#touched.add(key);
+  }
+
+  #poll(): void {
+    const { coordinator } = this;
+    if (coordinator.isOver) return;
+    const { inboxes, timers } = coordinator.term.shared;
+    for (const key of this.#touched)
+      if ((inboxes.has(key) || timers.has(key) || this.#alarms.has(key)) && !this.#draining.has(key))
+        this.#schedule(key);
+    this.#touched.clear();
+    this.afterApplying();
+  }
+
+  #schedule(key: string): void {
+    const { env } = this.coordinator;
+    const { due, next: at } = this.#due(key);
+    const alarm = this.#alarms.get(key);
+    if (due.length > 0) {
+      this.#draining.add(key);
+      this.coordinator.enqueue(key, (activation) => this.#drain(activation));
+    } else if (at === Infinity || at < (alarm?.at ?? Infinity)) {
+      alarm?.cancel();
+      const ring = (): void => (this.#alarms.delete(key), this.#touch(key));
+      if (at === Infinity) this.#alarms.delete(key);
+      else this.#alarms.set(key, { at, cancel: env.after(Math.max(1, at - env.now()), ring) });
+    }
+  }
+
+  /** The letters that may run now, in their order, and the time of the next. A send that pauses holds back its source. */
+  #due(key: string): { due: Found[]; next: number } {
+    const { term, env } = this.coordinator;
+    const [due, held, now] = [[] as Found[], new Set<string | null>(), env.now()];
+    let next = Infinity;
+    for (const box of ['timers', 'inboxes'] as const) {
+      for (const [slot, letter] of term.shared[box].get(key) ?? []) {
+        if (letter.source !== null && held.has(letter.source)) continue;
+        if (letter.at <= now) due.push([box, slot, letter]);
+        else {
+          next = Math.min(next, letter.at);
+          held.add(letter.source);
+        }
+      }
+      if (box === 'timers') due.sort(([, , one], [, , other]) => one.at - other.at || one.id - other.id);
+    }
+    return { due, next };
+  }
+
+  /** Once the key's commits are confirmed, the replica shows its true letters. */
+  async #drain(activation: Activation): Promise<void> {
+    const { coordinator } = this;
+    const { term, kind, env } = coordinator;
+    const { key } = activation;
+    const { lastLetter } = term.shared;
+    if (coordinator.isOver || !(await coordinator.confirmed()) || coordinator.isOver) return;
+    const [until, ref] = [env.now() + sliceMillis, coordinator.refOf(key)];
+    const cancelled = new Set<Slot | undefined>();
+    let isStale = false;
+    for (const found of this.#due(key).due) {
+      const [box, slot, { id, call, failures }] = found;
+      if (box === 'timers' ? cancelled.has(slot) : id > lastLetter) continue;
+      const origin = { id: `${kind.name}:${term.shard}:${id}`, keep: 0, root: [ref, id] as const, attempt: failures };
+      await coordinator.run(activation, call, origin, (outcome) => {
+        const effects = this.#effectsOf(key, found, outcome);
+        coordinator.stage(activation, effects);
+        for (const effect of effects) {
+          if (effect[0] === 'after' || effect[0] === 'take') cancelled.add(effect.at(-1) as Slot | undefined);
+          isStale ||= effect[0] === 'remove' || effect[0] === 'fail';
+        }
+      });
+      if (isStale || coordinator.isOver || env.now() > until) break;
+    }
+    coordinator.whenConfirmed(() => (this.#draining.delete(key), this.#touch(key)));
+  }
+
+  #effectsOf(key: string, [box, slot, { failures }]: Found, { answer, effects }: Outcome): Effect[] {
+    if (answer[0] === 'result') return [['take', box, slot], ...effects];
+    const { kind, env } = this.coordinator;
+    const why = String(errorOf(unpack(env.codec, answer[1]) as Thrown));
+    const pause = Math.min(pauseMillis.last, pauseMillis.first * 2 ** failures);
+    const what = `a ${box === 'timers' ? 'timer' : 'send'} of ${kind.title(key)} has failed`;
+    const isLast = failures + 1 >= kind.limits.attempts;
+    if (isLast) env.error(`failed ${kind.name}`, `${what} for good; see nact-groups failed list ${kind.name}: ${why}`);
+    else env.warn(`retry ${kind.name}`, `${what}, and runs again in ${pause} ms: ${why}`);
+    return [['fail', box, slot, why, isLast ? undefined : env.now() + pause]];
+  }
+}

@@ -1,0 +1,182 @@
+/**
+ * What every replica of a shard keeps and does. Logs and snapshots hold these forms, and no user's code runs here.
+ * A keyed actor's state is just the bytes of its object; all else is in what the shard's keys share.
+ */
+import { type Codec, sendTo } from '../index.js';
+import type { KeyedContext } from '../sharding/index.js';
+import { pack, type Packed, sizeOf, unpack } from '../toolkit/base/packing.js';
+
+/** A method's result, or what it has thrown. */
+export type Answer = readonly [kind: 'result' | 'error', data: Packed];
+
+/** A send or timer that waits for its method. */
+export interface Letter {
+  readonly id: number;
+  /** The method's name and arguments. */
+  readonly call: Packed;
+  /** Null for a timer. */
+  readonly source: string | null;
+  /** When it is due, in milliseconds since 1970. */
+  readonly at: number;
+  readonly failures: number;
+}
+
+/** A letter's place in its box: a timer's name, or else the id. */
+export type Slot = string | number;
+
+/** The answer to a call that a method has made. */
+export interface Memo {
+  readonly digest: string;
+  readonly answer: Answer;
+  /** Unless the call had effects: the attempt of its caller for which the answer holds. */
+  readonly attempt: number | undefined;
+  /** It is kept for so many ticks, and as many after the end of the letter at its root, if there is one. */
+  readonly ticks: number;
+  readonly root: Packed | undefined;
+}
+
+/** What the objects of a shard share. */
+export interface Shared {
+  /** The waiting sends, and the timers, by key. */
+  readonly inboxes: Map<string, Map<Slot, Letter>>;
+  readonly timers: Map<string, Map<Slot, Letter>>;
+  readonly failed: Map<number, Letter & { readonly key: string; readonly why: string }>;
+  lastLetter: number;
+  /** By node: the answers that it may not have yet, and the tick of the last. */
+  readonly sessions: Map<string, { readonly answers: Map<number, Answer>; tick: number }>;
+  readonly memos: Map<string, Memo & { readonly until: number }>;
+  /** Counts the coordinators' sweeps. No clock can make it jump. */
+  tick: number;
+  /** The last events, for subscribers whose coordinator changes, and the number of all. */
+  readonly events: { readonly last: (readonly [key: string, event: Packed])[]; bytes: number; count: number };
+}
+
+/** One part of a commit. */
+export type Effect =
+  | readonly ['state', data: Packed]
+  | readonly ['remove']
+  | readonly ['send', group: string, message: Packed]
+  | readonly ['after', at: number, call: Packed, name: string | undefined]
+  | readonly ['emit', event: Packed]
+  | readonly ['take', box: 'inboxes' | 'timers', slot: Slot]
+  | readonly ['fail', box: 'inboxes' | 'timers', slot: Slot, why: string, retryAt: number | undefined]
+  | readonly ['answer', client: string, number: number, lowest: number, ...Answer]
+  | readonly ['memo', id: string, memo: Memo]
+  | readonly ['release', id: string]
+  | readonly ['tick', ...absent: string[]];
+
+/** A message other than `[method, ...args]`: an object's send, a question whether a letter lives, an operator's word. */
+export type Control =
+  | { readonly $object: 'send'; readonly source: string; readonly call: Packed }
+  | { readonly $object: 'has' | 'retry' | 'discard'; readonly id: number };
+
+/** A shard keeps about so many bytes of events. */
+const eventBytesMax = 256 * 1024;
+
+/** What the objects of a new shard share. */
+export function emptyShared(): Shared {
+  const letters = { inboxes: new Map(), timers: new Map(), failed: new Map(), lastLetter: 0 };
+  return { ...letters, sessions: new Map(), memos: new Map(), tick: 0, events: { last: [], bytes: 0, count: 0 } };
+}
+
+function put(boxes: Shared['inboxes'], key: string, letter: Letter, slot: Slot = letter.id): void {
+  boxes.set(key, (boxes.get(key) ?? new Map<Slot, Letter>()).set(slot, letter));
+}
+
+function take(boxes: Shared['inboxes'], key: string, slot: Slot): void {
+  if (boxes.get(key)?.delete(slot) && boxes.get(key)?.size === 0) boxes.delete(key);
+}
+
+/** Applies a message that is no commit. */
+export function receive(codec: Codec, state: Packed | undefined, message: unknown, ctx: KeyedContext): void {
+  const [shared, control] = [ctx.shared as Shared, message as Control | undefined];
+  const { inboxes, timers, failed } = shared;
+  if (state === undefined) ctx.remove();
+  if (control?.$object === 'has') {
+    const isIn = (box?: Map<Slot, Letter>): boolean => [...(box?.values() ?? [])].some(({ id }) => id === control.id);
+    ctx.reply(failed.has(control.id) || inboxes.get(ctx.key)?.has(control.id) === true || isIn(timers.get(ctx.key)));
+  } else if (control?.$object === 'retry' || control?.$object === 'discard') {
+    const letter = failed.get(control.id);
+    if (letter && control.$object === 'retry')
+      put(inboxes, letter.key, { id: letter.id, call: letter.call, source: null, at: 0, failures: 0 });
+    ctx.reply(failed.delete(control.id));
+  } else {
+    const { source, call } = control?.$object === 'send' ? control : { source: ctx.source, call: pack(codec, message) };
+    put(inboxes, ctx.key, { id: (shared.lastLetter = ctx.stamp()), call, source: source ?? '', at: 0, failures: 0 });
+    ctx.reply(undefined);
+  }
+}
+
+/** Applies a commit. Only a send can throw, so the sends come before any change. */
+export function commit(
+  codec: Codec,
+  state: Packed | undefined,
+  effects: readonly Effect[],
+  ctx: KeyedContext,
+): Packed | undefined {
+  for (const effect of effects)
+    if (effect[0] === 'send')
+      ctx.send({ [sendTo]: (message) => ({ group: effect[1], message }) }, unpack(codec, effect[2]));
+  for (const effect of effects) {
+    if (effect[0] === 'state' || effect[0] === 'remove') state = effect[1];
+    apply(ctx.shared as Shared, effect, ctx);
+  }
+  if (state === undefined) ctx.remove();
+  return state;
+}
+
+function apply(shared: Shared, effect: Effect, ctx: KeyedContext): void {
+  const { key } = ctx;
+  const { timers, sessions, memos, events, tick } = shared;
+  switch (effect[0]) {
+    case 'state':
+    case 'send':
+      return;
+    case 'remove':
+      return void timers.delete(key);
+    case 'after':
+      return put(
+        timers,
+        key,
+        { id: ctx.stamp(), call: effect[2], source: null, at: effect[1], failures: 0 },
+        effect[3],
+      );
+    case 'take':
+      return take(shared[effect[1]], key, effect[2]);
+    case 'fail': {
+      const [, box, slot, why, at] = effect;
+      const letter = shared[box].get(key)?.get(slot);
+      if (letter && at !== undefined)
+        return put(shared[box], key, { ...letter, at, failures: letter.failures + 1 }, slot);
+      if (letter) shared.failed.set(letter.id, { ...letter, at: ctx.time, key, why });
+      return take(shared[box], key, slot);
+    }
+    case 'emit': {
+      const weightOf = (event: (typeof events.last)[number]): number => 64 + event[0].length + sizeOf(event[1]);
+      events.count += 1;
+      events.last.push([key, effect[1]]);
+      for (events.bytes += weightOf([key, effect[1]]); events.bytes > eventBytesMax;)
+        events.bytes -= weightOf(events.last.shift() as (typeof events.last)[number]);
+      return;
+    }
+    case 'answer': {
+      const [, client, number, lowest, kind, data] = effect;
+      const session = sessions.get(client) ?? { answers: new Map<number, Answer>(), tick };
+      for (const known of session.answers.keys()) if (known >= lowest || !session.answers.delete(known)) break;
+      session.answers.set(number, [kind, data]);
+      session.tick = tick;
+      return void sessions.set(client, session);
+    }
+    case 'memo':
+      return void memos.set(effect[1], { ...effect[2], until: tick + effect[2].ticks });
+    case 'release': {
+      const memo = memos.get(effect[1]);
+      return void (memo && memos.set(effect[1], { ...memo, root: undefined, until: tick + memo.ticks }));
+    }
+    case 'tick':
+      for (const [id, { until, root }] of memos) if (until <= tick && root === undefined) memos.delete(id);
+      for (const [client, session] of sessions)
+        if (session.tick < tick - 1 && effect.includes(client)) sessions.delete(client);
+      shared.tick += 1;
+  }
+}

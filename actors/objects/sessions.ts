@@ -1,0 +1,122 @@
+/**
+ * A coordinator's part in calls. A caller sends its open calls again to each new coordinator, so a commit holds its
+ * answer until the caller has it. A call that a method has made may also come from another run: a *memo* answers that.
+ */
+import { createHash } from 'node:crypto';
+import type { Connection } from '../sharding/index.js';
+import { pack, type Packed, unpack } from '../toolkit/base/packing.js';
+import type { Activation, Coordinator } from './coordinator.js';
+import { CallFailed } from './errors.js';
+import type { Answer, Memo } from './replica.js';
+import { failure, type Origin, type Outcome } from './run.js';
+import { tickMillis } from './sweeping.js';
+
+/** A call on its way. Its caller waits for no number below `lowest`. Only a method's call has an origin. */
+export type CallMessage = readonly [
+  number: number,
+  lowest: number,
+  key: string,
+  call: Uint8Array,
+  timeout: number,
+  origin?: Packed | undefined,
+];
+
+/** The memos of each key whose commits are not confirmed yet. */
+const drafted = new WeakMap<Activation, Map<string, Memo>>();
+
+/** The calls of one connection. */
+export class Session {
+  #lowest = 0;
+  /** By key: the answers of calls without a commit. A later commit holds them too, or they could run again behind it. */
+  readonly #unwritten = new Map<string, (readonly [number: number, answer: Answer])[]>();
+
+  constructor(
+    private readonly coordinator: Coordinator,
+    private readonly connection: Connection,
+  ) {}
+
+  take([number, lowest, key, call, timeout, origin]: CallMessage): void {
+    const { coordinator, connection } = this;
+    const { term, kind, env } = coordinator;
+    const { callsMax, inboxMax } = kind.limits;
+    if (lowest > this.#lowest) this.#forgetBelow(lowest);
+    const known = term.shared.sessions.get(connection.client)?.answers.get(number);
+    if (known) return this.#reply(number, known);
+    if ((coordinator.activations.get(key)?.tasks.length ?? 0) >= callsMax)
+      return this.#end(
+        key,
+        number,
+        coordinator.busy(key, `${callsMax} calls wait; try again later, or raise callsMax`),
+      );
+    if ((term.shared.inboxes.get(key)?.size ?? 0) >= inboxMax)
+      return this.#end(
+        key,
+        number,
+        coordinator.busy(key, `${inboxMax} sends wait; try again later, or raise inboxMax`),
+      );
+    const until = env.now() + timeout;
+    coordinator.enqueue(key, (activation) => {
+      const end = (outcome: Outcome): void => this.#end(key, number, outcome);
+      if (env.now() > until) return end(coordinator.busy(key, `the call has waited for ${timeout} ms`));
+      if (origin !== undefined) return this.#runOnce(activation, call, unpack(env.codec, origin) as Origin, end);
+      return coordinator.run(activation, call, { id: `${connection.client}:${number}`, keep: 2 * timeout }, end);
+    });
+  }
+
+  #runOnce(
+    activation: Activation,
+    call: Uint8Array,
+    origin: Origin,
+    end: (outcome: Outcome) => void,
+  ): Promise<void> | void {
+    const { coordinator } = this;
+    const { kind, term, env } = coordinator;
+    const { id, attempt = 0, keep, root } = origin;
+    const digest = createHash('sha256').update(call).digest().toString('base64', 0, 15);
+    const known = drafted.get(activation)?.get(id) ?? term.shared.memos.get(id);
+    if (known?.digest === digest && (known.attempt ?? attempt) === attempt)
+      return end({ answer: known.answer, effects: [] });
+    if (known && known.attempt === undefined) {
+      const why =
+        'with other arguments than in an earlier run, whose call has committed: derive them from ctx.id, not from chance or a clock';
+      return end(failure(kind, new CallFailed('conflict', `a method has called ${kind.title(activation.key)} ${why}`)));
+    }
+    return coordinator.run(activation, call, origin, ({ answer, effects }) => {
+      const kept = { ticks: Math.ceil(keep / tickMillis) + 1, root: root && pack(env.codec, root) };
+      const memo: Memo = { digest, answer, attempt: effects.length > 0 ? undefined : attempt, ...kept };
+      const memos = drafted.get(activation) ?? new Map<string, Memo>();
+      drafted.set(activation, memos.set(id, memo));
+      end({ answer, effects: [...effects, ['memo', id, memo]] });
+      coordinator.whenConfirmed(() => memos.get(id) === memo && memos.delete(id));
+    });
+  }
+
+  #end(key: string, number: number, { answer, effects }: Outcome): void {
+    const { coordinator, connection } = this;
+    const activation = coordinator.activations.get(key);
+    const earlier = this.#unwritten.get(key) ?? [];
+    while ((earlier[0]?.[0] ?? Infinity) < this.#lowest) earlier.shift();
+    this.#unwritten.delete(key);
+    if (activation && effects.length > 0) {
+      for (const [each, given] of earlier)
+        coordinator.stage(activation, [['answer', connection.client, each, this.#lowest, ...given]]);
+      coordinator.stage(activation, [...effects, ['answer', connection.client, number, this.#lowest, ...answer]]);
+    } else {
+      earlier.push([number, answer]);
+      this.#unwritten.set(key, earlier);
+    }
+    this.#reply(number, answer);
+  }
+
+  #reply(number: number, [kind, data]: Answer): void {
+    this.coordinator.whenConfirmed(() => this.connection.send([kind, number, data]));
+  }
+
+  #forgetBelow(lowest: number): void {
+    this.#lowest = lowest;
+    for (const [key, answers] of this.#unwritten) {
+      if (answers.some(([number]) => number >= lowest)) break;
+      this.#unwritten.delete(key);
+    }
+  }
+}

@@ -1,0 +1,146 @@
+/** Objects as their users see them. */
+import type { Ref } from 'nact';
+import type { GroupRef, SendTarget, TimerOptions } from '../index.js';
+import type { Sharded, ShardedProps } from '../sharding/index.js';
+
+declare const typesOf: unique symbol;
+
+/** @inline */
+type ArgsOf<Method> = Method extends (ctx: never, ...args: infer Args) => void ? Args : never;
+
+/** @inline */
+type Posts<Methods> = { readonly [Name in keyof Methods]: (...args: ArgsOf<Methods[Name]>) => void };
+
+/**
+ * The first argument of each method. State, sends, timers and events take effect together when the method returns.
+ *
+ * @example
+ * ```ts
+ * const visit = (ctx: ObjectContext<{ visits: number }>) => `${ctx.key} has had ${++ctx.state.visits} visits`;
+ * ```
+ */
+export interface ObjectContext<State, Event = never> {
+  /** A private copy. Change it in place, or assign another. */
+  state: State;
+  readonly key: string;
+  /** Names this call, send or timer. It is the same if the method runs again, so it suits as an idempotency key. */
+  readonly id: string;
+  /** Aborts when this run can no longer commit: at its time limit, or when another process takes over. */
+  readonly signal: AbortSignal;
+  /** Runs a method of another object later, once. `this` stands for this object. Other targets take a message. */
+  readonly send: {
+    <Methods>(to: { readonly [typesOf]: { readonly methods: Methods } }): Posts<Methods>;
+    <Methods>(self: Methods): Posts<Methods>;
+    <Sent>(to: Ref<Sent> | SendTarget<Sent>, message: NoInfer<Sent>): void;
+  };
+  /** Runs a method of `this` object after so many milliseconds, once. */
+  readonly after: <Methods>(millis: number, self: Methods, options?: TimerOptions) => Posts<Methods>;
+  /** Removes the pending timer with this name, if there is one. */
+  readonly cancel: (name: string) => void;
+  /** Gives an event to the subscribers of `emitted`. */
+  readonly emit: (event: Event) => void;
+  /** Removes the state and the timers when the method returns. The next call begins with a new state. */
+  readonly remove: () => void;
+  /** Resolves when no crash can take back the state with which this run began. Await it before you act on that state. */
+  readonly confirmed: () => Promise<void>;
+}
+
+/**
+ * The code of a kind of objects: see {@link defineObject}.
+ *
+ * @example
+ * ```ts
+ * const versionOf = ({ version = 0 }: ObjectDefinition<unknown, object>) => version;
+ * ```
+ */
+export interface ObjectDefinition<State, Methods, Event = never> {
+  /** Makes the state of an object that has none. */
+  readonly state: (object: { readonly key: string }) => State;
+  readonly methods: Methods;
+  /** Only gives the events a type: `emits: {} as Bid`. */
+  readonly emits?: Event;
+  /** Raise it when the state gets another shape. Default 0. */
+  readonly version?: number | undefined;
+  /** Returns the present shape for a state of any earlier version. */
+  readonly upgrade?:
+    | ((state: never, from: { readonly key: string; readonly version: number }) => NoInfer<State>)
+    | undefined;
+  /** The definition that runs until all processes have this one. */
+  readonly previous?: ObjectDefinition<unknown, object, unknown> | undefined;
+}
+
+/**
+ * The ref to one object, with its methods. As a nact ref it takes a method's name and arguments as its message.
+ *
+ * @example
+ * ```ts
+ * type Counter = ObjectRef<number, { add(ctx: never, n: number): number }>;
+ * const addTwice = (counter: Counter) => (dispatch(counter, ['add', 1]), counter.add(1));
+ * ```
+ */
+export type ObjectRef<State, Methods, Event = unknown> = {
+  readonly [Name in keyof Methods]: (
+    ...args: ArgsOf<Methods[Name]>
+  ) => Promise<Methods[Name] extends (...args: never) => infer Result ? Awaited<Result> : never>;
+} & GroupRef<{ [Name in keyof Methods]: readonly [Name, ...ArgsOf<Methods[Name]>] }[keyof Methods], State> & {
+    readonly key: string;
+    readonly [typesOf]: { readonly methods: Methods; readonly event: Event };
+  };
+
+/**
+ * The objects of one name.
+ *
+ * @example
+ * ```ts
+ * const stateOf = <State>(objects: Objects<State, object>, key: string) => read(objects.of(key), (state) => state);
+ * ```
+ */
+export interface Objects<State, Methods, Event = unknown>
+  extends GroupRef<never>, Pick<Sharded<never>, 'shardOf' | 'ready' | 'placement' | 'count' | 'keys' | 'giveUp'> {
+  /** The ref to the object with this key, a string of up to 4,096 characters. */
+  of(key: string): ObjectRef<State, Methods, Event>;
+}
+
+/**
+ * Props of {@link spawnObjects}: those of sharded actors, and the limits.
+ *
+ * @example
+ * ```ts
+ * const props: ObjectProps = { durable: true, shards: 12, timeLimit: 60_000 };
+ * ```
+ */
+export interface ObjectProps extends Omit<
+  ShardedProps<never>,
+  | 'initialState'
+  | 'initialStateFunc'
+  | 'restore'
+  | 'digests'
+  | 'immutable'
+  | 'version'
+  | 'previous'
+  | 'compare'
+  | 'layer'
+> {
+  /** The time for one run of a method, in milliseconds. Default 10,000. */
+  readonly timeLimit?: number | undefined;
+  /** How long this process waits for a result, in milliseconds. Default: `timeLimit` and 20,000 more. */
+  readonly timeout?: number | undefined;
+  /** The size of an encoded state. Default 2 MiB. */
+  readonly stateBytesMax?: number | undefined;
+  /** The calls that may wait for one key. Default 10,000. */
+  readonly callsMax?: number | undefined;
+  /** The sends that may wait for one key, and likewise its timers. Default 10,000. */
+  readonly inboxMax?: number | undefined;
+  /** After so many failures, a send or timer is kept as failed. Default 16, which takes about seven minutes. */
+  readonly attempts?: number | undefined;
+}
+
+/**
+ * An event of an object, or word that some may be missing here.
+ *
+ * @example
+ * ```ts
+ * const show = (each: Emitted<string>) => console.log(each.kind === 'gap' ? '…' : each.event);
+ * ```
+ */
+export type Emitted<Event> = { readonly kind: 'event'; readonly event: Event } | { readonly kind: 'gap' };

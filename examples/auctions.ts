@@ -1,0 +1,65 @@
+/** Live auctions with wallets. Each bid holds money, a timer closes the auction, and the winner gets one mail. */
+import type { Ref } from 'nact';
+import { defineObject, spawnObjects } from 'nact-groups/objects';
+
+/** The mail service sends one mail for each `id`, however often it is asked. */
+export type SendMail = (mail: { id: string; to: string; text: string }) => Promise<void>;
+
+interface Bid {
+  readonly bidder: string;
+  readonly amount: number;
+  readonly at: Date;
+}
+
+const wallet = defineObject({
+  state: () => ({ free: 100, held: 0 }),
+  methods: {
+    hold({ state }, amount: number) {
+      if (!(amount > 0 && amount <= state.free)) return false;
+      state.free -= amount;
+      state.held += amount;
+      return true;
+    },
+    release({ state }, amount: number) {
+      state.held -= amount;
+      state.free += amount;
+    },
+    pay({ state }, amount: number) {
+      state.held -= amount;
+    },
+  },
+});
+
+/** Every process calls this. A bid must beat the last one by `step`. */
+export function auctionHouse(system: Ref<never>, sendMail: SendMail, step = 1) {
+  const auction = defineObject({
+    state: () => ({ isOpen: true, bids: [] as Bid[] }),
+    emits: {} as Bid,
+    methods: {
+      async bid(ctx, bidder: string, amount: number) {
+        if (!(await wallets.of(bidder).hold(amount))) return 'no money';
+        const top = ctx.state.bids.at(-1);
+        const leads = ctx.state.isOpen && amount >= (top?.amount ?? 0) + step;
+        const loser = leads ? top : { bidder, amount };
+        if (loser) ctx.send(wallets.of(loser.bidder)).release(loser.amount);
+        if (!leads) return ctx.state.isOpen ? 'too low' : 'closed';
+        const bid = { bidder, amount, at: new Date() };
+        ctx.state.bids.push(bid);
+        ctx.emit(bid);
+        ctx.after(60_000, this, { name: 'end' }).close(bid);
+        return 'accepted';
+      },
+      close(ctx, best: Bid) {
+        ctx.state.isOpen = false;
+        ctx.send(wallets.of(best.bidder)).pay(best.amount);
+        ctx.send(this).congratulate(best.bidder);
+      },
+      async congratulate(ctx, winner: string) {
+        await sendMail({ id: ctx.id, to: winner, text: `The ${ctx.key} is yours.` });
+      },
+    },
+  });
+  const wallets = spawnObjects(system, wallet, 'wallets', { shards: 6 });
+  const auctions = spawnObjects(system, auction, 'auctions', { shards: 6 });
+  return { wallets, auctions };
+}
