@@ -113,7 +113,7 @@ module.exports = {
       ...only(
         'toolkit',
         { path: '^actors/toolkit/' },
-        ['^actors/(toolkit/|(sharding/)?index)', packages('nact', 'rxjs', 'croner')],
+        ['^actors/(toolkit/|common/|(sharding/)?index)', packages('nact', 'rxjs', 'croner')],
         {
           builtins: true,
         },
@@ -128,6 +128,22 @@ module.exports = {
         { builtins: true },
       ),
       comment: 'adapters use the public API, and the packages whose classes they extend',
+    },
+    {
+      ...only(
+        'objects',
+        { path: '^actors/(objects|common)/' },
+        ['^actors/(objects/|common/|(sharding/)?index)', packages('nact', 'rxjs')],
+        { builtins: true },
+      ),
+      comment: 'objects use the public API alone, and so does what they share with the toolkit',
+    },
+    {
+      name: 'nodes-do-not-use-objects',
+      comment: 'a process without objects loads nothing of them',
+      severity: 'error',
+      from: { path: '^actors/', pathNot: '^actors/(objects|testkit)/' },
+      to: { path: '^actors/objects/' },
     },
     {
       name: 'adapters-apart',
@@ -147,7 +163,7 @@ module.exports = {
       name: 'nodes-do-not-use-sharding',
       comment: 'a process without sharded actors loads nothing of them',
       severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/(sharding|toolkit|adapters|cli|testkit)/' },
+      from: { path: '^actors/', pathNot: '^actors/(sharding|objects|toolkit|adapters|cli|testkit)/' },
       to: { path: '^actors/sharding/' },
     },
     {
@@ -198,7 +214,7 @@ module.exports = {
         { path: '^examples/' },
         [
           '^examples/',
-          '^(dist/)?actors/(sharding/|telemetry/|testkit/|toolkit/)?index\\.(js|d\\.ts|ts)$',
+          '^(dist/)?actors/(objects/|sharding/|telemetry/|testkit/|toolkit/)?index\\.(js|d\\.ts|ts)$',
           packages('nact', 'rxjs', '@opentelemetry', 'express', 'croner'),
         ],
         { builtins: true },

@@ -276,7 +276,7 @@ function spelled(host: Host, ref: NactRef): string {
 }
 
 /** Makes a call to a local actor, query or system. Returns the reason if that fails. */
-function callHere(host: Host, call: Exclude<RemoteCall, { 0: 'dead' }>): string | undefined {
+function callHere(host: Host, call: Exclude<RemoteCall, { 0: 'dead' | 'layer' }>): string | undefined {
   const [kind, ref, message, sender, query = 0] = call;
   const isLocal = ref.system.name === host.system.name && ['actor', 'temp', 'system'].includes(ref.type);
   const target = (isLocal ? host.system.find(ref) : undefined) as (NactActor & { query?: unknown }) | undefined;

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { type Environment, GroupRefused, RequestRefused, ShardLost } from '../index.js';
 import type { Connection, LayerPort } from '../sharding/index.js';
-import { pack, type Packed, unpack } from '../toolkit/base/packing.js';
-import type { Thrown } from '../toolkit/jobs/thrown.js';
+import { pack, type Packed, unpack } from '../common/packing.js';
+import type { Thrown } from '../common/thrown.js';
 import type { Kind } from './definition.js';
 import { CallFailed, errorOf } from './errors.js';
 import { type FromFeed, Listening } from './events.js';

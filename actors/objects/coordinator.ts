@@ -6,7 +6,7 @@
  */
 import type { Environment } from '../index.js';
 import type { Term } from '../sharding/index.js';
-import type { Packed } from '../toolkit/base/packing.js';
+import type { Packed } from '../common/packing.js';
 import type { Kind } from './definition.js';
 import { CallFailed } from './errors.js';
 import type { Effect, Shared } from './replica.js';

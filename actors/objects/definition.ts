@@ -1,7 +1,7 @@
 /** Checks the code and the limits of a kind of objects, and converts their states to bytes and back. */
 import { type Environment, InvalidOption } from '../index.js';
-import { checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../toolkit/base/checks.js';
-import { pack, type Packed, unpack } from '../toolkit/base/packing.js';
+import { checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../common/checks.js';
+import { pack, type Packed, unpack } from '../common/packing.js';
 import { CallFailed } from './errors.js';
 import type { ObjectContext, ObjectDefinition, ObjectProps } from './types.js';
 

@@ -1,5 +1,5 @@
 /** How a call of an object fails. */
-import { revive, type Thrown } from '../toolkit/jobs/thrown.js';
+import { revive, type Thrown } from '../common/thrown.js';
 
 /**
  * The library has ended a call. What a method throws reaches its caller in place of this.

@@ -5,7 +5,7 @@
 import type { Subscriber } from 'rxjs';
 import type { Codec } from '../index.js';
 import type { Connection } from '../sharding/index.js';
-import { type Packed, unpack } from '../toolkit/base/packing.js';
+import { type Packed, unpack } from '../common/packing.js';
 import type { Coordinator } from './coordinator.js';
 import type { Emitted } from './types.js';
 

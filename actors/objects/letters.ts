@@ -2,8 +2,8 @@
  * A coordinator's part in sends and timers. They wait in the replicated state until the commit of their method takes
  * them out. A letter runs only when no crash can lose it, so its `ctx.id` never changes.
  */
-import { unpack } from '../toolkit/base/packing.js';
-import type { Thrown } from '../toolkit/jobs/thrown.js';
+import { unpack } from '../common/packing.js';
+import type { Thrown } from '../common/thrown.js';
 import type { Activation, Coordinator } from './coordinator.js';
 import { errorOf } from './errors.js';
 import type { Effect, Letter, Slot } from './replica.js';

@@ -4,7 +4,7 @@
  */
 import { type Codec, sendTo } from '../index.js';
 import type { KeyedContext } from '../sharding/index.js';
-import { pack, type Packed, sizeOf, unpack } from '../toolkit/base/packing.js';
+import { pack, type Packed, sizeOf, unpack } from '../common/packing.js';
 
 /** A method's result, or what it has thrown. */
 export type Answer = readonly [kind: 'result' | 'error', data: Packed];

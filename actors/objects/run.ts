@@ -2,9 +2,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { InvalidOption, NotEncodable } from '../index.js';
 import type { Term } from '../sharding/index.js';
-import { checkMillis, checkName, checkOptions, invalid } from '../toolkit/base/checks.js';
-import { pack, type Packed, unpack } from '../toolkit/base/packing.js';
-import { thrownOf } from '../toolkit/jobs/thrown.js';
+import { checkMillis, checkName, checkOptions, invalid } from '../common/checks.js';
+import { pack, type Packed, unpack } from '../common/packing.js';
+import { thrownOf } from '../common/thrown.js';
 import type { Code, Kind } from './definition.js';
 import { CallFailed } from './errors.js';
 import type { Answer, Control, Effect } from './replica.js';

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { Connection } from '../sharding/index.js';
-import { pack, type Packed, unpack } from '../toolkit/base/packing.js';
+import { pack, type Packed, unpack } from '../common/packing.js';
 import type { Activation, Coordinator } from './coordinator.js';
 import { CallFailed } from './errors.js';
 import type { Answer, Memo } from './replica.js';

@@ -1,6 +1,6 @@
 /** Removes the answers that nobody can ask for any more. A shard without such answers runs no timer. */
 import { ask, domain, type GroupRef } from '../index.js';
-import { unpack } from '../toolkit/base/packing.js';
+import { unpack } from '../common/packing.js';
 import type { Coordinator } from './coordinator.js';
 import type { Control, Effect } from './replica.js';
 

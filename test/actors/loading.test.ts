@@ -58,7 +58,7 @@ test('an import and a start load a few files, and neither winston nor a server n
     'actors/toolkit/index.js',
     'actors/toolkit/jobs/pool/kill.js',
     'actors/toolkit/jobs/pool/options.js',
-    'actors/toolkit/jobs/pool/thrown.js',
+    'actors/common/thrown.js',
     'actors/toolkit/joined.js',
     'lib/joined.js',
     'transport/joined.js',

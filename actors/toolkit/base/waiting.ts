@@ -1,6 +1,6 @@
 /** Promises that a signal or a timeout can end. */
 import type { Environment } from '../../index.js';
-import { checkMillis, checkOptions, invalid } from './checks.js';
+import { checkMillis, checkOptions, invalid } from '../../common/checks.js';
 import { WaitTimedOut } from './errors.js';
 import type { WaitOptions } from './types.js';
 

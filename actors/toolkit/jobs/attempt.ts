@@ -1,12 +1,12 @@
 /** One attempt at a job: calls the user's function, enforces the time limit, and reports the outcome. */
 import { thrownText } from '../base/errors.js';
 import { LateSignal } from '../base/late-signal.js';
-import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
+import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { ignore } from '../base/waiting.js';
 import type { ToolLink } from '../link/link.js';
 import { packDetails } from './describing.js';
 import { type JobPool, Unsendable } from './pool/pool.js';
-import { stackOf, thrownOf } from './pool/thrown.js';
+import { stackOf, thrownOf } from '../../common/thrown.js';
 import type { End, RunJob } from './records.js';
 import type { JobState } from './state.js';
 import type { JobContext } from './types.js';

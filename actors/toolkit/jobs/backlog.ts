@@ -1,6 +1,6 @@
 /** A queue's jobs and workers, and the transitions of a job between stages. state.ts decides when to make them. */
 import { place } from '../base/heap.js';
-import type { Packed } from '../base/packing.js';
+import type { Packed } from '../../common/packing.js';
 import type { Full } from '../link/machine.js';
 import { type JobExtras, setDetails } from './extras.js';
 import {

@@ -1,8 +1,8 @@
 /** Jobs and schedules as users see them. */
 import type { Codec } from '../../index.js';
-import { pack, type Packed, unpack } from '../base/packing.js';
+import { pack, type Packed, unpack } from '../../common/packing.js';
 import type { ToolLink } from '../link/link.js';
-import { stackOf, type Thrown } from './pool/thrown.js';
+import { stackOf, type Thrown } from '../../common/thrown.js';
 import type { Described } from './records.js';
 import { schedulesIn } from './schedules.js';
 import type { JobState, SettingsAnswer } from './state.js';

@@ -1,6 +1,6 @@
 /** The subscribers of one process to the events of a queue. The group sends events only to processes that have some. */
 import { Subject, type Subscriber } from 'rxjs';
-import { unpack } from '../base/packing.js';
+import { unpack } from '../../common/packing.js';
 import type { ToolLink } from '../link/link.js';
 import { onePerLink } from '../link/registry.js';
 import { failureOf } from './describing.js';

@@ -1,5 +1,5 @@
 /** The part of a queue's state that the snapshots and logs of release 0.2.0 lack. */
-import { type Packed, sizeOf } from '../base/packing.js';
+import { type Packed, sizeOf } from '../../common/packing.js';
 
 /** The current attempt of a running job. */
 export interface Running {

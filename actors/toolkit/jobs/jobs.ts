@@ -1,6 +1,6 @@
 /** The public function `jobs`, which opens a job queue. */
 import type { Ref } from 'nact';
-import { checkOptions, invalid } from '../base/checks.js';
+import { checkOptions, invalid } from '../../common/checks.js';
 import { none } from '../base/waiting.js';
 import { toolNames } from '../link/handle.js';
 import { serveJobs } from '../operating/jobs.js';

@@ -1,5 +1,5 @@
 /** Checks the options of a queue and of its jobs. */
-import { checkCount, checkMillis, checkName, checkOptions, invalid, onlyGiven } from '../base/checks.js';
+import { checkCount, checkMillis, checkName, checkOptions, invalid, onlyGiven } from '../../common/checks.js';
 import type { QueueSettings, TermList } from './records.js';
 import type { JobsOptions, JobTerms, SendJobOptions } from './types.js';
 

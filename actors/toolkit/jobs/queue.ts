@@ -2,9 +2,9 @@
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
 import { domain, environment, NotAMember, type SendTarget, sendTo } from '../../index.js';
-import { checkChoice, checkCount, checkName, invalid } from '../base/checks.js';
+import { checkChoice, checkCount, checkName, invalid } from '../../common/checks.js';
 import { nextNumber } from '../base/numbers.js';
-import { pack } from '../base/packing.js';
+import { pack } from '../../common/packing.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler, waitNames } from '../base/waiting.js';
 import { Handle } from '../link/handle.js';

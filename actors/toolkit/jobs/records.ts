@@ -1,6 +1,6 @@
 /** The types of a job queue's state machine: its records, operations and notices. */
 import { place } from '../base/heap.js';
-import type { Packed } from '../base/packing.js';
+import type { Packed } from '../../common/packing.js';
 import type { Turn } from '../link/machine.js';
 import type { JobTerms, SendJobOptions } from './types.js';
 

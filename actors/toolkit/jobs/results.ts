@@ -1,11 +1,11 @@
 /** The callers in one process that wait for the results of jobs. They go on waiting across an exclusion. */
 import { JobFailed } from '../base/errors.js';
-import { unpack } from '../base/packing.js';
+import { unpack } from '../../common/packing.js';
 import type { Settler } from '../base/waiting.js';
 import type { ToolLink } from '../link/link.js';
 import type { ToolListener } from '../link/listener.js';
 import { unpackDetails } from './describing.js';
-import { revive, stackOf } from './pool/thrown.js';
+import { revive, stackOf } from '../../common/thrown.js';
 import { cancelled, type JobNotice } from './records.js';
 import type { JobState } from './state.js';
 

@@ -1,7 +1,7 @@
 /** The jobs of a queue by stage, each stage in the order in which its jobs are taken. */
 import type { SummaryTable } from '../../index.js';
 import { Heap, place } from '../base/heap.js';
-import { sizeOf } from '../base/packing.js';
+import { sizeOf } from '../../common/packing.js';
 import { nameOf, secondsSince } from '../link/machine.js';
 import { type JobRecord, type JobMessage, type Stage, stageNames } from './records.js';
 

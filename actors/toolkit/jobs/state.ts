@@ -1,6 +1,6 @@
 /** The replicated state of one job queue. All replicas pick the same worker for a job, so that needs no message. */
 import type { Codec, SummaryTable } from '../../index.js';
-import { sizeOf, unpack } from '../base/packing.js';
+import { sizeOf, unpack } from '../../common/packing.js';
 import { dueMax, type Full, type Machine, nameOf, rowsOf, type Saved } from '../link/machine.js';
 import { JobTable } from './backlog.js';
 import { copyOf, type JobExtras } from './extras.js';

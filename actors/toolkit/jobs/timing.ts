@@ -1,7 +1,7 @@
 /** Computes the ticks of schedules, when the group asks for them. */
 import { Cron } from 'croner';
 import { InvalidOption } from '../../index.js';
-import { invalid } from '../base/checks.js';
+import { invalid } from '../../common/checks.js';
 import type { ToolLink } from '../link/link.js';
 import { onePerLink } from '../link/registry.js';
 import type { JobNotice, Timing } from './records.js';

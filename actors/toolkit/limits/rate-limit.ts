@@ -1,6 +1,6 @@
 /** The public function `rateLimit`: fixed-window counters that all processes share. */
 import type { Ref } from 'nact';
-import { checkChoice, checkCount, checkKey, checkMillis, checkOptions, invalid } from '../base/checks.js';
+import { checkChoice, checkCount, checkKey, checkMillis, checkOptions, invalid } from '../../common/checks.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, none, waitNames } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';

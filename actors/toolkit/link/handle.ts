@@ -1,9 +1,9 @@
 /** The base class of the tool objects that users get: common options, calls with a signal and a timeout, closing. */
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
-import { Observable, type Subscriber } from 'rxjs';
+import { Observable, type Subscriber, type TeardownLogic } from 'rxjs';
 import { environment, type Environment, type Explanation, NotAMember, DiskFailed } from '../../index.js';
-import { checkChoice, checkName, invalid } from '../base/checks.js';
+import { checkChoice, checkName, invalid } from '../../common/checks.js';
 import { ToolFull } from '../base/errors.js';
 import type { Tool, ToolOptions, ToolStatus, WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler } from '../base/waiting.js';
@@ -173,7 +173,7 @@ export class Handle<M extends Machine> implements Tool {
   }
 
   /** An observable that completes when this object is closed. `subscribe` returns what ends a subscription. */
-  observe<T>(subscribe: (subscriber: Subscriber<T>) => () => void): Observable<T> {
+  observe<T>(subscribe: (subscriber: Subscriber<T>) => TeardownLogic): Observable<T> {
     return new Observable((subscriber) => {
       this.admit('queue');
       // a user's function that `close` waits for may still cause events

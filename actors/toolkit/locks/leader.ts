@@ -2,7 +2,7 @@
 import type { Ref } from 'nact';
 import { distinctUntilChanged, type Observable, type Subscriber } from 'rxjs';
 import { domain } from '../../index.js';
-import { checkOptions } from '../base/checks.js';
+import { checkOptions } from '../../common/checks.js';
 import { Handle } from '../link/handle.js';
 import type { ToolLink } from '../link/link.js';
 import { nameOf, nodeOf } from '../link/machine.js';

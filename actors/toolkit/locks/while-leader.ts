@@ -1,6 +1,6 @@
 /** `whileLeader`: leader election. The lead is a lock for which each candidate queues again and again. */
 import type { Ref } from 'nact';
-import { checkFunction, checkOptions } from '../base/checks.js';
+import { checkFunction, checkOptions } from '../../common/checks.js';
 import { thrownText } from '../base/errors.js';
 import type { Tool, ToolOptions } from '../base/types.js';
 import { ignore, none } from '../base/waiting.js';

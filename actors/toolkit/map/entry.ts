@@ -1,7 +1,7 @@
 /** One entry of a shared map. */
 import type { Codec } from '../../index.js';
 import { place } from '../base/heap.js';
-import { freeze, type Packed, sizeOf, unpack } from '../base/packing.js';
+import { freeze, type Packed, sizeOf, unpack } from '../../common/packing.js';
 
 /** An entry in a message. */
 export type EntryMessage = readonly [key: string, data: Packed, version: number, expiresAt: number];

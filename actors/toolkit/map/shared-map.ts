@@ -2,7 +2,7 @@
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
 import { GroupRefused } from '../../index.js';
-import { checkOptions } from '../base/checks.js';
+import { checkOptions } from '../../common/checks.js';
 import { toolNames } from '../link/handle.js';
 import { serveMap } from '../operating/map.js';
 import { serveShardedMap } from '../operating/sharded-map.js';

@@ -1,8 +1,16 @@
 /** The calls of a map that go through its group. */
 import type { Ref } from 'nact';
 import { type Codec, InvalidOption } from '../../index.js';
-import { checkChoice, checkCount, checkFunction, checkKey, checkMillis, invalid, onlyGiven } from '../base/checks.js';
-import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
+import {
+  checkChoice,
+  checkCount,
+  checkFunction,
+  checkKey,
+  checkMillis,
+  invalid,
+  onlyGiven,
+} from '../../common/checks.js';
+import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, none, type Settler, waitNames } from '../base/waiting.js';
 import { claimBounds } from '../link/bounds.js';

@@ -1,6 +1,6 @@
 /** An operator's actions on a queue. They use an object that the program has opened, and so change no setting. */
 import { serveOperators } from '../../index.js';
-import { checkChoice, checkCount, checkName } from '../base/checks.js';
+import { checkChoice, checkCount, checkName } from '../../common/checks.js';
 import { infoOf } from '../jobs/describing.js';
 import type { JobQueue } from '../jobs/queue.js';
 import { type Described, type Stage, stageNames } from '../jobs/records.js';

@@ -1,6 +1,6 @@
 /** What an operator can do to locks and leaders. */
 import { serveOperators } from '../../index.js';
-import { checkKey } from '../base/checks.js';
+import { checkKey } from '../../common/checks.js';
 import type { ToolLink } from '../link/link.js';
 import { nameOf } from '../link/machine.js';
 import { onePerLink } from '../link/registry.js';

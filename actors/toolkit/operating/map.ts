@@ -1,8 +1,8 @@
 /** An operator's actions on a map. They use an object that the program has opened, and so change no setting. */
 import { domain, NotAMember, type OperatorAction, serveOperators } from '../../index.js';
-import { checkCount, checkKey, checkMillis } from '../base/checks.js';
+import { checkCount, checkKey, checkMillis } from '../../common/checks.js';
 import { nextNumber } from '../base/numbers.js';
-import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
+import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { type Full, timeOf } from '../link/machine.js';
 import type { EntryMessage } from '../map/entry.js';
 import type { MapClient } from '../map/writer.js';

@@ -2,9 +2,9 @@
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
 import { type SendTarget, sendTo } from '../../index.js';
-import { checkCount, checkFunction, checkOptions, invalid } from '../base/checks.js';
+import { checkCount, checkFunction, checkOptions, invalid } from '../../common/checks.js';
 import { thrownText } from '../base/errors.js';
-import { pack, unpack } from '../base/packing.js';
+import { pack, unpack } from '../../common/packing.js';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 import { checkWait, none } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';

@@ -3,7 +3,7 @@ import { deserialize, serialize } from 'node:v8';
 import { parentPort, Worker } from 'node:worker_threads';
 import { killGroup } from './kill.js';
 import type { PoolTask, RunnerOrder, RunnerReport, RunOutcome } from './messages.js';
-import { revive, summaryOf, thrownOf } from './thrown.js';
+import { revive, summaryOf, thrownOf } from '../../../common/thrown.js';
 
 type JobFunction = (data: unknown, context: object) => unknown;
 

@@ -2,7 +2,7 @@
  * What a pool and its threads or processes say to each other. Values of the user cross as bytes of `node:v8`, since a
  * message to a thread would turn a `Buffer` into a `Uint8Array`.
  */
-import type { Thrown } from './thrown.js';
+import type { Thrown } from '../../../common/thrown.js';
 
 /** One run of a job. */
 export interface PoolTask {

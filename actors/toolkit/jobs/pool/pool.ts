@@ -9,13 +9,13 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
 import { InvalidOption } from '../../../index.js';
-import { checkChoice, checkCount, invalid } from '../../base/checks.js';
+import { checkChoice, checkCount, invalid } from '../../../common/checks.js';
 import { ignore } from '../../base/waiting.js';
 import type { JobContext } from '../types.js';
 import type { RunOutcome } from './messages.js';
 import { type Isolation, startWorker } from './options.js';
 import { Runner } from './runner.js';
-import { revive } from './thrown.js';
+import { revive } from '../../../common/thrown.js';
 
 /** Stands for the result of a job that has succeeded, if that result cannot leave its thread or process. */
 export class Unsendable {

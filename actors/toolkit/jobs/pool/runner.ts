@@ -6,7 +6,7 @@ import type { Worker } from 'node:worker_threads';
 import { ignore, type Settler } from '../../base/waiting.js';
 import { killGroup } from './kill.js';
 import type { PoolTask, RunnerOrder, RunnerReport, RunOutcome } from './messages.js';
-import { revive, summaryOf, thrownOf } from './thrown.js';
+import { revive, summaryOf, thrownOf } from '../../../common/thrown.js';
 
 /** How long a job has to end after its signal has aborted, and a process to exit after it was told to. */
 const graceMs = 1000;

@@ -1,8 +1,8 @@
 /** Checks the options `whenCut` and `merge` of a map, and chooses its kind of state. */
 import { inspect } from 'node:util';
 import { type Environment, InvalidOption } from '../../../index.js';
-import { checkChoice, checkFunction, invalid } from '../../base/checks.js';
-import { pack, type Packed, unpack } from '../../base/packing.js';
+import { checkChoice, checkFunction, invalid } from '../../../common/checks.js';
+import { pack, type Packed, unpack } from '../../../common/packing.js';
 import { ignore } from '../../base/waiting.js';
 import type { ToolKind } from '../../link/handle.js';
 import { MergingLink } from '../../link/merging.js';

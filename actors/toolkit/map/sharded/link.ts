@@ -1,7 +1,7 @@
 /** The link of a sharded map. It sends each call to the shard of its key, and follows the placement for its status. */
 import { domain, type Environment, NotAMember, read, type View } from '../../../index.js';
 import type { Placement } from '../../../sharding/index.js';
-import { invalid } from '../../base/checks.js';
+import { invalid } from '../../../common/checks.js';
 import { nextNumber } from '../../base/numbers.js';
 import { ignore } from '../../base/waiting.js';
 import type { ToolCall } from '../../link/calls.js';
@@ -9,9 +9,10 @@ import { ToolLink } from '../../link/link.js';
 import type { Operation } from '../../link/machine.js';
 import type { EntryMessage } from '../entry.js';
 import type { MapOp, MapState, Pairs } from '../state.js';
-import { applyToEntry } from './entry.js';
+import { applyToEntry, type ShardEntry } from './entry.js';
 import type { EntryProps } from './options.js';
 import { type Entries, Shards } from './shards.js';
+import type { Observable } from 'rxjs';
 
 const keyLengthMax = 4096;
 /** The most that may be under way, in bytes. It leaves most of the node's queue to other requests. */
@@ -28,6 +29,8 @@ const leaving = new WeakMap<object, Map<string, Promise<unknown>>>();
 /** A link that reaches the keyed actors of a map. */
 export class ShardedLink extends ToolLink<MapState> {
   protected member: Entries | undefined;
+  /** The states of a key's actor. Set with {@link entries}. */
+  watch!: (key: string) => Observable<ShardEntry | undefined>;
   #shards: Shards | undefined;
   /** The no-ops that the placement has answered in this session. They wait for the calls before them. */
   readonly #confirmed = new Set<ToolCall>();
@@ -132,11 +135,12 @@ export class ShardedLink extends ToolLink<MapState> {
 
   async #spawn(): Promise<void> {
     const { env, group, props } = this;
-    const { spawnSharded } = await env.inRealTime(import('../../../sharding/index.js'));
+    const { spawnSharded, watch } = await env.inRealTime(import('../../../sharding/index.js'));
     await leaving.get(env.system)?.get(group);
     if (this.over) return;
     this.member = spawnSharded(env.system, applyToEntry, group, { ...props, compare: false });
     this.#shards = new Shards(env, this.member, props.shards);
+    this.watch = (key) => (checkLength(key), watch(this.entries.of(key)));
     this.follow(this.member);
   }
 

@@ -7,6 +7,9 @@ import { Remote } from '../remote.js';
 import type { ShardedMap, ShardOptions, SharedMapOptions } from '../types.js';
 import { ShardedLink } from './link.js';
 import { propsOf, ruleOf } from './options.js';
+import { defer, distinctUntilChanged, map, type Observable, switchMap } from 'rxjs';
+import { checkKey } from '../../../common/checks.js';
+import { unpack } from '../../../common/packing.js';
 
 /** A map with `shards` or `replicas`. */
 export class InShards<Value> extends Remote<Value> implements ShardedMap<Value> {
@@ -34,6 +37,16 @@ export class InShards<Value> extends Remote<Value> implements ShardedMap<Value> 
   async *keys(): AsyncIterable<string> {
     await this.call(null, none);
     yield* this.link.entries.keys();
+  }
+
+  watch(key: string): Observable<Value | undefined> {
+    checkKey(key);
+    const values = defer(() => this.call(null, none)).pipe(
+      switchMap(() => this.link.watch(key)),
+      distinctUntilChanged((one, other) => one?.[1] === other?.[1]),
+      map((entry) => entry && (unpack(this.env.codec, entry[0]) as Value)),
+    );
+    return this.observe((subscriber) => values.subscribe(subscriber));
   }
 
   async giveUp(shard: number): Promise<void> {

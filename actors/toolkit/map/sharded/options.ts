@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import { InvalidOption } from '../../../index.js';
 import type { ShardedProps } from '../../../sharding/index.js';
-import { checkChoice, checkFunction, checkName, invalid } from '../../base/checks.js';
+import { checkChoice, checkFunction, checkName, invalid } from '../../../common/checks.js';
 import type { ShardOptions, SharedMapOptions } from '../types.js';
 import type { ShardEntry } from './entry.js';
 

@@ -1,7 +1,7 @@
 /** Carries out a map's operations on its keyed actors, with the results and errors that a map without shards has. */
 import { ask, AskFailed, AskTimedOut, type Environment, MulticastFailed, read, type Replies } from '../../../index.js';
 import type { Sharded } from '../../../sharding/index.js';
-import type { Packed } from '../../base/packing.js';
+import type { Packed } from '../../../common/packing.js';
 import { type Full, skewMillisMax } from '../../link/machine.js';
 import type { EntryMessage } from '../entry.js';
 import type { MapOp, Pairs } from '../state.js';

@@ -1,4 +1,4 @@
-/** What a job's function threw, as plain data of bounded size that every process can read. */
+/** What a user's function threw, as plain data of bounded size that every process can read. */
 import { inspect, types } from 'node:util';
 
 /** An error, with those of its own fields that are numbers, truth values or texts. */
