@@ -2,7 +2,7 @@
 import { types } from 'node:util';
 import { NotEncodable } from '../types/errors.js';
 import type { Codec } from '../types/props.js';
-import { codecName, decodeValue, encodeValue } from './values.js';
+import { codecName, decodePart, encodeValue } from './values.js';
 import type { RefCodec } from './wire-format.js';
 
 const codecs = new WeakMap<RefCodec, Codec>();
@@ -12,7 +12,7 @@ export function defaultCodec(refs: RefCodec): Codec {
   const codec: Codec = codecs.get(refs) ?? {
     name: codecName,
     encode: (message) => encodeValue(message, refs),
-    decode: (bytes) => decodeValue(bytes, refs),
+    decode: (bytes) => decodePart(bytes, refs, 0, bytes.length),
   };
   codecs.set(refs, codec);
   return codec;

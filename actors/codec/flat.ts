@@ -1,5 +1,5 @@
 /**
- * A fast path that decodes flat values in place: numbers, ASCII text, bytes and constants, alone, in a record, or in
+ * A fast path that decodes flat values in place: numbers, Latin-1 text, bytes and constants, alone, in a record, or in
  * lists and small objects.
  *
  * Most messages are short and flat. For them the copy and the scan that cbor-x needs cost more than the decoding.
@@ -23,6 +23,7 @@ const shortText = 24;
 const textMax = 256;
 
 const codesByLength = Array.from({ length: shortText + 1 }, (_, length) => Array.from({ length }, () => 0));
+const latin = Buffer.alloc(textMax);
 const double = new DataView(new ArrayBuffer(8));
 const constants = [false, true, null, undefined];
 
@@ -117,7 +118,10 @@ function key(): string {
     return recent;
   }
   const name = text(length);
-  return typeof name !== 'string' || name === '__proto__' ? String(giveUp()) : (recentKeys[slot] = name);
+  // only the characters of ASCII equal their bytes
+  return typeof name !== 'string' || name.length < length || name === '__proto__'
+    ? String(giveUp())
+    : (recentKeys[slot] = name);
 }
 
 /** The number or length in a head of up to five bytes. */
@@ -139,16 +143,22 @@ function byteString(length: number, isBuffer: boolean): unknown {
   return copy;
 }
 
+/** The tools and objects keep encoded values as Latin-1 text. */
 function text(length: number): unknown {
   if (length > textMax || length > end - at) return giveUp();
-  const from = at;
-  at += length;
-  let all = 0;
-  const codes = length <= shortText ? codesByLength[length] : undefined;
-  if (codes) for (let i = 0; i < length; i++) all |= codes[i] = bytes[from + i] as number;
-  else for (let i = 0; i < length; i++) all |= bytes[from + i] as number;
-  if (all >= 0x80) return giveUp();
-  return codes ? String.fromCharCode(...codes) : Buffer.from(memoryOfBytes(), offset + from, length).toString('latin1');
+  const [source, stop] = [bytes, at + length];
+  let count = 0;
+  for (let i = at; i < stop; i++) {
+    const first = source[i] as number;
+    if (first < 0x80) latin[count++] = first;
+    else if (first >> 1 !== 0xc2 >> 1 || ++i === stop || (source[i] as number) >> 6 !== 2) return giveUp();
+    else latin[count++] = (first << 6) | ((source[i] as number) & 0x3f);
+  }
+  at = stop;
+  const codes = count <= shortText ? codesByLength[count] : undefined;
+  if (!codes) return latin.toString('latin1', 0, count);
+  for (let i = 0; i < count; i++) codes[i] = latin[i] as number;
+  return String.fromCharCode(...codes);
 }
 
 function memoryOfBytes(): ArrayBufferLike {
