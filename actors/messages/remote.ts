@@ -82,7 +82,7 @@ function decodeCall(host: Host, payload: Uint8Array): RemoteCall {
   const [spoken, kind, first, second, sender, query] = value as unknown[];
   if (spoken !== version) throw new NotDecodable(`version ${String(spoken)}, not ${version}`);
   if (kind === 'dead' && typeof first === 'number' && typeof second === 'string') return [kind, first, second];
-  if (kind === 'layer' && Array.isArray(second) && second.every(Array.isArray)) return [kind, String(first), second];
+  if (kind === 'layer' && Array.isArray(second)) return [kind, String(first), second];
   if (typeof first !== 'object' || first === null || !host.refs.isRef(first))
     throw new NotDecodable('the call has no target');
   if (kind === 'stop') return [kind, first as NactRef];

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { type Environment, GroupRefused, RequestRefused, ShardLost } from '../index.js';
 import type { Connection, LayerPort } from '../sharding/index.js';
-import { pack, type Packed, unpack } from '../common/packing.js';
+import { pack, type Packed, sizeOf, unpack } from '../common/packing.js';
 import type { Thrown } from '../common/thrown.js';
 import type { Kind } from './definition.js';
 import { CallFailed, errorOf } from './errors.js';
@@ -13,7 +13,7 @@ import type { CallMessage } from './sessions.js';
 
 interface OpenCall {
   readonly key: string;
-  readonly call: Uint8Array;
+  readonly call: Packed;
   readonly origin: Packed | undefined;
   readonly until: number;
   readonly resolve: (result: unknown) => void;
@@ -60,8 +60,8 @@ export class Calls {
           'unavailable',
           `each replica would call ${kind.title(key)}: write ctx.send(ref, ['${method}', ...args])`,
         );
-      const call = env.codec.encode([method, ...args]);
-      kind.checkSize(key, 'the arguments', call.length);
+      const call = pack(env.codec, [method, ...args]);
+      kind.checkSize(key, 'the arguments', sizeOf(call));
       const run = running.getStore();
       const origin = run && !run.hasReturned ? pack(env.codec, originIn(run.check(), kind, key, method)) : undefined;
       const begin = (): void =>

@@ -16,7 +16,7 @@ export type CallMessage = readonly [
   number: number,
   lowest: number,
   key: string,
-  call: Uint8Array,
+  call: Packed,
   timeout: number,
   origin?: Packed | undefined,
 ];
@@ -65,14 +65,17 @@ export class Session {
 
   #runOnce(
     activation: Activation,
-    call: Uint8Array,
+    call: Packed,
     origin: Origin,
     end: (outcome: Outcome) => void,
   ): Promise<void> | void {
     const { coordinator } = this;
     const { kind, term, env } = coordinator;
     const { id, attempt = 0, keep, root } = origin;
-    const digest = createHash('sha256').update(call).digest().toString('base64', 0, 15);
+    const digest = createHash('sha256')
+      .update(call as string | Uint8Array)
+      .digest()
+      .toString('base64', 0, 15);
     const known = drafted.get(activation)?.get(id) ?? term.shared.memos.get(id);
     if (known?.digest === digest && (known.attempt ?? attempt) === attempt)
       return end({ answer: known.answer, effects: [] });

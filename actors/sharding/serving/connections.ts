@@ -16,11 +16,14 @@ const frameBytes = 256 * 1024;
 /** The pause while a node takes no more messages, in milliseconds. */
 const retryMillis = 10;
 
-/** What travels: the number of the receiving end, and cells or a step. A server's end has its client's number, negated. */
-type Entry =
-  | readonly [end: number, cells: Cells]
-  | readonly [end: number, step: 'hello', shard: number, service: ServiceName]
-  | readonly [end: number, step: 'open' | 'close', refusal?: string];
+/**
+ * A frame is one flat list. Each entry has the number of the receiving end, a step, the number of its cells, and those.
+ * A server's end has its client's number, negated.
+ */
+type Frame = Cells[number][];
+
+/** `hello` has the shard and the service, and `close` may have a refusal. */
+const Step = { message: 0, hello: 1, open: 2, close: 3 } as const;
 
 /** A client's wish for a connection. */
 interface Dialer {
@@ -35,7 +38,7 @@ interface Dialer {
 class Peer {
   readonly ends = new Map<number, End>();
   /** What waits to be sent, and the size of the last frame. */
-  readonly frames: Entry[][] = [];
+  readonly frames: Frame[] = [];
   #bytes = 0;
   isFull = false;
 
@@ -44,11 +47,14 @@ class Peer {
     private readonly wake: () => void,
   ) {}
 
-  put(entry: Entry, bytes = 0): void {
+  put(end: number, step: number, cells: Cells): void {
     if (this.frames.length === 0) this.wake();
-    if (this.frames.length > 0 && (this.#bytes += bytes) < frameBytes) return void this.frames.at(-1)?.push(entry);
-    this.frames.push([entry]);
-    this.#bytes = bytes;
+    if (this.frames.length === 0 || this.#bytes > frameBytes) {
+      this.frames.push([]);
+      this.#bytes = 0;
+    }
+    for (const cell of cells) this.#bytes += typeof cell === 'number' ? 8 : (cell?.length ?? 1);
+    this.frames.at(-1)?.push(end, step, cells.length, ...cells);
   }
 }
 
@@ -72,21 +78,19 @@ class End implements Connection {
   }
 
   send(cells: Cells): void {
-    let bytes = 0;
-    for (const cell of cells) bytes += typeof cell === 'number' ? 8 : (cell?.length ?? 1);
-    if (this.isOpen) this.peer.put([-this.number, cells], bytes);
+    if (this.isOpen) this.peer.put(-this.number, Step.message, cells);
   }
 
   open(accept: (connection: Connection) => void): void {
     this.isOpen = true;
-    if (this.number < 0) this.peer.put([-this.number, 'open']);
+    if (this.number < 0) this.peer.put(-this.number, Step.open, []);
     accept(this);
   }
 
   close(refusal = ''): void {
     if (!this.peer.ends.delete(this.number)) return;
     this.isOpen = false;
-    this.peer.put([-this.number, 'close', refusal]);
+    this.peer.put(-this.number, Step.close, [refusal]);
     if ('onOpen' in this.to) this.to.attempt = undefined;
     this.onClose?.();
   }
@@ -134,21 +138,25 @@ export class Connections {
   }
 
   /** Takes a frame. */
-  receive(from: NodeId, frame: readonly Entry[]): void {
+  receive(from: NodeId, frame: Frame): void {
     const { host, shards, settings } = this.sharding;
     const peer = this.#peerOf(from);
-    const isClient = frame.some(([number]) => number < 0);
-    const objection = isClient ? objectionTo(host, settings.name, from) : null;
-    for (const entry of frame) {
-      const shard = entry[1] === 'hello' && shards[entry[2]];
-      const end = shard ? new End(peer, entry[0], from, { shard, service: entry[3] }) : peer.ends.get(entry[0]);
+    let objection: string | null | undefined;
+    for (let at = 0; at < frame.length;) {
+      const [number, step, count] = [frame[at++], frame[at++], frame[at++]] as [number, number, number];
+      const cells = frame.slice(at, (at += count >>> 0));
+      const shard = step === Step.hello && shards[Number(cells[0])];
+      const end = shard
+        ? new End(peer, number, from, { shard, service: cells[1] as ServiceName })
+        : peer.ends.get(number);
       if (!end) continue;
       const { to } = end;
-      if (objection !== null && entry[0] < 0) end.close(objection);
-      else if (typeof entry[1] === 'object') end.onMessage?.(entry[1]);
-      else if (entry[1] === 'close') {
+      if (number < 0 && objection === undefined) objection = objectionTo(host, settings.name, from);
+      if (number < 0 && objection !== null) end.close(objection || 'authorize said no');
+      else if (step === Step.message) end.onMessage?.(cells);
+      else if (step === Step.close) {
         end.close();
-        if ('onOpen' in to) this.#dial(to, entry[2] ? new RequestRefused(settings.name, entry[2]) : undefined);
+        if ('onOpen' in to) this.#dial(to, cells[0] ? new RequestRefused(settings.name, String(cells[0])) : undefined);
       } else {
         const accept = 'onOpen' in to ? to.onOpen : this.#services.get(to.service + to.shard.number);
         if (accept) end.open(accept);
@@ -171,7 +179,7 @@ export class Connections {
     const [peer, number] = [this.#peerOf(server.node), (numbers.get(host) ?? 0) + 1];
     numbers.set(host, number);
     dialer.attempt = { server, end: new End(peer, number, host.incarnation.id, dialer) };
-    peer.put([-number, 'hello', shard.number, service]);
+    peer.put(-number, Step.hello, [shard.number, service]);
   }
 
   #peerOf(node: NodeId): Peer {
