@@ -114,9 +114,11 @@ export class Letters {
     if (answer[0] === 'result') return [['take', box, slot], ...effects];
     const { kind, env } = this.coordinator;
     const why = String(errorOf(unpack(env.codec, answer[1]) as Thrown));
-    const pause = Math.min(pauseMillis.last, pauseMillis.first * 2 ** failures);
+    // an operator's retry grants as many attempts again
+    const earlier = failures % kind.limits.attempts;
+    const pause = Math.min(pauseMillis.last, pauseMillis.first * 2 ** earlier);
     const what = `a ${box === 'timers' ? 'timer' : 'send'} of ${kind.title(key)} has failed`;
-    const isLast = failures + 1 >= kind.limits.attempts;
+    const isLast = earlier + 1 >= kind.limits.attempts;
     if (isLast) env.error(`failed ${kind.name}`, `${what} for good; see nact-groups failed list ${kind.name}: ${why}`);
     else env.warn(`retry ${kind.name}`, `${what}, and runs again in ${pause} ms: ${why}`);
     return [['fail', box, slot, why, isLast ? undefined : env.now() + pause]];

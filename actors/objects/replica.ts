@@ -97,8 +97,11 @@ export function receive(codec: Codec, state: Packed | undefined, message: unknow
     ctx.reply(failed.has(control.id) || inboxes.get(ctx.key)?.has(control.id) === true || isIn(timers.get(ctx.key)));
   } else if (control?.$object === 'retry' || control?.$object === 'discard') {
     const letter = failed.get(control.id);
-    if (letter && control.$object === 'retry')
-      put(inboxes, letter.key, { id: letter.id, call: letter.call, source: null, at: 0, failures: 0 });
+    if (letter && control.$object === 'retry') {
+      const { key, id, call, failures } = letter;
+      put(inboxes, key, { id, call, source: null, at: 0, failures: failures + 1 });
+      shared.lastLetter = Math.max(shared.lastLetter, id);
+    }
     ctx.reply(failed.delete(control.id));
   } else {
     const { source, call } = control?.$object === 'send' ? control : { source: ctx.source, call: pack(codec, message) };
