@@ -102,3 +102,14 @@ test('an object with the key __proto__ is left to the general decoder; one with 
   t.is(readFlat(...framed(object('__proto__'))), notFlat);
   t.deepEqual(readFlat(...framed(object('a', 'b', 'a'))), decode(object('a', 'b', 'a'), noRefs));
 });
+
+test('two bytes of text are read only if they are Latin-1 in UTF-8, and a key only if it is ASCII', (t) => {
+  const read = (...bytes: number[]): unknown => readFlat(...framed(Uint8Array.from(bytes)));
+  const wrong = Array.from({ length: 0x1_0000 }, (_, pair) => [pair >> 8, pair & 0xff]).filter((pair) => {
+    const text = Buffer.from(pair).toString();
+    return read(0x62, ...pair) !== (Buffer.from(text, 'latin1').toString('latin1') === text ? text : notFlat);
+  });
+  t.deepEqual(wrong, []);
+  t.is(read(0x82, 0x61, 0xc3, 0x80), notFlat);
+  t.is(read(0xa1, 0x62, 0xc3, 0xa4, 0), notFlat);
+});
