@@ -21,8 +21,8 @@ const deletedText = 'an operator has deleted the group; open it again to begin a
 const patienceMillis = 10_000;
 const pollMillis = 10;
 
-/** For each group: when the members that a deletion has ended here have closed their files. */
-const endings = new WeakMap<Host, Map<string, Promise<unknown>>>();
+/** When a node has closed and removed the files of all deletions so far. Never rejects. */
+const tidied = new WeakMap<Host, Promise<unknown>>();
 /** The deletion markers that a node has joined. */
 const held = new WeakMap<Host, Set<string>>();
 
@@ -109,7 +109,8 @@ async function until(host: Host, holds: () => boolean): Promise<boolean> {
 export async function confirmDeletion(host: Host, group: string): Promise<null> {
   const isKnown = await until(host, () => !storedGroups(host).includes(group) || isDeletedLately(host, group));
   if (!isKnown) throw new RequestFailed('failed', `${host.incarnation.id} has not heard that '${group}' is deleted`);
-  await sweepLogs(host, [group], false, endings.get(host)?.get(group));
+  await tidied.get(host);
+  await sweepLogs(host, [group]);
   return null;
 }
 
@@ -142,27 +143,25 @@ export function followDeletions(host: Host, config: Config, before: Config | und
 }
 
 function endMembers(host: Host, group: string): void {
-  const members = [host.successors.get(group), host.members.get(group)].filter((member) => member !== undefined);
-  if (members.length === 0) return;
   const journal = host.disk?.journals.get(group);
-  for (const member of members) {
+  for (const member of [host.successors.get(group), host.members.get(group)]) {
+    if (!member) continue;
     if (!isLeaving(member)) member.log.warn(`this member of '${group}' ends: an operator has deleted the group`);
     beginLeave(member, deletedText);
+    const ended = member.left.promise.then(() => host.faults.get(group) === deletedText && host.faults.delete(group));
+    if (journal) tidy(host, () => ended.then(() => journal.close()));
   }
-  const all = endings.get(host) ?? new Map<string, Promise<unknown>>();
-  const ended = Promise.all([all.get(group), ...members.map(({ left }) => left.promise)]).then(async () => {
-    if (host.faults.get(group) === deletedText) host.faults.delete(group);
-    await journal?.close();
-    if (all.get(group) === ended) all.delete(group);
-  });
-  endings.set(host, all.set(group, ended));
 }
 
+/** Waits for the journals before it takes a turn among the sweeps: a journal that closes may need such a turn itself. */
 function sweep(host: Host, groups: readonly string[], isWitness: boolean): void {
-  const closing = groups.map((group) => host.disk?.journals.get(group)).filter((journal) => journal?.isOver);
-  const ended = groups.map((group) => endings.get(host)?.get(group));
-  sweepLogs(host, groups, isWitness, Promise.all([...ended, ...closing.map((journal) => journal?.close())])).catch(
-    (error: unknown) =>
-      host.phase === 'running' && host.log.error(`the files of a deleted group stay: ${String(error)}`),
-  );
+  for (const journal of groups.map((group) => host.disk?.journals.get(group)))
+    if (journal?.isOver) tidy(host, () => journal.close());
+  tidy(host, () => sweepLogs(host, groups, isWitness));
+}
+
+function tidy(host: Host, step: () => Promise<void>): void {
+  const failed = (error: unknown) =>
+    host.phase === 'running' && host.log.error(`the files of a deleted group stay: ${String(error)}`);
+  tidied.set(host, Promise.resolve(tidied.get(host)).then(step).catch(failed));
 }

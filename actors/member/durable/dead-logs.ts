@@ -26,22 +26,16 @@ export function isDeadLog({ view }: Cursor, deletion: ConfigId | undefined): boo
 }
 
 /**
- * Removes the dead logs of these groups that this node can reach, after `before` has ended. `isWitness`: the node was
+ * Removes the dead logs of these groups that this node can reach. `isWitness`: the node was
  * in the domain at the deletion. It then also removes the files that it cannot date, since the operator meant them too.
  * Rejects with `DiskFailed`.
  */
-export function sweepLogs(
-  host: Host,
-  groups: readonly string[],
-  isWitness = false,
-  before?: Promise<unknown>,
-): Promise<void> {
+export function sweepLogs(host: Host, groups: readonly string[], isWitness = false): Promise<void> {
   const { disk } = host;
   const deletions = new Map(groups.map((group) => [group, deletionOf(host, group)]));
   const deleted = groups.filter((group) => deletions.get(group) !== undefined);
   if (!disk || deleted.length === 0) return Promise.resolve();
   const sweep = async (): Promise<void> => {
-    await before;
     const fateOf = (group: string, file: LogFile) =>
       judge(host, group, deletions.get(group) as ConfigId, file, isWitness);
     for (const path of await disk.folder.discardLogs({ groups: deleted, withAside: isWitness, fateOf }))

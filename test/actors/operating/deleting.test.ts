@@ -156,3 +156,18 @@ test.serial("deleting: a program's own group goes under load, where nodes may en
   t.is(await shop.until(read(spawn(shop.node('b').system), (state) => state)), 0);
   t.true(shop.check().ok);
 });
+
+test.serial('deleting: a member that ends before it has looked at its logs blocks no later one', async (t) => {
+  const { shop, a, ask, open, entriesAt } = await filled(t, apart);
+  const release = shop.disk('b').holdSyncs();
+  a.set('gin', 1).catch(String);
+  await shop.advance(10);
+  await ask(group, 'group.delete', null);
+  open('b');
+  await entriesAt('a');
+  await ask(group, 'group.delete', null);
+  release();
+  await shop.advance(100);
+  t.deepEqual(await entriesAt('b'), []);
+  await shop.leave('b');
+});

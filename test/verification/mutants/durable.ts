@@ -474,4 +474,15 @@ export const durableMutants: readonly Mutant[] = [
     foundBy: 'actors/disk/shared-log',
     title: 'a failed sync is final',
   },
+  {
+    name: 'a sweep of dead logs waits for a journal in its turn',
+    rule: 'P11',
+    why: 'The journal waits for the next sweep, so its node can neither open the group nor leave.',
+    file: '../actors/member/durable/dead-logs.js',
+    find: 'const fateOf =',
+    replace:
+      'if (disk.journals.get(deleted[0])?.isOver && hit()) await disk.journals.get(deleted[0]).close(); const fateOf =',
+    foundBy: 'actors/operating/deleting',
+    title: 'deleting: a member that ends before',
+  },
 ];
