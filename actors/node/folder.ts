@@ -5,17 +5,16 @@
  * directory, with one folder each. A starting node takes over the vote files of the dead nodes there, and answers as
  * their acceptor (P6). So the domain recovers after a restart (P5). The rules are in docs/protocol.md.
  */
+import { dirname } from 'node:path';
 import { inheritEvery } from '../../lib/limits.js';
 import { isOutside } from '../../lib/membership/phase.js';
+import { knownConfig } from '../../lib/membership/restart/votes.js';
 import { step, type Node } from '../../lib/node/node.js';
 import { openFolder } from '../disk/folder.js';
 import type { Host } from '../host/host.js';
 import type { Disk } from '../host/journal/journal.js';
 import { watchDisk } from '../member/durable/stalls.js';
-import { isFormerNode } from '../../lib/wire/capabilities.js';
-
-/** The last node of 0.3.0 may only be restarting. For so long after it has gone, a crash leaves files that it can read. */
-const rollbackMillis = 600_000;
+import { markIfMixed, watchUpgrade } from './going-back.js';
 
 const votesRemedy =
   'If the restart waits for the node that wrote them, run nact-groups force. Once all durable groups run again, delete the file';
@@ -24,13 +23,8 @@ const votesRemedy =
 export async function openDisk(host: Host, directory: string): Promise<void> {
   const { domain, name } = host.options;
   const watch = watchDisk(host);
-  let sharesFrom = -Infinity;
-  host.domain.subscribe((config) => {
-    if (config?.nodes.some(isFormerNode)) sharesFrom = Infinity;
-    else sharesFrom = Math.min(sharesFrom, host.runtime.now() + rollbackMillis);
-  });
   const node = {
-    mayShare: () => host.runtime.now() >= sharesFrom,
+    mayShare: watchUpgrade(host, watch.files.resolve(directory)),
     after: (millis: number, run: () => void) => void host.runtime.after(millis, run, 'background'),
   };
   const folder = await openFolder(watch.files, { directory, domain, name, node });
@@ -62,6 +56,7 @@ export function inheritVotes(host: Host, disk: Disk, core: Node, fail: (error: E
     } catch (error) {
       return fail(error as Error);
     }
+    markIfMixed(host, dirname(disk.folder.path), knownConfig(core.membership));
     host.loop.wake();
     runtime.after(inheritEvery, () => poll([]), 'background');
   };
