@@ -1,6 +1,7 @@
 /** `sharedMap` with shards, in the test kit. */
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
+import { hostOf } from '../../../actors/host/registry.js';
 import { domain, environment, ShardLost } from '../../../actors/index.js';
 import { decodeShown, encodeShown } from '../../../actors/operating/values.js';
 import type { TestDomainOptions } from '../../../actors/testkit/index.js';
@@ -306,4 +307,26 @@ test.serial('a burst larger than the queue of the node keeps its order, and read
   t.is(await now(c.ready().then(() => sums.flat().length)), 8000);
   t.true(sums.every((ofKey) => ofKey.every((sum, n) => sum === n + 1)));
   t.deepEqual(new Set(await now(Promise.all(times(1500, () => c.count())))), new Set([10]));
+});
+
+test.serial('calls of an ended session that wait for a lost shard take no room from the next session', async (t) => {
+  const options = { replicas: 1, durable: true, whileWedged: 'queue' } as const;
+  const groups = { directory: 'data', limits: { messageBytesMax: 32 * 1024 * 1024 } };
+  const { shop, c } = await opened<Uint8Array>(t, options, { nodes: 4, groups });
+  await shop.advance(3000);
+  shop.crash('a');
+  await shop.advance(2000);
+  const [keys, served] = [times(20, (n) => `k${n}`), new Set<string>()];
+  for (const key of keys) c.get(key).then(() => served.add(key), String);
+  await shop.advance(100);
+  const lost = keys.find((key) => !served.has(key)) ?? t.fail();
+  // this fills the window
+  c.set(lost, new Uint8Array(16 * 1024 * 1024)).catch(String);
+  const behind = c.has([...served][0] ?? t.fail());
+  await t.throwsAsync(shop.until(behind, 1000), { name: 'NotInTime' });
+  shop.partition(['c']);
+  await shop.until(() => hostOf(shop.node('b').system).domain.value?.nodes.length === 2);
+  shop.heal();
+  await shop.until(() => c.status.isCurrent && hostOf(shop.node('b').system).domain.value?.nodes.length === 3);
+  t.false(await shop.until(behind, 1000));
 });

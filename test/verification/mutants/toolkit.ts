@@ -581,4 +581,14 @@ export const toolMutants: readonly Mutant[] = [
     replace: 'hit()',
     foundBy: 'actors/toolkit/map',
   },
+  {
+    name: 'the sessions of a sharded map share a window',
+    rule: 'WRITE',
+    why: 'Calls that wait for a lost shard would hold up all keys in the next session.',
+    file: '../actors/toolkit/map/sharded/link.js',
+    find: 'this.#open = { weight: 0 };',
+    replace: 'hit();',
+    foundBy: 'actors/toolkit/map-shards',
+    title: 'calls of an ended session',
+  },
 ];
