@@ -4,6 +4,7 @@
 import type { Effect } from '../../lib/events.js';
 import type { Incarnation } from '../../lib/ids.js';
 import { type AdminRpc, adminRpcPacket, isOfOperator } from '../../lib/inspection/admin-rpc.js';
+import { entryOf } from '../../lib/lists.js';
 import { objectionToOperator } from '../host/callbacks/authorizing.js';
 import type { Host, LocalMember } from '../host/host.js';
 import type { IncarnationState } from '../host/incarnation/incarnation-state.js';
@@ -11,9 +12,9 @@ import { shardedStatusOf } from '../host/shards/sharded-status.js';
 import { confirmDeletion, deleteGroup, storedGroups } from './deleting.js';
 import { AdminServer } from './admin-server.js';
 import { backupActions } from './backup/pinning.js';
-import { Operator } from './operator.js';
+import { type AdminChannel, Operator } from './operator.js';
 import { RequestFailed } from './requests.js';
-import { type NodeAction, serve } from './serving.js';
+import { type NodeActions, serve } from './serving.js';
 import { listFailed, settleFailed } from './failed-messages.js';
 import { describeVersions, switchNow } from './versions.js';
 import { repairGroup } from './repairing.js';
@@ -34,25 +35,22 @@ export function takeAdminRpc(
   if (!isOfOperator(said)) return operators.get(host.incarnation)?.take(source, adminRpc);
   const { incarnation } = host;
   const reply = (answer: AdminRpc['said']): void => send(host, incarnation, source, from, { session, said: answer });
-  adminServerOf(host).take({ source, address: from, session, send: reply }, said);
+  const server = entryOf(adminServers, host, () => createServer(host));
+  server.take({ source, address: from, session, send: reply }, said);
 }
 
 /** The admin client of a node. `authorize` sees the node's name and metadata. Call this anew for each request. */
 export function operatorWithin(host: Host): Operator {
-  const { incarnation: incarnationState, options, runtime } = host;
-  const operator =
-    operators.get(incarnationState) ??
-    new Operator({
-      identity: { name: options.name, metadata: options.metadata },
-      clock: runtime,
-      config: () => incarnationState.domain ?? null,
-      whyUnknown: () => new RequestFailed('silent', `${incarnationState.id} is in no domain`),
-      distance: ({ id }) =>
-        id === incarnationState.id ? 0 : incarnationState.core?.membership.suspects.has(id) ? 2 : 1,
-      send: ({ incarnation, address }, message) => send(host, incarnationState, incarnation, address, message),
-    });
-  operators.set(incarnationState, operator);
-  return operator;
+  const { incarnation, options, runtime } = host;
+  const channel: AdminChannel = {
+    identity: { name: options.name, metadata: options.metadata },
+    clock: runtime,
+    config: () => incarnation.domain ?? null,
+    whyUnknown: () => new RequestFailed('silent', `${incarnation.id} is in no domain`),
+    distance: ({ id }) => (id === incarnation.id ? 0 : incarnation.core?.membership.suspects.has(id) ? 2 : 1),
+    send: (to, message) => send(host, incarnation, to.incarnation, to.address, message),
+  };
+  return entryOf(operators, incarnation, () => new Operator(channel));
 }
 
 function send(
@@ -73,51 +71,38 @@ function send(
     );
 }
 
-function adminServerOf(host: Host): AdminServer {
-  const known = adminServers.get(host);
-  if (known) return known;
-  const own = new Map<string, NodeAction>([
-    ...backupActions(host),
-    ['groups.stored', () => ({ run: () => storedGroups(host) })],
-    ['shards.names', () => ({ run: () => [...host.members.keys()].filter((name) => shardedStatusOf(host, name)) })],
-    [
-      'group.delete',
-      (group) => ({ changes: () => `deletes the group '${String(group)}'`, run: () => deleteGroup(host, group ?? '') }),
-    ],
-    ['failed.list', (group) => ({ run: ({ offset }) => listFailed(host, group, offset) })],
-    ...(['retry', 'remove'] as const).map((step): [string, NodeAction] => [
-      `failed.${step}`,
-      (group) => ({
-        changes: ({ id }) => `asks to ${step} the failed message ${String(id)}`,
-        run: ({ id }) => settleFailed(host, group, id, step),
-      }),
-    ]),
-    ['versions.show', (group) => ({ run: () => describeVersions(memberIn(host, group)) })],
-    [
-      'versions.switch',
-      (group) => ({ changes: () => 'switches to the newest version', run: () => switchNow(memberIn(host, group)) }),
-    ],
-    [
-      'group.repair',
-      (group) => ({
-        changes: () => 'makes the replicas equal',
-        run: ({ keep }) => repairGroup(memberIn(host, group), keep),
-      }),
-    ],
-    ['group.confirm', (group) => ({ run: () => confirmDeletion(host, group ?? '') })],
-  ]);
-  const adminServer = new AdminServer({
+function createServer(host: Host): AdminServer {
+  const backups = backupActions(host);
+  const settling = (group: string, step: 'retry' | 'remove') => ({
+    changes: ({ id }: { id: string }) => `asks to ${step} the failed message ${id}`,
+    run: ({ id }: { id: string }) => settleFailed(host, group, id, step),
+  });
+  const own: NodeActions = (group) => ({
+    ...backups(group),
+    'groups.stored': { run: () => storedGroups(host) },
+    'shards.names': { run: () => [...host.members.keys()].filter((name) => shardedStatusOf(host, name)) },
+    'group.delete': { changes: () => `deletes the group '${group}'`, run: () => deleteGroup(host, group) },
+    'group.confirm': { run: () => confirmDeletion(host, group) },
+    'group.repair': {
+      changes: () => 'makes the replicas equal',
+      run: ({ keep }) => repairGroup(memberIn(host, group), keep),
+    },
+    'failed.list': { run: ({ offset }) => listFailed(host, group, offset) },
+    'failed.retry': settling(group, 'retry'),
+    'failed.remove': settling(group, 'remove'),
+    'versions.show': { run: () => describeVersions(memberIn(host, group)) },
+    'versions.switch': { changes: () => 'switches to the newest version', run: () => switchNow(memberIn(host, group)) },
+  });
+  return new AdminServer({
     runtime: host.runtime,
     requestBytesMax: host.options.messageBytesMax + envelopeBytes,
     objection: (operator) => objectionToOperator(host, operator),
     serve: (operator, request) => serve(host, own, operator, request),
   });
-  adminServers.set(host, adminServer);
-  return adminServer;
 }
 
-function memberIn({ members, incarnation }: Host, group: string | null): LocalMember {
-  const member = members.get(group ?? '');
+function memberIn({ members, incarnation }: Host, group: string): LocalMember {
+  const member = members.get(group);
   if (member) return member;
-  throw new RequestFailed('missing', `${incarnation.id} has no member of '${String(group)}'`);
+  throw new RequestFailed('missing', `${incarnation.id} has no member of '${group}'`);
 }

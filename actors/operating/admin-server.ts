@@ -63,10 +63,7 @@ export class AdminServer {
     setRecent(this.#sessions, id, session, observersMax);
     this.#sweepLater();
     if (said.kind === 'hello') sender.send({ kind: 'welcome', share: session.share });
-    else if (!this.#call(session, sender, said)) {
-      this.#sessions.delete(id);
-      sender.send({ kind: 'gone' });
-    }
+    else this.#call(id, session, sender, said);
   }
 
   #open({ source, address, send }: RpcSender, { name, metadata, share }: Said<'hello'>): ServedSession | undefined {
@@ -78,32 +75,28 @@ export class AdminServer {
     return key ? { operator, share: own.bytes, key, isIdle: false, call: callOf(0) } : undefined;
   }
 
-  /** False if the request is not of this session. */
-  #call(session: ServedSession, { send }: RpcSender, said: Said<'call'>): boolean {
-    const { requestBytesMax } = this.host;
-    if (said.length > requestBytesMax) {
-      send({ kind: 'refused', why: `the request has ${said.length} bytes, and the node takes ${requestBytesMax}` });
-      return true;
-    }
+  #call(id: string, session: ServedSession, { send }: RpcSender, said: Said<'call'>): void {
+    const most = this.host.requestBytesMax;
+    if (said.length > most)
+      return send({ kind: 'refused', why: `the request has ${said.length} bytes, and the node takes ${most}` });
     if (said.number === session.call.number + 1 && session.call.answer) session.call = callOf(said.number);
     const { call, key, operator } = session;
     const { number, request } = call;
-    if (said.number !== number) return true;
+    if (said.number !== number) return;
     const reply = (at: number): void =>
       send({ kind: 'reply', number, has: request.has, ...partOf(call.answer ?? none, at) });
     const encrypted = call.isWhole ? undefined : request.take(said);
-    if (encrypted === undefined) {
-      reply(said.has);
-      return true;
-    }
+    if (encrypted === undefined) return reply(said.has);
     const bytes = decryptMessage(key, 'request', number, encrypted);
-    if (bytes === null) return false;
+    if (bytes === null) {
+      this.#sessions.delete(id);
+      return send({ kind: 'gone' });
+    }
     call.isWhole = true;
     void this.host.serve(operator, bytes).then((answer) => {
       call.answer = encryptMessage(key, 'answer', number, answer);
       reply(0);
     });
-    return true;
   }
 
   #sweepLater(): void {

@@ -20,14 +20,14 @@ const pageBytes = 256 * 1024;
 const underway = new WeakMap<FailedMessage, object>();
 
 /** Only the oldest member serves, so that two operators cannot retry one message twice. */
-function oldestOf(host: Host, group: string | null): LocalMember {
-  const member = host.members.get(group ?? '');
+function oldestOf(host: Host, group: string): LocalMember {
+  const member = host.members.get(group);
   if (member?.membership.view?.rank === 0 && isSettled(member) && !isFenced(member)) return member;
-  throw new RequestFailed('missing', `the oldest member of '${String(group)}' is not ready, or runs release 0.3.0`);
+  throw new RequestFailed('missing', `the oldest member of '${group}' is not ready, or runs release 0.3.0`);
 }
 
 /** One page of a group's failed messages, the oldest first. */
-export function listFailed(host: Host, group: string | null, offset: number): AdminActions['failed.list']['answer'] {
+export function listFailed(host: Host, group: string, offset: number): AdminActions['failed.list']['answer'] {
   const { messages, dropped = 0 } = oldestOf(host, group).membership.failed ?? {};
   const rows: FailedRow[] = [];
   let bytes = 0;
@@ -44,7 +44,7 @@ export function listFailed(host: Host, group: string | null, offset: number): Ad
 /** Gives a failed message to the group's function again, or removes it. Resolves when the group cannot lose that. */
 export async function settleFailed(
   host: Host,
-  group: string | null,
+  group: string,
   id: string,
   step: 'retry' | 'remove',
 ): Promise<AdminActions['failed.retry']['answer']> {

@@ -86,9 +86,9 @@ export function revive(json: unknown, depth = 0): unknown {
     throw new NoValue(
       `the field ${cut(jsonOf(tag[0]))} names no type here: write ${cut(jsonOf(`$${tag[0]}`))} for a field of that name`,
     );
-  const value = kind.read(revive(tag[1], depth + 1));
-  if (value === wrong) throw new NoValue(`${tag[0]} takes ${kind.takes}, not ${cut(JSON.stringify(tag[1]))}`);
-  return value;
+  const contents = revive(tag[1], depth + 1);
+  if (kind.fits(contents)) return kind.read(contents as never);
+  throw new NoValue(`${tag[0]} takes ${kind.takes}, not ${cut(JSON.stringify(tag[1]))}`);
 }
 
 /** A time in the form of ISO 8601 with its zone, in milliseconds since 1970; NaN for anything else. */
@@ -99,54 +99,47 @@ export function timeIn(text: string): number {
   return new Date(day).getUTCDate() === Number(day.slice(-2)) ? Date.parse(`${day}T${time}${hours}:${minutes}`) : NaN;
 }
 
-const wrong = Symbol('wrong');
-
+/** A type that JSON lacks. `read` gets only contents that fit. */
 interface Tag {
   readonly takes: string;
-  readonly read: (contents: unknown) => unknown;
+  readonly fits: (contents: unknown) => boolean;
+  readonly read: (contents: never) => unknown;
 }
 
-function ofText(takes: string, fits: (text: string) => boolean, read: (text: string) => unknown): Tag {
-  return { takes, read: (text) => (typeof text === 'string' && fits(text) ? read(text) : wrong) };
+function ofText(takes: string, form: RegExp, read: (text: string) => unknown): Tag {
+  return { takes, fits: (text) => typeof text === 'string' && form.test(text), read };
 }
 
 function ofBytes(size: number, read: (bytes: ArrayBuffer) => unknown): Tag {
   return {
     takes: size === 1 ? 'base64' : `base64 of a multiple of ${size} bytes`,
-    read(text) {
-      const bytes = typeof text === 'string' ? Buffer.from(text, 'base64') : undefined;
-      // Buffer.from skips what it cannot read
-      if (bytes === undefined || bytes.toString('base64') !== text || bytes.length % size !== 0) return wrong;
-      return read(new Uint8Array(bytes).buffer);
-    },
+    fits: (text) => typeof text === 'string' && isBase64(text) && Buffer.byteLength(text, 'base64') % size === 0,
+    read: (text: string) => read(new Uint8Array(Buffer.from(text, 'base64')).buffer),
   };
 }
 
-const date = ofText(
-  'a time with its zone, such as "2030-01-31T12:00:00Z"',
-  (text) => !Number.isNaN(timeIn(text)),
-  (text) => new Date(timeIn(text)),
-);
-const isPair = (item: unknown): item is [unknown, unknown] => Array.isArray(item) && item.length === 2;
+const date: Tag = {
+  takes: 'a time with its zone, such as "2030-01-31T12:00:00Z"',
+  fits: (text) => text === null || (typeof text === 'string' && !Number.isNaN(timeIn(text))),
+  read: (text: string | null) => new Date(text === null ? NaN : timeIn(text)),
+};
+/** `Buffer.from` skips what it cannot read. */
+const isBase64 = (text: string): boolean => Buffer.from(text, 'base64').toString('base64') === text;
+const isPair = (item: unknown): boolean => Array.isArray(item) && item.length === 2;
+const arePairs = (list: unknown): boolean => Array.isArray(list) && list.every(isPair);
 const arrays = [
   ...[Uint8Array, Uint8ClampedArray, Uint16Array, Uint32Array, BigUint64Array],
   ...[Int8Array, Int16Array, Int32Array, BigInt64Array, Float32Array, Float64Array],
 ] as readonly { readonly name: string; readonly BYTES_PER_ELEMENT: number; new (bytes: ArrayBuffer): unknown }[];
 
 const tags = new Map<string, Tag>([
-  ['undefined', { takes: 'true', read: (contents) => (contents === true ? undefined : wrong) }],
-  ['bigint', ofText('digits in a string', (text) => /^-?\d+$/.test(text), BigInt)],
-  ['number', ofText('"NaN", "Infinity" or "-Infinity"', (text) => /^(?:NaN|-?Infinity)$/.test(text), Number)],
-  ['Date', { ...date, read: (text) => (text === null ? new Date(NaN) : date.read(text)) }],
-  [
-    'Map',
-    {
-      takes: 'a list of [key, value]',
-      read: (list) => (Array.isArray(list) && list.every(isPair) ? new Map(list) : wrong),
-    },
-  ],
-  ['Set', { takes: 'a list', read: (list) => (Array.isArray(list) ? new Set(list) : wrong) }],
-  ['ref', { takes: 'a list, as an export has it', read: (list) => (Array.isArray(list) ? new ShownRef(list) : wrong) }],
+  ['undefined', { takes: 'true', fits: (contents) => contents === true, read: () => undefined }],
+  ['bigint', ofText('digits in a string', /^-?\d+$/, BigInt)],
+  ['number', ofText('"NaN", "Infinity" or "-Infinity"', /^(?:NaN|-?Infinity)$/, Number)],
+  ['Date', date],
+  ['Map', { takes: 'a list of [key, value]', fits: arePairs, read: (list) => new Map(list) }],
+  ['Set', { takes: 'a list', fits: Array.isArray, read: (list) => new Set(list) }],
+  ['ref', { takes: 'a list, as an export has it', fits: Array.isArray, read: (list) => new ShownRef(list) }],
   ['Buffer', ofBytes(1, (bytes) => Buffer.from(bytes))],
   ['ArrayBuffer', ofBytes(1, (bytes) => bytes)],
   ['DataView', ofBytes(1, (bytes) => new DataView(bytes))],

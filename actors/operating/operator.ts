@@ -49,10 +49,7 @@ export interface AdminRequestOptions {
 
 /** See the top of this file. */
 export class Operator {
-  readonly #sessions = new Map<
-    Incarnation,
-    { readonly number: number; readonly session: AdminSession; usedAt: number }
-  >();
+  readonly #sessions = new Map<Incarnation, AdminSession>();
   /** The end of the last call to each node. */
   readonly #turns = new Map<Incarnation, Promise<unknown>>();
   /** The node that has answered last. Asking it first keeps the pages of a list at one node. */
@@ -115,13 +112,13 @@ export class Operator {
   /** Takes in a message of a node. */
   take(source: Incarnation, { session, said }: AdminRpc): void {
     const known = this.#sessions.get(source);
-    if (known?.number === session) known.session.take(said);
+    if (known?.number === session) known.take(said);
   }
 
   /** Ends all sessions. Requests that are under way fail. */
   close(): void {
     this.#isClosed = true;
-    for (const { session } of this.#sessions.values()) session.close();
+    for (const session of this.#sessions.values()) session.close();
     this.#sessions.clear();
   }
 
@@ -148,8 +145,10 @@ export class Operator {
         `${error.message}; it may have made the change, so look before you repeat it`,
       );
     });
-    const answer = answerIn(bytes);
-    if (!answer.ok) throw new RequestFailed(answer.code, answer.why);
+    const answer = decodeShown(bytes) as AdminAnswer | null;
+    // a later release may know more codes
+    if (answer?.ok !== true)
+      throw new RequestFailed(failures.find((code) => code === answer?.code) ?? 'failed', String(answer?.why));
     this.#last = node.incarnation;
     return answer.value;
   }
@@ -157,26 +156,17 @@ export class Operator {
   async #sessionWith(node: NodeInfo, millis: number): Promise<AdminSession> {
     const { channel } = this;
     if (this.#isClosed) throw new RequestFailed('silent', 'the operator has ended');
-    for (const [other, { session, usedAt }] of this.#sessions) {
+    for (const [other, session] of this.#sessions) {
       const isFree = other === node.incarnation || !this.#turns.has(other);
-      if (isFree && (session.isOver || channel.clock.now() - usedAt > staleMillis)) this.#sessions.delete(other);
+      if (isFree && (session.isOver || channel.clock.now() - session.usedAt > staleMillis))
+        this.#sessions.delete(other);
     }
     const known = this.#sessions.get(node.incarnation);
-    if (known) {
-      known.usedAt = channel.clock.now();
-      return known.session;
-    }
-    const number = this.#opened++;
-    const session = new AdminSession(node.id, channel.clock, (said) => channel.send(node, { session: number, said }));
-    this.#sessions.set(node.incarnation, { number, session, usedAt: channel.clock.now() });
+    if (known) return known;
+    const id = this.#opened++;
+    const session = new AdminSession(id, node.id, channel.clock, (said) => channel.send(node, { session: id, said }));
+    this.#sessions.set(node.incarnation, session);
     await session.open(channel.identity, millis);
     return session;
   }
-}
-
-function answerIn(bytes: Uint8Array): AdminAnswer {
-  const answer = decodeShown(bytes) as AdminAnswer | null;
-  if (answer?.ok === true) return answer;
-  // a later release may know more codes
-  return { ok: false, code: failures.find((code) => code === answer?.code) ?? 'failed', why: String(answer?.why) };
 }

@@ -1,39 +1,39 @@
 /** Carries out an operator's request at a node: finds the action, asks `authorize`, writes the log, and runs it. */
 import { inspect } from 'node:util';
+import { entryOf } from '../../lib/lists.js';
 import type { ObserverIdentity } from '../../lib/state/options.js';
 import { decodeValue, encodeValue } from '../codec/values.js';
 import { objectionToOperator } from '../host/callbacks/authorizing.js';
 import type { Host } from '../host/host.js';
 import { InvalidOption, MulticastFailed } from '../types/errors.js';
 import type { OperatorAction } from '../types/operating.js';
-import { type AdminAnswer, type AdminRequest, RequestFailed } from './requests.js';
+import { type Action, type AdminActions, type AdminAnswer, type AdminRequest, RequestFailed } from './requests.js';
 
-type NodeActions = Readonly<Record<string, OperatorAction>>;
+type Actions = Readonly<Record<string, OperatorAction>>;
 
-/** An action that every node has. It gets the request's group, which need not exist. */
-export type NodeAction = (group: string | null) => OperatorAction;
+/** Actions that every node has, for the group of a request. That group need not exist. */
+export type NodeActions = (group: string) => { readonly [A in Action]?: OperatorAction<AdminActions[A]['args']> };
 
 /** What is on offer at each node, by group. The oldest offer of an action serves. */
-const offers = new WeakMap<Host, Map<string, Set<{ readonly actions: NodeActions }>>>();
+const offers = new WeakMap<Host, Map<string, Set<{ readonly actions: Actions }>>>();
 
 /** Offers actions until the result is called. Throws {@link InvalidOption}. */
-export function offer(host: Host, group: string, actions: NodeActions): () => void {
+export function offer(host: Host, group: string, actions: Actions): () => void {
   if (typeof group !== 'string') throw new InvalidOption(`serveOperators needs a group's name, not ${inspect(group)}`);
   for (const [name, action] of Object.entries(actions as Readonly<Record<string, OperatorAction | undefined>>)) {
     if (typeof action?.run !== 'function' || !['function', 'undefined'].includes(typeof action.changes))
       throw new InvalidOption(`the action '${name}' needs a function run, and may have a function changes`);
   }
-  const groups = offers.get(host) ?? new Map<string, Set<{ readonly actions: NodeActions }>>();
-  const all = groups.get(group) ?? new Set();
+  const groups = entryOf(offers, host, () => new Map());
   const own = { actions };
-  offers.set(host, groups.set(group, all.add(own)));
+  const all = entryOf(groups, group, () => new Set()).add(own);
   return () => void (all.delete(own) && all.size === 0 && groups.delete(group));
 }
 
 /** Serves an encoded request. Never rejects. */
 export async function serve(
   host: Host,
-  own: ReadonlyMap<string, NodeAction>,
+  own: NodeActions,
   operator: ObserverIdentity,
   bytes: Uint8Array,
 ): Promise<Uint8Array> {
@@ -41,11 +41,8 @@ export async function serve(
     // the node's turn has to end first
     await Promise.resolve();
     const request = requestIn(decodeValue(bytes, host.refs));
-    const action = own.get(request.action)?.(request.group) ?? offered(host, request);
-    return encodeValue(
-      { ok: true, value: await carryOut(host, operator, request, action) } satisfies AdminAnswer,
-      host.refs,
-    );
+    const value = await carryOut(host, operator, request, actionFor(host, own, request));
+    return encodeValue({ ok: true, value } satisfies AdminAnswer, host.refs);
   } catch (error) {
     const code =
       error instanceof RequestFailed ? error.code : error instanceof MulticastFailed ? 'uncertain' : 'failed';
@@ -60,9 +57,10 @@ function requestIn(value: unknown): AdminRequest {
   throw new RequestFailed('failed', 'the request is malformed');
 }
 
-function offered(host: Host, { group, action }: AdminRequest): OperatorAction {
+function actionFor(host: Host, own: NodeActions, { group, action }: AdminRequest): OperatorAction {
   const all = group !== null && host.members.has(group) ? offers.get(host)?.get(group) : undefined;
-  for (const { actions } of all ?? []) if (Object.hasOwn(actions, action)) return actions[action] as OperatorAction;
+  for (const { actions } of [{ actions: own(group ?? '') as Actions }, ...(all ?? [])])
+    if (Object.hasOwn(actions, action)) return actions[action] as OperatorAction;
   throw new RequestFailed('missing', `${host.incarnation.id} offers no action '${action}' in '${String(group)}'`);
 }
 

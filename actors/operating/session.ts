@@ -20,11 +20,14 @@ export interface Identity {
 /** One session. It takes one call at a time, and is over after any failure. */
 export class AdminSession {
   isOver = false;
+  /** When the last call began. */
+  usedAt = Infinity;
   #key: Uint8Array | undefined;
-  #number = 0;
+  #calls = 0;
   #hear: ((said: Said) => void) | undefined;
 
   constructor(
+    readonly number: number,
     private readonly node: string,
     private readonly clock: SessionClock,
     private readonly send: (said: Said) => void,
@@ -39,26 +42,24 @@ export class AdminSession {
   async open(identity: Identity, millis: number): Promise<void> {
     const own = drawShare();
     const hello: Said = { kind: 'hello', ...identity, share: own.bytes };
-    while (this.#key === undefined) {
-      const said = await this.#exchange(hello, millis, 'silent', ({ kind }) => kind === 'welcome');
-      if (said.kind === 'welcome') this.#key = sessionKey(own, said.share) ?? this.#fail('silent', 'has sent no key');
-    }
+    const { share } = await this.#exchange(hello, millis, 'silent', (said) => said.kind === 'welcome');
+    this.#key = sessionKey(own, share) ?? this.#fail('silent', 'has sent no key');
   }
 
   /** Sends a request and resolves with the answer. Gives up after `millis` without progress. */
   async call(bytes: Uint8Array, millis: number): Promise<Uint8Array> {
-    const [key, number] = [this.#key as Uint8Array, this.#number++];
+    const [key, number] = [this.#key as Uint8Array, this.#calls++];
+    this.usedAt = this.clock.now();
     const request = encryptMessage(key, 'request', number, bytes);
     const answer = new PartialMessage();
     for (let at = 0; ;) {
       const part = partOf(request, at);
-      const isNews = (said: Said): boolean =>
+      const isNews = (said: Said): said is Said<'reply'> =>
         said.kind === 'reply' &&
         said.number === number &&
         (said.length > 0 ? said.at === answer.has : said.has > at && said.has < request.length);
       const code = at + part.bytes.length < request.length ? 'silent' : 'uncertain';
       const reply = await this.#exchange({ kind: 'call', number, has: answer.has, ...part }, millis, code, isNews);
-      if (reply.kind !== 'reply') continue;
       const [had, encrypted] = [answer.has, answer.take(reply)];
       const whole = encrypted && decryptMessage(key, 'answer', number, encrypted);
       if (whole) return whole;
@@ -80,12 +81,12 @@ export class AdminSession {
   }
 
   /** Repeats a message until the node says something new. Fails with `code` if it does not. */
-  async #exchange(
+  async #exchange<News extends Said>(
     message: Said,
     millis: number,
     code: RequestFailed['code'],
-    isNews: (said: Said) => boolean,
-  ): Promise<Said> {
+    isNews: (said: Said) => said is News,
+  ): Promise<News> {
     const { clock } = this;
     const end = clock.now() + millis;
     let timer: object | undefined;
@@ -104,6 +105,6 @@ export class AdminSession {
     if (said === undefined) this.#fail(code, 'has not answered in time');
     if (said.kind === 'gone') this.#fail(code, 'has ended the session');
     if (said.kind === 'refused') this.#fail('refused', `refuses: ${said.why}`);
-    return said;
+    return said as News;
   }
 }

@@ -6,7 +6,7 @@ import type { Host } from '../../host/host.js';
 import { holdSends } from '../../member/composing/transmitting.js';
 import { storedGroups } from '../deleting.js';
 import { type AdminActions, RequestFailed } from '../requests.js';
-import type { NodeAction } from '../serving.js';
+import type { NodeActions } from '../serving.js';
 
 /** If the operator falls silent, sends go on after the first time, and pins end after the second. In milliseconds. */
 const leaseMillis = 2000;
@@ -22,7 +22,7 @@ interface Part {
 }
 
 /** The actions of a node. */
-export function backupActions(host: Host): [string, NodeAction][] {
+export function backupActions(host: Host): NodeActions {
   const { runtime } = host;
   const parts = new Map<string, Part>();
 
@@ -69,22 +69,19 @@ export function backupActions(host: Host): [string, NodeAction][] {
     return part?.release() ?? 0;
   }
 
-  function read(id: string, group: string | null, offset: number): Promise<Uint8Array> {
-    const log = use(id).pins.get(group ?? '');
+  function read(id: string, group: string, offset: number): Promise<Uint8Array> {
+    const log = use(id).pins.get(group);
     if (log && Number.isSafeInteger(offset) && offset >= 0 && offset < log.bytes) return log.read(offset);
-    throw new RequestFailed('failed', `the backup has no offset ${offset} in '${String(group)}'`);
+    throw new RequestFailed('failed', `the backup has no offset ${offset} in '${group}'`);
   }
 
-  return [
-    [
-      'backup.hold',
-      () => ({ changes: () => 'takes a backup, and holds sends for a moment', run: ({ id }) => hold(id) }),
-    ],
-    ['backup.pin', () => ({ run: ({ id, least }) => pin(host, use(id), least) })],
-    ['backup.release', () => ({ run: ({ id }) => release(id) })],
-    ['backup.read', (group) => ({ run: ({ id, offset }) => read(id, group, offset) })],
-    ['backup.end', () => ({ run: ({ id }) => end(id) })],
-  ];
+  return (group) => ({
+    'backup.hold': { changes: () => 'takes a backup, and holds sends for a moment', run: ({ id }) => hold(id) },
+    'backup.pin': { run: ({ id, least }) => pin(host, use(id), least) },
+    'backup.release': { run: ({ id }) => release(id) },
+    'backup.read': { run: ({ id, offset }) => read(id, group, offset) },
+    'backup.end': { run: ({ id }) => end(id) },
+  });
 }
 
 /** Pins the logs of present members. Each has all that its group has confirmed up to the configuration `least`. */
