@@ -80,19 +80,18 @@ function nameOf({ name }: DomainKey): string {
 
 /** Returns the keys with this one first, so that it is in use. Throws {@link InvalidOption} if it is not among them. */
 export function withUsed<T>(keys: readonly T[], id: string, idOf: (key: T) => string): T[] {
-  const used = keys.find((key) => idOf(key) === id);
-  if (used === undefined) throw new InvalidOption(notInstalled(keys.map(idOf), id));
+  const used = installed(keys, id, idOf);
   return [used, ...keys.filter((key) => key !== used)];
 }
 
 /** Returns the keys without this one. Throws {@link InvalidOption} if it is in use or not among them. */
 export function without<T>(keys: readonly T[], id: string, idOf: (key: T) => string): T[] {
-  const ids = keys.map(idOf);
-  if (!ids.includes(id)) throw new InvalidOption(notInstalled(ids, id));
-  if (ids[0] === id) throw new InvalidOption(`key ${id} is in use: use another key first`);
+  if (installed(keys, id, idOf) === keys[0]) throw new InvalidOption(`key ${id} is in use: use another key first`);
   return keys.filter((key) => idOf(key) !== id);
 }
 
-function notInstalled(ids: readonly string[], id: string): string {
-  return `no key ${id} is installed; there are ${ids.join(', ')}`;
+function installed<T>(keys: readonly T[], id: string, idOf: (key: T) => string): T {
+  const found = keys.find((key) => idOf(key) === id);
+  if (found === undefined) throw new InvalidOption(`no key ${id} is installed; there are ${keys.map(idOf).join(', ')}`);
+  return found;
 }

@@ -20,7 +20,8 @@ import { forgetRanges, noteAnswer } from '../queues/requests.js';
 import { CannotForce, DomainRefused, GroupRefused } from '../types/errors.js';
 import { endForcing } from './forcing.js';
 import { endHost } from './leave-domain.js';
-import { conclude, restart, stopForDisk } from './restart.js';
+import { conclude } from './ending.js';
+import { restart } from './restart.js';
 import { followsRefusal } from './starting.js';
 import { warnOfSetup } from './setup-warnings.js';
 import { keepVotes } from './folder.js';
@@ -32,8 +33,7 @@ import { isWritten } from '../host/logging/logging.js';
  */
 export function perform(host: Host, effects: readonly Effect[]): void {
   const [first] = effects;
-  const failure = first?.kind === 'votes' && host.disk ? keepVotes(host.disk, first.bytes, first.format) : undefined;
-  if (failure) return stopForDisk(host, failure);
+  if (first?.kind === 'votes' && host.disk && !keepVotes(host, host.disk, first.bytes, first.format)) return;
   const { trace } = host.incarnation;
   if (trace) {
     // writes all records of the batch at once, before any effect is carried out
@@ -123,7 +123,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         break;
       case 'left':
         host.log.info(`${host.incarnation.id} has left domain '${host.options.domain}'`);
-        void conclude(host, 'left', undefined);
+        void conclude(host, 'left');
         return;
       case 'answer':
         noteAnswer(host.incarnation.requests, effect.number, effect.from, effect.payload);

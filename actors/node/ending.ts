@@ -6,10 +6,13 @@ import { isGone } from '../../lib/member/phase.js';
 import { enqueueOver, takeLastWords } from '../member/group-actor.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { finish } from '../member/lifecycle.js';
-import { leaveMillisMax } from './leave-domain.js';
+import { endHost, leaveMillisMax } from './leave-domain.js';
 import { isInternal } from '../messages/payload.js';
 import { failUndelivered } from '../queues/receipts.js';
-import type { Timer } from '../host/runtime/runtime.js';
+import { endRemote } from '../messages/remote.js';
+import { deferred } from '../queues/deferred.js';
+import { endRequests } from '../queues/requests.js';
+import { NotAMember } from '../types/errors.js';
 
 /** The part of the time to leave that members get to apply what was delivered to them. In milliseconds. */
 const applyMillis = 1000;
@@ -20,22 +23,26 @@ export function consentDeadline({ leaveBy }: Host): number {
 }
 
 /**
- * Lets all members apply what was delivered to them. Ends the members that have not finished when the time to leave is
- * over.
+ * Ends the node once it is out of its domain. Its members first apply what was delivered to them, until the time to
+ * leave is over.
  */
-export async function endMembers(host: Host, status: 'left' | 'excluded', why: Error): Promise<void> {
+export async function conclude(host: Host, status: 'left' | 'excluded', error?: Error): Promise<void> {
+  const why = error ?? new NotAMember(host.options.domain, 'the node left its domain');
+  host.phase = 'leaving';
+  host.incarnation.core = undefined;
+  host.incarnation.rekeying?.close();
+  endRemote(host, 'this node is not in its domain any more');
+  endRequests(host.incarnation.requests, 'this node is not in its domain any more');
+  host.ticker.cancel();
   const members = [...host.members.values()];
   for (const member of members) enqueueOver(member, status, why);
   const { runtime } = host;
-  const now = runtime.now();
-  const millis = Math.max(0, Math.min(host.leaveBy - now, leaveMillisMax));
-  let timer: Timer | undefined;
-  const late = new Promise<void>((resolve) => {
-    timer = runtime.after(millis, resolve);
-  });
-  await Promise.race([Promise.all(members.map(({ left }) => left.promise)), late]);
+  const late = deferred();
+  const timer = runtime.after(Math.max(0, Math.min(host.leaveBy - runtime.now(), leaveMillisMax)), late.resolve);
+  await Promise.race([Promise.all(members.map(({ left }) => left.promise)), late.promise]);
   runtime.cancel(timer);
   for (const member of members) if (!isGone(member)) cutOff(member, status, why);
+  endHost(host, error);
 }
 
 /** Ends a member whose function may still be running, or which still has messages to apply. */

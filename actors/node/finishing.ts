@@ -88,10 +88,8 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
 
 /** Gives joiners that come during the leave their time too, and makes the report at its end. */
 function watchLeave(host: Host, handOvers: HandOvers): void {
-  const {
-    runtime,
-    incarnation: { core },
-  } = host;
+  const { runtime } = host;
+  const { core } = host.incarnation;
   if (!core) return;
   const members = [...host.members.values()];
   const sending = new Set(handOvers.sending.keys());

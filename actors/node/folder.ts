@@ -9,12 +9,13 @@ import { dirname } from 'node:path';
 import { inheritEvery } from '../../lib/limits.js';
 import { isOutside } from '../../lib/membership/phase.js';
 import { knownConfig } from '../../lib/membership/restart/votes.js';
-import { step, type Node } from '../../lib/node/node.js';
+import { step } from '../../lib/node/node.js';
 import { openFolder } from '../disk/folder.js';
 import type { Host } from '../host/host.js';
 import type { Disk } from '../host/journal/journal.js';
 import { watchDisk } from '../member/durable/stalls.js';
 import { markIfMixed, watchUpgrade } from './going-back.js';
+import { endHost } from './leave-domain.js';
 
 const votesRemedy =
   'If the restart waits for the node that wrote them, run nact-groups force. Once all durable groups run again, delete the file';
@@ -34,10 +35,12 @@ export async function openDisk(host: Host, directory: string): Promise<void> {
 
 /**
  * Gives a new core the votes of the node's last incarnation and those of dead nodes. Scans the directory regularly
- * until the core is in its domain, because more processes may die. Calls `fail` after a disk error.
+ * until the core is in its domain, because more processes may die. Call it before the core's first step.
  */
-export function inheritVotes(host: Host, disk: Disk, core: Node, fail: (error: Error) => void): void {
-  const { runtime, log } = host;
+export function inheritVotes(host: Host): void {
+  const { runtime, log, disk } = host;
+  const { core } = host.incarnation;
+  if (!disk || !core) return;
   const told = new Set<string>();
   const poll = (own: readonly Uint8Array[]): void => {
     if (host.incarnation.core !== core || !isOutside(core.membership)) return;
@@ -54,7 +57,7 @@ export function inheritVotes(host: Host, disk: Disk, core: Node, fail: (error: E
         runtime.now(),
       );
     } catch (error) {
-      return fail(error as Error);
+      return stopForDisk(host, error as Error);
     }
     markIfMixed(host, dirname(disk.folder.path), knownConfig(core.membership));
     host.loop.wake();
@@ -63,19 +66,21 @@ export function inheritVotes(host: Host, disk: Disk, core: Node, fail: (error: E
   poll(disk.votes ? [disk.votes] : []);
 }
 
-/** Writes and fsyncs the votes. Returns the error if that fails: the node must then send nothing more. */
-export function keepVotes(disk: Disk, bytes: Uint8Array, format: number): Error | undefined {
+/** Writes and fsyncs the votes. False if that has failed, and the node has ended. */
+export function keepVotes(host: Host, disk: Disk, bytes: Uint8Array, format: number): boolean {
   try {
     disk.folder.keepVotes(bytes, format);
     disk.votes = bytes;
-    return undefined;
+    return true;
   } catch (error) {
-    return error as Error;
+    stopForDisk(host, error as Error);
+    return false;
   }
 }
 
-/** Syncs and closes all logs, and then unlocks the folder. */
-export async function closeDisk({ journals, folder }: Disk): Promise<void> {
-  await Promise.all([...journals.values()].map((journal) => journal.close()));
-  await folder.close();
+/** Ends a node that cannot write or read its votes. To the others it looks like a crash. */
+function stopForDisk(host: Host, error: Error): void {
+  host.log.error(`${host.incarnation.id} stops, because it cannot keep its votes: ${error.message}`);
+  host.diskFailure ??= error;
+  endHost(host, error);
 }

@@ -8,7 +8,6 @@ import { hosts } from '../host/registry.js';
 import { announceStop } from '../host/nact/stop-listeners.js';
 import { type Host, tell } from '../host/host.js';
 import { endForcing } from './forcing.js';
-import { closeDisk } from './folder.js';
 
 /**
  * After this time a leaving node goes without the consent of the others, in milliseconds. Without a limit it could wait
@@ -71,14 +70,12 @@ export function endHost(host: Host, error: Error | undefined): void {
   host.ready.reject(error ?? new NotAMember(host.options.domain, why));
   host.domain.complete();
   host.notes.close();
-  const closed = Promise.all([host.transport?.close(), host.next?.close(), host.disk && closeDisk(host.disk)]);
+  const { transport, next, disk } = host;
+  // the folder stays locked until all logs are synced and closed
+  const journals = Promise.all([...(disk?.journals.values() ?? [])].map((journal) => journal.close()));
+  void Promise.all([transport?.close(), next?.close(), journals.then(() => disk?.folder.close())])
+    .catch((failure: unknown) => host.log.warn('the transport did not close', { why: String(failure) }))
+    .then(() => host.left.resolve());
   host.transport = undefined;
   host.keys?.close();
-  closed.then(
-    () => host.left.resolve(),
-    (failure: unknown) => {
-      host.log.warn('the transport did not close', { why: String(failure) });
-      host.left.resolve();
-    },
-  );
 }

@@ -8,11 +8,11 @@ import { holdKeys } from '../host/options/keys.js';
 import { InvalidOption } from '../types/errors.js';
 import { streamDown, take } from './input.js';
 import { endHost } from './leave-domain.js';
-import { restart, startVoting } from './restart.js';
+import { restart } from './restart.js';
 import { keepPidFile } from './pid-files.js';
 import { startCore } from './starting.js';
 import { openTransport } from './transport-opening.js';
-import { openDisk } from './folder.js';
+import { inheritVotes, openDisk } from './folder.js';
 
 /** Opens the transport and starts the core. If that fails, the host ends and `ready` rejects with the error. */
 export async function openHost(host: Host): Promise<void> {
@@ -50,7 +50,7 @@ export async function openHost(host: Host): Promise<void> {
     host.log.info(`${host.incarnation.id} opens domain '${host.options.domain}': ${transport.description}`);
     keepPidFile(host);
     startCore(host);
-    startVoting(host);
+    inheritVotes(host);
     host.loop.wake();
   } catch (error) {
     const failure = error instanceof Error ? error : new Error(String(error));
@@ -60,18 +60,15 @@ export async function openHost(host: Host): Promise<void> {
 }
 
 function handlers(host: Host): TransportHandlers {
+  const receive = (kind: 'datagram' | 'stream', bytes: Uint8Array, from: string): void => {
+    const { core, rekeying } = host.incarnation;
+    if (kind === 'datagram' && core && turnAway(core, bytes)) return;
+    if (rekeying) rekeying.receive(kind, bytes, from);
+    else take(host, kind, bytes, from);
+  };
   return {
-    datagram(bytes, from) {
-      const { core, rekeying } = host.incarnation;
-      if (core && turnAway(core, bytes)) return;
-      if (rekeying) rekeying.receive('datagram', bytes, from);
-      else take(host, 'datagram', bytes, from);
-    },
-    stream(bytes, from) {
-      const { rekeying } = host.incarnation;
-      if (rekeying) rekeying.receive('stream', bytes, from);
-      else take(host, 'stream', bytes, from);
-    },
+    datagram: (bytes, from) => receive('datagram', bytes, from),
+    stream: (bytes, from) => receive('stream', bytes, from),
     streamDown: (to, why, wasUp) => streamDown(host, to, why, wasUp),
     error(error) {
       host.log.warn(`transport: ${error.message}`);
@@ -97,12 +94,9 @@ async function move(host: Host, why: string): Promise<void> {
   const isPending = (): boolean => next !== undefined && next === host.next;
   const takeIf = (isAhead: boolean): void => {
     if (!isAhead || !isPending() || host.phase !== 'running') return;
-    const { transport: former } = host;
-    host.transport = next;
-    host.next = undefined;
-    host.isMoving = false;
+    [host.transport, host.next] = [next, host.transport];
+    endMove(host);
     restart(host, why);
-    void former?.close();
   };
   try {
     const heard: TransportHandlers = {
@@ -116,14 +110,14 @@ async function move(host: Host, why: string): Promise<void> {
       },
       moved(again) {
         // while this transport is pending, the old one reports the next change of address as well
-        if (isPending()) giveUp(host);
+        if (isPending()) endMove(host);
         else own.moved(again);
       },
     };
     next = await openTransport(host.options, host.keys?.ring, heard);
     host.next = next;
     host.log.warn(`${why}: ${host.incarnation.id} waits to hear from the others at ${next.address}`);
-    if (hasEnded(host)) giveUp(host);
+    if (hasEnded(host)) endMove(host);
     else takeIf(host.incarnation.domain === undefined);
   } catch (error) {
     const failure = messageOf(error);
@@ -132,8 +126,8 @@ async function move(host: Host, why: string): Promise<void> {
   }
 }
 
-/** Closes the pending transport at the new address. The node has not used it yet. */
-function giveUp(host: Host): void {
+/** Closes the one of the two transports that the node does not use. */
+function endMove(host: Host): void {
   const { next } = host;
   host.next = undefined;
   host.isMoving = false;

@@ -21,17 +21,7 @@ const staleMillis = 5 * renewMillis;
 const bytesMax = 16 * 1024;
 
 /** What a node says of itself. It holds no secret. */
-export interface PidFile {
-  readonly domain: string;
-  readonly name: string;
-  readonly pid: number;
-  /** See `process-identity.ts`. */
-  readonly process: string;
-  readonly address: string;
-  readonly transport: string;
-  readonly hasKey: boolean;
-  readonly directory: string | null;
-}
+export type PidFile = Readonly<ReturnType<typeof pidFileOf>>;
 
 let hasSwept = false;
 
@@ -66,11 +56,12 @@ export function keepPidFile(host: Host): void {
   });
 }
 
-function pidFileOf({ options, transport, runtime, keys, disk }: Host): PidFile {
+function pidFileOf({ options, transport, runtime, keys, disk }: Host) {
   return {
     domain: options.domain,
     name: options.name,
     pid: process.pid,
+    /** See `process-identity.ts`. */
     process: runtime.process,
     address: transport?.address ?? '',
     transport: transport?.description ?? '',
@@ -107,16 +98,8 @@ async function pidFilesIn(folder: string, isOwn: boolean): Promise<PidFile[]> {
 }
 
 function pidFileIn(text: string): PidFile | undefined {
-  const pidFile = JSON.parse(text) as Record<keyof PidFile, unknown>;
-  const texts = [
-    pidFile.domain,
-    pidFile.name,
-    pidFile.process,
-    pidFile.address,
-    pidFile.transport,
-    pidFile.directory ?? '',
-  ];
-  return texts.every((each) => typeof each === 'string') && typeof pidFile.pid === 'number'
-    ? (pidFile as PidFile)
-    : undefined;
+  const pidFile = JSON.parse(text) as PidFile;
+  const { domain, name, process, address, transport, directory, pid } = pidFile;
+  const texts = [domain, name, process, address, transport, directory ?? ''];
+  return texts.every((each) => typeof each === 'string') && typeof pid === 'number' ? pidFile : undefined;
 }

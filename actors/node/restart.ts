@@ -20,7 +20,7 @@ import type { Undelivered } from '../queues/mailbox.js';
 import { failRest, hasReceipt, noteAccepted } from '../queues/receipts.js';
 import { endRequests } from '../queues/requests.js';
 import { DomainRefused, GroupRefused, NotAMember } from '../types/errors.js';
-import { endMembers } from './ending.js';
+import { conclude } from './ending.js';
 import { endHost } from './leave-domain.js';
 import { newIncarnation, startCore } from './starting.js';
 import { inheritVotes } from './folder.js';
@@ -28,21 +28,6 @@ import { inheritVotes } from './folder.js';
 /** A node gives up after this many bugs within a minute, because another new incarnation would not help. */
 const bugsMax = 5;
 const bugsMillis = 60_000;
-
-/**
- * Ends the node once it is out of its domain. Its members first apply what was delivered to them, as far as there is
- * time.
- */
-export async function conclude(host: Host, status: 'left' | 'excluded', error: Error | undefined): Promise<void> {
-  host.phase = 'leaving';
-  host.incarnation.core = undefined;
-  host.incarnation.rekeying?.close();
-  endRemote(host, 'this node is not in its domain any more');
-  endRequests(host.incarnation.requests, 'this node is not in its domain any more');
-  host.ticker.cancel();
-  await endMembers(host, status, error ?? new NotAMember(host.options.domain, 'the node left its domain'));
-  endHost(host, error);
-}
 
 /**
  * Begins a new incarnation under the same name, with a new core. The members join their groups again and send what was
@@ -91,7 +76,7 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
     if (!host.members.get(outbox.group)?.merging?.outboxes.includes(outbox)) failRest(outbox, why);
   askAnew(host, old, core?.asks);
   endRequests(old.requests, why);
-  startVoting(host);
+  inheritVotes(host);
   host.loop.wake();
 }
 
@@ -154,17 +139,4 @@ export function restartAfterBug(host: Host, error: unknown): void {
   // nobody knows what the core did with these requests
   endRequests(host.incarnation.requests, 'a bug in the protocol');
   restart(host, 'a bug in the protocol');
-}
-
-/** Gives a new core the votes from the node's folder, before the core takes any other step. */
-export function startVoting(host: Host): void {
-  const { disk, incarnation } = host;
-  if (disk && incarnation.core) inheritVotes(host, disk, incarnation.core, (error) => stopForDisk(host, error));
-}
-
-/** Ends a node that cannot write or read its votes. To the others it looks like a crash. */
-export function stopForDisk(host: Host, error: Error): void {
-  host.log.error(`${host.incarnation.id} stops, because it cannot keep its votes: ${error.message}`);
-  host.diskFailure ??= error;
-  endHost(host, error);
 }

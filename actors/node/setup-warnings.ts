@@ -1,8 +1,7 @@
 /** Warnings about set-ups that work, but may lose writes one day. */
 import { dirname, join } from 'node:path';
-import { hasFolder } from '../../lib/membership/configuration.js';
+import { type Config, hasFolder } from '../../lib/membership/configuration.js';
 import { votingIn, votersOf } from '../../lib/membership/quorum.js';
-import type { Config } from '../../lib/membership/configuration.js';
 import { escapeName } from '../disk/names.js';
 import type { Host } from '../host/host.js';
 

@@ -62,16 +62,13 @@ export function startCore(host: Host, former?: FormerNode): void {
   const share = Math.floor(transport.receiveBufferBytes * windowShare);
   incarnation.core = createNode(
     {
-      domain: options.domain,
-      name: options.name,
+      ...options,
       incarnation: incarnation.number,
       address: transport.address,
       wall: host.wall,
       seed: runtime.random(2 ** 31),
       trace: incarnation.trace !== undefined,
-      minimumNodes: options.minimumNodes,
       bootstraps: incarnation.forced === 'found',
-      weight: options.weight,
       process: runtime.process,
       isLocal: transport.isLocal,
       metadata: withTimes(former ? asReturning(options.metadata) : options.metadata, options),
@@ -84,20 +81,11 @@ export function startCore(host: Host, former?: FormerNode): void {
       // no challenge where nobody can forge an address, or where no outsider can send
       challenge: transport.isLocal || transport.isProtected ? null : () => 1 + runtime.random(challengeLimit),
       quorum: quorumOf(host, transport),
-      minimumWeight: options.minimumWeight,
-      heartbeat: options.heartbeat,
-      timeout: options.timeout,
-      timeoutMax: options.timeoutMax,
       relayAbove: defaults.relayAbove,
-      discovery: options.discovery,
-      discoveryMax: options.discoveryMax,
       datagramBytesMax: transport.datagramBytesMax - (rekeying ? encryptedSectionBytes : 0),
       windowBytes: options.windowBytes ?? Math.min(windowBytesMax, Math.max(windowBytesMin, share)),
       farFrom: defaults.farFrom,
       slabBytes: defaults.slabBytes,
-      queueLengthMax: options.queueLengthMax,
-      messageBytesMax: options.messageBytesMax,
-      backlogBytesMax: options.backlogBytesMax,
     },
     runtime.now(),
   );

@@ -11,11 +11,10 @@ import { followClock } from '../host/clock.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { RunLoop } from '../host/runtime/run-loop.js';
 import type { Runtime } from '../host/runtime/runtime.js';
-import type { TraceWriter } from '../host/incarnation/trace-writer.js';
 import { runBatch } from '../member/group-actor.js';
 import { perform } from './effects.js';
-import { consentDeadline } from './ending.js';
-import { restartAfterBug, conclude } from './restart.js';
+import { conclude, consentDeadline } from './ending.js';
+import { restartAfterBug } from './restart.js';
 
 /**
  * A turn carries out effects after this many packets, not only at the end of a turn. So acknowledgements leave while
@@ -76,14 +75,13 @@ function stepCore(host: Host, now: number): void {
     const behind = host.ticker.isBehind(due, now, packets > 0);
     if (now >= due) step(core, { kind: 'tick', behind }, now);
     const effects = ready(core, now);
-    if (host.incarnation.trace && now - host.gaugedAt >= gaugeMillis)
-      traceGauge(host, core, host.incarnation.trace, now);
+    if (host.incarnation.trace && now - host.gaugedAt >= gaugeMillis) traceGauge(host, core, now);
     perform(host, effects);
     if (now >= consentDeadline(host) && host.incarnation.core) {
       host.log.warn(
         `${host.incarnation.id} leaves without the consent of the other nodes: they did not give it in time`,
       );
-      void conclude(host, 'left', undefined);
+      void conclude(host, 'left');
     }
   } catch (error) {
     restartAfterBug(host, error);
@@ -92,8 +90,8 @@ function stepCore(host: Host, now: number): void {
 }
 
 /** Records the size of the buffers in the trace. The record is written with the next batch. */
-function traceGauge(host: Host, core: Node, trace: TraceWriter, now: number): void {
+function traceGauge(host: Host, core: Node, now: number): void {
   host.gaugedAt = now;
   const rss = process.memoryUsage.rss();
-  trace.record({ e: 'gauge', ...gauge(core), rss, lagMs: Math.round(host.ticker.lag * 1000) / 1000 });
+  host.incarnation.trace?.record({ e: 'gauge', ...gauge(core), rss, lagMs: Math.round(host.ticker.lag * 1000) / 1000 });
 }
