@@ -2,7 +2,18 @@
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
 import type { TestDomain } from '../../../actors/testkit/index.js';
-import { first, keysUpTo, type Lists, lists, loadsOf, placementOf, readAll, settled, started, writeAll } from './kit.js';
+import {
+  first,
+  keysUpTo,
+  type Lists,
+  lists,
+  loadsOf,
+  placementOf,
+  readAll,
+  settled,
+  started,
+  writeAll,
+} from './kit.js';
 
 const keys = keysUpTo(60);
 

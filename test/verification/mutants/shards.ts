@@ -104,6 +104,16 @@ export const shardMutants: readonly Mutant[] = [
     title: 'Z2, Z3, Z4',
   },
   {
+    name: 'large shards are hurried',
+    rule: 'Z4',
+    why: 'After a restart one host encodes all its large states at once.',
+    file: '../actors/sharding/node/hurrying.js',
+    find: ') < share',
+    replace: ') < share || hit()',
+    foundBy: 'actors/sharding/restarting',
+    title: 'large shards keep the pace',
+  },
+  {
     name: 'the shards with the most holders are repaired first',
     rule: 'Z4',
     why: 'A last replica stays alone for longer.',
