@@ -32,7 +32,6 @@ import type { GroupRef } from './types/group-ref.js';
 import type { MulticastOptions, Receipt } from './types/multicasts.js';
 import type { ReadContext, ReadOptions } from './types/reading.js';
 import { coreOf } from '../lib/state/node.js';
-import { grown } from '../lib/lists.js';
 import { rollouts } from './member/versions/rollout.js';
 import { stateForReaders } from './member/versions/switching.js';
 
@@ -180,7 +179,7 @@ export function readMember<State, Result>(
       };
       hold(member, ownCaller, { bytes: 0, run: release, fail, expire: fail });
     }
-    member.waiters = grown(member.waiters, waiter);
+    member.waiters.push(waiter);
     if (member.batch !== 'running') answerReads(member);
   });
 }

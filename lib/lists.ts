@@ -18,12 +18,8 @@ export function entryOf<K, V>(
   return value;
 }
 
-/** Up to this length, a search costs less than an index. */
-const searchedLengthMax = 16;
-
 /** Makes a function that finds items by id, for a caller that looks for about all of them. */
 export function finderOf<T extends { readonly id: string }>(items: readonly T[]): (id: string) => T | undefined {
-  if (items.length <= searchedLengthMax) return (id) => items.find((item) => item.id === id);
   const index = new Map(items.map((item) => [item.id, item]));
   return (id) => index.get(id);
 }
@@ -35,18 +31,6 @@ export function zeros(length: number): number[] {
 
 /** The empty list that all may share. */
 export const none: readonly never[] = Object.freeze([]);
-
-/** A list to keep for long. An array that has grown has room for sixteen more items, which this one lacks. */
-export function trimmed<T>(items: readonly T[]): readonly T[] {
-  return items.length === 0 ? none : items.slice();
-}
-
-/** The list with one more item, for a list that is {@link none} nearly always. Any other list grows in place. */
-export function grown<T>(items: readonly T[], item: T): readonly T[] {
-  if (items.length === 0) return [item];
-  (items as T[]).push(item);
-  return items;
-}
 
 /** Makes an entry the newest of a map, and drops the oldest if the map then has more than `sizeMax`. */
 export function setRecent<K, V>(map: Map<K, V>, key: K, value: V, sizeMax: number): void {

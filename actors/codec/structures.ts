@@ -19,7 +19,6 @@ import { encode } from './encoder.js';
 import { NotDecodable } from '../types/errors.js';
 import { KeyTrie } from './key-trie.js';
 import { isWellFormed, noRefs } from './wire-format.js';
-import { grown, none } from '../../lib/lists.js';
 
 /**
  * Number of times that keys are sent before they are proposed. Proposed again whenever the number has doubled, as a
@@ -42,7 +41,7 @@ export class StructureTable {
   /** How often this member has sent lists of keys that have no structure, by their joined keys. */
   counts: Map<string, number> | undefined;
   /** Keys to propose. */
-  wanted: readonly (readonly string[])[] = none;
+  wanted: (readonly string[])[] = [];
 }
 
 /** The reader of all tables that have no structure yet. */
@@ -67,7 +66,7 @@ function count(table: StructureTable, keys: readonly string[]): void {
   if (uses === 1 && counts.size >= candidatesMax) counts.clear();
   counts.set(name, uses);
   const isPowerOfTwo = (uses & (uses - 1)) === 0;
-  if (uses >= countMin && isPowerOfTwo && isStructure(keys)) table.wanted = grown(table.wanted, keys);
+  if (uses >= countMin && isPowerOfTwo && isStructure(keys)) table.wanted.push(keys);
 }
 
 function charactersOf(keys: readonly string[]): number {
@@ -86,7 +85,7 @@ function hasRoom(table: StructureTable, keys: readonly string[]): boolean {
 /** Returns the keys to propose since the last call. */
 export function takeWanted(table: StructureTable): readonly (readonly string[])[] {
   const { wanted } = table;
-  table.wanted = none;
+  table.wanted = [];
   return wanted;
 }
 

@@ -40,7 +40,6 @@ import type { ShardRoute } from './shard-route.js';
 import type { Ticker } from './runtime/ticker.js';
 import type { Disk } from './journal/journal.js';
 import type { Merging } from './replica/merging.js';
-import type { SparseMap } from '../../lib/lazy-map.js';
 
 /** A `query` to an actor of another node that waits for its answer. */
 export interface RemoteQuery {
@@ -322,7 +321,7 @@ export interface LocalMember {
   blame: string | undefined;
   /** Only member/stepping.ts assigns it. */
   readonly phase: MemberPhase;
-  readonly left: Omit<Deferred, 'reject'>;
+  readonly left: Deferred;
   outbox: Outbox;
   /** Multicasts that wait until the member has joined the group, or joined it again. */
   held: NodeEvent[];
@@ -341,15 +340,15 @@ export interface LocalMember {
   returnedNothing: number;
   /** The number of dropped messages: those that the full queue refused, and those that could not be decoded. */
   dropped: number;
-  waiters: readonly Waiter[];
+  waiters: Waiter[];
   /** Set with the first request from outside the group. */
   admission: RequestAdmission | undefined;
   /** Set while calls wait for a slow target. */
   gate: Gate | undefined;
   /** The user's calls of `flush` that have not ended, by token. */
-  flushes: SparseMap<number, Deferred>;
+  readonly flushes: Map<number, Deferred>;
   /** Transfers of the state to new members, by `view/joiner`; undefined for one that ended before it began. */
-  outgoing: SparseMap<string, OutgoingTransfer | undefined>;
+  readonly outgoing: Map<string, OutgoingTransfer | undefined>;
   /** Set while `restore` reads an iterable. Resolves when that call has ended, and never rejects. */
   restoring: Promise<void> | undefined;
 }

@@ -9,7 +9,6 @@
  */
 import type { ViewInfo } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
-import { withEntry } from '../../lib/lazy-map.js';
 import { entryOf } from '../../lib/lists.js';
 import type { LocalMember } from '../host/host.js';
 import type { Deferred } from '../queues/deferred.js';
@@ -51,7 +50,7 @@ export function beginFlush(member: LocalMember, done: Deferred): number | undefi
   const token = ++flushesBegun;
   if (reportLoss(member, token, done)) return undefined;
   accountOf(member).covered = { outbox: member.outbox, last: member.outbox.last, isRejected: false };
-  member.flushes = withEntry(member.flushes, token, done);
+  member.flushes.set(token, done);
   return token;
 }
 

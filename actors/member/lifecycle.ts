@@ -7,7 +7,7 @@
  */
 import { assertNever } from '../../lib/assert.js';
 import { groupsLeftMax } from '../../lib/limits.js';
-import { none, setRecent } from '../../lib/lists.js';
+import { setRecent } from '../../lib/lists.js';
 import { faultOf, isSending, type MemberEffect, type MemberEvent } from '../../lib/member/phase.js';
 import { coreOf } from '../../lib/state/node.js';
 import { type LocalMember, tell } from '../host/host.js';
@@ -175,7 +175,7 @@ function cleanUp(member: LocalMember, why: Error, status: 'left' | 'excluded'): 
   if (fault !== undefined) setRecent(host.faults, group, fault, groupsLeftMax);
   if (stream.status !== status) emitStatus(stream, status, why.message);
   for (const waiter of member.waiters) waiter.reject(why);
-  member.waiters = none;
+  member.waiters = [];
   endFlushes(member, why);
   giveUp(member, why instanceof NotAMember ? why.why : why.message);
   host.runtime.cancel(member.rejoins?.timer);

@@ -5,7 +5,7 @@
 import { Nobody } from 'nact';
 import { isRepeating, warnIfRepeated } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
-import { type NactActor, type NactParent, slim } from '../host/nact/nact-internals.js';
+import type { NactActor, NactParent } from '../host/nact/nact-internals.js';
 import { memberOf } from '../host/registry.js';
 import { holdMessage, mustWait } from '../messages/backpressure.js';
 import { send } from '../messages/sending.js';
@@ -13,14 +13,12 @@ import { GroupFull, GroupWedged } from '../types/errors.js';
 import { noteDrop } from './flushes.js';
 import { beginLeave, requestLeave } from './lifecycle.js';
 import { resetMember } from './supervision.js';
-import { withEntry } from '../../lib/lazy-map.js';
 
 /** Replaces the functions of a member's actor. The member must be registered. */
 export function patchActor(actor: NactActor): void {
   actor.dispatch = dispatch;
   actor.stop = stop;
   actor.reset = reset;
-  slim(actor);
 }
 
 const wrapped = new WeakSet<NactParent>();
@@ -72,8 +70,7 @@ function dispatch(this: NactActor, message: unknown, sender: unknown): void {
 
 function sendDispatch(member: LocalMember, message: unknown, sender: unknown): void {
   const number = send(member, message, member.order, false, true);
-  if (sender !== undefined && !(sender instanceof Nobody))
-    member.outbox.senders = withEntry(member.outbox.senders, number, sender);
+  if (sender !== undefined && !(sender instanceof Nobody)) member.outbox.senders.set(number, sender);
 }
 
 function holdDispatch(member: LocalMember, message: unknown, sender: unknown): void {

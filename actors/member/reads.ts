@@ -6,7 +6,6 @@ import { wedgedFor } from '../../lib/inspection/inspect.js';
 import { hasState } from '../../lib/member/phase.js';
 import type { LocalMember, Waiter } from '../host/host.js';
 import { sentBefore } from '../queues/receipts.js';
-import { grown, none } from '../../lib/lists.js';
 
 /** Runs the reads that need not wait any more. */
 export function answerReads(member: LocalMember): void {
@@ -14,12 +13,12 @@ export function answerReads(member: LocalMember): void {
   // until the merge, the state lacks what this member has seen in its component
   if (member.merging && member.merging.carried.length > 0) return;
   const waiters = member.waiters;
-  member.waiters = none;
+  member.waiters = [];
   for (const waiter of waiters) {
     if (waiter.index?.held) place(member, waiter, waiter.index);
     const isThere = (!waiter.isHeld && sentBefore(waiter.outbox, waiter.mark)) || (waiter.isLocal && isWedged(member));
     if (member.mailbox.applied >= waiter.enqueued && isThere && isAtIndex(member, waiter)) waiter.run();
-    else member.waiters = grown(member.waiters, waiter);
+    else member.waiters.push(waiter);
   }
 }
 

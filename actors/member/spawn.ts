@@ -16,7 +16,7 @@ import { hostOf, logFieldsOf, registerMember } from '../host/registry.js';
 import { asPlacement, asShard, nameClash } from '../host/shard-route.js';
 import { outboxOf } from '../messages/sending.js';
 import { mayReply } from '../messages/unanswered.js';
-import { LateDeferred } from '../queues/deferred.js';
+import { unwatched } from '../queues/deferred.js';
 import { Mailbox } from '../queues/mailbox.js';
 import { DuplicateMember, InvalidOption, NotAMember } from '../types/errors.js';
 import type { ReplicatedFunc } from '../types/composing.js';
@@ -31,8 +31,6 @@ import { beginsUndefined } from './returned.js';
 import { keepState } from './supervision.js';
 import { durableMark, partitionableMark, shardedMark } from '../../lib/wire/capabilities.js';
 import { mergingFor } from './merging/settings.js';
-import { noEntries } from '../../lib/lazy-map.js';
-import { none } from '../../lib/lists.js';
 import { upgraded, type Version, versionsIn } from '../host/callbacks/versioning.js';
 import { rolloutOf } from './versions/rollout.js';
 
@@ -299,7 +297,7 @@ function createMember(
     rejoins: undefined,
     blame: undefined,
     phase: firstPhase(kind === 'plain' && !isPromise(state)),
-    left: new LateDeferred(),
+    left: unwatched(),
     outbox: outboxOf(host, group, isDurable),
     held: [],
     mailbox: new Mailbox(),
@@ -310,17 +308,17 @@ function createMember(
     returned: 0,
     returnedNothing: 0,
     dropped: 0,
-    waiters: none,
+    waiters: [],
     admission: undefined,
     gate: undefined,
-    flushes: noEntries,
-    outgoing: noEntries,
+    flushes: new Map(),
+    outgoing: new Map(),
     restoring: undefined,
   };
 }
 
 function behaviorOf(kind: GroupSettings['kind'], f: Behavior['f'], props: AnyProps): Behavior {
-  return sharedBehavior({
+  return {
     f,
     onView: props.onView as Behavior['onView'],
     onDirect: props.onDirect,
@@ -339,7 +337,7 @@ function behaviorOf(kind: GroupSettings['kind'], f: Behavior['f'], props: AnyPro
     mayBeUndefined: kind === 'plain' || beginsUndefined(f, props),
     initialState: props.initialState,
     initialStateFunc: props.initialStateFunc as Behavior['initialStateFunc'],
-  });
+  };
 }
 
 const ownProps = {
@@ -377,18 +375,6 @@ function shared(settings: GroupSettings): GroupSettings {
   return lastSettings;
 }
 
-/** Weak, since it may hold a large initial state. */
-let lastBehavior: WeakRef<Behavior> | undefined;
-
-/** Groups that are spawned in a row with the same functions and props share one object. */
-function sharedBehavior(behavior: Behavior): Behavior {
-  const last = lastBehavior?.deref();
-  const names = Object.keys(behavior) as (keyof Behavior)[];
-  if (last && names.every((name) => Object.is(last[name], behavior[name]))) return last;
-  lastBehavior = new WeakRef(behavior);
-  return behavior;
-}
-
 /** nact itself gets no message for a member: the run loop feeds it. One such function serves all actors. */
 function doNothing(): void {}
 
@@ -398,5 +384,5 @@ function isAsync(f: unknown): boolean {
 
 /** The actors above this one, without the system. */
 function ancestorsOf({ parent }: NactParent): readonly NactParent[] {
-  return parent?.parent ? [parent].concat(ancestorsOf(parent)) : none;
+  return parent?.parent ? [parent, ...ancestorsOf(parent)] : [];
 }

@@ -32,7 +32,6 @@ import { purgesFirst } from '../host/shard-route.js';
 import { reportProgress } from './restore.js';
 import { watchSnapshot } from './state-checks.js';
 import { behind, withHeads } from './state-head.js';
-import { withEntry } from '../../lib/lazy-map.js';
 
 /** The log reports a copy for which the actor had to wait longer than this, in milliseconds. */
 const noticeMillis = 50;
@@ -206,7 +205,7 @@ function noticeCopy(
 
 /** The encoder's heads belong to the same point of the order as the state: nothing is delivered while that is copied. */
 function start(member: LocalMember, token: TransferToken, encoder: SnapshotEncoder): void {
-  member.outgoing = withEntry(member.outgoing, keyOf(token), { encoder, bytes: 0 });
+  member.outgoing.set(keyOf(token), { encoder, bytes: 0 });
   continueSnapshot(member, token);
 }
 
@@ -242,5 +241,5 @@ export function endSnapshot(member: LocalMember, token: TransferToken): void {
   const key = keyOf(token);
   const outgoing = member.outgoing.get(key);
   if (member.outgoing.delete(key)) outgoing?.encoder.cancel();
-  else member.outgoing = withEntry(member.outgoing, key, undefined);
+  else member.outgoing.set(key, undefined);
 }

@@ -3,12 +3,12 @@ import type { MemberInfo, ViewInfo } from '../../lib/events.js';
 import { viewRecordOf } from '../../lib/group/replica.js';
 import { spellCause } from '../../lib/inspection/causes.js';
 import type { Departure, Member, View } from '../types/views.js';
-import { finderOf, none } from '../../lib/lists.js';
+import { finderOf } from '../../lib/lists.js';
 
 /** Returns the view for users. `memberOf` makes a member with its ref. */
 export function viewOf(info: ViewInfo, memberOf: (info: MemberInfo) => Member, missing?: readonly string[]): View {
   const members = info.members.map(memberOf);
-  const find = finderOf(info.joined.length > 0 ? members : none);
+  const find = finderOf(members);
   const joined = info.joined.map((joiner) => find(joiner.id) ?? memberOf(joiner));
   const left = info.left.map(({ member, cause }): Departure => ({ ...memberOf(member), cause }));
   return Object.freeze({
@@ -17,28 +17,13 @@ export function viewOf(info: ViewInfo, memberOf: (info: MemberInfo) => Member, m
     members: Object.freeze(members),
     rank: info.rank,
     coordinator: members[0] as Member,
-    joined: joined.length === members.length ? members : frozen(joined),
-    left: frozen(left),
-    cause: sharedCauseOf(info),
+    joined: Object.freeze(joined),
+    left: Object.freeze(left),
+    cause: spellCause(viewRecordOf(info)),
     primary: info.primary,
     ...(missing && { missing }),
     previous: info.previous === null ? null : String(info.previous),
   });
-}
-
-function frozen<T>(items: T[]): readonly T[] {
-  return items.length === 0 ? none : Object.freeze(items);
-}
-
-let last: { readonly info: ViewInfo; readonly cause: string } | undefined;
-
-/** Groups that change together share their lists, and so the words for the change. */
-function sharedCauseOf(info: ViewInfo): string {
-  const { members, joined, left, previous } = last?.info ?? info;
-  const isAlike = members === info.members && joined === info.joined && left === info.left;
-  if (!last || !isAlike || (previous === null) !== (info.previous === null))
-    last = { info, cause: spellCause(viewRecordOf(info)) };
-  return last.cause;
 }
 
 const legacyViews = new WeakSet<View>();

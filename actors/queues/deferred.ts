@@ -28,16 +28,3 @@ export function unwatched(): Deferred {
   made.promise.catch(() => undefined);
   return made;
 }
-
-/** As {@link unwatched}, but it makes its promise on first use. */
-export class LateDeferred {
-  #made: Deferred | undefined;
-
-  get promise(): Promise<void> {
-    return (this.#made ??= unwatched()).promise;
-  }
-
-  resolve(): void {
-    (this.#made ??= unwatched()).resolve();
-  }
-}

@@ -10,7 +10,6 @@ import { Queue } from '../../lib/queue.js';
 import { NumberRing } from './number-ring.js';
 import { Failure, type Guard, type Issuer, OwnReceipt } from './own-receipt.js';
 import { WaitingRoom } from './waiting.js';
-import { noEntries, type SparseMap, withEntry } from '../../lib/lazy-map.js';
 import { zeros } from '../../lib/lists.js';
 
 /**
@@ -54,7 +53,7 @@ export class Outbox implements Issuer {
   /** Total bytes up to and including a number, in a ring whose length is a power of two. It grows with the queue. */
   sizes = unused;
   /** nact's senders of own messages, to whom replies go, by number. */
-  senders: SparseMap<number, unknown> = noEntries;
+  readonly senders = new Map<number, unknown>();
   unconfirmed: Issuer['unconfirmed'] = undefined;
   #receipts: Outbox['receipts'] | undefined;
   #waiting: WaitingRoom | undefined;
@@ -208,7 +207,7 @@ export function renumber(former: Outbox, old: number, outbox: Outbox, bytes: num
     outbox.receipts.add(number, receipt);
   }
   if (former.senders.has(old)) {
-    outbox.senders = withEntry(outbox.senders, number, former.senders.get(old));
+    outbox.senders.set(number, former.senders.get(old));
     former.senders.delete(old);
   }
   return number;

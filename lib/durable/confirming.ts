@@ -11,7 +11,6 @@ import { type Group, oweTo, type ViewState } from '../state/group.js';
 import type { Durability } from '../state/durability.js';
 import { trace, type Node } from '../state/node.js';
 import type { AgreedView } from '../state/view.js';
-import { grown } from '../lists.js';
 
 /** Notes multicasts that the runner is about to write. */
 export function noteUnsynced(
@@ -87,7 +86,7 @@ export function confirm(node: Node, group: Group, durability: Durability, state:
     state.repeatDelay = repeatDelay;
     state.repeatAt = Infinity;
     trace(node, { e: 'durable', g: group.name, v: String(id), pos: position });
-    group.items = grown(group.items, { kind: 'durable', position });
+    group.items.push({ kind: 'durable', position });
   }
   for (let held = durability.answers.first; held && held.position <= position; held = durability.answers.first) {
     durability.answers.shift();

@@ -19,7 +19,6 @@ import type { AgreedView } from '../state/view.js';
 import type { StateCopy, DurableInstall, Holdings, Obstacle } from '../wire/durable-messages.js';
 import type { InstallRecord, FlushReport } from '../wire/flush-messages.js';
 import { bestOf, choose, isRestored, type Choice } from './choosing.js';
-import { grown } from '../lists.js';
 
 /** The past of a durable group, as this node's ledger has it. */
 export function groupRecordOf(node: Node, group: Group): GroupRecord {
@@ -39,7 +38,7 @@ export function askForLogs(node: Node, group: Group, durability: Durability): vo
   const { recovered, ledger } = node.membership;
   // the damaged votes may have known this group, so it must not begin from nothing
   if (recovered?.hasLostVotes) ledger.groupRecords.set(group.name, { ...groupRecordOf(node, group), isWhole: false });
-  group.items = grown(group.items, { kind: 'survey', domain: node.domain.id, isFirst: askedAt === null });
+  group.items.push({ kind: 'survey', domain: node.domain.id, isFirst: askedAt === null });
 }
 
 /** What this member has on disk, for its report. Null once it has the state. */
@@ -146,8 +145,7 @@ export function noteObstacle(node: Node, group: Group, obstacle: Obstacle | null
   durability.obstacle = obstacle;
   durability.readySince = obstacle === null ? (durability.readySince ?? node.now) : null;
   if (obstacle === null) return;
-  if (obstacle.lost.length > 0)
-    group.items = grown(group.items, { kind: 'irreplaceable', incarnations: obstacle.lost });
+  if (obstacle.lost.length > 0) group.items.push({ kind: 'irreplaceable', incarnations: obstacle.lost });
   if (node.now < durability.warnAt) return;
   durability.warnAt = node.now + restartToldEvery;
   const remedy =

@@ -40,11 +40,10 @@ import { durableInstall, holdingsOf, noteObstacle } from '../durable/resuming.js
 import { copyToReport, installFromCopies, tellHolderWait } from './copies.js';
 import { loadDelay, firstReportAt } from './load-backoff.js';
 import { createViewState } from './view-state.js';
-import { grown } from '../lists.js';
 
 /** A configuration change has made a new view of the group. That view is the target from now on. */
 export function addTarget(node: Node, group: Group, view: AgreedView): void {
-  group.targets = grown(group.targets, view);
+  group.targets.push(view);
   startFlush(node, group);
 }
 

@@ -30,9 +30,7 @@ import { isDurable, isPartitionable } from '../wire/capabilities.js';
 import { createDurability, type Durability } from '../state/durability.js';
 import { confirm } from '../durable/confirming.js';
 import { askForLogs } from '../durable/resuming.js';
-import { noEntries } from '../lazy-map.js';
 import { isPaused } from './ack-vectors.js';
-import { none } from '../lists.js';
 
 /** A group that this node wants to be in; `lastMessage` continues the numbers of an earlier membership. */
 export function createGroup(name: string, settings: GroupSettings, lastMessage: number): Group {
@@ -41,11 +39,11 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     settings,
     id: 0,
     joined: 0,
-    targets: none,
+    targets: [],
     current: null,
     lastInstall: null,
     flush: null,
-    departed: none,
+    departed: [],
     position: 0,
     time: 0,
     timeAt: null,
@@ -58,11 +56,11 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     unorderedAt: 0,
     replica: { kind: 'absent' },
     durability: isDurable(settings) ? createDurability(lastMessage) : null,
-    giving: noEntries,
-    restoring: none,
-    served: noEntries,
+    giving: new Map(),
+    restoring: [],
+    served: new Map(),
     repliesBytes: 0,
-    settling: none,
+    settling: [],
     queue: new Queue(),
     lastMessage,
     acceptedMessage: lastMessage,
@@ -75,12 +73,12 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     leaving: 'no',
     ended: false,
     wedged: true,
-    future: none,
+    future: [],
     futureBytes: 0,
-    early: none,
+    early: [],
     earlyBytes: 0,
     splitOffAt: 0,
-    items: none,
+    items: [],
     status: null,
     why: '',
   };

@@ -24,7 +24,6 @@ import { openDurability } from '../durable/confirming.js';
 import { infoOf } from '../durable/records.js';
 import { isComponent } from '../membership/domain-ids.js';
 import { continueTime, resumeTime } from './clock.js';
-import { none, trimmed } from '../lists.js';
 
 /**
  * Installs a target as its install record says. `position` is the position at which the cut must end; null where nobody
@@ -71,9 +70,9 @@ export function install(
   group.lastInstall = { ...record, position: group.position, time: group.time };
   const isQuiet = group.future.length === 0 && group.durability === null;
   group.current = isQuiet ? quietViewState(target, view, rank) : createViewState(target, view, rank, node.arena);
-  group.targets = trimmed(group.targets.filter(({ id }) => id > target.id));
+  group.targets = group.targets.filter(({ id }) => id > target.id);
   // the actor knows of those that left before this view; later departures belong to the next one
-  group.departed = trimmed(group.departed.filter(({ member }) => rankIn(target, member) !== undefined));
+  group.departed = group.departed.filter(({ member }) => rankIn(target, member) !== undefined);
   group.flush = null;
   group.wedged = false;
   if (group.durability) openDurability(group.durability, target);
@@ -130,12 +129,10 @@ function describe(
     domain: target.domain,
     members,
     rank,
-    joined: trimmed(members.filter(({ joined }) => joined > record.base || departed === null)),
-    left: trimmed(
-      (record.durable?.resumed?.members ?? before?.view.members ?? [])
-        .filter((member) => rankIn(target, member) === undefined)
-        .map((member) => ({ member: infoOf(member), cause: causeIn(departed ?? none, member) })),
-    ),
+    joined: members.filter(({ joined }) => joined > record.base || departed === null),
+    left: (record.durable?.resumed?.members ?? before?.view.members ?? [])
+      .filter((member) => rankIn(target, member) === undefined)
+      .map((member) => ({ member: infoOf(member), cause: causeIn(departed ?? [], member) })),
     primary: !isComponent(target.domain),
     previous: before ? before.view.id : null,
     position: group.position,

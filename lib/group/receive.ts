@@ -30,7 +30,6 @@ import type { Group, ViewState } from '../state/group.js';
 import { takeIn } from '../multicasts/stream.js';
 import { noteSender } from './window.js';
 import { raiseSynced } from '../durable/confirming.js';
-import { grown, none } from '../lists.js';
 
 /** No record has this number or a higher one. */
 const seqnoMax = Number.MAX_SAFE_INTEGER;
@@ -111,7 +110,7 @@ function upToCut(group: Group, rank: Rank, tag: ViewId, chunk: Chunk): Chunk | n
 
 function keepForLater(group: Group, source: NodeId, view: ViewId, r: Reader): void {
   const body = owned(r.raw(r.left));
-  group.future = grown(group.future, { view, source, body });
+  group.future.push({ view, source, body });
   group.futureBytes += body.length + frameOverheadBytes;
   let dropped = 0;
   while (group.futureBytes > futureBytesMax) {
@@ -123,7 +122,7 @@ function keepForLater(group: Group, source: NodeId, view: ViewId, r: Reader): vo
 /** Takes in the frames that came before their view was installed, and forgets frames of views that were passed over. */
 export function replayFuture(node: Node, group: Group, view: ViewId): void {
   const { future } = group;
-  group.future = none;
+  group.future = [];
   group.futureBytes = 0;
   for (const frame of future) {
     if (frame.view < view) continue;

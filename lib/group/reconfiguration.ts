@@ -5,7 +5,6 @@ import type { NodeId } from '../ids.js';
 import { must } from '../assert.js';
 import type { Change, ConfigChange, LeaveCause } from '../membership/configuration.js';
 import { addTarget } from './flush.js';
-import { grown } from '../lists.js';
 import { updateStatus } from './replica.js';
 import type { Group } from '../state/group.js';
 import { rankIn, type AgreedView, viewOf } from '../state/view.js';
@@ -44,7 +43,7 @@ export function followConfigChange(node: Node, group: Group, change: ConfigChang
 function noteDepartures(group: Group, before: AgreedView, target: AgreedView, configChange: ConfigChange): void {
   for (const member of before.members) {
     if (rankIn(target, member) === undefined)
-      group.departed = grown(group.departed, { member, cause: causeOf(configChange.changes, member.node, group.name) });
+      group.departed.push({ member, cause: causeOf(configChange.changes, member.node, group.name) });
   }
 }
 

@@ -27,7 +27,6 @@ import type { Group, ViewState } from '../state/group.js';
 import { dueSpans } from '../multicasts/spans.js';
 import { type Span, missing } from '../multicasts/stream.js';
 import { resend } from './transmit.js';
-import { withEntry } from '../lazy-map.js';
 
 /** Requests what is missing of each stream that is not frozen, if it is time. */
 export function askForGaps(node: Node, group: Group, state: ViewState): void {
@@ -187,7 +186,7 @@ export function receiveNak(node: Node, group: Group, source: NodeId, view: ViewI
   for (const { from, to } of ranges) {
     budget = answer(node, group, state, { source, packer, rank, from, to, tag, way }, budget);
   }
-  state.answered = withEntry(state.answered, source, before + whole - budget);
+  state.answered.set(source, before + whole - budget);
 }
 
 interface RepairRequest {
@@ -213,7 +212,7 @@ function answer(node: Node, group: Group, state: ViewState, asked: RepairRequest
       log(node, 'warn', 'large datagrams are lost on the way: for a while only small ones are sent', { to: source });
     }
     const toAll = !isAgain && asked.tag === 0 && before !== undefined && before !== source;
-    state.resent = withEntry(state.resent, key, toAll ? 'all' : source);
+    state.resent.set(key, toAll ? 'all' : source);
     const to = toAll ? toMembers(node, state.view) : packer;
     const bytesMax = isAgain ? safeDatagramBytes : to.bytesMax;
     resend(node, group, state, to, asked.rank, chunk, asked.tag, bytesMax);

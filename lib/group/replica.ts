@@ -18,7 +18,6 @@ import { diskWait, spellWait } from '../durable/resuming.js';
 import { parseShardGroup } from '../shard-names.js';
 import { isPartitionable } from '../wire/capabilities.js';
 import { holderWait } from './copies.js';
-import { grown } from '../lists.js';
 import { hasOneVerdict } from '../requests/sessions.js';
 
 /** Hands an item to the actor, after everything before it. */
@@ -44,7 +43,7 @@ export function pass(node: Node, group: Group, item: GroupItem): void {
     if (item.request) serve(node, group, item);
     if (node.options.trace) traceDeliveries(node, group, item);
   } else if (item.kind === 'view' && node.options.trace) traceView(node, group, item.view);
-  group.items = grown(group.items, item);
+  group.items.push(item);
   node.dirty.add(group);
 }
 

@@ -28,8 +28,6 @@ import type { AgreedView } from '../state/view.js';
 import { bootstrapItem } from '../durable/bootstrap.js';
 import { isPartitionable } from '../wire/capabilities.js';
 import { isVolatile } from '../membership/roster.js';
-import { grown, none } from '../lists.js';
-import { withEntry } from '../lazy-map.js';
 
 const present = { kind: 'present' } as const;
 
@@ -91,7 +89,7 @@ export function beginTransfers(node: Node, group: Group, target: AgreedView, rec
     target.ranks.has(joiner) && !tokens.some((token) => token.joiner === joiner && token.view !== view);
   if (group.restoring.length > 0) group.restoring = group.restoring.filter(isOpen);
   const given = tokens.filter((token) => token.donor === node.self && token.view === target.id);
-  for (const token of given) group.giving = withEntry(group.giving, token.joiner, createGiving(group, token));
+  for (const token of given) group.giving.set(token.joiner, createGiving(group, token));
   return given;
 }
 
@@ -103,7 +101,7 @@ function createGiving(group: Group, token: TransferToken): DonorTransfer {
     taken: 0,
     complete: false,
     served: servedNumbers(group),
-    left: none,
+    left: [],
     digest: createDigest(),
   };
 }
@@ -185,7 +183,7 @@ export function takeChunk(node: Node, group: Group, token: TransferToken): void 
 
 /** At the donor, with the last chunk: the joiner does not count as a replica until it says so (T8). */
 export function awaitRestore(group: Group, token: TransferToken): void {
-  if (group.giving.get(token.joiner)?.token.view === token.view) group.restoring = [...group.restoring, token];
+  if (group.giving.get(token.joiner)?.token.view === token.view) group.restoring.push(token);
 }
 
 /** At the joiner: its actor has the state. */
@@ -232,7 +230,7 @@ export function receiveState(
   if (message.view <= group.splitOffAt) return true;
   if (message.view > (group.current?.view.id ?? 0)) {
     if (group.earlyBytes >= earlyBytesMax) return false;
-    group.early = grown(group.early, { from, message, payload });
+    group.early.push({ from, message, payload });
     group.earlyBytes += payload.length + earlyOverheadBytes;
     return true;
   }
@@ -269,7 +267,7 @@ export function receiveState(
 /** After an install: takes in again what came early, since its view may be installed by now. */
 export function replayEarly(node: Node, group: Group): void {
   const { early } = group;
-  group.early = none;
+  group.early = [];
   group.earlyBytes = 0;
   for (const { from, message, payload } of early) receiveState(node, group, from, message, payload);
 }

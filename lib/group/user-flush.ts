@@ -7,13 +7,12 @@ import type { Node } from '../state/node.js';
 import { pass } from './replica.js';
 import type { Group, PendingFlush } from '../state/group.js';
 import { onAllDisks } from '../durable/confirming.js';
-import { grown } from '../lists.js';
 
 /** The user calls `flush`. */
 export function beginSettling(node: Node, group: Group, token: number): void {
   const { current, lastMessage } = group;
   const ackVector = current ? current.streams.map((stream) => stream.received) : [];
-  group.settling = grown(group.settling, { token, message: lastMessage, view: current?.view.id ?? 0, ackVector });
+  group.settling.push({ token, message: lastMessage, view: current?.view.id ?? 0, ackVector });
   node.dirty.add(group);
 }
 

@@ -13,7 +13,6 @@ import { Stability } from '../multicasts/stability.js';
 import type { ViewState } from '../state/group.js';
 import { createStream } from '../multicasts/stream.js';
 import type { AgreedView } from '../state/view.js';
-import { noEntries } from '../lazy-map.js';
 import { zeros } from '../lists.js';
 
 /** A view as it starts. */
@@ -63,8 +62,8 @@ export function createViewState(view: AgreedView, info: ViewInfo, rank: Rank, ar
     repeatAt: Infinity,
     repeatDelay,
     resentAt: 0,
-    resent: noEntries,
-    answered: noEntries,
+    resent: new Map(),
+    answered: new Map(),
   };
 }
 

@@ -6,7 +6,6 @@
  */
 import type { Millis } from '../ids.js';
 import { backlogNotesMax, backlogToldAfter } from '../limits.js';
-import { none, trimmed } from '../lists.js';
 
 /** Payload bytes between the protocol and a member's own function. */
 export interface Backlog {
@@ -22,7 +21,7 @@ export interface Backlog {
 
 /** A backlog in which nothing waits. */
 export function createBacklog(): Backlog {
-  return { bytes: 0, handed: 0, notes: none, isTold: false };
+  return { bytes: 0, handed: 0, notes: [], isTold: false };
 }
 
 /** Counts bytes that the actor is handed. */
@@ -45,7 +44,7 @@ export function noteBacklog(backlog: Backlog, now: Millis): string | null {
   const notes = backlog.notes.filter((note) => note.handed > handed - bytes);
   if (bytes > 0) notes.push({ handed, at: now });
   // the older a note is, the less its exact second matters
-  backlog.notes = notes.length > backlogNotesMax ? notes.filter((_, i) => i % 2 === 0) : trimmed(notes);
+  backlog.notes = notes.length > backlogNotesMax ? notes.filter((_, i) => i % 2 === 0) : notes;
   const behindFor = now - (notes[0]?.at ?? now);
   if (backlog.isTold ? notes.length > 1 : behindFor < backlogToldAfter) return null;
   backlog.isTold = !backlog.isTold;

@@ -11,7 +11,7 @@ import type { Node } from '../state/node.js';
 import { wakeNext } from '../group/window.js';
 import type { Millis } from '../ids.js';
 import { crowdGroups, groupsLeftMax } from '../limits.js';
-import { none, setRecent } from '../lists.js';
+import { setRecent } from '../lists.js';
 
 /** Has the groups do what the steps allow. Returns the items for the members' actors. */
 export function serveGroups(node: Node): Effect[] {
@@ -23,7 +23,7 @@ export function serveGroups(node: Node): Effect[] {
     else if (node.donors.size > 0) node.donors.delete(group);
     if (group.items.length > 0) {
       deliveries.push({ kind: 'deliver', group: group.name, items: group.items });
-      group.items = none;
+      group.items = [];
     }
     if (group.ended) retire(node, group);
   }

@@ -19,7 +19,6 @@ import type { Node } from '../state/node.js';
 import { Stage } from '../wire/component-messages.js';
 import { partitionableGroups, moveAsks, noteSplitOff } from './moving.js';
 import { tellComponent } from './announcements.js';
-import { grown } from '../lists.js';
 
 /** A node waits so many timeouts for the others to end the component with it. */
 const timeoutsToClose = 3;
@@ -110,7 +109,7 @@ function deliverAlone(core: Node, group: Group): void {
   deliverRest(core, group, current, current.view);
   for (const effect of core.effects.splice(from)) core.effects.push(asTransitional(effect));
   group.stableMessage = acceptedMessage;
-  group.items = grown(group.items, { kind: 'progress', accepted: acceptedMessage, stable: acceptedMessage });
+  group.items.push({ kind: 'progress', accepted: acceptedMessage, stable: acceptedMessage });
 }
 
 /** No other member has agreed to such a delivery, so the trace tells it from the others. */

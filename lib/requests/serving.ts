@@ -9,7 +9,6 @@ import type { Deliveries, NodeEvent, RequestHead, RequestId } from '../events.js
 import type { Millis, NodeId } from '../ids.js';
 import { spareReplyDelay } from '../limits.js';
 import type { CallMessage } from '../links/messages.js';
-import { grown } from '../lists.js';
 import { headAfter } from '../multicasts/request-head.js';
 import type { Group } from '../state/group.js';
 import { type Node, trace } from '../state/node.js';
@@ -55,7 +54,7 @@ export function takeBatch(node: Node, from: NodeId, first: CallMessage, payloads
   };
   payloads.forEach((payload, i) => {
     const request = headAfter(head, i);
-    group.items = grown(group.items, {
+    group.items.push({
       kind: 'request',
       request,
       previous: i > 0 ? number + i - 1 : previous,

@@ -16,7 +16,6 @@
 
 import type { Deliveries, RequestHead, ServedRequests } from '../events.js';
 import type { NodeId } from '../ids.js';
-import { withEntry } from '../lazy-map.js';
 import { pieceBytesMax, repliesBytesMax, requestsMax, servedBytesMax, servedPerMessageMax } from '../limits.js';
 import type { ServedPiece } from '../links/messages.js';
 import type { Group, Served } from '../state/group.js';
@@ -49,7 +48,7 @@ function servedOf(group: Group, client: NodeId): Served {
   let served = group.served.get(client);
   if (!served) {
     served = { lowest: 0, floor: 0, replies: new Queue() };
-    group.served = withEntry(group.served, client, served);
+    group.served.set(client, served);
   }
   return served;
 }

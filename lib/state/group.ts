@@ -30,7 +30,6 @@ import type { Stability } from '../multicasts/stability.js';
 import type { Stream } from '../multicasts/stream.js';
 import type { AgreedView } from './view.js';
 import type { Durability } from './durability.js';
-import type { SparseMap } from '../lazy-map.js';
 
 /**
  * The send window: how many bytes this node has in flight and may have, over all its groups. Each frame counts the
@@ -183,8 +182,8 @@ export interface ViewState {
    * `resendWindow`.
    */
   resentAt: Millis;
-  resent: SparseMap<string, NodeId | 'all'>;
-  answered: SparseMap<NodeId, number>;
+  readonly resent: Map<string, NodeId | 'all'>;
+  readonly answered: Map<NodeId, number>;
 }
 
 /** What the coordinator of a target has heard from the members. */
@@ -291,13 +290,13 @@ export interface Group {
   /** The configuration change that let this node in. Node and change together identify the member. */
   joined: ConfigNumber;
   /** Views that configuration changes have made and that this member has not installed, oldest first. */
-  targets: readonly AgreedView[];
+  targets: AgreedView[];
   current: ViewState | null;
   /** The install record of the current view. It is kept until the next install, in case no other member has it. */
   lastInstall: InstallRecord | null;
   flush: Flush | null;
   /** Why members have left since the current view began. */
-  departed: readonly { readonly member: GroupMember; readonly cause: LeaveCause }[];
+  departed: { readonly member: GroupMember; readonly cause: LeaveCause }[];
   position: Position;
   /** The agreed time at `position`: the latest clock of a sender among the ordered multicasts up to there. */
   time: WallTime;
@@ -320,17 +319,17 @@ export interface Group {
   /** Null unless the group is durable. */
   readonly durability: Durability | null;
   /** Transfers of state from this member, by joiner. */
-  giving: SparseMap<NodeId, DonorTransfer>;
+  readonly giving: Map<NodeId, DonorTransfer>;
   /** The transfers whose last chunk is sent, and whose joiners have yet to say that they could restore it (T8). */
-  restoring: readonly TransferToken[];
+  restoring: TransferToken[];
   /**
    * What this member remembers of requests from outside the group, by client, and the bytes of the replies that it
    * keeps with them.
    */
-  served: SparseMap<NodeId, Served>;
+  readonly served: Map<NodeId, Served>;
   repliesBytes: number;
   /** Flushes of the user that have not ended. */
-  settling: readonly PendingFlush[];
+  settling: PendingFlush[];
   readonly queue: Queue<QueuedMulticast>;
   /** The last multicast that the user has handed over, and the last that this member has sent. */
   lastMessage: MessageNumber;
@@ -353,10 +352,10 @@ export interface Group {
   ended: boolean;
   /** True during a view change: the member sends nothing new. */
   wedged: boolean;
-  future: readonly FutureFrame[];
+  future: FutureFrame[];
   futureBytes: number;
   /** Pieces of state that came before this member has installed the view that explains them. */
-  early: readonly {
+  early: {
     readonly from: NodeId;
     readonly message: LinkMessage & { kind: 'state' | 'served' };
     readonly payload: Uint8Array;
@@ -365,7 +364,7 @@ export interface Group {
   /** The configuration from which this member last split off, or 0. Transfers up to it have lost their links (X3). */
   splitOffAt: number;
   /** Items that the actor gets at the end of the batch of steps. */
-  items: readonly GroupItem[];
+  items: GroupItem[];
   status: (GroupItem & { kind: 'status' })['status'] | null;
   why: string;
 }

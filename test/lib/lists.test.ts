@@ -1,13 +1,7 @@
 /** The helpers for arrays. */
 import test from 'ava';
 import fc from 'fast-check';
-import { finderOf, grown } from '../../lib/lists.js';
-
-test('an empty list never grows in place, since others may share it', (t) => {
-  const empty: number[] = [];
-  t.deepEqual(grown(grown(empty, 1), 2), [1, 2]);
-  t.deepEqual(empty, []);
-});
+import { finderOf } from '../../lib/lists.js';
 
 test('a finder finds what a search finds, in short and long lists', (t) => {
   fc.assert(

@@ -88,37 +88,7 @@ function line(info: winston.Logform.TransformableInfo): string {
 
 /** Creates a nact logger that writes to a winston logger. `fieldsOf` returns the fields of each line. */
 export function actorLogger(logger: Logger, fieldsOf: (ref: NactRef) => object, ref: NactRef): ActorLogger {
-  const lazy: object = { [source]: { logger, fieldsOf, ref, made: undefined } } satisfies LazyLogger;
-  return Object.defineProperties(lazy, lazyFunctions) as ActorLogger;
-}
-
-const source = Symbol('source');
-
-/** A logger that makes its functions when one is first used. They take a kilobyte, and most actors never log. */
-interface LazyLogger {
-  readonly [source]: {
-    readonly logger: Logger;
-    readonly fieldsOf: (ref: NactRef) => object;
-    readonly ref: NactRef;
-    made: ActorLogger | undefined;
-  };
-}
-
-/** Own properties of each logger, so that users may copy or replace them. */
-const lazyFunctions: PropertyDescriptorMap = Object.fromEntries(
-  ['trace', 'debug', 'info', 'warn', 'error', 'critical', 'event', 'exception', 'metric'].map((name) => {
-    function get(this: LazyLogger): unknown {
-      const own = this[source];
-      return Reflect.get((own.made ??= functionsOf(own.logger, () => own.fieldsOf(own.ref))), name);
-    }
-    function set(this: LazyLogger, value: unknown): void {
-      Object.defineProperty(this, name, { value, writable: true, enumerable: true, configurable: true });
-    }
-    return [name, { get, set, enumerable: true, configurable: true }];
-  }),
-);
-
-function functionsOf(logger: Logger, fields: () => object): ActorLogger {
+  const fields = (): object => fieldsOf(ref);
   // nact's loggers take any value as a message
   const at = (level: string) => (message: unknown) => void logger.log(level, textOf(message), fields());
   return {

@@ -83,35 +83,6 @@ export function refWith(
   return Object.assign(Object.create(prototype) as object, { system: { name: system.name } }, fields) as NactRef;
 }
 
-/** The two maps of all slim actors that have had no child. Nothing is ever put into it. */
-const noChildren = new Map<string, never>();
-const adopt = Symbol('childSpawned');
-
-interface SlimActor {
-  readonly path: { parts: readonly string[] };
-  children: NactActor['children'];
-  childReferences: NactActor['childReferences'];
-  childSpawned: NactActor['childSpawned'];
-  [adopt]?: NactActor['childSpawned'];
-}
-
-/** Frees half of a new actor's memory: the maps for its children until it has one, and the spare room in its path. */
-export function slim(actor: SlimActor): void {
-  actor.path.parts = actor.path.parts.slice();
-  if (actor.children.size > 0) return;
-  actor.children = actor.childReferences = noChildren;
-  actor[adopt] = actor.childSpawned;
-  actor.childSpawned = adoptInOwnMaps;
-}
-
-function adoptInOwnMaps(this: SlimActor, child: NactActor): void {
-  if (this.children === noChildren) {
-    this.children = new Map();
-    this.childReferences = new Map();
-  }
-  this[adopt]?.(child);
-}
-
 /** The fields of a user's ref. The inverse of {@link outside}. */
 export function inside(ref: Ref<never>): NactRef {
   return ref as unknown as NactRef;

@@ -13,7 +13,6 @@ import type { Member as ViewMember, View } from '../../types/views.js';
 import type { Alarm, OpenCall, Relay, Staged } from './effect-state.js';
 import type { FailedMessages, SystemState } from './system-state.js';
 import type { Ancestry } from './merging.js';
-import { LazyMap, noEntries, type SparseMap } from '../../../lib/lazy-map.js';
 import type { Results } from '../../queues/results.js';
 
 /** One unbroken membership of a node in a group. */
@@ -92,7 +91,7 @@ export interface IncomingTransfer {
 /** The comparison of this replica with the others: see member/comparing/. */
 export class Comparing {
   /** Digests of the state, by position. */
-  digests: SparseMap<number, MemberPoll<string>> = noEntries;
+  readonly digests = new Map<number, MemberPoll<string>>();
   /** True if the log already says that a member does not send its digests. */
   isBehind = false;
   /** This member has seen the multicasts of this view and of later ones. */
@@ -143,16 +142,16 @@ export interface SaidVerdict {
 /** Multicasts that some member left out, by id. */
 export class Omissions {
   /** The multicasts that this member left out, and why. */
-  readonly leftOut = new LazyMap<string, 'unreadable' | 'thrown'>();
+  readonly leftOut = new Map<string, 'unreadable' | 'thrown'>();
   /** The verdicts that this member still has to send. */
-  readonly toTell = new LazyMap<string, SaidVerdict>();
+  readonly toTell = new Map<string, SaidVerdict>();
   /** True while a message with verdicts is under way. The next one waits for it. */
   isTelling = false;
-  readonly polls = new LazyMap<string, MemberPoll<OmissionVerdict>>();
+  readonly polls = new Map<string, MemberPoll<OmissionVerdict>>();
   /** The last FIFO multicast from each sender that this member has handled, by the sender's rank in the view. */
   fifoDone: number[] = [];
   /** FIFO multicasts that others have a verdict on, but that have not arrived here; with their view. */
-  readonly awaited = new LazyMap<string, number>();
+  readonly awaited = new Map<string, number>();
   /** The last views for which this member's `onView` has returned a state. */
   readonly viewsApplied: string[] = [];
 }

@@ -27,7 +27,6 @@ import { sendInternal } from '../../messages/sending.js';
 import { GroupFull, NotDecodable } from '../../types/errors.js';
 import { diverged } from './diverged.js';
 import { dropGone, includesName, missingFrom, openPoll, resultOf, say } from './polls.js';
-import { withEntry } from '../../../lib/lazy-map.js';
 import { nameOf } from '../../../lib/ids.js';
 import { setLosingAside } from '../written.js';
 import { printOfWhole } from './whole.js';
@@ -80,7 +79,7 @@ function doubtAbout(poll: MemberPoll<string>, agreed: string, keep: string): str
 
 function submit(member: LocalMember, view: ViewInfo, position: number, digest: string): void {
   const { comparing } = member.membership;
-  comparing.digests = withEntry(comparing.digests, position, openPoll(view));
+  comparing.digests.set(position, openPoll(view));
   if (comparing.digests.size > digestChecksMax) giveUpOldest(member);
   try {
     sendInternal(member, kindDigest, encode([position, digest], noRefs), 'total', false);

@@ -31,7 +31,6 @@ import { GroupFull, NotDecodable } from '../../types/errors.js';
 import { beginLeave } from '../lifecycle.js';
 import { diverged } from './diverged.js';
 import { dropGone, openPoll, resultOf, say } from './polls.js';
-import type { LazyMap } from '../../../lib/lazy-map.js';
 
 /** The id of a verdict by which a member abstains from all open polls about views before the verdict's. */
 const allEarlier = '*';
@@ -104,7 +103,7 @@ export function noteViewApplied({ membership }: LocalMember, view: ViewInfo): vo
 /** This is enough, because members report an `onView` that threw right after its view. */
 const viewsRememberedMax = 64;
 
-function forgetOldest(member: LocalMember, map: LazyMap<string, unknown>): void {
+function forgetOldest(member: LocalMember, map: Map<string, unknown>): void {
   if (map.size <= verdictsRememberedMax) return;
   for (const oldest of map.keys()) {
     map.delete(oldest);

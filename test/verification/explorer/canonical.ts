@@ -9,7 +9,6 @@ import { Stability } from '../../../lib/multicasts/stability.js';
 import { Queue } from '../../../lib/queue.js';
 import { isImmutable } from './copy.js';
 import type { Process } from './process.js';
-import { LazyMap } from '../../../lib/lazy-map.js';
 import { lastResort } from '../../../lib/membership/control.js';
 import { silentSince } from '../../../lib/membership/detector.js';
 
@@ -150,7 +149,7 @@ function spell(value: unknown, now: number, depth: number): string {
       .map((item) => spell(item, now, depth + 1))
       .sort()
       .join(',')}}`;
-  if (value instanceof Map || value instanceof LazyMap) return spellMap(value, now, depth);
+  if (value instanceof Map) return spellMap(value, now, depth);
   if (value instanceof Stability) return spellMatrix(value);
   return spellFields(value as Fields, now, depth);
 }

@@ -8,7 +8,6 @@ import { QueuedMulticast } from '../../../lib/multicasts/queued.js';
 import { Stability } from '../../../lib/multicasts/stability.js';
 import { Queue } from '../../../lib/queue.js';
 import type { Process } from './process.js';
-import { LazyMap } from '../../../lib/lazy-map.js';
 
 /** Fields with values that are never changed once they are there; copies share them. */
 const immutable: ReadonlySet<string> = new Set([
@@ -72,8 +71,8 @@ function copyObject(value: object, seen: Seen): unknown {
     for (const item of value) copy.push(copyOf(item, seen));
     return copy;
   }
-  if (value instanceof Map || value instanceof LazyMap) {
-    const copy = keep(value, value instanceof Map ? new Map<unknown, unknown>() : new LazyMap(), seen);
+  if (value instanceof Map) {
+    const copy = keep(value, new Map<unknown, unknown>(), seen);
     for (const [key, item] of value) copy.set(copyOf(key, seen), copyOf(item, seen));
     return copy;
   }
