@@ -28,7 +28,7 @@ import {
 import { addSection } from '../links/outbox.js';
 import { zeros } from '../lists.js';
 import { isRelaying } from '../membership/exemptions.js';
-import type { AckAggregation, Group, ViewState } from '../state/group.js';
+import { AckAggregation, type Group, type ViewState, StableWatermark } from '../state/group.js';
 import type { Node } from '../state/node.js';
 import { Malformed, type Reader, Writer } from '../wire/bytes.js';
 import { toMembers } from './addressing.js';
@@ -52,15 +52,7 @@ const scratch = new Writer();
  */
 export function aggregationOf(node: Node, group: Group, state: ViewState): AckAggregation | null {
   if (state.size <= node.options.relayAbove || state.rank === state.sequencer || group.durability !== null) return null;
-  state.aggregation ??= {
-    isAsked: false,
-    answers: 0,
-    hasReminded: false,
-    remindedFrom: 0,
-    ackVectorsToAll: 0,
-    nextAckVectorsToAll: ackVectorsToAllFactor,
-    slowest: [],
-  };
+  state.aggregation ??= new AckAggregation();
   return node.distances.longest === 0 ? state.aggregation : null;
 }
 
@@ -115,13 +107,7 @@ export function isLacking(
 
 /** At the sequencer: a member has sent its ack vector here alone. `isAsking`: it may have missed the last watermark. */
 export function noteAggregated(state: ViewState, flags: number, isAsking: boolean): void {
-  state.watermark ??= {
-    sent: zeros(state.size),
-    isAsked: false,
-    isUrgent: false,
-    quietUntil: -Infinity,
-    dueAt: Infinity,
-  };
+  state.watermark ??= new StableWatermark(zeros(state.size));
   state.watermark.isAsked ||= isAsking;
   state.watermark.isUrgent ||= (flags & urgentFlag) !== 0;
 }

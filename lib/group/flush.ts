@@ -32,14 +32,13 @@ import type { FlushMessage, InstallRecord, FlushReport } from '../wire/flush-mes
 import { holdersOf } from '../membership/roster.js';
 import { updateStatus } from './replica.js';
 import { fetchCut } from './repair.js';
-import { type Coordination, type Flush, type Group, selfIn } from '../state/group.js';
+import { type Coordination, type Flush, type Group, selfIn, ViewState } from '../state/group.js';
 import { freeze } from '../multicasts/stream.js';
 import { assignTransfers } from './transfer.js';
 import { type AgreedView, rankIn } from '../state/view.js';
 import { durableInstall, holdingsOf, noteObstacle } from '../durable/resuming.js';
 import { copyToReport, installFromCopies, tellHolderWait } from './copies.js';
 import { loadDelay, firstReportAt } from './load-backoff.js';
-import { createViewState } from './view-state.js';
 
 /** A configuration change has made a new view of the group. That view is the target from now on. */
 export function addTarget(node: Node, group: Group, view: AgreedView): void {
@@ -90,7 +89,7 @@ function freezeDeparted(group: Group, target: AgreedView): void {
 export function activateView(node: Node, group: Group): void {
   const { current, flush } = group;
   if (!current?.isQuiet) return;
-  group.current = createViewState(current.view, current.info, current.rank, node.arena);
+  group.current = new ViewState(current.view, current.info, current.rank, node.arena);
   if (flush) freezeDeparted(group, flush.target);
 }
 

@@ -8,9 +8,6 @@ import { askToLeave } from './leaving.js';
 import type { Node } from '../state/node.js';
 import type { NodeEvent } from '../events.js';
 import { assert } from '../assert.js';
-import type { GroupSettings } from '../membership/configuration.js';
-import { Queue } from '../queue.js';
-import { createBacklog } from '../multicasts/backlog.js';
 import { deliverReady } from './delivery.js';
 import { checkCut, continueFlush, activateView } from './flush.js';
 import { tellWatermark } from './ack-aggregation.js';
@@ -26,63 +23,11 @@ import { type Group, type ViewState, queueLengthOf } from '../state/group.js';
 import { continueGiving, giveChunk } from './transfer.js';
 import { traceQueued } from '../state/tracing.js';
 import { transmit } from './transmit.js';
-import { isDurable, isPartitionable } from '../wire/capabilities.js';
-import { createDurability, type Durability } from '../state/durability.js';
+import { isPartitionable } from '../wire/capabilities.js';
+import type { Durability } from '../state/durability.js';
 import { confirm } from '../durable/confirming.js';
 import { askForLogs } from '../durable/resuming.js';
 import { isPaused } from './ack-vectors.js';
-
-/** A group that this node wants to be in; `lastMessage` continues the numbers of an earlier membership. */
-export function createGroup(name: string, settings: GroupSettings, lastMessage: number): Group {
-  return {
-    name,
-    settings,
-    id: 0,
-    joined: 0,
-    targets: [],
-    current: null,
-    lastInstall: null,
-    flush: null,
-    departed: [],
-    position: 0,
-    time: 0,
-    timeAt: null,
-    clockOffset: 0,
-    isOffsetOwn: false,
-    waitsForHolders: true,
-    isShard: false,
-    skipped: null,
-    unorderedTime: 0,
-    unorderedAt: 0,
-    replica: { kind: 'absent' },
-    durability: isDurable(settings) ? createDurability(lastMessage) : null,
-    giving: new Map(),
-    restoring: [],
-    served: new Map(),
-    repliesBytes: 0,
-    settling: [],
-    queue: new Queue(),
-    lastMessage,
-    acceptedMessage: lastMessage,
-    lastOrdered: lastMessage,
-    stableMessage: lastMessage,
-    undelivered: 0,
-    toldAccepted: lastMessage,
-    toldStable: lastMessage,
-    backlog: createBacklog(),
-    leaving: 'no',
-    ended: false,
-    wedged: true,
-    future: [],
-    futureBytes: 0,
-    early: [],
-    earlyBytes: 0,
-    splitOffAt: 0,
-    items: [],
-    status: null,
-    why: '',
-  };
-}
 
 /** The user multicasts a message. It waits in the queue at least until the end of the batch of steps. */
 export function takeMulticast(node: Node, group: Group, event: NodeEvent & { kind: 'multicast' }): void {

@@ -15,9 +15,9 @@ import type { InstallRecord } from '../wire/flush-messages.js';
 import { replayFuture } from './receive.js';
 import { emit, updateStatus } from './replica.js';
 import { forgetGone } from '../requests/sessions.js';
-import { type Group, type ViewState, selfIn } from '../state/group.js';
+import { type Group, ViewState, selfIn } from '../state/group.js';
 import { beginTransfers, replayEarly } from './transfer.js';
-import { createViewState, quietViewState } from './view-state.js';
+import { quietViewState } from './view-state.js';
 import { openWindow } from './window.js';
 import { type AgreedView, rankIn } from '../state/view.js';
 import { openDurability } from '../durable/confirming.js';
@@ -69,7 +69,7 @@ export function install(
   // kept with the position and the time at which the cut has ended (F10)
   group.lastInstall = { ...record, position: group.position, time: group.time };
   const isQuiet = group.future.length === 0 && group.durability === null;
-  group.current = isQuiet ? quietViewState(target, view, rank) : createViewState(target, view, rank, node.arena);
+  group.current = isQuiet ? quietViewState(target, view, rank) : new ViewState(target, view, rank, node.arena);
   group.targets = group.targets.filter(({ id }) => id > target.id);
   // the actor knows of those that left before this view; later departures belong to the next one
   group.departed = group.departed.filter(({ member }) => rankIn(target, member) !== undefined);

@@ -23,7 +23,7 @@ import type { InstallRecord, FlushReport } from '../wire/flush-messages.js';
 import { addDepartures, packDepartures, unpackDepartures } from './departures.js';
 import { pass, updateStatus } from './replica.js';
 import { forgetGone, forgetServed, servedMessages, servedNumbers, takeServed } from '../requests/sessions.js';
-import type { DonorTransfer, Group, HeldItem } from '../state/group.js';
+import { DonorTransfer, type Group, type HeldItem } from '../state/group.js';
 import type { AgreedView } from '../state/view.js';
 import { bootstrapItem } from '../durable/bootstrap.js';
 import { isPartitionable } from '../wire/capabilities.js';
@@ -89,21 +89,8 @@ export function beginTransfers(node: Node, group: Group, target: AgreedView, rec
     target.ranks.has(joiner) && !tokens.some((token) => token.joiner === joiner && token.view !== view);
   if (group.restoring.length > 0) group.restoring = group.restoring.filter(isOpen);
   const given = tokens.filter((token) => token.donor === node.self && token.view === target.id);
-  for (const token of given) group.giving.set(token.joiner, createGiving(group, token));
+  for (const token of given) group.giving.set(token.joiner, new DonorTransfer(token, servedNumbers(group)));
   return given;
-}
-
-function createGiving(group: Group, token: TransferToken): DonorTransfer {
-  return {
-    token,
-    waiting: false,
-    sent: 0,
-    taken: 0,
-    complete: false,
-    served: servedNumbers(group),
-    left: [],
-    digest: createDigest(),
-  };
 }
 
 /** Waits for a state. If the donor or the view has changed, the member forgets all that it has held back. */

@@ -17,12 +17,7 @@ import {
   senderForgottenAfter,
   stallRoundTrips,
 } from '../limits.js';
-import type { Group, SendWindow } from '../state/group.js';
-
-/** A window that was not used yet; its limit is set before anything is sent. */
-export function createWindow(): SendWindow {
-  return { unstable: 0, opened: 0, limit: 0, sentAt: -Infinity, heardAt: new Map(), waiting: new Set() };
-}
+import type { Group } from '../state/group.js';
 
 /** The window of each node if all nodes send at once. It assumes at least four, since a small domain may grow. */
 export function leastWindow(node: Node): number {

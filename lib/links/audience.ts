@@ -22,51 +22,35 @@ export interface Audience {
 }
 
 /** What a sender knows of an audience's channel. */
-export interface Channel {
-  audience: Audience;
+export class Channel {
   /** The bytes of copies that the channel has saved since `countedFrom`, or would have. */
-  saved: number;
-  countedFrom: Millis;
+  saved = 0;
+  countedFrom: Millis = Infinity;
   /** Until when the channel is worth its probes. */
-  busyUntil: Millis;
+  busyUntil: Millis = -Infinity;
   /** True if the audience has had a packet since the last probe. An idle group sends no probes. */
-  isUsed: boolean;
-  probeAt: Millis;
-  probeDelay: Millis;
+  isUsed = false;
+  probeAt: Millis = -Infinity;
+  probeDelay: Millis = 0;
   /** The recipients that have answered a probe, and until when that counts. */
-  readonly confirmed: Map<Incarnation, Millis>;
+  readonly confirmed = new Map<Incarnation, Millis>();
+
+  constructor(public audience: Audience) {}
 }
 
 /** The audiences of the open packet, and who gets their sections by which way. */
-export interface Shares {
+export class Shares {
   /** In the packet's order. The sections of each audience begin at `start`, and end where the next begin. */
-  readonly runs: { readonly audience: Audience; readonly start: number }[];
+  readonly runs: { readonly audience: Audience; readonly start: number }[] = [];
   /** The audience of the next section. */
-  next: Audience;
+  next: Audience = nobody;
   /** The channels on which this node would send, by number; null if the transport has none. */
-  channels: Map<number, Channel> | null;
+  channels: Map<number, Channel> | null = null;
   /** Inspectors and observers that get a copy of all sections for a while (A4). */
-  readonly taps: Map<Incarnation, Recipient & { readonly until: Millis }>;
+  readonly taps = new Map<Incarnation, Recipient & { readonly until: Millis }>();
   /** True if this node's own inspector reads the sections. */
-  isTapped: boolean;
+  isTapped = false;
 }
 
 /** The audience of a view with a single member. */
 export const nobody: Audience = { channel: 0, recipients: [] };
-
-/** No sections, channels or taps. */
-export function createShares(): Shares {
-  return { runs: [], next: nobody, channels: null, taps: new Map(), isTapped: false };
-}
-
-/** The state of an audience's channel. A new one is not in use. */
-export function channelOf(channels: Map<number, Channel>, audience: Audience): Channel {
-  let channel = channels.get(audience.channel);
-  if (channel === undefined) {
-    const times = { countedFrom: Infinity, busyUntil: -Infinity, probeAt: -Infinity, probeDelay: 0 };
-    channel = { audience, saved: 0, isUsed: false, ...times, confirmed: new Map() };
-    channels.set(audience.channel, channel);
-  }
-  channel.audience = audience;
-  return channel;
-}

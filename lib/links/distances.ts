@@ -30,21 +30,19 @@ interface Distance {
 }
 
 /** The distances to all other nodes of the domain. */
-export interface Distances {
-  /** A node with at least this round trip is far. */
-  readonly farFrom: Millis;
-  readonly to: Map<NodeId, Distance>;
+export class Distances {
+  readonly to = new Map<NodeId, Distance>();
   /** The distances that this node is measuring. */
-  readonly open: Set<Distance>;
+  readonly open = new Set<Distance>();
   /** The longest round trip; 0 if all nodes are near. */
-  longest: Millis;
+  longest: Millis = 0;
   /** In a large domain: the earliest time of the next echo request. */
-  turnAt: Millis;
-}
+  turnAt: Millis = -Infinity;
 
-/** The distances of a node that knows no other. */
-export function createDistances(farFrom: Millis): Distances {
-  return { farFrom, to: new Map(), open: new Set(), longest: 0, turnAt: -Infinity };
+  constructor(
+    /** A node with at least this round trip is far. */
+    readonly farFrom: Millis,
+  ) {}
 }
 
 /** The round trip to a far node; 0 for any other. */

@@ -9,7 +9,7 @@
  */
 import { type Millis, type NodeId, incarnationOf } from '../ids.js';
 import { must } from '../assert.js';
-import { type P2pQueues, createP2pQueues } from './p2p-queues.js';
+import { P2pQueues } from './p2p-queues.js';
 import {
   linkDatagramsBytesMax,
   linkReopenDelay,
@@ -55,58 +55,37 @@ const ways = ['stream', 'datagram', 'multicast'] as const;
 export type LinkRoute = (typeof ways)[number];
 
 /** Both directions of a link, at one end. */
-export interface Link {
-  readonly peer: NodeId;
-  readonly address: string;
-  /** The round trip if the peer is far, otherwise 0. */
-  roundTrip: Millis;
+export class Link {
   /** Messages that were sent and are not acknowledged. */
-  readonly unacknowledged: Queue<{ readonly number: number; readonly message: Uint8Array }>;
-  bytes: number;
-  sent: number;
+  readonly unacknowledged = new Queue<{ readonly number: number; readonly message: Uint8Array }>();
+  bytes = 0;
+  sent = 0;
   /** When this node sends again what is not acknowledged. */
-  repeatAt: Millis;
+  repeatAt: Millis = Infinity;
   /** True while a missing acknowledgement may only mean that the stream is slow. */
-  mayBeSlow: boolean;
-  way: LinkRoute;
+  mayBeSlow = true;
+  way: LinkRoute = 'stream';
   /** How often this node has retransmitted, and how often the stream broke, since anything was acknowledged. */
-  repeats: number;
-  breaks: number;
+  repeats = 0;
+  breaks = 0;
   /** The last message that was sent by `way` since the link chose that route or last retransmitted. */
-  written: number;
+  written = 0;
   /** When the link tries the stream again if it uses another route, and how long it then waits if that fails. */
-  streamAt: Millis;
-  streamAfter: Millis;
+  streamAt: Millis = Infinity;
+  streamAfter: Millis = smallDatagramsFor;
   /** How many messages this node has taken in. */
-  received: number;
-  owesAck: boolean;
+  received = 0;
+  owesAck = false;
   /** This many acknowledgements still go by every route, since some seem to have been lost. */
-  acksEveryWay: number;
-  readonly p2pMessages: P2pQueues;
-}
+  acksEveryWay = 0;
+  readonly p2pMessages = new P2pQueues();
 
-/** A link over which nothing has gone yet. */
-export function createLink(peer: NodeId, address: string, roundTrip: Millis = 0): Link {
-  return {
-    peer,
-    address,
-    roundTrip,
-    unacknowledged: new Queue(),
-    bytes: 0,
-    sent: 0,
-    repeatAt: Infinity,
-    mayBeSlow: true,
-    way: 'stream',
-    repeats: 0,
-    breaks: 0,
-    written: 0,
-    streamAt: Infinity,
-    streamAfter: smallDatagramsFor,
-    received: 0,
-    owesAck: false,
-    acksEveryWay: 0,
-    p2pMessages: createP2pQueues(),
-  };
+  constructor(
+    readonly peer: NodeId,
+    readonly address: string,
+    /** The round trip if the peer is far, otherwise 0. */
+    public roundTrip: Millis = 0,
+  ) {}
 }
 
 /** Sends a message. */

@@ -11,7 +11,7 @@ import {
   tappedFor,
 } from '../limits.js';
 import { entryOf, setRecent } from '../lists.js';
-import { type Audience, type Recipient, type Shares, channelOf, createShares } from './audience.js';
+import { type Audience, type Recipient, Shares, Channel } from './audience.js';
 import { Writer } from '../wire/bytes.js';
 import {
   Section,
@@ -27,59 +27,61 @@ import {
 import { cutIntoPieces } from '../wire/pieces.js';
 
 /** Packets under construction for one destination. */
-export interface Packer {
-  readonly by: 'multicast' | 'audience' | 'unicast' | 'stream';
-  readonly address: string;
-  readonly destination: Incarnation;
-  bytesMax: number;
-  writer: Writer | null;
+export class Packer {
+  writer: Writer | null = null;
   /** Bytes of multicasts, states and point-to-point messages that the next packet carries for the first time. */
-  payloadBytes: number;
+  payloadBytes = 0;
   /** A bit for each kind of section that was added to the next packet by {@link addSection}. */
-  kinds: number;
+  kinds = 0;
   /**
    * A guess at the next packet's size, so that buffers seldom have to grow: the greatest size of recent packets, which
    * fades slowly.
    */
-  capacity: number;
-}
+  capacity = 1024;
 
-/** What finished packets held; see `statistics`. */
-interface Counts {
-  withoutData: number;
-  acks: number;
-  payloadBytes: number;
-  /** Frames sent again. */
-  resent: number;
+  constructor(
+    readonly by: 'multicast' | 'audience' | 'unicast' | 'stream',
+    readonly destination: Incarnation,
+    readonly address: string,
+    public bytesMax: number,
+  ) {}
 }
 
 /** All of a node's packets under construction. */
-export interface PacketOutbox {
-  readonly domain: number;
-  readonly source: Incarnation;
-  /** The largest size of a datagram at present; see {@link shrinkDatagrams}. */
-  datagramBytesMax: number;
+export class PacketOutbox {
   readonly datagramBytesMost: number;
   /** Until when datagrams stay small, and for how long the next time. */
-  smallUntil: Millis;
-  smallFor: Millis;
+  smallUntil: Millis = -Infinity;
+  smallFor: Millis = smallDatagramsFor;
   /** The lineage tag and the configuration number for the headers. */
-  lineage: number;
-  number: ConfigNumber;
+  lineage = 0;
+  number: ConfigNumber = 0;
   /** The version in which sections are written; see {@link speak}. */
-  version: number;
+  version = 1;
   readonly all: Packer;
   /** The sections for audiences: see `audience.ts`. */
   readonly some: Packer;
-  readonly shares: Shares;
-  readonly packers: Map<string, Packer>;
+  readonly shares = new Shares();
+  readonly packers = new Map<string, Packer>();
   /** What the last packet has left of its buffer. The next one may take it. */
-  spare: Uint8Array | null;
+  spare: Uint8Array | null = null;
   /** Finished packets. */
-  packets: Effect[];
-  readonly counts: Counts;
+  packets: Effect[] = [];
+  /** What finished packets held, and the frames that were sent again; see `statistics`. */
+  readonly counts = { withoutData: 0, acks: 0, payloadBytes: 0, resent: 0 };
   /** True if a packet to all has gone out since this was last reset. */
-  multicastSent: boolean;
+  multicastSent = false;
+
+  constructor(
+    readonly domain: number,
+    readonly source: Incarnation,
+    /** The largest size of a datagram at present; see {@link shrinkDatagrams}. */
+    public datagramBytesMax: number,
+  ) {
+    this.datagramBytesMost = datagramBytesMax;
+    this.all = new Packer('multicast', 0, '', datagramBytesMax);
+    this.some = new Packer('audience', subscribers, '', datagramBytesMax);
+  }
 }
 
 /**
@@ -94,33 +96,6 @@ const bufferBytesMin = 8 * 1024;
 /** Kinds of sections that carry multicasts, states and point-to-point messages, also retransmitted or in pieces. */
 const dataKinds = (1 << Section.data) | (1 << Section.link) | (1 << Section.piece);
 const ackKinds = (1 << Section.ackVector) | (1 << Section.linkAck);
-
-/** An empty outbox. */
-export function createPacketOutbox(domain: number, source: Incarnation, datagramBytesMax: number): PacketOutbox {
-  return {
-    domain,
-    source,
-    datagramBytesMax,
-    datagramBytesMost: datagramBytesMax,
-    smallUntil: -Infinity,
-    smallFor: smallDatagramsFor,
-    lineage: 0,
-    number: 0,
-    version: 1,
-    all: createPacker('multicast', 0, '', datagramBytesMax),
-    some: createPacker('audience', subscribers, '', datagramBytesMax),
-    shares: createShares(),
-    packers: new Map(),
-    spare: null,
-    packets: [],
-    counts: { withoutData: 0, acks: 0, payloadBytes: 0, resent: 0 },
-    multicastSent: false,
-  };
-}
-
-function createPacker(by: Packer['by'], destination: Incarnation, address: string, bytesMax: number): Packer {
-  return { by, address, destination, bytesMax, writer: null, payloadBytes: 0, kinds: 0, capacity: 1024 };
-}
 
 /**
  * Sends only small datagrams for a while, because some node does not get large ones. A path may lose all of them (a
@@ -187,13 +162,7 @@ function packer(
   address: string,
   bytesMax: number,
 ): Packer {
-  const key = `${by} ${destination} ${address}`;
-  let found = out.packers.get(key);
-  if (!found) {
-    found = createPacker(by, destination, address, bytesMax);
-    out.packers.set(key, found);
-  }
-  return found;
+  return entryOf(out.packers, `${by} ${destination} ${address}`, () => new Packer(by, destination, address, bytesMax));
 }
 
 /** A writer with room for a section of `bytes`, its header included. A packet that lacks the room goes out first. */
@@ -277,7 +246,7 @@ export function finish(out: PacketOutbox, packer: Packer): void {
   if (!packer.writer) return;
   const bytes = release(out, packer, packer.writer);
   if (packer.by === 'audience') return distribute(out, bytes);
-  count(out.counts, packer);
+  count(out, packer);
   if (packer.by === 'multicast') {
     out.packets.push({ kind: 'multicast', bytes });
     // a packet that only one node takes in tells the others nothing
@@ -287,10 +256,10 @@ export function finish(out: PacketOutbox, packer: Packer): void {
 
 /** Sends one section on a channel, in a packet of its own. */
 export function publishAlone(out: PacketOutbox, channel: number, kind: number, body: Uint8Array): void {
-  const alone = createPacker('audience', subscribers, '', safeDatagramBytes);
+  const alone = new Packer('audience', subscribers, '', safeDatagramBytes);
   addWhole(out, alone, kind, body);
   out.packets.push({ kind: 'publish', channel, bytes: release(out, alone, room(out, alone, 0)) });
-  count(out.counts, alone);
+  count(out, alone);
 }
 
 /** What one recipient gets of the packet for audiences. */
@@ -318,7 +287,7 @@ function distribute(out: PacketOutbox, bytes: Uint8Array): void {
     if (!served?.has(to.incarnation)) copies.set(to.incarnation, { to, parts: [bytes.subarray(runs[0]?.start)] });
   }
   for (const copy of copies.values()) sendCopy(out, copy);
-  if (served !== undefined) count(out.counts, some);
+  if (served !== undefined) count(out, some);
   else if (out.packets.length > before) out.counts.payloadBytes += some.payloadBytes;
   some.payloadBytes = some.kinds = 0;
 }
@@ -332,7 +301,8 @@ function publish(
   const audience = runs[0]?.audience;
   if (channels === null || audience === undefined || audience.recipients.length < 2) return undefined;
   if (runs.some((run) => run.audience.channel !== audience.channel)) return undefined;
-  const channel = channelOf(channels, audience);
+  const channel = entryOf(channels, audience.channel, () => new Channel(audience));
+  channel.audience = audience;
   channel.isUsed = true;
   channel.saved += (audience.recipients.length - 1) * (bytes.length + packetCostBytes);
   if (channel.confirmed.size < 2) return undefined;
@@ -352,7 +322,7 @@ function sendCopy(out: PacketOutbox, { to, parts }: Copy): void {
   finish(out, packer);
 }
 
-function count(counts: Counts, packer: Packer): void {
+function count({ counts }: PacketOutbox, packer: Packer): void {
   counts.payloadBytes += packer.payloadBytes;
   if (packer.payloadBytes === 0 && (packer.kinds & dataKinds) === 0) {
     counts.withoutData++;

@@ -31,35 +31,19 @@ interface EarlyP2pMessage {
 }
 
 /** The point-to-point messages between this node and another. */
-export interface P2pQueues {
-  readonly held: Queue<HeldP2pMessage>;
-  heldBytes: number;
-  readonly early: Queue<EarlyP2pMessage>;
-  earlyBytes: number;
+export class P2pQueues {
+  readonly held = new Queue<HeldP2pMessage>();
+  heldBytes = 0;
+  readonly early = new Queue<EarlyP2pMessage>();
+  earlyBytes = 0;
   /** The first pieces of a point-to-point message that is too large for one link message. */
-  pieces: Uint8Array[];
-  piecesBytes: number;
+  pieces: Uint8Array[] = [];
+  piecesBytes = 0;
   /** What the messages so far have told the peer of this node's causal past. */
-  readonly told: Map<GroupId, CausalPast>;
+  readonly told = new Map<GroupId, CausalPast>();
   /** The groups that may have moved since the last point-to-point message, by name; null: all. */
-  untold: Set<string> | null;
+  untold: Set<string> | null = null;
   /** For the trace: how many messages this node has taken in to send, and how many it has handed out. */
-  sent: number;
-  read: number;
-}
-
-/** No point-to-point messages. */
-export function createP2pQueues(): P2pQueues {
-  return {
-    held: new Queue(),
-    heldBytes: 0,
-    early: new Queue(),
-    earlyBytes: 0,
-    pieces: [],
-    piecesBytes: 0,
-    told: new Map(),
-    untold: null,
-    sent: 0,
-    read: 0,
-  };
+  sent = 0;
+  read = 0;
 }

@@ -24,20 +24,15 @@ interface Doubt {
 }
 
 /** What a node knows of the routes of its groups. */
-export interface Routing {
+export class Routing {
   /** A cache, by the ranks of a view. Null: the view's packets go to all nodes. */
-  readonly audiences: Map<ReadonlyMap<NodeId, number>, Audience | null>;
-  readonly doubts: Map<NodeId, Doubt>;
-  readonly detours: Set<NodeId>;
+  readonly audiences = new Map<ReadonlyMap<NodeId, number>, Audience | null>();
+  readonly doubts = new Map<NodeId, Doubt>();
+  readonly detours = new Set<NodeId>();
   /** The channels to which this node subscribes, and until when. */
-  readonly subscriptions: Map<number, Millis>;
+  readonly subscriptions = new Map<number, Millis>();
   /** When this node may next ask for a copy of all groups' packets. */
-  tapAt: Millis;
-}
-
-/** No doubts and no subscriptions. */
-export function createRouting(): Routing {
-  return { audiences: new Map(), doubts: new Map(), detours: new Set(), subscriptions: new Map(), tapAt: -Infinity };
+  tapAt: Millis = -Infinity;
 }
 
 /** Adds a message to a packet. */

@@ -8,20 +8,15 @@ import type { Millis } from '../ids.js';
 import { backlogNotesMax, backlogToldAfter } from '../limits.js';
 
 /** Payload bytes between the protocol and a member's own function. */
-export interface Backlog {
+export class Backlog {
   /** Bytes that the actor was handed and that its function has not taken. */
-  bytes: number;
+  bytes = 0;
   /** All bytes that the actor was handed. */
-  handed: number;
+  handed = 0;
   /** How many bytes had been handed over at which time, oldest first. Notes whose bytes are all taken are dropped. */
-  notes: readonly { readonly handed: number; readonly at: Millis }[];
+  notes: readonly { readonly handed: number; readonly at: Millis }[] = [];
   /** True if the log says that the function is behind, and not yet that it has caught up. */
-  isTold: boolean;
-}
-
-/** A backlog in which nothing waits. */
-export function createBacklog(): Backlog {
-  return { bytes: 0, handed: 0, notes: [], isTold: false };
+  isTold = false;
 }
 
 /** Counts bytes that the actor is handed. */

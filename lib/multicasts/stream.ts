@@ -27,66 +27,41 @@ export interface Span {
 }
 
 /** What a member has received of one sender. There is one for each rank of the view, this member's own included. */
-export interface Stream {
-  readonly arena: Arena;
-  received: Seqno;
+export class Stream {
+  received: Seqno = 0;
   /** The highest seqno that is known to exist. */
-  known: Seqno;
+  known: Seqno = 0;
   /** Unstable chunks, oldest first. */
-  readonly chunks: Queue<Chunk & Kept>;
+  readonly chunks = new Queue<Chunk & Kept>();
   /** Bytes in `chunks`, the kernel's overhead per frame included. */
-  unstableBytes: number;
-  ahead: Chunk[];
-  aheadBytes: number;
-  frozen: boolean;
+  unstableBytes = 0;
+  ahead: Chunk[] = [];
+  aheadBytes = 0;
+  frozen = false;
   /** The sender's wall clock, as the stream last told it. */
-  time: WallTime;
+  time: WallTime = 0;
   /** Causal and total multicasts received and not yet delivered, in sending order; a barrier is the last. */
-  readonly pending: Queue<ReceivedMulticasts>;
+  readonly pending = new Queue<ReceivedMulticasts>();
   /** FIFO multicasts that wait until they are stable, and those behind them. */
-  readonly heldFifo: Queue<ReceivedMulticasts>;
+  readonly heldFifo = new Queue<ReceivedMulticasts>();
   /** Seqno of the last uniform multicast that was received. */
-  lastUniform: Seqno;
+  lastUniform: Seqno = 0;
   /** A multicast that has come in part; null if there is none, or this member is its sender. */
-  partial: Assembly | null;
+  partial: Assembly | null = null;
   /** The last request with a head, and the number of its multicast. */
-  headed: { readonly head: RequestHead; readonly message: number } | null;
+  headed: { readonly head: RequestHead; readonly message: number } | null = null;
   /** When this member sends its next NAK (Infinity: no gap), how long it waits after that, and how many it has sent. */
-  nakAt: number;
-  nakDelay: number;
-  nakTries: number;
+  nakAt = Infinity;
+  nakDelay = nakDelay;
+  nakTries = 0;
   /** The spans with gaps, oldest first, if the sender is far. */
-  spans: Span[];
+  spans: Span[] = [];
   /** Since when only other members than the far sender have told of what is missing; Infinity: they have not. */
-  rumouredAt: number;
+  rumouredAt = Infinity;
   /** Until when the answer of a far member to a flush's request may be under way. */
-  fetchingUntil: number;
-}
+  fetchingUntil = -Infinity;
 
-/** A stream of which nothing was received yet. */
-export function createStream(arena: Arena): Stream {
-  return {
-    arena,
-    received: 0,
-    known: 0,
-    chunks: new Queue(),
-    unstableBytes: 0,
-    ahead: [],
-    aheadBytes: 0,
-    frozen: false,
-    time: 0,
-    pending: new Queue(),
-    heldFifo: new Queue(),
-    lastUniform: 0,
-    partial: null,
-    headed: null,
-    nakAt: Infinity,
-    nakDelay,
-    nakTries: 0,
-    spans: [],
-    rumouredAt: Infinity,
-    fetchingUntil: -Infinity,
-  };
+  constructor(readonly arena: Arena) {}
 }
 
 /**

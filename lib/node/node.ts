@@ -8,18 +8,13 @@
  */
 import { assertNever } from '../assert.js';
 import type { Effect, NodeEvent } from '../events.js';
-import { createArena } from '../multicasts/arena.js';
 import { leaveGroup } from '../group/leaving.js';
-import { createWindow } from '../group/window.js';
 import { type Millis, type NodeId, nodeId } from '../ids.js';
 import { postP2pMessage } from '../p2p/sending.js';
-import { createDistances } from '../links/distances.js';
 import { linkBroke, serveLink } from '../links/link.js';
-import { createPacketOutbox, finishAll, growDatagrams, shrinkDatagrams } from '../links/outbox.js';
+import { finishAll, growDatagrams, shrinkDatagrams } from '../links/outbox.js';
 import { noteWaits } from '../inspection/explain.js';
-import { createRouting } from '../links/routing.js';
 import {
-  createMembership,
   leaveDomain,
   nextTick as membershipDue,
   multicastSent,
@@ -36,26 +31,22 @@ import {
 import { abandonRequests, failAsk } from '../requests/answers.js';
 import { beginRequest, sendUnsent, tickAsks } from '../requests/asking.js';
 import { setClock } from '../group/clock.js';
-import { createAsks } from '../state/asks.js';
-import { tagOf } from '../wire/packet.js';
-import { forgetPieces, Pieces } from '../wire/pieces.js';
+import { forgetPieces } from '../wire/pieces.js';
 import { joinGroup, stepGroup } from './group-events.js';
 import { receivePacket } from './inbound.js';
 import type { NodeOptions } from '../state/options.js';
 import { resumeSends } from './resuming-sends.js';
 import { carryOut } from './outputs.js';
 import { firstDue, serveGroups, wakeTimed } from './serving.js';
-import { type Node, log, trace } from '../state/node.js';
+import { Node, log, trace } from '../state/node.js';
 import { forceNode } from './forcing.js';
 import { updateStatus } from '../group/replica.js';
 import { readVotes } from '../membership/restart/votes-form.js';
 import { inherit, votesToKeep } from '../membership/restart/votes.js';
 import { formatOf, writeVotes } from '../membership/restart/votes-form.js';
-import { createPartitionState } from '../state/partition.js';
 import { measureDistances } from './measuring.js';
 import { tickRouting, useChannels } from './routing.js';
 import { sendSpareReplies } from '../requests/serving.js';
-import { Queue } from '../queue.js';
 
 export { formerNodeOf } from './former.js';
 export { turnAway } from './inbound.js';
@@ -65,62 +56,7 @@ export type { NodeOptions } from '../state/options.js';
 
 /** A node at the start of one incarnation; nothing is sent before the first `ready`. */
 export function createNode(options: NodeOptions, now: Millis): Node {
-  const self = nodeId(options.name, options.incarnation);
-  const out = createPacketOutbox(tagOf(options.domain), options.incarnation, options.datagramBytesMax);
-  const node: Node = {
-    options,
-    self,
-    now,
-    wall: options.wall,
-    membership: createMembership(options, now),
-    outputs: [],
-    quorate: true,
-    isHalted: false,
-    partition: createPartitionState(options.domain),
-    domain: null,
-    sources: new Map(),
-    addresses: new Map(),
-    groups: new Map(),
-    groupsById: new Map(),
-    window: createWindow(),
-    arena: createArena(options.slabBytes),
-    lastMessages: new Map(),
-    lostStates: new Map(),
-    copies: new Map(options.former?.copies),
-    areCopiesGivenUp: false,
-    sendsHeldUntil: null,
-    holdersToldAt: -Infinity,
-    distances: createDistances(options.farFrom),
-    links: new Map(),
-    writing: new Set(),
-    pasts: new Map(),
-    asks: createAsks(),
-    spareReplies: new Queue(),
-    formerNodes: new Set(),
-    out,
-    routing: createRouting(),
-    pieces: new Pieces(),
-    observers: new Map(),
-    order: null,
-    chains: new Set(),
-    dirty: new Set(),
-    timed: new Set(),
-    timedFrom: Infinity,
-    donors: new Set(),
-    moved: new Set(),
-    queueing: new Set(),
-    waits: { noted: new Map(), noteAt: now, nameAt: now, turn: 0 },
-    handingOff: new Map(),
-    lastReplies: new Map(),
-    leavingDomain: 'no',
-    effects: [],
-    lastEffects: [],
-    dropped: { malformed: 0, foreign: 0, unknown: 0 },
-    suspicions: 0,
-    packetsIn: 0,
-    packetsOut: 0,
-    bytesOut: 0,
-  };
+  const node = new Node(options, nodeId(options.name, options.incarnation), now);
   trace(node, { e: 'start', domain: options.domain, protocol: 1 });
   return node;
 }

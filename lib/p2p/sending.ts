@@ -25,7 +25,7 @@ import { batchesMax, batchMembersMax, p2pOverheadBytes, p2pHeldBytesMax, pieceBy
 import { type Node, trace } from '../state/node.js';
 import { traceQueued } from '../state/tracing.js';
 import { concat, Writer } from '../wire/bytes.js';
-import { type Link, createLink, hasRoom, sendOver } from '../links/link.js';
+import { Link, hasRoom, sendOver } from '../links/link.js';
 import { type CausalContext, type P2pMessage, type LinkMessage, linkContext, linkMessage } from '../links/messages.js';
 import { contextFor } from './past.js';
 
@@ -37,7 +37,7 @@ export function linkTo(node: Node, peer: NodeId): Link | undefined {
   const address = node.addresses.get(peer);
   let link = node.links.get(peer);
   if (!link && address !== undefined) {
-    link = createLink(peer, address, roundTripTo(node.distances, peer));
+    link = new Link(peer, address, roundTripTo(node.distances, peer));
     node.links.set(peer, link);
   }
   return link;

@@ -14,66 +14,44 @@ interface HeldAnswer {
 }
 
 /** One membership in a durable group. */
-export interface Durability {
+export class Durability {
   /** The logs in this node's folder. Null until the runner has looked: the member asks to join only then. */
-  logs: readonly FoundLog[] | null;
+  logs: readonly FoundLog[] | null = null;
   /** When the member last asked the runner to look; null if it has not. */
-  askedAt: Millis | null;
+  askedAt: Millis | null = null;
   /** Set while the group cannot resume. */
-  obstacle: Obstacle | null;
+  obstacle: Obstacle | null = null;
   /** When the member next warns of the obstacle. */
-  warnAt: Millis;
+  warnAt: Millis = 0;
   /** Since when the group could resume, but waits a moment for better logs. */
-  readySince: Millis | null;
+  readySince: Millis | null = null;
   /** The last view that is on this member's own disk, with a whole state; 0 before the first. */
-  syncedView: ViewId;
+  syncedView: ViewId = 0;
   /** By rank in the current view: one more than the position on that member's disk. 0 while the disk lacks the view. */
-  synced: Float64Array;
+  synced: Float64Array = new Float64Array(1);
   /** Bytes of delivered payloads that are not on this member's disk yet. */
-  unsyncedBytes: number;
+  unsyncedBytes = 0;
   /** The last view, and the last position, that were on the disks of all members. */
-  durableView: ViewId;
-  durable: Position;
-  /** The last multicast of this member that it has delivered. */
-  ownDelivered: MessageNumber;
+  durableView: ViewId = 0;
+  durable: Position = 0;
   /** The last position whose sender or client waits for this member's disk. */
-  awaited: Position;
+  awaited: Position = 0;
   /** The sender of that position; null for a request, whose answer any member may hold. */
-  waiter: Rank | null;
+  waiter: Rank | null = null;
   /** The last position for which somebody other than `waiter` waits. */
-  awaitedByOthers: Position;
+  awaitedByOthers: Position = 0;
   /** When this member's last sync ended. */
-  syncedAt: Millis;
+  syncedAt: Millis = -Infinity;
   /** When some member last asked for ack vectors. For a while, all then hear of each sync. */
-  ackVectorsAskedAt: Millis;
+  ackVectorsAskedAt: Millis = -Infinity;
   /** The position that has to be durable before this member leaves; null while it has more to send. */
-  leavesAt: Position | null;
-  readonly answers: Queue<HeldAnswer>;
+  leavesAt: Position | null = null;
+  readonly answers = new Queue<HeldAnswer>();
   /** The last chunks of states that wait until their views are on this member's disk. */
-  readonly lastChunks: { readonly token: TransferToken; readonly chunk: Uint8Array }[];
-}
+  readonly lastChunks: { readonly token: TransferToken; readonly chunk: Uint8Array }[] = [];
 
-/** A membership that has nothing on disk yet. `lastMessage` is the node's last multicast before it. */
-export function createDurability(lastMessage: MessageNumber): Durability {
-  return {
-    logs: null,
-    askedAt: null,
-    obstacle: null,
-    warnAt: 0,
-    readySince: null,
-    syncedView: 0,
-    synced: new Float64Array(1),
-    unsyncedBytes: 0,
-    durableView: 0,
-    durable: 0,
-    ownDelivered: lastMessage,
-    awaited: 0,
-    waiter: null,
-    awaitedByOthers: 0,
-    syncedAt: -Infinity,
-    ackVectorsAskedAt: -Infinity,
-    leavesAt: null,
-    answers: new Queue(),
-    lastChunks: [],
-  };
+  constructor(
+    /** The last multicast of this member that it has delivered; at first, the last before this membership. */
+    public ownDelivered: MessageNumber,
+  ) {}
 }

@@ -5,7 +5,7 @@
  * the old view is ever needed again.
  */
 import type { CausalPast } from '../links/p2p-queues.js';
-import type { GroupItem, TransferToken, ViewInfo, ServedRequests } from '../events.js';
+import type { GroupItem, TransferToken, ViewInfo, ServedRequests, GroupStatus } from '../events.js';
 import type {
   ConfigNumber,
   GroupId,
@@ -19,35 +19,39 @@ import type {
   WallTime,
 } from '../ids.js';
 import type { GroupMember, GroupSettings, LeaveCause } from '../membership/configuration.js';
-import type { Queue } from '../queue.js';
-import type { Digest } from '../wire/digest.js';
+import { Queue } from '../queue.js';
+import { type Digest, createDigest } from '../wire/digest.js';
 import type { RankCount } from '../multicasts/record.js';
-import type { Backlog } from '../multicasts/backlog.js';
+import { Backlog } from '../multicasts/backlog.js';
 import type { LinkMessage } from '../links/messages.js';
 import type { InstallRecord, FlushReport } from '../wire/flush-messages.js';
 import type { QueuedMulticast } from '../multicasts/queued.js';
-import type { Stability } from '../multicasts/stability.js';
-import type { Stream } from '../multicasts/stream.js';
+import { Stability } from '../multicasts/stability.js';
+import { Stream } from '../multicasts/stream.js';
 import type { AgreedView } from './view.js';
-import type { Durability } from './durability.js';
+import { Durability } from './durability.js';
+import { isDurable } from '../wire/capabilities.js';
+import { ackVectorsToAllFactor, repeatDelay } from '../limits.js';
+import { zeros } from '../lists.js';
+import type { Arena } from '../multicasts/arena.js';
 
 /**
  * The send window: how many bytes this node has in flight and may have, over all its groups. Each frame counts the
  * kernel's overhead as well.
  */
-export interface SendWindow {
+export class SendWindow {
   /** Bytes of this node's frames that are not known to be stable. */
-  unstable: number;
+  unstable = 0;
   /** How far the window has opened since this node began to send. */
-  opened: number;
+  opened = 0;
   /** The limit of `unstable`: the smaller of `opened` and this node's share, but no less than `leastWindow`. */
-  limit: number;
+  limit = 0;
   /** When this node last sent a frame of its own. */
-  sentAt: Millis;
+  sentAt: Millis = -Infinity;
   /** When the last frame of each other sender came. */
-  readonly heardAt: Map<NodeId, Millis>;
+  readonly heardAt = new Map<NodeId, Millis>();
   /** Groups that have something to send and wait for room in the window. */
-  readonly waiting: Set<Group>;
+  readonly waiting = new Set<Group>();
 }
 
 /** The next `count` total multicasts of `rank`, as assigned by record `by` of the sequencer's stream. */
@@ -69,42 +73,41 @@ export interface Sent {
 }
 
 /** A member's state for ack aggregation in a large view: see `group/ack-aggregation.ts`. */
-export interface AckAggregation {
+export class AckAggregation {
   /** True if the sequencer has asked for this member's ack vector. */
-  isAsked: boolean;
+  isAsked = false;
   /** Answers to the sequencer since the stable watermark last rose. */
-  answers: number;
+  answers = 0;
   /** How many more ack vectors go to all, because the sequencer seemed to get none; and how many the next time. */
-  ackVectorsToAll: number;
-  nextAckVectorsToAll: number;
+  ackVectorsToAll = 0;
+  nextAckVectorsToAll = ackVectorsToAllFactor;
   /** True if no stable watermark has come since this member last reminded the sequencer. */
-  hasReminded: boolean;
+  hasReminded = false;
   /** The time of the first reminder since something became stable. */
-  remindedFrom: Millis;
+  remindedFrom: Millis = 0;
   /** By sender: a member that held the last watermark down. Empty before the first, and after a reminder to all. */
-  readonly slowest: Rank[];
+  readonly slowest: Rank[] = [];
 }
 
 /** The sequencer's state for ack aggregation: the stable watermark that it multicasts, and when the next is due. */
-export interface StableWatermark {
-  /** What it has last called stable, by sender. */
-  readonly sent: number[];
-  isAsked: boolean;
+export class StableWatermark {
+  isAsked = false;
   /** True if a higher stable watermark must not wait until `quietUntil`. */
-  isUrgent: boolean;
-  quietUntil: Millis;
-  dueAt: Millis;
+  isUrgent = false;
+  quietUntil: Millis = -Infinity;
+  dueAt: Millis = Infinity;
+
+  constructor(
+    /** What it has last called stable, by sender. */
+    readonly sent: number[],
+  ) {}
 }
 
 /** The data plane of one installed view. */
-export interface ViewState {
-  readonly view: AgreedView;
-  readonly info: ViewInfo;
+export class ViewState {
   /** True until the view has traffic. Till then it shares its streams and ack vectors: see `group/view-state.ts`. */
-  readonly isQuiet: boolean;
+  readonly isQuiet: boolean = false;
   readonly size: number;
-  /** This member's rank. */
-  readonly rank: Rank;
   /** The rank of the member that assigns the total order. */
   readonly sequencer: Rank;
   readonly streams: readonly Stream[];
@@ -112,78 +115,101 @@ export interface ViewState {
   /** Seqno of the last causal or total multicast delivered, by sender. */
   readonly delivered: number[];
   /** Seqno of the last causal or total multicast that this member has sent. */
-  lastOrdered: Seqno;
+  lastOrdered: Seqno = 0;
   /** What `delivered` held when this member last told the others on what its multicasts depend. */
   readonly dependenciesSent: number[];
   /** Dependencies read from a stream and not yet attached to a multicast, by sender. */
   readonly dependenciesRead: (readonly RankCount[] | null)[];
   /** Total multicasts that have their place in the order and are not delivered yet. */
-  readonly runs: Queue<AssignedRun>;
+  readonly runs = new Queue<AssignedRun>();
   /**
    * How far this member's barrier is. A member that has sent one sends nothing after it in this view, and asks for the
    * view's end.
    */
-  barrier: 'none' | 'sent' | 'asked';
+  barrier: 'none' | 'sent' | 'asked' = 'none';
   /** This member's wall clock as it last told the others in this view. */
-  timeSent: WallTime;
+  timeSent: WallTime = 0;
   /** At the sequencer: multicasts that it has received and not yet put into the order. */
-  unassigned: { rank: Rank; count: number }[];
+  unassigned: { rank: Rank; count: number }[] = [];
   /** Number of causal multicasts that wait for delivery. At zero, `delivery.ts` does not look for any. */
-  causalPending: number;
-  readonly sent: Queue<Sent>;
+  causalPending = 0;
+  readonly sent = new Queue<Sent>();
   /** The latest `past` in `sent`. Frames share it for as long as nothing is delivered. */
   past: number[];
   /** This member's ack vector, as it last told all others. */
   readonly ackVectorSent: number[];
   /** The rank at which the next frame goes on with the ack vector, if that is too long for one frame. */
-  ackVectorFrom: Rank;
+  ackVectorFrom: Rank = 0;
   /** Bytes received from each sender since this member last sent its ack vector. */
   readonly bytesSinceAckVector: number[];
   /** The window that each sender says that it has; 0 if it has not said. */
   readonly windows: number[];
   /** When records of other members last came, since when this member owes an acknowledgement, and when that is due. */
-  receivedAt: Millis;
-  owesSince: Millis;
-  ackAt: Millis;
-  ackNow: boolean;
+  receivedAt: Millis = -Infinity;
+  owesSince: Millis = Infinity;
+  ackAt: Millis = Infinity;
+  ackNow = false;
   /** The latest time for the next acknowledgement to all, and the one member that has to get it at once. */
-  ackBy: Millis;
-  owedTo: Rank | null;
+  ackBy: Millis = Infinity;
+  owedTo: Rank | null = null;
   /** Not 0 for each member whose last frame continued a chain: see `group/urgency.ts`. */
   readonly chained: number[];
   /** When this member last delivered a uniform multicast of its own. */
-  ownDeliveredAt: Millis;
+  ownDeliveredAt: Millis = -Infinity;
   /** True if it has sent no stable watermark since then. */
-  owesWatermark: boolean;
+  owesWatermark = false;
   /** The end of the pause after this member's last ack vector: see `group/load-backoff.ts`. */
-  nextAckVectorAt: Millis;
+  nextAckVectorAt: Millis = -Infinity;
   /** True if this member's disk has come further since its last frame or ack vector. */
-  owesSynced: boolean;
+  owesSynced = false;
   /**
    * Another member has asked for this member's ack vector. Earlier ack vectors may be lost, so this member sends all
    * entries again.
    */
-  ackVectorAsked: boolean;
+  ackVectorAsked = false;
   /** At the other members of a large view, from their first acknowledgement on. */
-  aggregation: AckAggregation | null;
+  aggregation: AckAggregation | null = null;
   /** At the sequencer, once a member has sent its ack vector here alone. */
-  watermark: StableWatermark | null;
+  watermark: StableWatermark | null = null;
   /** Members that multicasts may not reach: this member sends them its ack vector by the other routes as well. */
-  readonly askedInVain: Set<Rank>;
+  readonly askedInVain = new Set<Rank>();
   /** 1 for each member whose actor is behind. While there is one, nobody sends. */
   readonly paused: number[];
   /** True if this member last told the others that its own actor is behind. */
-  pausedSent: boolean;
+  pausedSent = false;
   /** When this member reminds all others of what is unstable, if nothing moves until then. */
-  repeatAt: Millis;
-  repeatDelay: Millis;
+  repeatAt: Millis = Infinity;
+  repeatDelay: Millis = repeatDelay;
   /**
    * Recent retransmissions: since when they are noted, who got each chunk, and how many bytes each member got. See
    * `resendWindow`.
    */
-  resentAt: Millis;
-  readonly resent: Map<string, NodeId | 'all'>;
-  readonly answered: Map<NodeId, number>;
+  resentAt: Millis = 0;
+  readonly resent = new Map<string, NodeId | 'all'>();
+  readonly answered = new Map<NodeId, number>();
+
+  constructor(
+    readonly view: AgreedView,
+    readonly info: ViewInfo,
+    /** This member's rank. */
+    readonly rank: Rank,
+    arena: Arena,
+  ) {
+    const size = view.members.length;
+    this.size = size;
+    this.sequencer = view.sequencer;
+    this.streams = view.members.map(() => new Stream(arena));
+    this.stability = new Stability(size);
+    this.delivered = zeros(size);
+    this.dependenciesSent = zeros(size);
+    this.dependenciesRead = new Array<null>(size).fill(null);
+    this.past = zeros(size);
+    this.ackVectorSent = zeros(size);
+    this.bytesSinceAckVector = zeros(size);
+    this.windows = zeros(size);
+    this.chained = zeros(size);
+    this.paused = zeros(size);
+  }
 }
 
 /** What the coordinator of a target has heard from the members. */
@@ -232,21 +258,24 @@ export type ReplicaState =
     };
 
 /** A state transfer from this member to a joiner. This member's actor makes the chunks, and the link carries them. */
-export interface DonorTransfer {
-  readonly token: TransferToken;
+export class DonorTransfer {
   /** True while the actor waits to be asked for the next chunk. */
-  waiting: boolean;
+  waiting = false;
   /** Chunks that this member has sent, and chunks that the joiner's actor has taken in. */
-  sent: number;
-  taken: number;
+  sent = 0;
+  taken = 0;
   /** True once the actor has made the last chunk. The transfer ends when the joiner has that chunk. */
-  complete: boolean;
-  /** The requests whose effects the state contains. */
-  readonly served: readonly ServedRequests[];
+  complete = false;
   /** The members that have left at the state's view. The joiner has not seen the view before. */
-  left: ViewInfo['left'];
+  left: ViewInfo['left'] = [];
   /** Digest of all chunks, for the trace. */
-  readonly digest: Digest;
+  readonly digest: Digest = createDigest();
+
+  constructor(
+    readonly token: TransferToken,
+    /** The requests whose effects the state contains. */
+    readonly served: readonly ServedRequests[],
+  ) {}
 }
 
 /** One call of `flush` that has not ended. */
@@ -282,91 +311,103 @@ export interface FutureFrame {
 }
 
 /** One group, at a node that is a member or wants to be one. */
-export interface Group {
-  readonly name: string;
-  readonly settings: GroupSettings;
+export class Group {
   /** 0 until a configuration change lets this node in. */
-  id: GroupId;
+  id: GroupId = 0;
   /** The configuration change that let this node in. Node and change together identify the member. */
-  joined: ConfigNumber;
+  joined: ConfigNumber = 0;
   /** Views that configuration changes have made and that this member has not installed, oldest first. */
-  targets: AgreedView[];
-  current: ViewState | null;
+  targets: AgreedView[] = [];
+  current: ViewState | null = null;
   /** The install record of the current view. It is kept until the next install, in case no other member has it. */
-  lastInstall: InstallRecord | null;
-  flush: Flush | null;
+  lastInstall: InstallRecord | null = null;
+  flush: Flush | null = null;
   /** Why members have left since the current view began. */
-  departed: { readonly member: GroupMember; readonly cause: LeaveCause }[];
-  position: Position;
+  departed: { readonly member: GroupMember; readonly cause: LeaveCause }[] = [];
+  position: Position = 0;
   /** The agreed time at `position`: the latest clock of a sender among the ordered multicasts up to there. */
-  time: WallTime;
+  time: WallTime = 0;
   /** When this member saw the group reach `time`; null until it has delivered or resumed a position. */
-  timeAt: Millis | null;
+  timeAt: Millis | null = null;
   /** What this member adds to its wall clock, since the group's time is ahead of it: see `group/clock.ts`. */
-  clockOffset: number;
+  clockOffset = 0;
   /** True if the clock offset comes from this node's clock or disk, and not from the multicasts of others. */
-  isOffsetOwn: boolean;
+  isOffsetOwn = false;
   /** False if the group would rather begin anew than wait for a node that is cut off with its state (H1). */
-  waitsForHolders: boolean;
+  waitsForHolders = true;
   /** True for a shard of keyed actors. Point-to-point messages name only its view, and only to its members (L7). */
-  isShard: boolean;
+  isShard = false;
   /** The past of the point-to-point messages that have not waited for this member (L6). Its node passes that on. */
-  skipped: CausalPast | null;
+  skipped: CausalPast | null = null;
   /** The latest time of a multicast that was delivered without a position, and when it was reached. */
-  unorderedTime: WallTime;
-  unorderedAt: Millis;
-  replica: ReplicaState;
+  unorderedTime: WallTime = 0;
+  unorderedAt: Millis = 0;
+  replica: ReplicaState = { kind: 'absent' };
   /** Null unless the group is durable. */
   readonly durability: Durability | null;
   /** Transfers of state from this member, by joiner. */
-  readonly giving: Map<NodeId, DonorTransfer>;
+  readonly giving = new Map<NodeId, DonorTransfer>();
   /** The transfers whose last chunk is sent, and whose joiners have yet to say that they could restore it (T8). */
-  restoring: TransferToken[];
+  restoring: TransferToken[] = [];
   /**
    * What this member remembers of requests from outside the group, by client, and the bytes of the replies that it
    * keeps with them.
    */
-  readonly served: Map<NodeId, Served>;
-  repliesBytes: number;
+  readonly served = new Map<NodeId, Served>();
+  repliesBytes = 0;
   /** Flushes of the user that have not ended. */
-  settling: PendingFlush[];
-  readonly queue: Queue<QueuedMulticast>;
-  /** The last multicast that the user has handed over, and the last that this member has sent. */
-  lastMessage: MessageNumber;
+  settling: PendingFlush[] = [];
+  readonly queue = new Queue<QueuedMulticast>();
+  /** The last multicast that this member has sent. */
   acceptedMessage: MessageNumber;
   /** This member's last multicast that is causal or total. */
   lastOrdered: MessageNumber;
   stableMessage: MessageNumber;
   /** Number of this member's multicasts that it has sent and not yet delivered to its own actor. */
-  undelivered: number;
+  undelivered = 0;
   /** `acceptedMessage` and `stableMessage` as the actor was last told. */
   toldAccepted: MessageNumber;
   toldStable: MessageNumber;
-  readonly backlog: Backlog;
+  readonly backlog = new Backlog();
   /**
    * How far this member is with leaving. `aborting`: it has no actor any more that could give its state. `asked`: the
    * configuration change is under way.
    */
-  leaving: 'no' | 'draining' | 'aborting' | 'asked' | 'aborted';
+  leaving: 'no' | 'draining' | 'aborting' | 'asked' | 'aborted' = 'no';
   /** True once the actor has been told that the membership is over. The actor gets nothing after that. */
-  ended: boolean;
+  ended = false;
   /** True during a view change: the member sends nothing new. */
-  wedged: boolean;
-  future: FutureFrame[];
-  futureBytes: number;
+  wedged = true;
+  future: FutureFrame[] = [];
+  futureBytes = 0;
   /** Pieces of state that came before this member has installed the view that explains them. */
   early: {
     readonly from: NodeId;
     readonly message: LinkMessage & { kind: 'state' | 'served' };
     readonly payload: Uint8Array;
-  }[];
-  earlyBytes: number;
+  }[] = [];
+  earlyBytes = 0;
   /** The configuration from which this member last split off, or 0. Transfers up to it have lost their links (X3). */
-  splitOffAt: number;
+  splitOffAt = 0;
   /** Items that the actor gets at the end of the batch of steps. */
-  items: GroupItem[];
-  status: (GroupItem & { kind: 'status' })['status'] | null;
-  why: string;
+  items: GroupItem[] = [];
+  status: GroupStatus | null = null;
+  why = '';
+
+  /** `lastMessage` continues the numbers of an earlier membership. */
+  constructor(
+    readonly name: string,
+    readonly settings: GroupSettings,
+    /** The last multicast that the user has handed over. */
+    public lastMessage: MessageNumber,
+  ) {
+    this.durability = isDurable(settings) ? new Durability(lastMessage) : null;
+    this.acceptedMessage = lastMessage;
+    this.lastOrdered = lastMessage;
+    this.stableMessage = lastMessage;
+    this.toldAccepted = lastMessage;
+    this.toldStable = lastMessage;
+  }
 }
 
 /** The number of multicasts that wait to be sent. */

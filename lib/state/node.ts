@@ -11,101 +11,98 @@
  * `Cipher`, since the runner brings the cryptography. `inspection/overhear.ts` answers its caller by a callback.
  */
 import type { Effect, RequestId } from '../events.js';
-import type { Arena } from '../multicasts/arena.js';
-import type { Group, SendWindow } from './group.js';
+import { type Arena, createArena } from '../multicasts/arena.js';
+import { type Group, SendWindow } from './group.js';
 import type { ConfigNumber, GroupId, Incarnation, Millis, NodeId, WallTime } from '../ids.js';
-import type { Distances } from '../links/distances.js';
+import { Distances } from '../links/distances.js';
 import type { CausalPast } from '../links/p2p-queues.js';
 import type { Link } from '../links/link.js';
-import type { Control, ControlOutput } from '../membership/membership.js';
+import { type Control, type ControlOutput, createMembership } from '../membership/membership.js';
 import type { Config } from '../membership/configuration.js';
 import type { KeptCopy, NodeOptions } from './options.js';
-import type { PacketOutbox } from '../links/outbox.js';
-import type { Routing } from '../links/routing.js';
-import type { OpenRequests } from './asks.js';
+import { PacketOutbox } from '../links/outbox.js';
+import { Routing } from '../links/routing.js';
+import { type OpenRequests, createAsks } from './asks.js';
 import type { TraceRecord } from '../trace/format.js';
-import type { Pieces } from '../wire/pieces.js';
-import type { PartitionState } from './partition.js';
-import type { Queue } from '../queue.js';
+import { Pieces } from '../wire/pieces.js';
+import { PartitionState } from './partition.js';
+import { Queue } from '../queue.js';
+import { tagOf } from '../wire/packet.js';
 
 /** A node. Only the core may use its fields. */
-export interface Node {
-  readonly options: NodeOptions;
-  readonly self: NodeId;
-  /** The time of the current step. */
-  now: Millis;
+export class Node {
   /** The wall clock when `now` is zero. */
   wall: WallTime;
   readonly membership: Control;
   /** Outputs of the control plane that are not carried out yet: see node/outputs.ts. */
-  outputs: ControlOutput[];
+  outputs: ControlOutput[] = [];
   /** True if the nodes that can be heard are a quorum. Without a quorum this node sends nothing new. */
-  quorate: boolean;
+  quorate = true;
   /** True if this core runs a component that is ending. It sends nothing new then, either. */
-  isHalted: boolean;
+  isHalted = false;
   readonly partition: PartitionState<Node>;
   /** The configuration as last installed, null before. */
-  domain: Config | null;
+  domain: Config | null = null;
   /** The nodes of the domain, by the incarnation in the packets' headers. */
-  sources: Map<Incarnation, NodeId>;
-  readonly addresses: Map<NodeId, string>;
-  readonly groups: Map<string, Group>;
-  readonly groupsById: Map<number, Group>;
+  sources = new Map<Incarnation, NodeId>();
+  readonly addresses = new Map<NodeId, string>();
+  readonly groups = new Map<string, Group>();
+  readonly groupsById = new Map<number, Group>();
   /** What this node may send before something of its own is stable. */
-  readonly window: SendWindow;
+  readonly window = new SendWindow();
   /** The memory in which this node keeps frames until they are stable. */
   readonly arena: Arena;
   /** Last multicast of the memberships that ended last, by group. For earlier ones, `join-group` has to say `after`. */
-  readonly lastMessages: Map<string, number>;
+  readonly lastMessages = new Map<string, number>();
   /** By group: the latest view whose state came for a member that this node no longer had. */
-  readonly lostStates: Map<string, ConfigNumber>;
+  readonly lostStates = new Map<string, ConfigNumber>();
   /** The states that this node's actors have kept from earlier incarnations, by group: see group/copies.ts. */
   readonly copies: Map<string, KeptCopy>;
   /** True if the domain that this incarnation joined did not await these copies. Its groups may lack their writes. */
-  areCopiesGivenUp: boolean;
+  areCopiesGivenUp = false;
   /** Until when this node sends no multicast after a wedge; null if it holds none back. */
-  sendsHeldUntil: Millis | null;
+  sendsHeldUntil: Millis | null = null;
   /** When the log last said that a group waits for holders. */
-  holdersToldAt: Millis;
+  holdersToldAt: Millis = -Infinity;
   readonly distances: Distances;
-  readonly links: Map<NodeId, Link>;
+  readonly links = new Map<NodeId, Link>();
   /** Links with point-to-point messages that wait. */
-  readonly writing: Set<Link>;
+  readonly writing = new Set<Link>();
   /** The causal pasts, learned from point-to-point messages, of groups in which this node is no member. */
-  readonly pasts: Map<GroupId, CausalPast>;
-  readonly asks: OpenRequests;
+  readonly pasts = new Map<GroupId, CausalPast>();
+  readonly asks: OpenRequests = createAsks();
   /** Replies that their clients probably do not need, oldest first (R11). */
-  readonly spareReplies: Queue<{
+  readonly spareReplies = new Queue<{
     readonly at: Millis;
     readonly group: Group;
     readonly request: RequestId;
     readonly payloads: Uint8Array[];
-  }>;
+  }>();
   /** The nodes of the domain that run the release before this. */
-  formerNodes: ReadonlySet<NodeId>;
+  formerNodes: ReadonlySet<NodeId> = new Set();
   readonly out: PacketOutbox;
-  readonly routing: Routing;
+  readonly routing = new Routing();
   /** Fragmented sections of which only some pieces have come. */
-  readonly pieces: Pieces;
+  readonly pieces = new Pieces();
   /** The observers outside the domain that have asked this node. Insertion order is age. */
-  readonly observers: Map<Incarnation, KnownObserver>;
+  readonly observers = new Map<Incarnation, KnownObserver>();
   /** The last order that an operator has given from outside. */
-  order: TakenOrder | null;
+  order: TakenOrder | null = null;
   /** The groups whose other members may not know yet that this node's last chained frame is stable (S7). */
-  readonly chains: Set<Group>;
+  readonly chains = new Set<Group>();
   /** Groups with work for the end of the batch of steps, and groups that wait for a time. */
-  readonly dirty: Set<Group>;
-  readonly timed: Set<Group>;
+  readonly dirty = new Set<Group>();
+  readonly timed = new Set<Group>();
   /** No group of `timed` is due earlier. */
-  timedFrom: Millis;
+  timedFrom: Millis = Infinity;
   /** Groups whose member here gives its state to a joiner. */
-  readonly donors: Set<Group>;
+  readonly donors = new Set<Group>();
   /**
    * Groups that had work since the last point-to-point message, and groups whose queues may hold multicasts. Messages
    * look at no others.
    */
-  readonly moved: Set<Group>;
-  readonly queueing: Set<Group>;
+  readonly moved = new Set<Group>();
+  readonly queueing = new Set<Group>();
   /** What this node waits for, and since when: see inspection/explain.ts. `noted` is by group, then by thing. */
   readonly waits: {
     noted: ReadonlyMap<string, ReadonlyMap<string, Millis>>;
@@ -114,19 +111,35 @@ export interface Node {
     turn: number;
   };
   /** Groups that this node is about to leave as their last member, and since when it has waited for successors. */
-  readonly handingOff: Map<Group, Millis>;
+  readonly handingOff = new Map<Group, Millis>();
   /** Groups that this node is about to leave, and what their clients have to acknowledge first. */
-  readonly lastReplies: Map<Group, LastReplies>;
-  leavingDomain: 'no' | 'groups' | 'asked';
-  effects: Effect[];
+  readonly lastReplies = new Map<Group, LastReplies>();
+  leavingDomain: 'no' | 'groups' | 'asked' = 'no';
+  effects: Effect[] = [];
   /** Effects that come last in a batch of steps, such as the beginning and the end of an incarnation. */
-  lastEffects: Effect[];
-  readonly dropped: { malformed: number; foreign: number; unknown: number };
+  lastEffects: Effect[] = [];
+  readonly dropped = { malformed: 0, foreign: 0, unknown: 0 };
   /** How often this node has begun to suspect another. */
-  suspicions: number;
-  packetsIn: number;
-  packetsOut: number;
-  bytesOut: number;
+  suspicions = 0;
+  packetsIn = 0;
+  packetsOut = 0;
+  bytesOut = 0;
+
+  constructor(
+    readonly options: NodeOptions,
+    readonly self: NodeId,
+    /** The time of the current step. */
+    public now: Millis,
+  ) {
+    this.wall = options.wall;
+    this.membership = createMembership(options, now);
+    this.partition = new PartitionState(options.domain);
+    this.arena = createArena(options.slabBytes);
+    this.copies = new Map(options.former?.copies);
+    this.distances = new Distances(options.farFrom);
+    this.out = new PacketOutbox(tagOf(options.domain), options.incarnation, options.datagramBytesMax);
+    this.waits = { noted: new Map(), noteAt: now, nameAt: now, turn: 0 };
+  }
 }
 
 /** The link message up to which each client has to acknowledge, and until when the member waits for that. */

@@ -27,39 +27,27 @@ export interface Component<Core> {
 }
 
 /** A node's part in partitions. */
-export interface PartitionState<Core> {
+export class PartitionState<Core> {
   /** The packets of components carry this in place of the hash of the domain's name. */
   readonly tag: number;
-  component: Component<Core> | null;
+  component: Component<Core> | null = null;
   /** Since when the core that runs the partitionable groups has lacked a quorum. */
-  lackingSince: Millis | null;
+  lackingSince: Millis | null = null;
   /** Since when the node's own core has had a quorum again, while the node is in a component. */
-  quorateSince: Millis | null;
+  quorateSince: Millis | null = null;
   /** Another node's word that this one is in a new component. */
-  invitation: Split | null;
+  invitation: Split | null = null;
   /** By lineage tag: the last configuration that this node knew before it split off. Insertion order is age. */
-  readonly splitOff: Map<number, ConfigNumber>;
+  readonly splitOff = new Map<number, ConfigNumber>();
   /** How many cores this node has made for components. */
-  cores: number;
+  cores = 0;
   /** The end of this incarnation, which waits for the end of the component, and then until `endAt`. */
-  end: Effect | null;
-  endAt: Millis;
+  end: Effect | null = null;
+  endAt: Millis = -Infinity;
   /** When this node has to look at the partition again. */
-  due: Millis;
-}
+  due: Millis = Infinity;
 
-/** A node that has not been cut off. */
-export function createPartitionState<Core>(domain: string): PartitionState<Core> {
-  return {
-    tag: tagOf(componentsName(domain)),
-    component: null,
-    lackingSince: null,
-    quorateSince: null,
-    invitation: null,
-    splitOff: new Map(),
-    cores: 0,
-    end: null,
-    endAt: -Infinity,
-    due: Infinity,
-  };
+  constructor(domain: string) {
+    this.tag = tagOf(componentsName(domain));
+  }
 }

@@ -8,7 +8,7 @@ import type { Deliveries } from '../../lib/events.js';
 import type { LinkMessage } from '../../lib/links/messages.js';
 import { linkContext, linkMessage } from '../../lib/links/messages.js';
 import { serve, takeReplies } from '../../lib/requests/serving.js';
-import { createStream, takeIn } from '../../lib/multicasts/stream.js';
+import { takeIn, Stream } from '../../lib/multicasts/stream.js';
 import { nodeId } from '../../lib/ids.js';
 import { gauge } from '../../lib/inspection/inspect.js';
 import {
@@ -73,7 +73,7 @@ function within(bytes: readonly number[]): Uint8Array {
 }
 
 test('a node limits its memory for empty records behind a gap', (t) => {
-  const stream = createStream(createArena(1024));
+  const stream = new Stream(createArena(1024));
   for (let i = 0; i < 9000; i++) {
     takeIn(stream, { first: 4 + 2 * i, count: 1, firstMessage: 4 + 2 * i, bytes: within([0, 0]) });
   }

@@ -10,17 +10,8 @@ import {
   linkWindowBytes,
   smallDatagramsFor,
 } from '../../lib/limits.js';
-import {
-  type Link,
-  createLink,
-  hasRoom,
-  linkBroke,
-  nextLinkMessage,
-  sendOver,
-  serveLink,
-  takeLinkAck,
-} from '../../lib/links/link.js';
-import { type PacketOutbox, createPacketOutbox, finishAll } from '../../lib/links/outbox.js';
+import { Link, hasRoom, linkBroke, nextLinkMessage, sendOver, serveLink, takeLinkAck } from '../../lib/links/link.js';
+import { PacketOutbox, finishAll } from '../../lib/links/outbox.js';
 import { Malformed, Reader } from '../../lib/wire/bytes.js';
 import { Section, readHeader, readSection } from '../../lib/wire/packet.js';
 
@@ -32,7 +23,7 @@ interface End {
 }
 
 function createEnd(self: number, peer: NodeId): End {
-  return { out: createPacketOutbox(1, self, 1500), link: createLink(peer, `at-${peer}`), got: [] };
+  return { out: new PacketOutbox(1, self, 1500), link: new Link(peer, `at-${peer}`), got: [] };
 }
 
 function createEnds(): [End, End] {

@@ -2,21 +2,14 @@
 import test from 'ava';
 import fc from 'fast-check';
 import type { Effect } from '../../lib/events.js';
-import {
-  addSection,
-  createPacketOutbox,
-  finishAll,
-  overStream,
-  sectionBytesMax,
-  toNode,
-} from '../../lib/links/outbox.js';
+import { addSection, finishAll, overStream, sectionBytesMax, toNode, PacketOutbox } from '../../lib/links/outbox.js';
 import { Reader } from '../../lib/wire/bytes.js';
 import { readHeader, readSection } from '../../lib/wire/packet.js';
 
 const limit = 1500;
 type Target = 'all' | 'node' | 'other' | 'stream';
 
-function packerOf(out: ReturnType<typeof createPacketOutbox>, to: Target): ReturnType<typeof toNode> {
+function packerOf(out: PacketOutbox, to: Target): ReturnType<typeof toNode> {
   if (to === 'all') return out.all;
   return to === 'stream' ? overStream(out, 7, 'x') : toNode(out, to === 'node' ? 7 : 8, to === 'node' ? 'x' : 'y');
 }
@@ -39,7 +32,7 @@ const parts = fc.array(
 test('an outbox sends all sections whole and in order, in packets within the limit', (t) => {
   fc.assert(
     fc.property(parts, (list) => {
-      const out = createPacketOutbox(0xfffffffe, Number.MAX_SAFE_INTEGER, limit);
+      const out = new PacketOutbox(0xfffffffe, Number.MAX_SAFE_INTEGER, limit);
       out.lineage = 0xffffffff;
       out.number = Number.MAX_SAFE_INTEGER;
       for (const { to, kind, bytes } of list) addSection(out, packerOf(out, to), kind, bytes);
@@ -72,14 +65,14 @@ test('an outbox sends all sections whole and in order, in packets within the lim
 });
 
 test('sections for one destination share packets', (t) => {
-  const out = createPacketOutbox(1, 2, limit);
+  const out = new PacketOutbox(1, 2, limit);
   for (let i = 0; i < 20; i++) addSection(out, out.all, 1, new Uint8Array(20));
   t.is(finishAll(out).length, 1);
   t.true(out.multicastSent);
 });
 
 test('the largest section gets a packet of its own, just within the limit', (t) => {
-  const out = createPacketOutbox(0xffffffff, Number.MAX_SAFE_INTEGER, limit);
+  const out = new PacketOutbox(0xffffffff, Number.MAX_SAFE_INTEGER, limit);
   out.number = Number.MAX_SAFE_INTEGER;
   addSection(out, out.all, 1, new Uint8Array(10));
   addSection(out, out.all, 1, new Uint8Array(sectionBytesMax(out)));
@@ -90,7 +83,7 @@ test('the largest section gets a packet of its own, just within the limit', (t) 
 });
 
 test('an outbox never writes to a packet again after sending it, as retransmissions use its bytes', (t) => {
-  const out = createPacketOutbox(1, 2, limit);
+  const out = new PacketOutbox(1, 2, limit);
   addSection(out, out.all, 1, Uint8Array.of(1, 2, 3));
   const [first] = finishAll(out);
   const before = first && 'bytes' in first ? [...first.bytes] : [];

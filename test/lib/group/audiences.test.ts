@@ -3,7 +3,7 @@ import test from 'ava';
 import { statistics } from '../../../lib/inspection/inspect.js';
 import { channelsMax } from '../../../lib/limits.js';
 import { subscribe } from '../../../lib/links/channels.js';
-import { createRouting } from '../../../lib/links/routing.js';
+import { Routing } from '../../../lib/links/routing.js';
 import type { NodeOptions } from '../../../lib/state/options.js';
 import { Reader } from '../../../lib/wire/bytes.js';
 import { readHeader } from '../../../lib/wire/packet.js';
@@ -218,7 +218,7 @@ test('packets on a channel do not pass for multicasts to all (E9)', (t) => {
 });
 
 test('a node subscribes to a bounded number of channels', (t) => {
-  const routing = createRouting();
+  const routing = new Routing();
   for (let channel = 0; channel < 2 * channelsMax; channel++)
     t.is(subscribe(routing, channel, 0), channel < channelsMax);
 });

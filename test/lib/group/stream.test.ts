@@ -3,7 +3,7 @@ import test from 'ava';
 import fc from 'fast-check';
 import { aheadBytesMax, frameOverheadBytes } from '../../../lib/limits.js';
 import { createArena } from '../../../lib/multicasts/arena.js';
-import { type Stream, append, createStream, freeze, missing, release, takeIn } from '../../../lib/multicasts/stream.js';
+import { Stream, append, freeze, missing, release, takeIn } from '../../../lib/multicasts/stream.js';
 import { lastOf } from '../../../lib/multicasts/record.js';
 import { type MadeRecord, chunkOf, plainChunk, records } from '../records.js';
 
@@ -91,7 +91,7 @@ const moves = fc.array(
 test('a stream returns each record once and in order, though chunks are late, doubled, overlapping or missing', (t) => {
   fc.assert(
     fc.property(made, moves, (list, plan) => {
-      const stream = createStream(createArena(slabBytes));
+      const stream = new Stream(createArena(slabBytes));
       const model = createModel();
       for (const { kind, at, count } of plan) {
         if (kind === 'arrive') arriveAt(list, stream, model, at, count, (ok, what) => t.true(ok, what));
@@ -144,7 +144,7 @@ function arriveAt(
 
 test('a stream asks for no more ranges than one request may have', (t) => {
   const list = Array.from({ length: 40 }, () => ({ first: 0, payload: new Uint8Array(1) }));
-  const stream = createStream(createArena(slabBytes));
+  const stream = new Stream(createArena(slabBytes));
   for (let seqno = 2; seqno <= 40; seqno += 2) takeIn(stream, chunkOf(list, seqno, seqno));
   t.is(missing(stream, 40, 5).length, 5);
   t.deepEqual(numbers(missing(stream, 40, 5)), [1, 3, 5, 7, 9]);
@@ -157,7 +157,7 @@ test('a stream asks for no more ranges than one request may have', (t) => {
 
 test('a stream keeps a limited amount ahead of a gap, and gets the rest again later', (t) => {
   const list = Array.from({ length: 11 }, () => ({ first: 0, payload: new Uint8Array(1024 * 1024) }));
-  const stream = createStream(createArena(slabBytes));
+  const stream = new Stream(createArena(slabBytes));
   for (let seqno = 2; seqno <= 11; seqno++) takeIn(stream, chunkOf(list, seqno, seqno));
   t.true(stream.aheadBytes <= aheadBytesMax);
   t.is(stream.known, 11);
@@ -169,7 +169,7 @@ test('a stream keeps a limited amount ahead of a gap, and gets the rest again la
 
 test("a stream appends and releases the member's own records like others", (t) => {
   const list = Array.from({ length: 6 }, (_, i) => ({ first: 0, payload: Uint8Array.of(i) }));
-  const stream = createStream(createArena(slabBytes));
+  const stream = new Stream(createArena(slabBytes));
   append(stream, chunkOf(list, 1, 4));
   append(stream, chunkOf(list, 5, 6));
   t.is(stream.received, 6);

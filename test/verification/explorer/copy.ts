@@ -93,13 +93,13 @@ function copyObject(value: object, seen: Seen): unknown {
   return copy;
 }
 
-/** Whether an object is nothing but its fields. A quiet view inherits most of them from a plain model. */
+/** Whether an object is nothing but its fields. A quiet view inherits most of them from a model. */
 function isData(value: object): boolean {
   const fields: unknown = 'isQuiet' in value && value.isQuiet === true ? Object.getPrototypeOf(value) : value;
   return (
     fields === Object.prototype ||
     Object.getPrototypeOf(fields) === Object.prototype ||
-    isOfBareClass(value) ||
+    isOfBareClass(fields as object) ||
     value instanceof QueuedMulticast ||
     value instanceof ReceivedMulticasts
   );
