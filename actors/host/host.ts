@@ -19,10 +19,10 @@ import type { Transport } from '../../transport/transport.js';
 import type { Contents } from '../codec/contents.js';
 import type { SnapshotEncoder } from '../codec/snapshot.js';
 import type { RefCodec } from '../codec/wire-format.js';
-import type { Deferred } from '../queues/deferred.js';
-import type { Mailbox } from '../queues/mailbox.js';
+import { type Deferred, unwatched } from '../queues/deferred.js';
+import { Mailbox } from '../queues/mailbox.js';
 import type { Outbox } from '../queues/receipts.js';
-import type { Codec, Earlier } from '../types/props.js';
+import type { Codec, Earlier, ReplicatedProps } from '../types/props.js';
 import type { Behavior, Versioning } from './replica/behavior.js';
 import type { Gate } from './replica/effect-state.js';
 import type { FailedMessages, SystemState } from './replica/system-state.js';
@@ -31,7 +31,7 @@ import type { IncarnationState } from './incarnation/incarnation-state.js';
 import type { LimitedLog } from './logging/log-limit.js';
 import type { Membership } from './replica/membership.js';
 import type { NactActor, NactParent, NactRef, NactSystem } from './nact/nact-internals.js';
-import type { GroupStream } from './replica/observables.js';
+import { GroupStream } from './replica/observables.js';
 import type { ResolvedOptions } from './options/options.js';
 import type { RunLoop } from './runtime/run-loop.js';
 import type { Releases } from './releases.js';
@@ -225,7 +225,7 @@ export interface MutationGuard {
    * The contents of the state when they were last recorded. `isWhole` is false if the state was too large to record all of it. In that case
    * `lent` holds the contents of the objects that reads have returned, which need not be part of the state.
    */
-  kept:
+  kept?:
     | {
         readonly state: unknown;
         readonly contents: Map<object, Contents>;
@@ -237,7 +237,7 @@ export interface MutationGuard {
   /** The objects that reads have returned and that somebody still holds. */
   lent: WeakRef<object>[];
   /** The timer that renews a record for which the credit was short. */
-  renewal: object | undefined;
+  renewal?: object | undefined;
   /** The number of entries that may be recorded or compared now. It is a token bucket, which limits the work. */
   credit: number;
   /** The time when `credit` was last updated. */
@@ -281,12 +281,8 @@ export interface RequestAdmission {
 }
 
 /** This node's member of a group. Its {@link Membership} lasts from a join until it is out of the group; the rest lasts longer. */
-export interface LocalMember {
-  readonly host: Host;
-  readonly group: string;
-  readonly settings: GroupSettings;
+export class LocalMember {
   readonly order: Order;
-  readonly codec: Codec;
   /** Undefined without the prop `digests`. */
   readonly digests: Digests | undefined;
   /** True if the member looks for differences from other replicas and from its log: the prop `compare`. */
@@ -294,63 +290,87 @@ export interface LocalMember {
   /** True if the member keeps the state on disk: see member/durable/. */
   readonly isDurable: boolean;
   readonly snapshotEvery: number | undefined;
-  /** Set if the group is partitionable (`whenCut: 'both'`): see member/merging/. */
-  readonly merging: Merging | undefined;
-  membership: Membership;
   /** The member's state before the node's present incarnation. Set until the member has a state again. */
   former: FormerState | undefined;
-  /** That of the group's version. */
-  behavior: Behavior;
-  /** Undefined if the program states no version. */
-  versions: Versioning | undefined;
-  readonly queueLengthMax: number;
   /** Whether to refuse or queue multicasts while the member is cut off from most of its domain; undefined if the user has not chosen. */
   readonly whileWedged: 'refuse' | 'queue' | undefined;
   waitsForHolders: boolean;
   /** Set if the member has work to do before it leaves at its user's wish. Resolves when that is done. */
   handOver: (() => Promise<void>) | undefined;
-  readonly actor: NactActor;
   readonly ref: NactRef;
   /** All actors above this one in nact's tree when it was spawned. */
   readonly ancestors: readonly NactParent[];
-  readonly log: ActorLogger;
-  readonly stream: GroupStream;
+  readonly stream = new GroupStream();
   /** Recent rejoins: their number, the time of the last one, and the timer for the next one. */
   rejoins: { count: number; last: number; timer: Timer | undefined } | undefined;
   /** The error of the member's function. Set while the parent of the actor decides what to do about it. */
   blame: string | undefined;
-  /** Only member/stepping.ts assigns it. */
-  readonly phase: MemberPhase;
-  readonly left: Deferred;
-  outbox: Outbox;
+  readonly left: Deferred = unwatched();
   /** Multicasts that wait until the member has joined the group, or joined it again. */
-  held: NodeEvent[];
-  readonly mailbox: Mailbox;
+  held: NodeEvent[] = [];
+  readonly mailbox = new Mailbox();
   /** `runnable`: the member waits in the run loop. `running`: it applies a batch, and perhaps awaits its function. */
-  batch: 'none' | 'runnable' | 'running';
+  batch: 'none' | 'runnable' | 'running' = 'none';
   /** Set once a read has shown the state to the user. */
   mutationGuard: MutationGuard | undefined;
   /** True if the log already says that copying the state for a transfer took long. */
-  copyNoticed: boolean;
+  copyNoticed = false;
   /** True if one of the member's functions has returned a promise. */
-  asynchronous: boolean;
+  asynchronous = false;
   /** The number of calls of the member's functions that have returned without a promise. */
-  returned: number;
+  returned = 0;
   /** The number of messages for which the function returned nothing, although there was a state. */
-  returnedNothing: number;
+  returnedNothing = 0;
   /** The number of dropped messages: those that the full queue refused, and those that could not be decoded. */
-  dropped: number;
-  waiters: Waiter[];
+  dropped = 0;
+  waiters: Waiter[] = [];
   /** Set with the first request from outside the group. */
   admission: RequestAdmission | undefined;
   /** Set while calls wait for a slow target. */
   gate: Gate | undefined;
   /** The user's calls of `flush` that have not ended, by token. */
-  readonly flushes: Map<number, Deferred>;
+  readonly flushes = new Map<number, Deferred>();
   /** Transfers of the state to new members, by `view/joiner`; undefined for one that ended before it began. */
-  readonly outgoing: Map<string, OutgoingTransfer | undefined>;
+  readonly outgoing = new Map<string, OutgoingTransfer | undefined>();
   /** Set while `restore` reads an iterable. Resolves when that call has ended, and never rejects. */
   restoring: Promise<void> | undefined;
+
+  constructor(
+    readonly host: Host,
+    readonly group: string,
+    readonly actor: NactActor,
+    readonly settings: GroupSettings,
+    readonly codec: Codec,
+    /** That of the group's version. */
+    public behavior: Behavior,
+    /** Undefined if the program states no version. */
+    public versions: Versioning | undefined,
+    /** Set if the group is partitionable (`whenCut: 'both'`): see member/merging/. */
+    readonly merging: Merging | undefined,
+    readonly queueLengthMax: number,
+    public outbox: Outbox,
+    readonly log: ActorLogger,
+    public membership: Membership,
+    /** Only member/stepping.ts assigns it. */
+    readonly phase: MemberPhase,
+    props: Omit<ReplicatedProps<unknown, unknown>, 'onDirect'>,
+  ) {
+    this.order = settings.order;
+    this.digests = props.digests ? { every: props.digests, warned: false } : undefined;
+    this.isCompared =
+      settings.kind === 'replicated' && settings.order === 'total' && !merging && props.compare !== false;
+    this.isDurable = props.durable === true;
+    this.snapshotEvery = props.snapshotEvery;
+    this.whileWedged = props.whileWedged;
+    this.waitsForHolders = props.waitForHolders ?? true;
+    this.ref = actor.reference;
+    this.ancestors = ancestorsOf(actor);
+  }
+}
+
+/** The actors above this one, without the system. */
+function ancestorsOf({ parent }: NactParent): readonly NactParent[] {
+  return parent?.parent ? [parent, ...ancestorsOf(parent)] : [];
 }
 
 /** Puts an event into the inbox of the core, which handles it in the run loop's next turn. */

@@ -105,13 +105,7 @@ function mutationGuardOf(member: LocalMember): MutationGuard | undefined {
   const { settings, behavior, host } = member;
   const { state } = member.membership;
   if (settings.kind === 'plain' || behavior.snapshot || !isContainer(state)) return undefined;
-  return (member.mutationGuard ??= {
-    kept: undefined,
-    lent: [],
-    renewal: undefined,
-    credit: creditMax,
-    at: host.runtime.now(),
-  });
+  return (member.mutationGuard ??= { lent: [], credit: creditMax, at: host.runtime.now() });
 }
 
 /** Called before the function gets the state: undoes what readers have changed since the function last had it. */

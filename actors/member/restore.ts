@@ -14,7 +14,7 @@ import { Feed } from '../codec/feed.js';
 import { isPage } from '../codec/page-mark.js';
 import { snapshotDecoder, StateRefused } from '../codec/snapshot.js';
 import { type LocalMember, tell } from '../host/host.js';
-import type { IncomingTransfer } from '../host/replica/membership.js';
+import { IncomingTransfer } from '../host/replica/membership.js';
 import { nameClash } from '../host/shard-route.js';
 import { GroupRefused, NotDecodable, TransferInterrupted } from '../types/errors.js';
 import type { Earlier } from '../types/props.js';
@@ -65,15 +65,7 @@ export function restoreChunk(member: LocalMember, item: StateItem): Promise<void
   traceLoaded(member, pages);
   const chunk = takeHead(member, item.chunk);
   if (member.settings.kind === 'plain') return undefined;
-  const decoder = snapshotDecoder(member.host.refs);
-  member.membership.incoming = {
-    token,
-    decoder,
-    values: [],
-    feed: undefined,
-    ended: Promise.resolve(),
-    outcome: undefined,
-  };
+  member.membership.incoming = new IncomingTransfer(token, snapshotDecoder(member.host.refs));
   // waits for an earlier call of `restore`, even one from a former incarnation: both may write to the same place
   const begin = () => takeChunk(member, chunk, last);
   return member.restoring ? member.restoring.then(begin) : begin();

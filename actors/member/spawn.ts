@@ -6,18 +6,15 @@ import { type GroupOrder, type GroupSettings, sameSettings } from '../../lib/mem
 import { codecOf } from '../codec/codec.js';
 import type { Behavior, Versioning } from '../host/replica/behavior.js';
 import { isPromise } from '../host/callbacks/calls.js';
-import type { Host, LocalMember } from '../host/host.js';
+import { type Host, LocalMember } from '../host/host.js';
 import { actorLogger } from '../host/logging/logging.js';
 import { Membership } from '../host/replica/membership.js';
-import { inside, type NactActor, type NactParent, type NactRef, outside } from '../host/nact/nact-internals.js';
-import { GroupStream } from '../host/replica/observables.js';
-import { checkKeys } from '../host/options/options.js';
+import { inside, type NactActor, outside } from '../host/nact/nact-internals.js';
+import { checkKeys, checkedFlag, optional, isFunction } from '../host/options/options.js';
 import { hostOf, logFieldsOf, registerMember } from '../host/registry.js';
 import { asPlacement, asShard, nameClash } from '../host/shard-route.js';
 import { outboxOf } from '../messages/sending.js';
 import { mayReply } from '../messages/unanswered.js';
-import { unwatched } from '../queues/deferred.js';
-import { Mailbox } from '../queues/mailbox.js';
 import { DuplicateMember, InvalidOption, NotAMember } from '../types/errors.js';
 import type { ReplicatedFunc } from '../types/composing.js';
 import type { GroupRef } from '../types/group-ref.js';
@@ -145,30 +142,8 @@ function spawnGroup(
 ): Ref<unknown> {
   const host = hostOf(parent);
   if (typeof f !== 'function') throw new InvalidOption(`the actor of '${group}' needs a function, not ${typeof f}`);
-  checkKeys(`the actor of '${group}'`, props, propNames);
+  checkProps(group, props);
   const order = props.order ?? 'total';
-  if (!groupOrders.includes(order))
-    throw new InvalidOption(`order must be one of ${groupOrders.join(', ')}, not ${String(order)}`);
-  const { digests = 0, whileWedged } = props;
-  if (whileWedged !== undefined && whileWedged !== 'refuse' && whileWedged !== 'queue')
-    throw new InvalidOption(`whileWedged must be 'refuse' or 'queue', not ${String(whileWedged)}`);
-  if (!Number.isSafeInteger(digests) || digests < 0 || (digests > 0 && order !== 'total')) {
-    throw new InvalidOption(
-      `digests must be a whole number of positions, in a group in total order, not ${digests} in order '${order}'`,
-    );
-  }
-  if (typeof group !== 'string' || group === '')
-    throw new InvalidOption("a member of a group needs a name: the group's");
-  if (!groupName.test(group))
-    throw new InvalidOption(`${inspect(group)} cannot name a group: use only a-z, A-Z, 0-9 and $-_.+!*'(),`);
-  if (props.waitForHolders !== undefined && typeof props.waitForHolders !== 'boolean')
-    throw new InvalidOption(`waitForHolders must be true or false, not ${inspect(props.waitForHolders)}`);
-  for (const name of ['isEmpty', 'setAside', 'deadline'] as const) {
-    if (props[name] !== undefined && typeof props[name] !== 'function')
-      throw new InvalidOption(`${name} must be a function of the state, not ${inspect(props[name])}`);
-  }
-  if (props.summary !== undefined && typeof props.summary !== 'function')
-    throw new InvalidOption(`summary must be a function that returns tables, not ${inspect(props.summary)}`);
   const reserved = host.routes.get(group)?.f;
   if (!reserved) host.routes.delete(group);
   else if (reserved !== f) throw new InvalidOption(nameClash(group));
@@ -198,7 +173,30 @@ function spawnGroup(
     }),
   );
   const actor = host.system.find(ref) as NactActor;
-  const member = createMember(host, kind, order, f, group, props, { queueLengthMax, merging, versions }, actor, ref);
+  const codec = codecOf(props.codec, host.refs);
+  const behavior = behaviorOf(kind, f, props);
+  const mark = merging ? partitionableMark : asPlacement in props ? shardedMark : '';
+  const settings = shared({ kind, order, codec: codec.name + (props.durable ? durableMark : '') + mark });
+  const state = kind === 'plain' ? initialState({ behavior, settings, actor }) : undefined;
+  // the member reports the error when it takes its first view; this only avoids an unhandled rejection
+  if (isPromise(state)) void state.then(undefined, () => undefined);
+  const member = new LocalMember(
+    host,
+    group,
+    actor,
+    settings,
+    codec,
+    behavior,
+    versions,
+    merging,
+    queueLengthMax,
+    outboxOf(host, group, props.durable === true),
+    actor.log ?? actorLogger(host.log, logFieldsOf, ref),
+    new Membership(props.codec !== undefined, state),
+    firstPhase(kind === 'plain' && !isPromise(state)),
+    props,
+  );
+  member.asynchronous = isAsync(behavior);
   registerMember(member);
   patchActor(actor);
   wrapAncestors(member);
@@ -219,8 +217,33 @@ export function reloadMember(member: LocalMember, f: Behavior['f'], props: AnyPr
   const onCrash = props.onCrash ?? (kind === 'replicated' ? keepState : member.host.actor?.onCrash);
   Object.assign(actor, { onCrash, afterStop: props.afterStop || doNothing });
   if (merging) Object.assign(merging, { merge: props.merge });
-  member.asynchronous ||= [f, props.onView, props.onDirect].some(isAsync);
-  replaceCode(member, { behavior: behaviorOf(kind, f, props), versions: versioningOf(kind, f, group, props) });
+  const behavior = behaviorOf(kind, f, props);
+  member.asynchronous ||= isAsync(behavior);
+  replaceCode(member, { behavior, versions: versioningOf(kind, f, group, props) });
+}
+
+/** Throws {@link InvalidOption} for a wrong name, or a prop of the wrong type. */
+function checkProps(group: string, props: AnyProps): void {
+  checkKeys(`the actor of '${group}'`, props, propNames);
+  const order = props.order ?? 'total';
+  if (!groupOrders.includes(order))
+    throw new InvalidOption(`order must be one of ${groupOrders.join(', ')}, not ${String(order)}`);
+  const { digests = 0, whileWedged } = props;
+  if (whileWedged !== undefined && whileWedged !== 'refuse' && whileWedged !== 'queue')
+    throw new InvalidOption(`whileWedged must be 'refuse' or 'queue', not ${String(whileWedged)}`);
+  if (!Number.isSafeInteger(digests) || digests < 0 || (digests > 0 && order !== 'total')) {
+    throw new InvalidOption(
+      `digests must be a whole number of positions, in a group in total order, not ${digests} in order '${order}'`,
+    );
+  }
+  if (typeof group !== 'string' || group === '')
+    throw new InvalidOption("a member of a group needs a name: the group's");
+  if (!groupName.test(group))
+    throw new InvalidOption(`${inspect(group)} cannot name a group: use only a-z, A-Z, 0-9 and $-_.+!*'(),`);
+  if (props.waitForHolders !== undefined) checkedFlag('waitForHolders', props.waitForHolders);
+  for (const name of ['isEmpty', 'setAside', 'deadline'] as const)
+    optional(name, props[name], isFunction, 'a function of the state');
+  optional('summary', props.summary, isFunction, 'a function that returns tables');
 }
 
 /** Throws {@link InvalidOption} unless the props about the disk can be followed. */
@@ -245,76 +268,6 @@ function queueLengthMaxOf({ options }: Host, { queueLengthMax, mailboxLimit }: A
   const limit = queueLengthMax ?? mailboxLimit ?? options.queueLengthMax;
   if (Number(limit) >= 0) return Math.min(limit, options.queueLengthMax);
   throw new InvalidOption(`queueLengthMax must be a number of multicasts, not ${inspect(limit)}`);
-}
-
-function createMember(
-  host: Host,
-  kind: GroupSettings['kind'],
-  order: GroupOrder,
-  f: Behavior['f'],
-  group: string,
-  props: AnyProps,
-  { queueLengthMax, merging, versions }: Pick<LocalMember, 'queueLengthMax' | 'merging' | 'versions'>,
-  actor: NactActor,
-  ref: NactRef,
-): LocalMember {
-  const codec = codecOf(props.codec, host.refs);
-  const behavior = behaviorOf(kind, f, props);
-  const isDurable = props.durable === true;
-  const mark = asPlacement in props ? shardedMark : '';
-  const settings = shared({
-    kind,
-    order,
-    codec: codec.name + (isDurable ? durableMark : '') + (merging ? partitionableMark : mark),
-  });
-  const state = kind === 'plain' ? initialState({ behavior, settings, actor }) : undefined;
-  // the member reports the error when it takes its first view; this only avoids an unhandled rejection
-  if (isPromise(state)) void state.then(undefined, () => undefined);
-  return {
-    host,
-    group,
-    settings,
-    order,
-    codec,
-    digests: props.digests ? { every: props.digests, warned: false } : undefined,
-    membership: new Membership(props.codec !== undefined, state),
-    isCompared: kind === 'replicated' && order === 'total' && !merging && props.compare !== false,
-    isDurable,
-    snapshotEvery: props.snapshotEvery,
-    merging,
-    former: undefined,
-    behavior,
-    versions,
-    queueLengthMax,
-    whileWedged: props.whileWedged,
-    waitsForHolders: props.waitForHolders ?? true,
-    handOver: undefined,
-    actor,
-    ref,
-    ancestors: ancestorsOf(actor),
-    log: actor.log ?? actorLogger(host.log, logFieldsOf, ref),
-    stream: new GroupStream(),
-    rejoins: undefined,
-    blame: undefined,
-    phase: firstPhase(kind === 'plain' && !isPromise(state)),
-    left: unwatched(),
-    outbox: outboxOf(host, group, isDurable),
-    held: [],
-    mailbox: new Mailbox(),
-    batch: 'none',
-    mutationGuard: undefined,
-    copyNoticed: false,
-    asynchronous: [f, props.onView, props.onDirect].some(isAsync),
-    returned: 0,
-    returnedNothing: 0,
-    dropped: 0,
-    waiters: [],
-    admission: undefined,
-    gate: undefined,
-    flushes: new Map(),
-    outgoing: new Map(),
-    restoring: undefined,
-  };
 }
 
 function behaviorOf(kind: GroupSettings['kind'], f: Behavior['f'], props: AnyProps): Behavior {
@@ -378,11 +331,6 @@ function shared(settings: GroupSettings): GroupSettings {
 /** nact itself gets no message for a member: the run loop feeds it. One such function serves all actors. */
 function doNothing(): void {}
 
-function isAsync(f: unknown): boolean {
-  return Object.prototype.toString.call(f) === '[object AsyncFunction]';
-}
-
-/** The actors above this one, without the system. */
-function ancestorsOf({ parent }: NactParent): readonly NactParent[] {
-  return parent?.parent ? [parent, ...ancestorsOf(parent)] : [];
+function isAsync({ f, onView, onDirect }: Behavior): boolean {
+  return [f, onView, onDirect].some((each) => Object.prototype.toString.call(each) === '[object AsyncFunction]');
 }

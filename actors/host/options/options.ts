@@ -186,7 +186,8 @@ export function optional<T>(name: string, value: T, fits: (value: unknown) => bo
   throw new InvalidOption(`${name} must be ${what}, not ${inspect(value, { depth: 0 })}`);
 }
 
-const isFunction = (value: unknown): boolean => typeof value === 'function';
+/** A test for {@link optional}. */
+export const isFunction = (value: unknown): boolean => typeof value === 'function';
 const isPath = (value: unknown): boolean => typeof value === 'string' && value.trim() !== '' && !value.includes('\0');
 const isTrace = (value: unknown): boolean => isFunction(value) || (typeof value === 'string' && value !== '');
 const isQuorum = (value: unknown): boolean => value === 'majority' || value === 'verified-deaths';

@@ -75,17 +75,20 @@ export class Membership {
 }
 
 /** A transfer of the group's state from another member to this one. */
-export interface IncomingTransfer {
-  readonly token: TransferToken;
-  readonly decoder: SnapshotDecoder;
+export class IncomingTransfer {
   /** The complete values so far, for a state that is not an iterable. */
-  readonly values: unknown[];
+  readonly values: unknown[] = [];
   /** The iterable that `restore` reads, for a state that is one. */
   feed: Feed | undefined;
   /** Resolves when `restore` has ended. Never rejects. */
-  ended: Promise<void>;
+  ended: Promise<void> = Promise.resolve();
   /** The state that `restore` returned, or the error that it threw. */
   outcome: { readonly state: unknown } | { readonly error: unknown } | undefined;
+
+  constructor(
+    readonly token: TransferToken,
+    readonly decoder: SnapshotDecoder,
+  ) {}
 }
 
 /** The comparison of this replica with the others: see member/comparing/. */
