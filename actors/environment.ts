@@ -14,6 +14,8 @@ import { onLeave } from './node/finishing.js';
 import { isLegacy } from './member/views.js';
 import type { Codec } from './types/props.js';
 import type { View } from './types/views.js';
+import { entryOf } from '../lib/lists.js';
+import { nextRound } from './host/runtime/run-loop.js';
 
 /**
  * The surroundings of an actor or a system. In the test kit, the clock and the timers are the simulated ones.
@@ -118,9 +120,7 @@ const known = new WeakMap<object, Environment>();
  * ```
  */
 export function environment(ref: Ref<never>): Environment {
-  const found = known.get(ref) ?? create(hostOf(ref), ref);
-  known.set(ref, found);
-  return found;
+  return entryOf(known, ref, () => create(hostOf(ref), ref));
 }
 
 function create(host: Host, ref: Ref<never>): Environment {
@@ -159,7 +159,7 @@ function create(host: Host, ref: Ref<never>): Environment {
 async function inRealTime<T>({ runtime }: Host, promise: Promise<T>): Promise<T> {
   const settled = Promise.allSettled([promise]);
   runtime.hold?.(settled);
-  await new Promise<void>((resolve) => runtime.scheduler.defer(resolve));
+  await nextRound(runtime.scheduler);
   return promise;
 }
 

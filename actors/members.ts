@@ -4,7 +4,7 @@
  */
 import { type ReadIndex, receivedIndexOf } from '../lib/group/leased-reads.js';
 import { explain as explainCore } from '../lib/inspection/explain.js';
-import { lack, wedgedFor } from '../lib/inspection/inspect.js';
+import { lack } from '../lib/inspection/inspect.js';
 import { nameOf } from '../lib/ids.js';
 import { endOf, hasState, isGone, isLeaving, isSending } from '../lib/member/phase.js';
 import { guard, isRepeating, spies, warnIfRepeated } from './host/callbacks/calls.js';
@@ -19,7 +19,7 @@ import { pendingOf } from './member/composing/describing.js';
 import { lend } from './member/mutation-guard.js';
 import { beginFlush } from './member/flushes.js';
 import { requestLeave } from './member/lifecycle.js';
-import { answerReads, traceLeasedRead } from './member/reads.js';
+import { answerReads, traceLeasedRead, isWedged } from './member/reads.js';
 import { hold, holdMulticast, isBehindHeld, mustWait, ownCaller, whyHeld } from './messages/backpressure.js';
 import { keyedBehind, type KeyedRef, outsideOf } from './messages/references.js';
 import { multicastFromOutside, type OutsideGroup } from './messages/requesting.js';
@@ -135,10 +135,7 @@ export function readMember<State, Result>(
     // an error thrown here rejects the promise
     checkRead(f, options);
     const refused = guard(host, group, 'a read', reject) ?? endOf(member);
-    if (refused) {
-      reject(refused);
-      return;
-    }
+    if (refused) throw refused;
     const since = options?.lease ? traceTime(host) : 0;
     const index = options?.linearizable ? null : indexOf(member, options?.lease === true, isFresh);
     const marker = options?.linearizable || ((options?.lease || isFresh) && !index) ? sendMarker(member) : 0;
@@ -202,11 +199,9 @@ async function readKeyed(ref: KeyedRef, f: (state: unknown) => unknown, options?
   throw new NotAMember(ownerOfGroup(ref.group), 'use ask, or call spawnSharded in this process too');
 }
 
-function readContext({ host, group, stream, membership }: LocalMember): ReadContext {
-  const { position } = membership;
-  const { core } = host.incarnation;
-  const wedged = core !== undefined && wedgedFor(core, group) !== null;
-  return { wedged, status: stream.status, position, view: stream.view ?? null };
+function readContext(member: LocalMember): ReadContext {
+  const { status, view = null } = member.stream;
+  return { wedged: isWedged(member), status, position: member.membership.position, view };
 }
 
 /**

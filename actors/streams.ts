@@ -1,7 +1,7 @@
 /** What happens in a group, as observables. */
-import type { Observable } from 'rxjs';
+import { type Observable, defer, distinctUntilChanged, filter, map, startWith } from 'rxjs';
 import type { GroupStatus } from '../lib/events.js';
-import { changesOf, deliveriesOf, eventsOf, statusOf, viewsOf } from './host/replica/observables.js';
+import { changesOf, eventsOf } from './host/replica/observables.js';
 import { checkedFlag, checkKeys } from './host/options/options.js';
 import { memberOf } from './host/registry.js';
 import type { DeliveryEvent, GroupEvent } from './types/group-events.js';
@@ -41,7 +41,12 @@ export function events<Msg>(
  * ```
  */
 export function views(ref: GroupRef<never>): Observable<View> {
-  return viewsOf(memberOf(ref).stream);
+  const { stream } = memberOf(ref);
+  const later = stream.subject.pipe(
+    filter((event) => event.kind === 'view'),
+    map((event) => event.view),
+  );
+  return defer(() => (stream.view ? later.pipe(startWith(stream.view)) : later));
 }
 
 /**
@@ -54,7 +59,13 @@ export function views(ref: GroupRef<never>): Observable<View> {
  * ```
  */
 export function status(ref: GroupRef<never>): Observable<GroupStatus> {
-  return statusOf(memberOf(ref).stream);
+  const { stream } = memberOf(ref);
+  const later = stream.subject.pipe(
+    filter((event) => event.kind === 'status'),
+    map((event) => event.status),
+  );
+  // a new reason alone shows only in `events`
+  return defer(() => later.pipe(startWith(stream.status), distinctUntilChanged()));
 }
 
 /**
@@ -66,5 +77,5 @@ export function status(ref: GroupRef<never>): Observable<GroupStatus> {
  * ```
  */
 export function deliveries<Msg>(ref: GroupRef<Msg>): Observable<DeliveryEvent<Msg>> {
-  return deliveriesOf<Msg>(memberOf(ref).stream);
+  return events(ref).pipe(filter((event) => event.kind === 'delivery'));
 }

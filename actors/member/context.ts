@@ -224,15 +224,10 @@ export function contextOf(
   reason: CallReason,
   from: ViewMember,
   mine: boolean,
-  sender: unknown,
+  sender?: unknown,
 ): Context {
   if (member.versions && !('direct' in reason)) traceVersion(member, reason.position);
-  return (member.membership.call = new CallContext(
-    member,
-    reason,
-    member.membership.view as View,
-    from,
-    mine,
-    (sender as Ref<unknown>) ?? nobody,
-  ));
+  const { membership } = member;
+  const ctx = new CallContext(member, reason, membership.view as View, from, mine, (sender as Ref<unknown>) ?? nobody);
+  return (membership.call = ctx);
 }

@@ -1,7 +1,7 @@
 /** Calls the actor's function for each message and stores the new state. */
 import type { Delivery, GroupItem } from '../../lib/events.js';
 import { call, isPromise } from '../host/callbacks/calls.js';
-import type { LocalMember, Tracing } from '../host/host.js';
+import type { LocalMember } from '../host/host.js';
 import { deliveryEvent } from '../host/replica/observables.js';
 import { noteOf } from '../host/registry.js';
 import { isInternal, traceContextOf } from '../messages/payload.js';
@@ -48,34 +48,21 @@ function ownOutbox({ outbox, merging }: LocalMember, { from }: Delivery): LocalM
 /** Calls the actor's function for a multicast. Returns a promise if the function does. */
 export function deliver(member: LocalMember, item: Delivery, message: unknown): Promise<void> | undefined {
   const from = member.membership.view?.members[item.fromRank] ?? memberMaker(member.host, member.group)(item.from);
-  const sender =
-    member.outbox.senders.size > 0 && item.from.id === member.outbox.node
-      ? member.outbox.senders.get(item.message)
-      : undefined;
+  const sender = item.from.id === member.outbox.node ? member.outbox.senders.get(item.message) : undefined;
   const ctx = contextOf(member, item, from, item.mine, sender);
-  const { tracing } = member.host;
-  const context = tracing && traceContextOf(item);
-  const result =
-    tracing && context
-      ? callInSpan(member, tracing, item, context, message, ctx)
-      : call(member, member.behavior.f, member.membership.state, message, ctx);
+  const result = member.host.tracing
+    ? callInSpan(member, item, message, ctx)
+    : call(member, member.behavior.f, member.membership.state, message, ctx);
   if (isPromise(result)) return whenDelivered(member, item, message, from, result);
   delivered(member, item, message, from, result);
   return undefined;
 }
 
 /** A function of its own, because a closure in {@link deliver} would take memory at each call. */
-function callInSpan(
-  member: LocalMember,
-  tracing: Tracing,
-  item: Delivery,
-  context: Uint8Array,
-  message: unknown,
-  ctx: Context,
-): unknown {
-  return tracing.process(member, item, context, () =>
-    call(member, member.behavior.f, member.membership.state, message, ctx),
-  );
+function callInSpan(member: LocalMember, item: Delivery, message: unknown, ctx: Context): unknown {
+  const run = (): unknown => call(member, member.behavior.f, member.membership.state, message, ctx);
+  const context = traceContextOf(item);
+  return context ? member.host.tracing?.process(member, item, context, run) : run();
 }
 
 /** A function of its own for the same reason as {@link callInSpan}. */
@@ -104,7 +91,7 @@ export function delivered(
   if (item.request !== null && !member.behavior.mayReply) noteUnreplied(member, item);
   if (item.order === 'fifo') noteFifoApplied(member, item);
   const { subject, readers, view } = member.stream;
-  if (readers > 0 && view) subject?.next(deliveryEvent(message, from, item, view));
+  if (readers > 0 && view) subject.next(deliveryEvent(message, from, item, view));
 }
 
 /**
@@ -126,7 +113,7 @@ export function direct(
   const from =
     member.membership.view.members.find(({ id }) => id === item.from.id) ??
     memberMaker(member.host, member.group)(item.from);
-  const ctx = contextOf(member, directOf(member), from, true, undefined);
+  const ctx = contextOf(member, directOf(member), from, true);
   const result = lendToDirect(member, (state) => call(member, onDirect, state, message, ctx));
   return adopt(member, result, member.settings.kind === 'plain');
 }

@@ -254,7 +254,7 @@ export function apply(
       if (item.stable <= member.outbox.stable) return undefined;
       noteStable(member.outbox, item.stable);
       if (member.stream.readers > 0) {
-        member.stream.subject?.next({ kind: 'stable', id: `${member.outbox.node}:${item.stable}` });
+        member.stream.subject.next({ kind: 'stable', id: `${member.outbox.node}:${item.stable}` });
       }
       return undefined;
     case 'settled':

@@ -13,7 +13,7 @@ import { coreOf } from '../../lib/state/node.js';
 import { type LocalMember, tell } from '../host/host.js';
 import { Membership } from '../host/replica/membership.js';
 import type { NactParent } from '../host/nact/nact-internals.js';
-import { emitStatus, endStream } from '../host/replica/observables.js';
+import { emitStatus } from '../host/replica/observables.js';
 import { endHolding, returnRequests } from '../messages/backpressure.js';
 import { closeUnsent, failRest, failUnconfirmed } from '../queues/receipts.js';
 import { NotAMember } from '../types/errors.js';
@@ -184,7 +184,7 @@ function cleanUp(member: LocalMember, why: Error, status: 'left' | 'excluded'): 
   // for `afterStop`
   actor.state = member.membership.state;
   (Object.getPrototypeOf(actor) as NactParent).stop.call(actor);
-  endStream(stream);
+  stream.subject.complete();
   member.left.resolve();
   if (host.successors.get(group) === member) host.successors.delete(group);
   if (host.members.get(group) === member) vacate(member, why.message);

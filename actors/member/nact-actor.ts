@@ -86,5 +86,5 @@ function noteDropped(member: LocalMember, { message }: Error): void {
   const why = `${member.dropped} dispatched so far dropped: ${message}`;
   member.log.error(why);
   const { subject, status } = member.stream;
-  if (subject?.observed) subject.next({ kind: 'status', status, why });
+  subject.next({ kind: 'status', status, why });
 }

@@ -37,8 +37,8 @@ export function traceLeasedRead({ host, group, membership: { viewInfo, position 
   host.incarnation.trace?.record({ e: 'leased', g: group, v: String(viewInfo?.id), pos: position, since });
 }
 
-/** Reads do not wait for what a wedged member has sent, because that may never be delivered. */
-function isWedged({ host, group }: LocalMember): boolean {
+/** True if the member is cut off. Reads do not wait for what it has sent, because that may never be delivered. */
+export function isWedged({ host, group }: LocalMember): boolean {
   const { core } = host.incarnation;
   return core !== undefined && wedgedFor(core, group) !== null;
 }

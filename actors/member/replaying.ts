@@ -18,13 +18,7 @@ export function applyView(member: LocalMember, info: ViewInfo): Promise<void> | 
   const { view, state } = membership;
   enterView(member, info);
   if (!behavior.onView || !view) return undefined;
-  const result = call(
-    member,
-    behavior.onView,
-    state,
-    view,
-    contextOf(member, info, view.coordinator, false, undefined),
-  );
+  const result = call(member, behavior.onView, state, view, contextOf(member, info, view.coordinator, false));
   return adopt(member, result, () => state);
 }
 
@@ -36,7 +30,7 @@ export function applyMessage(member: LocalMember, item: Delivery): Promise<void>
   const { view, state } = member.membership;
   const message = messageIn(member, item);
   if (message === noMessage) return undefined;
-  const ctx = contextOf(member, item, must(view?.members[item.fromRank], 'the sender'), false, undefined);
+  const ctx = contextOf(member, item, must(view?.members[item.fromRank], 'the sender'), false);
   const fail = (error: unknown): never => {
     keepIfStopped(member, item);
     throw error;

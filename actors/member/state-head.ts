@@ -18,6 +18,7 @@ import { decode } from '../codec/decoder.js';
 import { encode } from '../codec/encoder.js';
 import { noRefs } from '../codec/wire-format.js';
 import { versionPage } from '../codec/version-marks.js';
+import { concat } from '../../lib/wire/bytes.js';
 
 const lengthBytes = 4;
 
@@ -35,7 +36,7 @@ export function behind(head: Uint8Array, encoder: SnapshotEncoder, chunks: Itera
   let isFirst = true;
   const headed = ({ chunk, last }: SnapshotChunk): SnapshotChunk => {
     isFirst = false;
-    return { chunk: withHead(head, chunk), last };
+    return { chunk: concat([head], chunk), last };
   };
   return {
     next() {
@@ -53,20 +54,12 @@ export function behind(head: Uint8Array, encoder: SnapshotEncoder, chunks: Itera
 function headOf({ membership }: LocalMember): Uint8Array {
   const { structures, ancestry } = membership;
   const table = withLength(structures ? packTable(structures) : new Uint8Array(0));
-  return ancestry ? withHead(table, withLength(encode([ancestry.contents, ancestry.missing], noRefs))) : table;
+  return ancestry ? concat([table], withLength(encode([ancestry.contents, ancestry.missing], noRefs))) : table;
 }
 
 function withLength(block: Uint8Array): Uint8Array {
-  const bytes = withHead(new Uint8Array(lengthBytes), block);
+  const bytes = concat([new Uint8Array(lengthBytes)], block);
   new DataView(bytes.buffer).setUint32(0, block.length);
-  return bytes;
-}
-
-/** Puts a head before a chunk. */
-export function withHead(head: Uint8Array, chunk: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(head.length + chunk.length);
-  bytes.set(head);
-  bytes.set(chunk, head.length);
   return bytes;
 }
 

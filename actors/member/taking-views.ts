@@ -11,7 +11,7 @@ import type { LocalMember } from '../host/host.js';
 import { emitView } from '../host/replica/observables.js';
 import { memberMaker } from '../messages/references.js';
 import { noteViewApplied } from './comparing/omissions.js';
-import { withSystemState } from './comparing/digests.js';
+import { withSystemState, traceDigest } from './comparing/digests.js';
 import { endCall, enterView } from './composing/effects.js';
 import { contextOf } from './context.js';
 import { viewOf } from './views.js';
@@ -34,7 +34,7 @@ export function takeView(member: LocalMember, info: ViewInfo): Promise<void> | u
   enterView(member, info);
   beginRounds(member, info);
   const { onView } = member.behavior;
-  const ctx = contextOf(member, info, view.coordinator, view.rank === 0, undefined);
+  const ctx = contextOf(member, info, view.coordinator, view.rank === 0);
   const result = onView ? call(member, onView, member.membership.state, view, ctx) : undefined;
   const adopt = (state: unknown): undefined => {
     if (state !== undefined) member.membership.state = state;
@@ -49,7 +49,7 @@ export function takeView(member: LocalMember, info: ViewInfo): Promise<void> | u
 export function viewTaken(member: LocalMember): void {
   const { view } = member.membership;
   if (!view) return;
-  traceDigest(member, view.id);
+  traceState(member);
   rollouts.get(member)?.poll();
   emitView(member.stream, view);
   if (member.merging) offerInTurn(member, member.merging);
@@ -58,18 +58,10 @@ export function viewTaken(member: LocalMember): void {
 /** A larger state gets no digest in the trace, because the digest would hold up the view for too long. In bytes. */
 const digestBytesMax = 1024 * 1024;
 
-/** Writes a digest of the state at a view to the trace, so that a reader of the traces can compare the replicas. */
-function traceDigest(member: LocalMember, v: string): void {
-  const { trace } = member.host.incarnation;
-  if (!trace || !hasState(member) || member.settings.kind !== 'replicated') return;
-  if (sizeOf(member.membership.state, digestBytesMax) > digestBytesMax) return;
-  trace.record({
-    e: 'hash',
-    g: member.group,
-    ...(member.merging && { dom: member.membership.viewInfo?.domain ?? '' }),
-    v,
-    pos: member.membership.position,
-    h: withSystemState(member, digestWith(member.host.refs, member.membership.state).slice(0, 16)),
-  });
-  trace.flush();
+function traceState(member: LocalMember): void {
+  const { host, settings } = member;
+  const { state, viewInfo, position } = member.membership;
+  if (!host.incarnation.trace || !viewInfo || !hasState(member) || settings.kind !== 'replicated') return;
+  if (sizeOf(state, digestBytesMax) > digestBytesMax) return;
+  traceDigest(member, viewInfo, position, withSystemState(member, digestWith(host.refs, state).slice(0, 16)));
 }

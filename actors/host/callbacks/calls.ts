@@ -10,8 +10,6 @@ import type { Host, LocalMember } from '../host.js';
 /** A call of a user's function. It is open until the function has returned, or until the promise that it returned is settled. */
 interface UserCall {
   readonly member: LocalMember;
-  readonly host: Host;
-  readonly group: string;
   open: boolean;
 }
 
@@ -54,7 +52,7 @@ export function isTrusted({ asynchronous, returned }: LocalMember): boolean {
 
 /** A function of its own, because its closures would take memory at each trusted call. */
 function callWatched<A, B, C>(member: LocalMember, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
-  const open: UserCall = { member, host: member.host, group: member.group, open: true };
+  const open: UserCall = { member, open: true };
   callsOpen += 1;
   const close = () => {
     open.open = false;
@@ -136,7 +134,9 @@ export function guard(
     suspects = [...suspects, () => refuse(new WouldDeadlock(group, what))];
   }
   const open = calls.getStore();
-  return open?.open && open.host === host && open.group === group ? new WouldDeadlock(group, what) : undefined;
+  return open?.open && open.member.host === host && open.member.group === group
+    ? new WouldDeadlock(group, what)
+    : undefined;
 }
 
 const guards = new WeakMap<Host, Guard>();
@@ -154,7 +154,7 @@ export function guardOf(host: Host): Guard {
 /** True if the caller is the member's function during a replay of the log. It has sent its messages before. */
 export function isRepeating(member: LocalMember): boolean {
   if (!member.membership.isRecovering) return false;
-  const inside = calls.getStore();
+  const inside = calls.getStore()?.member;
   return trusted === member || (inside?.host === member.host && inside.group === member.group);
 }
 

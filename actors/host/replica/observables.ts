@@ -4,18 +4,17 @@
  * `views`, `deliveries` and `status` are synchronous filters of this stream. So they keep the order between views and messages, which is
  * what virtual synchrony guarantees. A subscriber loses this order with operators such as `observeOn`.
  *
- * The library creates events only while somebody listens.
+ * The library creates the events of messages only while somebody listens.
  */
-import { distinctUntilChanged, filter, map, Observable, Subject } from 'rxjs';
+import { filter, Observable, Subject } from 'rxjs';
 import type { Delivery, GroupStatus } from '../../../lib/events.js';
 import { copyOfValue } from '../../codec/copying.js';
-import type { DeliveryEvent, GroupEvent } from '../../types/group-events.js';
+import type { GroupEvent } from '../../types/group-events.js';
 import type { Member, View } from '../../types/views.js';
 
 /** The events of a group. The other fields hold what a new subscriber gets first. */
 export class GroupStream {
-  /** Made for the first subscriber, or at the member's end. */
-  subject: Subject<GroupEvent> | undefined;
+  readonly subject = new Subject<GroupEvent>();
   /** The subscriptions that get deliveries. Those to views and to the status do not count. */
   readers = 0;
   view: View | undefined;
@@ -25,27 +24,18 @@ export class GroupStream {
   since = Date.now();
 }
 
-function subjectOf(stream: GroupStream): Subject<GroupEvent> {
-  return (stream.subject ??= new Subject());
-}
-
-/** Completes the stream, also for those who subscribe later. */
-export function endStream(stream: GroupStream): void {
-  subjectOf(stream).complete();
-}
-
 /** Sets the status and tells subscribers. */
 export function emitStatus(stream: GroupStream, status: GroupStatus, why: string): void {
   if (status !== stream.status) stream.since = Date.now();
   stream.status = status;
   stream.why = why;
-  if (stream.subject?.observed) stream.subject.next({ kind: 'status', status, why });
+  stream.subject.next({ kind: 'status', status, why });
 }
 
 /** Sets the view and tells subscribers. */
 export function emitView(stream: GroupStream, view: View): void {
   stream.view = view;
-  if (stream.subject?.observed) stream.subject.next({ kind: 'view', view });
+  stream.subject.next({ kind: 'view', view });
 }
 
 /**
@@ -78,42 +68,11 @@ export function eventsOf<Msg>(stream: GroupStream): Observable<GroupEvent<Msg>> 
   return new Observable<GroupEvent>((subscriber) => {
     stream.readers += 1;
     subscriber.add(() => (stream.readers -= 1));
-    return subjectOf(stream).subscribe(subscriber);
+    return stream.subject.subscribe(subscriber);
   }) as Observable<GroupEvent<Msg>>;
 }
 
 /** The views and changes of status among {@link eventsOf}. Messages cost such a subscriber nothing. */
 export function changesOf<Msg>(stream: GroupStream): Observable<GroupEvent<Msg>> {
-  return subjectOf(stream).pipe(filter((event) => event.kind === 'view' || event.kind === 'status'));
-}
-
-/** The current view, if there is one, and every later one. */
-export function viewsOf(stream: GroupStream): Observable<View> {
-  return new Observable((subscriber) => {
-    if (stream.view) subscriber.next(stream.view);
-    return subjectOf(stream)
-      .pipe(
-        filter((event) => event.kind === 'view'),
-        map((event) => event.view),
-      )
-      .subscribe(subscriber);
-  });
-}
-
-/** The current status and every later one. Does not repeat a status if only its reason changes; {@link eventsOf} shows that. */
-export function statusOf(stream: GroupStream): Observable<GroupStatus> {
-  return new Observable<GroupStatus>((subscriber) => {
-    subscriber.next(stream.status);
-    return subjectOf(stream)
-      .pipe(
-        filter((event) => event.kind === 'status'),
-        map((event) => event.status),
-      )
-      .subscribe(subscriber);
-  }).pipe(distinctUntilChanged());
-}
-
-/** Every delivery, after the actor's function has run. */
-export function deliveriesOf<Msg>(stream: GroupStream): Observable<DeliveryEvent<Msg>> {
-  return eventsOf<Msg>(stream).pipe(filter((event) => event.kind === 'delivery'));
+  return stream.subject.pipe(filter((event) => event.kind === 'view' || event.kind === 'status'));
 }

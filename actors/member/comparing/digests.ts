@@ -118,15 +118,16 @@ function digestOfState(member: LocalMember, digests: Digests): string {
   return 'too large';
 }
 
-function traceDigest(member: LocalMember, view: ViewInfo, position: number, h: string): void {
+/** Writes a digest to the trace, so that a reader of the traces can compare the replicas. */
+export function traceDigest(member: LocalMember, view: ViewInfo, position: number, h: string): void {
   const { trace } = member.host.incarnation;
   trace?.record({
     e: 'hash',
     g: member.group,
+    ...(member.merging && { dom: view.domain }),
     v: String(view.id),
     pos: position,
     h,
-    ...(member.merging && { dom: view.domain }),
   });
   trace?.flush();
 }

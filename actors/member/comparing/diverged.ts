@@ -17,6 +17,6 @@ export function diverged(member: LocalMember, where: string, position = member.m
   const { trace } = host.incarnation;
   trace?.record({ e: 'diverged', g: group, v: String(membership.viewInfo?.id), pos: position });
   trace?.flush();
-  if (stream.subject?.observed && stream.view) stream.subject.next({ kind: 'diverged', position, view: stream.view });
+  if (stream.view) stream.subject.next({ kind: 'diverged', position, view: stream.view });
   beginRejoin(member);
 }

@@ -105,11 +105,8 @@ const viewsRememberedMax = 64;
 
 function forgetOldest(member: LocalMember, map: Map<string, unknown>): void {
   if (map.size <= verdictsRememberedMax) return;
-  for (const oldest of map.keys()) {
-    map.delete(oldest);
-    noteOf(member, 'warn', 'verdicts', `'${member.group}' leaves out too many messages to compare them all`);
-    return;
-  }
+  map.delete(map.keys().next().value as string);
+  noteOf(member, 'warn', 'verdicts', `'${member.group}' leaves out too many messages to compare them all`);
 }
 
 /** Sends the waiting verdicts, if none are under way and the queue has room. */

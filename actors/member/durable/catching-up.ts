@@ -11,11 +11,11 @@ import { tell, type LocalMember } from '../../host/host.js';
 import { append, type Journal } from '../../host/journal/journal.js';
 import { clearOmissions } from '../../host/replica/membership.js';
 import { reportProgress } from '../restore.js';
-import { withHead } from '../state-head.js';
 import { startInstead, startSnapshots } from '../transfer.js';
 import { oldLogOf } from './old-logs.js';
 import { recoverFrom } from './recovering.js';
 import { checksumOf, encodesBeside } from './snapshots.js';
+import { concat } from '../../../lib/wire/bytes.js';
 
 type ViewItem = Extract<GroupItem, { kind: 'view' }>;
 type SuffixItem = Extract<GroupItem, { kind: 'state' }>;
@@ -78,7 +78,7 @@ async function missedBy(
     member.log.warn(`${joiner} gets the whole state of '${member.group}', as the log cannot be read: ${String(error)}`);
     return undefined;
   }
-  const records = suffix.records.map((record) => withHead(fieldsOf(record), record.body ?? new Uint8Array(0)));
+  const records = suffix.records.map((record) => concat([fieldsOf(record)], record.body ?? new Uint8Array(0)));
   return { incarnation: older.incarnation, end: older.end, records };
 }
 

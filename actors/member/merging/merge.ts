@@ -47,13 +47,7 @@ async function mergeOne(member: LocalMember, { merge }: Merging, item: Delivery,
   if (!from || isGone(member)) return;
   const { id: c, members: m } = other;
   traceAt(member, item.view, item.position, { e: 'merge', c, m });
-  const merged = await call(
-    member,
-    merge,
-    membership.state,
-    state,
-    contextOf(member, item, from, item.mine, undefined),
-  );
+  const merged = await call(member, merge, membership.state, state, contextOf(member, item, from, item.mine));
   endCall(member);
   if (merged === undefined) throw new TypeError('merge returned nothing: return the merged state');
   membership.state = merged;
