@@ -18,8 +18,7 @@ export function toMembers(node: Node, view: AgreedView): Packer {
 /** The audience of a view; null if its packets go to all nodes. */
 export function audienceOf(node: Node, view: AgreedView): Audience | null {
   if (view.members.length === 1) return nobody;
-  const known = node.routing.audiences.get(view.ranks);
-  return known === undefined ? entryOf(node.routing.audiences, view.ranks, () => findAudience(node, view)) : known;
+  return entryOf(node.routing.audiences, view.ranks, () => findAudience(node, view));
 }
 
 function findAudience({ domain, self, routing }: Node, { ranks }: AgreedView): Audience | null {

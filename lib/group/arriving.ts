@@ -64,7 +64,13 @@ export function scan(node: Node, group: Group, state: ViewState, rank: Rank, chu
     const kind = kindOf(first);
     if (endsMulticast(first)) {
       const own = isWhole ? wholes[taken++]?.payload : undefined;
-      const pending = createPending(state, rank, seqno, message, first, bytes, own);
+      const uniform = (first & uniformFlag) !== 0;
+      const pending = new ReceivedMulticasts(state.info, rank, orderOfKind(kind), uniform, message, seqno, bytes);
+      readPayload(stream, pending, first, own);
+      if (kind !== RecordKind.fifo) {
+        pending.dependencies = state.dependenciesRead[rank] ?? null;
+        state.dependenciesRead[rank] = null;
+      }
       message++;
       if (kind === RecordKind.barrier || pending.bytes !== bytes) takeMulticasts(node, group, state, pending);
       else {
@@ -100,56 +106,23 @@ function assign(node: Node, state: ViewState, pairs: readonly RankCount[], by: S
   }
 }
 
-/** The multicast that ends with the payload at `place`. */
-function createPending(
-  state: ViewState,
-  rank: Rank,
-  seqno: Seqno,
-  message: number,
-  first: number,
-  bytes: Uint8Array,
-  own: Uint8Array | undefined,
-): ReceivedMulticasts {
-  const stream = must(state.streams[rank], 'stream');
-  const kind = kindOf(first);
-  let whole = own ?? bytes;
-  let { start, end } = place;
-  if (stream.partial !== null) whole = endAssembly(stream.partial, bytes.subarray(start, end));
-  if (whole !== bytes) {
-    stream.partial = null;
-    [start, end] = [0, whole.length];
-  }
-  const asked = (first & requestFlag) === 0 ? null : readHead(whole.subarray(start, end));
+/** Fills in a multicast that ends with the payload at `place`. `own`: its whole payload, at its sender. */
+function readPayload(stream: Stream, pending: ReceivedMulticasts, first: number, own: Uint8Array | undefined): void {
+  const { message } = pending;
+  const whole = stream.partial ? endAssembly(stream.partial, pending.bytes.subarray(place.start, place.end)) : own;
+  stream.partial = null;
+  if (whole) pending.bytes = whole;
+  pending.start = whole ? 0 : place.start;
+  pending.end = whole ? whole.length : place.end;
+  const asked = (first & requestFlag) === 0 ? null : readHead(pending.bytes.subarray(pending.start, pending.end));
   if (asked) {
-    start += asked.length;
+    pending.start += asked.length;
     stream.headed = { head: asked.head, message };
   }
   const headed = asked || (first & nextFlag) !== 0 ? stream.headed : null;
-  let dependencies: readonly RankCount[] | null = null;
-  if (kind !== RecordKind.fifo) {
-    dependencies = state.dependenciesRead[rank] ?? null;
-    state.dependenciesRead[rank] = null;
-  }
-  return new ReceivedMulticasts({
-    kind: 'deliveries',
-    from: must(state.info.members[rank], 'member'),
-    fromRank: rank,
-    order: orderOfKind(kind),
-    uniform: (first & uniformFlag) !== 0,
-    time: stream.time,
-    mine: rank === state.rank,
-    view: state.info,
-    request: headed && headAfter(headed.head, message - headed.message),
-    count: 1,
-    payloadBytes: end - start,
-    message,
-    position: 0,
-    bytes: whole,
-    start,
-    end,
-    seqno,
-    dependencies,
-  });
+  pending.request = headed && headAfter(headed.head, message - headed.message);
+  pending.payloadBytes = pending.end - pending.start;
+  pending.time = stream.time;
 }
 
 function takeMulticasts(node: Node, group: Group, state: ViewState, pending: ReceivedMulticasts): void {

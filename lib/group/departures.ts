@@ -6,16 +6,13 @@ import { infoOf } from '../durable/records.js';
 import type { ViewInfo } from '../events.js';
 import { departures } from '../links/messages.js';
 import type { HeldItem } from '../state/group.js';
-import { Reader, Writer } from '../wire/bytes.js';
+import { Reader } from '../wire/bytes.js';
+import { encode } from '../wire/schema.js';
 
 /** Encodes the departures of a view. */
 export function packDepartures(left: ViewInfo['left']): Uint8Array {
-  const w = new Writer();
-  departures.write(
-    w,
-    left.map(({ member: { id, joined }, cause }) => ({ member: { node: id, joined }, cause })),
-  );
-  return w.bytes.slice(0, w.length);
+  const named = left.map(({ member: { id, joined }, cause }) => ({ member: { node: id, joined }, cause }));
+  return encode(departures, named);
 }
 
 /** Decodes them. Throws {@link Malformed}. */

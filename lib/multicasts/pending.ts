@@ -7,6 +7,7 @@ import type { Deliveries, MemberInfo, RequestHead, ViewInfo } from '../events.js
 import type { MessageNumber, Position, Rank, Seqno, WallTime } from '../ids.js';
 import type { Order } from '../membership/configuration.js';
 import type { RankCount } from './record.js';
+import { must } from '../assert.js';
 
 /**
  * Multicasts that were received one after the other in one frame. The same objects become deliveries.
@@ -14,53 +15,39 @@ import type { RankCount } from './record.js';
  * A class, for the reason that queued.ts gives: each would keep a whole frame alive.
  */
 export class ReceivedMulticasts implements Deliveries {
-  declare readonly kind: 'deliveries';
-  declare readonly from: MemberInfo;
-  declare readonly fromRank: Rank;
-  declare readonly order: Order;
-  declare readonly uniform: boolean;
-  declare time: WallTime;
-  declare mine: boolean;
-  declare readonly view: ViewInfo;
-  declare request: RequestHead | null;
-  declare count: number;
-  declare payloadBytes: number;
-  declare message: MessageNumber;
-  declare position: Position;
-  declare bytes: Uint8Array;
-  declare start: number;
-  declare end: number;
-  /** The seqno of the first of them. */
-  declare seqno: Seqno;
+  readonly kind = 'deliveries';
+  readonly from: MemberInfo;
+  mine: boolean;
+  time: WallTime = 0;
+  request: RequestHead | null = null;
+  count = 1;
+  payloadBytes = 0;
+  position: Position = 0;
+  start = 0;
+  end = 0;
   /** What has changed in the sender's past since its last multicast before the first of these; null if nothing has. */
-  declare dependencies: readonly RankCount[] | null;
+  dependencies: readonly RankCount[] | null = null;
 
-  constructor(model: ReceivedMulticasts) {
-    this.kind = model.kind;
-    this.from = model.from;
-    this.fromRank = model.fromRank;
-    this.order = model.order;
-    this.uniform = model.uniform;
-    this.time = model.time;
-    this.mine = model.mine;
-    this.view = model.view;
-    this.request = model.request;
-    this.count = model.count;
-    this.payloadBytes = model.payloadBytes;
-    this.message = model.message;
-    this.position = model.position;
-    this.bytes = model.bytes;
-    this.start = model.start;
-    this.end = model.end;
-    this.seqno = model.seqno;
-    this.dependencies = model.dependencies;
+  constructor(
+    readonly view: ViewInfo,
+    readonly fromRank: Rank,
+    readonly order: Order,
+    readonly uniform: boolean,
+    public message: MessageNumber,
+    /** The seqno of the first of them. */
+    public seqno: Seqno,
+    public bytes: Uint8Array,
+  ) {
+    this.from = must(view.members[fromRank], 'member');
+    this.mine = fromRank === view.rank;
   }
 }
 
 /** Takes out the first `count` multicasts, or all if there are no more. */
 export function split(pending: ReceivedMulticasts, count: number): ReceivedMulticasts {
   if (count >= pending.count) return pending;
-  const first = new ReceivedMulticasts(pending);
+  const { view, fromRank, order, uniform, message, seqno, bytes } = pending;
+  const first = Object.assign(new ReceivedMulticasts(view, fromRank, order, uniform, message, seqno, bytes), pending);
   first.count = count;
   for (let i = 0; i < count; i++) skipOne(pending);
   first.payloadBytes -= pending.payloadBytes;

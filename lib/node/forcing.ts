@@ -2,8 +2,7 @@
 import { groupRecordOf } from '../durable/resuming.js';
 import { holderWait } from '../group/copies.js';
 import { force, misnamed } from '../membership/forcing.js';
-import { release } from '../membership/requesting.js';
-import { reconsider } from '../membership/requesting.js';
+import { reconsider, release } from '../membership/requesting.js';
 import { holdersOf } from '../membership/roster.js';
 import { log, type Node } from '../state/node.js';
 

@@ -17,9 +17,11 @@ import { coreOf, type Node } from '../state/node.js';
 import { takeSynced } from '../durable/confirming.js';
 import { linkHasRoom, sendState } from '../p2p/sending.js';
 import { linkMessageBytesMax } from '../limits.js';
+import { abandonRequests, failAsk } from '../requests/answers.js';
+import { beginRequest } from '../requests/asking.js';
 
 /** The user wants this node to have a member in a group. */
-export function joinGroup(node: Node, event: NodeEvent & { kind: 'join-group' }): void {
+function joinGroup(node: Node, event: NodeEvent & { kind: 'join-group' }): void {
   // nobody would ask this member to leave again, so the node could never leave the domain
   if (node.leavingDomain !== 'no') return;
   const existing = node.groups.get(event.group);
@@ -42,10 +44,16 @@ function requestJoin(node: Node, { name, settings, isShard }: Group): void {
   carryOut(node);
 }
 
-type GroupInput = Exclude<Extract<NodeEvent, { group: string }>, { kind: 'join-group' | 'request' | 'abandon' }>;
-
-/** Takes in an event of a member's user or actor. */
-export function stepGroup(node: Node, group: Group, event: GroupInput): void {
+/** Takes in an event of a group's user, or of the actor of its member. */
+export function stepGroup(node: Node, event: Extract<NodeEvent, { group: string }>): void {
+  if (event.kind === 'join-group') return joinGroup(node, event);
+  if (event.kind === 'request') return beginRequest(node, event);
+  if (event.kind === 'abandon') return abandonRequests(node, event.group, event.why);
+  const group = node.groups.get(event.group);
+  if (!group || group.ended) {
+    if (event.kind === 'multicast' && event.ask) failAsk(node, event.ask);
+    return;
+  }
   switch (event.kind) {
     case 'leave-group':
       return leaveGroup(node, group, event.abort ?? false);

@@ -28,11 +28,10 @@ import {
   livenessConnectionBroke,
   tick as tickMembership,
 } from '../membership/membership.js';
-import { abandonRequests, failAsk } from '../requests/answers.js';
-import { beginRequest, sendUnsent, tickAsks } from '../requests/asking.js';
+import { sendUnsent, tickAsks } from '../requests/asking.js';
 import { setClock } from '../group/clock.js';
 import { forgetPieces } from '../wire/pieces.js';
-import { joinGroup, stepGroup } from './group-events.js';
+import { stepGroup } from './group-events.js';
 import { receivePacket } from './inbound.js';
 import type { NodeOptions } from '../state/options.js';
 import { resumeSends } from './resuming-sends.js';
@@ -41,9 +40,8 @@ import { firstDue, serveGroups, wakeTimed } from './serving.js';
 import { Node, log, trace } from '../state/node.js';
 import { forceNode } from './forcing.js';
 import { updateStatus } from '../group/replica.js';
-import { readVotes } from '../membership/restart/votes-form.js';
 import { inherit, votesToKeep } from '../membership/restart/votes.js';
-import { formatOf, writeVotes } from '../membership/restart/votes-form.js';
+import { formatOf, readVotes, writeVotes } from '../membership/restart/votes-form.js';
 import { measureDistances } from './measuring.js';
 import { tickRouting, useChannels } from './routing.js';
 import { sendSpareReplies } from '../requests/serving.js';
@@ -66,6 +64,7 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
   node.now = now;
   // requests must not wait for multicasts that come after them
   if (node.asks.unsent.size > 0 && event.kind !== 'request') sendUnsent(node);
+  if ('group' in event) return stepGroup(node, event);
   switch (event.kind) {
     case 'datagram':
     case 'stream':
@@ -90,8 +89,6 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       return carryOut(node);
     case 'tick':
       return tick(node, event.behind ?? false, now);
-    case 'join-group':
-      return joinGroup(node, event);
     case 'clock':
       return setClock(node, event.wall);
     case 'has-channels':
@@ -117,29 +114,6 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       prepareToLeave(node.membership);
       for (const group of node.groups.values()) leaveGroup(node, group, false);
       return;
-    case 'leave-group':
-    case 'multicast':
-    case 'direct':
-    case 'flush':
-    case 'consumed':
-    case 'refuse':
-    case 'reply':
-    case 'silent':
-    case 'snapshot':
-    case 'logs':
-    case 'synced':
-    case 'notice':
-    case 'out-of-band':
-    case 'state-taken': {
-      const group = node.groups.get(event.group);
-      if (group && !group.ended) stepGroup(node, group, event);
-      else if (event.kind === 'multicast' && event.ask) failAsk(node, event.ask);
-      return;
-    }
-    case 'request':
-      return beginRequest(node, event);
-    case 'abandon':
-      return abandonRequests(node, event.group, event.why);
     case 'remote':
       return sendRemote(node, event.to, event.payload);
     default:
@@ -191,10 +165,7 @@ export function ready(node: Node, now: Millis): readonly Effect[] {
     node.bytesOut += packet.bytes.length;
     node.packetsOut++;
   }
-  const { effects } = node;
-  for (const packet of packets) effects.push(packet);
-  for (const delivery of deliveries) effects.push(delivery);
-  for (const last of node.lastEffects) effects.push(last);
+  const effects = [...node.effects, ...packets, ...deliveries, ...node.lastEffects];
   const votes = votesToKeep(node.membership);
   if (votes !== null) effects.unshift({ kind: 'votes', bytes: writeVotes(votes), format: formatOf(votes) });
   node.effects = [];

@@ -70,9 +70,7 @@ function isTold(told: CausalPast | undefined, state: ViewState): boolean {
 }
 
 function pastIn(state: ViewState): CausalPast {
-  const seqnos: Seqno[] = [];
-  for (let rank = 0; rank < state.size; rank++) seqnos.push(seqnoIn(state, rank));
-  return { view: state.view.id, seqnos };
+  return { view: state.view.id, seqnos: state.delivered.map((_, rank) => seqnoIn(state, rank)) };
 }
 
 /**

@@ -22,20 +22,23 @@ class TracedAsks {
   readonly silent = new Set<string>();
   readonly ended = new Map<string, Of<'asked'>>();
 
-  constructor(readonly history: History) {}
+  constructor(
+    readonly found: Finding,
+    readonly history: History,
+  ) {}
 }
 
 /** RPC, see the head of this file. */
 export function rpc(found: Finding, history: History): void {
-  const asks = new TracedAsks(history);
+  const asks = new TracedAsks(found, history);
   for (const record of history.asks) {
     const key = keyOf(record.g, record.r);
     if (asks.asks.has(key)) violate(found, `ask ${record.r} begins twice`, asks.asks.get(key), record);
     else asks.asks.set(key, record);
     found.held += 1;
   }
-  for (const answer of history.answers) checkAnswer(found, asks, answer);
-  for (const end of history.asked) checkEnd(found, asks, end);
+  for (const answer of history.answers) checkAnswer(asks, answer);
+  for (const end of history.asked) checkEnd(asks, end);
   for (const [key, record] of asks.asks) {
     const isAlive = history.quiesced && history.alive.has(record.p);
     if (isAlive && !asks.ended.has(key)) violate(found, `ask ${record.r} never ends`, record);
@@ -46,7 +49,7 @@ function servingsOf(history: History, { g, r }: { readonly g: string; readonly r
   return history.groups.get(g)?.requests.get(r) ?? [];
 }
 
-function checkAnswer(found: Finding, { history, asks, answers, silent }: TracedAsks, answer: TracedAnswer): void {
+function checkAnswer({ found, history, asks, answers, silent }: TracedAsks, answer: TracedAnswer): void {
   const { record, isDelivered } = answer;
   const key = keyOf(record.g, record.r, record.p);
   if (record.silent) {
@@ -74,16 +77,16 @@ function membershipsOf(history: History, record: Of<'answered'>): number {
   return new Set(own.map(({ stay }) => stay.membership)).size;
 }
 
-function checkEnd(found: Finding, all: TracedAsks, asked: TracedAsk): void {
+function checkEnd(all: TracedAsks, asked: TracedAsk): void {
   const { record } = asked;
   const ask = all.asks.get(keyOf(record.g, record.r));
   const before = all.ended.get(keyOf(record.g, record.r));
-  if (ask === undefined) return violate(found, `${record.r} ends and never began`, record);
-  if (before !== undefined) return violate(found, `ask ${record.r} ends twice`, before, record);
+  if (ask === undefined) return violate(all.found, `${record.r} ends and never began`, record);
+  if (before !== undefined) return violate(all.found, `ask ${record.r} ends twice`, before, record);
   all.ended.set(keyOf(record.g, record.r), record);
   const views = viewsOfDelivery(all.history, ask);
-  checkReplies(found, all, ask, record, views);
-  if (record.outcome === 'ok' && views.length > 0) checkMissing(found, all, ask, asked, views);
+  checkReplies(all, ask, record, views);
+  if (record.outcome === 'ok' && views.length > 0) checkMissing(all, ask, asked, views);
 }
 
 /** The views in which the question was delivered. */
@@ -93,24 +96,18 @@ function viewsOfDelivery(history: History, ask: Of<'ask'>): readonly TracedView[
   return view === undefined ? [] : [view];
 }
 
-function checkReplies(
-  found: Finding,
-  all: TracedAsks,
-  ask: Of<'ask'>,
-  asked: Of<'asked'>,
-  views: readonly TracedView[],
-): void {
+function checkReplies(all: TracedAsks, ask: Of<'ask'>, asked: Of<'asked'>, views: readonly TracedView[]): void {
   const names = new Set<string>();
   for (const member of asked.got) {
-    if (names.has(member)) violate(found, `ask ${asked.r} counts ${member} twice`, ask, asked);
+    if (names.has(member)) violate(all.found, `ask ${asked.r} counts ${member} twice`, ask, asked);
     names.add(member);
     if (views.length > 0 && !views.some(({ ranks }) => ranks.has(member))) {
       const where = views.map(({ id }) => id).join(', ');
-      violate(found, `ask ${asked.r} has a reply of ${member}, not in view ${where}`, ask, asked);
+      violate(all.found, `ask ${asked.r} has a reply of ${member}, not in view ${where}`, ask, asked);
     }
-    if (asked.missing.includes(member)) violate(found, `ask ${asked.r} has and lacks ${member}`, ask, asked);
+    if (asked.missing.includes(member)) violate(all.found, `ask ${asked.r} has and lacks ${member}`, ask, asked);
     if (!hasAnswered(all, ask, member)) {
-      violate(found, `ask ${asked.r} has a reply of ${member}, which did not answer`, ask, asked);
+      violate(all.found, `ask ${asked.r} has a reply of ${member}, which did not answer`, ask, asked);
     }
   }
 }
@@ -128,13 +125,7 @@ function hasAnswered({ history, answers }: TracedAsks, ask: Of<'ask'>, member: s
  * Checks that each member of a view of delivery has replied or is named as missing. If there are too few replies, each
  * missing member needs a reason.
  */
-function checkMissing(
-  found: Finding,
-  all: TracedAsks,
-  ask: Of<'ask'>,
-  asked: TracedAsk,
-  views: readonly TracedView[],
-): void {
+function checkMissing(all: TracedAsks, ask: Of<'ask'>, asked: TracedAsk, views: readonly TracedView[]): void {
   const { got, missing } = asked.record;
   const named = new Set([...got, ...missing]);
   const expected = views.filter(
@@ -143,11 +134,11 @@ function checkMissing(
   );
   if (expected.length === 0) {
     const sentence = `ask ${ask.r} ends without telling of each member of the view of its delivery`;
-    return violate(found, sentence, ask, asked.record);
+    return violate(all.found, sentence, ask, asked.record);
   }
   const there = expected.map((view) => missingWithout(all, ask, asked, view));
   if (there.some((member) => member === null)) return;
-  violate(found, `ask ${ask.r} ends without ${there[0] ?? ''}, which is still in the view`, ask, asked.record);
+  violate(all.found, `ask ${ask.r} ends without ${there[0] ?? ''}, which is still in the view`, ask, asked.record);
 }
 
 /** A member that is missing without a reason; null if there is none, or if there are enough replies. */
