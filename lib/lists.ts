@@ -18,12 +18,6 @@ export function entryOf<K, V>(
   return value;
 }
 
-/** Makes a function that finds items by id, for a caller that looks for about all of them. */
-export function finderOf<T extends { readonly id: string }>(items: readonly T[]): (id: string) => T | undefined {
-  const index = new Map(items.map((item) => [item.id, item]));
-  return (id) => index.get(id);
-}
-
 /** So many zeros. A short array takes a third of the memory of a typed one, and is made ten times as fast. */
 export function zeros(length: number): number[] {
   return new Array<number>(length).fill(0);

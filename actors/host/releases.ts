@@ -1,26 +1,21 @@
 /** Tells nodes of this release from those of the one before, for rules that all members must change together. */
 import type { NodeId } from '../../lib/ids.js';
 import type { Config } from '../../lib/membership/configuration.js';
+import { setRecent } from '../../lib/lists.js';
 
 /** So many departed nodes are remembered: a member may still have to apply what was delivered before they left. */
 const departedMax = 4096;
 
 /** The nodes that run a release later than 0.3.0, present and departed. */
 export class Releases {
-  readonly #current = new Set<NodeId>();
+  readonly #current = new Map<NodeId, true>();
 
   /** Takes on a new configuration of the domain. */
   follow(config: Config | undefined): void {
     const nodes = config?.nodes ?? [];
-    for (const { id, capabilities } of nodes) {
-      // moves present nodes to the end, so that the departed ones are forgotten first
-      this.#current.delete(id);
-      if (capabilities.release >= 4) this.#current.add(id);
-    }
-    for (const oldest of this.#current) {
-      if (this.#current.size <= departedMax + nodes.length) break;
-      this.#current.delete(oldest);
-    }
+    // moves present nodes to the end, so that the departed ones are forgotten first
+    for (const { id, capabilities } of nodes)
+      if (capabilities.release >= 4) setRecent(this.#current, id, true, departedMax + nodes.length);
   }
 
   /**

@@ -16,16 +16,15 @@ import { endCall, enterView } from './composing/effects.js';
 import { contextOf } from './context.js';
 import { viewOf } from './views.js';
 import { offerInTurn } from './merging/offering.js';
-import { finderOf, none } from '../../lib/lists.js';
 import { rollouts } from './versions/rollout.js';
 import { beginRounds } from './comparing/rounds.js';
 
 /** Makes the view the current one and calls `onView`. Returns a promise if `onView` does. */
 export function takeView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
   const { host } = member;
-  const before = finderOf(member.membership.view?.members ?? none);
+  const before = new Map(member.membership.view?.members.map((one) => [one.id, one]));
   const make = memberMaker(host, member.group);
-  const view = viewOf(info, (one) => before(one.id) ?? make(one), member.membership.ancestry?.missing);
+  const view = viewOf(info, (one) => before.get(one.id) ?? make(one), member.membership.ancestry?.missing);
   member.membership.view = view;
   member.membership.viewInfo = info;
   member.membership.me = view.members[view.rank];

@@ -3,13 +3,12 @@ import type { MemberInfo, ViewInfo } from '../../lib/events.js';
 import { viewRecordOf } from '../../lib/group/replica.js';
 import { spellCause } from '../../lib/inspection/causes.js';
 import type { Departure, Member, View } from '../types/views.js';
-import { finderOf } from '../../lib/lists.js';
 
 /** Returns the view for users. `memberOf` makes a member with its ref. */
 export function viewOf(info: ViewInfo, memberOf: (info: MemberInfo) => Member, missing?: readonly string[]): View {
   const members = info.members.map(memberOf);
-  const find = finderOf(members);
-  const joined = info.joined.map((joiner) => find(joiner.id) ?? memberOf(joiner));
+  const byId = new Map(members.map((one) => [one.id, one]));
+  const joined = info.joined.map((joiner) => byId.get(joiner.id) ?? memberOf(joiner));
   const left = info.left.map(({ member, cause }): Departure => ({ ...memberOf(member), cause }));
   return Object.freeze({
     id: String(info.id),

@@ -27,6 +27,7 @@ import type { Group, ViewState } from '../state/group.js';
 import { dueSpans } from '../multicasts/spans.js';
 import { type Span, missing } from '../multicasts/stream.js';
 import { resend } from './transmit.js';
+import { list, struct, uint } from '../wire/schema.js';
 
 /** Requests what is missing of each stream that is not frozen, if it is time. */
 export function askForGaps(node: Node, group: Group, state: ViewState): void {
@@ -104,6 +105,15 @@ const AnswerBy = { anyDatagram: 0, stream: 1, multicast: 2, datagram: 3 } as con
 const ways = [AnswerBy.stream, AnswerBy.multicast, AnswerBy.datagram] as const;
 type RepairRoute = (typeof AnswerBy)[keyof typeof AnswerBy];
 
+const gaps = list(struct({ from: uint<Seqno>(), to: uint<Seqno>() }), nakRangesMax);
+/** A NAK, behind its group and view. */
+const nak = struct({
+  tag: uint<ViewId>(),
+  way: uint<RepairRoute>(AnswerBy.datagram),
+  rank: uint<Rank>(),
+  ranges: gaps,
+});
+
 /** The routes of the next NAK and of its answer. After some unanswered NAKs, each pair of routes gets a turn (W3). */
 function waysOf(tries: number): { readonly ask: RepairRoute; readonly answer: RepairRoute } {
   const turn = tries - nakTriesOverDatagrams;
@@ -140,14 +150,7 @@ function requestFrom(
   const section = beginSection(w, Section.nak);
   w.varint(group.id);
   w.varint(state.view.id);
-  w.varint(tag);
-  w.u8(answer);
-  w.varint(stream);
-  w.varint(ranges.length);
-  for (const range of ranges) {
-    w.varint(range.from);
-    w.varint(range.to);
-  }
+  nak.write(w, { tag, way: answer, rank: stream, ranges });
   endSection(w, section);
 }
 
@@ -163,14 +166,9 @@ export function receiveNak(node: Node, group: Group, source: NodeId, view: ViewI
   const state = group.current;
   const asker = state?.view.ranks.get(source);
   if (!state || view !== state.view.id || asker === undefined) return;
-  const tag = r.varint();
-  const way = r.u8() as RepairRoute;
-  if (way > AnswerBy.datagram) throw new Malformed(`a way of answering ${way}`);
-  const rank = r.varint();
-  const count = r.varint();
-  if (rank >= state.size || count > nakRangesMax) throw new Malformed(`request for rank ${rank}, ${count} ranges`);
-  const ranges = Array.from({ length: count }, () => ({ from: r.varint(), to: r.varint() }));
+  const { tag, way, rank, ranges } = nak.read(r);
   r.mustEnd();
+  if (rank >= state.size) throw new Malformed(`request for rank ${rank} in a view of ${state.size}`);
   const packer = packerOf(node, source, way);
   if (!packer) return;
   doubtRoute(node, state.view, asker);

@@ -27,15 +27,9 @@ export interface AgreedView {
 /** The view that a configuration gives a group, in a domain of these nodes. */
 export function viewOf(group: GroupState, nodes: ReadonlySet<NodeId>, config: Config): AgreedView {
   const { view: id, members } = group;
-  const sequencer = sequencerOf(config, group);
-  // each configuration has a set of nodes of its own
-  if (last?.id !== id || last.members !== members || last.nodes !== nodes || last.sequencer !== sequencer)
-    last = { id, domain: config.id, members, sequencer, ranks: ranksOf(members), nodes };
-  return last;
+  return { id, domain: config.id, members, sequencer: sequencerOf(config, group), ranks: ranksOf(members), nodes };
 }
 
-/** Groups that change together often have the same view, and then share it. */
-let last: AgreedView | undefined;
 let lastRanks: AgreedView['ranks'] = new Map();
 
 /** The members' ranks. Groups that change together often have the same nodes, and then share one map. */

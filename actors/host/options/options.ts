@@ -13,30 +13,12 @@ import { optionMillisMax, optionsFault } from '../../../transport/options.js';
 import { udpMulticast } from '../../../transport/udp/udp-multicast.js';
 import { claimsOption, withMarks } from './claims.js';
 import { InvalidOption } from '../../types/errors.js';
-import { keySource, type KeySource } from './keys.js';
+import { keySource } from './keys.js';
 import { consoleLogger, literalLogger } from '../logging/logging.js';
 import type { DetectorOptions, GroupsOptions, LimitOptions } from '../../types/options.js';
 
 /** The options with all defaults. Only the window may still be open, because its default depends on the socket. */
-export interface ResolvedOptions
-  extends
-    Filled<Pick<GroupsOptions, Defaulted>>,
-    Filled<DetectorOptions>,
-    Filled<Omit<LimitOptions, 'windowBytes' | 'behindMax'>>,
-    Required<Pick<LimitOptions, 'windowBytes' | 'behindMax'>>,
-    Required<Pick<GroupsOptions, 'authorize' | 'groups' | 'quorum' | 'trace' | 'directory'>> {
-  readonly keys: KeySource | undefined;
-  /** The node's metadata and groups, encoded: see claims.ts. */
-  readonly metadata: string;
-  /** 0 if the user has stated no number. */
-  readonly voters: number;
-  readonly weight: number;
-  readonly discoveryMax: number;
-}
-
-type Filled<Options> = { readonly [Name in keyof Options]-?: NonNullable<Options[Name]> };
-type Flag = 'insecure' | 'reload' | 'rekey' | 'rejoin';
-type Defaulted = Flag | 'domain' | 'name' | 'transport' | 'logger' | 'minimumNodes' | 'minimumWeight';
+export type ResolvedOptions = Readonly<ReturnType<typeof resolveOptions>>;
 
 let systems = 0;
 
@@ -91,7 +73,7 @@ const knownTimes = [
 ] as const satisfies readonly (keyof DetectorOptions)[];
 
 /** Checks options. Throws {@link InvalidOption}. */
-export function resolveOptions(options: GroupsOptions): ResolvedOptions {
+export function resolveOptions(options: GroupsOptions) {
   checkKeys('groups()', options, known);
   const { limits = {}, detector = {} } = options;
   checkKeys('limits', limits, knownLimits);
@@ -100,7 +82,7 @@ export function resolveOptions(options: GroupsOptions): ResolvedOptions {
   const name = nameOption('name', options.name ?? defaultName());
   const voters = options.voters === undefined ? 0 : count('voters', options.voters, 1, votersMax);
   const quorum = optional('quorum', options.quorum, isQuorum, "'majority' or 'verified-deaths'");
-  const resolved: ResolvedOptions = {
+  const resolved = {
     domain: nameOption('domain', options.domain),
     name,
     transport:
@@ -111,7 +93,9 @@ export function resolveOptions(options: GroupsOptions): ResolvedOptions {
     rekey: checkedFlag('rekey', options.rekey ?? false),
     authorize: optional('authorize', options.authorize, isFunction, 'a function'),
     groups: options.groups,
+    /** The node's metadata and groups, encoded: see claims.ts. */
     metadata: withMarks(claimsOption(options.metadata, options.groups), voters, options.directory !== undefined),
+    /** 0 if the user has stated no number. */
     voters,
     directory: optional('directory', options.directory, isPath, "the path of a folder, such as '/srv/shop/data'"),
     minimumNodes: count('minimumNodes', options.minimumNodes ?? defaults.minimumNodes, 1, nodesMax),
