@@ -1,6 +1,6 @@
 /**
  * A view without traffic shares one frozen data plane, and gets its own at the first packet (copy on write). That
- * halves the heap of an idle group: 5 kB instead of 10 kB (`npm run bench -- scale`).
+ * saves a third of the heap of an idle group, about 5 kB (`npm run bench -- scale`).
  */
 import { createArena } from '../multicasts/arena.js';
 import type { ViewInfo } from '../events.js';
