@@ -167,6 +167,7 @@ test.serial('deleting: a member that ends before it has looked at its logs block
   await entriesAt('a');
   await ask(group, 'group.delete', null);
   release();
+  await shop.advance(100);
   t.deepEqual(await entriesAt('b'), []);
   await shop.leave('b');
 });
