@@ -8,6 +8,14 @@ import type { ObjectContext, ObjectDefinition, ObjectProps } from './types.js';
 /** A definition without its user's types. */
 export type Code = ObjectDefinition<unknown, object, unknown>;
 
+/**
+ * `any` keeps the compiler from the results, so that two kinds of objects may name each other.
+ *
+ * @inline
+ */
+// eslint-disable-next-line @typescript-eslint/no-explicit-any
+type Method<State, Event> = (ctx: ObjectContext<State, Event>, ...args: any[]) => any;
+
 /** What a ref has, and what nact, promises and JSON look for in it. */
 const reserved = 'name path key type system group codec timeout parent dispatch then toJSON watch'.split(' ');
 
@@ -20,13 +28,9 @@ const reserved = 'name path key type system group codec timeout parent dispatch 
  * const counter = defineObject({ state: () => 0, methods: { add: (ctx, n: number) => (ctx.state += n) } });
  * ```
  */
-export function defineObject<
-  State,
-  // `any` keeps the compiler from the results, so that two kinds of objects may name each other
-  // eslint-disable-next-line @typescript-eslint/no-explicit-any
-  Methods extends Record<string, (ctx: ObjectContext<State, Event>, ...args: any[]) => any>,
-  Event = never,
->(definition: ObjectDefinition<State, Methods & ThisType<Methods>, Event>): ObjectDefinition<State, Methods, Event> {
+export function defineObject<State, Methods extends object, Event = never>(
+  definition: ObjectDefinition<State, Methods & ThisType<Methods> & Record<string, Method<State, Event>>, Event>,
+): ObjectDefinition<State, Methods, Event> {
   checkCode(definition);
   return definition;
 }

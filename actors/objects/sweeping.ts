@@ -15,9 +15,9 @@ export function sweeper(coordinator: Coordinator): () => void {
   let cancel: (() => void) | undefined;
   let nodes: readonly string[] = [];
   const absent = (): string[] => [...term.shared.sessions.keys()].filter((client) => !nodes.includes(client));
-  // these effects concern no object, and any key can carry them
+  // these effects concern no object, so a key of the shard's own carries them
   const stage = (effect: Effect): void =>
-    coordinator.enqueue('', (activation) => coordinator.stage(activation, [effect]));
+    coordinator.enqueue(`\0sweep ${term.shard}`, (activation) => coordinator.stage(activation, [effect]));
 
   const sweep = async (): Promise<void> => {
     const { memos, tick } = term.shared;

@@ -31,7 +31,7 @@ function spawnBoth(system: Ref<never>, durable: boolean) {
     },
   });
   const book = defineObject({
-    state: () => 0,
+    state: ({ key }) => key.length - 'all'.length,
     methods: {
       enter(ctx, from: string, price: number) {
         ctx.send(tills.of(from)).thank();
