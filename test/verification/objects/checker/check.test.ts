@@ -1,0 +1,123 @@
+/** The checker can fail: a small story for each violation, which differs from a sound one in just that. */
+import test from 'ava';
+import type { Call, Effect, Outage, Run, Seen, Word } from '../told.js';
+import { faultsIn } from './check.js';
+
+/** All stories are about the key `k`. The mark `a2` is the second run of the call `a`. */
+const key = 'k';
+type Line = Word & { readonly process?: string };
+
+const call = (id: string, more: Partial<Call> & { process?: string } = {}): Line => ({
+  event: 'call',
+  id,
+  ticket: id,
+  key,
+  verb: 'write',
+  how: 'call',
+  ...more,
+});
+const begin = (mark: string, seen: Seen, more: Partial<Run> = {}): Line => {
+  const id = mark.slice(0, -1);
+  return { event: 'run', mark, id, key, seen, verb: 'write', contextId: id, version: 0, clock: 0, ...more };
+};
+const run = (mark: string, seen: Seen, effects: Effect[] = [], more: Partial<Run> = {}): Line[] => [
+  begin(mark, seen, more),
+  { event: 'return', mark, effects },
+];
+const result = (mark: string, seen: Seen, more = {}): Line => ({
+  event: 'result',
+  ticket: mark.slice(0, -1),
+  mark,
+  seen,
+  ...more,
+});
+const write = (...args: Parameters<typeof run>): Line[] => [
+  call(args[0].slice(0, -1)),
+  ...run(...args),
+  result(args[0], args[1]),
+];
+const look = (seen: Seen, process = 'q', more = {}): Line[] => [
+  call('l', { verb: 'look', process }),
+  begin('l1', seen),
+  result('l1', seen, more),
+];
+const failed = (mayHaveTakenEffect: boolean, code = 'timeout'): Line => ({
+  event: 'result',
+  ticket: 'a',
+  failure: { code, message: '', mayHaveTakenEffect },
+});
+const nested = (ticket: string, mark: string): Line[] => [
+  call('a/n', { how: 'nested', verb: 'look', ticket }),
+  begin(mark, null),
+  result(mark, null, { ticket }),
+];
+const subscribe = (process = 'q'): Line => ({ event: 'subscribe', watcher: 'w', key, process });
+const states = (...all: Seen[]): Line[] => all.map((seen) => ({ event: 'state', watcher: 'w', seen }));
+const events = (...marks: string[]): Line[] =>
+  marks.map((mark) => (mark === 'gap' ? { event: 'gap', watcher: 'w' } : { event: 'event', watcher: 'w', mark }));
+const send = (id: string): Effect => ({ kind: 'send', id, to: key });
+const timer = (due = 0): Effect => ({ kind: 'timer', id: 't', slot: 'alarm', due });
+
+const [a, b, c] = [write('a1', null), write('b1', 'a1'), write('c1', 'b1')];
+const removal = write('b1', 'a1', [], { verb: 'remove' });
+const watched = [subscribe(), ...a, ...b, ...c];
+const outage: Outage = { processes: ['p'], from: 0, until: Infinity };
+
+/** The one violation, or null; the history; what was told; an outage. */
+const stories: readonly (readonly [RegExp | null, string, (Line | Line[])[], Outage?])[] = [
+  [null, 'a2', [call('a'), run('a1', null), run('a2', null), result('a2', null), look('a2')]],
+  [null, 'a1 b1', [a, removal, look(null)]],
+  [null, 'a1', [call('a'), run('a1', null), look(null), result('a1', null)]],
+  [null, 'a1', [call('a'), run('a1', null), failed(true)], outage],
+  [null, 'a1 s1 t1', [write('a1', null, [send('s'), timer()]), run('s1', 'a1'), run('t1', 's1')]],
+  [null, 'a1 b1 c1', [watched, states('a1', 'c1'), events('gap', 'b1', 'c1')]],
+  [/^ONCE/, 'a1 a2', [call('a'), run('a1', null), run('a2', 'a1'), result('a2', 'a1')]],
+  [/^SERIAL/, 'a1 b1', [a, write('b1', null)]],
+  [/^ATOMIC.*not returned/, 'a1', [call('a'), begin('a1', null), result('a1', null)]],
+  [/^ATOMIC.*no commit made it/, 'a1', [a, run('a2', null, [send('s')]), run('s1', 'a1')]],
+  [/^VERSION/, 'a1 b1', [write('a1', null, [], { version: 1 }), b]],
+  [/^KEPT.*nothing/, 'a1', [a, b]],
+  [/^KEPT.*has a2/, 'a2', [a, run('a2', null)]],
+  [/^KEPT.*has seen/, 'a1', [a, look('x1')]],
+  [/^KEPT.*relied/, 'a1', [a, { event: 'confirmed', key, seen: 'x1' }]],
+  [/^REFUSED/, 'a1', [call('a'), run('a1', null), failed(false)], outage],
+  [/^REFUSED.*own error/, 'a1', [call('a'), run('a1', null), result('a1', null, { hasThrown: true })]],
+  [/^ANSWER.*answer of/, 'a1', [a, look('a1', 'q', { mark: 'a1' })]],
+  [/^ANSWER.*second/, 'a1', [nested('x', 'a/n1'), nested('y', 'a/n2'), a]],
+  [/^ID.*and as/, 'a1', [a, begin('a2', null, { contextId: 'other' })]],
+  [/^ID: both/, 'a1 b1', [a, write('b1', 'a1', [], { contextId: 'a' })]],
+  [/^LINEAR/, 'a1', [a, look(null)]],
+  [/^LINEAR/, 'a1', [a, look(null, 'q', { hasThrown: true })]],
+  [/^LINEAR/, 'a1 b1', [b, a]],
+  [/^LINEAR/, 'a1 b1 c1', [a, removal, write('c1', null), look(null)]],
+  [/^ORDER/, 'a1', [call('a'), run('a1', null), look(null, 'p'), result('a1', null)]],
+  [/^SEND.*not committed/, 'a1', [write('a1', null, [send('s')])]],
+  [/^SEND.*overtaken/, 'a1 u1 s1', [write('a1', null, [send('s'), send('u')]), run('u1', 'a1'), run('s1', 'u1')]],
+  [/^TIMER.*not fired/, 'a1', [write('a1', null, [timer()])]],
+  [/^TIMER.*early/, 'a1 t1', [write('a1', null, [timer(200)]), run('t1', 'a1')]],
+  [/^TIMER.*after its end/, 'a1 b1 t1', [write('a1', null, [timer()]), removal, run('t1', null)]],
+  [/^WATCH.*goes back/, 'a1 b1 c1', [watched, states('b1', 'a1', 'c1')]],
+  [/^WATCH.*is lost/, 'a1 b1 c1', [watched, states('x1', 'c1')]],
+  [/^WATCH.*not the last/, 'a1 b1 c1', [watched, states('b1')]],
+  [/^WATCH.*awaited/, 'a1', [subscribe('p'), states(null), a, states('a1'), events('a1')]],
+  [/^EVENT.*repeated/, 'a1 b1 c1', [watched, states('c1'), events('c1', 'c1')]],
+  [/^EVENT.*is lost/, 'a1 b1 c1', [watched, states('c1'), events('x1', 'a1', 'b1', 'c1')]],
+  [/^EVENT.*without b1/, 'a1 b1 c1', [watched, states('c1'), events('a1', 'c1')]],
+  [/^EVENT.*needless/, 'a1 b1 c1', [watched, states('c1'), events('a1', 'gap', 'c1')]],
+  [/^EVENT.*not got a1/, 'a1', [subscribe('p'), call('a'), run('a1', null), states('a1'), result('a1', null)]],
+  [/^SERVED.*not ended/, '', [call('a')]],
+  [/^SERVED.*timeout/, '', [call('a'), failed(true)], { ...outage, processes: ['q'] }],
+  [/^SERVED.*timeout/, '', [call('a'), failed(true)], { ...outage, from: 5 }],
+  [/^SERVED.*conflict/, '', [call('a'), failed(false, 'conflict')], outage],
+  [/^SERVED.*watcher/, '', [subscribe(), { event: 'unsubscribe', watcher: 'w', why: 'ShardLost' }]],
+];
+
+for (const [i, [violation, history, lines, struck]] of stories.entries()) {
+  test(`story ${i + 1}: ${violation?.source ?? 'sound'}`, (t) => {
+    const told = lines.flat().map((line, time) => ({ process: 'p', ...line, time }));
+    const histories = { [key]: history.split(' ').filter(Boolean) };
+    const faults = faultsIn({ told, histories, outages: struck ? [struck] : [], living: ['p', 'q'] });
+    t.is(faults.length, violation ? 1 : 0, faults.join('\n'));
+    if (violation) t.regex(faults[0]!, violation);
+  });
+}

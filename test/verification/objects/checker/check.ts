@@ -1,0 +1,63 @@
+/** Judges a run of the workload by what its callers, methods and watchers have told, and by the last states. */
+import { type Evidence, wordsOf } from '../told.js';
+import { faultsInHistories, faultsInIds, faultsInResults, faultsInSends, faultsInTimers } from './commits.js';
+import { faultsInEvents } from './events.js';
+import { Facts } from './facts.js';
+import { faultsInOrder } from './order.js';
+
+/** No fault explains these. */
+const misuses = ['conflict', 'cycle', 'unknown', 'too-large', 'TypeError'];
+
+/** Each call ends, and fails only in an outage. A method passes the failure of a nested call on to its own caller. */
+function* faultsInService(facts: Facts): Iterable<string> {
+  const { living, told } = facts.evidence;
+  for (const { ticket, id, key, how, verb, process, time } of facts.calls.values()) {
+    const result = facts.results.get(ticket);
+    if (!result && living.includes(process)) yield `SERVED: the ${how} ${id} of ${key} has not ended`;
+    if (!result?.failure) continue;
+    const { code, message } = result.failure;
+    const isExpected = how === 'nested' || (verb === 'hang' && code === 'time-limit');
+    if (misuses.includes(code) || !(isExpected || facts.isStruck(process, time, result.time)))
+      yield `SERVED: the ${how} ${id} of ${key} has failed with ${code}: ${message}`;
+  }
+  for (const { watcher, why, process, time } of wordsOf(told, 'unsubscribe'))
+    if (why !== undefined && !facts.isStruck(process, time)) yield `SERVED: the watcher ${watcher} has ended: ${why}`;
+}
+
+const checks = [
+  faultsInHistories,
+  faultsInResults,
+  faultsInSends,
+  faultsInTimers,
+  faultsInIds,
+  faultsInOrder,
+  faultsInEvents,
+  faultsInService,
+];
+
+/** The violations, each with the name of its property first. What is still under way counts as one. */
+export function faultsIn(evidence: Evidence): string[] {
+  const facts = new Facts(evidence);
+  return checks.flatMap((check) => [...check(facts)]);
+}
+
+/** How often each thing has happened that the checks are about. */
+export function figuresOf(evidence: Evidence): Map<string, number> {
+  const { calls, results, commits, returns, runs } = new Facts(evidence);
+  const figures = new Map<string, number>();
+  const count = (what: string): void => void figures.set(what, (figures.get(what) ?? 0) + 1);
+  const answered = new Set<string>();
+  for (const { ticket, failure } of results.values()) {
+    const { how, id } = calls.get(ticket)!;
+    count(failure ? `${how}: failed with ${failure.code}` : `${how}: answered${answered.has(id) ? ' again' : ''}`);
+    if (!failure) answered.add(id);
+  }
+  for (const { mark, verb, version } of commits.values()) {
+    count(`committed: ${verb}${version > 0 ? ' in a later shape' : ''}`);
+    for (const { kind } of returns.get(mark)?.effects ?? []) count(`committed: ${kind}`);
+  }
+  for (const { id, process } of runs.values())
+    if ((commits.get(id)?.process ?? process) !== process) count('runs that another process has repeated');
+  for (const { event } of evidence.told) if (['state', 'event', 'gap'].includes(event)) count(`watched: ${event}`);
+  return figures;
+}

@@ -1,0 +1,5 @@
+/** `npm run verify -- objects`: objects whose methods use chance, clocks and I/O, under faults. */
+import { playSeeds } from '../../harness/seeds.js';
+import { play, storyOf } from './run.js';
+
+await playSeeds('objects', play, storyOf);

@@ -1,0 +1,32 @@
+/** What a seed chooses before a run. */
+import { chance, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
+import type { Program } from './workload.js';
+
+/** The nodes, and the props of the objects. */
+export interface Plan extends Pick<Program, 'keys' | 'props'> {
+  /** The nodes that hold shards at first, and those that only call. */
+  readonly hosts: readonly string[];
+  readonly callers: readonly string[];
+  readonly release: number;
+  readonly hasVoters: boolean;
+}
+
+/** Draws a plan. Even seeds are durable. */
+export function planOf(seed: number, random: SimulationRandom, hasVoters: boolean): Plan {
+  const shards = pick(random, [1, 2, 3, 4]);
+  return {
+    hosts: [...'abcde'].slice(0, pick(random, [3, 3, 4, 5])),
+    callers: chance(random, 0.6) ? ['z'] : [],
+    release: pick(random, [0, 1, 1]),
+    keys: shards + 2,
+    hasVoters,
+    props: {
+      shards,
+      replicas: pick(random, [2, 3, 3]),
+      rebalanceAfter: pick(random, [0, 300]),
+      timeLimit: 8000,
+      timeout: 25_000,
+      ...(seed % 2 === 0 && { durable: true, snapshotEvery: pick(random, [7, 40, 100_000]) }),
+    },
+  };
+}

@@ -1,0 +1,100 @@
+/**
+ * What the processes of a workload tell. Each run of a method draws a *mark*, and adds it to its object's state. So the
+ * last states say which runs have committed, and in which order.
+ */
+
+/** The last mark of a state; null for an object that is not stored. */
+export type Seen = string | null;
+
+/** What a method is to do. `look` changes nothing, and `hang` outlasts the time limit. */
+export type Verb = 'write' | 'look' | 'remove' | 'hang';
+
+/** A call, told before it is made. Each run of a method repeats its `nested` calls, with the same `id`. */
+export interface Call {
+  readonly event: 'call';
+  readonly id: string;
+  readonly ticket: string;
+  readonly key: string;
+  readonly verb: Verb;
+  readonly how: 'call' | 'nested' | 'multicast' | 'read';
+}
+
+/** An error of the library. */
+export interface Failure {
+  readonly code: string;
+  readonly message: string;
+  readonly mayHaveTakenEffect: boolean;
+}
+
+/** The end of a call: the run that has answered and the state that it began with, or else a failure. */
+export interface Result {
+  readonly event: 'result';
+  readonly ticket: string;
+  readonly mark?: string;
+  readonly seen?: Seen;
+  readonly hasThrown?: boolean;
+  readonly failure?: Failure;
+}
+
+/** The beginning of a run, for the call, send or timer `id`. */
+export interface Run {
+  readonly event: 'run';
+  readonly mark: string;
+  readonly id: string;
+  readonly key: string;
+  readonly verb: Verb;
+  readonly seen: Seen;
+  readonly contextId: string;
+  readonly version: number;
+  readonly clock: number;
+}
+
+/** What a run has asked of its context. A timer's slot is its name, or else its id. */
+export type Effect =
+  | { readonly kind: 'send'; readonly id: string; readonly to: string }
+  | { readonly kind: 'timer'; readonly id: string; readonly slot: string; readonly due: number }
+  | { readonly kind: 'cancel'; readonly slot: string };
+
+/** What a process tells. A `watcher` subscribes to both the states and the events of a key. */
+export type Word =
+  | Call
+  | Result
+  | Run
+  | { readonly event: 'return'; readonly mark: string; readonly effects: readonly Effect[] }
+  | { readonly event: 'confirmed'; readonly key: string; readonly seen: Seen }
+  | { readonly event: 'subscribe'; readonly watcher: string; readonly key: string }
+  | { readonly event: 'state'; readonly watcher: string; readonly seen: Seen }
+  | { readonly event: 'event'; readonly watcher: string; readonly mark: string }
+  | { readonly event: 'gap'; readonly watcher: string }
+  | { readonly event: 'unsubscribe'; readonly watcher: string; readonly why?: string | undefined };
+
+/** A word with its process, and with the time by a clock that all processes share. */
+export type Told<Kind extends Word['event'] = Word['event']> = Extract<Word, { event: Kind }> & {
+  readonly process: string;
+  readonly time: number;
+};
+
+/** A time in which the calls of some processes may fail. */
+export interface Outage {
+  readonly processes: readonly string[] | 'all';
+  readonly from: number;
+  until: number;
+}
+
+/** The marks of each key's committed runs, also of those before a removal. */
+export type Histories = Readonly<Record<string, readonly string[]>>;
+
+/** All that the checker gets. */
+export interface Evidence {
+  /** In the order of time. */
+  readonly told: readonly Told[];
+  readonly histories: Histories;
+  readonly outages: readonly Outage[];
+  /** The processes that run at the end. */
+  readonly living: readonly string[];
+}
+
+/** The words of one kind. */
+export function wordsOf<Kind extends Word['event']>(told: readonly Told[], kind: Kind): Told<Kind>[] {
+  return told.filter(({ event }) => event === kind) as Told<Kind>[];
+}
