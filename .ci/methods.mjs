@@ -79,6 +79,14 @@ const shardingCourses = ['TCP', 'UDP', 'NATS'].flatMap((over) =>
   ),
 );
 
+/** The same holds for this one. */
+const objectsFile = 'dist/test/system/chaos/objects.long.js';
+const objectsCourses = ['TCP', 'UDP', 'NATS'].flatMap((over) =>
+  ['memory*stall', 'disk*stall', 'memory*deploys', 'disk*deploys'].map(
+    (words) => `${objectsFile} --match=${over}*${words}*`,
+  ),
+);
+
 const mutantParts = Array.from({ length: 40 }, (_, i) => `--part ${i + 1}/40`);
 
 /** A night begins its steps in this order, so the long ones come first. */
@@ -160,6 +168,14 @@ export const methods = {
       ...batches(night, { count: 100, size: 50 }, '--voters'),
     ],
   },
+  objects: {
+    what: 'calls and watches objects whose methods use chance, clocks and I/O, under faults and deploys',
+    program: 'dist/test/verification/objects/main.js',
+    steps: (night) => [
+      ...batches(night, { count: 200, size: 100 }),
+      ...batches(night, { count: 200, size: 100 }, '--voters'),
+    ],
+  },
   programs: {
     what: 'runs random programs over the public API',
     program: 'dist/test/actors/testkit/programs/main.js',
@@ -191,10 +207,11 @@ export const methods = {
     program: `${ava} --config .ci/ava-long.config.js`,
     steps: () => testFiles('long').map(alone),
     sample: {
-      minutes: 5,
+      minutes: 6,
       steps(night) {
-        const others = testFiles('long').filter((file) => file !== shardingFile);
-        return [shuffled(night, shardingCourses)[0], ...shuffled(night, others)].map(alone);
+        const others = testFiles('long').filter((file) => file !== shardingFile && file !== objectsFile);
+        const courses = [objectsCourses, shardingCourses].map((each) => shuffled(night, each)[0]);
+        return [...courses, ...shuffled(night, others)].map(alone);
       },
     },
   },

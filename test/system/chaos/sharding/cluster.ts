@@ -37,12 +37,12 @@ export const row = (number: number): string[] => zones.map((zone) => `${zone}${n
 export const client = 'client';
 
 const everyMachine = [...row(1), ...row(2), ...row(3), client];
-const program = fileURLToPath(new URL('./node.js', import.meta.url));
 const patience = 180_000;
 /** Between two looks at a condition: the processes need the processor more. */
 const pollMillis = 20;
 
-interface Life {
+/** One process of a machine. */
+export interface Life {
   readonly process: EventProcess;
   end: Caller['end'];
   endedAt: number;
@@ -50,6 +50,8 @@ interface Life {
 
 /** See the head of this file. */
 export class Cluster {
+  /** The script of the processes that start from now on, and its arguments before the setup. */
+  program: readonly string[] = [fileURLToPath(new URL('./node.js', import.meta.url))];
   readonly #lives: Life[] = [];
   /** By machine, the oldest first. */
   readonly #running = new Map<string, Life>();
@@ -81,6 +83,16 @@ export class Cluster {
       writeFileSync(path.join(stage.folder, 'told.json'), JSON.stringify(told));
     });
     return cluster;
+  }
+
+  /** All processes so far. */
+  get lives(): readonly Life[] {
+    return this.#lives;
+  }
+
+  /** The processes that run, by machine. */
+  get running(): ReadonlyMap<string, Life> {
+    return this.#running;
   }
 
   /** The machines whose process runs and may hold shards, the oldest first. */
@@ -138,7 +150,7 @@ export class Cluster {
       const label = `${machine}-${this.#lives.length}`;
       const host = this.#host(machine);
       const named = ['unshare', '--uts', 'sh', '-c', 'hostname "$0" && exec "$@"', `host-${machine}`];
-      const node = [process.execPath, program, JSON.stringify(this.#setupOf(machine, label))];
+      const node = [process.execPath, ...this.program, JSON.stringify(this.#setupOf(machine, label))];
       const [command = '', ...args] = host ? [...host.prefix, ...named, ...node] : node;
       const life: Life = { process: startEventProcess(this.stage, label, command, args), end: 'whole', endedAt: 0 };
       this.#lives.push(life);
@@ -161,17 +173,20 @@ export class Cluster {
     this.#note('ended', machines);
   }
 
+  /** Pulls the cables of machines, or puts them in again. */
+  plug(isIn: boolean, ...machines: readonly string[]): void {
+    this.#note(isIn ? 'plug in' : 'unplug', machines);
+    for (const machine of machines) this.network?.plug(this.#host(machine) as Host, isIn);
+  }
+
   /** Cuts the power of a zone, with its NATS server: nobody gets a word of it. The result brings the power back. */
   async blackOut(zone: string): Promise<() => Promise<void>> {
     const machines = this.holders.filter((machine) => machine.startsWith(zone));
     const server = this.servers[zones.indexOf(zone)];
-    const plug = (isIn: boolean): void => {
-      for (const machine of machines) this.network?.plug(this.#host(machine) as Host, isIn);
-    };
-    plug(false);
+    this.plug(false, ...machines);
     await Promise.all([this.end('SIGKILL', ...machines), server?.kill()]);
     return async () => {
-      plug(true);
+      this.plug(true, ...machines);
       await server?.start();
       this.start(...machines);
     };
@@ -213,7 +228,8 @@ export class Cluster {
     );
   }
 
-  #askAll(command: 'rest' | 'entries'): Promise<Entries[]> {
+  /** Gives each process a command, and resolves with the `entries` of their answers. */
+  askAll(command: string): Promise<Entries[]> {
     return Promise.all(
       [...this.#running.values()].map(async ({ process }) => {
         process.child.stdin?.write(`${command}\n`);
@@ -226,7 +242,7 @@ export class Cluster {
   /** Ends the load and the processes. Judges the actors' entries, the logs and the traces, and logs the figures. */
   async conclude(): Promise<void> {
     const { t } = this;
-    await this.#askAll('rest');
+    await this.askAll('rest');
     const callers = this.#lives.map((life): Caller => ({
       ...life,
       calls: told(life, 'call'),
@@ -235,7 +251,7 @@ export class Cluster {
     let faults: string[] = [];
     // dispatches, sends and timers may be under way
     const isComplete = async (): Promise<boolean> => {
-      const [entries = {}, ...others] = await this.#askAll('entries');
+      const [entries = {}, ...others] = await this.askAll('entries');
       faults = faultsIn(callers, entries);
       if (!others.every((other) => isDeepStrictEqual(other, entries))) faults.push('an entry of a replica is missing');
       return !faults.some((fault) => /is (missing|lost)$/.test(fault));
@@ -263,7 +279,8 @@ function told<Fields>({ process }: Life, kind: string): Fields[] {
   return process.events.filter(({ event }) => event === kind) as Fields[];
 }
 
-function placementAt({ process }: Life): Placement | undefined {
+/** The placement that a process has told last. */
+export function placementAt({ process }: Life): Placement | undefined {
   return process.events.findLast(({ event }) => event === 'placement')?.['placement'] as Placement | undefined;
 }
 

@@ -1,0 +1,74 @@
+/**
+ * A process with the workload of objects, for `../sharding/cluster.ts`. Its arguments are the release, the time limit
+ * and the setup. It leaves on SIGTERM, and ends when its node does.
+ */
+import { writeSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { start } from 'nact';
+import { domain, groups, leaveDomain, versions } from 'nact-groups';
+import { filter, firstValueFrom } from 'rxjs';
+import { monotonic } from '../../../harness/waiting.js';
+import { leftoversAt } from '../../../verification/objects/leftovers.js';
+import { Workload } from '../../../verification/objects/workload.js';
+import type { Setup } from '../sharding/told.js';
+import { transportOf } from '../sharding/transport.js';
+
+/** Without a bound, a busy machine would queue calls until they time out. */
+const openMax = 4;
+
+const [release, timeLimit, setup] = process.argv.slice(2).map((each): unknown => JSON.parse(each)) as [
+  number,
+  number,
+  Setup,
+];
+const { label, options, network, props, keys, rate } = setup;
+const system = start(groups({ ...options, transport: await transportOf(network) }));
+const program = { label, release, keys, props: { ...props, timeLimit } };
+const workload = new Workload(system, program, { random: Math.random, clock: Date.now, io, tell });
+let mustStall = false;
+
+/** `console.log` may keep a line in memory, and a kill would lose it. */
+function tell(word: object): void {
+  const line = Buffer.from(`${JSON.stringify({ ...word, process: label, time: monotonic() })}\n`);
+  for (let at = 0; at < line.length;) {
+    try {
+      at += writeSync(1, line, at);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error;
+    }
+  }
+}
+
+async function io(millis: number): Promise<void> {
+  await Promise.all([stat(process.execPath), sleep(millis)]);
+  if (!mustStall) return;
+  mustStall = false;
+  tell({ event: 'stalled' });
+  process.kill(process.pid, 'SIGSTOP');
+}
+
+const commands: Record<string, () => unknown> = {
+  stall: () => void (mustStall = true),
+  rest: () => clearInterval(calling),
+  histories: () => workload.histories(),
+  leftovers: () => ({ all: leftoversAt(system) }),
+  versions: () => ({ unneeded: versions(workload.objects).unneeded.map(String) }),
+};
+
+const { placement } = workload.objects;
+const watching = domain(system).views.subscribe({ complete: () => process.exit(1) });
+placement.subscribe((each) => tell({ event: 'placement', placement: each }));
+process.once('SIGTERM', () => {
+  workload.isLeaving = true;
+  watching.unsubscribe();
+  void leaveDomain(system, { grace: 30_000 }).then(() => setImmediate(() => process.exit(0)));
+});
+// after a restart of all, a shard counts as lost until the machines with its logs are back
+await firstValueFrom(placement.pipe(filter(({ shards }) => shards.every(({ holders }) => holders.length > 0))));
+// a step makes two calls on average
+const calling = setInterval(() => workload.isLeaving || workload.open >= openMax || workload.step(), 2000 / rate);
+for await (const command of createInterface({ input: process.stdin }))
+  tell({ event: command, entries: await commands[command]?.() });
+process.exit(1);
