@@ -4,25 +4,36 @@ import { privateNetwork } from '../processes.js';
 import { type Remote, startRemote } from '../remote.js';
 import type { ShardsAssignment, ShardsNode } from './node.js';
 
+/** What every program of a cluster serves. */
+export type Basics = Pick<ShardsNode, 'ready' | 'settled' | 'fill' | 'memory'>;
+
 /** A process of the benchmark. */
-export type Node = Remote<ShardsNode>;
+export type Node<S = ShardsNode> = Remote<Basics> & Remote<S>;
 
 /** A million actors take their time. In milliseconds. */
 export const patienceMillis = 600_000;
 
 /** A running domain. */
-export class Cluster {
-  readonly hosts: Node[] = [];
-  readonly caller: Node;
+export class Cluster<S = ShardsNode> {
+  readonly hosts: Node<S>[] = [];
+  readonly caller: Node<S>;
   readonly #network = privateNetwork();
 
-  private constructor(private readonly shards: number) {
+  private constructor(
+    private readonly shards: number,
+    private readonly program: URL,
+  ) {
     this.caller = this.#start('the caller', false);
   }
 
-  /** Starts a domain with so many hosts, measures in it, and ends it. */
-  static async with<T>(shards: number, hosts: number, measure: (cluster: Cluster) => Promise<T>): Promise<T> {
-    const cluster = new Cluster(shards);
+  /** Starts a domain with so many hosts, measures in it, and ends it. Each process runs `program`, which serves `S`. */
+  static async with<T, S extends Basics = ShardsNode>(
+    shards: number,
+    hosts: number,
+    measure: (cluster: Cluster<S>) => Promise<T>,
+    program = new URL('node.js', import.meta.url),
+  ): Promise<T> {
+    const cluster = new Cluster<S>(shards, program);
     try {
       for (let i = 0; i < hosts; i++) await cluster.add().call('ready', null);
       await cluster.settled();
@@ -33,7 +44,7 @@ export class Cluster {
   }
 
   /** Starts one more host. */
-  add(): Node {
+  add(): Node<S> {
     const node = this.#start(`host ${this.hosts.length}`, true);
     this.hosts.push(node);
     return node;
@@ -57,8 +68,8 @@ export class Cluster {
     return all;
   }
 
-  #start(name: string, replica: boolean): Node {
+  #start(name: string, replica: boolean): Node<S> {
     const assignment: ShardsAssignment = { ...this.#network, shards: this.shards, replica };
-    return startRemote<ShardsNode>(name, new URL('node.js', import.meta.url), assignment, ['--expose-gc']);
+    return startRemote<S>(name, this.program, assignment, ['--expose-gc']) as Node<S>;
   }
 }

@@ -158,7 +158,8 @@ async function longestWait(caller: Node, happen: () => Promise<unknown>): Promis
   return caller.call('endProbe', null);
 }
 
-async function millisOf(run: () => Promise<unknown>): Promise<number> {
+/** How long something takes. */
+export async function millisOf(run: () => Promise<unknown>): Promise<number> {
   const from = performance.now();
   await run();
   return performance.now() - from;

@@ -1,23 +1,19 @@
 /** One process of the benchmark of sharded actors: a host, or a caller that holds nothing. */
-import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { start } from 'nact';
 import { firstValueFrom, filter } from 'rxjs';
 import { environment, groups, multicast, type TransportFactory, udpMulticast } from '../../actors/index.js';
 import { type Placement, spawnSharded } from '../../actors/sharding/index.js';
 import { assignmentOf, type Network } from '../processes.js';
 import { serve } from '../remote.js';
-import { flood, keyOf, valueOf } from './work.js';
+import { memory } from './memory.js';
+import { keysOfAll, probe } from './probe.js';
+import { fill, flood, keyOf, valueOf } from './work.js';
 
 /** What a process is told when it starts. */
 export interface ShardsAssignment extends Network {
   readonly shards: number;
   readonly replica: boolean;
 }
-
-/** The calls that are under way while the actors are made. */
-const fillLanes = 4096;
-/** A probe writes to each shard this often, in milliseconds. That leaves processor time for what it watches. */
-const probeMillis = 100;
 
 const { domain, address, port, shards, replica } = assignmentOf<ShardsAssignment>();
 let bytesReceived = 0;
@@ -40,32 +36,12 @@ const write = (key: string, value: unknown): Promise<unknown> => multicast(value
 const until = (holds: (placement: Placement) => boolean): Promise<Placement> =>
   firstValueFrom(values.placement.pipe(filter(holds)));
 
-async function memory(): Promise<number> {
-  for (let i = 0; i < 3; i++) {
-    gc?.();
-    await setImmediate();
-  }
-  const { heapUsed, external } = process.memoryUsage();
-  return heapUsed + external;
-}
-
-const probe = { isOn: false, longest: 0, ended: Promise.resolve<unknown>(undefined) };
+let endProbe: () => Promise<number>;
 const seen = new Set<string>();
 if (!replica)
   values.placement.subscribe((placement) => {
     for (const { shard, holders } of placement.shards) for (const node of holders) seen.add(`${shard} ${node}`);
   });
-
-/** Writes to one key again and again, and notes the longest wait. */
-async function probeKey(key: string): Promise<void> {
-  await sleep(Math.random() * probeMillis);
-  for (let n = 0; probe.isOn; n++) {
-    const from = performance.now();
-    await write(key, valueOf(n));
-    probe.longest = Math.max(probe.longest, performance.now() - from);
-    await sleep(probeMillis);
-  }
-}
 
 const served = {
   /** Resolves when this process can call every shard. */
@@ -84,11 +60,7 @@ const served = {
 
   /** Makes so many actors. Resolves with the number that the shards then count. */
   async fill(count: number): Promise<number> {
-    let next = 0;
-    const lane = async (): Promise<void> => {
-      while (next < count) await write(keyOf(next), valueOf(next++));
-    };
-    await Promise.all(Array.from({ length: fillLanes }, lane));
+    await fill(count, (n) => write(keyOf(n), valueOf(n)));
     return values.count();
   },
 
@@ -100,18 +72,11 @@ const served = {
 
   /** Begins to write to one key of each shard. */
   beginProbe(_: null): void {
-    const keys = new Map<number, string>();
-    for (let i = 0; keys.size < shards; i++) keys.set(values.shardOf(keyOf(i)), keyOf(i));
-    Object.assign(probe, { isOn: true, longest: 0 });
-    probe.ended = Promise.all([...keys.values()].map(probeKey));
+    endProbe = probe(keysOfAll(shards, values), (key, n) => write(key, valueOf(n)));
   },
 
   /** Resolves with the longest wait of the probe, in milliseconds. */
-  async endProbe(_: null): Promise<number> {
-    probe.isOn = false;
-    await probe.ended;
-    return probe.longest;
-  },
+  endProbe: (_: null): Promise<number> => endProbe(),
 
   /** The bytes that the process keeps, inside and outside of V8's heap. */
   memory,

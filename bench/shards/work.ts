@@ -16,6 +16,32 @@ export function valueOf(n: number): object {
   return { items: n % 7, total: n };
 }
 
+/** A counter with a text that gives it its size. */
+export interface Padded {
+  count: number;
+  readonly text: string;
+}
+
+/** About what a {@link Padded} takes without its text, encoded. */
+const frameBytes = 20;
+
+/** A new counter of about so many bytes. */
+export function padded(bytes: number): Padded {
+  return { count: 0, text: 'x'.repeat(Math.max(0, bytes - frameBytes)) };
+}
+
+/** The calls that are under way while the actors are made. */
+const fillLanes = 4096;
+
+/** Makes so many actors, by their numbers. */
+export async function fill(count: number, make: (n: number) => Promise<unknown>): Promise<void> {
+  let next = 0;
+  const lane = async (): Promise<void> => {
+    while (next < count) await make(next++);
+  };
+  await Promise.all(Array.from({ length: fillLanes }, lane));
+}
+
 /** The result of a flood. */
 export interface Flooded {
   readonly count: number;

@@ -1,4 +1,4 @@
-/** The counters in nact-groups: as keyed actors, as one replicated actor, or as a map. */
+/** The counters in nact-groups: as keyed actors, as objects, as one replicated actor, or as a map. */
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { start } from 'nact';
@@ -14,8 +14,9 @@ import {
   udpMulticast,
   views,
 } from '../../../actors/index.js';
-import { type Placement, spawnSharded } from '../../../actors/sharding/index.js';
+import { type Placement, type Sharded, spawnSharded } from '../../../actors/sharding/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
+import { type Padded, padded } from '../work.js';
 import type { Assignment } from './assignment.js';
 import type { Counters } from './load.js';
 
@@ -27,6 +28,10 @@ const one = { replies: 'one', timeout } as const;
 function add(count: number, by: number, ctx: Context): number {
   ctx.reply(count + by);
   return count + by;
+}
+
+function addPadded({ count, text }: Padded, by: number, ctx: Context): Padded {
+  return { count: add(count, by, ctx), text };
 }
 
 function addTo(counts: Map<string, number>, key: string, ctx: Context): Map<string, number> {
@@ -43,7 +48,7 @@ function until<T>(values: Observable<T>, holds: (value: T) => boolean): Promise<
 
 /** Joins the domain. */
 export async function openGroups(assignment: Assignment): Promise<Counters> {
-  const { domain, address, port, hosts, index, shards, durable = false } = assignment;
+  const { domain, address, port, hosts, index, shards, durable = false, stateBytes = 0 } = assignment;
   // the nodes of one machine share a directory, in which each has its own files
   const directory = path.join(assignment.directory, '..', 'nodes');
   const transport = udpMulticast({ address, port });
@@ -53,11 +58,27 @@ export async function openGroups(assignment: Assignment): Promise<Counters> {
     now.isSettled && now.nodes.length === hosts && now.shards.every(({ status }) => status === 'ok');
 
   if (assignment.system === 'keyed') {
-    const actors = spawnSharded(system, add, name, { ...options, shards, initialState: 0 });
+    const actors: Sharded<number> =
+      stateBytes > 0
+        ? spawnSharded(system, addPadded, name, { ...options, shards, initialStateFunc: () => padded(stateBytes) })
+        : spawnSharded(system, add, name, { ...options, shards, initialState: 0 });
     await ready(system);
     return {
       increment: (key) => ask(actors.of(key), 1, one).then(valueOf),
       settled: () => until(actors.placement, isPlaced).then(() => actors.count()),
+    };
+  }
+  if (assignment.system === 'objects') {
+    const { defineObject, spawnObjects } = await import('../../../actors/objects/index.js');
+    const counter = defineObject({
+      state: () => padded(stateBytes),
+      methods: { add: (ctx, by: number) => (ctx.state.count += by) },
+    });
+    const objects = spawnObjects(system, counter, name, { ...options, shards });
+    await ready(system);
+    return {
+      increment: (key) => objects.of(key).add(1),
+      settled: () => until(objects.placement, isPlaced).then(() => objects.count()),
     };
   }
   if (assignment.system === 'groupRef') {

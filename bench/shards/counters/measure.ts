@@ -31,7 +31,7 @@ interface Sample extends Turn {
 }
 
 /** A turn ends by waiting for all answers, so it should last for many calls of each lane. */
-const turnMillis = 250;
+export const turnMillis = 250;
 
 /** Measures a row, and ends its processes. Rejects if a contender fails or counts wrongly. */
 export async function measureContest(contest: Contest, plan: CountersPlan): Promise<Figures[]> {

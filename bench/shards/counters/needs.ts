@@ -11,7 +11,7 @@ const packages = {
 };
 
 /** What the user must do before a system can be measured; empty if nothing. */
-export function needsOf({ system }: Setup, modules: string): string[] {
+export function needsOf({ system }: Setup, modules: string, command = 'shards'): string[] {
   if (system === 'redis') return missingForRedis(modules, { ioredis: 6 });
   if (system !== 'restate' && system !== 'workerd') return [];
   const absent = Object.entries(packages[system]).flatMap(([name, file]) => (findClient(modules, file) ? [] : [name]));
@@ -19,6 +19,6 @@ export function needsOf({ system }: Setup, modules: string): string[] {
   return [
     // a dependency of Restate's package has a script that reports each installation
     ...(absent.length > 0 ? [`npm install --ignore-scripts --prefix ${modules} ${absent.join(' ')}`] : []),
-    ...(isPrivate ? [] : ['a network of its own: .ci/private-network npm run bench -- shards, in a clone']),
+    ...(isPrivate ? [] : [`a network of its own: .ci/private-network npm run bench -- ${command}, in a clone`]),
   ];
 }

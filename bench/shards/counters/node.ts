@@ -28,7 +28,7 @@ const served = {
   listen: async (_: null): Promise<number> => (await import('./http.js')).listen(counters.increment),
 
   /** Serves Restate's handler instead. Resolves with the port. */
-  handle: async (_: null): Promise<number> => (await import('./restate.js')).serveHandler(assignment.modules),
+  handle: async (_: null): Promise<number> => (await import('./restate.js')).serveHandler(assignment),
 
   /** See {@link Caller.run}. */
   run: ({ millis, lanes }: { readonly millis: number; readonly lanes: number }): Promise<Turn> =>

@@ -8,6 +8,7 @@ import { findClient } from '../../peers/catalogue.js';
 import { loadClient } from '../../peers/channel.js';
 import { privateNetwork } from '../../processes.js';
 import { loopback } from '../../sockets.js';
+import { type Padded, padded } from '../work.js';
 import type { Assignment } from './assignment.js';
 import { clientOf } from './http.js';
 import type { Servers } from './servers.js';
@@ -19,8 +20,8 @@ interface Sdk {
 }
 
 interface ObjectContext {
-  get(name: string): Promise<number | null>;
-  set(name: string, value: number): void;
+  get<T>(name: string): Promise<T | null>;
+  set(name: string, value: unknown): void;
 }
 
 /** The server itself. The package's own command is a wrapper, and killing that would leave the server running. */
@@ -41,17 +42,23 @@ function withResolvers(): object {
 }
 
 /** Serves the handler. Resolves with its port. */
-export async function serveHandler(modules: string): Promise<number> {
+export async function serveHandler({ modules, stateBytes = 0 }: Assignment): Promise<number> {
   // by default it logs each call
   process.env['RESTATE_LOGGING'] = 'ERROR';
   if (!('withResolvers' in Promise)) Object.assign(Promise, { withResolvers });
   const sdk = await loadClient<Sdk>(modules, '@restatedev/restate-sdk');
   async function add(ctx: ObjectContext): Promise<number> {
-    const value = ((await ctx.get('value')) ?? 0) + 1;
+    const value = ((await ctx.get<number>('value')) ?? 0) + 1;
     ctx.set('value', value);
     return value;
   }
-  const services = [sdk.object({ name: 'counter', handlers: { add } })];
+  async function addPadded(ctx: ObjectContext): Promise<number> {
+    const state = (await ctx.get<Padded>('value')) ?? padded(stateBytes);
+    state.count += 1;
+    ctx.set('value', state);
+    return state.count;
+  }
+  const services = [sdk.object({ name: 'counter', handlers: { add: stateBytes > 0 ? addPadded : add } })];
   const server = createServer(sdk.createEndpointHandler({ services }));
   await once(server.listen(0, loopback), 'listening');
   return (server.address() as AddressInfo).port;

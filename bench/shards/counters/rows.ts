@@ -3,9 +3,11 @@ import { floodKeys, outstanding } from '../work.js';
 
 /** A system that keeps the counters. */
 export interface Setup {
-  readonly system: 'keyed' | 'groupRef' | 'map' | 'bare' | 'redis' | 'restate' | 'workerd';
+  readonly system: 'keyed' | 'objects' | 'groupRef' | 'map' | 'bare' | 'redis' | 'restate' | 'workerd';
   readonly shards?: number;
   readonly durable?: boolean;
+  /** Pads the states of keyed actors, objects and Restate to about this size. */
+  readonly stateBytes?: number;
   /** By default as many as there are {@link copies}. */
   readonly hosts?: number;
   /** By default all hosts call. An outsider is one more process, which holds nothing. */
