@@ -37,6 +37,10 @@ const commands: Readonly<Record<string, Entry>> = {
     what: 'keyed actors: calls next to Redis, Restate and workerd; memory and moves',
     load: () => import('./shards/command.js'),
   },
+  objects: {
+    what: 'objects: calls next to keyed actors and Restate; hot keys, memory and a crash',
+    load: () => import('./objects/command.js'),
+  },
   durable: {
     what: 'writes a second that are confirmed on disk, and recovery',
     load: () => import('./durable/command.js'),

@@ -1,0 +1,115 @@
+/** The command `objects`: what objects cost, beside their goals. */
+import { type Outcome, perform } from '../command.js';
+import { MeasurementFailed } from '../crew.js';
+import { commandLine, jsonHelp, list, number, oneOf, readArgs } from '../options.js';
+import { defaultModules } from '../peers/command.js';
+import { connections } from '../shards/counters/rows.js';
+import { outstanding } from '../shards/work.js';
+import type { Track } from '../track.js';
+import type { ObjectsPlan } from './measure.js';
+import { judge, type Line, tableOf } from './report.js';
+import { type Row, rows } from './rows.js';
+import { sized, slow, stateBytes } from './work.js';
+
+type RowName = keyof typeof rows;
+const names = Object.keys(rows) as RowName[];
+
+const help = `Measures objects with three replicas: their calls beside keyed actors and Restate, hot keys, memory and a crash.
+
+${commandLine('objects')} [options]
+
+  --only rate,hot        rows; by default all
+  --seconds 1            length of a measurement; half of it in 'sizes'
+  --rounds 3             measurements of each side
+  --warm-up 4            seconds for each set of processes before that
+  --objects 1000000      objects whose memory is measured
+  --shards 64
+  --modules FOLDER       folder with Restate's npm packages, by default ${defaultModules}
+${jsonHelp}
+  --help
+
+A call adds one to a counter in a state of ${stateBytes} bytes. Three processes hold the shards. The sides take short turns.
+
+  rate                   100,000 keys; each holder has ${outstanding} calls under way
+  http                   the same keys on disk, behind ${connections} connections, beside three servers of Restate
+  single                 the median time of one call at a time, as a mean over the holders
+  hot                    one key, called by a holder that is not its coordinator
+  beside-hot             that holder's median time for other keys of the shard, while the third holder floods the one
+  beside-hung            the same while a method of the one key hangs, and ${outstanding} of that holder's calls wait
+  slow                   one holder calls ${slow.keys} keys at once, whose method awaits ${slow.millis} ms
+  memory                 what an idle object takes at each holder
+  kill                   in each round a fourth holder joins, and a coordinator is killed; an outsider calls all shards
+  sizes                  one holder calls ${sized.keys} keys of each size
+
+A goal is for the ratio, if its row has one. The exit status is 0 even if a goal is missed or Restate is skipped.
+`;
+
+const spec = {
+  only: { type: 'string', default: names.join() },
+  seconds: { type: 'string', default: '1' },
+  rounds: { type: 'string', default: '3' },
+  'warm-up': { type: 'string', default: '4' },
+  objects: { type: 'string', default: '1000000' },
+  shards: { type: 'string', default: '64' },
+  modules: { type: 'string', default: defaultModules },
+  json: { type: 'string' },
+  help: { type: 'boolean' },
+} as const;
+
+interface Plan extends ObjectsPlan {
+  readonly rows: readonly RowName[];
+}
+
+/** What was measured, and why the rest was not. */
+export interface Results {
+  readonly lines: Line[];
+  readonly skipped: string[];
+  readonly failed: string[];
+}
+
+function readPlan(args: readonly string[]): { plan: Plan; json: string | undefined } | null {
+  const values = readArgs(args, spec);
+  if (values.help) return null;
+  const plan: Plan = {
+    rows: list('only', values.only, (item) => oneOf('only', item, names)),
+    millis: 1000 * number('seconds', values.seconds, 0.01, 10, false),
+    rounds: number('rounds', values.rounds, 1, 9, true),
+    warmUpMillis: 1000 * number('warm-up', values['warm-up'], 0, 60, false),
+    objects: number('objects', values.objects, 1000, 5_000_000, true),
+    shards: number('shards', values.shards, 1, 1024, true),
+    modules: values.modules,
+  };
+  return { plan, json: values.json };
+}
+
+/** A row that fails leaves the rest standing. */
+async function measure(plan: Plan, to: Track): Promise<Outcome> {
+  const { lines, skipped, failed }: Results = { lines: [], skipped: [], failed: [] };
+  for (const name of plan.rows) {
+    const row: Row = rows[name];
+    const from = performance.now();
+    try {
+      const sides = await row.measure(plan, (why) => skipped.push(why));
+      lines.push(...row.claims.map((claim) => judge(name, claim, sides)));
+    } catch (error) {
+      if (!(error instanceof MeasurementFailed)) throw error;
+      failed.push(`error: ${name}: ${error.message}`);
+    }
+    to.tell(`${name} took ${Math.round((performance.now() - from) / 1000)} s`);
+    to.done();
+  }
+  const tables = [tableOf(lines), ...skipped, ...failed].join('\n\n');
+  return { tables, figures: { lines, skipped, failed }, isPartial: failed.length > 0 };
+}
+
+/** Runs the measurement. Resolves with the exit status: 1 if a measurement failed. */
+export function run(args: readonly string[]): Promise<number> {
+  return perform(args, {
+    name: 'objects',
+    help,
+    readPlan,
+    subject: (plan) => `processes on loopback, ${plan.shards} shards, ${plan.rounds} rounds`,
+    parts: (plan) => plan.rows.length,
+    measure,
+  });
+}
