@@ -124,28 +124,34 @@ export class Calls {
       if (left > 0) return void (this.#cancelAlarm = this.env.after(left, () => this.#expire()));
       this.#end(number, open);
     }
+    this.#connection?.send(['rest', (numbers.get(this.env) ?? 0) + 1]);
   }
 
   #failAll(error: Error): void {
     this.#cancelAlarm = void this.#cancelAlarm?.();
     for (const [number, open] of this.#open) this.#end(number, open, error);
-    this.listening.end(
-      [GroupRefused, RequestRefused, ShardLost].some((fault) => error instanceof fault) ? error : undefined,
-    );
+    this.listening.end(isFault(error) ? error : undefined);
   }
 
   /** Without an answer or a cause, the call has timed out. */
-  #end(number: number, { key, answer, sentBy, resolve, reject }: OpenCall, cause?: Error): void {
+  #end(number: number, { key, origin, answer, sentBy, resolve, reject }: OpenCall, cause?: Error): void {
     if (!this.#open.delete(number)) return;
     if (number === this.#lowest) this.#lowest = this.#open.keys().next().value ?? Infinity;
     if (this.#idle && this.#lowest > this.#idle.last) this.#idle.resolve();
     if (answer?.[0] === 'result') return resolve(unpack(this.env.codec, answer[1]));
     if (answer) return reject(errorOf(unpack(this.env.codec, answer[1]) as Thrown));
+    // this process is going, and the next coordinator runs the calling method again
+    if (origin !== undefined && cause && !isFault(cause)) return;
     const late = this.#connection ? 'its coordinator has not answered' : 'its shard has had no coordinator';
     const why = cause?.message ?? `${late} within ${this.kind.limits.timeout} ms: see explain`;
     const text = `a call of ${this.kind.title(key)} ${sentBy ? 'has an unknown outcome' : 'was not made'}: ${why}`;
     reject(new CallFailed(cause ? 'unavailable' : 'timeout', text, sentBy !== undefined, cause && { cause }));
   }
+}
+
+/** False for an error that only says that this process has left, or was excluded. */
+function isFault(error: Error): boolean {
+  return error instanceof GroupRefused || error instanceof RequestRefused || error instanceof ShardLost;
 }
 
 /** The origin of a call that a method makes. Throws if its target waits for that method. */
@@ -167,5 +173,11 @@ function originIn(run: Run, target: Kind, key: string, method: string): Origin {
     .update(`${origin.id} ${address}${method} ${number}`)
     .digest()
     .toString('base64url', 0, 18);
-  return { ...origin, id, chain, keep: origin.keep + runner.kind.limits.timeLimit + 2 * target.limits.timeout };
+  return {
+    ...origin,
+    id,
+    chain,
+    isTimer: false,
+    keep: origin.keep + runner.kind.limits.timeLimit + 2 * target.limits.timeout,
+  };
 }

@@ -43,7 +43,7 @@ export class Activation {
 export class Coordinator implements Runner {
   readonly runs = new Set<Run>();
   readonly activations = new Map<string, Activation>();
-  /** Gets each event when it is confirmed. */
+  /** Gets each event when it is confirmed, in the order in which the replicas have it. */
   onEvent?: (key: string, event: Packed) => void;
   isOver = false;
   readonly #runnable = new Set<Activation>();
@@ -95,7 +95,7 @@ export class Coordinator implements Runner {
       const why =
         backlog >= backlogHigh.letters
           ? 'its shard has too many unconfirmed sends'
-          : this.#excessOfTimers(key, effects);
+          : this.#excessOfTimers(key, effects, origin);
       end(why === undefined ? outcome : this.busy(key, why));
     };
     const outcome = new Run(this, key, origin).begin(stored, call);
@@ -111,20 +111,24 @@ export class Coordinator implements Runner {
   stage(activation: Activation, effects: readonly Effect[]): void {
     if (this.#round.bytes > this.kind.bytesMax) this.#seal();
     const [round, bytes] = [this.#round, weightOf(effects)];
-    const { draft, key } = activation;
+    const { draft } = activation;
     if (activation.round !== round.number) round.changed.push(activation);
     activation.round = round.number;
     round.bytes += bytes;
     this.#unconfirmedBytes += bytes;
     for (const effect of effects) {
       if (effect[0] === 'state' || effect[0] === 'remove') activation.stored = effect[1];
-      else if (effect[0] === 'emit') round.waiting.push(() => this.onEvent?.(key, effect[1]));
       // only the last state travels
       const earlier = effect[0] === 'state' ? draft.findLastIndex(([kind]) => kind === 'state') : -1;
       if (earlier >= 0) draft.splice(earlier, 1);
       draft.push(effect);
     }
     this.#wake();
+  }
+
+  /** Commits an effect that concerns no object. A key of the shard's own carries it. */
+  stageForShard(effect: Effect): void {
+    this.enqueue(`\0shard ${this.term.shard}`, (activation) => this.stage(activation, [effect]));
   }
 
   /** Calls `then` when all so far is confirmed, in order; never if the term ends first. */
@@ -160,10 +164,11 @@ export class Coordinator implements Runner {
     end(this.busy(key, 'its shard has too many unconfirmed sends'));
   }
 
-  #excessOfTimers(key: string, effects: readonly Effect[]): string | undefined {
+  /** A timer may always set its successor. */
+  #excessOfTimers(key: string, effects: readonly Effect[], { isTimer }: Origin): string | undefined {
     const [timers, { inboxMax }] = [this.term.shared.timers.get(key), this.kind.limits];
     const added = effects.filter((effect) => effect[0] === 'after' && !timers?.has(effect[3] ?? '')).length;
-    return added > 0 && added + (timers?.size ?? 0) > inboxMax
+    return added > (isTimer ? 1 : 0) && added + (timers?.size ?? 0) > inboxMax
       ? `it may have ${inboxMax} timers; raise inboxMax`
       : undefined;
   }
@@ -209,7 +214,11 @@ export class Coordinator implements Runner {
     const { number, changed, bytes, waiting } = this.#round;
     if (changed.length + waiting.length === 0) return;
     this.#round = { number: number + 1, changed: [], bytes: 0, waiting: [] };
-    for (const activation of changed) this.term.commit(activation.key, activation.draft.splice(0));
+    const events: [key: string, event: Packed][] = [];
+    for (const { key, draft } of changed) {
+      for (const effect of draft) if (effect[0] === 'emit') events.push([key, effect[1]]);
+      this.term.commit(key, draft.splice(0));
+    }
     void this.term.confirmed().then((isSafe) => {
       if (!isSafe || this.isOver) return;
       this.#unconfirmedBytes -= bytes;
@@ -218,6 +227,7 @@ export class Coordinator implements Runner {
         activation.round = 0;
         if (!activation.isBusy && activation.tasks.length === 0) this.activations.delete(activation.key);
       }
+      for (const event of events) this.onEvent?.(...event);
       for (const then of waiting) then();
     });
   }

@@ -1,5 +1,5 @@
 /** Checks the code and the limits of a kind of objects, and converts their states to bytes and back. */
-import { type Environment, InvalidOption } from '../index.js';
+import { type Environment, InvalidOption, NotEncodable } from '../index.js';
 import { checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../common/checks.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
 import { CallFailed } from './errors.js';
@@ -107,17 +107,24 @@ export class Kind {
 
   /** A state as the replicas keep it. Throws `NotEncodable`. */
   stored({ version = 0 }: Code, state: unknown): Packed {
-    return pack(this.env.codec, [version, state]);
+    try {
+      return pack(this.env.codec, [version, state]);
+    } catch (error) {
+      if (!(error instanceof NotEncodable)) throw error;
+      throw new NotEncodable(error.path.replace('message[1]', 'state'), error.why);
+    }
   }
 
   /** A new copy of a state, in the shape that this code knows. */
   stateIn(stored: Packed | undefined, key: string, code = this.versions[0] as Code): unknown {
-    if (stored === undefined) return code.state({ key });
+    // the results of the user's functions may share parts with a module's values
+    stored ??= this.stored(code, code.state({ key }));
     const [version, state] = unpack(this.env.codec, stored) as [number, unknown];
     const own = code.version ?? 0;
     if (version === own) return state;
     const upgraded = version < own ? code.upgrade?.(state as never, { key, version }) : undefined;
-    if (upgraded !== undefined && !(upgraded instanceof Promise)) return upgraded;
+    if (upgraded !== undefined && !(upgraded instanceof Promise))
+      return this.stateIn(this.stored(code, upgraded), key, code);
     upgraded?.catch(() => undefined);
     const remedy = version > own ? 'start the newer program' : 'upgrade must return a state for it, and no promise';
     throw new CallFailed('unknown', `${this.title(key)} has version ${version}, and this code has ${own}: ${remedy}`);

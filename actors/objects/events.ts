@@ -32,8 +32,7 @@ export class Feed {
     const keys = this.#listeners.get(connection) ?? new Map<string, boolean>();
     this.#listeners.set(connection, keys);
     connection.onClose = () => this.#listeners.delete(connection);
-    coordinator.whenConfirmed(() => {
-      if (verb === 'unlisten') return void keys.delete(key);
+    const listen = (): void => {
       const { last, count } = coordinator.term.shared.events;
       const [from, before] = [cursor ?? this.#count, count - last.length];
       if (from < Math.min(before, this.#count) || from > this.#count) connection.send(['gap', this.#count, key]);
@@ -45,7 +44,11 @@ export class Feed {
       }
       keys.set(key, false);
       connection.send(['live', this.#count, key]);
-    });
+    };
+    if (verb === 'unlisten') keys.delete(key);
+    else if (cursor === undefined) listen();
+    // a deposed coordinator would set the cursor back
+    else coordinator.whenConfirmed(listen);
   }
 
   #publish(key: string, event: Packed): void {
@@ -104,8 +107,9 @@ export class Listening {
   take([kind, cursor, key, event = '']: FromFeed): void {
     const audience = this.#audiences.get(key);
     if (kind === 'all') this.#cursor = cursor;
-    // what comes before the answer to a first request was meant for earlier subscribers
-    if (kind === 'all' || !audience || (kind === 'event' && audience.cursor === -1)) return;
+    if (kind === 'all' || !audience) return;
+    // such an event was meant for earlier subscribers
+    if (kind === 'event' && (audience.cursor === -1 || cursor <= (audience.cursor ?? 0))) return;
     audience.cursor = cursor;
     if (kind === 'live') audience.isLive = true;
     else

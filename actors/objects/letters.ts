@@ -96,7 +96,13 @@ export class Letters {
     for (const found of this.#due(key).due) {
       const [box, slot, { id, call, failures }] = found;
       if (box === 'timers' ? cancelled.has(slot) : id > lastLetter) continue;
-      const origin = { id: `${kind.name}:${term.shard}:${id}`, keep: 0, root: [ref, id] as const, attempt: failures };
+      const origin = {
+        id: `${kind.name}:${term.shard}:${id}`,
+        keep: 0,
+        root: [ref, id] as const,
+        attempt: failures,
+        isTimer: box === 'timers',
+      };
       await coordinator.run(activation, call, origin, (outcome) => {
         const effects = this.#effectsOf(key, found, outcome);
         coordinator.stage(activation, effects);

@@ -61,6 +61,7 @@ export type Effect =
   | readonly ['take', box: 'inboxes' | 'timers', slot: Slot]
   | readonly ['fail', box: 'inboxes' | 'timers', slot: Slot, why: string, retryAt: number | undefined]
   | readonly ['answer', client: string, number: number, lowest: number, ...Answer]
+  | readonly ['forget', client: string, lowest: number]
   | readonly ['memo', id: string, memo: Memo]
   | readonly ['release', id: string]
   | readonly ['tick', ...absent: string[]];
@@ -169,6 +170,11 @@ function apply(shared: Shared, effect: Effect, ctx: KeyedContext): void {
       session.answers.set(number, [kind, data]);
       session.tick = tick;
       return void sessions.set(client, session);
+    }
+    case 'forget': {
+      const answers = sessions.get(effect[1])?.answers;
+      for (const known of answers?.keys() ?? []) if (known < effect[2]) answers?.delete(known);
+      return void (answers?.size === 0 && sessions.delete(effect[1]));
     }
     case 'memo':
       return void memos.set(effect[1], { ...effect[2], until: tick + effect[2].ticks });

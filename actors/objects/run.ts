@@ -1,8 +1,8 @@
 /** One run of a method, on a private copy of the state. It ends with an answer and the effects to commit. */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { InvalidOption, NotEncodable } from '../index.js';
+import { InvalidOption } from '../index.js';
 import type { Term } from '../sharding/index.js';
-import { checkMillis, checkName, checkOptions, invalid } from '../common/checks.js';
+import { checkName, checkOptions, invalid } from '../common/checks.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
 import { thrownOf } from '../common/thrown.js';
 import type { Code, Kind } from './definition.js';
@@ -21,6 +21,7 @@ export interface Origin {
   /** The ref and the id of the letter that has caused it, and the number of that letter's failures. */
   readonly root?: readonly [ref: unknown, letter: number] | undefined;
   readonly attempt?: number | undefined;
+  readonly isTimer?: boolean;
 }
 
 /** How a run has ended. One that has failed, or has changed nothing, has no effects. */
@@ -103,8 +104,8 @@ export class Run {
           'unknown',
           `${this.title} is no method at its coordinator, which has ${Object.keys(methods).join(', ')}`,
         );
-      this.state = kind.stateIn(stored, this.key, this.code);
-      const before = stored ?? this.#stored();
+      const before = stored ?? kind.stored(this.code, this.code.state({ key: this.key }));
+      this.state = kind.stateIn(before, this.key, this.code);
       given[0] = new RunContext(this);
       const result: unknown = running.run(this, Reflect.apply, methods[this.method as never], methods, given);
       if (typeof (result as PromiseLike<unknown> | undefined)?.then !== 'function')
@@ -157,18 +158,9 @@ export class Run {
     );
   }
 
-  #stored(): Packed {
-    try {
-      return this.runner.kind.stored(this.code, this.state);
-    } catch (error) {
-      throw error instanceof NotEncodable
-        ? new NotEncodable(error.path.replace('message[1]', 'state'), error.why)
-        : error;
-    }
-  }
-
   #thrown(error: unknown): Outcome {
     this.hasReturned = true;
+    this.aborting?.abort(error);
     return failure(this.runner.kind, error);
   }
 
@@ -177,7 +169,7 @@ export class Run {
     const { kind } = this.runner;
     if (this.#timeLeft < 0) throw this.#tooLate();
     this.hasReturned = true;
-    const after = this.isRemoved ? undefined : (this.#stored() as string | Uint8Array);
+    const after = this.isRemoved ? undefined : (kind.stored(this.code, this.state) as string | Uint8Array);
     const isSame =
       typeof after === 'object' && typeof before === 'object' ? Buffer.compare(after, before) === 0 : after === before;
     if (after === undefined) effects.push(['remove']);
@@ -251,7 +243,7 @@ class RunContext implements Context {
   get after(): Context['after'] {
     const { runner, code } = this.#run;
     return (millis, self, options = {}) => {
-      checkMillis('the delay of ctx.after', millis, -Infinity);
+      if (!Number.isFinite(millis)) throw invalid('the delay of ctx.after', 'a finite number of milliseconds', millis);
       if (self !== code.methods)
         throw new InvalidOption('write ctx.after(millis, this).method(), in a method that is no arrow function');
       checkOptions('ctx.after', options, ['name']);

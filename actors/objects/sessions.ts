@@ -42,13 +42,14 @@ export class Session {
     if (lowest > this.#lowest) this.#forgetBelow(lowest);
     const known = term.shared.sessions.get(connection.client)?.answers.get(number);
     if (known) return this.#reply(number, known);
-    if ((coordinator.activations.get(key)?.tasks.length ?? 0) >= callsMax)
+    // a method's call is never refused, since that of an earlier run may commit
+    if (origin === undefined && (coordinator.activations.get(key)?.tasks.length ?? 0) >= callsMax)
       return this.#end(
         key,
         number,
         coordinator.busy(key, `${callsMax} calls wait; try again later, or raise callsMax`),
       );
-    if ((term.shared.inboxes.get(key)?.size ?? 0) >= inboxMax)
+    if (origin === undefined && (term.shared.inboxes.get(key)?.size ?? 0) >= inboxMax)
       return this.#end(
         key,
         number,
@@ -61,6 +62,16 @@ export class Session {
       if (origin !== undefined) return this.#runOnce(activation, call, unpack(env.codec, origin) as Origin, end);
       return coordinator.run(activation, call, { id: `${connection.client}:${number}`, keep: 2 * timeout }, end);
     });
+  }
+
+  /** The caller has had all answers below this number, and has paused. */
+  rest(lowest: number): void {
+    const {
+      coordinator,
+      connection: { client },
+    } = this;
+    this.#forgetBelow(lowest);
+    if (coordinator.term.shared.sessions.has(client)) coordinator.stageForShard(['forget', client, lowest]);
   }
 
   #runOnce(
@@ -81,7 +92,7 @@ export class Session {
       return end({ answer: known.answer, effects: [] });
     if (known && known.attempt === undefined) {
       const why =
-        'with other arguments than in an earlier run, whose call has committed: derive them from ctx.id, not from chance or a clock';
+        'with other arguments than in an earlier run, whose call has committed: derive them from its own arguments and ctx.id, or use ctx.send';
       return end(failure(kind, new CallFailed('conflict', `a method has called ${kind.title(activation.key)} ${why}`)));
     }
     return coordinator.run(activation, call, origin, ({ answer, effects }) => {

@@ -10,7 +10,7 @@ import { Coordinator, type ObjectTerm } from './coordinator.js';
 import { type Code, Kind, limitsIn } from './definition.js';
 import { Feed, type ToFeed } from './events.js';
 import { Letters } from './letters.js';
-import { commit, type Effect, emptyShared, receive, type Shared } from './replica.js';
+import { commit, type Control, type Effect, emptyShared, receive, type Shared } from './replica.js';
 import { type CallMessage, Session } from './sessions.js';
 import { sweeper } from './sweeping.js';
 import type { Emitted, ObjectDefinition, ObjectProps, ObjectRef, Objects } from './types.js';
@@ -57,8 +57,9 @@ class ObjectLayer implements ShardLayer<Stored, Shared, readonly Effect[]> {
     return commit(this.env.codec, state, effects, ctx);
   }
 
-  isFull({ inboxes }: Shared, key: string): boolean {
-    return (inboxes.get(key)?.size ?? 0) >= this.kind.limits.inboxMax;
+  isFull({ inboxes }: Shared, key: string, message: unknown): boolean {
+    const isLetter = ((message as Control | undefined)?.$object ?? 'send') === 'send';
+    return isLetter && (inboxes.get(key)?.size ?? 0) >= this.kind.limits.inboxMax;
   }
 
   present(state: Stored, key: string): unknown {
@@ -71,8 +72,11 @@ class ObjectLayer implements ShardLayer<Stored, Shared, readonly Effect[]> {
     new Letters(coordinator, sweeper(coordinator));
     term.onConnection = (connection) => {
       const session = new Session(coordinator, connection);
-      connection.onMessage = (cells) =>
-        typeof cells[0] === 'number' ? session.take(cells as CallMessage) : feed.take(connection, cells as ToFeed);
+      connection.onMessage = (cells) => {
+        if (typeof cells[0] === 'number') session.take(cells as CallMessage);
+        else if (cells[0] === 'rest') session.rest(cells[1] as number);
+        else feed.take(connection, cells as ToFeed);
+      };
     };
   }
 
@@ -111,6 +115,7 @@ export function spawnObjects<State, Methods extends object, Event>(
   checkOptions('spawnObjects', props, [...shardProps, ...Object.keys(limitsIn({}))]);
   const known = layers.get(env) ?? new Map<string, ObjectLayer>();
   const layer = (env.reload && known.get(name)) || new ObjectLayer(env, new Kind(env, name));
+  const earlier = { ...layer.kind };
   layer.kind.load(definition, props);
   const f = receive.bind(undefined, env.codec);
   const versionOf = ({
@@ -122,7 +127,19 @@ export function spawnObjects<State, Methods extends object, Event>(
   });
   const given = Object.fromEntries(Object.entries(props).filter(([prop]) => shardProps.includes(prop)));
   const { version, previous } = versionOf(definition);
-  layer.actors = spawnSharded<Stored, unknown>(parent, f, name, { ...given, version, previous, layer, compare: false });
+  try {
+    layer.actors = spawnSharded<Stored, unknown>(parent, f, name, {
+      ...given,
+      version,
+      previous,
+      layer,
+      compare: false,
+    });
+  } catch (error) {
+    // a reload that is refused changes nothing
+    Object.assign(layer.kind, earlier);
+    throw error;
+  }
   if (known.get(name) !== layer) {
     layers.set(env, known.set(name, layer));
     const following = layer.actors.placement.subscribe();

@@ -2,7 +2,7 @@
 import { ask, domain, type GroupRef } from '../index.js';
 import { unpack } from '../common/packing.js';
 import type { Coordinator } from './coordinator.js';
-import type { Control, Effect } from './replica.js';
+import type { Control } from './replica.js';
 
 /** The least time between two sweeps, in milliseconds. */
 export const tickMillis = 30_000;
@@ -15,9 +15,6 @@ export function sweeper(coordinator: Coordinator): () => void {
   let cancel: (() => void) | undefined;
   let nodes: readonly string[] = [];
   const absent = (): string[] => [...term.shared.sessions.keys()].filter((client) => !nodes.includes(client));
-  // these effects concern no object, so a key of the shard's own carries them
-  const stage = (effect: Effect): void =>
-    coordinator.enqueue(`\0sweep ${term.shard}`, (activation) => coordinator.stage(activation, [effect]));
 
   const sweep = async (): Promise<void> => {
     const { memos, tick } = term.shared;
@@ -27,10 +24,10 @@ export function sweeper(coordinator: Coordinator): () => void {
         const [ref, id] = unpack(env.codec, root) as [GroupRef<Control>, number];
         const [reply] = await ask(ref, { $object: 'has', id }, { replies: 'one' }).catch(() => []);
         if (coordinator.isOver) return;
-        if (reply?.value === false) stage(['release', memo]);
+        if (reply?.value === false) coordinator.stageForShard(['release', memo]);
       }
     };
-    stage(['tick', ...absent()]);
+    coordinator.stageForShard(['tick', ...absent()]);
     await Promise.allSettled(Array.from({ length: questionsMax }, release));
     cancel = undefined;
     wake();

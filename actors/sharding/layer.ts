@@ -102,7 +102,7 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   /** Called once, before `spawnSharded` returns. */
   attach?(port: LayerPort): void;
   /** While it returns true, sends to the key wait at their sources, and other messages are refused. */
-  isFull?(shared: Shared, key: string): boolean;
+  isFull?(shared: Shared, key: string, message: unknown): boolean;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
   /** The keyed refs of this process have these methods, also those that come in messages. */

@@ -157,11 +157,11 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
 
 /** Throws {@link GroupFull} if the layer says that the message's key is full. */
 function admit(sharding: Sharding, message: unknown): true {
-  const [key] = Array.isArray(message) ? (message as unknown[]) : [];
+  const [key, given] = Array.isArray(message) ? (message as unknown[]) : [];
   if (typeof key !== 'string') return true;
   const { member, group } = shardFor(sharding, key);
   const shared = (member?.membership.state as ShardState | undefined)?.shared;
-  if (shared === undefined || !sharding.settings.layer?.isFull?.(shared, key)) return true;
+  if (shared === undefined || !sharding.settings.layer?.isFull?.(shared, key, given)) return true;
   throw Object.assign(new GroupFull(group, 0, 0), {
     message: `key '${labelOf(sharding, key)}' is full: try again later`,
   });
@@ -196,7 +196,11 @@ function handleOf(sharding: Sharding): Omit<Sharded<unknown>, keyof GroupRef<nev
         }
       }
     },
-    clear: async () => void (await Promise.all(shards.map(async (shard) => clear(shard)))),
+    async clear() {
+      const { layer, name } = sharding.settings;
+      if (layer) throw new InvalidOption(`only the coordinators of '${name}' remove its keys: ask each key for that`);
+      await Promise.all(shards.map(async (shard) => clear(shard)));
+    },
     giveUp: (shard) => giveUp(sharding, shard),
   };
 }

@@ -133,11 +133,10 @@ function obey(
       ctx.reply(actors.size);
       break;
     case 'clear':
+      if (settings.layer) throw misfit();
       cancelAll(memberOfCall(ctx));
       state.timers.clear();
       actors.clear();
-      // a coordinator must not build on the old states
-      if (state.term) state.term = { id: state.term.id + 1, node: '', commits: 0 };
       break;
     case 'claim':
       state.term = { id: (state.term?.id ?? 0) + 1, node: ctx.from.id, commits: 0 };
