@@ -1,5 +1,5 @@
 /** Checks the code and the limits of a kind of objects, and converts their states to bytes and back. */
-import { type Environment, InvalidOption } from '../index.js';
+import { type Environment, InvalidOption, NotEncodable } from '../index.js';
 import { checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../common/checks.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
 import { CallFailed } from './errors.js';
@@ -7,6 +7,14 @@ import type { ObjectContext, ObjectDefinition, ObjectProps } from './types.js';
 
 /** A definition without its user's types. */
 export type Code = ObjectDefinition<unknown, object, unknown>;
+
+/**
+ * `any` keeps the compiler from the results, so that two kinds of objects may name each other.
+ *
+ * @inline
+ */
+// eslint-disable-next-line @typescript-eslint/no-explicit-any
+type Method<State, Event> = (ctx: ObjectContext<State, Event>, ...args: any[]) => any;
 
 /** What a ref has, and what nact, promises and JSON look for in it. */
 const reserved = 'name path key type system group codec timeout parent dispatch then toJSON watch'.split(' ');
@@ -20,13 +28,9 @@ const reserved = 'name path key type system group codec timeout parent dispatch 
  * const counter = defineObject({ state: () => 0, methods: { add: (ctx, n: number) => (ctx.state += n) } });
  * ```
  */
-export function defineObject<
-  State,
-  // `any` keeps the compiler from the results, so that two kinds of objects may name each other
-  // eslint-disable-next-line @typescript-eslint/no-explicit-any
-  Methods extends Record<string, (ctx: ObjectContext<State, Event>, ...args: any[]) => any>,
-  Event = never,
->(definition: ObjectDefinition<State, Methods & ThisType<Methods>, Event>): ObjectDefinition<State, Methods, Event> {
+export function defineObject<State, Methods extends object, Event = never>(
+  definition: ObjectDefinition<State, Methods & ThisType<Methods> & Record<string, Method<State, Event>>, Event>,
+): ObjectDefinition<State, Methods, Event> {
   checkCode(definition);
   return definition;
 }
@@ -103,17 +107,24 @@ export class Kind {
 
   /** A state as the replicas keep it. Throws `NotEncodable`. */
   stored({ version = 0 }: Code, state: unknown): Packed {
-    return pack(this.env.codec, [version, state]);
+    try {
+      return pack(this.env.codec, [version, state]);
+    } catch (error) {
+      if (!(error instanceof NotEncodable)) throw error;
+      throw new NotEncodable(error.path.replace('message[1]', 'state'), error.why);
+    }
   }
 
   /** A new copy of a state, in the shape that this code knows. */
   stateIn(stored: Packed | undefined, key: string, code = this.versions[0] as Code): unknown {
-    if (stored === undefined) return code.state({ key });
+    // the results of the user's functions may share parts with a module's values
+    stored ??= this.stored(code, code.state({ key }));
     const [version, state] = unpack(this.env.codec, stored) as [number, unknown];
     const own = code.version ?? 0;
     if (version === own) return state;
     const upgraded = version < own ? code.upgrade?.(state as never, { key, version }) : undefined;
-    if (upgraded !== undefined && !(upgraded instanceof Promise)) return upgraded;
+    if (upgraded !== undefined && !(upgraded instanceof Promise))
+      return this.stateIn(this.stored(code, upgraded), key, code);
     upgraded?.catch(() => undefined);
     const remedy = version > own ? 'start the newer program' : 'upgrade must return a state for it, and no promise';
     throw new CallFailed('unknown', `${this.title(key)} has version ${version}, and this code has ${own}: ${remedy}`);
