@@ -21,6 +21,8 @@ export type Task = (activation: Activation) => Promise<void> | void;
 /** A key has so many runs in a turn, and a shard so many milliseconds. Then others come first. */
 const runsMax = 64;
 const turnMillis = 5;
+/** For so long after another key's call, a key with a long queue pauses after so many runs. In milliseconds. */
+const pace = { memory: 100, runs: 8, pause: 1 };
 /** From this backlog on, the sends of calls wait. Those of letters go on up to the next, so that a cycle can drain. */
 const backlogHigh = { calls: 1 / 8, letters: 1 / 2 };
 const backlogPollMillis = 20;
@@ -32,6 +34,8 @@ export class Activation {
   /** The effects for its next commit, and the round of its last. */
   readonly draft: Effect[] = [];
   round = 0;
+  /** Its runs since its last pause. */
+  streak = 0;
 
   constructor(
     readonly key: string,
@@ -51,6 +55,9 @@ export class Coordinator implements Runner {
   #round = { number: 1, changed: [] as Activation[], bytes: 0, waiting: [] as (() => void)[] };
   #unconfirmedBytes = 0;
   #isDue = false;
+  /** The key of the last task, and when a task last followed that of another key. */
+  #lastKey: string | undefined;
+  #sharedAt = -Infinity;
   readonly #refusals = new Set<(isSafe: false) => void>();
 
   constructor(
@@ -78,6 +85,7 @@ export class Coordinator implements Runner {
   enqueue(key: string, task: Task): void {
     let activation = this.activations.get(key);
     if (!activation) this.activations.set(key, (activation = new Activation(key, this.term.stateOf(key))));
+    if (key !== this.#lastKey) [this.#lastKey, this.#sharedAt] = [key, this.env.now()];
     activation.tasks.push(task);
     if (!activation.isBusy) this.#wake(activation);
   }
@@ -197,6 +205,15 @@ export class Coordinator implements Runner {
     let hasTime = this.env.now() < until;
     for (let runs = 0; runs < runsMax && hasTime && tasks.length > 0 && !this.isOver; runs++) {
       activation.isBusy = true;
+      if (
+        ++activation.streak > pace.runs &&
+        tasks.length > pace.runs &&
+        Math.abs(until - this.#sharedAt) < pace.memory
+      ) {
+        activation.streak = 0;
+        this.env.after(pace.pause, () => this.#wake(activation));
+        return true;
+      }
       const pending = tasks.shift()?.(activation);
       hasTime = this.env.now() < until;
       if (!pending) continue;
