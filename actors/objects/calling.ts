@@ -21,7 +21,7 @@ interface OpenCall {
   /** The incarnation of this node that has sent it. */
   sentBy?: string;
   /** Set while it only waits for this process's watchers. */
-  answer?: Answer;
+  answer?: Answer | undefined;
 }
 
 /** The number of each system's last call. With the node's id it makes `ctx.id`. */
@@ -111,9 +111,10 @@ export class Calls {
     };
     this.listening.use(connection);
     for (const [number, open] of this.#open) {
+      if (open.answer) continue;
       if ((open.sentBy ?? connection.client) !== connection.client)
         this.#end(number, open, new Error('this node was excluded'));
-      else if (!open.answer) this.#send(connection, number, open);
+      else this.#send(connection, number, open);
     }
   }
 
@@ -122,7 +123,8 @@ export class Calls {
     for (const [number, open] of this.#open) {
       const left = open.until - this.env.now();
       if (left > 0) return void (this.#cancelAlarm = this.env.after(left, () => this.#expire()));
-      this.#end(number, open);
+      // a result would promise that the watchers have its effect
+      this.#end(number, { ...open, answer: undefined });
     }
     this.#connection?.send(['rest', (numbers.get(this.env) ?? 0) + 1]);
   }
