@@ -21,7 +21,7 @@ interface OpenCall {
   /** The incarnation of this node that has sent it. */
   sentBy?: string;
   /** Set while it only waits for this process's watchers. */
-  answer?: Answer;
+  answer?: Answer | undefined;
 }
 
 /** The number of each system's last call. With the node's id it makes `ctx.id`. */
@@ -111,9 +111,10 @@ export class Calls {
     };
     this.listening.use(connection);
     for (const [number, open] of this.#open) {
+      if (open.answer) continue;
       if ((open.sentBy ?? connection.client) !== connection.client)
         this.#end(number, open, new Error('this node was excluded'));
-      else if (!open.answer) this.#send(connection, number, open);
+      else this.#send(connection, number, open);
     }
   }
 
@@ -122,30 +123,37 @@ export class Calls {
     for (const [number, open] of this.#open) {
       const left = open.until - this.env.now();
       if (left > 0) return void (this.#cancelAlarm = this.env.after(left, () => this.#expire()));
-      this.#end(number, open);
+      // a result would promise that the watchers have its effect
+      this.#end(number, { ...open, answer: undefined });
     }
+    this.#connection?.send(['rest', (numbers.get(this.env) ?? 0) + 1]);
   }
 
   #failAll(error: Error): void {
     this.#cancelAlarm = void this.#cancelAlarm?.();
     for (const [number, open] of this.#open) this.#end(number, open, error);
-    this.listening.end(
-      [GroupRefused, RequestRefused, ShardLost].some((fault) => error instanceof fault) ? error : undefined,
-    );
+    this.listening.end(isFault(error) ? error : undefined);
   }
 
   /** Without an answer or a cause, the call has timed out. */
-  #end(number: number, { key, answer, sentBy, resolve, reject }: OpenCall, cause?: Error): void {
+  #end(number: number, { key, origin, answer, sentBy, resolve, reject }: OpenCall, cause?: Error): void {
     if (!this.#open.delete(number)) return;
     if (number === this.#lowest) this.#lowest = this.#open.keys().next().value ?? Infinity;
     if (this.#idle && this.#lowest > this.#idle.last) this.#idle.resolve();
     if (answer?.[0] === 'result') return resolve(unpack(this.env.codec, answer[1]));
     if (answer) return reject(errorOf(unpack(this.env.codec, answer[1]) as Thrown));
+    // this process is going, and the next coordinator runs the calling method again
+    if (origin !== undefined && cause && !isFault(cause)) return;
     const late = this.#connection ? 'its coordinator has not answered' : 'its shard has had no coordinator';
     const why = cause?.message ?? `${late} within ${this.kind.limits.timeout} ms: see explain`;
     const text = `a call of ${this.kind.title(key)} ${sentBy ? 'has an unknown outcome' : 'was not made'}: ${why}`;
     reject(new CallFailed(cause ? 'unavailable' : 'timeout', text, sentBy !== undefined, cause && { cause }));
   }
+}
+
+/** False for an error that only says that this process has left, or was excluded. */
+function isFault(error: Error): boolean {
+  return error instanceof GroupRefused || error instanceof RequestRefused || error instanceof ShardLost;
 }
 
 /** The origin of a call that a method makes. Throws if its target waits for that method. */
@@ -167,5 +175,11 @@ function originIn(run: Run, target: Kind, key: string, method: string): Origin {
     .update(`${origin.id} ${address}${method} ${number}`)
     .digest()
     .toString('base64url', 0, 18);
-  return { ...origin, id, chain, keep: origin.keep + runner.kind.limits.timeLimit + 2 * target.limits.timeout };
+  return {
+    ...origin,
+    id,
+    chain,
+    isTimer: false,
+    keep: origin.keep + runner.kind.limits.timeLimit + 2 * target.limits.timeout,
+  };
 }

@@ -21,6 +21,8 @@ export type Task = (activation: Activation) => Promise<void> | void;
 /** A key has so many runs in a turn, and a shard so many milliseconds. Then others come first. */
 const runsMax = 64;
 const turnMillis = 5;
+/** For so long after another key's call, a key with a long queue pauses after so many runs. In milliseconds. */
+const pace = { memory: 100, runs: 8, pause: 1 };
 /** From this backlog on, the sends of calls wait. Those of letters go on up to the next, so that a cycle can drain. */
 const backlogHigh = { calls: 1 / 8, letters: 1 / 2 };
 const backlogPollMillis = 20;
@@ -32,6 +34,8 @@ export class Activation {
   /** The effects for its next commit, and the round of its last. */
   readonly draft: Effect[] = [];
   round = 0;
+  /** Its runs since its last pause. */
+  streak = 0;
 
   constructor(
     readonly key: string,
@@ -43,7 +47,7 @@ export class Activation {
 export class Coordinator implements Runner {
   readonly runs = new Set<Run>();
   readonly activations = new Map<string, Activation>();
-  /** Gets each event when it is confirmed. */
+  /** Gets each event when it is confirmed, in the order in which the replicas have it. */
   onEvent?: (key: string, event: Packed) => void;
   isOver = false;
   readonly #runnable = new Set<Activation>();
@@ -51,6 +55,9 @@ export class Coordinator implements Runner {
   #round = { number: 1, changed: [] as Activation[], bytes: 0, waiting: [] as (() => void)[] };
   #unconfirmedBytes = 0;
   #isDue = false;
+  /** The key of the last task, and when a task last followed that of another key. */
+  #lastKey: string | undefined;
+  #sharedAt = -Infinity;
   readonly #refusals = new Set<(isSafe: false) => void>();
 
   constructor(
@@ -78,6 +85,7 @@ export class Coordinator implements Runner {
   enqueue(key: string, task: Task): void {
     let activation = this.activations.get(key);
     if (!activation) this.activations.set(key, (activation = new Activation(key, this.term.stateOf(key))));
+    if (key !== this.#lastKey) [this.#lastKey, this.#sharedAt] = [key, this.env.now()];
     activation.tasks.push(task);
     if (!activation.isBusy) this.#wake(activation);
   }
@@ -95,7 +103,7 @@ export class Coordinator implements Runner {
       const why =
         backlog >= backlogHigh.letters
           ? 'its shard has too many unconfirmed sends'
-          : this.#excessOfTimers(key, effects);
+          : this.#excessOfTimers(key, effects, origin);
       end(why === undefined ? outcome : this.busy(key, why));
     };
     const outcome = new Run(this, key, origin).begin(stored, call);
@@ -111,20 +119,24 @@ export class Coordinator implements Runner {
   stage(activation: Activation, effects: readonly Effect[]): void {
     if (this.#round.bytes > this.kind.bytesMax) this.#seal();
     const [round, bytes] = [this.#round, weightOf(effects)];
-    const { draft, key } = activation;
+    const { draft } = activation;
     if (activation.round !== round.number) round.changed.push(activation);
     activation.round = round.number;
     round.bytes += bytes;
     this.#unconfirmedBytes += bytes;
     for (const effect of effects) {
       if (effect[0] === 'state' || effect[0] === 'remove') activation.stored = effect[1];
-      else if (effect[0] === 'emit') round.waiting.push(() => this.onEvent?.(key, effect[1]));
       // only the last state travels
       const earlier = effect[0] === 'state' ? draft.findLastIndex(([kind]) => kind === 'state') : -1;
       if (earlier >= 0) draft.splice(earlier, 1);
       draft.push(effect);
     }
     this.#wake();
+  }
+
+  /** Commits an effect that concerns no object. A key of the shard's own carries it. */
+  stageForShard(effect: Effect): void {
+    this.enqueue(`\0shard ${this.term.shard}`, (activation) => this.stage(activation, [effect]));
   }
 
   /** Calls `then` when all so far is confirmed, in order; never if the term ends first. */
@@ -160,10 +172,11 @@ export class Coordinator implements Runner {
     end(this.busy(key, 'its shard has too many unconfirmed sends'));
   }
 
-  #excessOfTimers(key: string, effects: readonly Effect[]): string | undefined {
+  /** A timer may always set its successor. */
+  #excessOfTimers(key: string, effects: readonly Effect[], { isTimer }: Origin): string | undefined {
     const [timers, { inboxMax }] = [this.term.shared.timers.get(key), this.kind.limits];
     const added = effects.filter((effect) => effect[0] === 'after' && !timers?.has(effect[3] ?? '')).length;
-    return added > 0 && added + (timers?.size ?? 0) > inboxMax
+    return added > (isTimer ? 1 : 0) && added + (timers?.size ?? 0) > inboxMax
       ? `it may have ${inboxMax} timers; raise inboxMax`
       : undefined;
   }
@@ -192,6 +205,15 @@ export class Coordinator implements Runner {
     let hasTime = this.env.now() < until;
     for (let runs = 0; runs < runsMax && hasTime && tasks.length > 0 && !this.isOver; runs++) {
       activation.isBusy = true;
+      if (
+        ++activation.streak > pace.runs &&
+        tasks.length > pace.runs &&
+        Math.abs(until - this.#sharedAt) < pace.memory
+      ) {
+        activation.streak = 0;
+        this.env.after(pace.pause, () => this.#wake(activation));
+        return true;
+      }
       const pending = tasks.shift()?.(activation);
       hasTime = this.env.now() < until;
       if (!pending) continue;
@@ -209,7 +231,11 @@ export class Coordinator implements Runner {
     const { number, changed, bytes, waiting } = this.#round;
     if (changed.length + waiting.length === 0) return;
     this.#round = { number: number + 1, changed: [], bytes: 0, waiting: [] };
-    for (const activation of changed) this.term.commit(activation.key, activation.draft.splice(0));
+    const events: [key: string, event: Packed][] = [];
+    for (const { key, draft } of changed) {
+      for (const effect of draft) if (effect[0] === 'emit') events.push([key, effect[1]]);
+      this.term.commit(key, draft.splice(0));
+    }
     void this.term.confirmed().then((isSafe) => {
       if (!isSafe || this.isOver) return;
       this.#unconfirmedBytes -= bytes;
@@ -218,6 +244,7 @@ export class Coordinator implements Runner {
         activation.round = 0;
         if (!activation.isBusy && activation.tasks.length === 0) this.activations.delete(activation.key);
       }
+      for (const event of events) this.onEvent?.(...event);
       for (const then of waiting) then();
     });
   }
