@@ -23,6 +23,7 @@ export interface Connection {
   readonly client: string;
   /** True while so much waits for the other end that nothing optional should follow. */
   readonly isFull: boolean;
+  /** A message may take half of `limits.messageBytesMax`. */
   send(cells: Cells): void;
   onMessage?: (cells: Cells) => void;
   onClose?: () => void;

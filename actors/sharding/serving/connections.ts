@@ -44,16 +44,20 @@ class Peer {
 
   constructor(
     readonly node: NodeId,
+    private readonly bytesMax: number,
     private readonly wake: () => void,
   ) {}
 
   put(end: number, step: number, cells: Cells): void {
     if (this.frames.length === 0) this.wake();
-    if (this.frames.length === 0 || this.#bytes > frameBytes) {
+    let bytes = 16;
+    for (const cell of cells)
+      bytes += 9 + (typeof cell === 'string' ? 3 * cell.length : typeof cell === 'object' ? cell.length : 0);
+    if (this.frames.length === 0 || this.#bytes + bytes > this.bytesMax) {
       this.frames.push([]);
       this.#bytes = 0;
     }
-    for (const cell of cells) this.#bytes += typeof cell === 'number' ? 8 : (cell?.length ?? 1);
+    this.#bytes += bytes;
     this.frames.at(-1)?.push(end, step, cells.length, ...cells);
   }
 }
@@ -183,9 +187,10 @@ export class Connections {
   }
 
   #peerOf(node: NodeId): Peer {
-    const { loop, incarnation } = this.sharding.host;
+    const { loop, incarnation, options } = this.sharding.host;
     if (this.#self !== incarnation.id) this.#dropDeparted();
-    return entryOf(this.#peers, node, () => new Peer(node, () => loop.beforeSend(() => this.#flush(node))));
+    const bytesMax = Math.min(frameBytes, options.messageBytesMax / 2);
+    return entryOf(this.#peers, node, () => new Peer(node, bytesMax, () => loop.beforeSend(() => this.#flush(node))));
   }
 
   #dropDeparted(): void {

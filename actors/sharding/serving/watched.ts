@@ -4,7 +4,7 @@
  */
 import { messageOf } from '../../../transport/errors.js';
 import { encodeValue } from '../../codec/values.js';
-import { checkLength } from '../../messages/sending.js';
+import { MessageTooLarge } from '../../types/errors.js';
 import type { Connection } from '../layer.js';
 import type { ShardState } from '../shard/state.js';
 import { Service } from './servers.js';
@@ -14,6 +14,9 @@ export type ToHolder = readonly [verb: 'want' | 'drop', key: string] | readonly 
 
 /** An update has states, and then the number of `want`s that it answers. A text says why a state cannot be sent. */
 export type ToWatcher = readonly [key: string, state: Uint8Array | string] | readonly [wants: number];
+
+/** Room for the name of the actors, and the other fields of a frame. */
+const frameHeadBytes = 256;
 
 interface Subscriber {
   readonly connection: Connection;
@@ -71,7 +74,8 @@ export class Watched extends Service {
     try {
       const state = actors.has(key) ? [actors.get(key), this.membership.version] : [];
       const bytes = encodeValue(state, this.member.host.refs);
-      checkLength(this.member, bytes);
+      const bytesMax = this.member.host.options.messageBytesMax - Buffer.byteLength(key) - frameHeadBytes;
+      if (bytes.length > bytesMax) throw new MessageTooLarge(bytes.length, bytesMax);
       return bytes;
     } catch (error) {
       return Buffer.from(messageOf(error)).toString();
