@@ -57,7 +57,7 @@ for (const over of ['TCP', 'UDP', 'NATS'] as const) {
   }
 }
 
-test.serial('memos and the sessions of a killed process go away', async (t) => {
+test.serial('memos and sessions go away, also those of a killed process', async (t) => {
   const cluster = await Cluster.open(t, { over: 'loopback', isDurable: false, shards: 2, rate: 5 });
   const trial = new Trial(t, cluster, 10_000);
   cluster.start(...row(1));

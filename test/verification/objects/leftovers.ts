@@ -4,14 +4,12 @@ import { hostOf } from '../../../actors/host/registry.js';
 import type { Shared } from '../../../actors/objects/replica.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 
-/** The sends, timers and memos, and the sessions of nodes that have gone. Some minutes of rest must end them all. */
+/** The sends, timers, memos and sessions. Some minutes of rest must end them all. */
 export function leftoversAt(system: Ref<never>): string[] {
-  const { members, incarnation } = hostOf(system);
-  const present = new Set<string>(incarnation.domain?.nodes.map(({ id }) => id));
-  return [...members].flatMap(([group, { membership }]) => {
+  return [...hostOf(system).members].flatMap(([group, { membership }]) => {
     const shared = (membership.state as ShardState | undefined)?.shared as Shared | undefined;
     return (['inboxes', 'timers', 'failed', 'memos', 'sessions'] as const).flatMap((part) => {
-      const keys = [...(shared?.[part].keys() ?? [])].filter((key) => !present.has(String(key)));
+      const keys = [...(shared?.[part].keys() ?? [])];
       return keys.length > 0 ? `${group} keeps ${keys.length} ${part}, such as ${String(keys[0])}` : [];
     });
   });

@@ -110,7 +110,7 @@ export class Trial {
     await cluster.expectCalls();
   }
 
-  /** Ends the load, and waits until the memos and the sessions of ended processes are gone. That takes minutes. */
+  /** Ends the load, and waits until the memos and the sessions are gone. That takes minutes. */
   async expectSwept(): Promise<void> {
     await this.cluster.askAll('rest');
     await this.#untilNone(async () => (await this.cluster.askAll('leftovers')).flatMap(({ all = [] }) => all), 600_000);
