@@ -110,14 +110,15 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
   };
   const self = (): Sharding => sharding;
   const code = (): Pick<Sharding, 'f' | 'props' | 'refClass'> => {
-    const versions = shardVersions(host, settings, (f, own) => traced(host, shardFunction(timed(f, self), own, watch)));
+    const accept = settings.layer && (({ message }: Request) => admit(sharding, message));
+    const plain = shardVersions(host, settings, (f, own) => traced(host, shardFunction(timed(f, self), own, watch)));
+    const versions = plain.map((each) => ({ ...each, accept }));
     const { f, ...newest } = versions.at(-1) as ShardVersion;
     const upgrade = upgradeShard.bind(undefined, host, settings);
     const props = { ...newest, version, compare, [asShard]: { versions, upgrade, first: () => rollout.first() } };
     const refClass = settings.layer && class extends KeyedRef {};
     if (refClass) Object.assign(refClass.prototype, settings.layer?.methods);
-    const accept = settings.layer && (({ message }: Request) => admit(sharding, message));
-    return { f: f as Sharding['f'], props: { ...props, accept }, refClass };
+    return { f: f as Sharding['f'], props, refClass };
   };
   const sharding: Sharding = {
     ...{ host, settings, placement, shards, ...code() },
