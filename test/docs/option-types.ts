@@ -190,6 +190,13 @@ function valueOf(expression: ts.Expression, checker: ts.TypeChecker): ts.Express
     const property = object.properties.find((each) => each.name?.getText() === expression.name.text);
     return property && ts.isPropertyAssignment(property) ? valueOf(property.initializer, checker) : undefined;
   }
+  if (ts.isElementAccessExpression(expression)) {
+    // usual[2], where the function has (usual = [0, 0, 1])
+    const parameter = checker.getSymbolAtLocation(expression.expression)?.valueDeclaration;
+    const list = parameter && ts.isParameter(parameter) && parameter.initializer;
+    const index = Number(expression.argumentExpression.getText());
+    return list && ts.isArrayLiteralExpression(list) ? list.elements[index] : undefined;
+  }
   if (!ts.isIdentifier(expression)) return expression;
   const symbol = checker.getSymbolAtLocation(expression);
   const declaration = symbol && resolved(symbol, checker).valueDeclaration;

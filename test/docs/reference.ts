@@ -41,6 +41,7 @@ const aroundGuides: Readonly<Record<string, string>> = {
   'inspector.md': around,
   'metrics.md': 'declare const system: Ref<unknown>;',
   'moving.md': '',
+  'objects.md': 'declare const system: Ref<unknown>;',
   'quorum.md': '',
   'refs.md': `
     type Desk = Ref<{ readonly order: string; readonly replyTo: Ref<number> }>;
@@ -180,9 +181,11 @@ function moduleOf(code: string, around: string): string {
   const taken = new Set([...imported, ...declared]);
   const imports = [...known].map(([from, names]) => {
     const free = names.filter((name) => !taken.has(name.replace('type ', '')));
+    // two entries may export the same function
+    for (const name of free) taken.add(name);
     return `import { ${free.join(', ')} } from '${from}';`;
   });
-  const body = code.replace(/^import [^]*?;$/gm, '');
+  const body = code.replace(/^import [^]*?;$|^export /gm, '');
   return `${[...own, ...imports].join('\n')}\n${around}\nexport async function example() {\n${body}\n}\n`;
 }
 

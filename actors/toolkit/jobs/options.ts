@@ -1,6 +1,6 @@
 /** Checks the options of a queue and of its jobs. */
 import { checkCount, checkMillis, checkName, checkOptions, invalid, onlyGiven } from '../../common/checks.js';
-import type { QueueSettings, TermList } from './records.js';
+import { boundsDefault, type QueueSettings, type TermList } from './records.js';
 import type { JobsOptions, JobTerms, SendJobOptions } from './types.js';
 
 /** The names in {@link JobTerms}. */
@@ -10,7 +10,7 @@ export const termNames = ['attempts', 'backoff', 'delay', 'priority', 'timeLimit
 export const boundNames = ['maxBacklog', 'maxBytes', 'keep', 'maxCrashes'] as const;
 
 /** Checks the given terms, and completes them by the queue's defaults. */
-export function termsOf(given: JobTerms, usual: TermList = [0, 0, 1, 1000, 0]): TermList {
+export function termsOf(given: JobTerms, usual: TermList = [0, 0, 1, 1000]): TermList {
   const { priority = usual[0], delay = usual[1], attempts = usual[2], backoff = usual[3], timeLimit } = given;
   checkCount('attempts', attempts);
   checkMillis('backoff', backoff, 0);
@@ -30,7 +30,7 @@ export function sendOptionsOf(options: SendJobOptions): SendJobOptions | undefin
 
 /** The limits and terms that the options give, so that those of other processes stay. Undefined if they give none. */
 export function settingsOf(options: JobsOptions): Partial<QueueSettings> | undefined {
-  for (const name of boundNames)
-    if (options[name] !== undefined) checkCount(name, options[name], name === 'keep' ? 0 : 1);
+  const all = { ...boundsDefault, ...options };
+  for (const name of boundNames) if (all[name] !== undefined) checkCount(name, all[name], name === 'keep' ? 0 : 1);
   return onlyGiven<QueueSettings>(options, [...boundNames, ...termNames]);
 }
