@@ -52,13 +52,13 @@ test('an import and a start load a few files, and neither winston nor a server n
   );
   const [imported, started] = JSON.parse(stdout) as [string[], string[]];
   t.deepEqual(ownOf(started), [
+    'actors/common/thrown.js',
     'actors/host/logging/winston.cjs',
     'actors/index.js',
     'actors/joined.js',
     'actors/toolkit/index.js',
     'actors/toolkit/jobs/pool/kill.js',
     'actors/toolkit/jobs/pool/options.js',
-    'actors/common/thrown.js',
     'actors/toolkit/joined.js',
     'lib/joined.js',
     'transport/joined.js',
@@ -89,11 +89,38 @@ test('only a map with shards loads actors/sharding', async (t) => {
   t.deepEqual(hasLoaded, [false, true]);
 });
 
+for (const [entries, absent] of [
+  [['toolkit', 'sharding'], 'objects'],
+  [['objects'], 'toolkit'],
+] as const) {
+  test(`a program with ${entries.join(' and ')} loads no ${absent}`, async (t) => {
+    const use =
+      absent === 'objects'
+        ? `toolkit.sharedMap(system, 'map', { shards: 1 }).set('k', 1)`
+        : `objects.spawnObjects(system, { state: () => 0, methods: { add: (ctx) => ++ctx.state } }, 'o', { shards: 1 }).of('k').add()`;
+    const { stdout } = await runProgram(
+      t,
+      `const { start } = await import('nact');
+      const { groups, memory, memoryHub } = await import('nact-groups');
+      ${entries.map((entry) => `const ${entry} = await import('nact-groups/${entry}');`).join('')}
+      const system = start(groups({ domain: 'd', transport: memory(memoryHub()) }));
+      await ${use};
+      console.log(JSON.stringify(loaded()));`,
+    );
+    const urls = ownOf(JSON.parse(stdout) as string[]);
+    t.true(urls.includes(`actors/${entries[0]}/index.js`));
+    t.deepEqual(
+      urls.filter((url) => url.startsWith(`actors/${absent}/`)),
+      [],
+    );
+  });
+}
+
 test("a job's thread loads nothing of the library but its own files", async (t) => {
   const entryPoints = ['dist/actors/toolkit/jobs/pool/entry.js'];
   const survey = { bundle: true, packages: 'external', format: 'esm', write: false, metafile: true } as const;
   const { metafile } = await build({ ...survey, entryPoints, absWorkingDir: root });
-  for (const input of Object.keys(metafile.inputs)) t.regex(input, /\/jobs\/pool\//);
+  for (const input of Object.keys(metafile.inputs)) t.regex(input, /\/jobs\/pool\/|\/common\/thrown\.js$/);
 });
 
 test('the first line is written before the process exits, without winston', async (t) => {
