@@ -1,15 +1,17 @@
-/** Live auctions with wallets. Each bid holds money, a timer closes the auction, and the winner gets one mail. */
-import type { Ref } from 'nact';
-import { defineObject, spawnObjects } from 'nact-groups/objects';
+/**
+ * Live auctions with wallets. Each bid holds money, a timer closes the auction, and the winner gets one mail. Start it in
+ * several terminals, type bids such as `ann 10`, and kill any of them.
+ */
+import { realpathSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { type Ref, start } from 'nact';
+import { groups, leaveDomain } from 'nact-groups';
+import { defineObject, spawnObjects, watch } from 'nact-groups/objects';
 
 /** The mail service sends one mail for each `id`, however often it is asked. */
 export type SendMail = (mail: { id: string; to: string; text: string }) => Promise<void>;
 
-interface Bid {
-  readonly bidder: string;
-  readonly amount: number;
-  readonly at: Date;
-}
+type Bid = { bidder: string; amount: number; at: Date };
 
 const wallet = defineObject({
   state: () => ({ free: 100, held: 0 }),
@@ -62,4 +64,19 @@ export function auctionHouse(system: Ref<never>, sendMail: SendMail, step = 1) {
   const wallets = spawnObjects(system, wallet, 'wallets', { shards: 6 });
   const auctions = spawnObjects(system, auction, 'auctions', { shards: 6 });
   return { wallets, auctions };
+}
+
+// a test imports this file, and starts its own nodes
+if (realpathSync(process.argv[1] ?? '.') === realpathSync(new URL(import.meta.url))) {
+  const system = start(groups({ domain: process.env['DOMAIN'] ?? 'auctions' }));
+  process.once('SIGTERM', () => void leaveDomain(system).then(() => process.exit()));
+  const vase = auctionHouse(system, async ({ to, text }) => console.log(`mail to ${to}: ${text}`)).auctions.of('vase');
+  watch(vase).subscribe(({ isOpen, bids }) => {
+    const top = bids.at(-1);
+    if (top) console.log(`${top.bidder} ${isOpen ? 'leads' : 'wins'} with ${top.amount}`);
+  });
+  for await (const line of createInterface({ input: process.stdin })) {
+    const [bidder = '', amount] = line.trim().split(/\s+/);
+    console.log(await vase.bid(bidder, Number(amount)).catch(String));
+  }
 }
