@@ -34,6 +34,7 @@ import { leaseMutants } from './leases.js';
 import { phaseMutants } from './phases.js';
 import { relayingMutants } from './relaying.js';
 import { rewrite } from './rewrite.js';
+import { objectMutants } from './objects.js';
 import { shardMutants } from './shards.js';
 import { batchMutants } from './batches.js';
 
@@ -53,6 +54,7 @@ const mutants = [
   ...composingMutants,
   ...deployMutants,
   ...shardMutants,
+  ...objectMutants,
   ...toolMutants,
   ...phaseMutants,
 ];

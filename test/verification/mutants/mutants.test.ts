@@ -16,6 +16,7 @@ import { composingMutants } from './composing.js';
 import { deployMutants } from './deploying.js';
 import { leaseMutants } from './leases.js';
 import { relayingMutants } from './relaying.js';
+import { objectMutants } from './objects.js';
 import { shardMutants } from './shards.js';
 import { batchMutants } from './batches.js';
 
@@ -34,6 +35,7 @@ const mutants = [
   ...composingMutants,
   ...deployMutants,
   ...shardMutants,
+  ...objectMutants,
 ];
 
 // a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
@@ -45,7 +47,9 @@ for (const mutant of [...mutants, ...toolMutants, ...burstMutants]) {
 
 test('each mutant breaks a rule of docs/protocol.md, and no two have one name', (t) => {
   const protocol = readFileSync(new URL('../../../../docs/protocol.md', import.meta.url), 'utf8');
-  const stated = new Set([...protocol.matchAll(/^- \*\*([ADJEKSOFTLRVWPXQHNMZU]\d+)\.\*\*/gm)].map(([, rule]) => rule));
+  const stated = new Set(
+    [...protocol.matchAll(/^- \*\*([ABDJEKSOFTLRVWPXQHNMZU]\d+)\.\*\*/gm)].map(([, rule]) => rule),
+  );
   for (const { name, rule } of mutants) t.true(stated.has(rule), `${name}: rule ${rule}`);
   t.is(new Set(mutants.map(({ name }) => name)).size, mutants.length);
 });
@@ -82,7 +86,8 @@ test('there is a mutant for each rule that a counterexample stands behind', (t) 
     ...['X1', 'X2', 'X3', 'X4', 'X5', 'X6', 'X7', 'X8', 'X9'],
     ...['N1', 'N2', 'N3', 'N4', 'N5', 'N6'],
     ...['M1', 'M2', 'M3', 'M4', 'M5', 'M6', 'M7', 'M8', 'M9'],
-    ...['Z1', 'Z2', 'Z3', 'Z4', 'Z5', 'Z6', 'Z7'],
+    ...['Z1', 'Z2', 'Z3', 'Z4', 'Z5', 'Z6', 'Z7', 'Z12', 'Z13'],
+    ...['B1', 'B2', 'B3', 'B4', 'B5'],
     ...['U1', 'U2', 'U3', 'U4', 'U5', 'U6'],
     ...['W1', 'W2', 'W3', 'W4', 'W5'],
     ...['F1', 'F2', 'F4', 'F5', 'F6', 'F7', 'F8', 'F10', 'F13'],
