@@ -1,7 +1,7 @@
 /**
  * Writes a directory that all later releases must open: `node dist/test/actors/disk/kept/main.js format-4`. The archive holds
  * the files of three killed nodes, and their state. Add an archive for each new format, and never replace one.
- * A name such as `shards-2` writes durable shards instead, `versions-4` actors with versions, and `shared-5` shared logs.
+ * A name such as `shards-2` writes durable shards instead, `versions-4` actors with versions, `shared-5` shared logs, and `objects-3` objects.
  */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -14,12 +14,13 @@ import { writeShared } from './shared.js';
 import { useTools } from './tools.js';
 import { writeVoters } from './voters.js';
 import { writeVersions } from './versions.js';
+import { writeObjects } from './objects.js';
 
 const [name] = process.argv.slice(2);
 if (name === undefined) throw new Error('give the name of the archive, such as format-2');
 const stage = openStage('kept');
 const [kind = ''] = name.split('-');
-const write = { shards: writeShards, versions: writeVersions, shared: writeShared }[kind];
+const write = { shards: writeShards, versions: writeVersions, shared: writeShared, objects: writeObjects }[kind];
 const parts = await (write?.(stage.folder).then(() => [kind]) ?? writeGroups());
 const archive = execFileSync('tar', ['-czf', '-', '--owner=0', '--group=0', ...parts], { cwd: stage.folder });
 stage.clear(false);
