@@ -15,6 +15,8 @@ interface OpenCall {
   readonly key: string;
   readonly call: Packed;
   readonly origin: Packed | undefined;
+  /** The run that has made it. */
+  readonly run: Run | undefined;
   readonly until: number;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
@@ -65,7 +67,7 @@ export class Calls {
       const run = running.getStore();
       const origin = run && !run.hasReturned ? pack(env.codec, originIn(run.check(), kind, key, method)) : undefined;
       const begin = (): void =>
-        this.#begin({ key, call, origin, until: env.now() + kind.limits.timeout, resolve, reject });
+        this.#begin({ key, call, origin, run, until: env.now() + kind.limits.timeout, resolve, reject });
       if (origin === undefined) begin();
       else run?.confirmed().then(() => running.run(undefined, begin), reject);
     });
@@ -110,6 +112,7 @@ export class Calls {
       this.port.whenWatched(open.key, () => this.#end(number, open));
     };
     this.listening.use(connection);
+    this.#cancelAlarm ??= this.env.after(this.kind.limits.timeout, () => this.#expire());
     for (const [number, open] of this.#open) {
       if (open.answer) continue;
       if ((open.sentBy ?? connection.client) !== connection.client)
@@ -136,14 +139,15 @@ export class Calls {
   }
 
   /** Without an answer or a cause, the call has timed out. */
-  #end(number: number, { key, origin, answer, sentBy, resolve, reject }: OpenCall, cause?: Error): void {
+  #end(number: number, { key, run, answer, sentBy, resolve, reject }: OpenCall, cause?: Error): void {
     if (!this.#open.delete(number)) return;
     if (number === this.#lowest) this.#lowest = this.#open.keys().next().value ?? Infinity;
     if (this.#idle && this.#lowest > this.#idle.last) this.#idle.resolve();
     if (answer?.[0] === 'result') return resolve(unpack(this.env.codec, answer[1]));
     if (answer) return reject(errorOf(unpack(this.env.codec, answer[1]) as Thrown));
     // this process is going, and the next coordinator runs the calling method again
-    if (origin !== undefined && cause && !isFault(cause)) return;
+    if (run && !run.end && !run.hasReturned && cause && !isFault(cause))
+      return run.signal.addEventListener('abort', () => reject(run.signal.reason));
     const late = this.#connection ? 'its coordinator has not answered' : 'its shard has had no coordinator';
     const why = cause?.message ?? `${late} within ${this.kind.limits.timeout} ms: see explain`;
     const text = `a call of ${this.kind.title(key)} ${sentBy ? 'has an unknown outcome' : 'was not made'}: ${why}`;

@@ -73,7 +73,7 @@ export class Run {
   hasReturned = false;
   /** Counts the calls to other objects, by target and method. */
   calls: Map<string, number> | undefined;
-  aborting: AbortController | undefined;
+  #aborting: AbortController | undefined;
   #confirmed: Promise<void> | undefined;
   #settle: ((outcome: Outcome) => void) | undefined;
 
@@ -89,6 +89,11 @@ export class Run {
   /** The object and the method, as logs and errors show them. */
   get title(): string {
     return `${this.runner.kind.title(this.key)}.${this.method.slice(0, 80)}`;
+  }
+
+  /** See `ObjectContext.signal`. */
+  get signal(): AbortSignal {
+    return this.end ? AbortSignal.abort(this.end) : (this.#aborting ??= new AbortController()).signal;
   }
 
   /** Runs the method that `call` names. Never throws or rejects. */
@@ -127,7 +132,7 @@ export class Run {
   abort(why: Error): void {
     this.end ??= why;
     this.#settle?.(failure(this.runner.kind, why));
-    this.aborting?.abort(why);
+    this.#aborting?.abort(why);
   }
 
   /** Throws unless the run is open. */
@@ -160,7 +165,7 @@ export class Run {
 
   #thrown(error: unknown): Outcome {
     this.hasReturned = true;
-    this.aborting?.abort(error);
+    this.#aborting?.abort(error);
     return failure(this.runner.kind, error);
   }
 
@@ -221,8 +226,7 @@ class RunContext implements Context {
   }
 
   get signal(): AbortSignal {
-    const run = this.#run;
-    return run.end ? AbortSignal.abort(run.end) : (run.aborting ??= new AbortController()).signal;
+    return this.#run.signal;
   }
 
   get send(): Context['send'] {
