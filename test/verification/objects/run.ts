@@ -26,7 +26,8 @@ export async function play(seed: number, hasVoters = false): Promise<{ world: Wo
 
 async function judge(world: World): Promise<string | undefined> {
   const { domain, counts } = world;
-  await world.burst();
+  // each key must serve each node again; one that has met a lost shard keeps its session there until its next call
+  for (const { actors } of domain.nodes) actors.callAll();
   await domain.advance(sweptMillis);
   const evidence = await evidenceOf(world);
   for (const [what, count] of figuresOf(evidence)) counts.set(what, count);

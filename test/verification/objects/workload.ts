@@ -72,6 +72,12 @@ export class Workload implements Home {
     }
   }
 
+  /** Calls each key once. */
+  callAll(): void {
+    for (const key of this.keys)
+      this.call('call', key, { id: this.fresh(), verb: 'write', hops: 0, chain: [] }).catch(() => undefined);
+  }
+
   /** Makes a call that outlasts the time limit. No other object waits for its key. */
   hang(): void {
     this.call('call', 'k0', { id: this.fresh(), verb: 'hang', hops: 0, chain: [] }).catch(() => undefined);
