@@ -237,12 +237,18 @@ function lost({ host, group }: OutsideGroup, why: string): void {
 /** The receipt of a request. */
 class RequestReceipt extends OwnReceipt implements PendingRequest {
   private isOnDisk = false;
+  private letIn: Promise<void> | undefined;
 
   constructor(
     private readonly outside: OutsideGroup,
     readonly bytes: number,
   ) {
     super({ node: outside.host.incarnation.id, group: outside.group, guard: guardOf(outside.host) }, 0);
+  }
+
+  /** One promise for all looks, so that none rejects after one has resolved. */
+  override get accepted(): Promise<void> {
+    return (this.letIn ??= super.accepted);
   }
 
   /** A durable group confirms a request only when it is on all disks. */

@@ -65,7 +65,8 @@ export class Listener {
   /** Closes a connection and reports why. */
   hangUp(socket: Socket, kind: string, why: string, farewell?: Uint8Array): void {
     const remote = formatAddress(socket.remoteAddress ?? 'unknown', socket.remotePort ?? 0);
-    this.options.reporter.report(kind, `connection from ${remote} to ${this.options.address} closed: ${why}`);
+    const { server, reporter, address } = this.options;
+    if (server.listening) reporter.report(kind, `connection from ${remote} to ${address} closed: ${why}`);
     if (farewell === undefined) socket.destroy();
     else socket.end(farewell, () => socket.destroy());
   }
