@@ -10,7 +10,7 @@ import { type MulticastBatch, payloadsOf } from '../../lib/multicasts/batch.js';
 /** A batch, with the number of its first multicast. It stands for the payload of each of them. */
 export interface NumberedBatch extends MulticastBatch {
   readonly first: number;
-  /** Called when the {@link WaitingRoom} has none of the batch's multicasts any more. */
+  /** Called at most once, when the {@link WaitingRoom} has none of the batch's multicasts any more. */
   release(): void;
 }
 
@@ -44,8 +44,9 @@ export class WaitingRoom {
     for (let run = this.#runs.first; run; run = this.#runs.first) {
       run.first = Math.max(run.first, number + 1);
       if (run.first <= run.last) return;
-      if ('release' in run.source) run.source.release();
       this.#runs.shift();
+      // a message of the library splits a batch into several runs
+      if ('release' in run.source && this.#runs.first?.source !== run.source) run.source.release();
     }
     if (this.#gaps.size > 0) this.#gaps.clear();
   }

@@ -44,3 +44,15 @@ test('a class of multicasts tells its order and uniformity', (t) => {
   }
   t.is(ofClass(classOf('barrier', true)).order, 'barrier');
 });
+
+test('a batch with a message of the library in its middle is released once, after its last multicast', (t) => {
+  let releases = 0;
+  const bytes = new Uint8Array(0);
+  const batch = { first: 1, count: 3, bytes, start: 0, end: 0, loan: { isEnded: true }, release: () => releases++ };
+  const room = new WaitingRoom();
+  for (const number of [1, 3]) room.add(number, batch, 0);
+  t.deepEqual(
+    [2, 3, 4].map((number) => (room.release(number), releases)),
+    [0, 1, 1],
+  );
+});
