@@ -98,3 +98,4 @@ if (!parentPort) bindToParent(Number(process.argv.at(-1)));
   else if (order[0] === 'abort') running?.abort(revive(order[1]));
   else if (order[0] === 'exit') process.exit(0);
 });
+report(['ready']);

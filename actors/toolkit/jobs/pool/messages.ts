@@ -25,5 +25,9 @@ export type RunOutcome =
 
 /** A message to the pool. Its key sets it apart from those that a job or a loader sends on the same channel. */
 export interface RunnerReport {
-  readonly nactGroups: RunOutcome | readonly ['progress', value: Uint8Array] | readonly ['uncaught', thrown: Thrown];
+  readonly nactGroups:
+    | RunOutcome
+    | readonly ['ready']
+    | readonly ['progress', value: Uint8Array]
+    | readonly ['uncaught', thrown: Thrown];
 }

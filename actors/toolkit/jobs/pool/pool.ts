@@ -103,22 +103,26 @@ export class JobPool {
     return runner;
   }
 
-  async #resultOf([kind, value, more]: RunOutcome, runner: Runner, context: JobContext): Promise<unknown> {
-    switch (kind) {
-      case 'returned':
-        // the function has read its signal
-        if (more) void context.signal;
-        return deserialize(value);
+  async #resultOf(outcome: RunOutcome, runner: Runner, context: JobContext): Promise<unknown> {
+    switch (outcome[0]) {
+      case 'returned': {
+        const [, result, hasReadSignal] = outcome;
+        if (hasReadSignal) void context.signal;
+        return deserialize(result);
+      }
       case 'unsendable':
-        return new Unsendable(value);
-      case 'threw':
+        return new Unsendable(outcome[1]);
+      case 'threw': {
+        const [, thrown, wasString] = outcome;
         // what is neither an error nor a string has crossed as the text that shows it
-        throw typeof value === 'string' && !more ? { [inspect.custom]: () => value } : revive(value);
+        throw typeof thrown === 'string' && !wasString ? { [inspect.custom]: () => thrown } : revive(thrown);
+      }
       case 'unfit': {
+        const [, why, cause] = outcome;
         // Node.js loads a module once, so only a new runner can load one that has been mended
         await runner.end();
-        const options = more === undefined ? {} : { cause: revive(more) };
-        throw new InvalidOption(`the job's module ${fileURLToPath(this.#module)} ${value}`, options);
+        const options = cause === undefined ? {} : { cause: revive(cause) };
+        throw new InvalidOption(`the job's module ${fileURLToPath(this.#module)} ${why}`, options);
       }
     }
   }

@@ -24,6 +24,8 @@ export class Runner {
   isUsable = true;
   /** The run that has not settled, and why it was aborted. */
   #job: (Settler<RunOutcome> & { readonly progress: (value: unknown) => void; why?: unknown }) | undefined;
+  /** The orders until the program listens. A module that Node.js preloads could take them away. */
+  #early: RunnerOrder[] | undefined = [];
   #crash: JobCrashed | undefined;
   #killing: NodeJS.Timeout | undefined;
 
@@ -68,6 +70,7 @@ export class Runner {
     try {
       if (report[0] === 'progress') this.#job?.progress(deserialize(report[1]));
       else if (report[0] === 'uncaught') this.#crashed(revive(report[1]));
+      else if (report[0] === 'ready') this.#sendEarly();
       else this.#job?.resolve(report);
     } catch (error) {
       this.abort(error);
@@ -87,8 +90,15 @@ export class Runner {
   /** An order fails only if its process has ended or did not start, which `ended` reports. */
   #send(order: RunnerOrder): void {
     if (!this.isUsable) return;
-    if ('threadId' in this.worker) this.worker.postMessage(order);
+    if (this.#early) this.#early.push(order);
+    else if ('threadId' in this.worker) this.worker.postMessage(order);
     else this.worker.send?.(order, ignore);
+  }
+
+  #sendEarly(): void {
+    const orders = this.#early ?? [];
+    this.#early = undefined;
+    for (const order of orders) this.#send(order);
   }
 
   /** Says whether the thread or process keeps this program alive. */

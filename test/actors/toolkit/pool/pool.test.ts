@@ -223,3 +223,9 @@ test('a pool refuses what it cannot run', (t) => {
   refuses(/isolation must be 'process' or 'thread', not 'fork'/, module, 'fork', 1);
   refuses(/concurrency .* not 0/, module, 'thread', 0);
 });
+
+test('neither a preloaded listener nor a message of the module disturbs a job', async (t) => {
+  const preload = fileWith(t, 'preload.cjs', "process.on('message', () => {});");
+  const job = fileWith(t, 'job.mjs', 'export default () => (process.send(null), 7);');
+  t.is(await told(program(t, '-r', preload, parent, 'process', 'where', job), 'result', 'error'), 7);
+});
