@@ -54,7 +54,7 @@ export class StoreMap<Value> {
   async keys(prefix: string): Promise<string[]> {
     if (this.whole) await this.read(prefix);
     const keys = [...(this.whole?.keys() ?? [])].filter((key) => key.startsWith(prefix));
-    if (!this.whole) for await (const key of this.map.keys()) if (key.startsWith(prefix)) keys.push(key);
+    if (!this.whole) for await (const key of this.map.keys(prefix)) keys.push(key);
     return keys;
   }
 

@@ -205,8 +205,8 @@ export interface ShardOptions {
  * ```
  */
 export interface ShardedMap<Value> extends RemoteMap<Value> {
-  /** All keys, shard by shard. A key that has an entry throughout comes once. */
-  keys(): AsyncIterable<string>;
+  /** All keys or those with this prefix, shard by shard. A key that has an entry throughout comes once. */
+  keys(prefix?: string): AsyncIterable<string>;
   /** The key's present value and later ones; undefined while it has none. It never goes back, but may skip values. */
   watch(key: string): Observable<Value | undefined>;
   /** Gives up a lost shard with its entries, for good. Rejects with `InvalidOption` if the shard is not lost. */

@@ -26,9 +26,9 @@ async function opened<Value = number>(
   return all;
 }
 
-async function keysOf<Value>(map: ShardedMap<Value>): Promise<string[]> {
+async function keysOf<Value>(map: ShardedMap<Value>, prefix?: string): Promise<string[]> {
   const keys: string[] = [];
-  for await (const key of map.keys()) keys.push(key);
+  for await (const key of map.keys(prefix)) keys.push(key);
   return keys.sort();
 }
 
@@ -52,6 +52,7 @@ test.serial('every key and value arrives as it was, and no change of an object r
   }
   t.deepEqual(await now(Promise.all([a.has('k7'), a.has('none'), a.latest('none')])), [true, false, undefined]);
   t.deepEqual(await now(Promise.all([c.count(), keysOf(c)])), [pairs.length, pairs.map(([key]) => key).sort()]);
+  t.deepEqual(await now(keysOf(c, 'k1')), ['k10']);
   const cart = ['tea'];
   const written = a.set('ann', cart);
   cart.push('rum');

@@ -34,9 +34,9 @@ export class InShards<Value> extends Remote<Value> implements ShardedMap<Value> 
     return this.link.leased(key);
   }
 
-  async *keys(): AsyncIterable<string> {
+  async *keys(prefix?: string): AsyncIterable<string> {
     await this.call(null, none);
-    yield* this.link.entries.keys();
+    yield* this.link.entries.keys(prefix);
   }
 
   watch(key: string): Observable<Value | undefined> {
