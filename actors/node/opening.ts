@@ -94,6 +94,7 @@ async function move(host: Host, why: string): Promise<void> {
   const isPending = (): boolean => next !== undefined && next === host.next;
   const takeIf = (isAhead: boolean): void => {
     if (!isAhead || !isPending() || host.phase !== 'running') return;
+    // `endMove` closes what is in `next`, which is now the old transport
     [host.transport, host.next] = [next, host.transport];
     endMove(host);
     restart(host, why);

@@ -13,6 +13,7 @@ import { type Host, tell } from '../host/host.js';
 import { deletionOf, sweepLogs } from '../member/durable/dead-logs.js';
 import { beginLeave } from '../member/lifecycle.js';
 import { RequestFailed } from './requests.js';
+import { entryOf } from '../../lib/lists.js';
 
 const markerSettings: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
 /** What `NotAMember` says. The toolkit recognizes it by its prefix. */
@@ -21,8 +22,8 @@ const deletedText = 'an operator has deleted the group; open it again to begin a
 const patienceMillis = 10_000;
 const pollMillis = 10;
 
-/** When a node has closed and removed the files of all deletions so far. Never rejects. */
-const tidied = new WeakMap<Host, Promise<unknown>>();
+/** When a node has closed and removed the files of each deleted group. Never rejects. */
+const tidied = new WeakMap<Host, Map<string, Promise<unknown>>>();
 /** The deletion markers that a node has joined. */
 const held = new WeakMap<Host, Set<string>>();
 
@@ -109,7 +110,7 @@ async function until(host: Host, holds: () => boolean): Promise<boolean> {
 export async function confirmDeletion(host: Host, group: string): Promise<null> {
   const isKnown = await until(host, () => !storedGroups(host).includes(group) || isDeletedLately(host, group));
   if (!isKnown) throw new RequestFailed('failed', `${host.incarnation.id} has not heard that '${group}' is deleted`);
-  await tidied.get(host);
+  await tidied.get(host)?.get(group);
   await sweepLogs(host, [group]);
   return null;
 }
@@ -149,19 +150,25 @@ function endMembers(host: Host, group: string): void {
     if (!isLeaving(member)) member.log.warn(`this member of '${group}' ends: an operator has deleted the group`);
     beginLeave(member, deletedText);
     const ended = member.left.promise.then(() => host.faults.get(group) === deletedText && host.faults.delete(group));
-    if (journal) tidy(host, () => ended.then(() => journal.close()));
+    if (journal) tidy(host, [group], () => ended.then(() => journal.close()));
   }
 }
 
 /** Waits for the journals before it takes a turn among the sweeps: a journal that closes may need such a turn itself. */
 function sweep(host: Host, groups: readonly string[], isWitness: boolean): void {
-  for (const journal of groups.map((group) => host.disk?.journals.get(group)))
-    if (journal?.isOver) tidy(host, () => journal.close());
-  tidy(host, () => sweepLogs(host, groups, isWitness));
+  for (const group of groups) {
+    const journal = host.disk?.journals.get(group);
+    if (journal?.isOver) tidy(host, [group], () => journal.close());
+  }
+  tidy(host, groups, () => sweepLogs(host, groups, isWitness));
 }
 
-function tidy(host: Host, step: () => Promise<void>): void {
+function tidy(host: Host, groups: readonly string[], step: () => Promise<void>): void {
   const failed = (error: unknown) =>
     host.phase === 'running' && host.log.error(`the files of a deleted group stay: ${String(error)}`);
-  tidied.set(host, Promise.resolve(tidied.get(host)).then(step).catch(failed));
+  const chains = entryOf(tidied, host, () => new Map<string, Promise<unknown>>());
+  const done = Promise.all(groups.flatMap((group) => chains.get(group) ?? []))
+    .then(step)
+    .catch(failed);
+  for (const group of groups) chains.set(group, done);
 }

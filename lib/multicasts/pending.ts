@@ -47,7 +47,15 @@ export class ReceivedMulticasts implements Deliveries {
 export function split(pending: ReceivedMulticasts, count: number): ReceivedMulticasts {
   if (count >= pending.count) return pending;
   const { view, fromRank, order, uniform, message, seqno, bytes } = pending;
-  const first = Object.assign(new ReceivedMulticasts(view, fromRank, order, uniform, message, seqno, bytes), pending);
+  const first = new ReceivedMulticasts(view, fromRank, order, uniform, message, seqno, bytes);
+  first.mine = pending.mine;
+  first.time = pending.time;
+  first.request = pending.request;
+  first.payloadBytes = pending.payloadBytes;
+  first.position = pending.position;
+  first.start = pending.start;
+  first.end = pending.end;
+  first.dependencies = pending.dependencies;
   first.count = count;
   for (let i = 0; i < count; i++) skipOne(pending);
   first.payloadBytes -= pending.payloadBytes;
