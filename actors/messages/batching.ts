@@ -36,6 +36,7 @@ class GrowingBatch implements NumberedBatch {
   readonly start: number;
   count = 0;
   end: number;
+  #isFreed = false;
 
   constructor(
     readonly first: number,
@@ -47,7 +48,11 @@ class GrowingBatch implements NumberedBatch {
   }
 
   release(): void {
-    if (this.loan.isEnded) letGo(arena, this.slab);
+    if (this.#isFreed) return;
+    if (this.loan.isEnded) {
+      this.#isFreed = true;
+      letGo(arena, this.slab);
+    }
   }
 }
 
