@@ -9,7 +9,7 @@ import { copyDisks } from './voters.js';
 export function spawnNotes(system: Ref<never>, isMended: boolean) {
   const note = defineObject({
     state: () => [] as unknown[],
-    emits: undefined as unknown,
+    emits: values[0],
     methods: {
       add(ctx, value: unknown): void {
         ctx.state.push(value);
