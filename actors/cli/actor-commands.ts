@@ -6,7 +6,7 @@ import type { ShardRow } from '../operating/requests.js';
 import { decodeShown } from '../operating/values.js';
 import { checkedKey, shardOf } from '../sharding/keys.js';
 import { type CommandContext, toolOfGroup } from './operating.js';
-import { print } from './output.js';
+import { counted, print } from './output.js';
 import { placementOf } from './shard-commands.js';
 
 /** Keys are strings, so only the JSON of a string needs reading: `1.0` is another key than `1`. */
@@ -49,18 +49,22 @@ export async function listActors(context: CommandContext, name: string): Promise
   }
 }
 
-/** Prints the state as JSON, and a line for each timer. Throws if the actor has not begun. */
+/** Prints the state as JSON, and a line for each timer and waiting send. Throws if the actor has not begun. */
 export async function showActor(context: CommandContext, name: string, text: string): Promise<void> {
   const [key, shards] = [checkedKey(keyIn(text)), await shardsOf(context, name)];
   const { actor } = await context.ask(groupOf(name, shards, shardOf(key, shards.length)), 'actor.get', { key });
   if (actor === null) throw new Error(`'${name}' has no actor with the key '${key}'`);
   const state = decodeShown(actor.state);
   const timers = actor.timers.map((timer) => ({ ...timer, message: (decodeShown(timer.message) as unknown[])[1] }));
-  await print(`${jsonOf(context.flags.json ? { key, version: actor.version, state, timers } : state)}\n`);
+  const inbox = actor.inbox?.map((sent) => ({ ...sent, message: decodeShown(sent.message) }));
+  const all = { key, version: actor.version, state, timers, ...(inbox && { inbox }) };
+  await print(`${jsonOf(context.flags.json ? all : state)}\n`);
   for (const timer of context.flags.json ? [] : timers) {
     const title = timer.name === null ? 'timer' : `timer '${timer.name}'`;
     await context.say(`${title} in ${Math.ceil(timer.dueIn / 1000)} s: ${jsonOf(timer.message)}`, timer);
   }
+  for (const { failures, message } of context.flags.json ? [] : (inbox ?? []))
+    await print(`inbox${failures > 0 ? `, after ${counted(failures, 'failure')}` : ''}: ${jsonOf(message)}\n`);
 }
 
 /** Sends an encoded message. `ask` prints the reply. */

@@ -1,4 +1,4 @@
-/** `nact-groups failed`: the messages that `BacklogFull` has stopped. */
+/** `nact-groups failed`: the messages that `BacklogFull` has stopped, and the failed sends and timers of objects. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ownerOfGroup } from '../../lib/shard-names.js';
 import { jsonOf } from '../operating/json.js';

@@ -64,7 +64,7 @@ export function addOperatorCommands(cli: Command): void {
   command('tools', "list a domain's maps, queues and other tools, and what they hold", listTools);
   addMap(family('map', 'read, change, export and import the entries of a shared map', map));
   addJobs(family('jobs', 'list, retry and remove the jobs of a queue, or pause it', queue));
-  addFailed(family('failed', 'list, retry and remove the messages that BacklogFull has stopped', group));
+  addFailed(family('failed', 'list, retry and remove failed messages, sends and timers', group));
   addVersions(family('versions', "show the versions of an actor's function, or switch to the newest", group));
   command('repair', 'make replicas equal again, and set the losing states aside', repair)
     .addArgument(group)
@@ -72,7 +72,7 @@ export function addOperatorCommands(cli: Command): void {
   addBackups(cli);
   addLock(family('lock', 'list locks and leaders, or release one'));
   addGroup(family('group', 'list groups, or delete one with its files'));
-  addActor(family('actor', 'list keyed actors, show one, or send it a message', actors));
+  addActor(family('actor', 'list keyed actors or objects, show one, or send it a message', actors));
   addShards(family('shards', 'list the shards of sharded actors, or give up a lost one'));
   for (const each of unfinished.splice(0)) {
     each

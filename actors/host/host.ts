@@ -85,12 +85,17 @@ export interface SendSpan {
   end(error?: unknown): void;
 }
 
+/** The span of a layer's call, or of its run. */
+type CallSpan = Omit<SendSpan, 'sent'> & { within<T>(run: () => T): T };
+
 /** Creates trace spans: see telemetry/. */
 export interface Tracing {
   /** Begins the span of a message to a group. Returns undefined if the caller is not in a span that is recorded. */
   begin(group: string, operation: 'send' | 'ask'): SendSpan | undefined;
   /** Runs a member's function on a message, in a span that follows from the sender's span. */
   process(member: LocalMember, item: Delivery, context: Uint8Array, run: () => unknown): unknown;
+  /** See `LayerPort.span`. */
+  call(name: string, method: string, context?: Uint8Array): CallSpan | undefined;
   /** Runs the protocol outside of all spans. Otherwise its work would count for whichever caller happened to wake it. */
   apart(run: () => void): void;
 }

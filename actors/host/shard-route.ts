@@ -1,5 +1,6 @@
 /** What the runtime knows of sharded actors. The rest is in sharding/, which only their users load. */
 import { ownerOfGroup } from '../../lib/shard-names.js';
+import type { Explanation } from '../types/domain.js';
 import type { ReadContext, ReadOptions } from '../types/reading.js';
 
 /** The prop that marks a group as a placement, so that no other actor of its name can join it. */
@@ -16,6 +17,20 @@ export function nameClash(group: string): string {
   return `'${group}' names both a group and a shard of the sharded actors '${ownerOfGroup(group)}': give one of them another name`;
 }
 
+/** A failed message, for operators. */
+export interface Failure {
+  readonly id: string;
+  readonly row: () => { time: number; why: string; wasAsked: boolean; message: Uint8Array };
+  /** Only for that of a layer. Resolves when the shard cannot lose the step. */
+  settle?(step: 'retry' | 'remove'): Promise<'done' | 'unknown'>;
+}
+
+/** The messages that a layer keeps in this node's replica of a shard. */
+export interface LayerBacklog {
+  pending(): Pick<Explanation, 'timers' | 'inbox' | 'failed'>;
+  failed(): Failure[];
+}
+
 /** A shard, as the calls of this node and the requests of others meet it. */
 export interface ShardRoute {
   /** The requests that this node has made to the shard, and those of them that have ended. */
@@ -25,6 +40,8 @@ export interface ShardRoute {
   readonly f: unknown;
   /** The class of the keyed refs, if a layer gives them methods. */
   readonly refClass: unknown;
+  /** Undefined without a layer or a replica. */
+  backlog(): LayerBacklog | undefined;
   /** The error for a new call, if the shard cannot serve it. */
   refusal(): Error | undefined;
   /** The error for a call that has failed, if the shard is the cause. */

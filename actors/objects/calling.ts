@@ -15,6 +15,7 @@ interface OpenCall {
   readonly key: string;
   readonly call: Packed;
   readonly origin: Packed | undefined;
+  readonly trace: Uint8Array | undefined;
   /** The run that has made it. */
   readonly run: Run | undefined;
   readonly until: number;
@@ -53,8 +54,19 @@ export class Calls {
     );
   }
 
+  /** The key of the oldest open call. */
+  get oldestKey(): string | undefined {
+    return this.#open.get(this.#lowest)?.key;
+  }
+
   /** Calls a method. */
   call(key: string, method: string, args: readonly unknown[]): Promise<unknown> {
+    const span = this.port.span(method);
+    const result = this.#call(key, method, args, span?.context);
+    return span ? result.finally(() => result.then(() => span.end(), span.end)) : result;
+  }
+
+  #call(key: string, method: string, args: readonly unknown[], trace: Uint8Array | undefined): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const { env, kind } = this;
       if (env.isApplying())
@@ -67,7 +79,7 @@ export class Calls {
       const run = running.getStore();
       const origin = run && !run.hasReturned ? pack(env.codec, originIn(run.check(), kind, key, method)) : undefined;
       const begin = (): void =>
-        this.#begin({ key, call, origin, run, until: env.now() + kind.limits.timeout, resolve, reject });
+        this.#begin({ key, call, origin, trace, run, until: env.now() + kind.limits.timeout, resolve, reject });
       if (origin === undefined) begin();
       else run?.confirmed().then(() => running.run(undefined, begin), reject);
     });
@@ -97,6 +109,7 @@ export class Calls {
       open.call,
       this.kind.limits.timeout,
       open.origin,
+      open.trace,
     ] satisfies CallMessage);
   }
 

@@ -5,10 +5,11 @@
  * Invariant: nothing leaves for a caller before its round is confirmed.
  */
 import type { Environment } from '../index.js';
-import type { Term } from '../sharding/index.js';
+import type { LayerPort, Term } from '../sharding/index.js';
 import type { Packed } from '../common/packing.js';
 import type { Kind } from './definition.js';
 import { CallFailed } from './errors.js';
+import { beginObserved } from './observing.js';
 import type { Effect, Shared } from './replica.js';
 import { failure, type Origin, type Outcome, Run, type Runner, weightOf } from './run.js';
 
@@ -64,6 +65,7 @@ export class Coordinator implements Runner {
     readonly env: Environment,
     readonly kind: Kind,
     readonly term: ObjectTerm,
+    private readonly port: LayerPort,
     readonly refOf: (key: string) => unknown,
   ) {
     term.signal.addEventListener('abort', () => {
@@ -106,7 +108,7 @@ export class Coordinator implements Runner {
           : this.#excessOfTimers(key, effects, origin);
       end(why === undefined ? outcome : this.busy(key, why));
     };
-    const outcome = new Run(this, key, origin).begin(stored, call);
+    const outcome = beginObserved(this.port, new Run(this, key, origin), stored, call);
     return outcome instanceof Promise ? outcome.then(admit) : admit(outcome);
   }
 

@@ -21,6 +21,8 @@ export interface Origin {
   /** The ref and the id of the letter that has caused it, and the number of that letter's failures. */
   readonly root?: readonly [ref: unknown, letter: number] | undefined;
   readonly attempt?: number | undefined;
+  /** The context of its caller's span. */
+  readonly trace?: Uint8Array | undefined;
   readonly isTimer?: boolean;
 }
 

@@ -19,6 +19,7 @@ export type CallMessage = readonly [
   call: Packed,
   timeout: number,
   origin?: Packed | undefined,
+  trace?: Uint8Array | undefined,
 ];
 
 /** The memos of each key whose commits are not confirmed yet. */
@@ -35,7 +36,7 @@ export class Session {
     private readonly connection: Connection,
   ) {}
 
-  take([number, lowest, key, call, timeout, origin]: CallMessage): void {
+  take([number, lowest, key, call, timeout, origin, trace]: CallMessage): void {
     const { coordinator, connection } = this;
     const { term, kind, env } = coordinator;
     const { callsMax, inboxMax } = kind.limits;
@@ -59,8 +60,9 @@ export class Session {
     coordinator.enqueue(key, (activation) => {
       const end = (outcome: Outcome): void => this.#end(key, number, outcome);
       if (env.now() > until) return end(coordinator.busy(key, `the call has waited for ${timeout} ms`));
-      if (origin !== undefined) return this.#runOnce(activation, call, unpack(env.codec, origin) as Origin, end);
-      return coordinator.run(activation, call, { id: `${connection.client}:${number}`, keep: 2 * timeout }, end);
+      if (origin !== undefined)
+        return this.#runOnce(activation, call, { ...(unpack(env.codec, origin) as Origin), trace }, end);
+      return coordinator.run(activation, call, { id: `${connection.client}:${number}`, keep: 2 * timeout, trace }, end);
     });
   }
 

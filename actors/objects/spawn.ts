@@ -10,6 +10,7 @@ import { Coordinator, type ObjectTerm } from './coordinator.js';
 import { type Code, Kind, limitsIn } from './definition.js';
 import { Feed, type ToFeed } from './events.js';
 import { Letters } from './letters.js';
+import { Monitor } from './monitor.js';
 import { commit, type Control, type Effect, emptyShared, receive, type Shared } from './replica.js';
 import { type CallMessage, Session } from './sessions.js';
 import { sweeper } from './sweeping.js';
@@ -28,6 +29,7 @@ const listen = Symbol('listen');
 /** The objects of one name in one process. */
 class ObjectLayer implements ShardLayer<Stored, Shared, readonly Effect[]> {
   readonly shared = emptyShared;
+  readonly monitor: Monitor;
   actors!: Sharded<unknown, Stored>;
   readonly #calls: Calls[] = [];
   #port!: LayerPort;
@@ -35,7 +37,9 @@ class ObjectLayer implements ShardLayer<Stored, Shared, readonly Effect[]> {
   constructor(
     private readonly env: Environment,
     readonly kind: Kind,
-  ) {}
+  ) {
+    this.monitor = new Monitor(env.codec, this.#calls);
+  }
 
   get methods(): NonNullable<ShardLayer<Stored>['methods']> {
     const callsOf = (key: string): Calls => this.#callsOf(key);
@@ -67,7 +71,8 @@ class ObjectLayer implements ShardLayer<Stored, Shared, readonly Effect[]> {
   }
 
   coordinate(term: ObjectTerm): void {
-    const coordinator = new Coordinator(this.env, this.kind, term, (key) => this.actors.of(key));
+    const coordinator = new Coordinator(this.env, this.kind, term, this.#port, (key) => this.actors.of(key));
+    this.monitor.add(coordinator);
     const feed = new Feed(coordinator);
     new Letters(coordinator, sweeper(coordinator));
     term.onConnection = (connection) => {

@@ -7,7 +7,7 @@ import { messageAt } from '../codec/trace-context.js';
 import { encodeValue } from '../codec/values.js';
 import type { FailedMessage } from '../host/replica/system-state.js';
 import type { Host, LocalMember } from '../host/host.js';
-import { isFenced } from '../host/shard-route.js';
+import { type Failure, isFenced } from '../host/shard-route.js';
 import { whyHeld } from '../messages/backpressure.js';
 import { checkLength, checkReady, sendInMembership } from '../messages/sending.js';
 import { OwnReceipt } from '../queues/own-receipt.js';
@@ -29,17 +29,25 @@ function oldestOf(host: Host, group: string): LocalMember {
 /** One page of a group's failed messages, the oldest first. */
 export function listFailed(host: Host, group: string, offset: number): AdminActions['failed.list']['answer'] {
   const { messages, dropped = 0 } = oldestOf(host, group).membership.failed ?? {};
+  const all = [...(messages?.values() ?? [])].map(failureOf).concat(failedInLayer(host, group));
   const rows: FailedRow[] = [];
   let bytes = 0;
-  for (const [id, time, why, wasAsked, payload] of [...(messages?.values() ?? [])].slice(offset)) {
-    if ((bytes += payload.length + why.length) > pageBytes && rows.length > 0) break;
-    const start = messageAt(payload, prefixBytes, payload.length);
-    // the operator lacks a group's own codec, and gets its bytes
-    const message = kindOf(payload) === kindSent ? payload.subarray(start) : encodeValue(bodyOf(payload));
-    rows.push({ id, time, why, wasAsked, message });
+  for (const failure of all.slice(offset)) {
+    const row = { id: failure.id, ...failure.row() };
+    if ((bytes += row.message.length + row.why.length) > pageBytes && rows.length > 0) break;
+    rows.push(row);
   }
-  return { rows, count: messages?.size ?? 0, dropped };
+  return { rows, count: all.length, dropped };
 }
+
+function failureOf([id, time, why, wasAsked, payload]: FailedMessage): Failure {
+  const start = messageAt(payload, prefixBytes, payload.length);
+  // the operator lacks a group's own codec, and gets its bytes
+  const message = () => (kindOf(payload) === kindSent ? payload.subarray(start) : encodeValue(bodyOf(payload)));
+  return { id, row: () => ({ time, why, wasAsked, message: message() }) };
+}
+
+const failedInLayer = ({ routes }: Host, group: string): Failure[] => routes.get(group)?.backlog()?.failed() ?? [];
 
 /** Gives a failed message to the group's function again, or removes it. Resolves when the group cannot lose that. */
 export async function settleFailed(
@@ -49,6 +57,8 @@ export async function settleFailed(
   step: 'retry' | 'remove',
 ): Promise<AdminActions['failed.retry']['answer']> {
   const member = oldestOf(host, group);
+  const inLayer = failedInLayer(host, group).find((each) => each.id === id);
+  if (inLayer?.settle) return inLayer.settle(step);
   const { membership, outbox } = member;
   const failed = membership.failed?.messages.get(id);
   if (!failed || underway.get(failed) === membership) return 'unknown';

@@ -63,6 +63,8 @@ export interface ActorRow {
   readonly version: number;
   readonly state: EncodedValue;
   readonly timers: readonly { readonly name: string | null; readonly dueIn: number; readonly message: EncodedValue }[];
+  /** Only for an object: its first waiting sends. */
+  readonly inbox?: readonly { readonly failures: number; readonly message: EncodedValue }[];
 }
 
 /** A message that `BacklogFull` has stopped. `wasAsked`: its caller has got that error, unless it had a reply before. */

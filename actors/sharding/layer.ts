@@ -79,6 +79,54 @@ export interface LayerPort {
   dialer(shard: number, onOpen: (connection: Connection) => void, onError: (error: Error) => void): () => void;
   /** Calls `then` once this process's watchers of a key have all that is confirmed now. */
   whenWatched(key: string, then: () => void): void;
+  /** Begins the span of a call, or with that span's `context` the span of its run. Undefined if nothing is recorded. */
+  span(
+    method: string,
+    context?: Uint8Array,
+  ): { context: Uint8Array; within<T>(run: () => T): T; end: (error?: unknown) => void } | undefined;
+  /** Call it when a run first awaits something, and at its end. It names slow ones. `since` is by `Environment.now`. */
+  timeRun(run: { readonly key: string; readonly method: string; readonly since: number }, isOver: boolean): void;
+}
+
+/**
+ * A timer, or a message that waits or has failed. `at` is when it is due or has failed, by `Environment.now`.
+ *
+ * @example
+ * ```ts
+ * const show = ({ key, message }: KeptMessage) => console.log(key, message());
+ * ```
+ */
+export interface KeptMessage {
+  readonly id: number;
+  readonly key: string;
+  readonly name: string | null;
+  readonly at: number;
+  readonly failures: number;
+  readonly why?: string;
+  readonly message: () => unknown;
+}
+
+/**
+ * What a layer tells `explain`, the metrics, the inspector, the command line and the test kit.
+ *
+ * @example
+ * ```ts
+ * const needsOperator = (monitor: LayerMonitor, shared: unknown) => monitor.totals(shared).failed.count > 0;
+ * ```
+ */
+export interface LayerMonitor<State = unknown, Shared = unknown> {
+  /** What a shard keeps, and the time of its next timer. */
+  totals(shared: Shared): Record<'timers' | 'inbox' | 'failed', { count: number; bytes: number }> & { nextAt: number };
+  /** A key's timers or inbox, or the whole shard's failed messages. */
+  list(shared: Shared, box: 'timers' | 'inbox' | 'failed', key?: string): readonly KeptMessage[];
+  /** A state as operators see it. */
+  stored(state: State): { readonly version: number; readonly state: unknown };
+  /** The message that retries or removes a failed one. Its key replies true if that was there. */
+  settling(id: number, step: 'retry' | 'remove'): unknown;
+  /** The run that has been going on longest in this process. */
+  oldestRun(shard: number): Parameters<LayerPort['timeRun']>[0] | undefined;
+  /** This process's open work, in words that follow "shard 3". `isChosen`: it should coordinate the shard. */
+  unrest(shard: number, isChosen: boolean): string | undefined;
 }
 
 /**
@@ -106,6 +154,7 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   isFull?(shared: Shared, key: string, message: unknown): boolean;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
+  readonly monitor?: LayerMonitor<State, Shared>;
   /** The keyed refs of this process have these methods, also those that come in messages. */
   readonly methods?: Readonly<Record<string, (this: { readonly key: string }, ...args: never[]) => unknown>>;
 }

@@ -167,7 +167,7 @@ export class Readings {
     if (!member.membership.systemState && !this.#targets.has(member)) return [];
     // only its oldest member counts those of a shard, so that the sum over all nodes is right
     const isCounted = name === member.group || member.membership.view?.rank === 0;
-    const { timers, sends = [] }: ReturnType<typeof pendingOf> = isCounted ? pendingOf(member) : {};
+    const { timers, inbox, failed, sends = [] }: ReturnType<typeof pendingOf> = isCounted ? pendingOf(member) : {};
     const byTarget = new Map(sends.map((each) => [each.target, each]));
     const quiet = [...(this.#targets.get(member) ?? [])].filter((target) => !byTarget.has(target));
     this.#targets.set(member, new Set([...quiet.slice(-quietTargetsMax), ...byTarget.keys()]));
@@ -176,6 +176,8 @@ export class Readings {
       { metric: metrics.timers, value: timers?.count ?? 0, attributes: ofGroup },
       { metric: metrics.timersSize, value: timers?.bytes ?? 0, attributes: ofGroup },
       { metric: metrics.timersOverdue, value: Math.max(0, -(timers?.nextIn ?? 0)) / 1000, attributes: ofGroup },
+      { metric: metrics.failed, value: failed?.count ?? 0, attributes: ofGroup },
+      ...(name === member.group ? [] : [{ metric: metrics.inbox, value: inbox?.count ?? 0, attributes: ofGroup }]),
       ...[...quiet, ...byTarget.keys()].flatMap((target) => {
         const { count = 0, bytes = 0, why } = byTarget.get(target) ?? {};
         const attributes = { ...ofGroup, 'nact_groups.target': foldedAt(this.host, target) };

@@ -52,6 +52,18 @@ export function traceMessages(host: Host, provider: TracerProvider | undefined):
       const span = tracer.startSpan(`process ${foldedAt(host, member.group)}`, options, parent);
       return runIn(span, () => contexts.with(trace.setSpan(parent, span), run));
     },
+    call(name, method, context) {
+      if (!context && !trace.getActiveSpan()?.isRecording()) return undefined;
+      const parent = context ? trace.setSpanContext(ROOT_CONTEXT, unpacked(context)) : contexts.active();
+      const [verb, kind] = context ? ['run', SpanKind.SERVER] : ['call', SpanKind.CLIENT];
+      const attributes = { 'rpc.system': 'nact_groups', 'rpc.service': name, 'rpc.method': method };
+      const span = tracer.startSpan(`${verb} ${name}.${method}`, { kind, attributes }, parent);
+      return {
+        context: packed(span.spanContext()),
+        within: (run) => contexts.with(trace.setSpan(parent, span), run),
+        end: (error) => (error === undefined ? span.end() : fail(span, error)),
+      };
+    },
     apart: (run) => contexts.with(ROOT_CONTEXT, run),
   };
   host.tracing = tracing;

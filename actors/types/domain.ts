@@ -92,7 +92,9 @@ export interface Explanation {
   readonly timers?: PendingTimers;
   /** The targets that have not confirmed all of `ctx.send`, if there are any. The longest backlog comes first. */
   readonly sends?: readonly PendingSends[];
-  /** The messages that `BacklogFull` has stopped: those that the group keeps, and the number that it had no room for. */
+  /** The sends that wait in the inboxes of a shard's objects, if there are any. */
+  readonly inbox?: { readonly count: number; readonly bytes: number };
+  /** The messages that `BacklogFull` has stopped, or objects' failed sends and timers. `dropped` ones found no room. */
   readonly failed?: { readonly count: number; readonly bytes: number; readonly dropped: number };
   /** The versions of the function, if some process states one. */
   readonly versions?: Versions;

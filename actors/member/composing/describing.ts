@@ -9,7 +9,7 @@ import { absenceOf } from './transmitting.js';
 const slowMillis = 1000;
 
 /** The group's timers and sends, as far as it has any. */
-export function pendingOf(member: LocalMember): Pick<Explanation, 'timers' | 'sends' | 'failed'> {
+export function pendingOf(member: LocalMember): Pick<Explanation, 'timers' | 'sends' | 'inbox' | 'failed'> {
   const timers = timersOf(member);
   const sends = sendsOf(member);
   const { messages, bytes = 0, dropped = 0 } = member.membership.failed ?? {};
@@ -18,6 +18,7 @@ export function pendingOf(member: LocalMember): Pick<Explanation, 'timers' | 'se
     ...(timers && { timers }),
     ...(sends.length > 0 && { sends }),
     ...(failed.count + dropped > 0 && { failed }),
+    ...member.host.routes.get(member.group)?.backlog()?.pending(),
   };
 }
 
@@ -25,7 +26,10 @@ export function pendingOf(member: LocalMember): Pick<Explanation, 'timers' | 'se
 export function reportOf(member: LocalMember): PendingReport | undefined {
   const { systemState, view } = member.membership;
   if (!systemState) return undefined;
-  const { timers, sends = [] } = pendingOf(member);
+  const { timers, inbox, failed, sends: unconfirmed = [] } = pendingOf(member);
+  const sends = [...(inbox ? [{ target: '(inbox)', ...inbox }] : []), ...unconfirmed];
+  const why = 'see nact-groups failed list';
+  if (failed?.count) sends.unshift({ target: '(failed)', count: failed.count, bytes: failed.bytes, why });
   return {
     ...(timers && { timers: { count: timers.count, bytes: timers.bytes, nextIn: timers.nextIn } }),
     sends: sends.slice(0, targetsMax),

@@ -1,4 +1,5 @@
 /** What `nact-groups shards` and `nact-groups actor` can ask of a node. */
+import { inspect } from 'node:util';
 import { decodeValue, encodeValue } from '../../codec/values.js';
 import type { LocalMember } from '../../host/host.js';
 import { outside } from '../../host/nact/nact-internals.js';
@@ -9,6 +10,7 @@ import { ask } from '../../messages/asking.js';
 import { type ActorRow, type AdminActions, RequestFailed } from '../../operating/requests.js';
 import { offer } from '../../operating/serving.js';
 import { AskFailed, AskTimedOut, NotAMember, ShardLost } from '../../types/errors.js';
+import type { LayerMonitor } from '../layer.js';
 import { countsOf, namesOf, placementOf } from '../placement/describing.js';
 import { emptyPlacement } from '../placement/state.js';
 import { pageOf } from '../shard/listing.js';
@@ -17,6 +19,9 @@ import { nameInShard, timersOf } from '../shard/timers.js';
 import type { Sharded } from '../types.js';
 import { currentPlacement, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
 import { giveUp } from './waiting.js';
+
+/** `actor.get` shows so many sends of an inbox. */
+const inboxShownMax = 100;
 
 /** Offers the actions until the result is called. */
 export function offerShards(sharding: Sharding): () => void {
@@ -47,10 +52,11 @@ export function offerActors(sharding: Sharding): () => void {
   const { host, settings, shards } = sharding;
   // a map has actions of its own, and its entries trust their messages
   if (settings.name.startsWith('tools.map.')) return () => undefined;
+  const rowOf = settings.layer?.monitor ? layeredIn.bind(undefined, settings.layer.monitor) : actorIn;
   const ends = shards.map((shard) =>
     offer(host, shard.group, {
       'actor.keys': { run: (page) => readShard(shard, (state) => keysIn(state, page)) },
-      'actor.get': { run: ({ key }) => readShard(shard, (state, member) => ({ actor: actorIn(member, state, key) })) },
+      'actor.get': { run: ({ key }) => readShard(shard, (state, member) => ({ actor: rowOf(member, state, key) })) },
     }),
   );
   const changes = ({ key }: Sent) => `sends a message to '${settings.label(key)}' of '${settings.name}'`;
@@ -89,14 +95,39 @@ function actorIn(member: LocalMember, state: ShardState, key: string): ActorRow 
   return { version, state: encodeValue(state.actors.get(key), member.host.refs), timers };
 }
 
-async function send({ host, placement }: Sharding, { key, message, timeout }: Sent): Promise<unknown> {
+function layeredIn(monitor: LayerMonitor, { host }: LocalMember, shard: ShardState, key: string): ActorRow | null {
+  if (shard.shared === undefined) return null;
+  const encode = (value: unknown): Uint8Array => encodeValue(value, host.refs);
+  const timers = monitor.list(shard.shared, 'timers', key).map(({ name, at, message }) => {
+    return { name, dueIn: Math.round(at - host.runtime.wall()), message: encode([key, message()]) };
+  });
+  const waiting = monitor.list(shard.shared, 'inbox', key).slice(0, inboxShownMax);
+  if (!shard.actors.has(key) && timers.length + waiting.length === 0) return null;
+  const inbox = waiting.map(({ failures, message }) => ({ failures, message: encode(message()) }));
+  const { version, state } = monitor.stored(shard.actors.get(key));
+  return { version, state: encode(state), timers: timers.sort((one, other) => one.dueIn - other.dueIn), inbox };
+}
+
+/** The call that a message stands for, if the ref has methods. Throws unless it names one. */
+function callIn(message: unknown, ref: object, methods: readonly string[]): (() => unknown) | undefined {
+  if (methods.length === 0) return undefined;
+  const [name, ...args] = Array.isArray(message) ? (message as unknown[]) : [];
+  if (methods.includes(name as string)) return () => Reflect.apply(ref[name as never], ref, args);
+  const given = typeof name === 'string' ? `there is no method ${inspect(name)}` : 'the message names no method';
+  throw new RequestFailed('failed', `${given}: write ["method", ...arguments] with one of ${methods.join(', ')}`);
+}
+
+async function send({ host, placement, settings }: Sharding, { key, message, timeout }: Sent): Promise<unknown> {
   if (host.incarnation.core?.quorate === false)
     throw new RequestFailed('missing', `${host.incarnation.id} is cut off from the others, and has sent nothing`);
   const [ref, value] = [(outside(placement.ref) as Sharded<unknown>).of(key), decodeValue(message, host.refs)];
+  const call = callIn(value, ref, Object.keys(settings.layer?.methods ?? {}));
   try {
     if (timeout === null) return void (await multicast(ref, value).delivered);
+    if (call) return await call();
     return (await ask(ref, value, { replies: 'one', timeout }))[0]?.value;
   } catch (error) {
+    if (call && (error as Partial<AskFailed>).mayHaveTakenEffect) throw new RequestFailed('uncertain', String(error));
     const isOpen = (error instanceof AskFailed || error instanceof AskTimedOut) && error.mayHaveTakenEffect;
     if (isOpen || (error instanceof ShardLost && error.maybeDone)) throw new RequestFailed('uncertain', error.message);
     throw error;

@@ -1,6 +1,6 @@
 /** What calls need to know of a shard: whether it is lost, and where to read (see host/shard-route.ts). */
 import { outside } from '../../host/nact/nact-internals.js';
-import type { ShardRoute } from '../../host/shard-route.js';
+import type { LayerBacklog, ShardRoute } from '../../host/shard-route.js';
 import { readMember } from '../../members.js';
 import { ask } from '../../messages/asking.js';
 import { outsideOf, refToGroup } from '../../messages/references.js';
@@ -12,6 +12,7 @@ import { namesOf } from '../placement/describing.js';
 import { isLost } from '../placement/state.js';
 import { initialOf, type ReadReply } from '../shard/shard.js';
 import type { ShardCommand, ShardState } from '../shard/state.js';
+import { backlogOf } from './layer-backlog.js';
 import { historyOf, isOnDisk, knownPlacement, labelOf, type LocalShard, type Sharding } from './sharding.js';
 import { whyLate } from './slow-keys.js';
 import { lackOf, upgraded } from '../../host/callbacks/versioning.js';
@@ -44,6 +45,10 @@ export class Route implements ShardRoute {
 
   get refClass(): unknown {
     return this.sharding.refClass;
+  }
+
+  backlog(): LayerBacklog | undefined {
+    return backlogOf(this.sharding, this.shard);
   }
 
   refusal(): Error | undefined {

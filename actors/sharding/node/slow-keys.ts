@@ -6,6 +6,7 @@ import { inspect } from 'node:util';
 import { nameOf } from '../../../lib/ids.js';
 import { isPromise } from '../../host/callbacks/calls.js';
 import { shardOf } from '../keys.js';
+import type { LayerPort } from '../layer.js';
 import type { SlowCall } from '../placement/state.js';
 import type { KeyedFunc } from '../types.js';
 import { spreadMillis, tellPlacement } from './key-meter.js';
@@ -13,6 +14,8 @@ import { knownPlacement, labelOf, type LocalShard, shardFor, type Sharding } fro
 
 /** A call is slow if it takes this long, or if the messages behind it would at its pace. In milliseconds. */
 const slowMillis = 250;
+/** The same for a layer's method, which may well wait for I/O. */
+const slowMethodMillis = 1000;
 /** `explain` shows a call for this long after its last report. One that hangs is reported at least twice as often. */
 const shownMillis = 60_000;
 /** A hash with so many values tells keys apart that have the same label. */
@@ -46,6 +49,27 @@ function follow(sharding: Sharding, key: string, since: number, result: Promise<
   return result;
 }
 
+type Run = Parameters<LayerPort['timeRun']>[0];
+
+/** The time that each run had taken when it was last noted. */
+const notedRuns = new WeakMap<Run, number>();
+
+/** See `LayerPort.timeRun`. A shard shows one run, so none may hide an older one that hangs. */
+export function timeRun(sharding: Sharding, run: Run, isOver: boolean): void {
+  if (!isOver) return pollSoon(sharding);
+  if (sharding.host.runtime.wall() - run.since < slowMethodMillis) return;
+  const oldest = sharding.settings.layer?.monitor?.oldestRun(shardFor(sharding, run.key).number);
+  if (!oldest || !notedRuns.has(oldest)) noteRun(sharding, run, false);
+}
+
+function noteRun(sharding: Sharding, run: Run, isRunning: boolean): void {
+  const { runtime } = sharding.host;
+  const [millis, noted] = [runtime.wall() - run.since, notedRuns.get(run) ?? 0];
+  if (isRunning && millis < noted + Math.min(noted || slowMethodMillis, shownMillis / 2)) return;
+  notedRuns.set(run, millis);
+  note(sharding, run.key, runtime.now() - millis, isRunning, run.method);
+}
+
 function pollSoon(sharding: Sharding): void {
   const { runtime } = sharding.host;
   sharding.slowPoll ??= runtime.after(slowMillis + spreadMillis(sharding), () => poll(sharding), 'background');
@@ -62,10 +86,12 @@ function poll(sharding: Sharding): void {
     running.noted = millis;
     note(sharding, running.key, running.since, true);
   }
+  const runs = shards.flatMap(({ number }) => sharding.settings.layer?.monitor?.oldestRun(number) ?? []);
+  for (const run of runs) noteRun(sharding, run, true);
   if (unreported.size > 0) tellPlacement(sharding, { kind: 'tick', slow: [...unreported.values()] });
   unreported.clear();
   sharding.slowPoll = undefined;
-  if (shards.some(({ running }) => running) && !sharding.end) pollSoon(sharding);
+  if ((runs.length > 0 || shards.some(({ running }) => running)) && !sharding.end) pollSoon(sharding);
 }
 
 function callOf(sharding: Sharding, key: string, since: number, isRunning: boolean): SlowCall {
@@ -74,9 +100,9 @@ function callOf(sharding: Sharding, key: string, since: number, isRunning: boole
   return { label: labelOf(sharding, key), hash: shardOf(key, hashes), shard, node: incarnation.id, millis, isRunning };
 }
 
-function note(sharding: Sharding, key: string, since: number, isRunning: boolean): void {
+function note(sharding: Sharding, key: string, since: number, isRunning: boolean, method?: string): void {
   const { host, settings } = sharding;
-  const call = callOf(sharding, key, since, isRunning);
+  const call = { ...callOf(sharding, key, since, isRunning), ...(method && { method }) };
   const text = `shard ${call.shard} of '${settings.name}' is slow: ${spelled(call)}`;
   if (call.millis >= slowMillis) host.notes.note('warn', `slow key ${settings.name}`, text, { group: settings.name });
   takeSlowCall(sharding, call);
@@ -106,8 +132,9 @@ export function slowCallOf(sharding: Sharding, shard: LocalShard, within = shown
 }
 
 /** A call in words. */
-export function spelled({ label, node, millis, isRunning }: SlowCall): string {
-  return `the function of key ${inspect(label)} ${isRunning ? 'has been running for' : 'took'} ${millis} ms at ${nameOf(node)}`;
+export function spelled({ label, node, millis, isRunning, method }: SlowCall): string {
+  const what = method ? `method ${inspect(method)}` : 'function';
+  return `the ${what} of key ${inspect(label)} ${isRunning ? 'has been running for' : 'took'} ${millis} ms at ${nameOf(node)}`;
 }
 
 /** See `ShardRoute.whyLate`. */
@@ -116,7 +143,7 @@ export function whyLate(sharding: Sharding, shard: LocalShard, key?: string, isD
     ? callOf(sharding, shard.running.key, shard.running.since, true)
     : slowCallOf(sharding, shard, 3 * (slowMillis + spreadMillis(sharding)));
   const isOwn = key !== undefined && call?.hash === shardOf(key, hashes);
-  if (call) return `${isOwn ? 'the actor is slow' : 'the shard is blocked'}: ${spelled(call)}`;
+  if (call && !call.method) return `${isOwn ? 'the actor is slow' : 'the shard is blocked'}: ${spelled(call)}`;
   if (key === undefined || !isDelivered) return undefined;
   return `key ${inspect(labelOf(sharding, key))} has never answered, and no slow function is known: does it call ctx.reply?`;
 }

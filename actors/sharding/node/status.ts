@@ -3,6 +3,8 @@ import type { ShardedStatus } from '../../host/shards/sharded-status.js';
 import { endOf, isInEpoch } from '../history.js';
 import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus, statusOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
+import { serverOf } from '../serving/servers.js';
+import { backlogOf } from './layer-backlog.js';
 import { currentPlacement, historyOf, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
 import { slowCallOf, spelled } from './slow-keys.js';
 import { lastCopiesOf } from './waiting.js';
@@ -24,7 +26,7 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
     waiting() {
       const state = known();
       if (sharding.end) return [];
-      if (state) return [...troublesOf(sharding, state), ...handOversOf(state)];
+      if (state) return [...troublesOf(sharding, state), ...handOversOf(state), ...failuresOf(sharding)];
       return knownPlacement(sharding) ? ['no process holds shards yet: start one without replica: false'] : [];
     },
     shard(number) {
@@ -115,6 +117,12 @@ function troublesOf(
   return [...lines, ...slowest.map((call) => `shard ${call.shard} is slow: ${spelled(call)}`)];
 }
 
+function failuresOf(sharding: Sharding): string[] {
+  const shards = sharding.shards.flatMap((shard) => (backlogOf(sharding, shard)?.pending().failed ? shard.number : []));
+  const remedy = `see nact-groups failed list ${sharding.settings.name}`;
+  return shards.length > 0 ? [`${shardsThat(shards, 'has', 'have')} failed messages: ${remedy}`] : [];
+}
+
 function handOversOf(state: PlacementState): string[] {
   const leavers = [...state.hosts].flatMap(([node, { isLeaving }]) => (isLeaving ? [node] : []));
   return leavers.slice(0, namedMax).flatMap((node) => {
@@ -133,7 +141,10 @@ function unrestOf(sharding: Sharding): string | undefined {
   if (isLeaving) return 'it hands its shards over';
   if (settings.isHost && !state.hosts.has(host.incarnation.id)) return 'the placement does not know it yet';
   for (const [number, slot] of state.slots.entries()) {
-    const what = unrestOfShard(host.incarnation.id, shards[number] as LocalShard, slot, state.hosts.size > 0);
+    const [node, shard] = [host.incarnation.id, shards[number] as LocalShard];
+    const what =
+      unrestOfShard(node, shard, slot, state.hosts.size > 0) ??
+      settings.layer?.monitor?.unrest(number, serverOf(sharding, shard, 'term')?.node === node);
     if (what !== undefined) return `shard ${number} ${what}`;
   }
   const isCalmFar = state.isRestarting && state.calmAt !== 0;

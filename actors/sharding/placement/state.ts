@@ -80,6 +80,8 @@ export interface SlowCall extends Omit<BusyKey, 'rate'> {
   readonly hash: number;
   readonly millis: number;
   readonly isRunning: boolean;
+  /** Set for a layer's method, which holds up only its own key. */
+  readonly method?: string;
 }
 
 /** A message of the placement's group. Slow calls travel in a tick, where release 0.3.0 ignores them. */

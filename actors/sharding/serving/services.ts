@@ -3,6 +3,7 @@ import { entryOf } from '../../../lib/lists.js';
 import type { LocalMember } from '../../host/host.js';
 import type { LayerPort } from '../layer.js';
 import { type LocalShard, shardFor, type Sharding } from '../node/sharding.js';
+import { timeRun } from '../node/slow-keys.js';
 import { Connections } from './connections.js';
 import { canServe, serverOf } from './servers.js';
 import { OwnTerm } from './term.js';
@@ -38,6 +39,14 @@ export class Services implements LayerPort {
   whenWatched(key: string, then: () => void): void {
     if (this.#watching.size === 0) then();
     else this.watchingOf(key).whenCurrent(key, then);
+  }
+
+  span(method: string, context?: Uint8Array): ReturnType<LayerPort['span']> {
+    return this.sharding.host.tracing?.call(this.sharding.settings.name, method, context);
+  }
+
+  timeRun(run: Parameters<LayerPort['timeRun']>[0], isOver: boolean): void {
+    timeRun(this.sharding, run, isOver);
   }
 
   /** This process's subscriptions to a key's shard. */
