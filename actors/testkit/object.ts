@@ -1,0 +1,134 @@
+/** `testObject`: one object without a domain. Its methods run and commit by the code that real objects use. */
+import { defaultCodec } from '../codec/codec.js';
+import { checkMillis, checkOptions } from '../common/checks.js';
+import { pack, type Packed, unpack } from '../common/packing.js';
+import type { Thrown } from '../common/thrown.js';
+import { anyRefs } from '../messages/references.js';
+import { Kind } from '../objects/definition.js';
+import { errorOf } from '../objects/errors.js';
+import { commit, type Control, type Effect, emptyShared } from '../objects/replica.js';
+import { Run, type Runner } from '../objects/run.js';
+import type { ObjectDefinition, ObjectProps, ObjectRef } from '../objects/types.js';
+import { Misused } from './errors.js';
+
+/** So many timers at one instant count as an endless loop. */
+const firingsMax = 20_000;
+
+/**
+ * An object under test, and what it has committed. A `message` for an object is `[method, ...args]`.
+ *
+ * @example
+ * ```ts
+ * const isIdle = ({ timers, sends }: TestObject<unknown, object>) => timers.length + sends.length === 0;
+ * ```
+ */
+export interface TestObject<State, Methods, Event = unknown> {
+  /** Has the methods. Other objects under test can call it, and send to it. */
+  readonly ref: ObjectRef<State, Methods, Event>;
+  /** A copy of the state. */
+  readonly state: State;
+  /** All sends so far. None is delivered. */
+  readonly sends: readonly { readonly to: unknown; readonly message: unknown }[];
+  readonly events: readonly Event[];
+  /** The pending timers, the next first. `dueIn` is in milliseconds. */
+  readonly timers: readonly { readonly name: string | null; readonly dueIn: number; readonly message: unknown }[];
+  /** Runs the timers of so many milliseconds. If one throws, it stays, and this rejects. */
+  advance(millis: number): Promise<void>;
+}
+
+class TestRef {
+  constructor(readonly key: string) {}
+}
+
+/**
+ * Runs one object with no domain. It begins with `options.state`, if that is given. Throws `InvalidOption`.
+ *
+ * @example
+ * ```ts
+ * const counter = testObject(defineObject({ state: () => 0, methods: { add: (ctx, n: number) => (ctx.state += n) } }));
+ * console.log(await counter.ref.add(5), counter.state);
+ * ```
+ */
+export function testObject<State, Methods extends object, Event>(
+  definition: ObjectDefinition<State, Methods, Event>,
+  options: { readonly key?: string; readonly state?: NoInfer<State> } & Pick<
+    ObjectProps,
+    'timeLimit' | 'stateBytesMax'
+  > = {},
+): TestObject<State, Methods, Event> {
+  checkOptions('testObject', options, ['key', 'state', 'timeLimit', 'stateBytesMax']);
+  const { key = 'test' } = options;
+  const [ref, refs, sends, events] = [
+    new TestRef(key),
+    [] as unknown[],
+    [] as { to: unknown; message: unknown }[],
+    [] as Event[],
+  ];
+  let [now, ids, queue] = [0, 0, Promise.resolve<unknown>(undefined)];
+  // a ref or a target is stored as its place in `refs`
+  const placeOf = (each: unknown): number => (refs.includes(each) ? refs.indexOf(each) : refs.push(each) - 1);
+  const isRef = (value: object): boolean => value instanceof TestRef || anyRefs.isRef(value);
+  const codec = defaultCodec({ isRef, pack: placeOf, unpack: (place) => refs[place as number] });
+  // the time limit goes by the real clock
+  const after = (millis: number, run: () => void) =>
+    clearTimeout.bind(undefined, setTimeout(run, Math.min(millis, 2 ** 31 - 1)));
+  const kind = new Kind({ codec, messageBytesMax: Infinity, now: () => now, after }, 'objects').load(
+    definition,
+    options,
+  );
+  const runner: Runner = {
+    kind,
+    version: definition.version ?? 0,
+    runs: new Set(),
+    refOf: () => ref,
+    confirmed: () => Promise.resolve(true),
+    addressOf: (to, message) => ({ group: String(placeOf(to)), message }),
+  };
+  const ctx = { key, shared: emptyShared(), stamp: () => ++ids, remove() {}, send() {} };
+  let stored = 'state' in options ? kind.stored(definition, options.state) : undefined;
+
+  const run = async (call: Packed, id: number, first: Effect[]): Promise<unknown> => {
+    const { answer, effects } = await new Run(runner, key, { id: `${key}:${id}`, keep: 0 }).begin(stored, call);
+    if (answer[0] === 'error') throw errorOf(unpack(codec, answer[1]) as Thrown);
+    stored = commit(codec, stored, [...first, ...effects], ctx as never);
+    for (const effect of effects) {
+      if (effect[0] === 'emit') events.push(unpack(codec, effect[1]) as Event);
+      if (effect[0] !== 'send') continue;
+      const sent = unpack(codec, effect[2]) as Control | undefined;
+      sends.push({ to: refs[Number(effect[1])], message: sent?.$object === 'send' ? unpack(codec, sent.call) : sent });
+    }
+    return unpack(codec, answer[1]);
+  };
+  const inTurn = <T>(task: () => Promise<T>): Promise<T> => (queue = queue.then(task, task));
+  const timers = () => [...(ctx.shared.timers.get(key) ?? [])].sort(([, a], [, b]) => a.at - b.at || a.id - b.id);
+  const advance = async (millis: number): Promise<void> => {
+    checkMillis('the time of advance', millis, 0);
+    const end = now + millis;
+    for (let [next] = timers(), firings = 0; next && next[1].at <= end; [next] = timers()) {
+      const [slot, { at, call, id }] = next;
+      firings = at > now ? 1 : firings + 1;
+      if (firings > firingsMax) throw new Misused(`timers keep setting timers without a delay, ${firingsMax} so far`);
+      now = Math.max(now, at);
+      await run(call, id, [['take', 'timers', slot]]);
+    }
+    now = end;
+  };
+  for (const name of Object.keys(definition.methods))
+    Reflect.set(ref, name, async (...args: unknown[]) =>
+      inTurn(run.bind(undefined, pack(codec, [name, ...args]), ++ids, [])),
+    );
+  return {
+    ref: ref as ObjectRef<State, Methods, Event>,
+    sends,
+    events,
+    advance: (millis) => inTurn(() => advance(millis)),
+    get state() {
+      return kind.stateIn(stored, key) as State;
+    },
+    get timers() {
+      return timers().map(([slot, { at, call }]) => {
+        return { name: typeof slot === 'string' ? slot : null, dueIn: at - now, message: unpack(codec, call) };
+      });
+    },
+  };
+}
