@@ -142,7 +142,7 @@ module.exports = {
       name: 'nodes-do-not-use-objects',
       comment: 'a process without objects loads nothing of them',
       severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/(objects|testkit)/' },
+      from: { path: '^actors/', pathNot: '^actors/(objects/|testkit/|cli/disk-objects)' },
       to: { path: '^actors/objects/' },
     },
     {

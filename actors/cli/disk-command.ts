@@ -1,5 +1,5 @@
 /** The arguments and the help of `nact-groups disk`. */
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { DiskOptions } from './disk.js';
 
 const help = `
@@ -11,7 +11,7 @@ then each view and message since. If it knows the actor's function, it prints th
 member and demo. The module of --module may also export the actor's onView, restore and codec.
 
 The name of sharded actors stands for all their shards in the directory. A line with the event "shard" begins each. Their
-module exports the keyed actors' function, and their initialState or initialStateFunc.
+module exports the keyed actors' function, and their initialState or initialStateFunc. Objects need only --objects.
 
 The timers of ctx.after and the unconfirmed sends of ctx.send follow the state, or else the snapshot. Only the function
 can tell what later messages have sent or set, and which timer has fired. A line with the event "unknown" says so.
@@ -29,6 +29,7 @@ export function addDisk(cli: Command): void {
     .option('--module <FILE>', "with --group: the module that exports the actor's function")
     .option('--export <NAME>', "with --module: the function's name (default: default, apply, or the group's name)")
     .option('--messages', 'with --group: print the snapshot and the messages even if the function is known')
+    .addOption(new Option('--objects', 'with --group: print the final objects').conflicts(['module', 'messages']))
     .option('--partial', "the directory is one machine's part of a domain: check only its files")
     .option('--json', 'print the report as one JSON object')
     .addHelpText('after', help)
@@ -36,6 +37,7 @@ export function addDisk(cli: Command): void {
       for (const [flag, needed] of [
         ['module', 'group'],
         ['messages', 'group'],
+        ['objects', 'group'],
         ['export', 'module'],
       ] as const) {
         if (flag in options && !(needed in options)) command.error(`error: --${flag} works only with --${needed}`);

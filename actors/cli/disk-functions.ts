@@ -17,7 +17,9 @@ export interface Functions {
   readonly restore?: ((snapshot: unknown) => unknown) | undefined;
   readonly codec?: Codec | undefined;
   /** For keyed actors: how each begins. */
-  readonly initial?: Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc'> | undefined;
+  readonly initial?: Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc' | 'layer'> | undefined;
+  /** For objects, whose function serves all versions: the lines that show a shard's state. */
+  readonly linesOf?: ((state: unknown) => Iterable<object>) | undefined;
 }
 
 /** Loads a user's module. The function is the export `name`, or else the first of `guesses` that the module has. */

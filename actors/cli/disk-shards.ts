@@ -3,6 +3,7 @@ import { storedShard } from '../../lib/membership/shards.js';
 import { parseShardGroup } from '../../lib/shard-names.js';
 import type { Settings } from '../sharding/settings.js';
 import { shardFunction, shardProps } from '../sharding/shard/shard.js';
+import type { ShardState } from '../sharding/shard/state.js';
 import type { Apply, Functions } from './disk-functions.js';
 import { lastVotes, type Survey } from './disk-survey.js';
 
@@ -30,13 +31,18 @@ export function isShardIn(found: Survey, group: string): boolean {
 
 /** The functions of a shard, from a module with the function of its keyed actors. */
 export function functionsOf(group: string, functions: Functions): Functions {
-  const { apply, initial } = functions;
+  const { apply, initial, linesOf } = functions;
   if (!apply) return functions;
   if (!initial)
     throw new Error(`'${group}' is a shard, so let the module export its actors' initialState or initialStateFunc`);
   const settings = initial as Settings;
+  const f = shardFunction(apply, settings) as Apply;
   return {
-    apply: shardFunction(apply, settings) as Apply,
+    apply(state, message, ctx) {
+      if ((state as ShardState).term && !settings.layer) throw new Error('objects need --objects, and no --module');
+      return f(state, message, ctx);
+    },
     onView: shardProps(settings).onView as Apply,
+    linesOf,
   };
 }

@@ -155,7 +155,7 @@ class Playback {
       isSwitch(item) && !this.log.cursor.thrown.has(failedSwitchAt(position))
         ? switchIn(item.payload, item.view.id)
         : 0;
-    if (version > 0) {
+    if (version > 0 && !this.functions.linesOf) {
       // the module has one version, so the messages of the next are only listed
       if (this.#apply) await this.end();
       this.#apply = undefined;
@@ -206,7 +206,9 @@ class Playback {
 
   async end(): Promise<void> {
     if (this.#apply) {
-      await printLine({ event: 'state', position: this.#position, value: this.#member.membership.state });
+      const { state: value } = this.#member.membership;
+      const lines = this.functions.linesOf?.(value) ?? [{ event: 'state', position: this.#position, value }];
+      for (const line of lines) await printLine(line);
       await this.#printPending();
     }
     const what = this.#unknown();

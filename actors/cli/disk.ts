@@ -4,6 +4,7 @@ import { nameOf } from '../../lib/ids.js';
 import { ownerOfGroup, shardGroup } from '../../lib/shard-names.js';
 import { readManifest } from '../operating/backup/manifest.js';
 import { type Functions, loadFunctions } from './disk-functions.js';
+import { objectFunctions } from './disk-objects.js';
 import { functionsOf, isShardIn, shardsIn } from './disk-shards.js';
 import { printState } from './disk-state.js';
 import { isBackup, lastVotes, newestLog, setAsideIn, survey, type Survey, type WholeLog } from './disk-survey.js';
@@ -19,6 +20,7 @@ export interface DiskOptions {
   readonly group?: string;
   readonly module?: string;
   readonly export?: string;
+  readonly objects?: boolean;
   readonly messages?: boolean;
 }
 
@@ -27,7 +29,7 @@ export async function runDisk(directory: string, options: DiskOptions): Promise<
   const { group, module, json } = options;
   const functions =
     module === undefined
-      ? {}
+      ? { ...(options.objects && objectFunctions) }
       : await loadFunctions(module, options.export, ['default', 'apply', ownerOfGroup(group ?? '')]);
   const found = await survey(directory);
   if (group === undefined) {
@@ -45,6 +47,7 @@ async function printGroup(found: Survey, name: string, functions: Functions, sho
   const sharded = newestLog(found, name) ? undefined : shardsIn(found).find((each) => each.name === name);
   for (const group of sharded?.here.map((shard) => shardGroup(name, shard, sharded.shards)) ?? [name]) {
     const isKeyed = !showsMessages && (sharded !== undefined || isShardIn(found, group));
+    if (functions.linesOf && !isKeyed) throw new Error(`'${name}' names no objects here: leave out --objects`);
     const [log, own] = [logOf(found, group), isKeyed ? functionsOf(group, functions) : functions];
     if (sharded) await print(`${JSON.stringify({ event: 'shard', group })}\n`);
     isTrue = (await printState(log, own, showsMessages)) && isTrue;

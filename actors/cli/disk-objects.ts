@@ -1,0 +1,28 @@
+/** Objects for `nact-groups disk`. Their logs hold results, so the library's own function applies them. */
+import { defaultCodec } from '../codec/codec.js';
+import type { Packed } from '../common/packing.js';
+import { Monitor } from '../objects/monitor.js';
+import { commit, emptyShared, receive, type Shared } from '../objects/replica.js';
+import type { ShardState } from '../sharding/shard/state.js';
+import { shownRefs } from './disk-effects.js';
+import type { Apply, Functions } from './disk-functions.js';
+
+const codec = defaultCodec(shownRefs);
+
+function* linesOf(state: unknown): Iterable<object> {
+  const { actors, term, isWritten, shared = emptyShared() } = state as ShardState & { shared?: Shared };
+  if (!actors || (isWritten && !term)) throw new Error('this log holds no objects: leave out --objects');
+  const monitor = new Monitor(codec);
+  for (const [key, data] of actors) yield { event: 'object', key, ...monitor.stored(data as Packed) };
+  const keys = { timers: shared.timers.keys(), inbox: shared.inboxes.keys(), failed: [''] };
+  for (const box of ['timers', 'inbox', 'failed'] as const)
+    for (const { key, name, at, why, message } of [...keys[box]].flatMap((each) => monitor.list(shared, box, each)))
+      yield { event: 'kept', box, key, name, at, ...(why && { why }), value: message() };
+}
+
+/** What `--objects` puts in the place of a module. */
+export const objectFunctions: Functions = {
+  apply: receive.bind(undefined, codec) as Apply,
+  initial: { layer: { shared: emptyShared, commit: commit.bind(undefined, codec), coordinate: () => undefined } },
+  linesOf,
+};
