@@ -46,7 +46,8 @@ export function holdSends(host: Host): () => void {
   };
 }
 
-function holdOn({ host, isDurable }: LocalMember): Map<object, () => void> | undefined {
+/** Where to wait for the end of a hold, if there is one. */
+export function holdOn({ host, isDurable }: Pick<LocalMember, 'host' | 'isDurable'>): Map<object, () => void> | undefined {
   return isDurable ? holds.get(host)?.values().next().value : undefined;
 }
 

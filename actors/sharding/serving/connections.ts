@@ -10,6 +10,7 @@ import { RequestRefused } from '../../types/errors.js';
 import type { Cells, Connection } from '../layer.js';
 import type { LocalShard, Sharding } from '../node/sharding.js';
 import { isAmong, serverOf, type Server, type ServiceName } from './servers.js';
+import { holdOn } from '../../member/composing/transmitting.js';
 
 /** A message to a node is full at about this size. */
 const frameBytes = 256 * 1024;
@@ -208,6 +209,9 @@ export class Connections {
     const { host, settings } = this.sharding;
     const peer = this.#peers.get(node);
     if (!peer || this.#self !== host.incarnation.id) return;
+    // a backup must not get a commit without the commit of another shard that it has awaited
+    const hold = holdOn({ host, isDurable: settings.isDurable });
+    if (hold) return void hold.set(peer, () => host.loop.beforeSend(() => this.#flush(node)));
     const { frames } = peer;
     if (node === this.#self) return frames.splice(0).forEach((frame) => this.receive(node, frame));
     while (frames[0] && postToLayer(host, node, settings.name, frames[0])) frames.shift();

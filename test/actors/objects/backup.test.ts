@@ -17,6 +17,9 @@ import { runCli } from '../../harness/commands.js';
 import { stageOf } from '../../harness/stage.js';
 import { patient, system as systemAt } from '../../harness/systems.js';
 import { eventually } from '../../harness/waiting.js';
+import { hostOf } from '../../../actors/host/registry.js';
+import { holdSends } from '../../../actors/member/composing/transmitting.js';
+import { testDomain } from '../../../actors/testkit/index.js';
 
 const hour = 3_600_000;
 const keys = ['ann', 'bob', 'cy', 'dee'];
@@ -96,4 +99,30 @@ test('after a restore each send and timer commits once, and disk shows the same 
   t.regex(stdout, /"box":"failed","key":"ann".*"Error: closed"/);
   writeFileSync(at('f.mjs'), 'export const initialState = 0; export default (n) => n;');
   t.regex((await disk('--group', 'accounts', '--module', at('f.mjs'))).stderr, /objects need --objects/);
+});
+
+test('no method gets the result of another object while a backup pins the logs', async (t) => {
+  const domain = await testDomain({
+    groups: { directory: 'data' },
+    spawn: (system) => {
+      const counter = defineObject({
+        state: () => 0,
+        methods: {
+          add: (ctx): number => ((ends = domain.nodes.map((node) => holdSends(hostOf(node.system)))), ++ctx.state),
+          copy: async (ctx): Promise<number> => (ctx.state = await counters.of('first').add()),
+        },
+      });
+      const counters = spawnObjects(system, counter, 'counters', { shards: 2, durable: true });
+      return { copy: (): Promise<number> => counters.of('second').copy(), count: () => counters.count() };
+    },
+  });
+  let ends: (() => void)[] = [];
+  t.teardown(() => domain.stop());
+  await domain.expectConverged();
+  const { copy, count } = domain.node('a').actors;
+  const copied = copy();
+  await domain.advance(1000);
+  t.is(await domain.until(count()), 1);
+  for (const end of ends) end();
+  t.is(await domain.until(copied), 1);
 });
