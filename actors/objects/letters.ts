@@ -9,10 +9,12 @@ import { errorOf } from './errors.js';
 import type { Effect, Letter, Slot } from './replica.js';
 import type { Outcome } from './run.js';
 
-/** The first and the longest pause after a failure. In milliseconds, as the next. */
+/** The first and the longest pause after a failure. In milliseconds, as the others. */
 const pauseMillis = { first: 100, last: 60_000 };
-/** After so long, a key's letters give way to other work. */
-const sliceMillis = 10;
+/** A key's letters run for a multiple of the time that they have waited behind its calls, within these bounds. */
+const slice = { factor: 4, least: 100, shareOfTimeout: 1 / 6 };
+/** After so long they let the event loop go on. */
+const turnMillis = 5;
 
 type Found = readonly [box: 'inboxes' | 'timers', slot: Slot, letter: Letter];
 
@@ -54,8 +56,9 @@ export class Letters {
     const { due, next: at } = this.#due(key);
     const alarm = this.#alarms.get(key);
     if (due.length > 0) {
+      const since = env.now();
       this.#draining.add(key);
-      this.coordinator.enqueue(key, (activation) => this.#drain(activation));
+      this.coordinator.enqueue(key, (activation) => this.#drain(activation, env.now() - since));
     } else if (at === Infinity || at < (alarm?.at ?? Infinity)) {
       alarm?.cancel();
       const ring = (): void => (this.#alarms.delete(key), this.#touch(key));
@@ -84,13 +87,16 @@ export class Letters {
   }
 
   /** Once the key's commits are confirmed, the replica shows its true letters. */
-  async #drain(activation: Activation): Promise<void> {
+  async #drain(activation: Activation, waited: number): Promise<void> {
     const { coordinator } = this;
     const { term, kind, env } = coordinator;
     const { key } = activation;
     const { lastLetter } = term.shared;
     if (coordinator.isOver || !(await coordinator.confirmed()) || coordinator.isOver) return;
-    const [until, ref] = [env.now() + sliceMillis, coordinator.refOf(key)];
+    const ref = coordinator.refOf(key);
+    const until =
+      env.now() + Math.min(Math.max(slice.factor * waited, slice.least), slice.shareOfTimeout * kind.limits.timeout);
+    let pauseAt = env.now() + turnMillis;
     const cancelled = new Set<Slot | undefined>();
     let isStale = false;
     for (const found of this.#due(key).due) {
@@ -111,12 +117,16 @@ export class Letters {
           isStale ||= effect[0] === 'remove' || effect[0] === 'fail';
         }
       });
+      if (env.now() > pauseAt) {
+        await new Promise<void>((resolve) => env.soon(resolve));
+        pauseAt = env.now() + turnMillis;
+      }
       if (isStale || coordinator.isOver || env.now() > until) break;
     }
     coordinator.whenConfirmed(() => (this.#draining.delete(key), this.#touch(key)));
   }
 
-  #effectsOf(key: string, [box, slot, { failures }]: Found, { answer, effects }: Outcome): Effect[] {
+  #effectsOf(key: string, [box, slot, { call, failures }]: Found, { answer, effects }: Outcome): Effect[] {
     if (answer[0] === 'result') return [['take', box, slot], ...effects];
     const { kind, env } = this.coordinator;
     const why = String(errorOf(unpack(env.codec, answer[1]) as Thrown));
@@ -124,7 +134,7 @@ export class Letters {
     const earlier = failures % kind.limits.attempts;
     const pause = Math.min(pauseMillis.last, pauseMillis.first * 2 ** earlier);
     const what = `a ${box === 'timers' ? 'timer' : 'send'} of ${kind.title(key)} has failed`;
-    const isLast = earlier + 1 >= kind.limits.attempts;
+    const isLast = earlier + 1 >= kind.limits.attempts || !Array.isArray(unpack(env.codec, call));
     if (isLast) env.error(`failed ${kind.name}`, `${what} for good; see nact-groups failed list ${kind.name}: ${why}`);
     else env.warn(`retry ${kind.name}`, `${what}, and runs again in ${pause} ms: ${why}`);
     return [['fail', box, slot, why, isLast ? undefined : env.now() + pause]];

@@ -251,7 +251,9 @@ class RunContext implements Context {
     return (millis, self, options = {}) => {
       if (!Number.isFinite(millis)) throw invalid('the delay of ctx.after', 'a finite number of milliseconds', millis);
       if (self !== code.methods)
-        throw new InvalidOption('write ctx.after(millis, this).method(), in a method that is no arrow function');
+        throw new InvalidOption(
+          "ctx.after sets only an object's own timers: write ctx.after(millis, this).method(), in a method that is no arrow function",
+        );
       checkOptions('ctx.after', options, ['name']);
       if (options.name !== undefined) checkName("a timer's name", options.name);
       return poster((call) => this.#stage(['after', runner.kind.env.now() + millis, this.#pack(call), options.name]));

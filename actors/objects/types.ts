@@ -5,11 +5,25 @@ import type { Sharded, ShardedProps } from '../sharding/index.js';
 
 declare const typesOf: unique symbol;
 
-/** @inline */
-type ArgsOf<Method> = Method extends (ctx: never, ...args: infer Args) => void ? Args : never;
+/**
+ * The arguments of a method, without its context.
+ *
+ * @example
+ * ```ts
+ * const args: ArgsOf<(ctx: never, sku: string) => void> = ['tea'];
+ * ```
+ */
+export type ArgsOf<Method> = Method extends (ctx: never, ...args: infer Args) => void ? Args : never;
 
-/** @inline */
-type Posts<Methods> = { readonly [Name in keyof Methods]: (...args: ArgsOf<Methods[Name]>) => void };
+/**
+ * An object's methods as `ctx.send` and `ctx.after` give them: they run later, and return nothing.
+ *
+ * @example
+ * ```ts
+ * const pay = (wallet: Posts<{ pay(ctx: never, n: number): boolean }>): void => wallet.pay(5);
+ * ```
+ */
+export type Posts<Methods> = { readonly [Name in keyof Methods]: (...args: ArgsOf<Methods[Name]>) => void };
 
 /**
  * The first argument of each method. State, sends, timers and events take effect together when the method returns.
@@ -39,7 +53,7 @@ export interface ObjectContext<State, Event = never> {
   readonly cancel: (name: string) => void;
   /** Gives an event to the subscribers of `emitted`. */
   readonly emit: (event: Event) => void;
-  /** Removes the state and the timers when the method returns. The next call begins with a new state. */
+  /** Removes the state and all timers when the method returns, also new ones. The next call begins with a new state. */
   readonly remove: () => void;
   /** Resolves when no crash can take back the state with which this run began. Await it before you act on that state. */
   readonly confirmed: () => Promise<void>;

@@ -25,7 +25,9 @@ export interface Connection {
   readonly isFull: boolean;
   /** A message may take half of `limits.messageBytesMax`. */
   send(cells: Cells): void;
+  /** Set it to get the other end's messages. */
   onMessage?: (cells: Cells) => void;
+  /** Set it to learn of the end. */
   onClose?: () => void;
 }
 
@@ -58,6 +60,7 @@ export interface Term<State, Shared, Commit> {
   confirmed(): Promise<boolean>;
   /** The group that `ctx.send` would send to, and the message for it. Throws `InvalidOption`. */
   addressOf(target: unknown, message: unknown): { readonly group: string; readonly message: unknown };
+  /** Set it to get each client's connection. */
   onConnection?: (connection: Connection) => void;
   /** Called as the replica begins to apply a message or commit. Only note the key here. */
   onApply?: (key: string) => void;
@@ -83,7 +86,15 @@ export interface LayerPort {
   span(
     method: string,
     context?: Uint8Array,
-  ): { context: Uint8Array; within<T>(run: () => T): T; end: (error?: unknown) => void } | undefined;
+  ):
+    | {
+        context: Uint8Array;
+        /** Runs a function with this as the active span. */
+        within<T>(run: () => T): T;
+        /** Ends the span. */
+        end: (error?: unknown) => void;
+      }
+    | undefined;
   /** Call it when a run first awaits something, and at its end. It names slow ones. `since` is by `Environment.now`. */
   timeRun(run: { readonly key: string; readonly method: string; readonly since: number }, isOver: boolean): void;
 }
@@ -103,6 +114,7 @@ export interface KeptMessage {
   readonly at: number;
   readonly failures: number;
   readonly why?: string;
+  /** Decodes the message. */
   readonly message: () => unknown;
 }
 

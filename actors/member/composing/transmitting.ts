@@ -47,7 +47,10 @@ export function holdSends(host: Host): () => void {
 }
 
 /** Where to wait for the end of a hold, if there is one. */
-export function holdOn({ host, isDurable }: Pick<LocalMember, 'host' | 'isDurable'>): Map<object, () => void> | undefined {
+export function holdOn({
+  host,
+  isDurable,
+}: Pick<LocalMember, 'host' | 'isDurable'>): Map<object, () => void> | undefined {
   return isDurable ? holds.get(host)?.values().next().value : undefined;
 }
 

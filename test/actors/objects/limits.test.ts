@@ -260,3 +260,20 @@ test('wrong names, arguments and results do not compile', async (t) => {
   ];
   t.is((await domain.until(ref.add(2))) satisfies number, 2);
 });
+
+test('a message that is no list holds back no later one', async (t) => {
+  const { domain, lists, list } = await started(t);
+  for (const message of [{ type: 'add' }, ['add', 1]]) dispatch(lists.of('k'), message as never);
+  await domain.advance(100);
+  t.deepEqual(await list('k'), [1]);
+});
+
+test('sends keep up with a steady queue of slow calls', async (t) => {
+  const { domain, act, replica } = await started(t);
+  const slow = script((_, { sleep }) => sleep(20));
+  const caller = async (): Promise<void> => {
+    for (let n = 0; n < 10; n++) await act('k', (ctx, { self, sleep }) => (ctx.send(self).act(slow), sleep(20)));
+  };
+  await domain.until(Promise.all(Array.from({ length: 20 }, caller)));
+  t.true((replica().shared.inboxes.get('k')?.size ?? 0) <= 40);
+});
