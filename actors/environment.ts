@@ -37,6 +37,8 @@ export interface Environment {
   readonly reload: boolean;
   /** This node's time, in milliseconds since 1970. A replicated function uses `ctx.time` instead. */
   readonly now: () => number;
+  /** Milliseconds by a clock that never jumps. Use it for durations. */
+  readonly elapsed: () => number;
   /**
    * How far `ctx.time` of a group is ahead of `now()`, in milliseconds. It is 0 unless a clock is or was wrong by more
    * than a second, and 0 if this node has no member of the group.
@@ -133,6 +135,7 @@ function create(host: Host, ref: Ref<never>): Environment {
     messageBytesMax: host.options.messageBytesMax,
     reload: host.options.reload,
     now: () => host.runtime.wall(),
+    elapsed: () => host.runtime.now(),
     leadOf: (group) => clockOffsetIn(host, group),
     restoreLead: (group, offset) => withGroup(host, group, (_, found) => restoreClockOffset(found, offset)),
     after: (millis, run) => after(host, millis, run),

@@ -36,6 +36,8 @@ export class Calls {
   readonly dial: () => void;
   readonly #open = new Map<number, OpenCall>();
   #lowest = 0;
+  /** The answers that have come over the connection. */
+  #had = 0;
   #connection: Connection | undefined;
   #cancelAlarm: (() => void) | undefined;
   #idle: { readonly last: number; readonly resolve: () => void } | undefined;
@@ -79,7 +81,7 @@ export class Calls {
       const run = running.getStore();
       const origin = run && !run.hasReturned ? pack(env.codec, originIn(run.check(), kind, key, method)) : undefined;
       const begin = (): void =>
-        this.#begin({ key, call, origin, trace, run, until: env.now() + kind.limits.timeout, resolve, reject });
+        this.#begin({ key, call, origin, trace, run, until: env.elapsed() + kind.limits.timeout, resolve, reject });
       if (origin === undefined) begin();
       else run?.confirmed().then(() => running.run(undefined, begin), reject);
     });
@@ -105,6 +107,7 @@ export class Calls {
     connection.send([
       number,
       this.#lowest,
+      this.#had,
       open.key,
       open.call,
       this.kind.limits.timeout,
@@ -115,10 +118,12 @@ export class Calls {
 
   #use(connection: Connection): void {
     this.#connection = connection;
+    this.#had = 0;
     connection.onClose = () => this.listening.use((this.#connection = undefined));
     connection.onMessage = (cells) => {
       const [kind, number, data] = cells as FromFeed | readonly [Answer[0], number, Packed];
       if (kind !== 'result' && kind !== 'error') return this.listening.take(cells as FromFeed);
+      this.#had += 1;
       const open = this.#open.get(number);
       if (!open) return;
       open.answer = [kind, data];
@@ -137,7 +142,7 @@ export class Calls {
   #expire(): void {
     this.#cancelAlarm = undefined;
     for (const [number, open] of this.#open) {
-      const left = open.until - this.env.now();
+      const left = open.until - this.env.elapsed();
       if (left > 0) return void (this.#cancelAlarm = this.env.after(left, () => this.#expire()));
       // a result would promise that the watchers have its effect
       this.#end(number, { ...open, answer: undefined });

@@ -87,7 +87,7 @@ export class Coordinator implements Runner {
   enqueue(key: string, task: Task): void {
     let activation = this.activations.get(key);
     if (!activation) this.activations.set(key, (activation = new Activation(key, this.term.stateOf(key))));
-    if (key !== this.#lastKey) [this.#lastKey, this.#sharedAt] = [key, this.env.now()];
+    if (key !== this.#lastKey) [this.#lastKey, this.#sharedAt] = [key, this.env.elapsed()];
     activation.tasks.push(task);
     if (!activation.isBusy) this.#wake(activation);
   }
@@ -190,7 +190,7 @@ export class Coordinator implements Runner {
   }
 
   #turn(): void {
-    const until = this.env.now() + turnMillis;
+    const until = this.env.elapsed() + turnMillis;
     for (const activation of [...this.#runnable]) {
       this.#runnable.delete(activation);
       if (!this.#work(activation, until)) break;
@@ -204,20 +204,16 @@ export class Coordinator implements Runner {
   /** False if the turn's time is up. */
   #work(activation: Activation, until: number): boolean {
     const { tasks } = activation;
-    let hasTime = this.env.now() < until;
+    let hasTime = this.env.elapsed() < until;
     for (let runs = 0; runs < runsMax && hasTime && tasks.length > 0 && !this.isOver; runs++) {
       activation.isBusy = true;
-      if (
-        ++activation.streak > pace.runs &&
-        tasks.length > pace.runs &&
-        Math.abs(until - this.#sharedAt) < pace.memory
-      ) {
+      if (++activation.streak > pace.runs && tasks.length > pace.runs && until - this.#sharedAt < pace.memory) {
         activation.streak = 0;
         this.env.after(pace.pause, () => this.#wake(activation));
         return true;
       }
       const pending = tasks.shift()?.(activation);
-      hasTime = this.env.now() < until;
+      hasTime = this.env.elapsed() < until;
       if (!pending) continue;
       // a method that awaits no I/O need not wait for the next turn
       void pending.then(() => this.#work(activation, until - turnMillis / runsMax));

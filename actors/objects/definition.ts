@@ -74,7 +74,7 @@ export class Kind {
   #label: (key: string) => string = String;
 
   constructor(
-    readonly env: Pick<Environment, 'codec' | 'messageBytesMax' | 'now' | 'after'>,
+    readonly env: Pick<Environment, 'codec' | 'messageBytesMax' | 'now' | 'elapsed' | 'after'>,
     readonly name: string,
   ) {
     this.bytesMax = Math.min(Math.floor(env.messageBytesMax / 4), 4_000_000);

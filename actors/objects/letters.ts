@@ -56,9 +56,9 @@ export class Letters {
     const { due, next: at } = this.#due(key);
     const alarm = this.#alarms.get(key);
     if (due.length > 0) {
-      const since = env.now();
+      const since = env.elapsed();
       this.#draining.add(key);
-      this.coordinator.enqueue(key, (activation) => this.#drain(activation, env.now() - since));
+      this.coordinator.enqueue(key, (activation) => this.#drain(activation, env.elapsed() - since));
     } else if (at === Infinity || at < (alarm?.at ?? Infinity)) {
       alarm?.cancel();
       const ring = (): void => (this.#alarms.delete(key), this.#touch(key));
@@ -89,41 +89,52 @@ export class Letters {
   /** Once the key's commits are confirmed, the replica shows its true letters. */
   async #drain(activation: Activation, waited: number): Promise<void> {
     const { coordinator } = this;
-    const { term, kind, env } = coordinator;
+    const { term, kind } = coordinator;
     const { key } = activation;
     const { lastLetter } = term.shared;
     if (coordinator.isOver || !(await coordinator.confirmed()) || coordinator.isOver) return;
-    const ref = coordinator.refOf(key);
-    const until =
-      env.now() + Math.min(Math.max(slice.factor * waited, slice.least), slice.shareOfTimeout * kind.limits.timeout);
-    let pauseAt = env.now() + turnMillis;
-    const cancelled = new Set<Slot | undefined>();
-    let isStale = false;
-    for (const found of this.#due(key).due) {
-      const [box, slot, { id, call, failures }] = found;
-      if (box === 'timers' ? cancelled.has(slot) : id > lastLetter) continue;
-      const origin = {
-        id: `${kind.name}:${term.shard}:${id}`,
-        keep: 0,
-        root: [ref, id] as const,
-        attempt: failures,
-        isTimer: box === 'timers',
-      };
+    const millis = Math.min(Math.max(slice.factor * waited, slice.least), slice.shareOfTimeout * kind.limits.timeout);
+    const { due } = this.#due(key);
+    // each box has a slice of its own, so that a timer that is always due cannot starve the sends
+    await this.#runAll(
+      activation,
+      due.filter(([box]) => box === 'timers'),
+      millis,
+    );
+    await this.#runAll(
+      activation,
+      due.filter(([box, , { id }]) => box === 'inboxes' && id <= lastLetter),
+      millis,
+    );
+    coordinator.whenConfirmed(() => (this.#draining.delete(key), this.#touch(key)));
+  }
+
+  /** Runs letters of one box for about so long. Leaves out those that an earlier one has cancelled or holds back. */
+  async #runAll(activation: Activation, letters: readonly Found[], millis: number): Promise<void> {
+    const { coordinator } = this;
+    const { term, kind, env } = coordinator;
+    const [ref, until] = [coordinator.refOf(activation.key), env.elapsed() + millis];
+    const [cancelled, failing] = [new Set<unknown>(), new Set<string | null>()];
+    let [pauseAt, isRemoved] = [env.elapsed() + turnMillis, false];
+    for (const found of letters) {
+      const [box, slot, { id, call, source, failures: attempt }] = found;
+      const isTimer = box === 'timers';
+      if (coordinator.isOver || env.elapsed() > until) return;
+      if (isTimer ? isRemoved || cancelled.has(slot) : source !== null && failing.has(source)) continue;
+      const origin = { id: `${kind.name}:${term.shard}:${id}`, keep: 0, root: [ref, id] as const, attempt, isTimer };
       await coordinator.run(activation, call, origin, (outcome) => {
-        const effects = this.#effectsOf(key, found, outcome);
+        const effects = this.#effectsOf(activation.key, found, outcome);
         coordinator.stage(activation, effects);
         for (const effect of effects) {
-          if (effect[0] === 'after' || effect[0] === 'take') cancelled.add(effect.at(-1) as Slot | undefined);
-          isStale ||= effect[0] === 'remove' || effect[0] === 'fail';
+          if (effect[0] === 'after' || effect[0] === 'take') cancelled.add(effect.at(-1));
+          else if (effect[0] === 'fail') failing.add(source);
+          else if (effect[0] === 'remove') isRemoved = true;
         }
       });
-      if (env.now() > pauseAt) {
-        await new Promise<void>((resolve) => env.soon(resolve));
-        pauseAt = env.now() + turnMillis;
-      }
-      if (isStale || coordinator.isOver || env.now() > until) break;
+      if (env.elapsed() < pauseAt) continue;
+      await new Promise<void>((resolve) => env.soon(resolve));
+      pauseAt = env.elapsed() + turnMillis;
     }
-    coordinator.whenConfirmed(() => (this.#draining.delete(key), this.#touch(key)));
   }
 
   #effectsOf(key: string, [box, slot, { call, failures }]: Found, { answer, effects }: Outcome): Effect[] {

@@ -68,7 +68,7 @@ export type Effect =
 
 /** A message other than `[method, ...args]`: an object's send, a question whether a letter lives, an operator's word. */
 export type Control =
-  | { readonly $object: 'send'; readonly source: string; readonly call: Packed }
+  | { readonly $object: 'send'; readonly source: string; readonly call: readonly unknown[] }
   | { readonly $object: 'has' | 'retry' | 'discard'; readonly id: number };
 
 /** A shard keeps about so many bytes of events. */
@@ -105,8 +105,16 @@ export function receive(codec: Codec, state: Packed | undefined, message: unknow
     }
     ctx.reply(failed.delete(control.id));
   } else {
-    const { source, call } = control?.$object === 'send' ? control : { source: ctx.source, call: pack(codec, message) };
-    put(inboxes, ctx.key, { id: (shared.lastLetter = ctx.stamp()), call, source: source ?? '', at: 0, failures: 0 });
+    // anybody can send this form, so its call is packed here
+    const { source, call: given } = control?.$object === 'send' ? control : { source: ctx.source, call: message };
+    const call = pack(codec, given);
+    put(inboxes, ctx.key, {
+      id: (shared.lastLetter = ctx.stamp()),
+      call,
+      source: typeof source === 'string' ? source : '',
+      at: 0,
+      failures: 0,
+    });
     ctx.reply(undefined);
   }
 }

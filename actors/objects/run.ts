@@ -71,7 +71,7 @@ export class Run {
   isRemoved = false;
   /** Why the context refuses all use. */
   end: Error | undefined;
-  /** True once the method has returned. Work that it leaves behind is no part of the run. */
+  /** True once the method has succeeded. Work that it leaves behind is no part of the run. */
   hasReturned = false;
   /** Counts the calls to other objects, by target and method. */
   calls: Map<string, number> | undefined;
@@ -85,7 +85,7 @@ export class Run {
     readonly origin: Origin,
   ) {
     this.code = runner.kind.versions.find(({ version = 0 }) => version === runner.version) as Code;
-    this.since = runner.kind.env.now();
+    this.since = runner.kind.env.elapsed();
   }
 
   /** The object and the method, as logs and errors show them. */
@@ -154,7 +154,7 @@ export class Run {
 
   get #timeLeft(): number {
     const { limits, env } = this.runner.kind;
-    return this.since + limits.timeLimit - env.now();
+    return this.since + limits.timeLimit - env.elapsed();
   }
 
   #tooLate(): Error {
@@ -166,7 +166,8 @@ export class Run {
   }
 
   #thrown(error: unknown): Outcome {
-    this.hasReturned = true;
+    // its other branches may go on, and their calls would take effect beside those of the next run
+    this.end ??= new CallFailed('ended', `${this.title} has failed, and can do nothing more`);
     this.#aborting?.abort(error);
     return failure(this.runner.kind, error);
   }
@@ -175,7 +176,6 @@ export class Run {
     const { effects, key } = this.check();
     const { kind } = this.runner;
     if (this.#timeLeft < 0) throw this.#tooLate();
-    this.hasReturned = true;
     const after = this.isRemoved ? undefined : (kind.stored(this.code, this.state) as string | Uint8Array);
     const isSame =
       typeof after === 'object' && typeof before === 'object' ? Buffer.compare(after, before) === 0 : after === before;
@@ -192,6 +192,7 @@ export class Run {
     }
     const answer = ['result', pack(kind.env.codec, result)] as const;
     kind.checkSize(key, 'the state, result and effects', weightOf([effects, answer]));
+    this.hasReturned = true;
     return { answer, effects };
   }
 }
@@ -242,7 +243,7 @@ class RunContext implements Context {
       if (to !== code.methods && typeof (to as { key?: unknown } | undefined)?.key !== 'string')
         throw invalid('the target of ctx.send without a message', "an object's ref, or this", to);
       const source = `${runner.kind.name}/${key}`;
-      return poster((call) => send(to, { $object: 'send', source, call: this.#pack(call) } satisfies Control));
+      return poster((call) => send(to, { $object: 'send', source, call } satisfies Control));
     };
   }
 

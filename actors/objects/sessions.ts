@@ -11,10 +11,11 @@ import type { Answer, Memo } from './replica.js';
 import { failure, type Origin, type Outcome } from './run.js';
 import { tickMillis } from './sweeping.js';
 
-/** A call on its way. Its caller waits for no number below `lowest`. Only a method's call has an origin. */
+/** A call on its way. Its caller waits for no number below `lowest`, and has `had` so many answers over this connection. Only a method's call has an origin. */
 export type CallMessage = readonly [
   number: number,
   lowest: number,
+  had: number,
   key: string,
   call: Packed,
   timeout: number,
@@ -28,19 +29,23 @@ const drafted = new WeakMap<Activation, Map<string, Memo>>();
 /** The calls of one connection. */
 export class Session {
   #lowest = 0;
+  /** The answers that are sent or wait for their round, and those of them that the caller has. */
+  #replies = 0;
+  #had = 0;
   /** By key: the answers of calls without a commit. A later commit holds them too, or they could run again behind it. */
-  readonly #unwritten = new Map<string, (readonly [number: number, answer: Answer])[]>();
+  readonly #unwritten = new Map<string, (readonly [number: number, answer: Answer, reply: number])[]>();
 
   constructor(
     private readonly coordinator: Coordinator,
     private readonly connection: Connection,
   ) {}
 
-  take([number, lowest, key, call, timeout, origin, trace]: CallMessage): void {
+  take([number, lowest, had, key, call, timeout, origin, trace]: CallMessage): void {
     const { coordinator, connection } = this;
     const { term, kind, env } = coordinator;
     const { callsMax, inboxMax } = kind.limits;
-    if (lowest > this.#lowest) this.#forgetBelow(lowest);
+    this.#lowest = lowest;
+    if (had > this.#had) this.#forget(had);
     const known = term.shared.sessions.get(connection.client)?.answers.get(number);
     if (known) return this.#reply(number, known);
     // a method's call is never refused, since that of an earlier run may commit
@@ -56,10 +61,11 @@ export class Session {
         number,
         coordinator.busy(key, `${inboxMax} sends wait; try again later, or raise inboxMax`),
       );
-    const until = env.now() + timeout;
+    const until = env.elapsed() + timeout;
     coordinator.enqueue(key, (activation) => {
       const end = (outcome: Outcome): void => this.#end(key, number, outcome);
-      if (env.now() > until) return end(coordinator.busy(key, `the call has waited for ${timeout} ms`));
+      // its caller has timed out
+      if (env.elapsed() > until) return;
       if (origin !== undefined)
         return this.#runOnce(activation, call, { ...(unpack(env.codec, origin) as Origin), trace }, end);
       return coordinator.run(activation, call, { id: `${connection.client}:${number}`, keep: 2 * timeout, trace }, end);
@@ -72,7 +78,7 @@ export class Session {
       coordinator,
       connection: { client },
     } = this;
-    this.#forgetBelow(lowest);
+    this.#unwritten.clear();
     if (coordinator.term.shared.sessions.has(client)) coordinator.stageForShard(['forget', client, lowest]);
   }
 
@@ -111,27 +117,28 @@ export class Session {
     const { coordinator, connection } = this;
     const activation = coordinator.activations.get(key);
     const earlier = this.#unwritten.get(key) ?? [];
-    while ((earlier[0]?.[0] ?? Infinity) < this.#lowest) earlier.shift();
+    while ((earlier[0]?.[2] ?? Infinity) < this.#had) earlier.shift();
     this.#unwritten.delete(key);
     if (activation && effects.length > 0) {
       for (const [each, given] of earlier)
         coordinator.stage(activation, [['answer', connection.client, each, this.#lowest, ...given]]);
       coordinator.stage(activation, [...effects, ['answer', connection.client, number, this.#lowest, ...answer]]);
     } else {
-      earlier.push([number, answer]);
+      earlier.push([number, answer, this.#replies]);
       this.#unwritten.set(key, earlier);
     }
     this.#reply(number, answer);
   }
 
   #reply(number: number, [kind, data]: Answer): void {
+    this.#replies += 1;
     this.coordinator.whenConfirmed(() => this.connection.send([kind, number, data]));
   }
 
-  #forgetBelow(lowest: number): void {
-    this.#lowest = lowest;
+  #forget(had: number): void {
+    this.#had = had;
     for (const [key, answers] of this.#unwritten) {
-      if (answers.some(([number]) => number >= lowest)) break;
+      if ((answers.at(-1)?.[2] ?? 0) >= had) break;
       this.#unwritten.delete(key);
     }
   }

@@ -95,7 +95,7 @@ export interface LayerPort {
         end: (error?: unknown) => void;
       }
     | undefined;
-  /** Call it when a run first awaits something, and at its end. It names slow ones. `since` is by `Environment.now`. */
+  /** Call it when a run first awaits something, and at its end. It names slow ones. `since` is by `Environment.elapsed`. */
   timeRun(run: { readonly key: string; readonly method: string; readonly since: number }, isOver: boolean): void;
 }
 

@@ -72,10 +72,10 @@ export function testObject<State, Methods extends object, Event>(
   // the time limit goes by the real clock
   const after = (millis: number, run: () => void) =>
     clearTimeout.bind(undefined, setTimeout(run, Math.min(millis, 2 ** 31 - 1)));
-  const kind = new Kind({ codec, messageBytesMax: Infinity, now: () => now, after }, 'objects').load(
-    definition,
-    options,
-  );
+  const kind = new Kind(
+    { codec, messageBytesMax: Infinity, now: () => now, elapsed: () => now, after },
+    'objects',
+  ).load(definition, options);
   const runner: Runner = {
     kind,
     version: definition.version ?? 0,
@@ -95,7 +95,7 @@ export function testObject<State, Methods extends object, Event>(
       if (effect[0] === 'emit') events.push(unpack(codec, effect[1]) as Event);
       if (effect[0] !== 'send') continue;
       const sent = unpack(codec, effect[2]) as Control | undefined;
-      sends.push({ to: refs[Number(effect[1])], message: sent?.$object === 'send' ? unpack(codec, sent.call) : sent });
+      sends.push({ to: refs[Number(effect[1])], message: sent?.$object === 'send' ? sent.call : sent });
     }
     return unpack(codec, answer[1]);
   };

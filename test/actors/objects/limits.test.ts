@@ -277,3 +277,35 @@ test('sends keep up with a steady queue of slow calls', async (t) => {
   await domain.until(Promise.all(Array.from({ length: 20 }, caller)));
   t.true((replica().shared.inboxes.get('k')?.size ?? 0) <= 40);
 });
+
+test('a timer that is always due starves no send', async (t) => {
+  const { domain, lists, act, list } = await started(t);
+  const tick: number = script((ctx, { self, sleep }) => (ctx.after(100, self).act(tick), sleep(150)));
+  await domain.until(act('k', (ctx, { self }) => ctx.after(0, self).act(tick)));
+  await domain.advance(500);
+  for (const message of [{ $object: 'send' }, ['add', 1]]) dispatch(lists.of('k'), message as never);
+  await domain.advance(1000);
+  t.deepEqual(await list('k'), [1]);
+});
+
+test('a branch that outlives a failed run calls no object', async (t) => {
+  const { domain, act, list } = await started(t);
+  const failed = act('k', (_, { lists, sleep }) =>
+    Promise.all([Promise.reject(new Error('no')), sleep(50).then(() => lists.of('other').add(1))]),
+  );
+  await t.throwsAsync(domain.until(failed), { message: 'no' });
+  await domain.advance(500);
+  t.deepEqual(await list('other'), []);
+});
+
+test('beside a slow key, the shard stores no answer of a read that its caller has', async (t) => {
+  const { domain, lists, act, list, replica } = await started(t);
+  const slow = act('slow', (_, { sleep }) => sleep(5000));
+  for (let n = 0; n < 10; n++) await list('k');
+  await domain.until(lists.of('k').add(1));
+  t.deepEqual(
+    [...replica().shared.sessions.values()].map(({ answers }) => answers.size),
+    [1],
+  );
+  await domain.until(slow);
+});

@@ -68,7 +68,7 @@ export const objectMutants: readonly Mutant[] = [
     rule: 'B2',
     why: 'A call runs again behind a later one.',
     file: '../actors/objects/sessions.js',
-    find: 'earlier.push([number, answer]);',
+    find: 'earlier.push([number, answer, this.#replies]);',
     replace: 'hit();',
     foundBy: 'actors/objects/committing',
     title: 'calls whose answers',
