@@ -63,12 +63,29 @@ export class Calls {
 
   /** Calls a method. */
   call(key: string, method: string, args: readonly unknown[]): Promise<unknown> {
-    const span = this.port.span(method);
-    const result = this.#call(key, method, args, span?.context);
-    return span ? result.finally(() => result.then(() => span.end(), span.end)) : result;
+    const [span, run] = [this.port.span(method), running.getStore()];
+    const result = this.#call(key, method, args, span?.context, run?.hasReturned ? undefined : run);
+    if (!span && !run) return result;
+    const observed: Promise<unknown> = result.then(
+      (value) => (span?.end(), value),
+      (error: unknown) => {
+        span?.end(error);
+        // a move ends all calls of a run at once, also those that its method has not awaited yet
+        if (error instanceof CallFailed && (error.code === 'ended' || error === run?.end))
+          observed.catch(() => undefined);
+        throw error;
+      },
+    );
+    return observed;
   }
 
-  #call(key: string, method: string, args: readonly unknown[], trace: Uint8Array | undefined): Promise<unknown> {
+  #call(
+    key: string,
+    method: string,
+    args: readonly unknown[],
+    trace: Uint8Array | undefined,
+    run: Run | undefined,
+  ): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const { env, kind } = this;
       if (env.isApplying())
@@ -78,8 +95,7 @@ export class Calls {
         );
       const call = pack(env.codec, [method, ...args]);
       kind.checkSize(key, 'the arguments', sizeOf(call));
-      const run = running.getStore();
-      const origin = run && !run.hasReturned ? pack(env.codec, originIn(run.check(), kind, key, method)) : undefined;
+      const origin = run ? pack(env.codec, originIn(run.check(), kind, key, method)) : undefined;
       const begin = (): void =>
         this.#begin({ key, call, origin, trace, run, until: env.elapsed() + kind.limits.timeout, resolve, reject });
       if (origin === undefined) begin();
@@ -193,13 +209,10 @@ function originIn(run: Run, target: Kind, key: string, method: string): Origin {
   }
   const number = (run.calls?.get(address + method) ?? 0) + 1;
   (run.calls ??= new Map()).set(address + method, number);
-  const id = createHash('sha256')
-    .update(`${origin.id} ${address}${method} ${number}`)
-    .digest()
-    .toString('base64url', 0, 18);
+  const series = createHash('sha256').update(`${origin.id} ${address}${method}`).digest().toString('base64url', 0, 18);
   return {
     ...origin,
-    id,
+    id: `${series}.${number}`,
     chain,
     isTimer: false,
     keep: origin.keep + runner.kind.limits.timeLimit + 2 * target.limits.timeout,

@@ -6,7 +6,7 @@ import { revive, type Thrown } from '../common/thrown.js';
  *
  * @example
  * ```ts
- * const isSafeToRepeat = (error: unknown) => error instanceof CallFailed && !error.mayHaveTakenEffect;
+ * const isUncertain = (error: unknown) => error instanceof CallFailed && error.mayHaveTakenEffect;
  * ```
  */
 export class CallFailed extends Error {

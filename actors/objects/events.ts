@@ -85,12 +85,17 @@ export class Listening {
 
   subscribe(key: string, subscriber: Subscriber<Emitted<unknown>>): void {
     const audience = this.#audiences.get(key) ?? { subscribers: new Set() };
+    if (!this.#audiences.has(key)) this.#listen(key, audience);
     this.#audiences.set(key, audience);
-    if (audience.subscribers.add(subscriber).size === 1) this.#listen(key, audience);
-    subscriber.add(() => {
-      audience.subscribers.delete(subscriber);
-      if (audience.subscribers.size === 0 && this.#audiences.delete(key)) this.#connection?.send(['unlisten', key]);
-    });
+    audience.subscribers.add(subscriber);
+    subscriber.add(() => audience.subscribers.delete(subscriber) && this.#dropIfEmpty(key, audience));
+  }
+
+  /** An audience awaits the answer to its request, or the next one would take that for its own. */
+  #dropIfEmpty(key: string, { subscribers, isLive }: Audience): void {
+    if (subscribers.size > 0 || (this.#connection && !isLive)) return;
+    this.#audiences.delete(key);
+    this.#connection?.send(['unlisten', key]);
   }
 
   /** Resumes over a new connection, or waits for one. */
@@ -111,7 +116,8 @@ export class Listening {
     // such an event was meant for earlier subscribers
     if (kind === 'event' && (audience.cursor === -1 || cursor <= (audience.cursor ?? 0))) return;
     audience.cursor = cursor;
-    if (kind === 'live') audience.isLive = true;
+    audience.isLive ||= kind === 'live';
+    if (kind === 'live') this.#dropIfEmpty(key, audience);
     else
       for (const each of [...audience.subscribers])
         each.next(kind === 'gap' ? { kind } : { kind, event: unpack(this.codec, event) });

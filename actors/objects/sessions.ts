@@ -26,6 +26,15 @@ export type CallMessage = readonly [
 /** The memos of each key whose commits are not confirmed yet. */
 const drafted = new WeakMap<Activation, Map<string, Memo>>();
 
+/** True if a later call of the same series has had effects. It may have been this call's retry. */
+function isOvertaken(id: string, memoOf: (id: string) => Memo | undefined): boolean {
+  const [series = '', number] = id.split('.');
+  for (let next = Number(number) + 1; ; next++) {
+    const memo = memoOf(`${series}.${next}`);
+    if (memo?.attempt === undefined) return memo !== undefined;
+  }
+}
+
 /** The calls of one connection. */
 export class Session {
   #lowest = 0;
@@ -95,8 +104,9 @@ export class Session {
       .update(call as string | Uint8Array)
       .digest()
       .toString('base64', 0, 15);
-    const known = drafted.get(activation)?.get(id) ?? term.shared.memos.get(id);
-    if (known?.digest === digest && (known.attempt ?? attempt) === attempt)
+    const memoOf = (id: string): Memo | undefined => drafted.get(activation)?.get(id) ?? term.shared.memos.get(id);
+    const known = memoOf(id);
+    if (known?.digest === digest && ((known.attempt ?? attempt) === attempt || isOvertaken(id, memoOf)))
       return end({ answer: known.answer, effects: [] });
     if (known && known.attempt === undefined) {
       const why =

@@ -171,4 +171,5 @@ function tidy(host: Host, groups: readonly string[], step: () => Promise<void>):
     .then(step)
     .catch(failed);
   for (const group of groups) chains.set(group, done);
+  void done.then(() => groups.forEach((group) => chains.get(group) === done && chains.delete(group)));
 }

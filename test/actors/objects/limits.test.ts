@@ -309,3 +309,19 @@ test('beside a slow key, the shard stores no answer of a read that its caller ha
   );
   await domain.until(slow);
 });
+
+test('a call that a send has retried by itself takes effect once, when the send runs again', async (t) => {
+  const { domain, lists: all, list } = await started(t);
+  let [calls, runs] = [0, 0];
+  const flaky = script((ctx) => (++calls === 1 ? Promise.reject(new Error('no')) : ctx.state.push(1)));
+  const sent = script(async (_, { lists }) => {
+    await lists
+      .of('other')
+      .act(flaky)
+      .catch(() => lists.of('other').act(flaky));
+    if (++runs === 1) throw new Error('no');
+  });
+  dispatch(all.of('k'), ['act', sent]);
+  await domain.advance(1000);
+  t.deepEqual([runs, await list('other')], [2, [1]]);
+});
