@@ -27,10 +27,17 @@ const gaugeMillis = 1000;
 
 const pollMessage = { type: 'poll' } as const;
 
+/** An async context. It keeps no process alive, and says so to tools that look for open handles, such as Jest. */
+class Scope extends AsyncResource {
+  hasRef(): boolean {
+    return false;
+  }
+}
+
 /** The run loop of a node. It polls by a nact message to the transport actor. Its errors count as faults of that actor. */
 export function createLoop(runtime: Runtime, hostOf: () => Host): RunLoop<LocalMember> {
   // no AsyncLocalStorage of whoever wakes the loop may reach the functions and subscribers of others
-  const scope = new AsyncResource('nact-groups');
+  const scope = new Scope('nact-groups');
   return new RunLoop(runtime.scheduler, {
     requestPoll: () => hostOf().actor?.dispatch(pollMessage),
     guard: (turn) => scope.runInAsyncScope(guard, undefined, hostOf(), turn),
