@@ -41,7 +41,7 @@ class TestRef {
 }
 
 /**
- * Runs one object with no domain. It begins with `options.state`, if that is given. Throws `InvalidOption`.
+ * Runs one object with no domain. It begins with `options.initialState`, if that is given. Throws `InvalidOption`.
  *
  * @example
  * ```ts
@@ -51,12 +51,12 @@ class TestRef {
  */
 export function testObject<State, Methods extends object, Event>(
   definition: ObjectDefinition<State, Methods, Event>,
-  options: { readonly key?: string; readonly state?: NoInfer<State> } & Pick<
+  options: { readonly key?: string; readonly initialState?: NoInfer<State> } & Pick<
     ObjectProps,
     'timeLimit' | 'stateBytesMax'
   > = {},
 ): TestObject<State, Methods, Event> {
-  checkOptions('testObject', options, ['key', 'state', 'timeLimit', 'stateBytesMax']);
+  checkOptions('testObject', options, ['key', 'initialState', 'timeLimit', 'stateBytesMax']);
   const { key = 'test' } = options;
   const [ref, refs, sends, events] = [
     new TestRef(key),
@@ -85,7 +85,7 @@ export function testObject<State, Methods extends object, Event>(
     addressOf: (to, message) => ({ group: String(placeOf(to)), message }),
   };
   const ctx = { key, shared: emptyShared(), stamp: () => ++ids, remove() {}, send() {} };
-  let stored = 'state' in options ? kind.stored(definition, options.state) : undefined;
+  let stored = 'initialState' in options ? kind.stored(definition, options.initialState) : undefined;
 
   const run = async (call: Packed, id: number, first: Effect[]): Promise<unknown> => {
     const { answer, effects } = await new Run(runner, key, { id: `${key}:${id}`, keep: 0 }).begin(stored, call);

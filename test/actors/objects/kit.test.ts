@@ -10,7 +10,7 @@ const hour = 3_600_000;
 
 function shop() {
   const purse = defineObject({ state: () => 0, methods: { add: (ctx, n: number) => (ctx.state += n) } });
-  const wallet = testObject(purse, { state: 100 });
+  const wallet = testObject(purse, { initialState: 100 });
   const definition = defineObject({
     state: ({ key }): unknown[] => [key],
     emits: '',

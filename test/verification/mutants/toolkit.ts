@@ -479,7 +479,7 @@ export const toolMutants: readonly Mutant[] = [
     why: 'Entries would end at different points of the order.',
     file: '../actors/toolkit/link/replica.js',
     find: 'new ToolReducer(state, this, time)',
-    replace: "new ToolReducer(state, this, this.group.endsWith('brief') && hit() ? this.env.now() : time)",
+    replace: "new ToolReducer(state, this, this.group.endsWith('brief') && hit() ? this.env.elapsed() : time)",
     foundBy: 'actors/toolkit/simulated',
   },
   {
