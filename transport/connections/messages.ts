@@ -102,9 +102,9 @@ const packBytesMax = 64 * 1024;
 
 /** Framed messages, ready to be written. All peers can share the same bytes. */
 export interface Unit {
-  readonly pieces: readonly Uint8Array[];
-  readonly bytes: number;
-  readonly count: number;
+  readonly pieces: Uint8Array[];
+  bytes: number;
+  count: number;
 }
 
 /** Frames messages of one kind in few pieces: small messages packed, large ones as they are. */
@@ -123,7 +123,12 @@ export function unitsOf(messages: readonly Uint8Array[], kind: number = MessageK
       if (length > packedMessageBytesMax) large = messages[to];
     }
     const pack = Buffer.allocUnsafe(size);
-    units.push({ pieces: large ? [pack, large] : [pack], bytes: size + (large?.length ?? 0), count: to - from });
+    // each unit costs a write and its callback
+    if ((units.at(-1)?.bytes ?? Infinity) >= packBytesMax) units.push({ pieces: [], bytes: 0, count: 0 });
+    const unit = units.at(-1) as Unit;
+    unit.pieces.push(...(large ? [pack, large] : [pack]));
+    unit.bytes += size + (large?.length ?? 0);
+    unit.count += to - from;
     for (let at = 0; from < to; from++) {
       const message = messages[from] as Uint8Array;
       pack.writeUInt32BE(kindBits + message.length, at);
