@@ -25,10 +25,20 @@ export interface WaitingMulticast {
   readonly kind: number;
 }
 
+/** Multicasts with the same payload or batch. A class, for the reason that lib/multicasts/queued.ts gives. */
+class Run {
+  constructor(
+    public first: number,
+    public last: number,
+    readonly source: Source,
+    readonly kind: number,
+  ) {}
+}
+
 /** The waiting multicasts. The library's own messages have numbers too, but no place here. */
 export class WaitingRoom {
-  /** Oldest first. The multicasts `first` to `last` have the same payload or batch. */
-  readonly #runs = new Queue<{ first: number; last: number; source: Source; kind: number }>();
+  /** Oldest first. */
+  readonly #runs = new Queue<Run>();
   /** The numbers that were dropped while older ones stayed. */
   readonly #gaps = new Set<number>();
 
@@ -36,7 +46,7 @@ export class WaitingRoom {
   add(number: number, source: Source, kind: number): void {
     const run = this.#runs.last;
     if (run?.source === source && run.last + 1 === number && run.kind === kind) run.last = number;
-    else this.#runs.push({ first: number, last: number, source, kind });
+    else this.#runs.push(new Run(number, number, source, kind));
   }
 
   /** Removes the multicasts up to this number: they are accepted or have failed. */
