@@ -71,8 +71,7 @@ export class Calls {
       (error: unknown) => {
         span?.end(error);
         // a move ends all calls of a run at once, also those that its method has not awaited yet
-        if (error instanceof CallFailed && (error.code === 'ended' || error === run?.end))
-          observed.catch(() => undefined);
+        if (run?.end || (error instanceof CallFailed && error.code === 'ended')) observed.catch(() => undefined);
         throw error;
       },
     );

@@ -104,7 +104,8 @@ export class Listening {
     for (const [key, audience] of this.#audiences) {
       if (audience.isLive) audience.cursor = Math.max(audience.cursor ?? 0, this.#cursor);
       audience.isLive = false;
-      this.#listen(key, audience);
+      if (audience.subscribers.size === 0) this.#audiences.delete(key);
+      else this.#listen(key, audience);
     }
     this.#cursor = 0;
   }

@@ -108,7 +108,7 @@ export class Session {
     const known = memoOf(id);
     if (known?.digest === digest && ((known.attempt ?? attempt) === attempt || isOvertaken(id, memoOf)))
       return end({ answer: known.answer, effects: [] });
-    if (known && known.attempt === undefined) {
+    if ((known && known.attempt === undefined) || isOvertaken(id, memoOf)) {
       const why =
         'with other arguments than in an earlier run, whose call has committed: derive them from its own arguments and ctx.id, or use ctx.send';
       return end(failure(kind, new CallFailed('conflict', `a method has called ${kind.title(activation.key)} ${why}`)));

@@ -325,3 +325,17 @@ test('a call that a send has retried by itself takes effect once, when the send 
   await domain.advance(1000);
   t.deepEqual([runs, await list('other')], [2, [1]]);
 });
+
+test('a call whose retry has committed is refused when it comes again with other arguments', async (t) => {
+  const { domain, lists: all, list } = await started(t);
+  let runs = 0;
+  const [bad, good] = [script(() => Promise.reject(new Error('no'))), script((ctx) => ctx.state.push(1))];
+  const sent = script(async (_, { lists }) => {
+    const other = lists.of('other');
+    await other.act(++runs === 1 ? bad : good).catch(() => other.act(good));
+    if (runs === 1) throw new Error('no');
+  });
+  dispatch(all.of('k'), ['act', sent]);
+  await domain.advance(1000);
+  t.deepEqual([runs, await list('other')], [2, [1]]);
+});
