@@ -155,7 +155,8 @@ export function spawnObjects<State, Methods extends object, Event>(
 }
 
 /**
- * An object's confirmed events from now on, each once and in order. Where some may be missing, a `gap` says so.
+ * An object's confirmed events, each once and in order. Where some may be missing, a `gap` says so. A subscription
+ * begins when it reaches the coordinator, and before any later call of this process.
  *
  * @example
  * ```ts
