@@ -1,5 +1,4 @@
 /** A process's calls to the objects of one shard. It sends the open ones, in their order, to each new coordinator. */
-import { createHash } from 'node:crypto';
 import { type Environment, GroupRefused, RequestRefused, ShardLost } from '../index.js';
 import type { Connection, LayerPort } from '../sharding/index.js';
 import { pack, type Packed, sizeOf, unpack } from '../common/packing.js';
@@ -7,14 +6,17 @@ import type { Thrown } from '../common/thrown.js';
 import type { Kind } from './definition.js';
 import { CallFailed, errorOf } from './errors.js';
 import { type FromFeed, Listening } from './events.js';
+import { NestedCalls, type Origin } from './nesting.js';
 import type { Answer } from './replica.js';
-import { type Origin, type Run, running } from './run.js';
-import type { CallMessage } from './sessions.js';
+import { type Run, running } from './run.js';
+import type { CallMessage, ReplyMessage } from './sessions.js';
 
 interface OpenCall {
   readonly key: string;
   readonly call: Packed;
+  /** Only a method's call has these. */
   readonly origin: Packed | undefined;
+  readonly id: string | undefined;
   readonly trace: Uint8Array | undefined;
   /** The run that has made it. */
   readonly run: Run | undefined;
@@ -23,6 +25,7 @@ interface OpenCall {
   readonly reject: (error: unknown) => void;
   /** The incarnation of this node that has sent it. */
   sentBy?: string;
+  timesSent: number;
   /** Set while it only waits for this process's watchers. */
   answer?: Answer | undefined;
 }
@@ -35,6 +38,8 @@ export class Calls {
   readonly listening: Listening;
   readonly dial: () => void;
   readonly #open = new Map<number, OpenCall>();
+  /** The keys whose inboxes are full, as far as the coordinator has said. */
+  readonly #full = new Set<string>();
   #lowest = 0;
   /** The answers that have come over the connection. */
   #had = 0;
@@ -59,6 +64,12 @@ export class Calls {
   /** The key of the oldest open call. */
   get oldestKey(): string | undefined {
     return this.#open.get(this.#lowest)?.key;
+  }
+
+  /** True if a key's inbox is known to be full. From the first call on, the coordinator says so. */
+  isFull(key: string): boolean {
+    if (!this.#connection) this.dial();
+    return this.#full.has(key);
   }
 
   /** Calls a method. */
@@ -94,11 +105,14 @@ export class Calls {
         );
       const call = pack(env.codec, [method, ...args]);
       kind.checkSize(key, 'the arguments', sizeOf(call));
-      const origin = run ? pack(env.codec, originIn(run.check(), kind, key, method)) : undefined;
-      const begin = (): void =>
-        this.#begin({ key, call, origin, trace, run, until: env.elapsed() + kind.limits.timeout, resolve, reject });
-      if (origin === undefined) begin();
-      else run?.confirmed().then(() => running.run(undefined, begin), reject);
+      const nested = run && originIn(run.check(), kind, key, method);
+      const [origin, id] = [nested && pack(env.codec, nested), nested?.id];
+      const begin = (): void => {
+        const until = env.elapsed() + kind.limits.timeout;
+        this.#begin({ key, call, origin, id, trace, run, until, timesSent: 0, resolve, reject });
+      };
+      if (!run) begin();
+      else run.confirmed().then(() => running.run(undefined, begin), reject);
     });
   }
 
@@ -126,6 +140,7 @@ export class Calls {
       open.key,
       open.call,
       this.kind.limits.timeout,
+      ++open.timesSent,
       open.origin,
       open.trace,
     ] satisfies CallMessage);
@@ -134,15 +149,15 @@ export class Calls {
   #use(connection: Connection): void {
     this.#connection = connection;
     this.#had = 0;
-    connection.onClose = () => this.listening.use((this.#connection = undefined));
+    connection.onClose = () => {
+      this.#full.clear();
+      this.listening.use((this.#connection = undefined));
+    };
     connection.onMessage = (cells) => {
-      const [kind, number, data] = cells as FromFeed | readonly [Answer[0], number, Packed];
-      if (kind !== 'result' && kind !== 'error') return this.listening.take(cells as FromFeed);
-      this.#had += 1;
-      const open = this.#open.get(number);
-      if (!open) return;
-      open.answer = [kind, data];
-      this.port.whenWatched(open.key, () => this.#end(number, open));
+      const [kind] = cells;
+      if (kind === 'result' || kind === 'error') this.#take(cells as ReplyMessage);
+      else if (kind === 'full' || kind === 'free') this.#full[kind === 'full' ? 'add' : 'delete'](cells[1] as string);
+      else this.listening.take(cells as FromFeed);
     };
     this.listening.use(connection);
     this.#cancelAlarm ??= this.env.after(this.kind.limits.timeout, () => this.#expire());
@@ -154,6 +169,16 @@ export class Calls {
     }
   }
 
+  #take([kind, number, data, hasEffects]: ReplyMessage): void {
+    this.#had += 1;
+    const open = this.#open.get(number);
+    if (!open) return;
+    const { key, run, id } = open;
+    open.answer = [kind, data];
+    run?.calls?.answered(hasEffects !== 0, () => this.#connection?.send(['release', id]));
+    this.port.whenWatched(key, () => this.#end(number, open));
+  }
+
   #expire(): void {
     this.#cancelAlarm = undefined;
     for (const [number, open] of this.#open) {
@@ -162,13 +187,15 @@ export class Calls {
       // a result would promise that the watchers have its effect
       this.#end(number, { ...open, answer: undefined });
     }
-    this.#connection?.send(['rest', (numbers.get(this.env) ?? 0) + 1]);
+    this.#connection?.send(['rest', (numbers.get(this.env) ?? 0) + 1, this.#had]);
   }
 
   #failAll(error: Error): void {
     this.#cancelAlarm = void this.#cancelAlarm?.();
     for (const [number, open] of this.#open) this.#end(number, open, error);
     this.listening.end(isFault(error) ? error : undefined);
+    // the shard may come back with this node's answers, and keeps them until it hears from it
+    if (error instanceof ShardLost && this.#had > 0) this.env.after(this.kind.limits.timeout, this.dial);
   }
 
   /** Without an answer or a cause, the call has timed out. */
@@ -195,25 +222,5 @@ function isFault(error: Error): boolean {
 
 /** The origin of a call that a method makes. Throws if its target waits for that method. */
 function originIn(run: Run, target: Kind, key: string, method: string): Origin {
-  const { origin, runner } = run;
-  const chain = [
-    ...(origin.chain ?? []),
-    [JSON.stringify([runner.kind.name, run.key]), Buffer.from(run.title).toString()] as const,
-  ];
-  const address = JSON.stringify([target.name, key]);
-  const first = chain.findIndex(([each]) => each === address);
-  if (first >= 0) {
-    const members = [...chain.slice(first).map(([, title]) => title), `${target.title(key)}.${method}`];
-    throw new CallFailed('cycle', `these would wait for each other: ${members.join(' > ')}; make one a ctx.send`);
-  }
-  const number = (run.calls?.get(address + method) ?? 0) + 1;
-  (run.calls ??= new Map()).set(address + method, number);
-  const series = createHash('sha256').update(`${origin.id} ${address}${method}`).digest().toString('base64url', 0, 18);
-  return {
-    ...origin,
-    id: `${series}.${number}`,
-    chain,
-    isTimer: false,
-    keep: origin.keep + runner.kind.limits.timeLimit + 2 * target.limits.timeout,
-  };
+  return (run.calls ??= new NestedCalls(run.runner.kind, run.key, run.title, run.origin)).next(target, key, method);
 }

@@ -5,16 +5,15 @@
  * Invariant: nothing leaves for a caller before its round is confirmed.
  */
 import type { Environment } from '../index.js';
-import type { LayerPort, Term } from '../sharding/index.js';
+import type { LayerPort } from '../sharding/index.js';
 import type { Packed } from '../common/packing.js';
+import { obstacleTo } from './crowding.js';
 import type { Kind } from './definition.js';
 import { CallFailed } from './errors.js';
+import type { Origin } from './nesting.js';
 import { beginObserved } from './observing.js';
-import type { Effect, Shared } from './replica.js';
-import { failure, type Origin, type Outcome, Run, type Runner, weightOf } from './run.js';
-
-/** A term of a shard of objects. */
-export type ObjectTerm = Term<Packed | undefined, Shared, readonly Effect[]>;
+import type { Effect, ObjectTerm } from './replica.js';
+import { failure, type Outcome, Run, type Runner, weightOf } from './run.js';
 
 /** Work that has its key to itself. It never throws or rejects. */
 export type Task = (activation: Activation) => Promise<void> | void;
@@ -24,9 +23,8 @@ const runsMax = 64;
 const turnMillis = 5;
 /** For so long after another key's call, a key with a long queue pauses after so many runs. In milliseconds. */
 const pace = { memory: 100, runs: 8, pause: 1 };
-/** From this backlog on, the sends of calls wait. Those of letters go on up to the next, so that a cycle can drain. */
-const backlogHigh = { calls: 1 / 8, letters: 1 / 2 };
-const backlogPollMillis = 20;
+/** A run that waits for room looks again after so many milliseconds. */
+const pollMillis = 20;
 
 /** An object with work, or with unconfirmed commits. */
 export class Activation {
@@ -83,6 +81,12 @@ export class Coordinator implements Runner {
     return this.term.addressOf(target, message);
   }
 
+  traceOf(method: string): Uint8Array | undefined {
+    const span = this.port.span(method);
+    span?.end();
+    return span?.context;
+  }
+
   /** Puts a task behind those of its key. */
   enqueue(key: string, task: Task): void {
     let activation = this.activations.get(key);
@@ -93,22 +97,23 @@ export class Coordinator implements Runner {
   }
 
   /** Runs a method. Calls `end` when there is room for its effects, unless the term is over first. */
-  run(activation: Activation, call: Packed, origin: Origin, end: (outcome: Outcome) => void): Promise<void> | void {
-    const { key, stored } = activation;
-    const admit = (outcome: Outcome): Promise<void> | void => {
-      const { effects } = outcome;
+  run(
+    { key, stored }: Activation,
+    call: Packed,
+    origin: Origin,
+    end: (outcome: Outcome, run: Run) => void,
+  ): Promise<void> | void {
+    const run = new Run(this, key, origin);
+    const admit = (outcome: Outcome, patience = this.kind.limits.timeLimit): Promise<void> | void => {
       if (this.isOver) return;
-      if (effects.length === 0) return end(outcome);
-      if (this.#unconfirmedBytes > this.kind.bytesMax) return this.confirmed().then(() => admit(outcome));
-      const backlog = effects.some(([kind]) => kind === 'send') ? this.term.backlog : 0;
-      if (!origin.root && backlog >= backlogHigh.calls) return this.#awaitBacklog(activation, outcome, admit, end);
-      const why =
-        backlog >= backlogHigh.letters
-          ? 'its shard has too many unconfirmed sends'
-          : this.#excessOfTimers(key, effects, origin);
-      end(why === undefined ? outcome : this.busy(key, why));
+      if (outcome.effects.length === 0) return end(outcome, run);
+      if (this.#unconfirmedBytes > this.kind.bytesMax) return this.confirmed().then(() => admit(outcome, patience));
+      const obstacle = obstacleTo(this.term, run, outcome.effects, patience > 0);
+      if (!obstacle?.waits) return end(obstacle ? this.busy(key, obstacle.why) : outcome, run);
+      const pause = new Promise<void>((resolve) => this.env.after(pollMillis, resolve));
+      return pause.then(() => admit(outcome, patience - pollMillis));
     };
-    const outcome = beginObserved(this.port, new Run(this, key, origin), stored, call);
+    const outcome = beginObserved(this.port, run, stored, call);
     return outcome instanceof Promise ? outcome.then(admit) : admit(outcome);
   }
 
@@ -154,33 +159,6 @@ export class Coordinator implements Runner {
       this.#refusals.add(resolve);
       this.whenConfirmed(() => resolve(this.#refusals.delete(resolve)));
     });
-  }
-
-  /** The backlog may wait for this very key's inbox, so the call gives way to that. */
-  async #awaitBacklog(
-    { key }: Activation,
-    outcome: Outcome,
-    admit: (outcome: Outcome) => unknown,
-    end: typeof admit,
-  ): Promise<void> {
-    for (
-      let left = this.kind.limits.timeLimit;
-      left > 0 && !this.term.shared.inboxes.has(key);
-      left -= backlogPollMillis
-    ) {
-      await new Promise<void>((resolve) => this.env.after(backlogPollMillis, resolve));
-      if (this.isOver || this.term.backlog < backlogHigh.calls) return void (await admit(outcome));
-    }
-    end(this.busy(key, 'its shard has too many unconfirmed sends'));
-  }
-
-  /** A timer may always set its successor. */
-  #excessOfTimers(key: string, effects: readonly Effect[], { isTimer }: Origin): string | undefined {
-    const [timers, { inboxMax }] = [this.term.shared.timers.get(key), this.kind.limits];
-    const added = effects.filter((effect) => effect[0] === 'after' && !timers?.has(effect[3] ?? '')).length;
-    return added > (isTimer ? 1 : 0) && added + (timers?.size ?? 0) > inboxMax
-      ? `it may have ${inboxMax} timers; raise inboxMax`
-      : undefined;
   }
 
   #wake(activation?: Activation): void {

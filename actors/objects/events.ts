@@ -31,7 +31,6 @@ export class Feed {
     const { coordinator } = this;
     const keys = this.#listeners.get(connection) ?? new Map<string, boolean>();
     this.#listeners.set(connection, keys);
-    connection.onClose = () => this.#listeners.delete(connection);
     const listen = (): void => {
       const { last, count } = coordinator.term.shared.events;
       const [from, before] = [cursor ?? this.#count, count - last.length];
@@ -49,6 +48,11 @@ export class Feed {
     else if (cursor === undefined) listen();
     // a deposed coordinator would set the cursor back
     else coordinator.whenConfirmed(listen);
+  }
+
+  /** Forgets a connection that has closed. */
+  drop(connection: Connection): void {
+    this.#listeners.delete(connection);
   }
 
   #publish(key: string, event: Packed): void {

@@ -5,8 +5,9 @@
 import { unpack } from '../common/packing.js';
 import type { Thrown } from '../common/thrown.js';
 import type { Activation, Coordinator } from './coordinator.js';
+import type { FullKeys } from './crowding.js';
 import { errorOf } from './errors.js';
-import type { Effect, Letter, Slot } from './replica.js';
+import { type Effect, type Letter, quietUntil, type Slot } from './replica.js';
 import type { Outcome } from './run.js';
 
 /** The first and the longest pause after a failure. In milliseconds, as the others. */
@@ -24,15 +25,21 @@ export class Letters {
   readonly #touched = new Set<string>();
   readonly #draining = new Set<string>();
   readonly #alarms = new Map<string, { readonly at: number; readonly cancel: () => void }>();
+  /** Letters up to this id may have run in an earlier term. */
+  readonly #inherited: number = 0;
 
   constructor(
     private readonly coordinator: Coordinator,
+    private readonly fullKeys: FullKeys,
     private readonly afterApplying: () => void,
   ) {
     const { term } = coordinator;
     term.onApply = (key) => this.#touch(key);
     term.signal.addEventListener('abort', () => this.#alarms.forEach(({ cancel }) => cancel()));
-    for (const boxes of [term.shared.inboxes, term.shared.timers]) for (const key of boxes.keys()) this.#touch(key);
+    for (const [key, box] of [...term.shared.inboxes, ...term.shared.timers]) {
+      for (const { id } of box.values()) this.#inherited = Math.max(this.#inherited, id);
+      this.#touch(key);
+    }
   }
 
   #touch(key: string): void {
@@ -44,9 +51,11 @@ export class Letters {
     const { coordinator } = this;
     if (coordinator.isOver) return;
     const { inboxes, timers } = coordinator.term.shared;
-    for (const key of this.#touched)
+    for (const key of this.#touched) {
+      this.fullKeys.check(key);
       if ((inboxes.has(key) || timers.has(key) || this.#alarms.has(key)) && !this.#draining.has(key))
         this.#schedule(key);
+    }
     this.#touched.clear();
     this.afterApplying();
   }
@@ -73,14 +82,23 @@ export class Letters {
     const [due, held, now] = [[] as Found[], new Set<string | null>(), env.now()];
     let next = Infinity;
     for (const box of ['timers', 'inboxes'] as const) {
-      for (const [slot, letter] of term.shared[box].get(key) ?? []) {
-        if (letter.source !== null && held.has(letter.source)) continue;
-        if (letter.at <= now) due.push([box, slot, letter]);
-        else {
-          next = Math.min(next, letter.at);
-          held.add(letter.source);
+      const letters = term.shared[box].get(key);
+      if (!letters) continue;
+      let first = quietUntil.get(letters) ?? -Infinity;
+      if (first <= now) {
+        const before = due.length;
+        first = Infinity;
+        for (const [slot, letter] of letters) {
+          if (letter.source !== null && held.has(letter.source)) continue;
+          if (letter.at <= now) due.push([box, slot, letter]);
+          else {
+            first = Math.min(first, letter.at);
+            held.add(letter.source);
+          }
         }
+        quietUntil.set(letters, due.length > before ? -Infinity : first);
       }
+      next = Math.min(next, first);
       if (box === 'timers') due.sort(([, , one], [, , other]) => one.at - other.at || one.id - other.id);
     }
     return { due, next };
@@ -117,14 +135,16 @@ export class Letters {
     const [cancelled, failing] = [new Set<unknown>(), new Set<string | null>()];
     let [pauseAt, isRemoved] = [env.elapsed() + turnMillis, false];
     for (const found of letters) {
-      const [box, slot, { id, call, source, failures: attempt }] = found;
+      const [box, slot, { id, call, source, failures: attempt, trace }] = found;
       const isTimer = box === 'timers';
       if (coordinator.isOver || env.elapsed() > until) return;
       if (isTimer ? isRemoved || cancelled.has(slot) : source !== null && failing.has(source)) continue;
-      const origin = { id: `${kind.name}:${term.shard}:${id}`, keep: 0, root: [ref, id] as const, attempt, isTimer };
-      await coordinator.run(activation, call, origin, (outcome) => {
+      const [root, isFirst] = [[ref, id] as const, attempt === 0 && id > this.#inherited];
+      const origin = { id: `${kind.name}:${term.shard}:${id}`, keep: 0, root, attempt, isFirst, isTimer, trace };
+      await coordinator.run(activation, call, origin, (outcome, { calls }) => {
         const effects = this.#effectsOf(activation.key, found, outcome);
         coordinator.stage(activation, effects);
+        if (calls && outcome.answer[0] === 'result') coordinator.whenConfirmed(calls.release);
         for (const effect of effects) {
           if (effect[0] === 'after' || effect[0] === 'take') cancelled.add(effect.at(-1));
           else if (effect[0] === 'fail') failing.add(source);

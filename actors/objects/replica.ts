@@ -3,7 +3,7 @@
  * A keyed actor's state is just the bytes of its object; all else is in what the shard's keys share.
  */
 import { type Codec, sendTo } from '../index.js';
-import type { KeyedContext } from '../sharding/index.js';
+import type { KeyedContext, Term } from '../sharding/index.js';
 import { pack, type Packed, sizeOf, unpack } from '../common/packing.js';
 
 /** A method's result, or what it has thrown. */
@@ -19,16 +19,20 @@ export interface Letter {
   /** When it is due, in milliseconds since 1970. */
   readonly at: number;
   readonly failures: number;
+  /** The context of its sender's span. */
+  readonly trace?: Uint8Array;
 }
 
 /** A letter's place in its box: a timer's name, or else the id. */
 export type Slot = string | number;
 
-/** The answer to a call that a method has made. */
+/** The answer to a call that a method has made. That of a series is the number of its last call with effects. */
 export interface Memo {
   readonly digest: string;
   readonly answer: Answer;
-  /** Unless the call had effects: the attempt of its caller for which the answer holds. */
+  /** True if the call, or one that it has made, has had effects. */
+  readonly hasEffects?: boolean;
+  /** Unless it has returned with effects: the last attempt of its caller for which the answer holds. */
   readonly attempt: number | undefined;
   /** It is kept for so many ticks, and as many after the end of the letter at its root, if there is one. */
   readonly ticks: number;
@@ -64,15 +68,22 @@ export type Effect =
   | readonly ['forget', client: string, lowest: number]
   | readonly ['memo', id: string, memo: Memo]
   | readonly ['release', id: string]
+  | readonly ['drop', ...ids: string[]]
   | readonly ['tick', ...absent: string[]];
+
+/** A term of a shard of objects. */
+export type ObjectTerm = Term<Packed | undefined, Shared, readonly Effect[]>;
 
 /** A message other than `[method, ...args]`: an object's send, a question whether a letter lives, an operator's word. */
 export type Control =
-  | { readonly $object: 'send'; readonly source: string; readonly call: readonly unknown[] }
+  | { readonly $object: 'send'; readonly source: string; readonly call: unknown; readonly trace?: Uint8Array }
   | { readonly $object: 'has' | 'retry' | 'discard'; readonly id: number };
 
 /** A shard keeps about so many bytes of events. */
 const eventBytesMax = 256 * 1024;
+
+/** For a box that a coordinator has searched: none of its letters is due before this time. It is not replicated. */
+export const quietUntil = new WeakMap<Map<Slot, Letter>, number>();
 
 /** What the objects of a new shard share. */
 export function emptyShared(): Shared {
@@ -81,7 +92,9 @@ export function emptyShared(): Shared {
 }
 
 function put(boxes: Shared['inboxes'], key: string, letter: Letter, slot: Slot = letter.id): void {
-  boxes.set(key, (boxes.get(key) ?? new Map<Slot, Letter>()).set(slot, letter));
+  const box = boxes.get(key) ?? new Map<Slot, Letter>();
+  boxes.set(key, box.set(slot, letter));
+  if (letter.at < (quietUntil.get(box) ?? -Infinity)) quietUntil.set(box, letter.at);
 }
 
 function take(boxes: Shared['inboxes'], key: string, slot: Slot): void {
@@ -106,14 +119,15 @@ export function receive(codec: Codec, state: Packed | undefined, message: unknow
     ctx.reply(failed.delete(control.id));
   } else {
     // anybody can send this form, so its call is packed here
-    const { source, call: given } = control?.$object === 'send' ? control : { source: ctx.source, call: message };
-    const call = pack(codec, given);
+    const sent = control?.$object === 'send' ? control : { source: ctx.source, call: message, trace: undefined };
+    const { source, call, trace } = sent;
     put(inboxes, ctx.key, {
       id: (shared.lastLetter = ctx.stamp()),
-      call,
+      call: pack(codec, call),
       source: typeof source === 'string' ? source : '',
       at: 0,
       failures: 0,
+      ...(trace instanceof Uint8Array && Array.isArray(call) && { trace }),
     });
     ctx.reply(undefined);
   }
@@ -190,6 +204,9 @@ function apply(shared: Shared, effect: Effect, ctx: KeyedContext): void {
       const memo = memos.get(effect[1]);
       return void (memo && memos.set(effect[1], { ...memo, root: undefined, until: tick + memo.ticks }));
     }
+    case 'drop':
+      for (const id of effect.slice(1)) if (memos.delete(id)) memos.delete(id.slice(0, id.indexOf('.')));
+      return;
     case 'tick':
       for (const [id, { until, root }] of memos) if (until <= tick && root === undefined) memos.delete(id);
       for (const [client, session] of sessions)

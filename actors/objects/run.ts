@@ -7,24 +7,9 @@ import { pack, type Packed, unpack } from '../common/packing.js';
 import { thrownOf } from '../common/thrown.js';
 import type { Code, Kind } from './definition.js';
 import { CallFailed } from './errors.js';
+import type { NestedCalls, Origin } from './nesting.js';
 import type { Answer, Control, Effect } from './replica.js';
 import type { ObjectContext } from './types.js';
-
-/** Where a call comes from. The calls that its method makes inherit this. */
-export interface Origin {
-  /** See `ObjectContext.id`. */
-  readonly id: string;
-  /** For so many milliseconds it may be repeated. */
-  readonly keep: number;
-  /** The objects that wait for it: the address and the title of each. */
-  readonly chain?: readonly (readonly [address: string, title: string])[];
-  /** The ref and the id of the letter that has caused it, and the number of that letter's failures. */
-  readonly root?: readonly [ref: unknown, letter: number] | undefined;
-  readonly attempt?: number | undefined;
-  /** The context of its caller's span. */
-  readonly trace?: Uint8Array | undefined;
-  readonly isTimer?: boolean;
-}
 
 /** How a run has ended. One that has failed, or has changed nothing, has no effects. */
 export interface Outcome {
@@ -38,7 +23,14 @@ export interface Runner extends Pick<Term<never, never, never>, 'addressOf' | 'c
   /** The runs that await something. */
   readonly runs: Set<Run>;
   refOf(key: string): unknown;
+  /** The context for the span of a send, if spans are recorded. */
+  traceOf?(method: string): Uint8Array | undefined;
 }
+
+/** The method by which an object's ref says that its inbox is full. */
+export const whyFull = Symbol('whyFull');
+
+type Target = { readonly key?: unknown; readonly [whyFull]?: () => string | undefined };
 
 type Context = ObjectContext<unknown, unknown>;
 
@@ -73,8 +65,9 @@ export class Run {
   end: Error | undefined;
   /** True once the method has succeeded. Work that it leaves behind is no part of the run. */
   hasReturned = false;
-  /** Counts the calls to other objects, by target and method. */
-  calls: Map<string, number> | undefined;
+  /** The calls of other objects, and the objects to which it sends. */
+  calls: NestedCalls | undefined;
+  targets: Target[] | undefined;
   #aborting: AbortController | undefined;
   #confirmed: Promise<void> | undefined;
   #settle: ((outcome: Outcome) => void) | undefined;
@@ -233,17 +226,24 @@ class RunContext implements Context {
   }
 
   get send(): Context['send'] {
-    const { runner, key, code } = this.#run;
+    const run = this.#run;
+    const { runner, key, code } = run;
     const send = (to: unknown, given: unknown): void => {
-      const { group, message } = runner.addressOf(to === code.methods ? runner.refOf(key) : to, given);
+      const { group, message } = runner.addressOf(to, given);
       this.#stage(['send', group, this.#pack(message)]);
     };
-    return (to: unknown, ...message: unknown[]) => {
-      if (message.length > 0) return send(to, message[0]) as never;
-      if (to !== code.methods && typeof (to as { key?: unknown } | undefined)?.key !== 'string')
+    const post = (to: Target, call: unknown[]): void => {
+      const [source, trace] = [`${runner.kind.name}/${key}`, runner.traceOf?.(String(call[0]))];
+      send(to, { $object: 'send', source, call, ...(trace && { trace }) } satisfies Control);
+      (run.targets ??= []).push(to);
+    };
+    return (given: unknown, ...rest: unknown[]) => {
+      const [to, [message]] = [(given === code.methods ? runner.refOf(key) : given) as Target | undefined, rest];
+      if (rest.length > 0)
+        return (to?.[whyFull] && Array.isArray(message) ? post(to, message) : send(to, message)) as never;
+      if (typeof to?.key !== 'string')
         throw invalid('the target of ctx.send without a message', "an object's ref, or this", to);
-      const source = `${runner.kind.name}/${key}`;
-      return poster((call) => send(to, { $object: 'send', source, call } satisfies Control));
+      return poster((call) => post(to, call));
     };
   }
 

@@ -6,12 +6,15 @@ import { type KeyedContext, type LayerPort, type Sharded, type ShardLayer, spawn
 import { checkOptions, invalid } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';
 import { Calls } from './calling.js';
-import { Coordinator, type ObjectTerm } from './coordinator.js';
+import { Coordinator } from './coordinator.js';
+import { FullKeys, inboxReserve, isFull } from './crowding.js';
 import { type Code, Kind, limitsIn } from './definition.js';
 import { Feed, type ToFeed } from './events.js';
 import { Letters } from './letters.js';
+import { Memos } from './memos.js';
 import { Monitor } from './monitor.js';
-import { commit, type Control, type Effect, emptyShared, receive, type Shared } from './replica.js';
+import { commit, type Control, type Effect, emptyShared, type ObjectTerm, receive, type Shared } from './replica.js';
+import { whyFull } from './run.js';
 import { type CallMessage, Session } from './sessions.js';
 import { sweeper } from './sweeping.js';
 import type { Emitted, ObjectDefinition, ObjectProps, ObjectRef, Objects } from './types.js';
@@ -43,14 +46,21 @@ class ObjectLayer implements ShardLayer<Stored, Shared, readonly Effect[]> {
 
   get methods(): NonNullable<ShardLayer<Stored>['methods']> {
     const callsOf = (key: string): Calls => this.#callsOf(key);
-    const names = this.kind.versions.flatMap(({ methods }) => Object.keys(methods));
+    const { kind } = this;
+    const names = kind.versions.flatMap(({ methods }) => Object.keys(methods));
     const stub = (name: string) =>
       function (this: { key: string } | undefined, ...args: unknown[]): Promise<unknown> {
         if (this?.key === undefined)
           return Promise.reject(invalid(`this of '${name}'`, `its ref, as in ref.${name}()`, this));
         return callsOf(this.key).call(this.key, name, args);
       };
-    return { ...Object.fromEntries(names.map((name) => [name, stub(name)])), [listen]: callsOf };
+    return {
+      ...Object.fromEntries(names.map((name) => [name, stub(name)])),
+      [listen]: callsOf,
+      [whyFull](this: { key: string }) {
+        return callsOf(this.key).isFull(this.key) ? `the inbox of ${kind.title(this.key)} is full` : undefined;
+      },
+    };
   }
 
   attach(port: LayerPort): void {
@@ -61,9 +71,9 @@ class ObjectLayer implements ShardLayer<Stored, Shared, readonly Effect[]> {
     return commit(this.env.codec, state, effects, ctx);
   }
 
-  isFull({ inboxes }: Shared, key: string, message: unknown): boolean {
-    const isLetter = ((message as Control | undefined)?.$object ?? 'send') === 'send';
-    return isLetter && (inboxes.get(key)?.size ?? 0) >= this.kind.limits.inboxMax;
+  isFull(shared: Shared, key: string, message: unknown): boolean {
+    const control = (message as Control | undefined)?.$object;
+    return (control ?? 'send') === 'send' && isFull(this.kind, shared, key, control ? inboxReserve : 0);
   }
 
   present(state: Stored, key: string): unknown {
@@ -73,13 +83,15 @@ class ObjectLayer implements ShardLayer<Stored, Shared, readonly Effect[]> {
   coordinate(term: ObjectTerm): void {
     const coordinator = new Coordinator(this.env, this.kind, term, this.#port, (key) => this.actors.of(key));
     this.monitor.add(coordinator);
-    const feed = new Feed(coordinator);
-    new Letters(coordinator, sweeper(coordinator));
+    const [feed, memos, fullKeys] = [new Feed(coordinator), new Memos(coordinator), new FullKeys(this.kind, term)];
+    new Letters(coordinator, fullKeys, sweeper(coordinator));
     term.onConnection = (connection) => {
-      const session = new Session(coordinator, connection);
+      const [session, stopInforming] = [new Session(coordinator, memos, connection), fullKeys.inform(connection)];
+      connection.onClose = () => (stopInforming(), feed.drop(connection));
       connection.onMessage = (cells) => {
         if (typeof cells[0] === 'number') session.take(cells as CallMessage);
-        else if (cells[0] === 'rest') session.rest(cells[1] as number);
+        else if (cells[0] === 'release') memos.release(cells[1] as string);
+        else if (cells[0] === 'rest') session.rest(cells[1] as number, cells[2] as number);
         else feed.take(connection, cells as ToFeed);
       };
     };

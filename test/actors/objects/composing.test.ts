@@ -253,7 +253,17 @@ test('a method whose process leaves does not fail by its calls of other objects'
 
 test('memos and the answers for a departed process are swept, and then the shard rests', async (t) => {
   const { domain, lists, act, replica } = await started(t);
-  dispatch(lists.of('k'), ['act', script((_, here) => here.lists.of('to').add(1))]);
+  // neither memo is released: the send runs twice, and the caller never says that it has its answer
+  let attempts = 0;
+  dispatch(lists.of('k'), [
+    'act',
+    script((_, here) =>
+      here.lists
+        .of('to')
+        .add(1)
+        .then(() => attempts++ || fail()),
+    ),
+  ]);
   await domain.until(act('k', async (ctx, here) => ctx.state.push(await here.lists.of('to').add(2))));
   const { id } = domain.node('z');
   t.true(replica().shared.sessions.has(id));

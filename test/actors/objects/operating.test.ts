@@ -32,6 +32,7 @@ function spawnTills(system: Ref<never>, props: ObjectProps = {}, bank = { isDown
         ctx.state += 1;
       },
       forward: (_ctx, key: string): Promise<void> => tills.of(key).pay(),
+      tip: (ctx, key: string): void => ctx.send(tills.of(key)).add(1),
       plan(ctx, millis: number) {
         ctx.after(millis, this, { name: `in ${millis}` }).pay();
       },
@@ -145,7 +146,7 @@ test('each process names a hung method, and no other slow one hides it', async (
   t.regex(domain.log.join('\n'), /warn .*the method 'wait' of key 'ANN'/);
 });
 
-test('a trace follows a call into its method and nested calls, and covers no other', async (t) => {
+test('a trace follows a call into its method, nested calls and sends, and covers no other', async (t) => {
   const { domain, tills } = await started(t, { shards: 3 });
   const exporter = new InMemorySpanExporter();
   const tracerProvider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
@@ -154,9 +155,11 @@ test('a trace follows a call into its method and nested calls, and covers no oth
   const traced = tracerProvider.getTracer('test').startActiveSpan('request', async (span) => {
     await ann.add(1);
     await Promise.allSettled([ann.forward('bob'), context.with(ROOT_CONTEXT, () => ann.forward('eve'))]);
+    await ann.tip('bob');
     span.end();
   });
   await domain.until(traced);
+  await domain.advance(50);
   const spans = exporter.getFinishedSpans();
   const nameOf = (id?: string) => spans.find((each) => each.spanContext().spanId === id)?.name;
   t.deepEqual(
@@ -168,7 +171,11 @@ test('a trace follows a call into its method and nested calls, and covers no oth
       ['call tills.pay', 'run tills.forward', 'the bank is down'],
       ['run tills.forward', 'call tills.forward', 'the bank is down'],
       ['call tills.forward', 'request', 'the bank is down'],
+      ['call tills.add', 'run tills.tip', undefined],
+      ['run tills.tip', 'call tills.tip', undefined],
+      ['call tills.tip', 'request', undefined],
       ['request', undefined, undefined],
+      ['run tills.add', 'call tills.add', undefined],
     ],
   );
 });

@@ -1,0 +1,74 @@
+/** A run's part in the calls that its method makes: it names them, and releases their memos. */
+import { createHash } from 'node:crypto';
+import type { Kind } from './definition.js';
+import { CallFailed } from './errors.js';
+
+/** Where a call comes from. The calls that its method makes inherit this. */
+export interface Origin {
+  /** See `ObjectContext.id`. */
+  readonly id: string;
+  /** For so many milliseconds it may be repeated. */
+  readonly keep: number;
+  /** True if no earlier run can have had this id. */
+  readonly isFirst?: boolean | undefined;
+  /** The objects that wait for it: the address and the title of each. */
+  readonly chain?: readonly (readonly [address: string, title: string])[];
+  /** The ref and the id of the letter that has caused it, and the number of that letter's failures. */
+  readonly root?: readonly [ref: unknown, letter: number] | undefined;
+  readonly attempt?: number | undefined;
+  /** The context of its caller's span. */
+  readonly trace?: Uint8Array | undefined;
+  readonly isTimer?: boolean;
+}
+
+/** The calls of one run. */
+export class NestedCalls {
+  /** The calls that have had effects, or may have. */
+  effective = 0;
+  /** The number of calls so far, by target and method. */
+  readonly #numbers = new Map<string, number>();
+  readonly #releases: (() => void)[] = [];
+  readonly #chain: NonNullable<Origin['chain']>;
+
+  constructor(
+    private readonly kind: Kind,
+    key: string,
+    title: string,
+    private readonly origin: Origin,
+  ) {
+    this.#chain = [...(origin.chain ?? []), [JSON.stringify([kind.name, key]), Buffer.from(title).toString()]];
+  }
+
+  /** The origin of the next call. Throws if its target waits for this run. */
+  next(target: Kind, key: string, method: string): Origin {
+    const { origin, kind } = this;
+    const address = JSON.stringify([target.name, key]);
+    const first = this.#chain.findIndex(([each]) => each === address);
+    if (first >= 0) {
+      const members = [...this.#chain.slice(first).map(([, title]) => title), `${target.title(key)}.${method}`];
+      throw new CallFailed('cycle', `these would wait for each other: ${members.join(' > ')}; make one a ctx.send`);
+    }
+    const number = (this.#numbers.get(address + method) ?? 0) + 1;
+    this.#numbers.set(address + method, number);
+    this.effective += 1;
+    const series = createHash('sha256').update(`${origin.id} ${address}${method}`).digest();
+    return {
+      ...origin,
+      id: `${series.toString('base64url', 0, 18)}.${number}`,
+      chain: this.#chain,
+      isTimer: false,
+      keep: origin.keep + kind.limits.timeLimit + 2 * target.limits.timeout,
+    };
+  }
+
+  /** Notes the answer to a call. `release` tells its target to drop the memo. */
+  answered(hasEffects: boolean, release: () => void): void {
+    if (!hasEffects) this.effective -= 1;
+    this.#releases.push(release);
+  }
+
+  /** Call it when no further run can come. After an earlier run the memos must expire instead: it may still be calling. */
+  readonly release = (): void => {
+    if (this.origin.isFirst) for (const release of this.#releases.splice(0)) release();
+  };
+}
