@@ -1,15 +1,8 @@
 /** The objects of the workload. No two runs of a method do the same: chance picks their pauses, errors and effects. */
 import type { ObjectContext, ObjectDefinition, Objects } from '../../../actors/objects/index.js';
-import type { Call, Effect, Seen, Verb, Word } from './told.js';
-
-/** What differs between a simulated process and a real one. */
-export interface Surroundings {
-  readonly random: () => number;
-  readonly clock: () => number;
-  /** I/O that takes about so long. */
-  readonly io: (millis: number) => Promise<void>;
-  readonly tell: (word: Word) => void;
-}
+import { type Errand, type Errands, rootKeys } from './errand.js';
+import type { Place } from './surroundings.js';
+import type { Call, Effect, Seen, Verb } from './told.js';
 
 /** The argument of a method. */
 export interface Order {
@@ -35,17 +28,18 @@ type Context = ObjectContext<State, string>;
 export interface Methods {
   act(ctx: Context, order: Order): Answer | Promise<Answer>;
   keep(ctx: Context, lines: readonly string[]): void;
+  /** The root of an errand. */
+  insist(ctx: Context, errand: Errand): Promise<void>;
+  /** Makes the send or timer that is the root of an errand. */
+  post(ctx: Context, errand: Errand): void;
 }
 
 /** What the methods need of their process. */
-export interface Home {
-  readonly around: Surroundings;
+export interface Home extends Place {
+  readonly errands: Errands;
   readonly objects: Objects<State, Methods, string>;
   readonly keys: readonly string[];
   readonly timeLimit: number;
-  pick<T>(list: readonly T[]): T;
-  /** A text that no process has used. */
-  fresh(): string;
   order(id: string, key: string, hops: number): Order;
   /** Makes a call and tells its end. Rejects only with an error of the library. */
   call(how: Call['how'], key: string, order: Order): Promise<void>;
@@ -96,6 +90,14 @@ export function definitionOf(home: Home, release: number): ObjectDefinition<Stat
         return isQuick ? end() : wait(home, ctx, order, seen).then(end);
       },
       keep: (ctx, lines) => void marksIn(ctx.state, release).push(...lines),
+      async insist(ctx, errand) {
+        const mark = await home.errands.run(errand);
+        marksIn(ctx.state, release).push(mark);
+      },
+      post(ctx, errand) {
+        if (errand.how === 'timer') ctx.after(home.pick([0, 5, 200]), this).insist(errand);
+        else ctx.send(home.objects.of(home.pick(rootKeys))).insist(errand);
+      },
     },
   };
 }

@@ -3,7 +3,7 @@ import { chance, pick, type SimulationRandom } from '../../../transport/simulati
 import type { Program } from './workload.js';
 
 /** The nodes, and the props of the objects. */
-export interface Plan extends Pick<Program, 'keys' | 'props'> {
+export interface Plan extends Pick<Program, 'keys' | 'props' | 'errands'> {
   /** The nodes that hold shards at first, and those that only call. */
   readonly hosts: readonly string[];
   readonly callers: readonly string[];
@@ -27,6 +27,12 @@ export function planOf(seed: number, random: SimulationRandom, hasVoters: boolea
       timeLimit: 8000,
       timeout: 25_000,
       ...(seed % 2 === 0 && { durable: true, snapshotEvery: pick(random, [7, 40, 100_000]) }),
+    },
+    errands: {
+      // four tries that time out fit into the time limit
+      props: { shards: pick(random, [1, 1, 2]), timeout: pick(random, [400, 1500]) },
+      hasRelays: chance(random, 0.5),
+      hasHolds: chance(random, 0.7),
     },
   };
 }

@@ -40,8 +40,9 @@ async function judge(world: World): Promise<string | undefined> {
 async function evidenceOf(world: World): Promise<Evidence> {
   const { domain, told, outages, running } = world;
   const histories = await domain.until(domain.nodes[0]!.actors.histories());
-  world.story.push(`${domain.now.toFixed(3)} == committed: ${JSON.stringify(histories)}`);
-  return { told, outages, histories, living: running.map((node) => world.labelOf(node)) };
+  const errands = await domain.until(domain.nodes[0]!.actors.errandCommits());
+  world.story.push(`${domain.now.toFixed(3)} == committed: ${JSON.stringify({ histories, errands })}`);
+  return { told, outages, histories, errands, living: running.map((node) => world.labelOf(node)) };
 }
 
 /** The plan, and the faults and all that was told among the lines of the log. */

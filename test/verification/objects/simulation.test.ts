@@ -14,6 +14,8 @@ for (const [seed, hasVoters] of [
       'committed: send',
       'committed: timer',
       'nested: answered',
+      'errands: with several runs',
+      'tries: thrown',
       'runs that another process has repeated',
     ])
       t.true(world.counts.has(what), what);

@@ -55,11 +55,42 @@ export type Effect =
   | { readonly kind: 'timer'; readonly id: string; readonly slot: string; readonly due: number }
   | { readonly kind: 'cancel'; readonly slot: string };
 
+/**
+ * How a try of an errand has ended. A desk has `entered` it or has `thrown`, with the mark of that run. Or the library
+ * has `refused` it, or has left its outcome `unknown`, with a code. Any other error is `broken`.
+ */
+export interface TryEnd {
+  readonly end: 'entered' | 'thrown' | 'refused' | 'unknown' | 'broken';
+  readonly mark?: string;
+  readonly code?: string;
+}
+
+/** What is told of the errand `id`: a `run` of its root, that run's tries from number 1 on, and the runs of desks. */
+export type ErrandWord =
+  | {
+      readonly event: 'errand';
+      readonly id: string;
+      readonly run: string;
+      readonly how: 'call' | 'send' | 'timer';
+      readonly isRelayed: boolean;
+    }
+  | { readonly event: 'try'; readonly run: string; readonly number: number }
+  | ({ readonly event: 'tried'; readonly run: string; readonly number: number } & TryEnd)
+  | {
+      readonly event: 'desk';
+      readonly id: string;
+      readonly mark: string;
+      readonly method: 'enter' | 'relay';
+      readonly throws: boolean;
+      readonly contextId: string;
+    };
+
 /** What a process tells. A `watcher` subscribes to both the states and the events of a key. */
 export type Word =
   | Call
   | Result
   | Run
+  | ErrandWord
   | { readonly event: 'return'; readonly mark: string; readonly effects: readonly Effect[] }
   | { readonly event: 'confirmed'; readonly key: string; readonly seen: Seen }
   | { readonly event: 'subscribe'; readonly watcher: string; readonly key: string }
@@ -84,11 +115,24 @@ export interface Outage {
 /** The marks of each key's committed runs, also of those before a removal. */
 export type Histories = Readonly<Record<string, readonly string[]>>;
 
+/** What the errand `id` leaves at a desk. */
+export interface Entry {
+  readonly id: string;
+  readonly mark: string;
+}
+
+/** What has committed of the errands: the marks of their roots' runs, and their entries. */
+export interface ErrandCommits {
+  readonly roots: readonly string[];
+  readonly entries: readonly Entry[];
+}
+
 /** All that the checker gets. */
 export interface Evidence {
   /** In the order of time. */
   readonly told: readonly Told[];
   readonly histories: Histories;
+  readonly errands: ErrandCommits;
   readonly outages: readonly Outage[];
   /** The processes that run at the end. */
   readonly living: readonly string[];

@@ -3,8 +3,10 @@ import type { Ref } from 'nact';
 import { Subscription } from 'rxjs';
 import { multicast, read } from '../../../actors/index.js';
 import { emitted, type ObjectProps, spawnObjects, watch } from '../../../actors/objects/index.js';
-import { type Answer, archive, definitionOf, type Home, marksIn, type Order, type Surroundings } from './object.js';
-import type { Call, Failure, Histories, Result } from './told.js';
+import { type ErrandPlan, Errands, rootKeys } from './errand.js';
+import { type Answer, archive, definitionOf, type Home, marksIn, type Order } from './object.js';
+import type { Surroundings } from './surroundings.js';
+import type { Call, ErrandCommits, Failure, Histories, Result } from './told.js';
 
 /** The name of the objects. */
 export const name = 'lists';
@@ -16,11 +18,13 @@ export interface Program {
   readonly release: number;
   readonly keys: number;
   readonly props: ObjectProps & { readonly timeLimit: number };
+  readonly errands: ErrandPlan;
 }
 
 /** See the head of this file. */
 export class Workload implements Home {
   readonly objects: Home['objects'];
+  readonly errands: Errands;
   readonly keys: readonly string[];
   readonly timeLimit: number;
   /** Set it before the process leaves, which ends its subscriptions. */
@@ -39,6 +43,7 @@ export class Workload implements Home {
     this.keys = Array.from({ length: program.keys }, (_, i) => `k${i}`);
     this.timeLimit = program.props.timeLimit;
     this.objects = spawnObjects(system, definitionOf(this, program.release), name, program.props);
+    this.errands = new Errands(system, this, program.errands, program.props);
   }
 
   pick<T>(list: readonly T[]): T {
@@ -57,9 +62,10 @@ export class Workload implements Home {
     return { id, hops, verb: index % 2 === 1 && random() < 0.15 ? 'remove' : 'write', chain: later.slice(0, 2) };
   }
 
-  /** Makes a few calls without waiting, mostly to one key. Now and then it replaces a watcher first. */
+  /** Makes a few calls without waiting, mostly to one key. Now and then it replaces a watcher first, or begins an errand. */
   step(): void {
     const { random } = this.around;
+    if (random() < 0.25) this.#beginErrand();
     for (let left = this.pick([1, 2, 3]); left > 0; left--) {
       const key = (this.#lastKey = random() < 0.6 ? this.#lastKey : this.pick(this.keys));
       if (this.#subscriptions.size < 2 || random() < 0.1) this.#watch(key);
@@ -104,6 +110,19 @@ export class Workload implements Home {
     const removedOf = (key: string): string[] =>
       archived.flatMap((line) => (line.startsWith(`${key} `) ? line.slice(key.length + 1) : []));
     return Object.fromEntries(this.keys.map((key, i) => [key, [...removedOf(key), ...present[i]!]]));
+  }
+
+  /** Reads what has committed of the errands. */
+  async errandCommits(): Promise<ErrandCommits> {
+    const roots = await Promise.all(rootKeys.map((key) => this.#marksOf(key)));
+    return { roots: roots.flat(), entries: await this.errands.entries() };
+  }
+
+  #beginErrand(): void {
+    const [errand, ref] = [this.errands.draw(), this.objects.of(this.pick(rootKeys))];
+    const end = (): void => void (this.open -= 1);
+    this.open += 1;
+    (errand.how === 'call' ? ref.insist(errand) : ref.post(errand)).then(end, end);
   }
 
   #marksOf(key: string): Promise<string[]> {

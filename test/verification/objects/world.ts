@@ -36,9 +36,15 @@ export class World {
   }
 
   #spawn(system: Ref<never>, node: string): Workload {
-    const { keys, props, callers } = this.plan;
+    const { keys, props, callers, errands } = this.plan;
     const [label, random, { now, after }] = [`${node}${++this.#processes}`, fork(this.random), environment(system)];
-    const program = { label, keys, release: this.release, props: { ...props, replica: !callers.includes(node) } };
+    const program = {
+      label,
+      keys,
+      errands,
+      release: this.release,
+      props: { ...props, replica: !callers.includes(node) },
+    };
     return new Workload(system, program, {
       random: () => between(random, 0, 1),
       clock: now,
@@ -138,11 +144,11 @@ export class World {
     if (running.length < roster.length) return `only ${running.join(' ')} run`;
     const all = domain.nodes.map(({ id }) => id);
     for (const { name, actors, system } of domain.nodes) {
-      const placement = placementOf(actors.objects);
       const known = hostOf(system).incarnation.domain?.nodes.map(({ id }) => id) ?? [];
       if (known.sort().join() !== all.sort().join()) return `${name} knows the nodes ${known.join(' ')}`;
-      if (!placement?.isSettled || placement.nodes.length !== hosts.length)
-        return `${name} has the placement ${JSON.stringify(placement)}`;
+      for (const placement of [placementOf(actors.objects), placementOf(actors.errands.desks)])
+        if (!placement?.isSettled || placement.nodes.length !== hosts.length)
+          return `${name} has the placement ${JSON.stringify(placement)}`;
     }
     return domain.nodes.flatMap(({ system }) => readiness(system).reasons)[0];
   }

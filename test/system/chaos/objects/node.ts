@@ -6,9 +6,10 @@ import { writeSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { start } from 'nact';
 import { domain, groups, leaveDomain, versions } from 'nact-groups';
-import { filter, firstValueFrom } from 'rxjs';
+import { combineLatest, filter, firstValueFrom } from 'rxjs';
 import { monotonic } from '../../../harness/waiting.js';
 import { leftoversAt } from '../../../verification/objects/leftovers.js';
 import { Workload } from '../../../verification/objects/workload.js';
@@ -25,7 +26,8 @@ const [release, timeLimit, setup] = process.argv.slice(2).map((each): unknown =>
 ];
 const { label, options, network, props, keys, rate } = setup;
 const system = start(groups({ ...options, transport: await transportOf(network) }));
-const program = { label, release, keys, props: { ...props, timeLimit } };
+const errands = { props: { shards: 2, timeout: 1000 }, hasRelays: true, hasHolds: true };
+const program = { label, release, keys, errands, props: { ...props, timeLimit } };
 const workload = new Workload(system, program, { random: Math.random, clock: Date.now, io, tell });
 let mustStall = false;
 
@@ -53,20 +55,28 @@ const commands: Record<string, () => unknown> = {
   stall: () => void (mustStall = true),
   rest: () => clearInterval(calling),
   histories: () => workload.histories(),
+  errands: () => workload.errandCommits(),
   leftovers: () => ({ all: leftoversAt(system) }),
   versions: () => ({ unneeded: versions(workload.objects).unneeded.map(String) }),
 };
 
-const { placement } = workload.objects;
+const placements = combineLatest([workload.objects.placement, workload.errands.desks.placement]);
 const watching = domain(system).views.subscribe({ complete: () => process.exit(1) });
-placement.subscribe((each) => tell({ event: 'placement', placement: each }));
+// the next fault must wait for the replicas of the desks too
+placements.subscribe(([lists, desks]) => {
+  const isSettled =
+    lists.isSettled && desks.isSettled && isDeepStrictEqual(lists.nodes.toSorted(), desks.nodes.toSorted());
+  tell({ event: 'placement', placement: { ...lists, isSettled } });
+});
 process.once('SIGTERM', () => {
   workload.isLeaving = true;
   watching.unsubscribe();
   void leaveDomain(system, { grace: 30_000 }).then(() => setImmediate(() => process.exit(0)));
 });
 // after a restart of all, a shard counts as lost until the machines with its logs are back
-await firstValueFrom(placement.pipe(filter(({ shards }) => shards.every(({ holders }) => holders.length > 0))));
+await firstValueFrom(
+  placements.pipe(filter((both) => both.flatMap(({ shards }) => shards).every(({ holders }) => holders.length > 0))),
+);
 // a step makes two calls on average
 const calling = setInterval(() => workload.isLeaving || workload.open >= openMax || workload.step(), 2000 / rate);
 for await (const command of createInterface({ input: process.stdin }))

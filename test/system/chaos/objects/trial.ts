@@ -6,7 +6,7 @@ import type { EventProcess } from '../../../harness/event-process.js';
 import { eventually, monotonic } from '../../../harness/waiting.js';
 import { faultsIn, figuresOf } from '../../../verification/objects/checker/check.js';
 import { versionOf } from '../../../verification/objects/object.js';
-import type { Evidence, Outage, Told } from '../../../verification/objects/told.js';
+import type { ErrandCommits, Evidence, Outage, Told } from '../../../verification/objects/told.js';
 import { type Cluster, placementAt } from '../sharding/cluster.js';
 
 const script = fileURLToPath(new URL('./node.js', import.meta.url));
@@ -148,12 +148,14 @@ export class Trial {
   async #evidence(): Promise<Evidence> {
     const { lives, running } = this.cluster;
     const [histories = {}] = await this.cluster.askAll('histories');
+    const [errands] = await this.cluster.askAll('errands');
     const told = lives.flatMap(({ process }) => process.events as unknown as Told[]);
     const shutdowns = lives.flatMap(({ process, end, endedAt }) =>
       end === 'with all' ? { processes: [process.name], from: endedAt, until: Infinity } : [],
     );
     return {
       histories,
+      errands: errands as unknown as ErrandCommits,
       told: told.sort((one, other) => one.time - other.time),
       outages: [...this.#outages, ...shutdowns],
       living: [...running.values()].map(({ process }) => process.name),

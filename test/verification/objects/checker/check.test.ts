@@ -1,6 +1,6 @@
 /** The checker can fail: a small story for each violation, which differs from a sound one in just that. */
 import test from 'ava';
-import type { Call, Effect, Outage, Run, Seen, Word } from '../told.js';
+import type { Call, Effect, Outage, Run, Seen, TryEnd, Word } from '../told.js';
 import { faultsIn } from './check.js';
 
 /** All stories are about the key `k`. The mark `a2` is the second run of the call `a`. */
@@ -116,7 +116,60 @@ for (const [i, [violation, history, lines, struck]] of stories.entries()) {
   test(`story ${i + 1}: ${violation?.source ?? 'sound'}`, (t) => {
     const told = lines.flat().map((line, time) => ({ process: 'p', ...line, time }));
     const histories = { [key]: history.split(' ').filter(Boolean) };
-    const faults = faultsIn({ told, histories, outages: struck ? [struck] : [], living: ['p', 'q'] });
+    const faults = faultsIn({
+      told,
+      histories,
+      errands: { roots: [], entries: [] },
+      outages: struck ? [struck] : [],
+      living: ['p', 'q'],
+    });
+    t.is(faults.length, violation ? 1 : 0, faults.join('\n'));
+    if (violation) t.regex(faults[0]!, violation);
+  });
+}
+
+/** A run of the root of the errand `e`. A try is `thrown`, `unknown`, `refused`, `broken`, `open`, or its entry's mark. */
+const root = (run: string, ...tries: string[]): Line[] => [
+  { event: 'errand', id: 'e', run, how: 'send', isRelayed: false },
+  ...tries.flatMap((each, i): Line[] => {
+    const isFailure = ['thrown', 'unknown', 'refused', 'broken'].includes(each);
+    const end: TryEnd = isFailure ? { end: each as TryEnd['end'] } : { end: 'entered', mark: each };
+    const begun: Line = { event: 'try', run, number: i + 1 };
+    return each === 'open' ? [begun] : [begun, { event: 'tried', run, number: i + 1, ...end }];
+  }),
+];
+const desk = (mark: string): Line[] => [
+  { event: 'desk', id: 'e', mark, method: 'enter', throws: false, contextId: mark },
+];
+
+/** The one violation, or null; the marks of the entries; what was told. The runs `R` and `S` have committed. */
+const errandStories: readonly (readonly [RegExp | null, string, Line[][]])[] = [
+  [null, 'x', [root('q', 'thrown', 'x'), root('R', 'thrown', 'x')]],
+  [null, 'x y', [root('R', 'unknown', 'y')]],
+  [null, 'x y', [root('q', 'unknown', 'y'), root('R', 'x')]],
+  [null, 'x y z', [root('q', 'unknown', 'unknown', 'open'), root('R', 'thrown', 'y')]],
+  [null, '', [root('R', 'thrown', 'thrown')]],
+  [null, 'x', [root('R', 'thrown', 'unknown')]],
+  [null, 'x', [root('q', 'thrown', 'thrown'), root('R', 'x')]],
+  [/^ONCE.*x and y/, 'x y', [root('q', 'thrown', 'x'), root('R', 'y')]],
+  [/^ONCE.*x and y/, 'x y', [root('q', 'open'), root('R', 'refused', 'y')]],
+  // an unknown outcome excuses nothing unless its try was repeated, and then one entry: its own
+  [/^ONCE.*x and y/, 'x y', [root('q', 'unknown'), root('R', 'thrown', 'y')]],
+  [/^ONCE.*x and y/, 'x y', [root('q', 'thrown', 'unknown', 'x'), root('R', 'y')]],
+  [/^ONCE.*x and y and z/, 'x y z', [root('q', 'unknown', 'open'), root('R', 'unknown', 'z')]],
+  [/^ONCE.*root/, 'x', [root('R', 'x'), root('S', 'x')]],
+  [/^KEPT.*as x/, '', [root('R', 'x')]],
+  [/^KEPT.*as x/, 'y', [root('R', 'unknown', 'x')]],
+  [/^REFUSED.*after/, 'x', [root('q', 'open'), root('R', 'thrown', 'thrown'), desk('x')]],
+  [/^REFUSED.*before/, 'x', [desk('x'), root('q', 'x'), root('R', 'thrown', 'thrown')]],
+  [/^SERVED/, '', [root('q', 'broken')]],
+];
+
+for (const [i, [violation, marks, lines]] of errandStories.entries()) {
+  test(`errand ${i + 1}: ${violation?.source ?? 'sound'}`, (t) => {
+    const told = lines.flat().map((line, time) => ({ process: 'p', ...line, time }));
+    const entries = marks.split(' ').flatMap((mark) => (mark ? { id: 'e', mark } : []));
+    const faults = faultsIn({ told, histories: {}, errands: { roots: ['R', 'S'], entries }, outages: [], living: [] });
     t.is(faults.length, violation ? 1 : 0, faults.join('\n'));
     if (violation) t.regex(faults[0]!, violation);
   });

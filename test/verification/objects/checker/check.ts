@@ -1,6 +1,7 @@
 /** Judges a run of the workload by what its callers, methods and watchers have told, and by the last states. */
 import { type Evidence, wordsOf } from '../told.js';
 import { faultsInHistories, faultsInIds, faultsInResults, faultsInSends, faultsInTimers } from './commits.js';
+import { faultsInErrands, happeningsInErrands } from './errands.js';
 import { faultsInEvents } from './events.js';
 import { Facts } from './facts.js';
 import { faultsInOrder } from './order.js';
@@ -33,6 +34,7 @@ const checks = [
   faultsInOrder,
   faultsInEvents,
   faultsInService,
+  faultsInErrands,
 ];
 
 /** The violations, each with the name of its property first. What is still under way counts as one. */
@@ -59,5 +61,6 @@ export function figuresOf(evidence: Evidence): Map<string, number> {
   for (const { id, process } of runs.values())
     if ((commits.get(id)?.process ?? process) !== process) count('runs that another process has repeated');
   for (const { event } of evidence.told) if (['state', 'event', 'gap'].includes(event)) count(`watched: ${event}`);
+  for (const what of happeningsInErrands(evidence)) count(what);
   return figures;
 }
