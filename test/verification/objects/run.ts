@@ -10,6 +10,10 @@ import { World } from './world.js';
 
 /** Memos and sessions must be gone after so long a rest, in milliseconds. */
 const sweptMillis = 15 * 60_000;
+/** The last rest ends at the first look that finds nothing left. Any call ends within the time between two looks. */
+const lookMillis = 60_000;
+/** A verdict shows so many violations of each part, so that a frequent one does not hide the others. */
+const shownMax = 8;
 
 /** Plays a seed, and judges it by the checker of objects, the trace checker and the log. */
 export async function play(seed: number, hasVoters = false): Promise<{ world: World; violation: string | undefined }> {
@@ -26,15 +30,30 @@ export async function play(seed: number, hasVoters = false): Promise<{ world: Wo
 
 async function judge(world: World): Promise<string | undefined> {
   const { domain, counts } = world;
-  // each key must serve each node again; one that has met a lost shard keeps its session there until its next call
-  for (const { actors } of domain.nodes) actors.callAll();
   await domain.advance(sweptMillis);
+  // a call would end its node's session, and so hide one that was left behind
+  const leftovers = leftoversIn(world, 'after the faults');
+  // each key must serve each node again
+  for (const { actors } of domain.nodes) actors.callAll();
+  const failures = await domain.until(Promise.all(domain.nodes.map(({ actors }) => actors.errands.callAll())));
+  const unserved = failures.flat().map((why) => `SERVED: a closing call has failed: ${why}`);
+  for (let left = sweptMillis; left > 0; left -= lookMillis) {
+    await domain.advance(lookMillis);
+    if (leftoversIn(world, '').length === 0) break;
+  }
   const evidence = await evidenceOf(world);
   for (const [what, count] of figuresOf(evidence)) counts.set(what, count);
-  const [fault] = [...faultsIn(evidence), ...domain.nodes.flatMap(({ system }) => leftoversAt(system))];
-  if (fault !== undefined) return fault;
+  const found = [faultsIn(evidence), leftovers, unserved, leftoversIn(world, 'after the closing calls')];
+  const shown = found.flatMap((faults) => faults.slice(0, shownMax));
+  if (shown.length > 0) return shown.join('\n');
   await domain.expectConverged();
   return domain.log.find((line) => /a bug|TypeError|cannot be (understood|decoded)|differs? at|leaves out/.test(line));
+}
+
+function leftoversIn({ domain }: World, when: string): string[] {
+  return [...new Set(domain.nodes.flatMap(({ system }) => leftoversAt(system)))].map(
+    (each) => `SWEPT: ${when}, ${each}`,
+  );
 }
 
 async function evidenceOf(world: World): Promise<Evidence> {
