@@ -31,6 +31,8 @@ type Unwritten = readonly [number: number, answer: Answer, reply: number];
 /** The calls of one connection. */
 export class Session {
   #lowest = 0;
+  /** True if a commit has held an answer since the caller last paused. */
+  #hasWritten = false;
   /** The answers that are sent or wait for their round, and those of them that the caller has. */
   #replies = 0;
   #had = 0;
@@ -64,7 +66,7 @@ export class Session {
         return coordinator.run(activation, call, own, ({ answer, effects }, { calls }) => {
           if (calls) this.#whenHad.set(this.#replies, calls.release);
           if (effects.length === 0) return this.#endUnwritten(key, number, answer);
-          this.#stage(activation, [...effects, ['answer', connection.client, number, this.#lowest, ...answer]]);
+          this.#stage(activation, [...effects, ...this.#keeping(number, answer)]);
           this.#reply([answer[0], number, answer[1]]);
         });
       }
@@ -85,7 +87,9 @@ export class Session {
     } = this;
     this.#forget(had);
     this.#unwritten.clear();
-    if (coordinator.term.shared.sessions.has(client)) coordinator.stageForShard(['forget', client, lowest]);
+    if (this.#hasWritten || coordinator.term.shared.sessions.has(client))
+      coordinator.stageForShard(['forget', client, lowest]);
+    [this.#lowest, this.#hasWritten] = [lowest, false];
   }
 
   #excessAt(key: string): string | undefined {
@@ -103,10 +107,17 @@ export class Session {
     this.#reply([answer[0], number, answer[1]]);
   }
 
+  /** The effect that keeps an answer, unless its caller has timed out. */
+  #keeping(number: number, answer: Answer): Effect[] {
+    if (number < this.#lowest) return [];
+    this.#hasWritten = true;
+    return [['answer', this.connection.client, number, this.#lowest, ...answer]];
+  }
+
   #stage(activation: Activation, effects: readonly Effect[]): void {
-    const { coordinator, connection } = this;
+    const { coordinator } = this;
     for (const [number, answer] of this.#takeUnwritten(activation.key))
-      coordinator.stage(activation, [['answer', connection.client, number, this.#lowest, ...answer]]);
+      coordinator.stage(activation, this.#keeping(number, answer));
     coordinator.stage(activation, effects);
   }
 

@@ -286,6 +286,13 @@ test('a memo stays while its send is tried again or kept as failed', async (t) =
   t.deepEqual([events.length, replica().shared.failed.size, replica().shared.memos.size], [1, 1, 1]);
 });
 
+test('a shard keeps no answer for a caller that has timed out', async (t) => {
+  const { domain, act, list, replica } = await started(t, { timeout: 100 });
+  await domain.until(outcomes([act('k', async (ctx, { sleep }) => (await sleep(150), ctx.state.push(1)))]));
+  await domain.advance(1000);
+  t.deepEqual([replica().shared.sessions.size, await list('k')], [0, [1]]);
+});
+
 test("a shard forgets the answers of an idle process's last calls", async (t) => {
   const { domain, lists, replica } = await started(t);
   await domain.until(Promise.all(upTo(200).map((n) => lists.of(`k${n}`).add(n))));

@@ -21,6 +21,8 @@ export interface Errand {
   readonly isBold: boolean;
   /** Until this time the root fails by chance. So a send or timer does not use up its attempts. */
   readonly unluckyUntil: number;
+  /** From this time on the relay no longer throws by itself. */
+  readonly luckyAt: number;
 }
 
 /** The errands of a run. A run without some of these parts shows the faults of the others alone. */
@@ -63,6 +65,7 @@ export class Errands {
       tries: place.pick([2, 3, 4, 4]),
       isBold: random() < (plan.hasHolds ? 0.8 : 0.4),
       unluckyUntil: clock() + unluckyMillis,
+      luckyAt: clock() + place.pick([50, 100, 300, 2000]),
     };
   }
 
@@ -102,7 +105,7 @@ export class Errands {
         target.hold(1.5 * this.plan.props.timeout).catch(() => undefined);
       tell({ event: 'try', run, number });
       try {
-        const mark = await (relay === undefined ? target.enter(id) : target.relay(id, desk));
+        const mark = await (relay === undefined ? target.enter(id) : target.relay(id, desk, errand.luckyAt));
         return tell({ event: 'tried', run, number, end: 'entered', mark });
       } catch (error) {
         tell({ event: 'tried', run, number, ...endOf(error) });
