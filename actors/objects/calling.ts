@@ -7,7 +7,7 @@ import type { Kind } from './definition.js';
 import { CallFailed, errorOf } from './errors.js';
 import { type FromFeed, Listening } from './events.js';
 import { NestedCalls, type Origin } from './nesting.js';
-import type { Answer } from './replica.js';
+import type { Answer, Effect } from './replica.js';
 import { type Run, running } from './run.js';
 import type { CallMessage, ReplyMessage } from './sessions.js';
 
@@ -51,7 +51,7 @@ export class Calls {
     private readonly env: Environment,
     private readonly kind: Kind,
     private readonly port: LayerPort,
-    shard: number,
+    private readonly shard: number,
   ) {
     this.listening = new Listening(env.codec);
     this.dial = port.dialer(
@@ -116,6 +116,17 @@ export class Calls {
     });
   }
 
+  /** Takes an answer from a commit that this process's replica applies. That saves the hop of the reply. */
+  overhear([, client, number, , ...answer]: Extract<Effect, { 0: 'answer' }>): void {
+    const open = this.#open.get(number);
+    if (open?.sentBy === client && this.#overhears) this.#answer(number, open, answer);
+  }
+
+  /** A result must not overtake the events of its call. */
+  get #overhears(): boolean {
+    return this.listening.isEmpty && this.port.appliesSafely(this.shard);
+  }
+
   /** Resolves when the calls so far have ended. Undefined if they have. */
   finished(): Promise<void> | undefined {
     if (this.#open.size === 0 || this.env.isCutOff()) return undefined;
@@ -141,6 +152,7 @@ export class Calls {
       open.call,
       this.kind.limits.timeout,
       ++open.timesSent,
+      Number(this.#overhears),
       open.origin,
       open.trace,
     ] satisfies CallMessage);
@@ -173,10 +185,15 @@ export class Calls {
     this.#had += 1;
     const open = this.#open.get(number);
     if (!open) return;
-    const { key, run, id } = open;
-    open.answer = [kind, data];
+    const { run, id } = open;
     run?.calls?.answered(hasEffects !== 0, () => this.#connection?.send(['release', id]));
-    this.port.whenWatched(key, () => this.#end(number, open));
+    this.#answer(number, open, [kind, data]);
+  }
+
+  #answer(number: number, open: OpenCall, answer: Answer): void {
+    if (open.answer) return;
+    open.answer = answer;
+    this.port.whenWatched(open.key, () => this.#end(number, open));
   }
 
   #expire(): void {

@@ -87,6 +87,11 @@ export class Listening {
 
   constructor(private readonly codec: Codec) {}
 
+  /** True if nobody subscribes. */
+  get isEmpty(): boolean {
+    return this.#audiences.size === 0;
+  }
+
   subscribe(key: string, subscriber: Subscriber<Emitted<unknown>>): void {
     const audience = this.#audiences.get(key) ?? { subscribers: new Set() };
     if (!this.#audiences.has(key)) this.#listen(key, audience);

@@ -10,7 +10,10 @@ import type { Memos } from './memos.js';
 import type { Origin } from './nesting.js';
 import type { Answer, Effect } from './replica.js';
 
-/** A call on its way. Its caller waits for no number below `lowest`, and has `had` so many answers over this connection. Only a method's call has an origin. */
+/**
+ * A call on its way. Its caller waits for no number below `lowest`, and has `had` so many answers over this connection. It `overhears`
+ * the answers in the commits that its own replica applies. Only a method's call has an origin.
+ */
 export type CallMessage = readonly [
   number: number,
   lowest: number,
@@ -19,6 +22,7 @@ export type CallMessage = readonly [
   call: Packed,
   timeout: number,
   timesSent: number,
+  overhears: number,
   origin?: Packed | undefined,
   trace?: Uint8Array | undefined,
 ];
@@ -27,6 +31,9 @@ export type CallMessage = readonly [
 export type ReplyMessage = readonly [kind: Answer[0], number: number, data: Packed, hasEffects?: number];
 
 type Unwritten = readonly [number: number, answer: Answer, reply: number];
+
+/** Replies that only make sure leave together, at multiples of so many milliseconds. */
+const spareMillis = 20;
 
 /** The calls of one connection. */
 export class Session {
@@ -38,6 +45,8 @@ export class Session {
   #had = 0;
   /** By key: the answers of calls without a commit. A later commit holds them too, or they could run again behind it. */
   readonly #unwritten = new Map<string, Unwritten[]>();
+  /** Confirmed replies that the caller should have overheard. */
+  readonly #spare: ReplyMessage[] = [];
   /** By the number of an answer: what to do when the caller has it. */
   readonly #whenHad = new Map<number, () => void>();
 
@@ -47,7 +56,7 @@ export class Session {
     private readonly connection: Connection,
   ) {}
 
-  take([number, lowest, had, key, call, timeout, timesSent, origin, trace]: CallMessage): void {
+  take([number, lowest, had, key, call, timeout, timesSent, overhears, origin, trace]: CallMessage): void {
     const { coordinator, connection } = this;
     const { term, env } = coordinator;
     this.#lowest = lowest;
@@ -67,7 +76,7 @@ export class Session {
           if (calls) this.#whenHad.set(this.#replies, calls.release);
           if (effects.length === 0) return this.#endUnwritten(key, number, answer);
           this.#stage(activation, [...effects, ...this.#keeping(number, answer)]);
-          this.#reply([answer[0], number, answer[1]]);
+          this.#reply([answer[0], number, answer[1]], overhears === 1);
         });
       }
       const given = unpack(env.codec, origin) as Origin;
@@ -128,10 +137,20 @@ export class Session {
     return unwritten;
   }
 
-  #reply(reply: ReplyMessage): void {
+  #reply(reply: ReplyMessage, isSpare = false): void {
+    const { coordinator } = this;
     this.#replies += 1;
-    this.coordinator.whenConfirmed(() => this.connection.send(reply));
+    coordinator.whenConfirmed(() => {
+      const waiting = this.#spare.push(reply);
+      if (!isSpare) this.#flush();
+      else if (waiting === 1)
+        coordinator.env.after(spareMillis - (coordinator.env.elapsed() % spareMillis), this.#flush);
+    });
   }
+
+  readonly #flush = (): void => {
+    for (const reply of this.#spare.splice(0)) this.connection.send(reply);
+  };
 
   #forget(had: number): void {
     this.#had = had;

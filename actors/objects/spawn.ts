@@ -68,7 +68,11 @@ class ObjectLayer implements ShardLayer<Stored, Shared, readonly Effect[]> {
   }
 
   commit(state: Stored, effects: readonly Effect[], ctx: KeyedContext): Stored {
-    return commit(this.env.codec, state, effects, ctx);
+    const next = commit(this.env.codec, state, effects, ctx);
+    for (const effect of effects)
+      if (effect[0] === 'answer' && effect[1] === ctx.me.id)
+        this.#calls[this.actors.shardOf(ctx.key)]?.overhear(effect);
+    return next;
   }
 
   isFull(shared: Shared, key: string, message: unknown): boolean {

@@ -36,6 +36,11 @@ export class Services implements LayerPort {
     return this.connections.dialer({ shard, service: 'term', onOpen, onError });
   }
 
+  appliesSafely(number: number): boolean {
+    const member = this.sharding.shards[number]?.member;
+    return member !== undefined && !member.isDurable && canServe(member);
+  }
+
   whenWatched(key: string, then: () => void): void {
     if (this.#watching.size === 0) then();
     else this.watchingOf(key).whenCurrent(key, then);
