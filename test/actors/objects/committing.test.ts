@@ -30,6 +30,25 @@ test('results, errors, events, calls and ctx.confirmed wait for the disks, and t
   t.deepEqual([heard.length, events.length, states], [5, 1, [[], [1]]]);
 });
 
+test("a holder's own call waits for the disks too", async (t) => {
+  const { domain, cohorts } = await started(t, { durable: true }, { nodes });
+  const release = domain.disk(cohorts[0]).holdSyncs();
+  let isDone = false;
+  const call = domain.node(cohorts[1]).actors.of('k').add(1);
+  void call.then(() => (isDone = true));
+  await domain.advance(200);
+  t.false(isDone);
+  release();
+  t.is(await domain.until(call), 1);
+});
+
+test("a holder's result comes after the events of its call", async (t) => {
+  const { domain, cohorts } = await started(t, {}, { nodes });
+  const ref = domain.node(cohorts[0]).actors.of('k');
+  const events = seen(emitted(ref));
+  for (const n of upTo(20)) t.is(await domain.until(ref.add(n).then(() => events.length)), n);
+});
+
 test('states, timers and waiting sends outlast a loss of all power, and no method is replayed', async (t) => {
   for (const snapshotEvery of [1, 1000]) {
     const { domain, act } = await started(t, { durable: true, snapshotEvery });
