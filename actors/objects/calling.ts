@@ -6,7 +6,7 @@ import type { Thrown } from '../common/thrown.js';
 import type { Kind } from './definition.js';
 import { CallFailed, errorOf } from './errors.js';
 import { type FromFeed, Listening } from './events.js';
-import { NestedCalls, type Origin } from './nesting.js';
+import { NestedCalls, type NestedCall } from './nesting.js';
 import type { Answer, Effect } from './replica.js';
 import { type Run, running } from './run.js';
 import type { CallMessage, ReplyMessage } from './sessions.js';
@@ -15,8 +15,8 @@ interface OpenCall {
   readonly key: string;
   readonly call: Packed;
   /** Only a method's call has these. */
+  readonly nested: NestedCall | undefined;
   readonly origin: Packed | undefined;
-  readonly id: string | undefined;
   readonly trace: Uint8Array | undefined;
   /** The run that has made it. */
   readonly run: Run | undefined;
@@ -105,11 +105,11 @@ export class Calls {
         );
       const call = pack(env.codec, [method, ...args]);
       kind.checkSize(key, 'the arguments', sizeOf(call));
-      const nested = run && originIn(run.check(), kind, key, method);
-      const [origin, id] = [nested && pack(env.codec, nested), nested?.id];
+      const nested = run && nestedIn(run.check(), kind, key, method);
+      const origin = nested && pack(env.codec, nested.origin);
       const begin = (): void => {
         const until = env.elapsed() + kind.limits.timeout;
-        this.#begin({ key, call, origin, id, trace, run, until, timesSent: 0, resolve, reject });
+        this.#begin({ key, call, nested, origin, trace, run, until, timesSent: 0, resolve, reject });
       };
       if (!run) begin();
       else run.confirmed().then(() => running.run(undefined, begin), reject);
@@ -185,9 +185,12 @@ export class Calls {
     this.#had += 1;
     const open = this.#open.get(number);
     if (!open) return;
-    const { run, id } = open;
-    run?.calls?.answered(hasEffects !== 0, () => this.#connection?.send(['release', id]));
+    open.nested?.answered(hasEffects !== 0, this.#release.bind(this, open.nested.origin.id));
     this.#answer(number, open, [kind, data]);
+  }
+
+  #release(id: string): void {
+    this.#connection?.send(['release', id]);
   }
 
   #answer(number: number, open: OpenCall, answer: Answer): void {
@@ -216,8 +219,9 @@ export class Calls {
   }
 
   /** Without an answer or a cause, the call has timed out. */
-  #end(number: number, { key, run, answer, sentBy, resolve, reject }: OpenCall, cause?: Error): void {
+  #end(number: number, { key, run, nested, answer, sentBy, resolve, reject }: OpenCall, cause?: Error): void {
     if (!this.#open.delete(number)) return;
+    nested?.ended();
     if (number === this.#lowest) this.#lowest = this.#open.keys().next().value ?? Infinity;
     if (this.#idle && this.#lowest > this.#idle.last) this.#idle.resolve();
     if (answer?.[0] === 'result') return resolve(unpack(this.env.codec, answer[1]));
@@ -237,7 +241,7 @@ function isFault(error: Error): boolean {
   return error instanceof GroupRefused || error instanceof RequestRefused || error instanceof ShardLost;
 }
 
-/** The origin of a call that a method makes. Throws if its target waits for that method. */
-function originIn(run: Run, target: Kind, key: string, method: string): Origin {
+/** A call that a method makes. Throws if its target waits for that method. */
+function nestedIn(run: Run, target: Kind, key: string, method: string): NestedCall {
   return (run.calls ??= new NestedCalls(run.runner.kind, run.key, run.title, run.origin)).next(target, key, method);
 }

@@ -33,6 +33,8 @@ export class Activation {
   /** The effects for its next commit, and the round of its last. */
   readonly draft: Effect[] = [];
   round = 0;
+  /** The calls of other objects' methods that wait for it or run. */
+  awaited = 0;
   /** Its runs since its last pause. */
   streak = 0;
 
@@ -88,27 +90,29 @@ export class Coordinator implements Runner {
   }
 
   /** Puts a task behind those of its key. */
-  enqueue(key: string, task: Task): void {
+  enqueue(key: string, task: Task): Activation {
     let activation = this.activations.get(key);
     if (!activation) this.activations.set(key, (activation = new Activation(key, this.term.stateOf(key))));
     if (key !== this.#lastKey) [this.#lastKey, this.#sharedAt] = [key, this.env.elapsed()];
     activation.tasks.push(task);
     if (!activation.isBusy) this.#wake(activation);
+    return activation;
   }
 
   /** Runs a method. Calls `end` when there is room for its effects, unless the term is over first. */
   run(
-    { key, stored }: Activation,
+    activation: Activation,
     call: Packed,
     origin: Origin,
     end: (outcome: Outcome, run: Run) => void,
   ): Promise<void> | void {
+    const { key, stored } = activation;
     const run = new Run(this, key, origin);
     const admit = (outcome: Outcome, patience = this.kind.limits.timeLimit): Promise<void> | void => {
       if (this.isOver) return;
       if (outcome.effects.length === 0) return end(outcome, run);
       if (this.#unconfirmedBytes > this.kind.bytesMax) return this.confirmed().then(() => admit(outcome, patience));
-      const obstacle = obstacleTo(this.term, run, outcome.effects, patience > 0);
+      const obstacle = obstacleTo(this.term, run, outcome.effects, patience > 0, activation.awaited > 0);
       if (!obstacle?.waits) return end(obstacle ? this.busy(key, obstacle.why) : outcome, run);
       const pause = new Promise<void>((resolve) => this.env.after(pollMillis, resolve));
       return pause.then(() => admit(outcome, patience - pollMillis));

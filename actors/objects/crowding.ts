@@ -24,6 +24,7 @@ export function obstacleTo(
   { key, origin, targets, runner: { kind } }: Run,
   effects: readonly Effect[],
   hasTime: boolean,
+  isAwaited: boolean,
 ): { readonly why: string; readonly waits: boolean } | undefined {
   const [timers, { inboxMax }] = [shared.timers.get(key), kind.limits];
   const added = effects.filter((effect) => effect[0] === 'after' && !timers?.has(effect[3] ?? '')).length;
@@ -31,12 +32,13 @@ export function obstacleTo(
   if (added > (origin.isTimer ? 1 : 0) && added + (timers?.size ?? 0) > inboxMax)
     return { why: `it may have ${inboxMax} timers; raise inboxMax`, waits: false };
   if (!effects.some(([effect]) => effect === 'send')) return undefined;
-  // a key that others may wait for waits for none, so no cycle stands still
-  const [isCall, waits] = [!origin.root, hasTime && !isFull(kind, shared, key)];
+  const [isCall, isOwnFull] = [!origin.root, isFull(kind, shared, key)];
   if (backlog >= backlogHigh[isCall ? 'calls' : 'letters'])
-    return { why: 'its shard has too many unconfirmed sends', waits: waits && isCall };
+    return { why: 'its shard has too many unconfirmed sends', waits: isCall && hasTime && !isOwnFull };
+  // a key that other objects may wait for waits for no inbox, so no cycle stands still
+  if (isAwaited || isOwnFull) return undefined;
   const why = targets?.map((target) => target[whyFull]?.()).find(Boolean);
-  return why !== undefined && (isCall || waits) ? { why, waits } : undefined;
+  return why !== undefined && (isCall || hasTime) ? { why, waits: hasTime } : undefined;
 }
 
 /** Tells a coordinator's clients of its full inboxes. */

@@ -11,6 +11,8 @@ export interface Origin {
   readonly keep: number;
   /** True if no earlier run can have had this id. */
   readonly isFirst?: boolean | undefined;
+  /** The number of the last call in its series that had ended when it was made. It may be the retry of one up to that. */
+  readonly follows?: number;
   /** The objects that wait for it: the address and the title of each. */
   readonly chain?: readonly (readonly [address: string, title: string])[];
   /** The ref and the id of the letter that has caused it, and the number of that letter's failures. */
@@ -21,12 +23,21 @@ export interface Origin {
   readonly isTimer?: boolean;
 }
 
+/** One call of a run. */
+export interface NestedCall {
+  readonly origin: Origin;
+  /** Notes its answer. `release` tells its target to drop the memo. */
+  answered(hasEffects: boolean, release: () => void): void;
+  /** Notes that the method learns of its end. */
+  ended(): void;
+}
+
 /** The calls of one run. */
 export class NestedCalls {
   /** The calls that have had effects, or may have. */
   effective = 0;
-  /** The number of calls so far, by target and method. */
-  readonly #numbers = new Map<string, number>();
+  /** By target and method: the numbers of the last call that was made, and of the last that has ended. */
+  readonly #series = new Map<string, { made: number; ended: number }>();
   readonly #releases: (() => void)[] = [];
   readonly #chain: NonNullable<Origin['chain']>;
 
@@ -39,8 +50,8 @@ export class NestedCalls {
     this.#chain = [...(origin.chain ?? []), [JSON.stringify([kind.name, key]), Buffer.from(title).toString()]];
   }
 
-  /** The origin of the next call. Throws if its target waits for this run. */
-  next(target: Kind, key: string, method: string): Origin {
+  /** The next call. Throws if its target waits for this run. */
+  next(target: Kind, key: string, method: string): NestedCall {
     const { origin, kind } = this;
     const address = JSON.stringify([target.name, key]);
     const first = this.#chain.findIndex(([each]) => each === address);
@@ -48,23 +59,26 @@ export class NestedCalls {
       const members = [...this.#chain.slice(first).map(([, title]) => title), `${target.title(key)}.${method}`];
       throw new CallFailed('cycle', `these would wait for each other: ${members.join(' > ')}; make one a ctx.send`);
     }
-    const number = (this.#numbers.get(address + method) ?? 0) + 1;
-    this.#numbers.set(address + method, number);
+    const series = this.#series.get(address + method) ?? { made: 0, ended: 0 };
+    this.#series.set(address + method, series);
+    const number = ++series.made;
+    const hash = createHash('sha256').update(`${origin.id} ${address}${method}`).digest();
     this.effective += 1;
-    const series = createHash('sha256').update(`${origin.id} ${address}${method}`).digest();
     return {
-      ...origin,
-      id: `${series.toString('base64url', 0, 18)}.${number}`,
-      chain: this.#chain,
-      isTimer: false,
-      keep: origin.keep + kind.limits.timeLimit + 2 * target.limits.timeout,
+      origin: {
+        ...origin,
+        id: `${hash.toString('base64url', 0, 18)}.${number}`,
+        follows: series.ended,
+        chain: this.#chain,
+        isTimer: false,
+        keep: origin.keep + kind.limits.timeLimit + 2 * target.limits.timeout,
+      },
+      answered: (hasEffects, release) => {
+        if (!hasEffects) this.effective -= 1;
+        this.#releases.push(release);
+      },
+      ended: () => void (series.ended = Math.max(series.ended, number)),
     };
-  }
-
-  /** Notes the answer to a call. `release` tells its target to drop the memo. */
-  answered(hasEffects: boolean, release: () => void): void {
-    if (!hasEffects) this.effective -= 1;
-    this.#releases.push(release);
   }
 
   /** Call it when no further run can come. After an earlier run the memos must expire instead: it may still be calling. */

@@ -26,7 +26,7 @@ export interface Letter {
 /** A letter's place in its box: a timer's name, or else the id. */
 export type Slot = string | number;
 
-/** The answer to a call that a method has made. That of a series is the number of its last call with effects. */
+/** The answer to a call that a method has made. That of a series is the number up to which none runs again. */
 export interface Memo {
   readonly digest: string;
   readonly answer: Answer;

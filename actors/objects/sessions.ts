@@ -63,27 +63,23 @@ export class Session {
     if (had > this.#had) this.#forget(had);
     const known = term.shared.sessions.get(connection.client)?.answers.get(number);
     if (known) return this.#reply([known[0], number, known[1]]);
-    // a method's call is never refused, since that of an earlier run may commit
-    const excess = origin === undefined ? this.#excessAt(key) : undefined;
-    if (excess !== undefined) return this.#endUnwritten(key, number, coordinator.busy(key, excess).answer);
     const [until, isFirst] = [env.elapsed() + timeout, timesSent === 1];
+    if (origin !== undefined) {
+      const given = unpack(env.codec, origin) as Origin;
+      return this.#takeNested(number, key, call, { ...given, isFirst: given.isFirst && isFirst, trace }, until);
+    }
+    // a method's call is never refused, since that of an earlier run may commit
+    const excess = this.#excessAt(key);
+    if (excess !== undefined) return this.#endUnwritten(key, number, coordinator.busy(key, excess).answer);
     coordinator.enqueue(key, (activation) => {
       // its caller has timed out
       if (env.elapsed() > until) return;
-      if (origin === undefined) {
-        const own = { id: `${connection.client}:${number}`, keep: 2 * timeout, isFirst, trace };
-        return coordinator.run(activation, call, own, ({ answer, effects }, { calls }) => {
-          if (calls) this.#whenHad.set(this.#replies, calls.release);
-          if (effects.length === 0) return this.#endUnwritten(key, number, answer);
-          this.#stage(activation, [...effects, ...this.#keeping(number, answer)]);
-          this.#reply([answer[0], number, answer[1]], overhears === 1);
-        });
-      }
-      const given = unpack(env.codec, origin) as Origin;
-      const nested = { ...given, isFirst: given.isFirst && isFirst, trace };
-      return this.memos.run(activation, call, nested, ({ answer, effects }, hasEffects) => {
-        if (effects.length > 0) this.#stage(activation, effects);
-        this.#reply([answer[0], number, answer[1], Number(hasEffects)]);
+      const own = { id: `${connection.client}:${number}`, keep: 2 * timeout, isFirst, trace };
+      return coordinator.run(activation, call, own, ({ answer, effects }, { calls }) => {
+        if (calls) this.#whenHad.set(this.#replies, calls.release);
+        if (effects.length === 0) return this.#endUnwritten(key, number, answer);
+        this.#stage(activation, [...effects, ...this.#keeping(number, answer)]);
+        this.#reply([answer[0], number, answer[1]], overhears === 1);
       });
     });
   }
@@ -99,6 +95,18 @@ export class Session {
     if (this.#hasWritten || coordinator.term.shared.sessions.has(client))
       coordinator.stageForShard(['forget', client, lowest]);
     [this.#lowest, this.#hasWritten] = [lowest, false];
+  }
+
+  #takeNested(number: number, key: string, call: Packed, origin: Origin, until: number): void {
+    const { coordinator, memos } = this;
+    coordinator.enqueue(key, (activation) => {
+      if (coordinator.env.elapsed() > until) return void (activation.awaited -= 1);
+      return memos.run(activation, call, origin, ({ answer, effects }, hasEffects) => {
+        activation.awaited -= 1;
+        if (effects.length > 0) this.#stage(activation, effects);
+        this.#reply([answer[0], number, answer[1], Number(hasEffects)]);
+      });
+    }).awaited += 1;
   }
 
   #excessAt(key: string): string | undefined {

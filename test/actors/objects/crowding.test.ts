@@ -66,3 +66,19 @@ test('two full inboxes that send to each other drain without a pause', async (t)
   await domain.advance(1000);
   t.deepEqual([(await list('x')).length, (await list('y')).length], [10, 10]);
 });
+
+test('a full object can await one that sends back to it, and one whose call waits for it', async (t) => {
+  const { domain, act, lists } = await started(t, { inboxMax: 3 });
+  let done = 0;
+  const back = script((ctx, here) => ctx.send(here.lists.of('full')).add('back'));
+  const job = script(async (_, here) => {
+    await here.sleep(20);
+    await here.lists.of('other').act(back);
+    done += 1;
+  });
+  await domain.until(act('source', (ctx, here) => upTo(10).forEach(() => ctx.send(here.lists.of('full')).act(job))));
+  await domain.advance(10);
+  await domain.until(lists.of('other').act(back), 100);
+  await domain.advance(1000);
+  t.is(done, 10);
+});

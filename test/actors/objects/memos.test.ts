@@ -115,3 +115,50 @@ test('a memo stays if an earlier coordinator may still run its send', async (t) 
   await domain.advance(1000);
   t.deepEqual([await list('to'), replica(cohorts[0]).shared.memos.size], [[0], 1]);
 });
+
+test('a call that has thrown runs anew if one beside it has committed', async (t) => {
+  const { domain, lists, list } = await started(t);
+  let runs = 0;
+  const unlucky = script((ctx) => (++runs === 1 ? fail() : ctx.state.push('second')));
+  const lucky = script((ctx) => ctx.state.push('first'));
+  const job = script((_, here) => Promise.all([unlucky, lucky].map((each) => here.lists.of('to').act(each))));
+  dispatch(lists.of('k'), ['act', job]);
+  await domain.advance(500);
+  t.deepEqual(await list('to'), ['first', 'second']);
+});
+
+test('the memos of a chain stay while its send is tried again', async (t) => {
+  const { domain, lists, list } = await started(t);
+  let [pays, forwards] = [0, 0];
+  const pay = script((ctx) => (++pays === 1 ? fail() : ctx.state.push('paid')));
+  const forward = script(async (_, here) => {
+    const isSecond = ++forwards === 2;
+    await here.lists.of('last').act(pay);
+    if (isSecond) fail();
+  });
+  dispatch(lists.of('k'), ['act', script((_, here) => here.lists.of('middle').act(forward))]);
+  await domain.advance(3000);
+  t.deepEqual([await list('last'), forwards], [['paid'], 3]);
+});
+
+test('the memos of a chain stay on disk when an object in its middle is lost', async (t) => {
+  const middles = new Map<string, Lists>();
+  const spawn: typeof spawnLists = (system, node) => {
+    middles.set(node, spawnLists(system, node, {}, 'middles'));
+    return spawnLists(system, node, { durable: true });
+  };
+  const { domain, lists } = await started(t, { durable: true }, { spawn });
+  let runs = 0;
+  const forward = script((_, { node }) => domain.node(node).actors.of('last').add('paid'));
+  const job = script(async (_, { node }) => {
+    await middles.get(node)!.of('k').act(forward);
+    if (++runs === 1) await never;
+  });
+  dispatch(lists.of('k'), ['act', job]);
+  await domain.until(() => runs === 1);
+  await domain.advance(500);
+  domain.losePower();
+  for (const node of ['a', 'z']) domain.start(node);
+  await domain.until(() => runs === 2);
+  t.deepEqual(await domain.until(domain.node('z').actors.of('last').list()), ['paid']);
+});
