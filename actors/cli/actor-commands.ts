@@ -54,17 +54,19 @@ export async function showActor(context: CommandContext, name: string, text: str
   const [key, shards] = [checkedKey(keyIn(text)), await shardsOf(context, name)];
   const { actor } = await context.ask(groupOf(name, shards, shardOf(key, shards.length)), 'actor.get', { key });
   if (actor === null) throw new Error(`'${name}' has no actor with the key '${key}'`);
-  const state = decodeShown(actor.state);
+  const { version, failed } = actor;
+  const stored = actor.state && { version, state: decodeShown(actor.state) };
   const timers = actor.timers.map((timer) => ({ ...timer, message: (decodeShown(timer.message) as unknown[])[1] }));
   const inbox = actor.inbox?.map((sent) => ({ ...sent, message: decodeShown(sent.message) }));
-  const all = { key, version: actor.version, state, timers, ...(inbox && { inbox }) };
-  await print(`${jsonOf(context.flags.json ? all : state)}\n`);
+  const all = { key, ...stored, timers, ...(inbox && { inbox, failed }) };
+  await print(`${context.flags.json ? jsonOf(all) : stored ? jsonOf(stored.state) : 'no state is stored'}\n`);
   for (const timer of context.flags.json ? [] : timers) {
     const title = timer.name === null ? 'timer' : `timer '${timer.name}'`;
     await context.say(`${title} in ${Math.ceil(timer.dueIn / 1000)} s: ${jsonOf(timer.message)}`, timer);
   }
   for (const { failures, message } of context.flags.json ? [] : (inbox ?? []))
     await print(`inbox${failures > 0 ? `, after ${counted(failures, 'failure')}` : ''}: ${jsonOf(message)}\n`);
+  if (failed && !context.flags.json) await print(`${failed} failed: see nact-groups failed list ${name}\n`);
 }
 
 /** Sends an encoded message. `ask` prints the reply. */

@@ -137,7 +137,7 @@ export class Calls {
     const number = (numbers.get(this.env) ?? 0) + 1;
     numbers.set(this.env, number);
     if (this.#open.set(number, open).size === 1) this.#lowest = number;
-    this.#cancelAlarm ??= this.env.after(this.kind.limits.timeout, () => this.#expire());
+    this.#setAlarm();
     if (this.#connection) this.#send(this.#connection, number, open);
     else this.dial();
   }
@@ -172,7 +172,7 @@ export class Calls {
       else this.listening.take(cells as FromFeed);
     };
     this.listening.use(connection);
-    this.#cancelAlarm ??= this.env.after(this.kind.limits.timeout, () => this.#expire());
+    this.#setAlarm();
     for (const [number, open] of this.#open) {
       if (open.answer) continue;
       if ((open.sentBy ?? connection.client) !== connection.client)
@@ -199,6 +199,11 @@ export class Calls {
     this.port.whenWatched(open.key, () => this.#end(number, open));
   }
 
+  #setAlarm(): void {
+    this.#cancelAlarm ??= this.env.after(this.kind.limits.timeout, () => this.#expire());
+  }
+
+  /** Ends the calls that have timed out. If none is left, it tells the coordinator. */
   #expire(): void {
     this.#cancelAlarm = undefined;
     for (const [number, open] of this.#open) {
@@ -207,7 +212,8 @@ export class Calls {
       // a result would promise that the watchers have its effect
       this.#end(number, { ...open, answer: undefined });
     }
-    this.#connection?.send(['rest', (numbers.get(this.env) ?? 0) + 1, this.#had]);
+    if (this.#connection) this.#connection.send(['rest', (numbers.get(this.env) ?? 0) + 1, this.#had]);
+    else this.dial();
   }
 
   #failAll(error: Error): void {
@@ -215,7 +221,7 @@ export class Calls {
     for (const [number, open] of this.#open) this.#end(number, open, error);
     this.listening.end(isFault(error) ? error : undefined);
     // the shard may come back with this node's answers, and keeps them until it hears from it
-    if (error instanceof ShardLost && this.#had > 0) this.env.after(this.kind.limits.timeout, this.dial);
+    if (error instanceof ShardLost) this.#setAlarm();
   }
 
   /** Without an answer or a cause, the call has timed out. */

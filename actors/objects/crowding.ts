@@ -51,6 +51,11 @@ export class FullKeys {
     private readonly term: ObjectTerm,
   ) {}
 
+  /** The key whose inbox has been full for longest. */
+  get first(): string | undefined {
+    return this.#keys.values().next().value;
+  }
+
   /** Tells one more client, until the result is called. */
   inform(client: Connection): () => void {
     this.#clients.add(client);

@@ -4,6 +4,7 @@ import type { KeptMessage, LayerMonitor } from '../sharding/index.js';
 import { type Packed, sizeOf, unpack } from '../common/packing.js';
 import type { Calls } from './calling.js';
 import type { Coordinator } from './coordinator.js';
+import type { FullKeys } from './crowding.js';
 import type { Control, Letter, Shared, Slot } from './replica.js';
 import type { Run } from './run.js';
 
@@ -22,6 +23,7 @@ function totalOf(boxes: Iterable<ReadonlyMap<Slot, Letter>>): [total: { count: n
 /** The monitor of one process. It runs no user's code, so it also serves for logs on disk. */
 export class Monitor implements LayerMonitor<Packed | undefined, Shared> {
   readonly #coordinators = new Map<number, Coordinator>();
+  readonly #fullKeys = new Map<number, FullKeys>();
 
   constructor(
     private readonly codec: Codec,
@@ -29,10 +31,11 @@ export class Monitor implements LayerMonitor<Packed | undefined, Shared> {
   ) {}
 
   /** Covers a coordinator until its term ends. */
-  add(coordinator: Coordinator): void {
+  add(coordinator: Coordinator, fullKeys: FullKeys): void {
     const { shard, signal } = coordinator.term;
     this.#coordinators.set(shard, coordinator);
-    signal.addEventListener('abort', () => this.#coordinators.delete(shard));
+    this.#fullKeys.set(shard, fullKeys);
+    signal.addEventListener('abort', () => this.#coordinators.delete(shard) && this.#fullKeys.delete(shard));
   }
 
   totals(shared: Shared): ReturnType<LayerMonitor['totals']> {
@@ -55,6 +58,10 @@ export class Monitor implements LayerMonitor<Packed | undefined, Shared> {
 
   settling(id: number, step: 'retry' | 'remove'): Control {
     return { $object: step === 'retry' ? step : 'discard', id };
+  }
+
+  fullKey(shard: number): string | undefined {
+    return this.#fullKeys.get(shard)?.first;
   }
 
   oldestRun(shard: number): Run | undefined {

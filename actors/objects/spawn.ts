@@ -86,8 +86,8 @@ class ObjectLayer implements ShardLayer<Stored, Shared, readonly Effect[]> {
 
   coordinate(term: ObjectTerm): void {
     const coordinator = new Coordinator(this.env, this.kind, term, this.#port, (key) => this.actors.of(key));
-    this.monitor.add(coordinator);
     const [feed, memos, fullKeys] = [new Feed(coordinator), new Memos(coordinator), new FullKeys(this.kind, term)];
+    this.monitor.add(coordinator, fullKeys);
     new Letters(coordinator, fullKeys, sweeper(coordinator));
     term.onConnection = (connection) => {
       const [session, stopInforming] = [new Session(coordinator, memos, connection), fullKeys.inform(connection)];

@@ -61,9 +61,11 @@ export interface ShardRow extends Readonly<Record<'holders' | 'incoming' | 'outg
 /** A keyed actor. A timer is due in so many milliseconds, and has its message as the shard gets it, behind the key. */
 export interface ActorRow {
   readonly version: number;
-  readonly state: EncodedValue;
+  /** Null for an object that has only sends or timers. */
+  readonly state: EncodedValue | null;
   readonly timers: readonly { readonly name: string | null; readonly dueIn: number; readonly message: EncodedValue }[];
-  /** Only for an object: its first waiting sends. */
+  /** Only for an object: its first waiting sends, and the number of its failed sends and timers. */
+  readonly failed?: number;
   readonly inbox?: readonly { readonly failures: number; readonly message: EncodedValue }[];
 }
 

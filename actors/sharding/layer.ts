@@ -137,6 +137,8 @@ export interface LayerMonitor<State = unknown, Shared = unknown> {
   stored(state: State): { readonly version: number; readonly state: unknown };
   /** The message that retries or removes a failed one. Its key replies true if that was there. */
   settling(id: number, step: 'retry' | 'remove'): unknown;
+  /** A key whose inbox is full, if this process coordinates the shard. */
+  fullKey(shard: number): string | undefined;
   /** The run that has been going on longest in this process. */
   oldestRun(shard: number): Parameters<LayerPort['timeRun']>[0] | undefined;
   /** This process's open work, in words that follow "shard 3". `isChosen`: it should coordinate the shard. */

@@ -102,10 +102,13 @@ function layeredIn(monitor: LayerMonitor, { host }: LocalMember, shard: ShardSta
     return { name, dueIn: Math.round(at - host.runtime.wall()), message: encode([key, message()]) };
   });
   const waiting = monitor.list(shard.shared, 'inbox', key).slice(0, inboxShownMax);
-  if (!shard.actors.has(key) && timers.length + waiting.length === 0) return null;
+  const failed = monitor.list(shard.shared, 'failed').filter((each) => each.key === key).length;
+  const isStored = shard.actors.has(key);
+  if (!isStored && timers.length + waiting.length + failed === 0) return null;
   const inbox = waiting.map(({ failures, message }) => ({ failures, message: encode(message()) }));
   const { version, state } = monitor.stored(shard.actors.get(key));
-  return { version, state: encode(state), timers: timers.sort((one, other) => one.dueIn - other.dueIn), inbox };
+  timers.sort((one, other) => one.dueIn - other.dueIn);
+  return { version, state: isStored ? encode(state) : null, timers, inbox, failed };
 }
 
 /** The call that a message stands for, if the ref has methods. Throws unless it names one. */

@@ -5,7 +5,7 @@ import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus, statusOf } 
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
 import { serverOf } from '../serving/servers.js';
 import { backlogOf } from './layer-backlog.js';
-import { currentPlacement, historyOf, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
+import { currentPlacement, historyOf, knownPlacement, labelOf, type LocalShard, type Sharding } from './sharding.js';
 import { slowCallOf, spelled } from './slow-keys.js';
 import { lastCopiesOf } from './waiting.js';
 
@@ -26,7 +26,7 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
     waiting() {
       const state = known();
       if (sharding.end) return [];
-      if (state) return [...troublesOf(sharding, state), ...handOversOf(state), ...failuresOf(sharding)];
+      if (state) return [...troublesOf(sharding, state), ...handOversOf(state), ...backlogsOf(sharding)];
       return knownPlacement(sharding) ? ['no process holds shards yet: start one without replica: false'] : [];
     },
     shard(number) {
@@ -117,10 +117,14 @@ function troublesOf(
   return [...lines, ...slowest.map((call) => `shard ${call.shard} is slow: ${spelled(call)}`)];
 }
 
-function failuresOf(sharding: Sharding): string[] {
+function backlogsOf(sharding: Sharding): string[] {
   const shards = sharding.shards.flatMap((shard) => (backlogOf(sharding, shard)?.pending().failed ? shard.number : []));
   const remedy = `see nact-groups failed list ${sharding.settings.name}`;
-  return shards.length > 0 ? [`${shardsThat(shards, 'has', 'have')} failed messages: ${remedy}`] : [];
+  const full = sharding.shards.flatMap(({ number }) => sharding.settings.layer?.monitor?.fullKey(number) ?? []);
+  return [
+    ...(shards.length > 0 ? [`${shardsThat(shards, 'has', 'have')} failed messages: ${remedy}`] : []),
+    ...full.slice(0, namedMax).map((key) => `the inbox of '${labelOf(sharding, key)}' is full, so its senders wait`),
+  ];
 }
 
 function handOversOf(state: PlacementState): string[] {

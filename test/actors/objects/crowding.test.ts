@@ -1,6 +1,7 @@
 /** A key with a full inbox slows those who send to it, and nobody else. */
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
+import { explain } from '../../../actors/index.js';
 import { outcomes, script, started, upTo } from './scripted.js';
 
 /** Starts a domain in which the key `full` is busy for a second, and has three sends in its inbox. */
@@ -37,6 +38,7 @@ test('calls and sends that send to a full inbox wait for room', async (t) => {
   dispatch(lists.of('sender'), ['act', send('send')]);
   await domain.advance(500);
   t.deepEqual([isDone, inboxOf('full'), inboxOf('sender')], [false, 3, 1]);
+  t.true(explain(domain.node('a').actors).waiting.includes("the inbox of 'full' is full, so its senders wait"));
   await domain.advance(600);
   t.deepEqual([isDone, (await list('full')).toSorted()], [true, [1, 2, 3, 'call', 'send']]);
 });

@@ -55,7 +55,8 @@ test('the command line shows and calls objects, and retries what has failed', as
   const [domain, bank] = [freshDomain(), { isDown: true }];
   const system = start({ name: domain }, groups({ domain, logger: rememberingLogger().logger, ...patient }));
   t.teardown(() => leaveDomain(system));
-  const ann = spawnTills(system, { shards: 2 }, bank).of('ann');
+  const tills = spawnTills(system, { shards: 2 }, bank);
+  const ann = tills.of('ann');
   const said = async (line: string): Promise<string> => {
     const { code, stdout, stderr } = await runCli(...line.split(' '), '--domain', domain);
     return `${code} ${stdout}${stderr}`;
@@ -71,11 +72,14 @@ test('the command line shows and calls objects, and retries what has failed', as
     await said('failed list tills'),
     /^0 \d-\d+ .*the bank is down\n {2}\["ann",\["pay"\]\]\n.* 1 failed message/,
   );
+  t.regex(await said('actor get tills ann'), /\n1 failed: see nact-groups failed list tills\n$/);
   bank.isDown = false;
   t.is(await said('failed retry tills --all'), "0 'tills' has retried 1 message.\n");
   await eventually(async () => (await ann.add(0)) === 6, 'the retry');
   dispatch(ann, ['wait', hour]);
   t.regex(await said('actor get tills ann'), /^0 6\ntimer 'in \d+' in \d+ s: \["pay"\]\ninbox: \["wait",3600000\]\n$/);
+  await tills.of('bob').plan(hour);
+  t.regex(await said('actor get tills bob'), /^0 no state is stored\ntimer /);
 });
 
 for (const cause of ['timer', 'nested call'] as const) {
