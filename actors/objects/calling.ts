@@ -105,7 +105,7 @@ export class Calls {
         );
       const call = pack(env.codec, [method, ...args]);
       kind.checkSize(key, 'the arguments', sizeOf(call));
-      const nested = run && nestedIn(run.check(), kind, key, method);
+      const nested = run && nestedIn(run.check(), kind, key, method, call);
       const origin = nested && pack(env.codec, nested.origin);
       const begin = (): void => {
         const until = env.elapsed() + kind.limits.timeout;
@@ -248,6 +248,11 @@ function isFault(error: Error): boolean {
 }
 
 /** A call that a method makes. Throws if its target waits for that method. */
-function nestedIn(run: Run, target: Kind, key: string, method: string): NestedCall {
-  return (run.calls ??= new NestedCalls(run.runner.kind, run.key, run.title, run.origin)).next(target, key, method);
+function nestedIn(run: Run, target: Kind, key: string, method: string, call: Packed): NestedCall {
+  return (run.calls ??= new NestedCalls(run.runner.kind, run.key, run.title, run.origin)).next(
+    target,
+    key,
+    method,
+    call,
+  );
 }

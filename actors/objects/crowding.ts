@@ -32,11 +32,11 @@ export function obstacleTo(
   if (added > (origin.isTimer ? 1 : 0) && added + (timers?.size ?? 0) > inboxMax)
     return { why: `it may have ${inboxMax} timers; raise inboxMax`, waits: false };
   if (!effects.some(([effect]) => effect === 'send')) return undefined;
-  const [isCall, isOwnFull] = [!origin.root, isFull(kind, shared, key)];
-  if (backlog >= backlogHigh[isCall ? 'calls' : 'letters'])
-    return { why: 'its shard has too many unconfirmed sends', waits: isCall && hasTime && !isOwnFull };
-  // a key that other objects may wait for waits for no inbox, so no cycle stands still
-  if (isAwaited || isOwnFull) return undefined;
+  // a key that other objects may wait for does not wait itself, so no cycle stands still
+  const [isCall, isWanted] = [!origin.root, isAwaited || isFull(kind, shared, key)];
+  if (backlog >= backlogHigh[isCall && !isAwaited ? 'calls' : 'letters'])
+    return { why: 'its shard has too many unconfirmed sends', waits: isCall && hasTime && !isWanted };
+  if (isWanted) return undefined;
   const why = targets?.map((target) => target[whyFull]?.()).find(Boolean);
   return why !== undefined && (isCall || hasTime) ? { why, waits: hasTime } : undefined;
 }

@@ -2,15 +2,15 @@
  * A target's part in the calls that methods make. Each run of a method repeats them, so a *memo* keeps each answer. The
  * calls of one method to one target's method are a *series*.
  *
- * Invariants: a call that has returned with effects never runs again. Nor does one that had ended when a call of its series
- * with effects was made, since that may have been its retry. Any other call runs anew in the next attempt of its letter.
+ * Invariants: a call that has returned with effects never runs again. Nor does one whose retry may have had effects.
+ * Any other call runs anew in the next attempt of its letter. After a conflict the numbers of a series mean nothing, so
+ * no more of it runs in that attempt.
  */
-import { createHash } from 'node:crypto';
 import { pack, type Packed } from '../common/packing.js';
 import type { Activation, Coordinator } from './coordinator.js';
 import { CallFailed } from './errors.js';
 import type { Origin } from './nesting.js';
-import type { Effect, Memo } from './replica.js';
+import type { Memo } from './replica.js';
 import { failure, type Outcome } from './run.js';
 import { tickMillis } from './sweeping.js';
 
@@ -36,30 +36,38 @@ export class Memos {
   ): Promise<void> | void {
     const { coordinator } = this;
     const { kind, env } = coordinator;
-    const { id, attempt = 0, follows = 0, keep, root } = origin;
-    const [series, number] = [id.slice(0, id.indexOf('.')), Number(id.slice(id.indexOf('.') + 1))];
-    const digest = createHash('sha256')
-      .update(call as string | Uint8Array)
-      .digest()
-      .toString('base64', 0, 15);
-    const known = this.#memoOf(id);
+    const { id, digest = '', attempt = 0, follows = 0, keep, root } = origin;
+    const [seriesId, number] = [id.slice(0, id.indexOf('.')), Number(id.slice(id.indexOf('.') + 1))];
+    const [known, series] = [this.#memoOf(id), this.#memoOf(seriesId)];
     const hadEffects = known !== undefined && (known.hasEffects ?? known.attempt === undefined);
-    const retried = Number(this.#memoOf(series)?.answer[1] ?? 0);
+    const [retried, brokenIn] = [Number(series?.answer[1] ?? 0), series?.attempt ?? -1];
     const holdsUntil = number <= retried ? Infinity : known ? (known.attempt ?? Infinity) : -1;
     if (known?.digest === digest && attempt <= holdsUntil)
       return end({ answer: known.answer, effects: [] }, hadEffects);
-    if (attempt < holdsUntil) return end(failure(kind, refusalOf(kind.title(activation.key), known)), hadEffects);
 
-    return coordinator.run(activation, call, origin, ({ answer, effects }, { calls }) => {
-      const hasEffects = hadEffects || effects.length > 0 || (calls?.effective ?? 0) > 0;
-      const isFinal = hasEffects && answer[0] === 'result';
-      const kept = { digest, hasEffects, ticks: Math.ceil(keep / tickMillis) + 1, root: root && pack(env.codec, root) };
-      const memos = [this.#draft(id, { ...kept, answer, attempt: isFinal ? undefined : attempt })];
-      if (hasEffects && follows > retried)
-        memos.push(this.#draft(series, { ...kept, answer: ['result', follows], attempt: undefined }));
-      end({ answer, effects: [...effects, ...memos] }, hasEffects);
-      for (const [, each, memo] of memos)
+    const kept = { digest, ticks: Math.ceil(keep / tickMillis) + 1, root: root && pack(env.codec, root) };
+    const commit = ({ answer, effects }: Outcome, hasEffects: boolean, memos: (readonly [string, Memo])[]): void => {
+      end({ answer, effects: [...effects, ...memos.map((each) => ['memo', ...each] as const)] }, hasEffects);
+      for (const [each, memo] of memos) {
+        this.#drafted.set(each, memo);
         coordinator.whenConfirmed(() => this.#drafted.get(each) === memo && this.#drafted.delete(each));
+      }
+    };
+    const seriesWith = (last: number, attempt: number) =>
+      [seriesId, { ...kept, answer: ['result', last], attempt }] as const;
+    if (attempt < holdsUntil || attempt <= brokenIn) {
+      const isConflict = known !== undefined || attempt <= brokenIn;
+      const refusal = failure(kind, refusalOf(kind.title(activation.key), isConflict));
+      return commit(refusal, hadEffects, isConflict && attempt > brokenIn ? [seriesWith(retried, attempt)] : []);
+    }
+    return coordinator.run(activation, call, origin, (outcome, { calls }) => {
+      const { answer, effects } = outcome;
+      const hasEffects = hadEffects || effects.length > 0 || (calls?.effective ?? 0) > 0;
+      const memo = { ...kept, answer, hasEffects, attempt: hasEffects && answer[0] === 'result' ? undefined : attempt };
+      commit(outcome, hasEffects, [
+        [id, memo],
+        ...(hasEffects && follows > retried ? [seriesWith(follows, brokenIn)] : []),
+      ]);
       if (calls && origin.isFirst) this.#keepBelow(id, calls.release, keep);
     });
   }
@@ -86,21 +94,16 @@ export class Memos {
   #memoOf(id: string): Memo | undefined {
     return this.#drafted.get(id) ?? this.coordinator.term.shared.memos.get(id);
   }
-
-  #draft(id: string, memo: Memo): Effect & readonly ['memo', string, Memo] {
-    this.#drafted.set(id, memo);
-    return ['memo', id, memo];
-  }
 }
 
-/** The error for a call that may not run, and whose memo is missing or has other arguments. */
-function refusalOf(title: string, known: Memo | undefined): CallFailed {
-  if (!known)
+/** The error for a call that may not run, and that no memo answers. */
+function refusalOf(title: string, isConflict: boolean): CallFailed {
+  if (!isConflict)
     return new CallFailed(
       'timeout',
       `a call of ${title} was not made in an earlier run, and a later one has committed`,
     );
   const remedy = 'derive them from its own arguments and ctx.id, or use ctx.send';
-  const why = `with other arguments than in an earlier run, whose call has committed: ${remedy}`;
+  const why = `with other arguments or in another order than in an earlier run, whose call has committed: ${remedy}`;
   return new CallFailed('conflict', `a method has called ${title} ${why}`);
 }

@@ -1,5 +1,6 @@
 /** A run's part in the calls that its method makes: it names them, and releases their memos. */
 import { createHash } from 'node:crypto';
+import type { Packed } from '../common/packing.js';
 import type { Kind } from './definition.js';
 import { CallFailed } from './errors.js';
 
@@ -11,7 +12,8 @@ export interface Origin {
   readonly keep: number;
   /** True if no earlier run can have had this id. */
   readonly isFirst?: boolean | undefined;
-  /** The number of the last call in its series that had ended when it was made. It may be the retry of one up to that. */
+  /** Of a method's call: its arguments, and the number of the last call in its series whose retry it may be. */
+  readonly digest?: string;
   readonly follows?: number;
   /** The objects that wait for it: the address and the title of each. */
   readonly chain?: readonly (readonly [address: string, title: string])[];
@@ -21,6 +23,12 @@ export interface Origin {
   /** The context of its caller's span. */
   readonly trace?: Uint8Array | undefined;
   readonly isTimer?: boolean;
+}
+
+/** A short name for some data. */
+export function digestOf(data: Packed, bytes = 18, encoding: BufferEncoding = 'base64url'): string {
+  const hash = createHash('sha256').update(data as string | Uint8Array);
+  return hash.digest().toString(encoding, 0, bytes);
 }
 
 /** One call of a run. */
@@ -36,8 +44,8 @@ export interface NestedCall {
 export class NestedCalls {
   /** The calls that have had effects, or may have. */
   effective = 0;
-  /** By target and method: the numbers of the last call that was made, and of the last that has ended. */
-  readonly #series = new Map<string, { made: number; ended: number }>();
+  /** By target and method: the numbers of the last call that was made, that has ended, and that had each digest. */
+  readonly #series = new Map<string, { made: number; ended: number; readonly alike: Map<string, number> }>();
   readonly #releases: (() => void)[] = [];
   readonly #chain: NonNullable<Origin['chain']>;
 
@@ -51,7 +59,7 @@ export class NestedCalls {
   }
 
   /** The next call. Throws if its target waits for this run. */
-  next(target: Kind, key: string, method: string): NestedCall {
+  next(target: Kind, key: string, method: string, call: Packed): NestedCall {
     const { origin, kind } = this;
     const address = JSON.stringify([target.name, key]);
     const first = this.#chain.findIndex(([each]) => each === address);
@@ -59,16 +67,18 @@ export class NestedCalls {
       const members = [...this.#chain.slice(first).map(([, title]) => title), `${target.title(key)}.${method}`];
       throw new CallFailed('cycle', `these would wait for each other: ${members.join(' > ')}; make one a ctx.send`);
     }
-    const series = this.#series.get(address + method) ?? { made: 0, ended: 0 };
+    const series = this.#series.get(address + method) ?? { made: 0, ended: 0, alike: new Map<string, number>() };
     this.#series.set(address + method, series);
-    const number = ++series.made;
-    const hash = createHash('sha256').update(`${origin.id} ${address}${method}`).digest();
+    const [number, digest] = [++series.made, digestOf(call, 15, 'base64')];
+    const follows = Math.max(series.ended, series.alike.get(digest) ?? 0);
+    series.alike.set(digest, number);
     this.effective += 1;
     return {
       origin: {
         ...origin,
-        id: `${hash.toString('base64url', 0, 18)}.${number}`,
-        follows: series.ended,
+        id: `${digestOf(`${origin.id} ${address}${method}`)}.${number}`,
+        digest,
+        follows,
         chain: this.#chain,
         isTimer: false,
         keep: origin.keep + kind.limits.timeLimit + 2 * target.limits.timeout,

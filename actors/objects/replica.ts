@@ -26,7 +26,10 @@ export interface Letter {
 /** A letter's place in its box: a timer's name, or else the id. */
 export type Slot = string | number;
 
-/** The answer to a call that a method has made. That of a series is the number up to which none runs again. */
+/**
+ * The answer to a call that a method has made. That of a series is the number up to which none runs again, and its
+ * `attempt` is that of its last conflict.
+ */
 export interface Memo {
   readonly digest: string;
   readonly answer: Answer;
