@@ -1,9 +1,12 @@
 /** Calls, sends, timers and watchers of objects, through a crash of each node. */
 import test from 'ava';
 import type { Ref } from 'nact';
+import { hostOf } from '../../../actors/host/registry.js';
 import { read } from '../../../actors/index.js';
+import { followDomain } from '../../../actors/messages/remote.js';
 import { defineObject, emitted, spawnObjects, watch } from '../../../actors/objects/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
+import { started } from './scripted.js';
 
 function spawnBoth(system: Ref<never>, durable: boolean) {
   const till = defineObject({
@@ -73,3 +76,12 @@ for (const durable of [false, true]) {
     });
   }
 }
+
+test('a node is served that the domain has let in twice, since it had missed the first time', async (t) => {
+  const { domain, lists } = await started(t);
+  const host = hostOf(domain.node('a').system);
+  const config = host.incarnation.domain!;
+  followDomain(host, { ...config, nodes: config.nodes.filter(({ id }) => id !== domain.node('z').id) });
+  followDomain(host, config);
+  t.is(await domain.until(lists.of('k').add(0), 1000), 1);
+});
