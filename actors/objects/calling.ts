@@ -237,8 +237,10 @@ export class Calls {
       return run.signal.addEventListener('abort', () => reject(run.signal.reason));
     const late = this.#connection ? 'its coordinator has not answered' : 'its shard has had no coordinator';
     const why = cause?.message ?? `${late} within ${this.kind.limits.timeout} ms: see explain`;
-    const text = `a call of ${this.kind.title(key)} ${sentBy ? 'has an unknown outcome' : 'was not made'}: ${why}`;
-    reject(new CallFailed(cause ? 'unavailable' : 'timeout', text, sentBy !== undefined, cause && { cause }));
+    // an earlier run may have made it
+    const isUnknown = sentBy !== undefined || (nested !== undefined && !nested.origin.isFirst);
+    const text = `a call of ${this.kind.title(key)} ${isUnknown ? 'has an unknown outcome' : 'was not made'}: ${why}`;
+    reject(new CallFailed(cause ? 'unavailable' : 'timeout', text, isUnknown, cause && { cause }));
   }
 }
 

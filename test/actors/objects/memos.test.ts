@@ -1,6 +1,7 @@
 /** A method's calls of other objects take effect once, also if it repeats them itself, and are remembered only while needed. */
 import test from 'ava';
 import { dispatch } from 'nact';
+import type { CallFailed } from '../../../actors/objects/index.js';
 import { fail, type Lists, never, nodes, outcomes, script, spawnLists, started, upTo } from './scripted.js';
 
 /** A send that repeats a call until one try succeeds. Its first attempt then fails, and its second keeps the result. */
@@ -187,4 +188,18 @@ test('a try that was still open when its retry was made does not run again', asy
   );
   await domain.advance(1000);
   t.deepEqual([await list('slow'), await list('quick')], [['paid'], ['paid']]);
+});
+
+test('a repeated call that cannot be made now has an unknown outcome', async (t) => {
+  const targets = new Map<string, Lists>();
+  const spawn: typeof spawnLists = (system, node) => {
+    targets.set(node, spawnLists(system, node, { replica: false, timeout: 50 }, 'unheld'));
+    return spawnLists(system, node);
+  };
+  const { domain, lists } = await started(t, {}, { spawn });
+  const doubts: boolean[] = [];
+  const note = ({ mayHaveTakenEffect }: CallFailed): never => (doubts.push(mayHaveTakenEffect), fail());
+  dispatch(lists.of('k'), ['act', script((_, { node }) => targets.get(node)!.of('to').add(0).catch(note))]);
+  await domain.advance(500);
+  t.deepEqual(doubts, [false, true, true]);
 });
