@@ -1,20 +1,21 @@
 /** A process's calls to the objects of one shard. It sends the open ones, in their order, to each new coordinator. */
-import { type Environment, GroupRefused, RequestRefused, ShardLost } from '../index.js';
+import { type Environment, GroupRefused, InvalidOption, RequestRefused, ShardLost } from '../index.js';
 import type { Connection, LayerPort } from '../sharding/index.js';
 import { pack, type Packed, sizeOf, unpack } from '../common/packing.js';
 import type { Thrown } from '../common/thrown.js';
 import type { Kind } from './definition.js';
 import { CallFailed, errorOf } from './errors.js';
 import { type FromFeed, Listening } from './events.js';
-import { NestedCalls, type NestedCall } from './nesting.js';
+import { digestOf, NestedCalls, type NestedCall, type Origin } from './nesting.js';
 import type { Answer, Effect } from './replica.js';
 import { type Run, running } from './run.js';
 import type { CallMessage, ReplyMessage } from './sessions.js';
+import type { Caller } from './types.js';
 
 interface OpenCall {
   readonly key: string;
   readonly call: Packed;
-  /** Only a method's call has these. */
+  /** Only a method's call has this. */
   readonly nested: NestedCall | undefined;
   readonly origin: Packed | undefined;
   readonly trace: Uint8Array | undefined;
@@ -73,9 +74,9 @@ export class Calls {
   }
 
   /** Calls a method. */
-  call(key: string, method: string, args: readonly unknown[]): Promise<unknown> {
+  call(key: string, method: string, args: readonly unknown[], caller?: Caller): Promise<unknown> {
     const [span, run] = [this.port.span(method), running.getStore()];
-    const result = this.#call(key, method, args, span?.context, run?.hasReturned ? undefined : run);
+    const result = this.#call(key, method, args, span?.context, run?.hasReturned ? undefined : run, caller);
     if (!span && !run) return result;
     const observed: Promise<unknown> = result.then(
       (value) => (span?.end(), value),
@@ -95,6 +96,7 @@ export class Calls {
     args: readonly unknown[],
     trace: Uint8Array | undefined,
     run: Run | undefined,
+    caller: Caller | undefined,
   ): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const { env, kind } = this;
@@ -105,8 +107,12 @@ export class Calls {
         );
       const call = pack(env.codec, [method, ...args]);
       kind.checkSize(key, 'the arguments', sizeOf(call));
+      if (run && caller?.idempotencyKey !== undefined)
+        throw new InvalidOption(`the calls of ${run.title} take effect once already: leave out idempotencyKey`);
       const nested = run && nestedIn(run.check(), kind, key, method, call);
-      const origin = nested && pack(env.codec, nested.origin);
+      const given = nested ? { ...nested.origin, user: caller?.user } : caller && originFor(caller, kind, key);
+      const origin = given && pack(env.codec, given);
+      if (origin !== undefined) kind.checkSize(key, 'the arguments and the user', sizeOf(call) + sizeOf(origin));
       const begin = (): void => {
         const until = env.elapsed() + kind.limits.timeout;
         this.#begin({ key, call, nested, origin, trace, run, until, timesSent: 0, resolve, reject });
@@ -247,6 +253,13 @@ export class Calls {
 /** False for an error that only says that this process has left, or was excluded. */
 function isFault(error: Error): boolean {
   return error instanceof GroupRefused || error instanceof RequestRefused || error instanceof ShardLost;
+}
+
+/** Each repetition is a new attempt, so that the calls of its method that changed nothing run anew. */
+function originFor({ user, idempotencyKey }: Caller, { name, env, limits }: Kind, key: string): Partial<Origin> {
+  if (idempotencyKey === undefined) return { user };
+  const id = digestOf(JSON.stringify([name, key, user?.id, idempotencyKey]));
+  return { user, id, attempt: Math.floor(env.now()), keep: limits.rememberFor + 2 * limits.timeout };
 }
 
 /** A call that a method makes. Throws if its target waits for that method. */

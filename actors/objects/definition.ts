@@ -57,11 +57,13 @@ function checkCode(code: Code): void {
 export function limitsIn(props: ObjectProps) {
   const { timeLimit = 10_000, timeout = timeLimit + 20_000 } = props;
   const { stateBytesMax = 2 * 1024 * 1024, callsMax = 10_000, inboxMax = 10_000, attempts = 16 } = props;
-  const counts = { stateBytesMax, callsMax, inboxMax, attempts };
+  const { rememberFor = 300_000, rememberBytesMax = 256 * 1024 * 1024 } = props;
+  const counts = { stateBytesMax, callsMax, inboxMax, attempts, rememberBytesMax };
+  checkMillis('rememberFor', rememberFor);
   checkMillis('timeLimit', timeLimit);
   checkMillis('timeout', timeout);
   for (const [name, count] of Object.entries(counts)) checkCount(name, count);
-  return { timeLimit, timeout, ...counts };
+  return { timeLimit, timeout, rememberFor, ...counts };
 }
 
 /** The objects of one name, as this process knows them. */
@@ -69,6 +71,7 @@ export class Kind {
   /** The definitions, the newest first. */
   versions: readonly Code[] = [];
   limits = limitsIn({});
+  shards = 1;
   /** The most that one call may take or commit. A few of that size fit into a message, and each into a send. */
   readonly bytesMax: number;
   #label: (key: string) => string = String;
@@ -84,6 +87,7 @@ export class Kind {
   load(code: Code, props: ObjectProps): this {
     checkCode(code);
     this.limits = limitsIn(props);
+    this.shards = props.shards ?? 64;
     const from = (each?: Code): Code[] => (each ? [each, ...from(each.previous)] : []);
     this.versions = from(code);
     this.#label = props.label ?? String;

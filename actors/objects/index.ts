@@ -4,6 +4,7 @@
  * @module nact-groups/objects
  */
 export { watch } from '../sharding/index.js';
+export { callAs } from './call-as.js';
 export { defineObject } from './definition.js';
 export { CallFailed } from './errors.js';
 export { emitted, spawnObjects } from './spawn.js';

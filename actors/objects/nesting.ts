@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Packed } from '../common/packing.js';
 import type { Kind } from './definition.js';
 import { CallFailed } from './errors.js';
+import type { User } from './types.js';
 
 /** Where a call comes from. The calls that its method makes inherit this. */
 export interface Origin {
@@ -23,6 +24,7 @@ export interface Origin {
   /** The context of its caller's span. */
   readonly trace?: Uint8Array | undefined;
   readonly isTimer?: boolean;
+  readonly user?: User | undefined;
 }
 
 /** A short name for some data. */

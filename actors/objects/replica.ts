@@ -42,6 +42,13 @@ export interface Memo {
   readonly root: Packed | undefined;
 }
 
+/** A call with an idempotency key that has committed. It is kept `until` a tick; a commit counts that from its own. */
+export interface Receipt {
+  readonly digest: string;
+  readonly result: Packed;
+  readonly until: number;
+}
+
 /** What the objects of a shard share. */
 export interface Shared {
   /** The waiting sends, and the timers, by key. */
@@ -52,6 +59,8 @@ export interface Shared {
   /** By node: the answers that it may not have yet, and the tick of the last. */
   readonly sessions: Map<string, { readonly answers: Map<number, Answer>; tick: number }>;
   readonly memos: Map<string, Memo & { readonly until: number }>;
+  /** The receipts of each user, the oldest first, and their sizes. */
+  receipts?: { bytes: number; readonly byUser: Map<string, { bytes: number; readonly calls: Map<string, Receipt> }> };
   /** Counts the coordinators' sweeps. No clock can make it jump. */
   tick: number;
   /** The last events, for subscribers whose coordinator changes, and the number of all. */
@@ -71,6 +80,7 @@ export type Effect =
   | readonly ['forget', client: string, lowest: number]
   | readonly ['memo', id: string, memo: Memo]
   | readonly ['release', id: string]
+  | readonly ['receipt', user: string, id: string, receipt: Receipt]
   | readonly ['drop', ...ids: string[]]
   | readonly ['tick', ...absent: string[]];
 
@@ -207,6 +217,14 @@ function apply(shared: Shared, effect: Effect, ctx: KeyedContext): void {
       const memo = memos.get(effect[1]);
       return void (memo && memos.set(effect[1], { ...memo, root: undefined, until: tick + memo.ticks }));
     }
+    case 'receipt': {
+      const [, user, id, receipt] = effect;
+      const receipts = (shared.receipts ??= { bytes: 0, byUser: new Map() });
+      const own = receipts.byUser.get(user) ?? { bytes: 0, calls: new Map<string, Receipt>() };
+      own.calls.set(id, { ...receipt, until: tick + receipt.until });
+      for (const each of [own, receipts]) each.bytes += bytesOf(receipt);
+      return void receipts.byUser.set(user, own);
+    }
     case 'drop':
       for (const id of effect.slice(1)) if (memos.delete(id)) memos.delete(id.slice(0, id.indexOf('.')));
       return;
@@ -214,6 +232,22 @@ function apply(shared: Shared, effect: Effect, ctx: KeyedContext): void {
       for (const [id, { until, root }] of memos) if (until <= tick && root === undefined) memos.delete(id);
       for (const [client, session] of sessions)
         if (session.tick < tick - 1 && effect.includes(client)) sessions.delete(client);
+      if (shared.receipts) dropReceipts(shared.receipts, tick);
       shared.tick += 1;
+  }
+}
+
+function bytesOf({ result }: Receipt): number {
+  return 200 + sizeOf(result);
+}
+
+function dropReceipts(receipts: NonNullable<Shared['receipts']>, tick: number): void {
+  for (const [user, own] of receipts.byUser) {
+    for (const [id, receipt] of own.calls) {
+      if (receipt.until > tick) break;
+      own.calls.delete(id);
+      for (const each of [own, receipts]) each.bytes -= bytesOf(receipt);
+    }
+    if (own.calls.size === 0) receipts.byUser.delete(user);
   }
 }

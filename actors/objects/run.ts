@@ -221,6 +221,10 @@ class RunContext implements Context {
     return this.#run.origin.id;
   }
 
+  get user(): Context['user'] {
+    return this.#run.origin.user;
+  }
+
   get signal(): AbortSignal {
     return this.#run.signal;
   }

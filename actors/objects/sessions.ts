@@ -8,11 +8,13 @@ import type { Activation, Coordinator } from './coordinator.js';
 import { isFull } from './crowding.js';
 import type { Memos } from './memos.js';
 import type { Origin } from './nesting.js';
+import type { Receipts } from './receipts.js';
 import type { Answer, Effect } from './replica.js';
+import type { Outcome, Run } from './run.js';
 
 /**
  * A call on its way. Its caller waits for no number below `lowest`, and has `had` so many answers over this connection. It `overhears`
- * the answers in the commits that its own replica applies. Only a method's call has an origin.
+ * the answers in the commits that its own replica applies. Only a call of a method or of `callAs` has an origin.
  */
 export type CallMessage = readonly [
   number: number,
@@ -53,6 +55,7 @@ export class Session {
   constructor(
     private readonly coordinator: Coordinator,
     private readonly memos: Memos,
+    private readonly receipts: Receipts,
     private readonly connection: Connection,
   ) {}
 
@@ -64,23 +67,24 @@ export class Session {
     const known = term.shared.sessions.get(connection.client)?.answers.get(number);
     if (known) return this.#reply([known[0], number, known[1]]);
     const [until, isFirst] = [env.elapsed() + timeout, timesSent === 1];
-    if (origin !== undefined) {
-      const given = unpack(env.codec, origin) as Origin;
+    const given = origin === undefined ? undefined : (unpack(env.codec, origin) as Origin);
+    if (given?.chain)
       return this.#takeNested(number, key, call, { ...given, isFirst: given.isFirst && isFirst, trace }, until);
-    }
     // a method's call is never refused, since that of an earlier run may commit
     const excess = this.#excessAt(key);
     if (excess !== undefined) return this.#endUnwritten(key, number, coordinator.busy(key, excess).answer);
     coordinator.enqueue(key, (activation) => {
       // its caller has timed out
       if (env.elapsed() > until) return;
-      const own = { id: `${connection.client}:${number}`, keep: 2 * timeout, isFirst, trace };
-      return coordinator.run(activation, call, own, ({ answer, effects }, { calls }) => {
-        if (calls) this.#whenHad.set(this.#replies, calls.release);
+      const end = ({ answer, effects }: Outcome, run?: Run): void => {
+        if (run?.calls) this.#whenHad.set(this.#replies, run.calls.release);
         if (effects.length === 0) return this.#endUnwritten(key, number, answer);
         this.#stage(activation, [...effects, ...this.#keeping(number, answer)]);
         this.#reply([answer[0], number, answer[1]], overhears === 1);
-      });
+      };
+      if (given?.id !== undefined) return this.receipts.run(activation, call, { ...given, trace }, end);
+      const own = { id: `${connection.client}:${number}`, keep: 2 * timeout, isFirst, trace, user: given?.user };
+      return coordinator.run(activation, call, own, end);
     });
   }
 

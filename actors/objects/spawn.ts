@@ -5,6 +5,7 @@ import { type Environment, environment, type Previous } from '../index.js';
 import { type KeyedContext, type LayerPort, type Sharded, type ShardLayer, spawnSharded } from '../sharding/index.js';
 import { checkOptions, invalid } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';
+import { callFor } from './call-as.js';
 import { Calls } from './calling.js';
 import { Coordinator } from './coordinator.js';
 import { FullKeys, inboxReserve, isFull } from './crowding.js';
@@ -13,11 +14,12 @@ import { Feed, type ToFeed } from './events.js';
 import { Letters } from './letters.js';
 import { Memos } from './memos.js';
 import { Monitor } from './monitor.js';
+import { Receipts } from './receipts.js';
 import { commit, type Control, type Effect, emptyShared, type ObjectTerm, receive, type Shared } from './replica.js';
 import { whyFull } from './run.js';
 import { type CallMessage, Session } from './sessions.js';
 import { sweeper } from './sweeping.js';
-import type { Emitted, ObjectDefinition, ObjectProps, ObjectRef, Objects } from './types.js';
+import type { Caller, Emitted, ObjectDefinition, ObjectProps, ObjectRef, Objects } from './types.js';
 
 type Stored = Packed | undefined;
 
@@ -57,6 +59,9 @@ class ObjectLayer implements ShardLayer<Stored, Shared, readonly Effect[]> {
     return {
       ...Object.fromEntries(names.map((name) => [name, stub(name)])),
       [listen]: callsOf,
+      [callFor](this: { key: string }, method: string, args: unknown[], caller: Caller) {
+        return callsOf(this.key).call(this.key, method, args, caller);
+      },
       [whyFull](this: { key: string }) {
         return callsOf(this.key).isFull(this.key) ? `the inbox of ${kind.title(this.key)} is full` : undefined;
       },
@@ -87,10 +92,14 @@ class ObjectLayer implements ShardLayer<Stored, Shared, readonly Effect[]> {
   coordinate(term: ObjectTerm): void {
     const coordinator = new Coordinator(this.env, this.kind, term, this.#port, (key) => this.actors.of(key));
     const [feed, memos, fullKeys] = [new Feed(coordinator), new Memos(coordinator), new FullKeys(this.kind, term)];
+    const receipts = new Receipts(coordinator);
     this.monitor.add(coordinator, fullKeys);
     new Letters(coordinator, fullKeys, sweeper(coordinator));
     term.onConnection = (connection) => {
-      const [session, stopInforming] = [new Session(coordinator, memos, connection), fullKeys.inform(connection)];
+      const [session, stopInforming] = [
+        new Session(coordinator, memos, receipts, connection),
+        fullKeys.inform(connection),
+      ];
       connection.onClose = () => (stopInforming(), feed.drop(connection));
       connection.onMessage = (cells) => {
         if (typeof cells[0] === 'number') session.take(cells as CallMessage);

@@ -33,7 +33,8 @@ export function sweeper(coordinator: Coordinator): () => void {
     wake();
   };
   const wake = (): void => {
-    if (cancel || coordinator.isOver || term.shared.memos.size + absent().length === 0) return;
+    const { memos, receipts } = term.shared;
+    if (cancel || coordinator.isOver || memos.size + (receipts?.bytes ?? 0) + absent().length === 0) return;
     cancel = env.after(tickMillis, () => void sweep());
   };
   const following = domain(env.system).views.subscribe((view) => {

@@ -26,6 +26,59 @@ export type ArgsOf<Method> = Method extends (ctx: never, ...args: infer Args) =>
 export type Posts<Methods> = { readonly [Name in keyof Methods]: (...args: ArgsOf<Methods[Name]>) => void };
 
 /**
+ * An object's methods as their callers see them.
+ *
+ * @example
+ * ```ts
+ * const pay = (wallet: Results<{ pay(ctx: never, n: number): boolean }>): Promise<boolean> => wallet.pay(5);
+ * ```
+ */
+export type Results<Methods> = {
+  readonly [Name in keyof Methods]: (
+    ...args: ArgsOf<Methods[Name]>
+  ) => Promise<Methods[Name] extends (...args: never) => infer Result ? Awaited<Result> : never>;
+};
+
+/**
+ * The ref to any object with these methods.
+ *
+ * @example
+ * ```ts
+ * const pay = (wallet: MethodsOf<{ pay(ctx: never): void }>) => callAs(wallet, { user: { id: 'ann' } }).pay();
+ * ```
+ */
+export interface MethodsOf<Methods> {
+  readonly [typesOf]: { readonly methods: Methods };
+}
+
+/**
+ * Somebody for whom a call is made. Give it more fields with `declare module 'nact-groups/objects'`.
+ *
+ * @example
+ * ```ts
+ * const ann: User = { id: 'ann' };
+ * ```
+ */
+export interface User {
+  readonly id: string;
+}
+
+/**
+ * Options of {@link callAs}.
+ *
+ * @example
+ * ```ts
+ * const caller: Caller = { user: { id: 'ann' }, idempotencyKey: 'order 17' };
+ * ```
+ */
+export interface Caller {
+  /** The method gets a copy as `ctx.user`. */
+  readonly user?: User | undefined;
+  /** A repetition with this key, user and object gives the first result, if that call has committed within `rememberFor`. */
+  readonly idempotencyKey?: string | undefined;
+}
+
+/**
  * The first argument of each method. State, sends, timers and events take effect together when the method returns.
  *
  * @example
@@ -39,11 +92,13 @@ export interface ObjectContext<State, Event = never> {
   readonly key: string;
   /** Names this call, send or timer. It is the same if the method runs again, so it suits as an idempotency key. */
   readonly id: string;
+  /** Who calls, by a gateway or `callAs`. Undefined for any other call, and for sends and timers. */
+  readonly user: User | undefined;
   /** Aborts when this run can no longer commit: at its time limit, or when another process takes over. */
   readonly signal: AbortSignal;
   /** Runs a method of another object later, once. `this` stands for this object. Other targets take a message. */
   readonly send: {
-    <Methods>(to: { readonly [typesOf]: { readonly methods: Methods } }): Posts<Methods>;
+    <Methods>(to: MethodsOf<Methods>): Posts<Methods>;
     <Methods>(self: Methods): Posts<Methods>;
     <Sent>(to: Ref<Sent> | SendTarget<Sent>, message: NoInfer<Sent>): void;
   };
@@ -92,11 +147,8 @@ export interface ObjectDefinition<State, Methods, Event = never> {
  * const addTwice = (counter: Counter) => (dispatch(counter, ['add', 1]), counter.add(1));
  * ```
  */
-export type ObjectRef<State, Methods, Event = unknown> = {
-  readonly [Name in keyof Methods]: (
-    ...args: ArgsOf<Methods[Name]>
-  ) => Promise<Methods[Name] extends (...args: never) => infer Result ? Awaited<Result> : never>;
-} & GroupRef<{ [Name in keyof Methods]: readonly [Name, ...ArgsOf<Methods[Name]>] }[keyof Methods], State> & {
+export type ObjectRef<State, Methods, Event = unknown> = Results<Methods> &
+  GroupRef<{ [Name in keyof Methods]: readonly [Name, ...ArgsOf<Methods[Name]>] }[keyof Methods], State> & {
     readonly key: string;
     readonly [typesOf]: { readonly methods: Methods; readonly event: Event };
   };
@@ -147,6 +199,10 @@ export interface ObjectProps extends Omit<
   readonly inboxMax?: number | undefined;
   /** After so many failures, a send or timer is kept as failed. Default 16, which takes about seven minutes. */
   readonly attempts?: number | undefined;
+  /** A call with an idempotency key is remembered for at least so many milliseconds. Default 300,000. */
+  readonly rememberFor?: number | undefined;
+  /** The memory for those calls, in all shards together. Default 256 MiB. */
+  readonly rememberBytesMax?: number | undefined;
 }
 
 /**

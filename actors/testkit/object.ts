@@ -4,11 +4,12 @@ import { checkMillis, checkOptions } from '../common/checks.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
 import type { Thrown } from '../common/thrown.js';
 import { anyRefs } from '../messages/references.js';
+import { callFor } from '../objects/call-as.js';
 import { Kind } from '../objects/definition.js';
 import { errorOf } from '../objects/errors.js';
 import { commit, type Control, type Effect, emptyShared } from '../objects/replica.js';
 import { Run, type Runner } from '../objects/run.js';
-import type { ObjectDefinition, ObjectProps, ObjectRef } from '../objects/types.js';
+import type { Caller, ObjectDefinition, ObjectProps, ObjectRef, User } from '../objects/types.js';
 import { Misused } from './errors.js';
 
 /** So many timers at one instant count as an endless loop. */
@@ -87,8 +88,8 @@ export function testObject<State, Methods extends object, Event>(
   const ctx = { key, shared: emptyShared(), stamp: () => ++ids, remove() {}, send() {} };
   let stored = 'initialState' in options ? kind.stored(definition, options.initialState) : undefined;
 
-  const run = async (call: Packed, id: number, first: Effect[]): Promise<unknown> => {
-    const { answer, effects } = await new Run(runner, key, { id: `${key}:${id}`, keep: 0 }).begin(stored, call);
+  const run = async (call: Packed, id: number, first: Effect[], user?: User): Promise<unknown> => {
+    const { answer, effects } = await new Run(runner, key, { id: `${key}:${id}`, keep: 0, user }).begin(stored, call);
     if (answer[0] === 'error') throw errorOf(unpack(codec, answer[1]) as Thrown);
     stored = commit(codec, stored, [...first, ...effects], ctx as never);
     for (const effect of effects) {
@@ -113,10 +114,10 @@ export function testObject<State, Methods extends object, Event>(
     }
     now = end;
   };
-  for (const name of Object.keys(definition.methods))
-    Reflect.set(ref, name, async (...args: unknown[]) =>
-      inTurn(run.bind(undefined, pack(codec, [name, ...args]), ++ids, [])),
-    );
+  const call = async (name: string, args: readonly unknown[], { user }: Caller = {}): Promise<unknown> =>
+    inTurn(run.bind(undefined, pack(codec, [name, ...args]), ++ids, [], user));
+  Reflect.set(ref, callFor, call);
+  for (const name of Object.keys(definition.methods)) Reflect.set(ref, name, (...args: unknown[]) => call(name, args));
   return {
     ref: ref as ObjectRef<State, Methods, Event>,
     sends,

@@ -8,6 +8,7 @@ import type { ShardState } from '../../../actors/sharding/shard/state.js';
 export function leftoversAt(system: Ref<never>): string[] {
   return [...hostOf(system).members].flatMap(([group, { membership }]) => {
     const shared = (membership.state as ShardState | undefined)?.shared as Shared | undefined;
+    if (shared?.receipts?.bytes) return `${group} keeps ${shared.receipts.bytes} bytes of receipts`;
     return (['inboxes', 'timers', 'failed', 'memos', 'sessions'] as const).flatMap((part) => {
       const keys = [...(shared?.[part].keys() ?? [])];
       return keys.length > 0 ? `${group} keeps ${keys.length} ${part}, such as ${String(keys[0])}` : [];
