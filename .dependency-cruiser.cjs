@@ -94,7 +94,7 @@ module.exports = {
     {
       ...only(
         'actors',
-        { path: '^actors/', pathNot: '^actors/(cli|toolkit|inspector/page|telemetry|adapters)/' },
+        { path: '^actors/', pathNot: '^actors/(cli|toolkit|gateway|inspector/page|telemetry|adapters)/' },
         ['^actors/', '^lib/', '^transport/', packages('nact', 'rxjs', 'winston', 'cbor-x')],
         { builtins: true },
       ),
@@ -139,10 +139,33 @@ module.exports = {
       comment: 'objects use the public API alone, and so does what they share with the toolkit',
     },
     {
+      ...only(
+        'gateway',
+        { path: '^actors/gateway/' },
+        [
+          '^actors/(gateway/|common/|(objects/|sharding/|toolkit/)?index)',
+          packages('nact', 'rxjs', '@standard-schema/spec'),
+        ],
+        { builtins: true },
+      ),
+      comment: 'the gateway uses the public API alone',
+    },
+    {
+      ...only('client', { path: '^actors/client/' }, ['^actors/client/'], { builtins: false }),
+      comment: 'the client runs in browsers, and imports only itself',
+    },
+    {
+      name: 'nodes-do-not-use-the-gateway',
+      comment: 'a process without a gateway loads nothing of it',
+      severity: 'error',
+      from: { path: '^actors/', pathNot: '^actors/(gateway|client)/' },
+      to: { path: '^actors/(gateway|client)/' },
+    },
+    {
       name: 'nodes-do-not-use-objects',
       comment: 'a process without objects loads nothing of them',
       severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/(objects/|testkit/|cli/disk-objects)' },
+      from: { path: '^actors/', pathNot: '^actors/(objects/|gateway/|testkit/|cli/disk-objects)' },
       to: { path: '^actors/objects/' },
     },
     {
@@ -156,14 +179,21 @@ module.exports = {
       name: 'nodes-do-not-use-the-toolkit',
       comment: 'a process that uses no tool loads none',
       severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/(toolkit|adapters)/' },
+      from: { path: '^actors/', pathNot: '^actors/(toolkit|adapters|gateway)/' },
       to: { path: '^actors/(toolkit|adapters)/' },
+    },
+    {
+      name: 'the-gateway-loads-no-tool',
+      comment: 'it needs only the types of maps',
+      severity: 'error',
+      from: { path: '^actors/gateway/' },
+      to: { path: '^actors/toolkit/', dependencyTypesNot: ['type-only'] },
     },
     {
       name: 'nodes-do-not-use-sharding',
       comment: 'a process without sharded actors loads nothing of them',
       severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/(sharding|objects|toolkit|adapters|cli|testkit)/' },
+      from: { path: '^actors/', pathNot: '^actors/(sharding|objects|gateway|toolkit|adapters|cli|testkit)/' },
       to: { path: '^actors/sharding/' },
     },
     {
@@ -214,13 +244,13 @@ module.exports = {
         { path: '^examples/' },
         [
           '^examples/',
-          '^(dist/)?actors/(objects/|sharding/|telemetry/|testkit/|toolkit/)?index\\.(js|d\\.ts|ts)$',
-          packages('nact', 'rxjs', '@opentelemetry', 'express', 'croner'),
+          '^(dist/)?actors/(client/|gateway/|objects/|sharding/|telemetry/|testkit/|toolkit/)?index\\.(js|d\\.ts|ts)$',
+          packages('nact', 'rxjs', '@opentelemetry', 'express', 'croner', 'zod'),
         ],
         { builtins: true },
       ),
       comment:
-        'an example imports what a user would: nact-groups, nact, rxjs, OpenTelemetry, Express, croner and node:*',
+        'an example imports what a user would: nact-groups, nact, rxjs, OpenTelemetry, Express, croner, zod and node:*',
     },
     {
       name: 'examples-by-name',

@@ -11,6 +11,8 @@ const entries = [
   'nats',
   'sharding/index',
   'objects/index',
+  'gateway/index',
+  'client/index',
   'toolkit/index',
   'testkit/index',
   'telemetry/index',

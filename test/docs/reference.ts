@@ -37,6 +37,12 @@ const aroundGuides: Readonly<Record<string, string>> = {
   'cuts.md': '',
   'disk.md': '',
   'errors.md': 'declare const stock: GroupRef<{ readonly sku: string; readonly n: number }>;',
+  'gateway.md': `
+    type Bid = { readonly args: [number]; readonly result: boolean };
+    type Api = Gateway<{ auctions: Exposed<true, { price: number; isMine: boolean }, { bid: Bid }> }>;
+    declare const system: Ref<unknown>;
+    declare const client: Client<Api>;
+    declare const userOf: (request: unknown) => User | undefined;`,
   'guarantees.md': 'declare const system: Ref<unknown>;',
   'inspector.md': around,
   'metrics.md': 'declare const system: Ref<unknown>;',

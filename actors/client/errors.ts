@@ -1,0 +1,57 @@
+/** How a client's call or subscription fails. */
+
+/** What a gateway says of a failure: see docs/wire.md. */
+export interface Problem {
+  readonly status?: number;
+  readonly code?: string;
+  readonly detail?: string;
+  readonly name?: string;
+  readonly mayHaveTakenEffect?: boolean;
+  readonly issues?: readonly { readonly path: readonly (string | number)[]; readonly message: string }[];
+}
+
+/**
+ * A gateway has refused a request, or none has answered in time. If a method has thrown a listed error, this has its `name`
+ * and its message.
+ *
+ * @example
+ * ```ts
+ * const mustSignIn = (error: unknown) => error instanceof GatewayError && error.code === 'unauthenticated';
+ * ```
+ */
+export class GatewayError extends Error {
+  /** The cause: see docs/wire.md. The client itself says `timeout` and `closed`, and `http` for a proxy's answer. */
+  readonly code: string;
+  /** The HTTP status, or 0 without an answer. */
+  readonly status: number;
+  /** True if the call may have committed, or may still. */
+  readonly mayHaveTakenEffect: boolean;
+  /** What the schemas say of the arguments. Each path begins with the argument's index. */
+  readonly issues: NonNullable<Problem['issues']>;
+
+  constructor(problem: Problem, options?: ErrorOptions) {
+    super(problem.detail, options);
+    this.name = problem.name ?? 'GatewayError';
+    this.code = problem.code ?? 'http';
+    this.status = problem.status ?? 0;
+    this.mayHaveTakenEffect = problem.mayHaveTakenEffect ?? false;
+    this.issues = problem.issues ?? [];
+  }
+}
+
+/** The problem in an answer. One that no gateway has written says nothing about the call. */
+export async function problemIn(response: Response): Promise<Problem> {
+  const [{ status, url, headers }, text] = [response, await response.text()];
+  if (headers.get('content-type')?.startsWith('application/problem+json'))
+    return { ...(JSON.parse(text) as Problem), status };
+  return {
+    status,
+    detail: `${url} has answered ${status}, and not as a gateway does`,
+    mayHaveTakenEffect: status >= 500,
+  };
+}
+
+/** True if another try may succeed. */
+export function isPassing({ status = 0, code }: Problem): boolean {
+  return status === 408 || status === 429 || (status >= 500 && code !== 'failed');
+}

@@ -1,0 +1,8 @@
+/**
+ * Calls and watches what a gateway exposes, from a browser, Node.js, Bun or Deno: see docs/gateway.md.
+ *
+ * @module nact-groups/client
+ */
+export { connect } from './connect.js';
+export { GatewayError } from './errors.js';
+export type * from './types.js';

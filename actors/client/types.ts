@@ -1,0 +1,165 @@
+/** A client as its users see it. Its types come from the server's type alone. */
+
+declare global {
+  /** As RxJS declares it. */
+  interface SymbolConstructor {
+    readonly observable: symbol;
+  }
+}
+
+/**
+ * A value after its way through JSON.
+ *
+ * @example
+ * ```ts
+ * const bid: Json<{ at: Date; tags: Set<string> }> = { at: '2026-01-01T00:00:00.000Z', tags: ['new'] };
+ * ```
+ */
+export type Json<T> = T extends Uint8Array | bigint
+  ? string
+  : T extends { toJSON(): infer Plain }
+    ? Plain
+    : T extends ReadonlyMap<infer Key, infer Value>
+      ? [Json<Key>, Json<Value>][]
+      : T extends ReadonlySet<infer Value>
+        ? Json<Value>[]
+        : T extends object
+          ? { [Name in keyof T]: Json<T[Name]> }
+          : T;
+
+/**
+ * A value that changes. RxJS's `from` takes it, and so does `useSyncExternalStore(live.subscribe, live.get)`.
+ *
+ * @example
+ * ```ts
+ * import { from } from 'rxjs';
+ * const doubled = (price: Live<number>) => from(price).pipe(map((n) => 2 * n));
+ * ```
+ */
+export interface Live<Value> {
+  /** The last value; undefined until the first has come. Throws once the gateway has refused the subscription. */
+  readonly get: () => Value | undefined;
+  /** Calls the listener at once and after each change, until the result is called. After a refusal it gets undefined. */
+  readonly subscribe: (listener: (value: Value | undefined) => void) => () => void;
+  [Symbol.observable](): {
+    subscribe(observer: { next?(value: Value): void; error?(error: unknown): void }): { unsubscribe(): void };
+  };
+}
+
+/**
+ * The state of a client's stream. It is `idle` while nothing is watched.
+ *
+ * @example
+ * ```ts
+ * const show = ({ state, server = 'a server' }: ClientStatus) => (state === 'live' ? `live at ${server}` : state);
+ * ```
+ */
+export interface ClientStatus {
+  readonly state: 'idle' | 'connecting' | 'live' | 'reconnecting' | 'closed';
+  /** The `name` of the gateway, while the stream is live. */
+  readonly server?: string | undefined;
+}
+
+/**
+ * How to read and watch one state.
+ *
+ * @example
+ * ```ts
+ * const follow = (price: Watchable<number>) => price.watch(console.log);
+ * ```
+ */
+export interface Watchable<Value> {
+  /** The present value. */
+  read(): Promise<Value>;
+  /** The value as it changes. The same key gives the same object, and it subscribes only while it has listeners. */
+  watch(): Live<Value>;
+  /** Calls `next` with the present value and later ones, until the result is called or the signal aborts. */
+  watch(next: (value: Value) => void, error?: (error: unknown) => void): () => void;
+}
+
+/**
+ * Options of the calls, reads and subscriptions of one `of`.
+ *
+ * @example
+ * ```ts
+ * const quickly: CallOptions = { signal: AbortSignal.timeout(2000) };
+ * ```
+ */
+export interface CallOptions {
+  /** Ends the wait with the signal's reason. A call that is under way may still take effect. */
+  readonly signal?: AbortSignal | undefined;
+  /** Give it to repeat one call yourself, such as after a reload of the page. Default: a new one for each call. */
+  readonly idempotencyKey?: string | undefined;
+}
+
+/**
+ * Arguments whose last ones may be left out if they may be undefined.
+ *
+ * @example
+ * ```ts
+ * const args: Shortened<[number, string | undefined]> = [5];
+ * ```
+ */
+export type Shortened<Args> = Args extends [...infer First, infer Last]
+  ? Args | (undefined extends Last ? Shortened<First> : never)
+  : Args;
+
+/**
+ * One exposed object, entry or actor.
+ *
+ * @example
+ * ```ts
+ * const bid = (vase: Remote<never, { bid: { args: [number]; result: boolean } }>) => vase.bid(10);
+ * ```
+ */
+export type Remote<View, Methods> = ([View] extends [never]
+  ? unknown
+  : Watchable<Json<Exclude<View, undefined> | (undefined extends View ? null : never)>>) & {
+  readonly [Name in keyof Methods]: Methods[Name] extends { args: infer Args; result: infer Result }
+    ? (...args: Extract<Shortened<Args>, unknown[]>) => Promise<Json<Result>>
+    : never;
+};
+
+/**
+ * A client of a gateway with this type.
+ *
+ * @example
+ * ```ts
+ * const isLive = (client: Client<{}>) => client.status.get()?.state === 'live';
+ * ```
+ */
+export type Client<Gateway> = {
+  readonly status: Live<ClientStatus>;
+  /** Ends the stream, and rejects the open calls. */
+  readonly close: () => void;
+} & (Gateway extends { readonly '~api'?: infer Api }
+  ? {
+      readonly [Name in keyof Api]: Api[Name] extends {
+        readonly '~types': { hasKeys: infer HasKeys; view: infer View; methods: infer Methods };
+      }
+        ? HasKeys extends true
+          ? { of(key: string, options?: CallOptions): Remote<View, Methods> }
+          : Remote<View, Methods>
+        : never;
+    }
+  : unknown);
+
+/**
+ * Options of {@link connect}.
+ *
+ * @example
+ * ```ts
+ * const options: ClientOptions = { headers: async () => ({ authorization: 'Bearer 4711' }) };
+ * ```
+ */
+export interface ClientOptions {
+  /** Headers for each request. A function is asked anew each time, so it can renew a token. */
+  readonly headers?:
+    | Record<string, string>
+    | (() => Record<string, string> | Promise<Record<string, string>>)
+    | undefined;
+  /** With `'include'` a browser also sends its cookies to a gateway at another site. Default `'same-origin'`. */
+  readonly credentials?: 'omit' | 'same-origin' | 'include' | undefined;
+  /** A call is repeated for so many milliseconds. Keep it below the objects' `rememberFor`. Default 60,000. */
+  readonly timeout?: number | undefined;
+}

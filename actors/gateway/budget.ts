@@ -1,0 +1,62 @@
+/** Bounds what each client, and all together, can make a gateway hold. */
+import { checkCount, checkOptions } from '../common/checks.js';
+import { Problem } from './problem.js';
+import type { GatewayLimits } from './types.js';
+
+/** The limits, with their defaults. */
+export type Limits = { readonly [Name in keyof GatewayLimits]-?: number };
+
+/** Checks the limits. Throws `InvalidOption`. */
+export function limitsIn(given: GatewayLimits): Limits {
+  const { bodyBytesMax = 64 * 1024, depthMax = 32, bodyMillis = 5000, streamMillis = 60_000 } = given;
+  const { callsMax = 256, subscriptionsMax = 1024, bytesMax = 256 * 1024 * 1024 } = given;
+  const limits = { bodyBytesMax, depthMax, bodyMillis, streamMillis, callsMax, subscriptionsMax, bytesMax };
+  checkOptions('limits', given, Object.keys(limits));
+  for (const [name, value] of Object.entries(limits)) checkCount(`limits.${name}`, value);
+  return limits;
+}
+
+/** What requests hold. */
+class Usage {
+  calls = 0;
+  subscriptions = 0;
+  bytes = 0;
+}
+
+/** The usage of all clients. */
+export class Budget {
+  bytes = 0;
+  readonly clients = new Map<unknown, Usage>();
+
+  constructor(readonly limits: Limits) {}
+}
+
+/** What one request holds. */
+export class Share extends Usage {
+  constructor(
+    private readonly budget: Budget,
+    private readonly client: unknown,
+  ) {
+    super();
+  }
+
+  /** Takes more, or with a negative amount gives back. Throws a {@link Problem} beyond a limit. */
+  take(what: keyof Usage, amount: number): void {
+    const { budget, client } = this;
+    const usage = budget.clients.get(client) ?? new Usage();
+    // a client gets no more than is still free, so none can take all from the others
+    const most = what === 'bytes' ? budget.limits.bytesMax - budget.bytes - amount : budget.limits[`${what}Max`];
+    if (amount > 0 && usage[what] + amount > most)
+      throw new Problem('too-many', `you would hold too many ${what} at this gateway: try again later`);
+    usage[what] += amount;
+    this[what] += amount;
+    if (what === 'bytes') budget.bytes += amount;
+    if (usage.calls + usage.subscriptions + usage.bytes === 0) budget.clients.delete(client);
+    else budget.clients.set(client, usage);
+  }
+
+  /** Gives all back. */
+  release(): void {
+    for (const what of ['calls', 'subscriptions', 'bytes'] as const) if (this[what] > 0) this.take(what, -this[what]);
+  }
+}

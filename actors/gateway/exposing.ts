@@ -1,0 +1,153 @@
+/** Checks what a program lists, and gives objects, actors and maps one form. Nothing else can be reached. */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { filter, firstValueFrom, map, type Observable } from 'rxjs';
+import { events, type GroupRef, InvalidOption, read } from '../index.js';
+import { callAs, type Caller, type Objects, type User } from '../objects/index.js';
+import { type Sharded, watch } from '../sharding/index.js';
+import type { ShardedMap, SharedMap } from '../toolkit/index.js';
+import { checkFunction, checkOptions, invalid } from '../common/checks.js';
+import { Problem, quoted } from './problem.js';
+import type { Exposed, Listing, MethodRules, Signatures, WatchRules } from './types.js';
+
+/** Where the states of keys come from. */
+export interface Source {
+  readonly hasKeys: boolean;
+  /** True if `changes` gives the states. Otherwise it only says when to read. */
+  readonly pushes: boolean;
+  changes(key: string): Observable<unknown>;
+  /** Gives `f` the present state. Resolves with its result when no crash can take that state back. */
+  read<Result>(key: string, f: (state: unknown) => Result): Promise<Result>;
+}
+
+type Method = Omit<MethodRules<[]>, 'input'> & { readonly input: readonly StandardSchemaV1[] };
+type Rules = WatchRules<unknown, unknown> & { readonly methods?: Record<string, Method> | undefined };
+
+/** One entry of `expose`. */
+export class Exposure {
+  readonly methods: ReadonlyMap<string, Method>;
+
+  constructor(
+    private readonly target: unknown,
+    readonly source: Source,
+    readonly rules: Rules,
+  ) {
+    this.methods = new Map(Object.entries(rules.methods ?? {}));
+  }
+
+  /** Throws a {@link Problem} unless this is a key here, and the user may use it. Only `true` allows. */
+  async admit(user: User, key: string | undefined, method?: Method): Promise<string> {
+    if (this.source.hasKeys ? key === undefined || key.length > keyLengthMax : key !== undefined)
+      throw new Problem(
+        'bad-request',
+        this.source.hasKeys ? `give a key of up to ${keyLengthMax} characters` : 'give no key',
+      );
+    for (const allow of [this.rules.allow, method?.allow])
+      if (allow && (await allow(user, key ?? '')) !== true)
+        throw new Problem('forbidden', `you may not do this with ${quoted(key ?? '')}`);
+    return key ?? '';
+  }
+
+  /** Calls a listed method. */
+  call(key: string, name: string, args: readonly unknown[], caller: Caller): Promise<unknown> {
+    const objects = this.target as Objects<unknown, Record<string, (ctx: never, ...args: unknown[]) => unknown>>;
+    return (callAs(objects.of(key), caller)[name] as (...args: unknown[]) => Promise<unknown>)(...args);
+  }
+}
+
+const keyLengthMax = 4096;
+
+/**
+ * Lists what clients may do with objects, keyed actors, a map or a replicated actor. Throws `InvalidOption`.
+ *
+ * @example
+ * ```ts
+ * const counter = defineObject({ state: () => ({ n: 0, secret: 7 }), methods: { up: (ctx) => ++ctx.state.n } });
+ * expose(spawnObjects(system, counter, 'counters'), { watch: ({ n }) => n, methods: { up: { input: [] } } });
+ * ```
+ */
+export function expose<
+  State,
+  Methods,
+  Event,
+  const Listed extends Listing<Methods> = Record<never, never>,
+  View = never,
+>(
+  objects: Objects<State, Methods, Event>,
+  rules: WatchRules<State, View> & {
+    readonly methods?: (Listed & Listing<Methods>) | undefined;
+  },
+): Exposed<true, View, Signatures<Methods, Listed>>;
+/** The value of each key can be read and watched. */
+export function expose<Value, View>(
+  map: SharedMap<Value> | ShardedMap<Value>,
+  rules: WatchRules<Value | undefined, View>,
+): Exposed<true, View>;
+/** The state of each key can be read and watched. */
+export function expose<State, View>(actors: Sharded<never, State>, rules: WatchRules<State, View>): Exposed<true, View>;
+/** The state can be read and watched. This process needs a replica. */
+export function expose<State, View>(
+  actor: GroupRef<never, State>,
+  rules: WatchRules<State, View>,
+): Exposed<false, View>;
+export function expose(target: unknown, given: object): unknown {
+  checkOptions('expose', given, ['allow', 'watch', 'methods']);
+  const rules = given as Rules;
+  for (const name of ['allow', 'watch'] as const) if (rules[name] !== undefined) checkFunction(name, rules[name]);
+  const exposure = new Exposure(target, sourceOf(target), rules);
+  if (!rules.watch && exposure.methods.size === 0) throw new InvalidOption('expose needs watch, or some methods');
+  for (const [name, method] of exposure.methods) checkMethod(target, name, method);
+  return exposure;
+}
+
+function checkMethod(target: unknown, name: string, method: Method): void {
+  const ref = (target as Partial<Objects<unknown, object>>).of?.('') as Record<string, unknown> | undefined;
+  // the methods of objects are all that the class of their refs has for itself
+  if (!ref || !Object.keys(Object.getPrototypeOf(ref) as object).includes(name))
+    throw new InvalidOption(`expose lists '${name}', which is no method of spawned objects`);
+  if (name === 'read') throw new InvalidOption("clients need the name 'read' themselves: give the method another");
+  checkOptions(`the method '${name}'`, method, ['input', 'allow', 'errors']);
+  const { input, allow, errors = [] } = method;
+  const isSchema = (each: Partial<StandardSchemaV1> | undefined) => typeof each?.['~standard']?.validate === 'function';
+  if (!Array.isArray(input) || !input.every(isSchema))
+    throw invalid(`input of '${name}'`, 'an array with a Standard Schema for each argument', input);
+  if (allow !== undefined) checkFunction(`allow of '${name}'`, allow);
+  if (!Array.isArray(errors) || errors.some((each) => typeof each !== 'string'))
+    throw invalid(`errors of '${name}'`, 'an array of names', errors);
+}
+
+function sourceOf(target: unknown): Source {
+  const some = (target ?? {}) as Partial<Sharded<never> & SharedMap<unknown> & Pick<ShardedMap<unknown>, 'watch'>>;
+  if (some.of) return pushed((key) => watch((target as Sharded<never>).of(key)));
+  if (some.watch) return pushed((key) => (target as ShardedMap<unknown>).watch(key));
+  if (some.changes) return ofMap(target as SharedMap<unknown>);
+  if (some.fetch)
+    throw new InvalidOption('a map with replica: false cannot be watched: give it a replica here, or shards');
+  return ofActor(target as GroupRef<never>);
+}
+
+function pushed(changes: Source['changes']): Source {
+  return { hasKeys: true, pushes: true, changes, read: (key, f) => firstValueFrom(changes(key).pipe(map(f))) };
+}
+
+function ofMap(entries: SharedMap<unknown>): Source {
+  return {
+    hasKeys: true,
+    pushes: false,
+    changes: (key) => entries.changes.pipe(filter((change) => change.key === key)),
+    read: async (key, f) => f((await entries.latest(key, { timeout: 10_000 }))?.value),
+  };
+}
+
+function ofActor(actor: GroupRef<never>): Source {
+  const changes = events(actor);
+  return {
+    hasKeys: false,
+    pushes: false,
+    changes: () => changes,
+    async read(_, f) {
+      const [result] = await read(actor, (state) => [f(state)] as const, { linearizable: true });
+      // the state may have had a multicast that no other member has yet
+      return read(actor, () => [result] as const, { linearizable: true }).then(() => result);
+    },
+  };
+}

@@ -1,0 +1,115 @@
+/**
+ * Brings a key's states to all its watchers at this gateway, from one subscription.
+ *
+ * Invariant: a watcher's first state is read after it has come. So it is no older than any that another gateway has shown.
+ */
+import { createHash } from 'node:crypto';
+import { retry, type Subscription } from 'rxjs';
+import type { User } from '../objects/index.js';
+import type { Exposure } from './exposing.js';
+import { jsonOf } from './output.js';
+
+/** After a failure, a feed tries again in so many milliseconds. */
+const retryMillis = 250;
+
+/** A server-sent event with a view. Its id depends on the path and the view alone. */
+export interface Frame {
+  readonly id: string;
+  readonly bytes: Uint8Array;
+}
+
+/** One subscription of a client. */
+export interface Watcher {
+  readonly user: User;
+  /** False while its client does not read. It must then {@link Feed.join} again. */
+  wants(): boolean;
+  show(frame: Frame): void;
+  /** Gets what `watch` has thrown. */
+  fail(error: unknown): void;
+}
+
+/** The watchers of one key. */
+export class Feed {
+  /** Those that have had a state, and those that wait for a read. */
+  readonly #live = new Set<Watcher>();
+  readonly #joining = new Set<Watcher>();
+  readonly #following: Subscription;
+  #isReading = false;
+  #isStale = false;
+
+  constructor(
+    private readonly exposure: Exposure,
+    readonly path: string,
+    private readonly key: string,
+    private readonly onEmpty: () => void,
+  ) {
+    const { source } = exposure;
+    this.#following = source
+      .changes(key)
+      .pipe(retry({ delay: retryMillis }))
+      .subscribe((state) => (source.pushes ? this.#prepare(state, this.#live)() : this.#refresh()));
+  }
+
+  /** Gives a watcher the present state, and later ones. */
+  join(watcher: Watcher): void {
+    this.#live.delete(watcher);
+    this.#joining.add(watcher);
+    this.#refresh();
+  }
+
+  leave(watcher: Watcher): void {
+    const was = this.#live.delete(watcher) || this.#joining.delete(watcher);
+    if (!was || this.#live.size + this.#joining.size > 0) return;
+    this.#following.unsubscribe();
+    this.onEmpty();
+  }
+
+  #refresh(): void {
+    this.#isStale = true;
+    if (!this.#isReading) void this.#read();
+  }
+
+  async #read(): Promise<void> {
+    const { source } = this.exposure;
+    this.#isReading = true;
+    while (this.#isStale && this.#live.size + this.#joining.size > 0) {
+      this.#isStale = false;
+      const joiners = [...this.#joining];
+      try {
+        const show = await source.read(this.key, (state) => {
+          const come = joiners.filter((each) => this.#joining.delete(each) && this.#live.add(each));
+          // a pushed state is safe, and the next may come before this read has resolved
+          return source.pushes ? this.#prepare(state, come)() : this.#prepare(state, this.#live);
+        });
+        show?.();
+      } catch {
+        this.#isStale = true;
+        await new Promise((resolve) => setTimeout(resolve, retryMillis).unref());
+      }
+    }
+    this.#isReading = false;
+  }
+
+  /** Makes each watcher's frame. The result shows them. Watchers with equal views share one. */
+  #prepare(state: unknown, watchers: Iterable<Watcher>): () => void {
+    const [frames, shown] = [new Map<string, Frame>(), [] as [Watcher, Frame][]];
+    for (const watcher of watchers) {
+      if (!watcher.wants()) continue;
+      try {
+        const json = jsonOf(this.exposure.rules.watch?.(state, watcher.user, this.key));
+        const frame = frames.get(json) ?? this.#frameOf(json);
+        frames.set(json, frame);
+        shown.push([watcher, frame]);
+      } catch (error) {
+        watcher.fail(error);
+      }
+    }
+    return () => shown.forEach(([watcher, frame]) => this.#live.has(watcher) && watcher.show(frame));
+  }
+
+  #frameOf(json: string): Frame {
+    const data = `{"watch":${JSON.stringify(this.path)},"value":${json}}`;
+    const id = createHash('sha256').update(data).digest().toString('base64url', 0, 12);
+    return { id, bytes: Buffer.from(`id: ${id}\ndata: ${data}\n\n`) };
+  }
+}

@@ -1,0 +1,34 @@
+/** Keeps the pages of other sites out: a browser would send them its user's cookies. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { invalid } from '../common/checks.js';
+import { Problem, quoted } from './problem.js';
+
+/** Throws `InvalidOption` unless each is an origin as browsers write it. */
+export function checkOrigins(origins: unknown): void {
+  const isOrigin = (each: unknown) =>
+    typeof each === 'string' && URL.canParse(each) && /^[\w+.-]+:\/\/[^/*A-Z]+$/.test(each);
+  if (!Array.isArray(origins) || !origins.every(isOrigin))
+    throw invalid('origins', "an array such as ['https://shop.example'], without paths or wildcards", origins);
+}
+
+/** Throws a {@link Problem} for a page of a site that is not listed. For a listed one it sets the headers of CORS. */
+export function checkSite(
+  { headers, method }: IncomingMessage,
+  response: ServerResponse,
+  origins: readonly string[],
+): void {
+  const { origin, host, 'sec-fetch-site': site } = headers;
+  if (origin !== undefined && origins.includes(origin)) {
+    response.setHeader('access-control-allow-origin', origin).setHeader('access-control-allow-credentials', 'true');
+    if (method !== 'OPTIONS') return;
+    response.setHeader('access-control-allow-headers', headers['access-control-request-headers'] ?? '');
+    return void response.setHeader('access-control-max-age', '7200');
+  }
+  // browsers send Sec-Fetch-Site only by HTTPS and to localhost, and other programs send neither header
+  const isOwn = site
+    ? site === 'same-origin' || site === 'none'
+    : origin === undefined || (URL.canParse(origin) && new URL(origin).host === host);
+  if (isOwn) return;
+  const remedy = 'list it in origins, or let the proxy pass the header Host on';
+  throw new Problem('other-site', `a page of ${quoted(origin ?? 'another site')} may not use this: ${remedy}`);
+}

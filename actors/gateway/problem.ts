@@ -1,0 +1,62 @@
+/** What a client is told of a failure (RFC 9457). It has no stack, and no message that the program has not listed. */
+import { STATUS_CODES } from 'node:http';
+import { CallFailed } from '../objects/index.js';
+
+const statuses = {
+  'bad-request': 400,
+  invalid: 400,
+  unauthenticated: 401,
+  forbidden: 403,
+  'other-site': 403,
+  'not-found': 404,
+  'wrong-verb': 405,
+  'too-slow': 408,
+  'too-large': 413,
+  'not-json': 415,
+  refused: 422,
+  conflict: 422,
+  'too-many': 429,
+  failed: 500,
+  unavailable: 503,
+} as const;
+
+/** A refusal or failure that its client may see. */
+export class Problem extends Error {
+  readonly status: number;
+
+  constructor(
+    readonly code: keyof typeof statuses,
+    detail: string,
+    private readonly more: object = {},
+  ) {
+    super(detail);
+    this.status = statuses[code];
+  }
+
+  toJSON(): object {
+    const { status, code, message, more } = this;
+    return { title: STATUS_CODES[status], status, code, detail: message, mayHaveTakenEffect: false, ...more };
+  }
+}
+
+/** Another gateway, or this one a little later, may serve the request. */
+export function unavailable(mayHaveTakenEffect = false): Problem {
+  return new Problem('unavailable', 'repeat the request, with the same Idempotency-Key', { mayHaveTakenEffect });
+}
+
+/** What a client may know of the error of a call. Undefined if that is nothing. */
+export function problemOfCall(error: unknown, listed: readonly string[] = []): Problem | undefined {
+  if (error instanceof CallFailed) {
+    const { code, mayHaveTakenEffect } = error;
+    if (code === 'conflict') return new Problem(code, 'this Idempotency-Key belongs to another call: use a new one');
+    if (code === 'too-large') return new Problem(code, 'the arguments, the state or the result would be too large');
+    return ['busy', 'timeout', 'unavailable', 'ended'].includes(code) ? unavailable(mayHaveTakenEffect) : undefined;
+  }
+  if (!(error instanceof Error) || !listed.includes(error.name)) return undefined;
+  return new Problem('refused', error.message, { name: error.name });
+}
+
+/** A client's text, as a message quotes it. */
+export function quoted(text: string): string {
+  return JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}...` : text);
+}

@@ -1,0 +1,126 @@
+/**
+ * One client's subscriptions, as server-sent events. A stream lasts only a while. Its client then asks again, so that the
+ * program's own middleware and `authenticate` judge its rights anew.
+ */
+import type { ServerResponse } from 'node:http';
+import type { User } from '../objects/index.js';
+import type { Share } from './budget.js';
+import type { Feed, Frame, Watcher } from './feeds.js';
+import { privateHeaders } from './output.js';
+import type { Problem } from './problem.js';
+
+/** While so many bytes wait for a client, it skips states. */
+const backlogBytes = 256 * 1024;
+/** A quiet stream gets a comment after so many milliseconds, so that proxies and its client know that it lives. */
+const heartbeatMillis = 5000;
+
+/** One path of a stream. */
+class Subscription implements Watcher {
+  /** The id of the last frame that its client has. */
+  #id: string | undefined;
+  isBehind = false;
+
+  constructor(
+    private readonly stream: Stream,
+    readonly feed: Feed,
+    readonly user: User,
+  ) {}
+
+  wants(): boolean {
+    return !(this.isBehind ||= this.stream.isBlocked);
+  }
+
+  show({ id, bytes }: Frame): void {
+    if (!this.wants()) return;
+    const isKnown = this.#id === undefined ? this.stream.known?.includes(id) : id === this.#id;
+    this.#id = id;
+    if (!isKnown) this.stream.write(bytes);
+  }
+
+  fail(error: unknown): void {
+    this.feed.leave(this);
+    this.stream.refuse(this.feed.path, error);
+  }
+}
+
+/** An open stream. */
+export class Stream {
+  /** The ids in `Last-Event-ID`: the views that the client has already. */
+  readonly known: string | undefined;
+  readonly #subscriptions: Subscription[] = [];
+  #beatAt = performance.now() + heartbeatMillis;
+  #buffered = 0;
+  #isOver = false;
+
+  constructor(
+    private readonly response: ServerResponse,
+    private readonly share: Share,
+    private readonly endAt: number,
+    private readonly problemOf: (error: unknown) => Problem,
+    server: string | undefined,
+  ) {
+    this.known = response.req.headers['last-event-id']?.toString();
+    // without chunks a frame is one write
+    response.useChunkedEncodingByDefault = false;
+    response.writeHead(200, { ...privateHeaders, 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' });
+    this.write(`retry: 500\nevent: hello\ndata: ${JSON.stringify({ server })}\n\n`);
+  }
+
+  get isBlocked(): boolean {
+    return this.#buffered > backlogBytes;
+  }
+
+  subscribe(feed: Feed, user: User): void {
+    const subscription = new Subscription(this, feed, user);
+    this.#subscriptions.push(subscription);
+    feed.join(subscription);
+  }
+
+  /** Tells the client that one of its subscriptions has ended. */
+  refuse(path: string, error: unknown): void {
+    this.write(`event: problem\ndata: ${JSON.stringify({ watch: path, ...this.problemOf(error).toJSON() })}\n\n`);
+  }
+
+  /** Cuts a client off whose backlog does not fit into the budget. */
+  write(data: string | Uint8Array): void {
+    const { response } = this;
+    if (this.#isOver || response.write(data)) return;
+    if (this.#buffered === 0) response.once('drain', () => this.#catchUp());
+    try {
+      this.#hold(Math.max(1, response.writableLength));
+    } catch {
+      this.end();
+    }
+  }
+
+  /** Call it about once a second. */
+  poll(now: number): void {
+    if (now >= this.endAt) return this.end('event: renew\ndata: {}\n\n');
+    if (now < this.#beatAt || this.isBlocked) return;
+    this.#beatAt = now + heartbeatMillis;
+    this.write(':\n\n');
+  }
+
+  /** Ends the subscriptions and the response. It waits for no client that does not read. */
+  end(last = ''): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    for (const each of this.#subscriptions) each.feed.leave(each);
+    if (this.response.writableNeedDrain) this.response.destroy();
+    else this.response.end(last);
+  }
+
+  #hold(bytes: number): void {
+    this.share.take('bytes', bytes - this.#buffered);
+    this.#buffered = bytes;
+  }
+
+  #catchUp(): void {
+    if (this.#isOver) return;
+    this.#hold(0);
+    for (const each of this.#subscriptions.filter(({ isBehind }) => isBehind)) {
+      each.isBehind = false;
+      each.feed.join(each);
+    }
+  }
+}

@@ -1,0 +1,144 @@
+/** A gateway as its users see it. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import type { ArgsOf, Results, User } from '../objects/index.js';
+
+/**
+ * What clients may see of a state.
+ *
+ * @example
+ * ```ts
+ * const rules: WatchRules<{ price: number; cost: number }, number> = { watch: ({ price }) => price };
+ * ```
+ */
+export interface WatchRules<State, View> {
+  /** Says whether a user may use a key at all. Default: each user that `authenticate` has let in. */
+  readonly allow?: ((user: User, key: string) => boolean | Promise<boolean>) | undefined;
+  /** Picks what a user may read and watch. It must neither change the state nor await anything. Default: nothing. */
+  readonly watch?: ((state: State, user: User, key: string) => View) | undefined;
+}
+
+/**
+ * How clients may call a method.
+ *
+ * @example
+ * ```ts
+ * const close: MethodRules<[]> = { input: [], allow: (user) => user.id === 'ann', errors: ['RangeError'] };
+ * ```
+ */
+export interface MethodRules<Args extends readonly unknown[]> {
+  /** A Standard Schema for each argument, such as one of zod or valibot. */
+  readonly input: Readonly<{ [Index in keyof Args]: StandardSchemaV1<unknown, Args[Index]> }>;
+  /** Says whether a user may call it. The `allow` of the objects must agree too. */
+  readonly allow?: ((user: User, key: string) => boolean | Promise<boolean>) | undefined;
+  /** The names of the errors whose messages clients may see. Any other goes to the log alone. */
+  readonly errors?: readonly string[] | undefined;
+}
+
+/**
+ * The methods that clients may call.
+ *
+ * @example
+ * ```ts
+ * const listed: Listing<{ close(ctx: never): void; audit(ctx: never): void }> = { close: { input: [] } };
+ * ```
+ */
+export type Listing<Methods> = { readonly [Name in keyof Methods]?: MethodRules<ArgsOf<Methods[Name]>> };
+
+/**
+ * The arguments that clients give to the listed methods, and their results.
+ *
+ * @example
+ * ```ts
+ * const args: Signatures<{ close(ctx: never): void }, { close: { input: [] } }>['close']['args'] = [];
+ * ```
+ */
+export type Signatures<Methods, Listed> = {
+  readonly [Name in keyof Listed & keyof Methods]: {
+    readonly args: Listed[Name] extends { readonly input: infer Input extends readonly StandardSchemaV1[] }
+      ? { -readonly [Index in keyof Input]: StandardSchemaV1.InferInput<Input[Index]> }
+      : never;
+    readonly result: Awaited<ReturnType<Results<Methods>[Name]>>;
+  };
+};
+
+/**
+ * What {@link expose} returns. Its field only carries the types for clients.
+ *
+ * @example
+ * ```ts
+ * const all: Exposed<false, Stock> = expose(stock, { watch: (state) => state });
+ * ```
+ */
+export interface Exposed<HasKeys extends boolean = boolean, View = unknown, Methods = object> {
+  readonly '~types': { readonly hasKeys: HasKeys; readonly view: View; readonly methods: Methods };
+}
+
+/**
+ * The limits of a gateway. A *client* is a user, or at a public gateway a connection.
+ *
+ * @example
+ * ```ts
+ * const limits: GatewayLimits = { bodyBytesMax: 1_000_000, streamMillis: 10_000 };
+ * ```
+ */
+export interface GatewayLimits {
+  /** The size of a request's body. Default 64 KiB. */
+  readonly bodyBytesMax?: number | undefined;
+  /** How deeply its arrays and objects may be nested. Default 32. */
+  readonly depthMax?: number | undefined;
+  /** The time in which it must arrive, in milliseconds. Default 5,000. */
+  readonly bodyMillis?: number | undefined;
+  /** The open calls and reads of a client. Default 256. */
+  readonly callsMax?: number | undefined;
+  /** The subscriptions of a client. Default 1,024. */
+  readonly subscriptionsMax?: number | undefined;
+  /** The memory for all requests and their buffers. A client gets no more than is still free. Default 256 MiB. */
+  readonly bytesMax?: number | undefined;
+  /** A stream ends within so many milliseconds, and its client must show its rights again. Default 60,000. */
+  readonly streamMillis?: number | undefined;
+}
+
+/**
+ * Options of {@link gateway}.
+ *
+ * @example
+ * ```ts
+ * const options: GatewayOptions<{}> = { authenticate: 'public', expose: {}, origins: ['https://shop.example'] };
+ * ```
+ */
+export interface GatewayOptions<Api, Request = IncomingMessage> {
+  /** Tells who makes a request, or with undefined or null refuses it. It gets the framework's request. `'public'` lets all in. */
+  readonly authenticate: 'public' | ((request: Request) => User | null | undefined | Promise<User | null | undefined>);
+  /** What clients can reach, by the names that they use. */
+  readonly expose: Api;
+  /** The path of the gateway, unless the framework mounts it at another. Default `'/api'`. */
+  readonly base?: string | undefined;
+  /** The other sites whose pages may use it, such as `'https://shop.example'`. Default: none. */
+  readonly origins?: readonly string[] | undefined;
+  /** A name that clients see in their status. Default: none. */
+  readonly name?: string | undefined;
+  readonly limits?: GatewayLimits | undefined;
+}
+
+/**
+ * A request handler for `node:http` and Express. It passes requests for other paths to `next`.
+ *
+ * @example
+ * ```ts
+ * import { createServer } from 'node:http';
+ * const serve = (api: Gateway<unknown>) =>
+ *   createServer((request, response) => api(request, response, () => response.end('a page of my own')));
+ * ```
+ */
+export interface Gateway<Api> {
+  (request: IncomingMessage, response: ServerResponse, next?: () => void): void;
+  /** The same as a plugin: `app.register(api.fastify)`. */
+  readonly fastify: (app: unknown) => Promise<void>;
+  /** Describes the methods and the reads as an OpenAPI 3.1 document. */
+  readonly openApi: (info?: { readonly title: string; readonly version: string }) => Record<string, unknown>;
+  /** Ends all streams, and sends further requests to other gateways. `leaveDomain` does this too. */
+  readonly close: () => void;
+  /** Only carries the types for clients. */
+  readonly '~api'?: Api;
+}

@@ -1,0 +1,144 @@
+/** The client, against real gateways: calls, reads, subscriptions and their types. */
+import test, { type ExecutionContext } from 'ava';
+import { dispatch } from 'nact';
+import { from } from 'rxjs';
+import { type ClientOptions, connect, GatewayError } from '../../../actors/client/index.js';
+import { eventually } from '../../harness/waiting.js';
+import { type Api, startSite } from './site.js';
+
+function clientOf(t: ExecutionContext, url: string | string[], user = 'ann', options: ClientOptions = {}) {
+  const client = connect<Api>(url, { headers: { 'x-user': user }, ...options });
+  t.teardown(client.close);
+  return client;
+}
+
+test('a call has its arguments, its user and its result, also with any text as a key', async (t) => {
+  const [{ url }] = await startSite(t);
+  const [ann, bob] = [clientOf(t, url), clientOf(t, url, 'bob')];
+  for (const key of ['k', '', '..', 'a/b?c=d&key=e#f+ %41 é😀', '__proto__']) {
+    t.deepEqual([await ann.lists.of(key).add(key + '!'), await bob.lists.of(key).count()], [1, 1], key);
+    t.deepEqual(await bob.lists.of(key).read(), [{ text: `${key}!`, at: '1970-01-01T00:00:00.000Z', isOwn: false }]);
+  }
+  t.is(await ann.lists.of('k').count(5), 6);
+  t.is(await ann.lists.of('k').clear(), undefined);
+  void [
+    // @ts-expect-error -- an unlisted method
+    (): unknown => ann.lists.of('k').unlisted,
+    // @ts-expect-error -- a wrong argument
+    () => ann.lists.of('k').add(5),
+    // @ts-expect-error -- a missing argument
+    () => ann.lists.of('k').add(),
+    // @ts-expect-error -- a wrong result
+    (): Promise<string> => ann.lists.of('k').add('tea'),
+    // @ts-expect-error -- a hidden field
+    () => ann.lists.of('k').watch(([first]): unknown => first?.by),
+    // @ts-expect-error -- a date comes as a text
+    () => ann.lists.of('k').watch(([first]): Date | undefined => first?.at),
+    // @ts-expect-error -- an actor has no keys
+    (): unknown => ann.total.of,
+    // @ts-expect-error -- no such name
+    (): unknown => ann.list,
+  ];
+});
+
+test('a client learns a listed error and a refusal, and nothing of another error', async (t) => {
+  const [{ url }] = await startSite(t);
+  const list = clientOf(t, url, 'bob').lists.of('k');
+  await t.throwsAsync(list.fail(true), { instanceOf: GatewayError, name: 'RangeError', message: 'too low' });
+  await t.throwsAsync(list.fail(false), { code: 'failed', message: "the server's log has the cause" });
+  await t.throwsAsync(list.clear(), { code: 'forbidden' });
+  t.like(await t.throwsAsync(list.add('')), {
+    code: 'invalid',
+    status: 400,
+    mayHaveTakenEffect: false,
+    issues: [{ path: [0] }],
+  });
+});
+
+test('objects, an actor and both kinds of maps are watched over one stream', async (t) => {
+  const [{ url, server, total, prices, carts }] = await startSite(t);
+  const client = clientOf(t, url);
+  let streams = 0;
+  server.on('request', ({ url }) => (streams += Number(url === '/api/watch')));
+  const seen: Record<string, unknown[]> = { list: [], total: [], price: [], cart: [] };
+  client.lists.of('k').watch(({ length }) => seen['list']?.push(length));
+  client.total.watch((sum) => seen['total']?.push(sum));
+  from(client.prices.of('tea').watch()).subscribe((price: number | null) => seen['price']?.push(price));
+  client.carts.of('ann').watch((count) => seen['cart']?.push(count));
+  await eventually(() => Object.values(seen).every(({ length }) => length === 1), 'the first values');
+  dispatch(total, 5);
+  await Promise.all([client.lists.of('k').add('tea'), prices.set('tea', 3), carts.set('ann', ['tea', 'milk'])]);
+  await eventually(() => Object.values(seen).every(({ length }) => length === 2), 'the next values');
+  t.deepEqual(seen, { list: [0, 1], total: [0, 5], price: [null, 3], cart: [null, 2] });
+  t.deepEqual([streams, client.status.get()], [1, { state: 'live', server: 'a' }]);
+});
+
+test('a client goes on at another gateway, and a call whose answer was lost takes effect once', async (t) => {
+  const servers = await startSite(t, {}, ['a', 'b']);
+  const client = clientOf(
+    t,
+    servers.map(({ url }) => url),
+  );
+  const [counts, states] = [[] as number[], [] as unknown[]];
+  client.status.subscribe((status) => states.push(status?.state));
+  client.lists.of('k').watch(({ length }) => counts.push(length));
+  await eventually(() => counts.length === 1, 'the first value');
+  const first = servers.find(({ url }) => url === servers[Number(client.status.get()?.server === 'b')]?.url)!;
+  first.server.prependListener('request', (_, response) => {
+    response.end = (() => first.server.close().closeAllConnections()) as never;
+  });
+  t.is(await client.lists.of('k').add('tea'), 1);
+  t.is(await client.lists.of('k').add('milk'), 2);
+  await eventually(() => counts.at(-1) === 2, 'the last value');
+  t.deepEqual([states, counts], [['idle', 'connecting', 'live', 'reconnecting', 'live'], [...new Set(counts)].sort()]);
+});
+
+test('a renewed stream repeats no value, and a withdrawn right ends it', async (t) => {
+  let [isSignedIn, visits] = [true, 0];
+  const authenticate = () => (visits++, isSignedIn ? { id: 'ann' } : undefined);
+  const [{ url }] = await startSite(t, { authenticate, limits: { streamMillis: 100 } });
+  const [client, seen] = [clientOf(t, url), [] as unknown[]];
+  const live = client.total.watch();
+  from(live).subscribe({ next: (sum) => seen.push(sum), error: ({ code }: GatewayError) => seen.push(code) });
+  await eventually(() => visits > 3 && seen.length > 0, 'some renewals');
+  isSignedIn = false;
+  await eventually(() => seen.length > 1, 'the refusal');
+  t.deepEqual(seen, [0, 'unauthenticated']);
+  t.throws(live.get, { code: 'unauthenticated' });
+});
+
+test('a refused subscription ends alone', async (t) => {
+  const [{ url }] = await startSite(t);
+  const [client, seen] = [clientOf(t, url, 'bob'), [] as unknown[]];
+  for (const key of ['private', 'k'])
+    client.lists.of(key).watch(
+      ({ length }) => seen.push(length),
+      (error) => seen.push((error as GatewayError).code),
+    );
+  await eventually(() => seen.length === 2, 'both');
+  await client.lists.of('k').add('tea');
+  await eventually(() => seen.length === 3, 'the change');
+  t.deepEqual(seen, ['forbidden', 0, 1]);
+});
+
+test('a signal, the timeout and close end a call', async (t) => {
+  const [{ url }] = await startSite(t);
+  const client = clientOf(t, url);
+  await t.throwsAsync(client.lists.of('a', { signal: AbortSignal.timeout(20) }).wait(500), {
+    name: 'TimeoutError',
+    any: true,
+  });
+  const late = clientOf(t, url, 'ann', { timeout: 50 }).lists.of('b').wait(500);
+  t.like(await t.throwsAsync(late), { code: 'timeout', mayHaveTakenEffect: true });
+  const open = client.lists.of('c').wait(500);
+  client.close();
+  await t.throwsAsync(open, { code: 'closed' });
+  t.is(client.status.get()?.state, 'closed');
+});
+
+test('bad URLs, options and keys are refused at once', (t) => {
+  for (const url of ['/api', '', 'ws://host', []]) t.throws(() => connect(url), { message: /connect needs/ });
+  t.throws(() => connect('http://host', { header: {} } as never), { message: /no option 'header'/ });
+  t.throws(() => connect('http://host', { timeout: 0 }), { message: /timeout must be .*, not 0/ });
+  t.throws(() => connect<Api>('http://host').lists.of(5 as never), { message: /key must be a string, not 5/ });
+});
