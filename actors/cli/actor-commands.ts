@@ -1,5 +1,6 @@
 /** `nact-groups actor`: shows keyed actors, and sends them messages. */
 import { shardGroup } from '../../lib/shard-names.js';
+import { ifPossible } from '../disk/failures.js';
 import { valueIn } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
 import type { ShardRow } from '../operating/requests.js';
@@ -11,11 +12,7 @@ import { placementOf } from './shard-commands.js';
 
 /** Keys are strings, so only the JSON of a string needs reading: `1.0` is another key than `1`. */
 function keyIn(text: string): string {
-  try {
-    return text.startsWith('"') ? (valueIn(text) as string) : text;
-  } catch {
-    return text;
-  }
+  return text.startsWith('"') ? (ifPossible(() => valueIn(text) as string) ?? text) : text;
 }
 
 async function shardsOf(context: CommandContext, name: string): Promise<readonly ShardRow[]> {

@@ -1,6 +1,8 @@
 /** Parsers and checks for the arguments of the command line. Each error says what is allowed. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { properties, type Property } from '../../lib/trace/finding.js';
+import { ifPossible } from '../disk/failures.js';
+import { isMetadata } from '../host/options/claims.js';
 
 /** A whole number from `least` to `most`. */
 export function wholeNumber(least: number, most: number): (text: string) => number {
@@ -61,14 +63,8 @@ export function metadataOption(): Option {
 
 /** A JSON object of strings. */
 function metadataIn(text: string): Record<string, string> {
-  try {
-    const value: unknown = JSON.parse(text);
-    const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
-    if (isObject && Object.values(value).every((each) => typeof each === 'string'))
-      return value as Record<string, string>;
-  } catch {
-    // the error below shows the form
-  }
+  const value = ifPossible((): unknown => JSON.parse(text));
+  if (isMetadata(value)) return value;
   throw new InvalidArgumentError('Must be a JSON object of strings, such as {"role":"operator"}.');
 }
 

@@ -8,6 +8,7 @@ import path from 'node:path';
 import { formatTextFault, readUserText } from '../../lib/user-text.js';
 import { messageOf } from '../../transport/errors.js';
 import { between, createRandom, integer, pick } from '../../transport/simulation/random.js';
+import { ifPossible } from '../disk/failures.js';
 
 /** One event of the stream, as the demo multicasts it. */
 export interface DemoEvent {
@@ -25,13 +26,9 @@ export interface DemoInput {
 
 /** The file of flights in the development dependency `vega-datasets`; null if that is not installed. */
 export function defaultInput(): string | null {
-  try {
-    // the package does not export its data, which lies beside its main file
-    const main = createRequire(import.meta.url).resolve('vega-datasets');
-    return path.join(path.dirname(main), '..', 'data', 'flights-20k.json');
-  } catch {
-    return null;
-  }
+  // the package does not export its data, which lies beside its main file
+  const main = ifPossible(() => createRequire(import.meta.url).resolve('vega-datasets'));
+  return main === undefined ? null : path.join(path.dirname(main), '..', 'data', 'flights-20k.json');
 }
 
 const airports =

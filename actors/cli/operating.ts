@@ -2,6 +2,7 @@
 import { hostname, userInfo } from 'node:os';
 import type { Config } from '../../lib/membership/configuration.js';
 import { digestOf } from '../digest-of.js';
+import { ifPossible } from '../disk/failures.js';
 import { ObserverRunner } from '../inspector/observer-runner.js';
 import { jsonOf } from '../operating/json.js';
 import type { Operator } from '../operating/operator.js';
@@ -74,12 +75,8 @@ export async function withContext(
 
 /** The nodes' logs show this name. */
 function ownName(): string {
-  let user = 'operator';
-  try {
-    user = userInfo().username;
-  } catch {
-    // a container may run under a user id that has no name
-  }
+  // a container may run under a user id that has no name
+  const user = ifPossible(() => userInfo().username) ?? 'operator';
   return `${user.slice(0, 20)}@${hostname().slice(0, 40)}`.replace(/[^\w.@-]/g, '_');
 }
 

@@ -8,6 +8,7 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { messageOf } from '../../transport/errors.js';
+import { ifPossible } from '../disk/failures.js';
 import { RequestFailed } from '../operating/requests.js';
 import { InvalidOption } from '../types/errors.js';
 import type { PageRequest } from './data.js';
@@ -76,10 +77,7 @@ async function bodyOf(request: AsyncIterable<Buffer>): Promise<string | null> {
 
 function requestIn(body: string): PageRequest | null {
   const isName = (value: unknown): value is string | null => value === null || typeof value === 'string';
-  try {
-    const { node = null, group = null, action, args = null } = JSON.parse(body) as Record<string, unknown>;
-    return isName(node) && isName(group) && typeof action === 'string' ? { node, group, action, args } : null;
-  } catch {
-    return null;
-  }
+  const json = ifPossible(() => JSON.parse(body) as Record<string, unknown> | null);
+  const { node = null, group = null, action, args = null } = json ?? {};
+  return isName(node) && isName(group) && typeof action === 'string' ? { node, group, action, args } : null;
 }

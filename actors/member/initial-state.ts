@@ -1,6 +1,7 @@
 /** The state with which the bootstrapper of a group or a plain member begins. */
 import { copyOfValue } from '../codec/copying.js';
 import { sizeOf } from '../codec/snapshot.js';
+import { ifPossible } from '../disk/failures.js';
 import { isPromise } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
 
@@ -29,10 +30,7 @@ export function initialState({
 }
 
 function ownCopy(given: unknown, bytesMax: number): unknown {
-  try {
-    return bytesMax < Infinity && sizeOf(given, bytesMax) > bytesMax ? given : copyOfValue(given);
-  } catch {
-    // the state cannot be copied, for example because it is nested too deeply
-    return given;
-  }
+  const copy = () => (bytesMax < Infinity && sizeOf(given, bytesMax) > bytesMax ? given : copyOfValue(given));
+  // some states cannot be copied, for example because they are nested too deeply
+  return ifPossible(copy) ?? given;
 }

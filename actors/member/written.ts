@@ -5,6 +5,7 @@
 import type { Deliveries } from '../../lib/events.js';
 import { hasState, isCurrent } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
+import { ifPossible } from '../disk/failures.js';
 import { hasPending } from '../host/replica/system-state.js';
 import { type LocalMember, tell } from '../host/host.js';
 import { isInternal } from '../messages/payload.js';
@@ -34,11 +35,7 @@ export function tellOfWrites(member: LocalMember): void {
 
 /** A state counts as written if the user's function cannot say. */
 export function isEmpty(judge: LocalMember['behavior']['isEmpty'], state: unknown): boolean {
-  try {
-    return judge?.(state) === true;
-  } catch {
-    return false;
-  }
+  return ifPossible(() => judge?.(state)) === true;
 }
 
 /** Keeps the member's earlier state for the application, if the state of another history replaces it. */

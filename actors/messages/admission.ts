@@ -12,6 +12,7 @@ import { nameOf } from '../../lib/ids.js';
 import { isJoined, isSettled } from '../../lib/member/phase.js';
 import { Queue } from '../../lib/queue.js';
 import { messageOf } from '../../transport/errors.js';
+import { ifPossible } from '../disk/failures.js';
 import { objectionTo } from '../host/callbacks/authorizing.js';
 import { apart, isPromise } from '../host/callbacks/calls.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember } from '../types/errors.js';
@@ -176,11 +177,7 @@ function settle(member: LocalMember, item: RequestItem, verdict: unknown): void 
 /** A command to a shard, such as a read, sends nothing. So it waits only behind its client's other calls. */
 function mayPass(member: LocalMember, { request, payload }: RequestItem): boolean {
   if (!member.host.routes.has(member.group) || member.gate?.lanes.has(request.client)) return false;
-  try {
-    return (decodeRequest(member, payload) as readonly unknown[])[0] === null;
-  } catch {
-    return false;
-  }
+  return ifPossible(() => (decodeRequest(member, payload) as readonly unknown[])[0]) === null;
 }
 
 /** Lets a request wait for a slow target. Drops those that its client has given up, so the client's limits bound the rest. */

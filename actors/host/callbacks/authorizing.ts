@@ -10,6 +10,7 @@ import { unplaced } from '../../../lib/membership/shards.js';
 import { ownerOfGroup } from '../../../lib/shard-names.js';
 import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
 import type { ObserverIdentity } from '../../../lib/state/options.js';
+import { ifPossible } from '../../disk/failures.js';
 import type { AuthorizeRequest } from '../../types/options.js';
 import { type Claims, claimsFrom } from '../options/claims.js';
 import type { Host } from '../host.js';
@@ -68,13 +69,8 @@ export function mayEnter(host: Host, { metadata, ...observerIdentity }: Observer
   const { authorize } = host.options;
   const group = nameFor(claims, name, ownerAt(host, name));
   if (claims === null || claims.groups?.includes(group) === false) return false;
-  try {
-    return (
-      authorize === undefined || authorize({ kind: 'group', node: { ...observerIdentity, ...claims }, group }) === true
-    );
-  } catch {
-    return false;
-  }
+  const node = { ...observerIdentity, ...claims };
+  return authorize === undefined || ifPossible(() => authorize({ kind: 'group', node, group })) === true;
 }
 
 /**

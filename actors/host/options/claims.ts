@@ -7,6 +7,7 @@
  */
 import { inspect } from 'node:util';
 import { metadataBytesMax } from '../../../lib/limits.js';
+import { ifPossible } from '../../disk/failures.js';
 import { InvalidOption } from '../../types/errors.js';
 import { folderMark, laterMark, traitsMark } from '../../../lib/wire/capabilities.js';
 
@@ -31,7 +32,8 @@ export function claimsOption(metadata: unknown, groups: unknown): string {
   throw new InvalidOption(`${what} must have at most ${metadataBytesMax} bytes as JSON, not ${length}`);
 }
 
-function isMetadata(value: unknown): value is Claims['metadata'] {
+/** True for an object of strings. */
+export function isMetadata(value: unknown): value is Claims['metadata'] {
   return (
     typeof value === 'object' &&
     value !== null &&
@@ -55,12 +57,7 @@ export function withMarks(claims: string, voters: number, hasFolder: boolean): s
 /** Decodes the claims of another node; null if they are malformed. */
 export function claimsFrom(text: string): Claims | null {
   if (text === '') return { metadata: {}, groups: undefined };
-  let said: unknown;
-  try {
-    said = JSON.parse(text);
-  } catch {
-    return null;
-  }
+  const said = ifPossible((): unknown => JSON.parse(text));
   if (isMetadata(said)) return { metadata: said, groups: undefined };
   const [metadata, groups, ...rest] = Array.isArray(said) ? (said as unknown[]) : [];
   return isMetadata(metadata) && isGroups(groups) && rest.length === 0 ? { metadata, groups } : null;

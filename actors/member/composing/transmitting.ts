@@ -11,6 +11,7 @@ import { decode } from '../../codec/decoder.js';
 import { type BatchHeader, isCount, packBatch } from '../../codec/send-batch.js';
 import { noRefs } from '../../codec/wire-format.js';
 import { messageOf } from '../../../transport/errors.js';
+import { ifPossible } from '../../disk/failures.js';
 import type { RelayLink } from '../../host/replica/effect-state.js';
 import { isBacklogged } from '../../host/replica/system-state.js';
 import { type Host, type LocalMember, tell } from '../../host/host.js';
@@ -163,11 +164,7 @@ export function relayRequest(
 
 /** A member of release 0.3.0 replies with the first cell alone. */
 function cellsIn(reply: Uint8Array): readonly unknown[] | undefined {
-  try {
-    return [decode(reply, noRefs)].flat();
-  } catch {
-    return undefined;
-  }
+  return ifPossible(() => [decode(reply, noRefs)].flat());
 }
 
 function batchEnded(channel: Channel, header: BatchHeader, reply: readonly unknown[], ended: RequestEnd): void {
