@@ -53,7 +53,7 @@ export class Simulation implements Medium<SimulatedProcess> {
   readonly network: Network;
   readonly processes: SimulatedProcess[] = [];
   readonly options: Medium<SimulatedProcess>['options'];
-  readonly counters = { packets: 0, datagrams: 0, streams: 0, bytes: 0 };
+  readonly counters = { packets: 0 };
   readonly onSend: Medium<SimulatedProcess>['onSend'] = new Set();
   readonly post = post;
   /** What has to settle before time goes on. */

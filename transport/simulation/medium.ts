@@ -56,7 +56,7 @@ export interface Medium<S extends Station> {
     /** Bytes that the socket of a paused process holds. */
     readonly socketBytes: number;
   };
-  readonly counters: { packets: number; datagrams: number; streams: number; bytes: number };
+  readonly counters: { packets: number };
   /** Called with each packet that a process sends, once for each multicast, before the process does anything else. */
   readonly onSend: Set<(process: S, bytes: Uint8Array) => void>;
   /** Hands an event to a process. */
@@ -104,8 +104,6 @@ export function sendDatagram<S extends Station>(medium: Medium<S>, packet: Simul
 function arriveLater<S extends Station>(medium: Medium<S>, packet: SimulatedPacket, peer: S, delay: number): void {
   after(medium, delay, () => {
     if (isCut(medium.network, packet.from, packet.to) || peer.address !== packet.to) return;
-    medium.counters.datagrams += 1;
-    medium.counters.bytes += packet.bytes.length;
     if (peer.paused && queuedBytes(peer) > medium.options.socketBytes) return;
     medium.post(peer, { kind: 'datagram', bytes: packet.bytes.slice(), from: packet.from });
   });
@@ -152,8 +150,6 @@ function arriveOnStream<S extends Station>(medium: Medium<S>, packet: SimulatedP
       notifyStreamDown(medium, packet.from, packet.to, false);
       return;
     }
-    medium.counters.streams += 1;
-    medium.counters.bytes += packet.bytes.length;
     medium.post(peer, { kind: 'stream', bytes: packet.bytes.slice(), from: packet.from });
   });
 }

@@ -4,13 +4,9 @@
  *
  * The network itself knows only delays and partitions. Every other fault is a rule beside it: a function from a packet
  * to a verdict. So random noise and a scenario's "hold the install from a to b" are the same thing.
- *
- * A rule may damage a datagram. It is then checked with the transport's own CRC, so it arrives intact or not at all.
  */
 import type { Found } from '../../lib/events.js';
 import { entryOf } from '../../lib/lists.js';
-import { concat } from '../../lib/wire/bytes.js';
-import { checksumOf, verifyChecksum } from '../encryption/checksum.js';
 import { type SimulationRandom, between } from './random.js';
 
 /** A packet on its way from one address to one other. */
@@ -28,8 +24,6 @@ export type PacketFate =
   | { readonly kind: 'delay'; readonly millis: number }
   /** The packet comes once more, so many milliseconds after the first time. Datagrams only. */
   | { readonly kind: 'duplicate'; readonly millis: number }
-  /** The packet's bytes change on the way, checksum and all. Datagrams only. */
-  | { readonly kind: 'damage'; readonly damage: (checksummed: Uint8Array) => Uint8Array }
   /** The rule keeps the packet. Whoever made the rule gives it back to the network. */
   | { readonly kind: 'hold' };
 
@@ -106,13 +100,7 @@ function delayOf(network: Network): number {
   return between(network.random, network.delayMin, network.delayMax);
 }
 
-/** Checksums a datagram, damages it, and verifies the checksum. Returns true if it is still what was sent. */
-function survives(bytes: Uint8Array, damage: (checksummed: Uint8Array) => Uint8Array): boolean {
-  const opened = verifyChecksum(damage(concat([bytes, checksumOf(bytes)])));
-  return opened !== null && Buffer.compare(opened, bytes) === 0;
-}
-
-/** After how many milliseconds each copy of a datagram arrives; none if it is lost, damaged or held. */
+/** After how many milliseconds each copy of a datagram arrives; none if it is lost or held. */
 export function datagramDelays(network: Network, packet: SimulatedPacket): number[] {
   if (isCut(network, packet.from, packet.to)) {
     for (const box of network.middleboxes) box.keep?.(packet);
@@ -123,9 +111,7 @@ export function datagramDelays(network: Network, packet: SimulatedPacket): numbe
     const verdict = rule(packet);
     if (verdict === undefined) continue;
     if (verdict.kind === 'drop' || verdict.kind === 'hold') return [];
-    if (verdict.kind === 'damage') {
-      if (!survives(packet.bytes, verdict.damage)) return [];
-    } else if (verdict.kind === 'delay') delays[0] = (delays[0] ?? 0) + verdict.millis;
+    if (verdict.kind === 'delay') delays[0] = (delays[0] ?? 0) + verdict.millis;
     else delays.push((delays[0] ?? 0) + verdict.millis);
   }
   return delays;

@@ -69,8 +69,3 @@ export function shuffled<T>(random: SimulationRandom, list: readonly T[]): T[] {
   }
   return result;
 }
-
-/** A random subset of a list. Each item is in it with this probability. */
-export function some<T>(random: SimulationRandom, list: readonly T[], probability: number): T[] {
-  return list.filter(() => chance(random, probability));
-}

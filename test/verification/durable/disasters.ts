@@ -1,7 +1,8 @@
 /** The faults after which disks or nodes do not come back as they were. Each begins in a healthy cluster. */
 import { CannotForce } from '../../../actors/index.js';
 import type { TestDisk } from '../../../actors/testkit/index.js';
-import { between, chance, integer, pick, some } from '../../../transport/simulation/random.js';
+import { between, chance, integer, pick } from '../../../transport/simulation/random.js';
+import { some } from '../simulation/subsets.js';
 import { isKeeper } from './cluster.js';
 import { excuses } from './excuses.js';
 import { storm } from './faults.js';

@@ -2,8 +2,9 @@
 import { leaveDomain } from '../../../actors/index.js';
 import { beginRejoin } from '../../../actors/member/lifecycle.js';
 import type { Mount } from '../../../actors/testkit/disk-mount.js';
-import { between, chance, integer, pick, shuffled, some } from '../../../transport/simulation/random.js';
+import { between, chance, integer, pick, shuffled } from '../../../transport/simulation/random.js';
 import { partitionOneWay, movePartition, touchBriefly } from '../../harness/partitions.js';
+import { some } from '../simulation/subsets.js';
 import { moments } from './moments.js';
 import type { World } from './world.js';
 

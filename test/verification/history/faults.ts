@@ -1,6 +1,7 @@
 /** What goes wrong in a run. A fault may leave cuts and ended processes behind, so that the next one meets them. */
-import { between, chance, integer, pick, shuffled, some } from '../../../transport/simulation/random.js';
+import { between, chance, integer, pick, shuffled } from '../../../transport/simulation/random.js';
 import { rejectConnections } from '../../harness/simulated-faults.js';
+import { some } from '../simulation/subsets.js';
 import type { Cuts, World } from './world.js';
 
 type Fault = (world: World) => Promise<void>;

@@ -11,10 +11,10 @@ import {
   integer,
   pick,
   shuffled,
-  some,
 } from '../../../transport/simulation/random.js';
 import type { NetworkRule, PacketFate } from '../../../transport/simulation/network.js';
 import { severStream } from '../../../transport/simulation/medium.js';
+import { some } from './subsets.js';
 import { type Process } from './world.js';
 
 export function isolate(faults: Faults, process: Process, millis: number): void {

@@ -5,8 +5,9 @@
  * A forger knows what it has heard, and no more: what it says in a known node's name, and what a header says of a state, has
  * been said. Whoever makes up more than that is an enemy, and there are no keys against it yet.
  */
-import { Reader, Writer } from '../../../lib/wire/bytes.js';
+import { Reader, Writer, concat } from '../../../lib/wire/bytes.js';
 import { Section, beginSection, endSection, readHeader, writeHeader } from '../../../lib/wire/packet.js';
+import { checksumOf, verifyChecksum } from '../../../transport/encryption/checksum.js';
 import { type Faults, ruleFor } from './fault-state.js';
 import type { SimulatedPacket } from '../../../transport/simulation/network.js';
 import { type SimulationRandom, between, chance, fork, integer, pick } from '../../../transport/simulation/random.js';
@@ -42,7 +43,13 @@ function someAddress({ random, world }: Faults): string {
   return pick(random, world.processes).address;
 }
 
-/** Flips bits in datagrams, or cuts them short, for a while: they are lost. */
+/** Checksums a datagram, damages it, and verifies the checksum. Returns true if it is still what was sent. */
+function survives(bytes: Uint8Array, damage: (checksummed: Uint8Array) => Uint8Array): boolean {
+  const opened = verifyChecksum(damage(concat([bytes, checksumOf(bytes)])));
+  return opened !== null && Buffer.compare(opened, bytes) === 0;
+}
+
+/** Flips bits in datagrams, or cuts them short, for a while. The transport's own CRC then decides that they are lost. */
 export function damage(faults: Faults, kind: 'damaged' | 'truncated'): void {
   const random = fork(faults.random);
   const share = pick(faults.random, [0.05, 0.2, 0.5]);
@@ -59,7 +66,7 @@ export function damage(faults: Faults, kind: 'damaged' | 'truncated'): void {
     faults,
     (packet) => {
       if (packet.kind === 'stream' || !chance(random, share)) return undefined;
-      return { kind: 'damage', damage: kind === 'damaged' ? flip : truncate };
+      return survives(packet.bytes, kind === 'damaged' ? flip : truncate) ? undefined : { kind: 'drop' };
     },
     between(faults.random, 50, 800),
   );

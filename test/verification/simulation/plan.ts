@@ -14,9 +14,9 @@ import {
   integer,
   pick,
   shuffled,
-  some,
 } from '../../../transport/simulation/random.js';
 import type { GroupKeyPlan } from './group-keys.js';
+import { some } from './subsets.js';
 import { type WorldOptions, marksOf } from './world.js';
 
 /** What breaks a protocol of views most: who is there, who hears whom, and when. Noise is on for a while; the others happen. */

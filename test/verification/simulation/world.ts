@@ -162,9 +162,6 @@ export interface WorldOptions {
 
 export interface Counters {
   packets: number;
-  datagrams: number;
-  streams: number;
-  bytes: number;
   turns: number;
   deliveries: number;
   /** Multicasts that a group would have refused at the sender. */
@@ -225,7 +222,7 @@ export function createWorld(options: WorldOptions): World {
     processes: [],
     trace: [],
     failures: [],
-    counters: { packets: 0, datagrams: 0, streams: 0, bytes: 0, turns: 0, deliveries: 0, refused: 0 },
+    counters: { packets: 0, turns: 0, deliveries: 0, refused: 0 },
     chains: createChains(options.weighing),
     ledger: options.groupKeys ? createLedger(fork(options.random), (what, detail) => fail(world, what, detail)) : null,
     onKey: new Set(),
