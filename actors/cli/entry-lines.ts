@@ -1,8 +1,8 @@
 /** The entries of a map as JSON Lines: `{"key":"tea","value":5,"expiresAt":1900000000000}`, one a line. */
 import { NoValue, jsonIn, revive, timeIn } from '../operating/json-reading.js';
-import { jsonOf, jsonOfEncoded } from '../operating/json.js';
+import { jsonOf } from '../operating/json.js';
 import type { EntryRow } from '../operating/requests.js';
-import { encodeShown } from '../operating/values.js';
+import { encodeShown, decodeShown } from '../operating/values.js';
 import { NotEncodable } from '../types/errors.js';
 
 const form = 'each line has to be one object, such as {"key":"tea","value":5}';
@@ -15,7 +15,7 @@ const millisMax = 8.64e15;
 /** The line for an entry, without its end. */
 export function lineOf([key, value, expiresAt]: EntryRow): string {
   const end = expiresAt === null ? '' : `,"expiresAt":${expiresAt}`;
-  return `{"key":${jsonOf(key)},"value":${jsonOfEncoded(value)}${end}}`;
+  return `{"key":${jsonOf(key)},"value":${jsonOf(decodeShown(value))}${end}}`;
 }
 
 /** The entry in a line that is not empty. Throws {@link NoValue}. */

@@ -103,7 +103,7 @@ function propose(member: LocalMember, structures: StructureTable): void {
     const isBusy =
       2 * (outbox.last - outbox.accepted) > queueLengthMax || 2 * queuedBytes(outbox) > host.options.queueBytesMax;
     if (!isJoined(member) || isBusy) continue;
-    sendInternal(member, kindStructure, definition(structures, keys), 'total', true);
+    sendInternal(member, kindStructure, definition(structures, keys), true);
   }
 }
 
@@ -118,17 +118,11 @@ export function passOn(member: LocalMember, request: RequestHead, payload: Uint8
   post(member, { kind: 'multicast', group: member.group, message, payload, order: 'total', uniform: true, request });
 }
 
-/** Multicasts an internal message, which the members' functions do not see. Throws {@link GroupFull}. */
-export function sendInternal(
-  member: LocalMember,
-  kind: number,
-  body: Uint8Array,
-  order: Order,
-  uniform: boolean,
-): void {
+/** Multicasts an internal message in total order. The members' functions do not see it. Throws {@link GroupFull}. */
+export function sendInternal(member: LocalMember, kind: number, body: Uint8Array, uniform: boolean): void {
   const { outbox, host } = member;
   if (outbox.last - outbox.accepted >= host.options.queueLengthMax) throw full(member);
-  hand(member, internal(kind, body), order, uniform);
+  hand(member, internal(kind, body), 'total', uniform);
 }
 
 /** The number of multicasts that the member's queue can still take. Throws as {@link send} does if it can take none. */

@@ -16,7 +16,7 @@ import { followDomain, receiveRemote } from '../messages/remote.js';
 import { noteEnded } from '../messages/requesting.js';
 import { followDeletions } from '../operating/deleting.js';
 import { takeAdminRpc } from '../operating/admin-endpoint.js';
-import { forgetRanges, noteAnswer } from '../queues/requests.js';
+import { forgetRanges } from '../queues/requests.js';
 import { CannotForce, DomainRefused, GroupRefused } from '../types/errors.js';
 import { endForcing } from './forcing.js';
 import { endHost } from './leave-domain.js';
@@ -126,7 +126,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         void conclude(host, 'left');
         return;
       case 'answer':
-        noteAnswer(host.incarnation.requests, effect.number, effect.from, effect.payload);
+        host.incarnation.requests.open.get(effect.number)?.answer?.(effect.from, effect.payload);
         break;
       case 'answered':
         noteEnded(host, effect);

@@ -17,7 +17,7 @@ import { endRemote } from '../messages/remote.js';
 import { askAnew } from '../messages/requesting.js';
 import { outboxOf } from '../messages/sending.js';
 import type { Undelivered } from '../queues/mailbox.js';
-import { failRest, hasReceipt, noteAccepted } from '../queues/receipts.js';
+import { failRest, noteAccepted } from '../queues/receipts.js';
 import { endRequests } from '../queues/requests.js';
 import { DomainRefused, GroupRefused, NotAMember } from '../types/errors.js';
 import { conclude } from './ending.js';
@@ -107,7 +107,7 @@ function undelivered(member: LocalMember): Omit<Undelivered, 'forced' | 'isDispl
   return {
     unsent: messages(unsent),
     uncertain: messages(uncertain),
-    dispatched: messages(unsent.filter(({ number }) => !hasReceipt(member.outbox, number))),
+    dispatched: messages(unsent.filter(({ number }) => member.outbox.receipts.get(number) === undefined)),
   };
 }
 

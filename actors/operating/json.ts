@@ -3,7 +3,7 @@
  * an object with one key that begins with `$`, such as `{"$Map":[[key,value]]}`. A user's key that begins with `$` gets
  * a second `$`.
  */
-import { decodeShown, ShownRef } from './values.js';
+import { ShownRef } from './values.js';
 
 /** A multiple of 3, so that pieces of base64 fit together. */
 const pieceLength = 3 * 32 * 1024;
@@ -66,9 +66,4 @@ export function jsonOf(value: unknown): string {
   let text = '';
   for (const piece of jsonPieces(value)) text += piece;
   return text;
-}
-
-/** The same for an encoded value. Throws `NotDecodable`. */
-export function jsonOfEncoded(bytes: Uint8Array): string {
-  return jsonOf(decodeShown(bytes));
 }

@@ -16,7 +16,7 @@ export async function repairGroup(member: LocalMember, keep = ''): Promise<reado
   if (!isSettled(member) || !host.releases.areCurrent(membership.viewInfo?.members ?? []))
     throw new RequestFailed('failed', `a member of '${group}' is not ready, or runs release 0.3.0; try again later`);
   checkReady(member, 'total');
-  sendInternal(member, kindRepair, Buffer.from(keep), 'total', true);
+  sendInternal(member, kindRepair, Buffer.from(keep), true);
   const [id, until] = [`${outbox.node}:${outbox.last}`, host.runtime.now() + repairMillisMax];
   for (;;) {
     await new Promise<void>((resolve) => host.runtime.after(pollMillis, resolve));

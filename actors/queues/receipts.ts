@@ -217,11 +217,6 @@ export function failUndelivered(outbox: Outbox, why: string): void {
   failReceipts(outbox, 1, outbox.stable, Infinity, why);
 }
 
-/** True if the caller of a multicast that is not done has got a receipt. */
-export function hasReceipt(outbox: Outbox, number: number): boolean {
-  return outbox.receipts.get(number) !== undefined;
-}
-
 /** Marks the multicasts so far. */
 export function markSent(outbox: Outbox): ReadMark {
   return outbox.sentByClass.slice();

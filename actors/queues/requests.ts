@@ -98,11 +98,6 @@ function proceed(requests: Requests): void {
   }
 }
 
-/** Passes on a reply. */
-export function noteAnswer(requests: Requests, number: number, from: NodeId, payload: Uint8Array): void {
-  requests.open.get(number)?.answer?.(from, payload);
-}
-
 /** Ends a request. Harmless if it has ended already, for example because its caller gave up. */
 export function endRequest(requests: Requests, number: number, ended: RequestEnd): void {
   const pending = requests.open.get(number);

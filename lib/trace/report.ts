@@ -1,7 +1,6 @@
 /** A report as text: what `check` prints. */
 import { properties } from './finding.js';
 import type { Report } from './check.js';
-import type { Traced } from './format.js';
 
 /** How many contaminations the text shows. It only counts the rest. */
 const contaminationsMax = 10;
@@ -13,8 +12,8 @@ const contaminationsMax = 10;
 export function formatReport(report: Report): string {
   const lines = [`${report.records} records of ${report.processes} processes`, ''];
   for (const property of properties) lines.push(formatProperty(report, property));
-  for (const violation of report.violations) {
-    lines.push('', `${violation.property}: ${violation.sentence}`, ...violation.events.map(formatEvent));
+  for (const { property, sentence, events } of report.violations) {
+    lines.push('', `${property}: ${sentence}`, ...events.map((event) => `  ${JSON.stringify(event)}`));
   }
   lines.push(...formatContaminations(report));
   const untraced = formatUntraced(report);
@@ -49,8 +48,4 @@ function formatContaminations(report: Report): string[] {
   }
   if (contaminated.length > contaminationsMax) lines.push(`  and ${contaminated.length - contaminationsMax} more`);
   return lines;
-}
-
-function formatEvent(event: Traced): string {
-  return `  ${JSON.stringify(event)}`;
 }

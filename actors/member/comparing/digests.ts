@@ -82,7 +82,7 @@ function submit(member: LocalMember, view: ViewInfo, position: number, digest: s
   comparing.digests.set(position, openPoll(view));
   if (comparing.digests.size > digestChecksMax) giveUpOldest(member);
   try {
-    sendInternal(member, kindDigest, encode([position, digest], noRefs), 'total', false);
+    sendInternal(member, kindDigest, encode([position, digest], noRefs), false);
   } catch (error) {
     if (!(error instanceof GroupFull)) throw error;
     noteOf(

@@ -117,7 +117,7 @@ export function tellVerdicts(member: LocalMember): void {
   const told = [...omissions.toTell].slice(0, verdictsPerMessageMax);
   const body = told.map(([id, { view, verdict, isFifo }]) => [id, view, verdict, isFifo]);
   try {
-    sendInternal(member, kindVerdict, encode(body, noRefs), 'total', false);
+    sendInternal(member, kindVerdict, encode(body, noRefs), false);
   } catch (error) {
     if (!(error instanceof GroupFull)) throw error;
     // the next delivery makes another attempt

@@ -227,7 +227,7 @@ function distinct(versions: readonly number[]): number[] {
 function trySending(member: LocalMember, kind: number, body: unknown): boolean {
   if (!isSettled(member) || !isSending(member)) return false;
   try {
-    sendInternal(member, kind, encode(body, noRefs), 'total', true);
+    sendInternal(member, kind, encode(body, noRefs), true);
     return true;
   } catch (error) {
     if (error instanceof GroupFull) return false;
