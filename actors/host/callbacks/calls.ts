@@ -3,6 +3,7 @@
  * function has returned. The library rejects such a promise with {@link WouldDeadlock}.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { entryOf } from '../../../lib/lists.js';
 import type { Guard } from '../../queues/own-receipt.js';
 import { WouldDeadlock } from '../../types/errors.js';
 import type { Host, LocalMember } from '../host.js';
@@ -143,12 +144,10 @@ const guards = new WeakMap<Host, Guard>();
 
 /** {@link guard} for the receipts of a host. */
 export function guardOf(host: Host): Guard {
-  const known = guards.get(host) ?? {
+  return entryOf(guards, host, () => ({
     isOn: () => trusted !== undefined || callsOpen > 0,
     check: (group, what, refuse) => guard(host, group, what, refuse),
-  };
-  guards.set(host, known);
-  return known;
+  }));
 }
 
 /** True if the caller is the member's function during a replay of the log. It has sent its messages before. */

@@ -1,20 +1,19 @@
 /** Tells listeners that an actor is about to stop, or that a node is about to leave its domain. */
+import { entryOf } from '../../../lib/lists.js';
 import type { NactParent } from './nact-internals.js';
 
 const listeners = new WeakMap<NactParent, Set<() => void>>();
 
 /** The functions that are called before this actor or system stops. */
 export function stopListenersOf(actor: NactParent): Set<() => void> {
-  const known = listeners.get(actor);
-  if (known) return known;
-  const created = new Set<() => void>();
-  listeners.set(actor, created);
-  const stop = actor.stop.bind(actor);
-  actor.stop = () => {
-    announceStop(actor);
-    stop();
-  };
-  return created;
+  return entryOf(listeners, actor, () => {
+    const stop = actor.stop.bind(actor);
+    actor.stop = () => {
+      announceStop(actor);
+      stop();
+    };
+    return new Set();
+  });
 }
 
 /** Calls each listener of this actor or system once. */

@@ -7,6 +7,7 @@
  * The same marker tells the replicas what the targets have confirmed. One marker is under way at a time.
  */
 import type { Delivery } from '../../../lib/events.js';
+import { entryOf } from '../../../lib/lists.js';
 import { isSending, isSettled } from '../../../lib/member/phase.js';
 import { encode } from '../../codec/encoder.js';
 import { decode } from '../../codec/decoder.js';
@@ -92,12 +93,8 @@ function askMarker(member: LocalMember, state: Relay, need: Need): void {
 }
 
 function linkOf({ host }: LocalMember, { links }: Relay, log: SendLog): RelayLink {
-  let link = links.get(log);
-  if (link) return link;
   const { confirmed } = log;
-  link = new RelayLink(confirmed, log.end === undefined, host.runtime.now());
-  links.set(log, link);
-  return link;
+  return entryOf(links, log, () => new RelayLink(confirmed, log.end === undefined, host.runtime.now()));
 }
 
 function delay(member: LocalMember, state: Relay): void {
