@@ -11,7 +11,7 @@ import { resumeStreams, type Medium } from '../../transport/simulation/medium.js
 import { cut, mend, type NetworkRule, Network } from '../../transport/simulation/network.js';
 import { chance, createRandom, fork, type SimulationRandom } from '../../transport/simulation/random.js';
 import { budgetMillis } from '../host/runtime/run-loop.js';
-import { addressOf, post, SimulatedProcess } from './station.js';
+import { post, SimulatedProcess } from './station.js';
 import { VirtualTimers } from './virtual-timers.js';
 
 /**
@@ -71,7 +71,8 @@ export class Simulation implements Medium<SimulatedProcess> {
   #stepping: Promise<boolean> | undefined;
   /** The sides of the partition, as given; empty if there is none. */
   sides: readonly (readonly string[])[] = [];
-  #cuts: (readonly [string, string])[] = [];
+  /** The directions that are cut, by address, until {@link join} mends them. */
+  readonly cuts: (readonly [from: string, to: string])[] = [];
 
   constructor(
     seed: number,
@@ -137,18 +138,9 @@ export class Simulation implements Medium<SimulatedProcess> {
 
   /** Heals the partition. */
   join(): void {
-    for (const [a, b] of this.#cuts.splice(0)) mend(this.network, a, b);
+    for (const [a, b] of this.cuts.splice(0)) mend(this.network, a, b);
     this.sides = [];
     resumeStreams(this);
-  }
-
-  /** Replaces the partition by these one-way link failures. They also hold for processes that start later. */
-  cutOnly(directions: readonly (readonly [from: string, to: string])[]): void {
-    const cuts = directions.map(([from, to]) => [addressOf(from), addressOf(to)] as const);
-    // these come first, so that a stream which stays cut does not go on for a moment
-    for (const [from, to] of cuts) cut(this.network, from, to);
-    this.join();
-    this.#cuts = cuts;
   }
 
   /** The process of this name. A new one is on its side of the partition. */
@@ -167,7 +159,7 @@ export class Simulation implements Medium<SimulatedProcess> {
     for (const from of this.processes) {
       for (const to of this.processes.filter((other) => sideOf(other) !== sideOf(from))) {
         cut(this.network, from.address, to.address);
-        this.#cuts.push([from.address, to.address]);
+        this.cuts.push([from.address, to.address]);
       }
     }
   }

@@ -14,6 +14,7 @@ import {
 } from '../../actors/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { sharedMap } from '../../actors/toolkit/index.js';
+import { cutOnly } from '../harness/simulated-faults.js';
 
 async function sums(t: ExecutionContext, props: ReplicatedProps<number, number> = {}, nodes = 3) {
   const domain = await testDomain({
@@ -52,13 +53,13 @@ test('a dispatch during a wedge arrives although the quorum is back for a moment
   const { domain, at, flushed, heal, sumAt } = await sums(t);
   const links = (from: string, to: string) => [...from].flatMap((one) => [...to].map((other) => [one, other] as const));
   // c loses its quorum half a timeout before the others miss it, and hears them again just before they do
-  domain.simulation.cutOnly(links('ab', 'c'));
+  cutOnly(domain, links('ab', 'c'));
   await domain.advance(500);
-  domain.simulation.cutOnly([...links('ab', 'c'), ...links('c', 'ab')]);
+  cutOnly(domain, [...links('ab', 'c'), ...links('c', 'ab')]);
   await domain.until(() => !isWritable(at('c')));
   dispatch(at('c'), 5);
   await domain.advance(300);
-  domain.simulation.cutOnly(links('c', 'ab'));
+  cutOnly(domain, links('c', 'ab'));
   await domain.until(() => isWritable(at('c')));
   await heal();
   await flushed('c');

@@ -1,4 +1,4 @@
-/** Faults of a test domain that the test kit does not offer to its users: clocks that stand, and middleboxes. */
+/** Faults of a test domain that the test kit does not offer to its users: clocks that stand, one-way cuts, and middleboxes. */
 import type { TestDomain } from '../../actors/testkit/index.js';
 import { addressOf, type SimulatedProcess } from '../../actors/testkit/station.js';
 import type { NodeEvent } from '../../lib/events.js';
@@ -8,6 +8,7 @@ import { readHeader, readSection, Section } from '../../lib/wire/packet.js';
 import { schedule } from '../../transport/simulation/event-queue.js';
 import { deliverHeld, severStream } from '../../transport/simulation/medium.js';
 import {
+  cut,
   isStreamCut,
   type Middlebox,
   type NetworkRule,
@@ -35,6 +36,18 @@ export function setClockAhead(domain: TestDomain<unknown>, name: string, millis:
 export function haveLagged(domain: TestDomain<unknown>, name: string, millis: number): void {
   haveSlept(domain, name, millis);
   processOf(domain, name).lost.wall += millis;
+}
+
+/** Replaces the partition by these one-way link failures. They also hold for processes that start later. */
+export function cutOnly(
+  { simulation }: TestDomain<unknown>,
+  directions: readonly (readonly [from: string, to: string])[],
+): void {
+  const cuts = directions.map(([from, to]) => [addressOf(from), addressOf(to)] as const);
+  // these come first, so that a stream which stays cut does not go on for a moment
+  for (const [from, to] of cuts) cut(simulation.network, from, to);
+  simulation.join();
+  simulation.cuts.push(...cuts);
 }
 
 /** Puts a middlebox into the network, until the returned function is called. */

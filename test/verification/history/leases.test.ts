@@ -8,7 +8,7 @@ import { environment, flush, leave, leaveDomain, multicast, read, spawnReplicate
 import { testDomain, type TestDomain } from '../../../actors/testkit/index.js';
 import { sharedMap } from '../../../actors/toolkit/index.js';
 import { leaseMillis } from '../../../lib/limits.js';
-import { haveLagged, haveSlept, holdBack, rejectConnections } from '../../harness/simulated-faults.js';
+import { haveLagged, haveSlept, holdBack, rejectConnections, cutOnly } from '../../harness/simulated-faults.js';
 import type { Options } from './site.js';
 
 type Domain = TestDomain<unknown>;
@@ -67,7 +67,10 @@ async function expectNoLease(t: ExecutionContext, domain: Domain, name = 'c'): P
 
 /** Cuts c off from these nodes, which take it for ended at once. Returns the function that ends that. */
 function reject(domain: Domain, from: string): () => void {
-  domain.simulation.cutOnly([...from].flatMap((name) => [[name, 'c'] as const, ['c', name] as const]));
+  cutOnly(
+    domain,
+    [...from].flatMap((name) => [[name, 'c'] as const, ['c', name] as const]),
+  );
   const allow = rejectConnections(domain, [...from], 'c');
   return () => {
     allow();
@@ -206,7 +209,7 @@ test('proposer: a node that keeps asking for a lease is excluded all the same', 
   const domain = await leased(t);
   await domain.until(() => hasLease(domain, 'b'));
   // a hears both, and they report each other
-  domain.simulation.cutOnly([
+  cutOnly(domain, [
     ['c', 'b'],
     ['b', 'c'],
   ]);
@@ -221,7 +224,7 @@ test('proposer: a node that keeps asking for a lease is excluded all the same', 
 test('grantor: a node that suspects anybody grants nothing', async (t) => {
   const domain = await leased(t);
   const hasChanged = hasConfig(domain, () => true);
-  domain.simulation.cutOnly([['a', 'b']]);
+  cutOnly(domain, [['a', 'b']]);
   await domain.until(() => !hasLease(domain));
   t.false(hasChanged());
 });
@@ -268,7 +271,10 @@ test('recovery round: restarted voters wait for the leases that they may have gr
     detector: { heartbeat: 10, timeout: 1000, discovery: 20 },
   });
   await renewal(domain);
-  domain.simulation.cutOnly([...'ab'].flatMap((name) => [[name, 'c'] as const, ['c', name] as const]));
+  cutOnly(
+    domain,
+    [...'ab'].flatMap((name) => [[name, 'c'] as const, ['c', name] as const]),
+  );
   for (const name of 'ab') domain.crash(name);
   for (const name of 'ab') domain.startApart(name, name);
   await untilOut(domain);

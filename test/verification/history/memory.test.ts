@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { domain, type GroupsOptions, multicast, read, spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { lock, sharedMap } from '../../../actors/toolkit/index.js';
+import { cutOnly } from '../../harness/simulated-faults.js';
 
 /** Three nodes with a map and a list that are not durable, and one write in each. */
 async function three(t: ExecutionContext, groups: Omit<GroupsOptions, 'domain'>) {
@@ -104,7 +105,10 @@ test.serial('after an orderly stop of all, no group in memory waits for a machin
     const { shop, write } = await three(t, { voters: 3, directory: 'data' });
     await Promise.all(['a', 'b', 'c'].map((name) => shop.leave(name)));
     const others = ['a', 'b', 'c'].filter((name) => name !== off);
-    shop.simulation.cutOnly(others.flatMap((other) => [[other, off] as const, [off, other] as const]));
+    cutOnly(
+      shop,
+      others.flatMap((other) => [[other, off] as const, [off, other] as const]),
+    );
     for (const name of others) shop.startApart(name, name);
     await t.notThrowsAsync(write(others[0] ?? '', 'milk'));
   }

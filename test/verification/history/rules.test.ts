@@ -1,6 +1,7 @@
 /** One scenario for each rule of "One history" in docs/protocol.md, as callers see it. test/verification/mutants/history.ts names them. */
 import test from 'ava';
 import { domain as domainOf, DomainRefused, groupRef, multicast, ready } from '../../../actors/index.js';
+import { cutOnly } from '../../harness/simulated-faults.js';
 import { libraryChecker, libraryCore } from '../simulation/library.js';
 import { run } from '../simulation/run.js';
 import { Site, type Options } from './site.js';
@@ -315,7 +316,7 @@ test('H3: a confirmed write survives at the last member, although that had not d
     await site.domain.expectConverged();
   }
   // z does not learn the order, which the oldest member gives
-  site.domain.simulation.cutOnly([['x', 'z']]);
+  cutOnly(site.domain, [['x', 'z']]);
   await site.domain.until(site.send('y', 'last', 'few'));
   site.split('abcxy', 'z');
   await site.form('abcxy');

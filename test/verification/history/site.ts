@@ -3,6 +3,7 @@ import type { Ref } from 'nact';
 import { domain as domainOf, explain, leaveDomain, multicast, read, spawnReplicated } from '../../../actors/index.js';
 import type { GroupRef, ReplicatedProps } from '../../../actors/index.js';
 import { NotInTime, testDomain, type TestDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';
+import { cutOnly } from '../../harness/simulated-faults.js';
 
 /** Options of a node. */
 export type Options = NonNullable<TestDomainOptions<unknown>['groups']>;
@@ -108,7 +109,8 @@ export class Site {
   split(...sides: readonly string[]): void {
     const all = [...sides.join('')];
     const isApart = (from: string, to: string) => !sides.some((side) => side.includes(from) && side.includes(to));
-    this.domain.simulation.cutOnly(
+    cutOnly(
+      this.domain,
       all.flatMap((from) => all.filter((to) => isApart(from, to)).map((to) => [from, to] as const)),
     );
   }

@@ -3,7 +3,14 @@ import { CannotForce, domain as domainOf, leaveDomain } from '../../../actors/in
 import { testDomain, type TestDomain, type TestNode } from '../../../actors/testkit/index.js';
 import { schedule } from '../../../transport/simulation/event-queue.js';
 import { chance, fork, integer, pick, shuffled, type SimulationRandom } from '../../../transport/simulation/random.js';
-import { forward, haveSlept, keepLatePackets, type LatePackets, rejectInCuts } from '../../harness/simulated-faults.js';
+import {
+  forward,
+  haveSlept,
+  keepLatePackets,
+  type LatePackets,
+  rejectInCuts,
+  cutOnly,
+} from '../../harness/simulated-faults.js';
 import { Caller } from './caller.js';
 import type { Surroundings } from './surroundings.js';
 import { Conditions } from './conditions.js';
@@ -249,7 +256,7 @@ export class World {
   /** Replaces all partitions. They also hold for processes that start later. */
   setCuts(cuts: Cuts): void {
     if (cuts.length + this.cuts.length === 0) return;
-    this.domain.simulation.cutOnly(cuts);
+    cutOnly(this.domain, cuts);
     this.cuts = cuts;
     this.tell('network', { cuts });
     if (this.plan.hasLatePackets) this.#retransmit();

@@ -1,6 +1,7 @@
 /** Applies the steps of a program to its processes, and tells the ledger. */
 import { dispatch } from 'nact';
 import { ask, flush, groupRef, leave, leaveDomain, multicast, read, views } from 'nact-groups';
+import { cutOnly } from '../../../harness/simulated-faults.js';
 import { mayDie, mayLeave, mayStandStill } from './guard.js';
 import type { Said } from './ledger.js';
 import { areApart, isInDomain, isInView, type Incarnation, type Log, hasOffered } from './incarnation.js';
@@ -76,7 +77,7 @@ function perform(stage: Stage, deed: Deed, incarnation: Incarnation | undefined)
 function setCuts(stage: Stage, cuts: Stage['cuts']): void {
   stage.ledger.doubtDispatches();
   stage.cuts = cuts;
-  stage.domain.simulation.cutOnly(cuts);
+  cutOnly(stage.domain, cuts);
 }
 
 function cutOff(stage: Stage, { name }: Incarnation, way: Extract<Deed, { do: 'cut' }>['way']): void {
