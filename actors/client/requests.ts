@@ -86,7 +86,9 @@ export class Gateways {
   async ask(path: string, args: unknown[] | undefined, { signal, idempotencyKey }: CallOptions): Promise<unknown> {
     const { timeout = 60_000 } = this.options;
     const body = args && JSON.stringify(args.slice(0, args.findLastIndex((each) => each !== undefined) + 1));
-    const headers = args ? { 'idempotency-key': encodeURIComponent(idempotencyKey ?? randomKey()) } : {};
+    const headers: Record<string, string> = args
+      ? { 'idempotency-key': encodeURIComponent(idempotencyKey ?? randomKey()) }
+      : {};
     // the wall clock also counts a sleep of the device, after which the gateways may have forgotten the key
     const [until, closing] = [Date.now() + timeout, new AbortController()];
     let [mayHaveTakenEffect, cause] = [false, undefined as unknown];

@@ -55,6 +55,8 @@ export class Server {
   /** `path` lies below the gateway's base, and `given` is the framework's request. Never rejects. */
   async serve(request: IncomingMessage, response: ServerResponse, path: string, query: string, given: unknown) {
     let share: Share | undefined;
+    // the response of a pipelined request would never close if its connection ended before its turn
+    if (!response.socket) await new Promise((resolve) => response.once('socket', resolve));
     try {
       checkSite(request, response, this.settings.origins);
       if (request.method === 'OPTIONS') return answer(response, undefined);
@@ -201,8 +203,8 @@ export class Server {
   #poll(): void {
     const [now, isAble] = [performance.now(), this.#isAble];
     for (const stream of this.#streams) {
-      if (isAble) stream.poll(now);
-      else stream.end();
+      if (!isAble) stream.end();
+      stream.poll(now);
     }
     if (this.#streams.size === 0) this.#timer = void clearInterval(this.#timer);
   }

@@ -93,18 +93,19 @@ export class Stream {
     }
   }
 
-  /** Call it about once a second. */
+  /** Call it several times a second, until the response has closed. */
   poll(now: number): void {
+    if (this.#isOver) return void (now > this.#beatAt && this.response.destroy());
     if (now >= this.endAt) return this.end('event: renew\ndata: {}\n\n');
     if (now < this.#beatAt || this.isBlocked) return;
     this.#beatAt = now + heartbeatMillis;
     this.write(':\n\n');
   }
 
-  /** Ends the subscriptions and the response. It waits for no client that does not read. */
+  /** Ends the subscriptions and the response. It waits only a moment for a client that does not read. */
   end(last = ''): void {
     if (this.#isOver) return;
-    this.#isOver = true;
+    [this.#isOver, this.#beatAt] = [true, performance.now() + heartbeatMillis];
     for (const each of this.#subscriptions) each.feed.leave(each);
     if (this.response.writableNeedDrain) this.response.destroy();
     else this.response.end(last);

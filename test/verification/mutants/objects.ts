@@ -1,4 +1,4 @@
-/** The mutants of objects, terms and watchers: see B1 to B6, Z12 and Z13 in docs/protocol.md. */
+/** The mutants of objects, terms and watchers: see B1 to B7, Z12 and Z13 in docs/protocol.md. */
 import type { Mutant } from './list.js';
 
 /** `npm run verify -- mutants actors/objects/` tries them. */
@@ -262,6 +262,46 @@ export const objectMutants: readonly Mutant[] = [
     replace: 'hit();',
     foundBy: 'actors/objects/composing',
     title: 'a failing send',
+  },
+  {
+    name: 'a receipt counts only once it is confirmed',
+    rule: 'B7',
+    why: 'Two repetitions at once both commit.',
+    file: '../actors/objects/receipts.js',
+    find: 'this.#drafted.set(id, receipt);',
+    replace: 'hit();',
+    foundBy: 'actors/objects/receipts',
+    title: 'a key takes effect once',
+  },
+  {
+    name: 'a call whose only effects are nested leaves no receipt',
+    rule: 'B7',
+    why: 'Its repetition runs again.',
+    file: '../actors/objects/receipts.js',
+    find: '(calls?.effective ?? 0)',
+    replace: 'Number(!hit())',
+    foundBy: 'actors/objects/receipts',
+    title: 'a repetition takes no second',
+  },
+  {
+    name: 'a receipt ends a tick early',
+    rule: 'B7',
+    why: 'A late repetition commits again.',
+    file: '../actors/objects/replica.js',
+    find: 'receipt.until > tick',
+    replace: 'hit() && receipt.until > tick + 1',
+    foundBy: 'actors/objects/receipts',
+    title: 'a key is remembered',
+  },
+  {
+    name: 'one user may fill the receipts',
+    rule: 'B7',
+    why: 'The calls of all others are refused.',
+    file: '../actors/objects/receipts.js',
+    find: '(own?.bytes ?? 0)',
+    replace: 'Number(!hit())',
+    foundBy: 'actors/objects/receipts',
+    title: 'a full table',
   },
   {
     name: 'an object runs its newest code before the switch',
