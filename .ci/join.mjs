@@ -2,7 +2,7 @@
  * Makes the JavaScript that users and tests load, from the compiler's output in dist/modules.
  *
  * Node.js takes about a millisecond for each module, and the library has some five hundred. So this joins those that
- * `nact-groups` and `nact-groups/toolkit` always load, to one `joined.js` for each layer. It copies the others.
+ * the larger entries always load, to one `joined.js` for each layer. It copies the others.
  * In the place of a joined module it writes one that exports the same names from `joined.js`. So whoever imports
  * that path, a test or a module that is loaded later, gets the very classes and state that the public API uses.
  */
@@ -15,9 +15,9 @@ process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const compiled = path.resolve('dist/modules');
 
 /** The folders that get a `joined.js`, from the bottom up. The inspector's page loads that of `lib` in the browser. */
-const layers = ['lib', 'transport', 'actors', 'actors/toolkit'];
+const layers = ['lib', 'transport', 'actors', 'actors/toolkit', 'actors/sharding', 'actors/objects', 'actors/gateway'];
 /** These are joined, with all that they import. */
-const roots = ['actors/index.js', 'actors/toolkit/index.js'];
+const roots = layers.slice(2).map((layer) => `${layer}/index.js`);
 /** These are not, nor what they import. */
 const apart = [
   // a job's thread or process needs nothing else of the library

@@ -1,7 +1,7 @@
 /** `connect`: gives a gateway's names, keys and methods the form of objects. */
 import { Gateways } from './requests.js';
 import { Stream } from './stream.js';
-import type { CallOptions, Client, ClientOptions } from './types.js';
+import type { CallOptions, ClientOptions, GatewayClient } from './types.js';
 
 /**
  * Makes a client of one gateway, or of any of several. It connects when it is first used. Throws `TypeError`.
@@ -13,7 +13,7 @@ import type { CallOptions, Client, ClientOptions } from './types.js';
  * connect<typeof api>('/api').stock.watch((all) => console.log(all['tea']));
  * ```
  */
-export function connect<Gateway>(url: string | readonly string[], options: ClientOptions = {}): Client<Gateway> {
+export function connect<Gateway>(url: string | readonly string[], options: ClientOptions = {}): GatewayClient<Gateway> {
   const gateways = new Gateways(checkedUrls(url), checkedOptions(options));
   const stream = new Stream(gateways);
 
@@ -36,7 +36,7 @@ export function connect<Gateway>(url: string | readonly string[], options: Clien
     return { ...own, of: (each: unknown, its?: CallOptions) => remoteOf(name, checkedKey(each), its) };
   };
   const close = (): void => (gateways.close(), stream.close());
-  return withAnyName({ status: stream.status.live, close }, (name) => remoteOf(name, undefined)) as Client<Gateway>;
+  return withAnyName({ status: stream.status.live, close }, (name) => remoteOf(name, undefined)) as GatewayClient<Gateway>;
 }
 
 /** Promises and JSON must find nothing in such an object. */

@@ -1,6 +1,10 @@
 /** How a client's call or subscription fails. */
 
-/** What a gateway says of a failure: see docs/wire.md. */
+/**
+ * What a gateway says of a failure: see docs/wire.md.
+ *
+ * @inline
+ */
 export interface Problem {
   readonly status?: number;
   readonly code?: string;

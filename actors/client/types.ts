@@ -17,7 +17,7 @@ declare global {
  */
 export type Json<T> = T extends Uint8Array | bigint
   ? string
-  : T extends { toJSON(): infer Plain }
+  : T extends { toJSON: () => infer Plain }
     ? Plain
     : T extends ReadonlyMap<infer Key, infer Value>
       ? [Json<Key>, Json<Value>][]
@@ -41,8 +41,9 @@ export interface Live<Value> {
   readonly get: () => Value | undefined;
   /** Calls the listener at once and after each change, until the result is called. After a refusal it gets undefined. */
   readonly subscribe: (listener: (value: Value | undefined) => void) => () => void;
-  [Symbol.observable](): {
-    subscribe(observer: { next?(value: Value): void; error?(error: unknown): void }): { unsubscribe(): void };
+  /** For RxJS and its like. */
+  readonly [Symbol.observable]: () => {
+    subscribe: (observer: { next?: (value: Value) => void }) => { unsubscribe: () => void };
   };
 }
 
@@ -125,10 +126,10 @@ export type Remote<View, Methods> = ([View] extends [never]
  *
  * @example
  * ```ts
- * const isLive = (client: Client<{}>) => client.status.get()?.state === 'live';
+ * const isLive = (client: GatewayClient<{}>) => client.status.get()?.state === 'live';
  * ```
  */
-export type Client<Gateway> = {
+export type GatewayClient<Gateway> = {
   readonly status: Live<ClientStatus>;
   /** Ends the stream, and rejects the open calls. */
   readonly close: () => void;
@@ -138,7 +139,7 @@ export type Client<Gateway> = {
         readonly '~types': { hasKeys: infer HasKeys; view: infer View; methods: infer Methods };
       }
         ? HasKeys extends true
-          ? { of(key: string, options?: CallOptions): Remote<View, Methods> }
+          ? { of: (key: string, options?: CallOptions) => Remote<View, Methods> }
           : Remote<View, Methods>
         : never;
     }

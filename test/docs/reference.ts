@@ -41,7 +41,7 @@ const aroundGuides: Readonly<Record<string, string>> = {
     type Bid = { readonly args: [number]; readonly result: boolean };
     type Api = Gateway<{ auctions: Exposed<true, { price: number; isMine: boolean }, { bid: Bid }> }>;
     declare const system: Ref<unknown>;
-    declare const client: Client<Api>;
+    declare const client: GatewayClient<Api>;
     declare const userOf: (request: unknown) => User | undefined;`,
   'guarantees.md': 'declare const system: Ref<unknown>;',
   'inspector.md': around,

@@ -31,7 +31,7 @@ test('a call has its arguments, its user and its result, also with any text as a
     // @ts-expect-error -- a wrong result
     (): Promise<string> => ann.lists.of('k').add('tea'),
     // @ts-expect-error -- a hidden field
-    () => ann.lists.of('k').watch(([first]): unknown => first?.by),
+    () => ann.lists.of('k').watch(([first]) => void first?.by),
     // @ts-expect-error -- a date comes as a text
     () => ann.lists.of('k').watch(([first]): Date | undefined => first?.at),
     // @ts-expect-error -- an actor has no keys

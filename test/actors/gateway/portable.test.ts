@@ -45,12 +45,12 @@ test("the client compiles with a browser's types alone", (t) => {
 
 const runtimes = {
   node: [process.execPath],
-  bun: [bun],
-  deno: [deno, 'run', '--no-config', '--allow-net=127.0.0.1', '--allow-read'],
+  bun: [bun ?? ''],
+  deno: [deno ?? '', 'run', '--no-config', '--allow-net=127.0.0.1', '--allow-read'],
 };
 
 for (const [name, [program = '', ...args]] of Object.entries(runtimes)) {
-  if (!existsSync(program)) console.log(`the client is not tried in ${name}: ${program} is missing`);
+  if (!existsSync(program)) console.log(`the client is not tried in ${name}: it is not installed`);
   (existsSync(program) ? test : test.skip)(
     `in ${name} it calls and watches, and then lets its program end`,
     async (t) => {
