@@ -41,6 +41,10 @@ const commands: Readonly<Record<string, Entry>> = {
     what: 'objects: calls next to keyed actors and Restate; hot keys, memory and a crash',
     load: () => import('./objects/command.js'),
   },
+  gateway: {
+    what: 'gateways: calls next to node:http, watchers next to Socket.IO, and a crash',
+    load: () => import('./gateway/command.js'),
+  },
   durable: {
     what: 'writes a second that are confirmed on disk, and recovery',
     load: () => import('./durable/command.js'),

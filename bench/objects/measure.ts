@@ -23,6 +23,9 @@ export interface ObjectsPlan {
   readonly modules: string;
 }
 
+/** How long the sides are measured. */
+export type Timing = Pick<ObjectsPlan, 'rounds' | 'millis' | 'warmUpMillis'>;
+
 type Host = Node<ObjectsNode>;
 
 /** Measures for so long, and resolves with its figure. */
@@ -46,14 +49,14 @@ async function rolesIn({
 }
 
 /** Runs `turn` at least once. */
-async function warmUp({ warmUpMillis }: ObjectsPlan, turn: () => Promise<unknown>): Promise<void> {
+async function warmUp({ warmUpMillis }: Timing, turn: () => Promise<unknown>): Promise<void> {
   const end = performance.now() + warmUpMillis;
   do await turn();
   while (performance.now() < end);
 }
 
 /** The sides take short turns, forwards and backwards. The value of a round is the mean of its turns. */
-async function inTurns(plan: ObjectsPlan, sides: readonly Side[]): Promise<number[][]> {
+export async function inTurns(plan: Timing, sides: readonly Side[]): Promise<number[][]> {
   const turns = Math.ceil(plan.millis / turnMillis);
   const millis = plan.millis / turns;
   await warmUp(plan, async () => {
