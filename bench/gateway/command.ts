@@ -36,7 +36,7 @@ The gateways hold the shards in memory. One process has all clients of a side. T
   calls                  ${load.users} users add to ${load.keys} counters, with idempotency keys
   change                 from a call until the last watcher has its change; thin clients on plain sockets
   change-clients         the same with each side's own client
-  copies                 what three other holders send for a change, counted in their datagrams
+  copies                 what three other holders send for a change, counted at their sockets
   memory                 what an idle watcher takes at the servers, if all watch one key
   memory-keys            the same if each watches a key of its own
   kill                   kill -9 of the gateway that coordinates the watched key; each client knows all three

@@ -110,16 +110,18 @@ export function measureChange(plan: GatewayPlan, systems: System[], client: Watc
 
 /**
  * What the holders send for a change, to gateways that hold nothing: the copies of the state for each gateway, beyond
- * those without watchers. Then the bytes, with all watchers and with one at each gateway.
+ * those without watchers. Then the bytes, with all watchers and with one at each gateway. A holder makes these calls.
+ * Last come the copies if a gateway makes them, which asks for the state once more before it answers.
  */
 export function measureCopies(plan: GatewayPlan): Promise<number[][]> {
   return withTeams(plan, ['holder'], async ({ holders, clients }) => {
     const sent = (): Promise<Sent[]> => Promise.all(holders.map((holder) => holder.call('sent', null)));
-    async function costOf(count: number): Promise<Sent> {
+    const holderPort = (await holders[0]?.call('listen', null)) ?? null;
+    async function costOf(count: number, port = holderPort): Promise<Sent> {
       await clients.call('watch', { count, client: 'thin' });
       const totals: Sent[][] = [];
       while (totals.length <= countedChanges * plan.rounds) {
-        await clients.call('change', null);
+        await clients.call('change', port);
         await sleep(restMillis);
         totals.push(await sent());
       }
@@ -131,8 +133,10 @@ export function measureCopies(plan: GatewayPlan): Promise<number[][]> {
       return { copies: each('copies'), bytes: each('bytes') };
     }
     const [none, few, all] = [await costOf(0), await costOf(servers), await costOf(plan.watchers)];
-    if (all.copies === 0) throw new MeasurementFailed('no state was seen in the datagrams of the holders');
-    return [[(all.copies - none.copies) / servers], [all.bytes], [few.bytes]];
+    if (all.copies <= none.copies)
+      throw new MeasurementFailed('no copy for a gateway was seen at the sockets of the holders');
+    const perGateway = ({ copies }: Sent): number[] => [(copies - none.copies) / servers];
+    return [perGateway(all), [all.bytes], [few.bytes], perGateway(await costOf(plan.watchers, null))];
   });
 }
 

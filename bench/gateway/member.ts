@@ -30,19 +30,19 @@ const openingLanes = 64;
 const watchers: Watcher[] = [];
 /** The last change, the watchers that lack it, and what happens when none does. */
 const change = { count: 0, lacking: 0, done: (): void => undefined };
-const posts: Post[] = [];
+const posts: Record<number, Post[]> = {};
 
 const portOf = (n: number): number => ports[n % ports.length] as number;
 const urlOf = (port: number): string => `http://${loopback}:${port}/api`;
 
-/** A user's connection to the nth server. */
-function postOf(user: number, n: number): Post {
-  return (posts[user * ports.length + (n % ports.length)] ??= thinCaller(portOf(n), `user-${user}`));
+/** A user's connection to a server. */
+function postOf(user: number, port: number): Post {
+  return ((posts[port] ??= [])[user] ??= thinCaller(port, `user-${user}`));
 }
 
 // a key keeps to one server, since bare servers share nothing; that is its coordinator only by chance
 const serverOf = (key: string): number => Buffer.from(key).reduce((sum, byte) => sum + byte);
-const caller = new Caller((key, user) => postOf(user, serverOf(key))('add', key, 1), load.keys);
+const caller = new Caller((key, user) => postOf(user, portOf(serverOf(key)))('add', key, 1), load.keys);
 
 /** Adds a watcher. Resolves when it is live. */
 function addWatcher({ client, hasOwnKey }: Watchers): Promise<void> {
@@ -97,10 +97,10 @@ const served = {
     await Promise.all(Array.from({ length: openingLanes }, lane));
   },
 
-  /** Makes a change, at each server in turn. Resolves with the milliseconds until the last watcher has it. */
-  async change(_: null): Promise<number> {
+  /** Makes a change at this port, or at each server in turn. Resolves with the milliseconds until all have it. */
+  async change(port: number | null): Promise<number> {
     const from = millis();
-    await spread((count) => postOf(0, count)('set', watchedKey, count));
+    await spread((count) => postOf(0, port ?? portOf(count))('set', watchedKey, count));
     return lastOf(watchers) - from;
   },
 

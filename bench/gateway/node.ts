@@ -2,7 +2,7 @@
 import { Socket as Datagrams } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, Socket } from 'node:net';
 import { start } from 'nact';
 import { filter, firstValueFrom } from 'rxjs';
 import { expose, gateway } from '../../actors/gateway/index.js';
@@ -29,11 +29,11 @@ interface Redis {
   ping(): Promise<unknown>;
 }
 
-/** The copies of a state in a holder's datagrams, and their bytes. */
+/** The copies of a state that a holder has sent, and all its bytes. */
 export type Sent = Record<'copies' | 'bytes', number>;
 
 const { domain, address, port, system: kind, shards, replica, modules } = assignmentOf<ServerAssignment>();
-/** Only a state has this text, so it shows each copy of one in a datagram. */
+/** Only a state has this text, so it shows each copy of one that is sent. */
 const mark = 'a copy of the state';
 const sent: Sent = { copies: 0, bytes: 0 };
 /** When clients have come who have seen a value before. */
@@ -96,18 +96,21 @@ async function answerWithSocketIo(server: Server): Promise<void> {
   await Promise.all(clients.map((client) => client.ping()));
 }
 
-/** Counts what leaves this process, below the library. */
-function countDatagrams(): void {
-  const send = Reflect.get(Datagrams.prototype, 'send') as (...args: unknown[]) => void;
-  Datagrams.prototype.send = function (this: Datagrams, ...args: unknown[]): void {
-    const bytes = Buffer.concat([args[0]].flat() as Uint8Array[]);
+/** Counts what leaves this process by a method of Node's sockets, below the library. */
+function countSent(prototype: object, method: string): void {
+  const send = Reflect.get(prototype, method) as (...args: unknown[]) => unknown;
+  Reflect.set(prototype, method, function (this: unknown, ...args: unknown[]): unknown {
+    const bytes = Buffer.concat([args[0]].flat().map((piece) => Buffer.from(piece as Uint8Array)));
     sent.bytes += bytes.length;
     sent.copies += bytes.toString('latin1').split(mark).length - 1;
-    send.apply(this, args);
-  };
+    return send.apply(this, args);
+  });
 }
 
-if (kind === 'holder') countDatagrams();
+if (kind === 'holder') {
+  countSent(Datagrams.prototype, 'send');
+  countSent(Socket.prototype, 'write');
+}
 const member = kind === 'gateway' || kind === 'holder' ? joinDomain() : undefined;
 
 const served = {

@@ -32,6 +32,7 @@ export const rows = {
     claims: [
       { what: 'copies of a change for each gateway', sides: [0], goal: ['<=', 1] },
       { what: `  bytes sent, against ${servers} watchers`, sides: [1, 2] },
+      { what: '  copies if a gateway makes the call', sides: [3] },
     ],
   },
   memory: againstSocketIo('bytes of a watcher', (plan, systems) => measureMemory(plan, systems, false)),

@@ -15,7 +15,7 @@ test('a goal holds for the ratio, and is skipped without the peer', (t) => {
   t.deepEqual(verdictsOf('change', [10], [10]), ['reached']);
   t.deepEqual(verdictsOf('memory', [11], [10]), ['missed']);
   t.deepEqual(verdictsOf('memory', [11]), ['skipped']);
-  t.deepEqual(verdictsOf('copies', [2], [900], [500]), ['missed', undefined]);
+  t.deepEqual(verdictsOf('copies', [2], [900], [500], [2]), ['missed', undefined, undefined]);
 });
 
 test('one slow recovery or one stampede misses its goal', (t) => {
