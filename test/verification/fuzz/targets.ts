@@ -26,6 +26,7 @@ import { parseTrace } from '../../../lib/trace/parse.js';
 import { formatReport } from '../../../lib/trace/report.js';
 import { composingTargets } from './composing.js';
 import { deployingTargets } from './deploying.js';
+import { gatewayTargets } from './gateway.js';
 import { operatingTargets } from './operating.js';
 import { orders } from './orders.js';
 import { rosters } from './rosters.js';
@@ -582,4 +583,5 @@ export const targets: readonly Target[] = [
   ...operatingTargets,
   ...composingTargets,
   ...deployingTargets,
+  ...gatewayTargets,
 ];

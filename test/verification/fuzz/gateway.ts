@@ -1,0 +1,131 @@
+/** What a gateway and its client parse themselves. A gateway may throw nothing but a `Problem`. */
+import { deepStrictEqual, ok, strictEqual } from 'node:assert/strict';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { eventReader, type ServerEvent } from '../../../actors/client/events.js';
+import { checkedArray, idempotencyKeyIn, parsed, valuesIn } from '../../../actors/gateway/input.js';
+import { checkSite } from '../../../actors/gateway/origins.js';
+import { Problem } from '../../../actors/gateway/problem.js';
+import type { Target } from './fuzz.js';
+
+const depthMax = 4;
+const listed = 'https://shop.example';
+
+function bytesOf(...texts: readonly string[]): Uint8Array[] {
+  return texts.map((text) => new TextEncoder().encode(text));
+}
+
+function wordsOf(...words: readonly string[]): number[][] {
+  return bytesOf(...words).map((word) => [...word]);
+}
+
+/** The result of a parser, or undefined if it refuses with a short problem that blames the client. */
+function unlessRefused<Result>(parse: () => Result): Result | undefined {
+  try {
+    return parse();
+  } catch (error) {
+    if (!(error instanceof Problem)) throw error;
+    ok(error.status >= 400 && error.status < 500 && JSON.stringify(error).length < 2048, error.message);
+    return undefined;
+  }
+}
+
+/** Throws unless a value is as harmless as a method may expect. */
+function checkHarmless(value: unknown, depth: number): void {
+  if (typeof value === 'string') strictEqual(Buffer.from(value).toString(), value);
+  if (typeof value !== 'object' || value === null) return;
+  ok(depth <= depthMax && !Object.hasOwn(value, '__proto__') && typeof value.constructor !== 'object');
+  for (const part of Object.entries(value).flat()) checkHarmless(part, depth + 1);
+}
+
+const bodies: Target = {
+  name: 'bodies',
+  shows: "bodies of a gateway's requests: what passes is a shallow array of whole texts that reaches no prototype",
+  bytesMax: 2048,
+  words: wordsOf(
+    '"__proto__":',
+    '"constructor":',
+    '"toString":',
+    '[[',
+    ']]',
+    '{}',
+    'null',
+    '\\ud83d',
+    '\ufeff',
+    '1e999',
+  ),
+  seeds: () =>
+    bytesOf(
+      '[10,"é😀",{"a":[null,{"b":true}]}]',
+      '\ufeff[{"constructor":"x","\\ud83d\\ude00":"\\ud83d\\ude00"}]',
+      '[{"__proto_^":{},"constructos":{}}]',
+    ),
+  run(input) {
+    const args = unlessRefused(() => checkedArray(parsed(input), depthMax));
+    if (args === undefined) return;
+    ok(Array.isArray(args));
+    checkHarmless(args, 1);
+  },
+};
+
+const requests: Target = {
+  name: 'requests',
+  shows: 'queries, idempotency keys and origins, a line each: they mean what the platform takes them for',
+  bytesMax: 1024,
+  words: wordsOf('key=', '&', '%', '%ff', '%ed%a0%80', '+', '"', '\n', '://', '@', 'null', 'same-origin', listed),
+  seeds: () =>
+    bytesOf(
+      'key=a%2Fb+%C3%A9&other=1&key=\n"bid-1"\nhttp://own.example:8080',
+      `key=vase\nbid-2\n${listed}\ncross-site`,
+      'watch=a/b\nx\nhttps://other.example\nsame-site',
+    ),
+  run(input) {
+    // Node.js reads a head as Latin-1
+    const [query = '', header, origin, site] = Buffer.from(input).toString('latin1').split('\n');
+    const values = unlessRefused(() => valuesIn(query, 'key'));
+    const pairs = query.split('&').filter((pair) => pair.startsWith('key='));
+    // the platform's parser differs for raw bytes beyond ASCII, which no URL has
+    if (values && /^[ -~]*$/.test(query)) deepStrictEqual(values, new URLSearchParams(pairs.join('&')).getAll('key'));
+    const key = unlessRefused(() => idempotencyKeyIn(header));
+    if (key !== undefined) ok(key.length > 0 && key.length <= 255 && [key, `"${key}"`].includes(header ?? ''));
+
+    const [host, set] = ['own.example:8080', new Map<string, string>()];
+    const request = { method: 'OPTIONS', headers: { origin, host, 'sec-fetch-site': site } };
+    const response = { setHeader: (name: string, value: string): unknown => (set.set(name, value), response) };
+    const passes = unlessRefused(
+      () => (checkSite(request as IncomingMessage, response as ServerResponse, [listed]), true),
+    );
+    strictEqual(set.get('access-control-allow-origin'), origin === listed ? listed : undefined);
+    if (!passes || origin === listed) return;
+    ok(site ? ['same-origin', 'none'].includes(site) : origin === undefined || new URL(origin).host === host);
+  },
+};
+
+/** The events of a whole text, read in another way than the client's. */
+function eventsIn(text: string): ServerEvent[] {
+  const blocks = `\n${text}`.split(/\n(?=\n)/).slice(0, -1);
+  const events = blocks.map((block): ServerEvent => {
+    const fields = [...block.matchAll(/\n(event|id|data): ?([^\n]*)/g)];
+    return Object.fromEntries(fields.map(([, name = '', value]) => [name, value]));
+  });
+  return events.filter(({ data }) => data !== undefined);
+}
+
+const events: Target = {
+  name: 'events',
+  shows: "server-sent events to a gateway's client: any split into chunks gives the events of the whole",
+  bytesMax: 2048,
+  words: wordsOf('\n', '\n\n', '\r', 'data:', 'id: ', 'event: ', '__proto__: ', ':', '\ufeff', '\u2028', '😀'),
+  seeds: () =>
+    bytesOf('\x01\x00\x07\x02retry: 500\nevent: hello\ndata: {}\n\n:\n\nid: a\ndata: {"value":"é😀\u2028"}\n\ndata: 1'),
+  run(input) {
+    // the first bytes give the sizes of the chunks, in turn
+    const [sizes, bytes] = [[...input.subarray(0, 4), 1], input.subarray(4)];
+    const [read, found] = [eventReader(), [] as ServerEvent[]];
+    for (let [at, turn] = [0, 0]; at < bytes.length; turn++)
+      found.push(...read(bytes.subarray(at, (at += (sizes[turn % sizes.length] ?? 1) % 32))));
+    deepStrictEqual(found, eventsIn(new TextDecoder().decode(bytes)));
+  },
+};
+
+/** The targets of gateways and clients. */
+export const gatewayTargets: readonly Target[] = [bodies, requests, events];
