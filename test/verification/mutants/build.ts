@@ -72,6 +72,7 @@ export function prepare(mutant: Mutant | undefined): string {
     'verification/partitions',
     'verification/stalls',
     'verification/history',
+    'verification/objects',
     'actors/operating',
   ];
   for (const part of ['lib', 'transport', 'actors', ...tests.map((name) => `test/${name}`)]) {

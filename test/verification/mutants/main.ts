@@ -34,6 +34,7 @@ import { leaseMutants } from './leases.js';
 import { phaseMutants } from './phases.js';
 import { relayingMutants } from './relaying.js';
 import { rewrite } from './rewrite.js';
+import { gatewayMutants } from './gateway.js';
 import { objectMutants } from './objects.js';
 import { shardMutants } from './shards.js';
 import { batchMutants } from './batches.js';
@@ -55,6 +56,7 @@ const mutants = [
   ...deployMutants,
   ...shardMutants,
   ...objectMutants,
+  ...gatewayMutants,
   ...toolMutants,
   ...phaseMutants,
 ];

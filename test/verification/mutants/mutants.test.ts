@@ -16,6 +16,7 @@ import { composingMutants } from './composing.js';
 import { deployMutants } from './deploying.js';
 import { leaseMutants } from './leases.js';
 import { relayingMutants } from './relaying.js';
+import { gatewayMutants } from './gateway.js';
 import { objectMutants } from './objects.js';
 import { shardMutants } from './shards.js';
 import { batchMutants } from './batches.js';
@@ -36,6 +37,7 @@ const mutants = [
   ...deployMutants,
   ...shardMutants,
   ...objectMutants,
+  ...gatewayMutants,
 ];
 
 // a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
