@@ -36,7 +36,9 @@ export function connect<Gateway>(url: string | readonly string[], options: Clien
     return { ...own, of: (each: unknown, its?: CallOptions) => remoteOf(name, checkedKey(each), its) };
   };
   const close = (): void => (gateways.close(), stream.close());
-  return withAnyName({ status: stream.status.live, close }, (name) => remoteOf(name, undefined)) as GatewayClient<Gateway>;
+  return withAnyName({ status: stream.status.live, close }, (name) =>
+    remoteOf(name, undefined),
+  ) as GatewayClient<Gateway>;
 }
 
 /** Promises and JSON must find nothing in such an object. */

@@ -6,12 +6,14 @@ import type { GatewayLimits } from './types.js';
 /** The limits, with their defaults. */
 export type Limits = { readonly [Name in keyof GatewayLimits]-?: number };
 
+const names = 'bodyBytesMax depthMax bodyMillis streamMillis callsMax subscriptionsMax bytesMax'.split(' ');
+
 /** Checks the limits. Throws `InvalidOption`. */
 export function limitsIn(given: GatewayLimits): Limits {
+  checkOptions('limits', given, names);
   const { bodyBytesMax = 64 * 1024, depthMax = 32, bodyMillis = 5000, streamMillis = 60_000 } = given;
   const { callsMax = 256, subscriptionsMax = 1024, bytesMax = 256 * 1024 * 1024 } = given;
   const limits = { bodyBytesMax, depthMax, bodyMillis, streamMillis, callsMax, subscriptionsMax, bytesMax };
-  checkOptions('limits', given, Object.keys(limits));
   for (const [name, value] of Object.entries(limits)) checkCount(`limits.${name}`, value);
   return limits;
 }

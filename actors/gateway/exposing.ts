@@ -87,7 +87,8 @@ export function expose<State, View>(actors: Sharded<never, State>, rules: WatchR
 /** The state can be read and watched. This process needs a replica. */
 export function expose<State, View>(
   actor: GroupRef<never, State>,
-  rules: WatchRules<State, View>,
+  // or objects would fit here too, and lose the type of their state
+  rules: WatchRules<State, View> & { readonly methods?: undefined },
 ): Exposed<false, View>;
 export function expose(target: unknown, given: object): unknown {
   checkOptions('expose', given, ['allow', 'watch', 'methods']);
@@ -116,7 +117,9 @@ function checkMethod(target: unknown, name: string, method: Method): void {
 }
 
 function sourceOf(target: unknown): Source {
-  const some = (target ?? {}) as Partial<Sharded<never> & SharedMap<unknown> & Pick<ShardedMap<unknown>, 'watch'>>;
+  if (typeof target !== 'object' || target === null)
+    throw invalid('the target of expose', 'objects, keyed actors, a map or a replicated actor', target);
+  const some = target as Partial<Sharded<never> & SharedMap<unknown> & Pick<ShardedMap<unknown>, 'watch'>>;
   if (some.of) return pushed((key) => watch((target as Sharded<never>).of(key)));
   if (some.watch) return pushed((key) => (target as ShardedMap<unknown>).watch(key));
   if (some.changes) return ofMap(target as SharedMap<unknown>);

@@ -3,10 +3,15 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { invalid } from '../common/checks.js';
 import { Problem, quoted } from './problem.js';
 
+/** `URL.origin` is `null` for the schemes of apps. */
+function originOf({ protocol, host }: URL): string {
+  return `${protocol}//${host}`;
+}
+
 /** Throws `InvalidOption` unless each is an origin as browsers write it. */
 export function checkOrigins(origins: unknown): void {
   const isOrigin = (each: unknown) =>
-    typeof each === 'string' && URL.canParse(each) && /^[\w+.-]+:\/\/[^/*A-Z]+$/.test(each);
+    typeof each === 'string' && URL.canParse(each) && !each.includes('*') && each === originOf(new URL(each));
   if (!Array.isArray(origins) || !origins.every(isOrigin))
     throw invalid('origins', "an array such as ['https://shop.example'], without paths or wildcards", origins);
 }

@@ -149,10 +149,15 @@ export class Server {
     if (!exposure || !rules) throw new Problem('not-found', `${quoted(name)} has no method ${quoted(method)}`);
     const idempotencyKey = idempotencyKeyIn(request.headers['idempotency-key']);
     const key = await exposure.admit(user, given, rules);
-    const args = await validated(rules.input, await arrayIn(request, this.settings.limits, share));
-    const result = await exposure.call(key, method, args, { user, idempotencyKey }).catch((error: unknown) => {
-      throw problemOfCall(error, rules.errors) ?? this.#problemOf(error, `${name}.${method}`);
-    });
+    const sent = await arrayIn(request, this.settings.limits, share);
+    // a schema may add a time or a random id
+    const fingerprint = method + JSON.stringify(sent);
+    const args = await validated(rules.input, sent);
+    const result = await exposure
+      .call(key, method, args, { user, idempotencyKey, fingerprint })
+      .catch((error: unknown) => {
+        throw problemOfCall(error, rules.errors) ?? this.#problemOf(error, `${name}.${method}`);
+      });
     try {
       return result === undefined ? undefined : jsonOf(result);
     } catch (error) {
@@ -178,7 +183,7 @@ export class Server {
     this.#streams.add(stream);
     this.#timer ??= setInterval(() => this.#poll(), this.#pollMillis).unref();
     for (const [index, each] of admitted.entries()) {
-      if (each.status === 'fulfilled') stream.subscribe(each.value(), user);
+      if (each.status === 'fulfilled') stream.subscribe(each.value, user);
       else stream.refuse(paths[index] as string, each.reason);
     }
   }

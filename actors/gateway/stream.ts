@@ -70,10 +70,11 @@ export class Stream {
     return this.#buffered > backlogBytes;
   }
 
-  subscribe(feed: Feed, user: User): void {
-    const subscription = new Subscription(this, feed, user);
+  subscribe(feedOf: () => Feed, user: User): void {
+    if (this.#isOver) return;
+    const subscription = new Subscription(this, feedOf(), user);
     this.#subscriptions.push(subscription);
-    feed.join(subscription);
+    subscription.feed.join(subscription);
   }
 
   /** Tells the client that one of its subscriptions has ended. */

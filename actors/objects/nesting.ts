@@ -13,8 +13,9 @@ export interface Origin {
   readonly keep: number;
   /** True if no earlier run can have had this id. */
   readonly isFirst?: boolean | undefined;
-  /** Of a method's call: its arguments, and the number of the last call in its series whose retry it may be. */
+  /** Stands for its arguments. */
   readonly digest?: string;
+  /** Of a method's call: the number of the last call in its series whose retry it may be. */
   readonly follows?: number;
   /** The objects that wait for it: the address and the title of each. */
   readonly chain?: readonly (readonly [address: string, title: string])[];

@@ -23,7 +23,7 @@ export class Receipts {
     const { kind, term } = coordinator;
     const { rememberFor, rememberBytesMax } = kind.limits;
     const [{ id, user }, { key }, { receipts }] = [origin, activation, term.shared];
-    const [owner, digest] = [user?.id ?? '', digestOf(call, 12)];
+    const [owner, digest] = [user?.id ?? '', origin.digest ?? digestOf(call, 12)];
     const own = receipts?.byUser.get(owner);
     const known = this.#drafted.get(id) ?? own?.calls.get(id);
     if (known?.digest === digest) return end({ answer: ['result', known.result], effects: [] });

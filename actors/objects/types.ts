@@ -76,6 +76,8 @@ export interface Caller {
   readonly user?: User | undefined;
   /** A repetition with this key, user and object gives the first result, if that call has committed within `rememberFor`. */
   readonly idempotencyKey?: string | undefined;
+  /** What a repetition must have in common with the first call. Default: the method and the arguments. */
+  readonly fingerprint?: string | undefined;
 }
 
 /**

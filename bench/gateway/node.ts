@@ -62,7 +62,7 @@ function joinDomain() {
   const system = start(groups({ domain, detector: { timeout: 20_000 }, transport: udpMulticast({ address, port }) }));
   const counters = spawnObjects(system, counter, 'counters', { shards, replica, timeLimit: 60_000 });
   const methods = { add: { input }, set: { input } };
-  const exposed = { counters: expose(counters, { watch: ({ count }: { count: number }) => ({ count }), methods }) };
+  const exposed = { counters: expose(counters, { watch: ({ count }) => ({ count }), methods }) };
   // no stream is renewed within a measurement
   const limits = { streamMillis: 3_600_000 };
   return { counters, api: gateway(system, { authenticate, expose: exposed, name: String(process.pid), limits }) };

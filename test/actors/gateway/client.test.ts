@@ -1,10 +1,13 @@
 /** The client, against real gateways: calls, reads, subscriptions and their types. */
+import { createServer } from 'node:http';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { from } from 'rxjs';
+import { z } from 'zod';
 import { type ClientOptions, connect, GatewayError } from '../../../actors/client/index.js';
+import { expose, gateway } from '../../../actors/gateway/index.js';
 import { eventually } from '../../harness/waiting.js';
-import { type Api, startSite } from './site.js';
+import { type Api, listening, startSite } from './site.js';
 
 function clientOf(t: ExecutionContext, url: string | string[], user = 'ann', options: ClientOptions = {}) {
   const client = connect<Api>(url, { headers: { 'x-user': user }, ...options });
@@ -134,6 +137,19 @@ test('a signal, the timeout and close end a call', async (t) => {
   client.close();
   await t.throwsAsync(open, { code: 'closed' });
   t.is(client.status.get()?.state, 'closed');
+});
+
+test('a repetition gets the first result, also if a schema adds something new each time', async (t) => {
+  const [{ system, lists }] = await startSite(t);
+  const text = z.string().transform((each) => each + String(Math.random()));
+  const api = gateway(system, {
+    authenticate: 'public',
+    expose: { lists: expose(lists, { methods: { add: { input: [text] } } }) },
+  });
+  const client = connect<typeof api>(`${await listening(t, createServer(api))}/api`);
+  const list = client.lists.of('k', { idempotencyKey: 'one' });
+  t.deepEqual([await list.add('tea'), await list.add('tea')], [1, 1]);
+  await t.throwsAsync(list.add('milk'), { code: 'conflict' });
 });
 
 test('bad URLs, options and keys are refused at once', (t) => {
