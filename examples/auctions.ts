@@ -11,6 +11,9 @@ import { defineObject, spawnObjects, watch } from 'nact-groups/objects';
 /** The mail service sends one mail for each `id`, however often it is asked. */
 export type SendMail = (mail: { id: string; to: string; text: string }) => Promise<void>;
 
+/** An auction closes so long after its last bid. */
+export const closingMillis = 60_000;
+
 type Bid = { bidder: string; amount: number; at: Date };
 
 const wallet = defineObject({
@@ -48,8 +51,13 @@ export function auctionHouse(system: Ref<never>, sendMail: SendMail, step = 1) {
         const bid = { bidder, amount, at: new Date() };
         ctx.state.bids.push(bid);
         ctx.emit(bid);
-        ctx.after(60_000, this, { name: 'end' }).close(bid);
+        ctx.after(closingMillis, this, { name: 'end' }).close(bid);
         return 'accepted';
+      },
+      /** A bid of the user whom a gateway has let in. */
+      async offer(ctx, amount: number): Promise<string> {
+        if (!ctx.user) throw new Error('an offer needs a user');
+        return this.bid(ctx, ctx.user.id, amount);
       },
       close(ctx, best: Bid) {
         ctx.state.isOpen = false;
