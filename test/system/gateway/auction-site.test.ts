@@ -25,7 +25,9 @@ async function startSite(t: ExecutionContext): Promise<{ site: Running; url: str
   const port = await freePort();
   const site = runWith(t, 'auction-site', { DOMAIN: freshDomain(), PORT: String(port) });
   const url = `http://127.0.0.1:${port}/`;
-  for (const text of [url, 'server 1 is up', 'server 2 is up', 'server 3 is up']) await shows(site, text);
+  const isUp = () => site.output.includes(url) && site.output.match(/ is up$/gm)?.length === 3;
+  // four processes start at once
+  await eventually(isUp, () => `three servers in:\n${site.output}`, 3 * patience);
   return { site, url };
 }
 
