@@ -86,7 +86,7 @@ export interface RequestId {
 /** How many members of the view that delivers a request have to answer: this many, more than half, or all. */
 export type Wanted = number | 'majority' | 'all';
 
-/** A member's own request: its number, the replies that it wants, and when its time is up. */
+/** A request of this node: its number, the replies that it wants, and when its time is up. */
 export interface Ask {
   readonly number: number;
   readonly replies: Wanted;
@@ -311,8 +311,91 @@ export interface Delivery extends Delivered {
 
 export type { Found };
 
+/** What happens to a node in one group. */
+type InGroup =
+  /**
+   * The user joins a group. `after`: the number of the last multicast before this membership, if some numbers were
+   * given out for multicasts that never came here.
+   */
+  | {
+      readonly kind: 'join-group';
+      readonly settings: GroupSettings;
+      readonly after?: number;
+      readonly waitsForHolders?: boolean;
+      /** True for a shard of keyed actors. */
+      readonly isShard?: boolean;
+    }
+  /** The user leaves a group. `abort`: the actor is gone or cannot give its state, so nobody waits for its state. */
+  | { readonly kind: 'leave-group'; readonly abort?: boolean }
+  /** A member multicasts. `message` counts up per group and incarnation, without a gap within a membership. */
+  | {
+      readonly kind: 'multicast';
+      readonly message: MessageNumber;
+      readonly payload: Uint8Array;
+      readonly order: Order;
+      readonly uniform: boolean;
+      /** This member asks the group: the multicast is the question. */
+      readonly ask?: Ask;
+      /** This member passes on the request of another node. Such a multicast is total and uniform. */
+      readonly request?: RequestHead;
+      /** Further multicasts, which take the next numbers. Not with a barrier, a question or a request. */
+      readonly batch?: MulticastBatch | undefined;
+    }
+  /**
+   * This node asks a group, of which it need not be a member.
+   *
+   * If the node wants no replies, the request ends once the group has it.
+   */
+  | (Ask & { readonly kind: 'request'; readonly payload: Uint8Array })
+  /** This node stops waiting for its requests to a group. */
+  | { readonly kind: 'abandon'; readonly why: string }
+  /** A member does not let a request in. `again`: the client may send it again later. */
+  | { readonly kind: 'refuse'; readonly request: RequestHead; readonly why: string; readonly again: boolean }
+  /** A member's answer to a request. Only its first answer counts. */
+  | {
+      readonly kind: 'reply';
+      readonly request: RequestId;
+      /** For this request, and for those with the next numbers. */
+      readonly payloads: Uint8Array[];
+      /** True if another member probably gives the same answers (R11). */
+      readonly isSpare?: boolean;
+    }
+  /**
+   * A member will not answer a request, and says why. The client stops waiting for it, and does not count it among
+   * those that have answered.
+   */
+  | { readonly kind: 'silent'; readonly request: RequestId; readonly why: string }
+  | { readonly kind: 'direct'; readonly to: NodeId; readonly payload: Uint8Array }
+  /** The user flushes: answered by a `settled` item with the same token. */
+  | { readonly kind: 'flush'; readonly token: number }
+  /** The actor has taken in this many bytes of the payloads that were delivered to it. */
+  | { readonly kind: 'consumed'; readonly bytes: number }
+  /**
+   * The next chunk of a snapshot that a view item asked for. After each chunk the donor's actor waits for
+   * `snapshot-continue`.
+   */
+  | {
+      readonly kind: 'snapshot';
+      readonly token: TransferToken;
+      readonly chunk: Uint8Array;
+      readonly last: boolean;
+      /** True if the joiner is going to say when its actor has the state (T8). */
+      readonly awaitsRestore?: boolean;
+    }
+  /** The answer to a `survey`. */
+  | { readonly kind: 'logs'; readonly logs: readonly FoundLog[] }
+  /** The member's disk has a whole state, this view, and all up to this position. `bytes` of payloads are new. */
+  | { readonly kind: 'synced'; readonly view: ViewId; readonly position: Position; readonly bytes: number }
+  /** Tells the other members of a group. It may get lost. */
+  | { readonly kind: 'notice'; readonly notice: Notice }
+  /** Bytes for another member, outside all orders. They are dropped while its link is full. */
+  | { readonly kind: 'out-of-band'; readonly to: NodeId; readonly view: ViewId; readonly payload: Uint8Array }
+  /** The joiner's actor has taken in a chunk of the state. */
+  | { readonly kind: 'state-taken'; readonly token: TransferToken; readonly isRestored?: boolean };
+
 /** What happens to a node. */
 export type NodeEvent =
+  | (InGroup & { readonly group: string })
   | { readonly kind: 'datagram'; readonly bytes: Uint8Array; readonly from: string }
   | { readonly kind: 'stream'; readonly bytes: Uint8Array; readonly from: string }
   /**
@@ -336,95 +419,8 @@ export type NodeEvent =
    * silence. It does the rest as usual.
    */
   | { readonly kind: 'tick'; readonly behind?: boolean }
-  /**
-   * The user joins a group. `after`: the number of the last multicast before this membership, if some numbers were
-   * given out for multicasts that never came here.
-   */
-  | {
-      readonly kind: 'join-group';
-      readonly group: string;
-      readonly settings: GroupSettings;
-      readonly after?: number;
-      readonly waitsForHolders?: boolean;
-      /** True for a shard of keyed actors. */
-      readonly isShard?: boolean;
-    }
-  /** The user leaves a group. `abort`: the actor is gone or cannot give its state, so nobody waits for its state. */
-  | { readonly kind: 'leave-group'; readonly group: string; readonly abort?: boolean }
-  /** A member multicasts. `message` counts up per group and incarnation, without a gap within a membership. */
-  | {
-      readonly kind: 'multicast';
-      readonly group: string;
-      readonly message: MessageNumber;
-      readonly payload: Uint8Array;
-      readonly order: Order;
-      readonly uniform: boolean;
-      /** This member asks the group: the multicast is the question. */
-      readonly ask?: Ask;
-      /** This member passes on the request of another node. Such a multicast is total and uniform. */
-      readonly request?: RequestHead;
-      /** Further multicasts, which take the next numbers. Not with a barrier, a question or a request. */
-      readonly batch?: MulticastBatch | undefined;
-    }
-  /**
-   * This node asks a group, of which it need not be a member.
-   *
-   * If the node wants no replies, the request ends once the group has it.
-   */
-  | {
-      readonly kind: 'request';
-      readonly group: string;
-      readonly number: number;
-      readonly payload: Uint8Array;
-      readonly replies: Wanted;
-      readonly until: Millis;
-      readonly renewal?: Millis | undefined;
-    }
-  /** This node stops waiting for its requests to a group. */
-  | { readonly kind: 'abandon'; readonly group: string; readonly why: string }
-  /** A member does not let a request in. `again`: the client may send it again later. */
-  | {
-      readonly kind: 'refuse';
-      readonly group: string;
-      readonly request: RequestHead;
-      readonly why: string;
-      readonly again: boolean;
-    }
-  /** A member's answer to a request. Only its first answer counts. */
-  | {
-      readonly kind: 'reply';
-      readonly group: string;
-      readonly request: RequestId;
-      /** For this request, and for those with the next numbers. */
-      readonly payloads: Uint8Array[];
-      /** True if another member probably gives the same answers (R11). */
-      readonly isSpare?: boolean;
-    }
-  /**
-   * A member will not answer a request, and says why. The client stops waiting for it, and does not count it among
-   * those that have answered.
-   */
-  | { readonly kind: 'silent'; readonly group: string; readonly request: RequestId; readonly why: string }
   /** Bytes for the program that runs another node of the domain. */
   | { readonly kind: 'remote'; readonly to: NodeId; readonly payload: Uint8Array }
-  | { readonly kind: 'direct'; readonly group: string; readonly to: NodeId; readonly payload: Uint8Array }
-  /** The user flushes: answered by a `settled` item with the same token. */
-  | { readonly kind: 'flush'; readonly group: string; readonly token: number }
-  /** The actor has taken in this many bytes of the payloads that were delivered to it. */
-  | { readonly kind: 'consumed'; readonly group: string; readonly bytes: number }
-  /**
-   * The next chunk of a snapshot that a view item asked for. After each chunk the donor's actor waits for
-   * `snapshot-continue`.
-   */
-  | {
-      readonly kind: 'snapshot';
-      readonly group: string;
-      readonly token: TransferToken;
-      readonly chunk: Uint8Array;
-      readonly last: boolean;
-      /** True if the joiner is going to say when its actor has the state (T8). */
-      readonly awaitsRestore?: boolean;
-    }
   /**
    * The node has a folder, and has taken over these votes of dead incarnations. `others` are the votes of living
    * processes in the same directory. The first such event comes before all others, and none comes once the node is in
@@ -438,37 +434,10 @@ export type NodeEvent =
     }
   /** A member of this node has applied a message that must not be lost. */
   | { readonly kind: 'written' }
-  /** The answer to a `survey`. */
-  | { readonly kind: 'logs'; readonly group: string; readonly logs: readonly FoundLog[] }
-  /** The member's disk has a whole state, this view, and all up to this position. `bytes` of payloads are new. */
-  | {
-      readonly kind: 'synced';
-      readonly group: string;
-      readonly view: ViewId;
-      readonly position: Position;
-      readonly bytes: number;
-    }
-  /** Tells the other members of a group. It may get lost. */
-  | { readonly kind: 'notice'; readonly group: string; readonly notice: Notice }
-  /** Bytes for another member, outside all orders. They are dropped while its link is full. */
-  | {
-      readonly kind: 'out-of-band';
-      readonly group: string;
-      readonly to: NodeId;
-      readonly view: ViewId;
-      readonly payload: Uint8Array;
-    }
   /** The transport has channels: see `links/channels.ts`. */
   | { readonly kind: 'has-channels' }
   /** The wall clock was set. `wall` is what it shows when the core's time is zero. */
   | { readonly kind: 'clock'; readonly wall: WallTime }
-  /** The joiner's actor has taken in a chunk of the state. */
-  | {
-      readonly kind: 'state-taken';
-      readonly group: string;
-      readonly token: TransferToken;
-      readonly isRestored?: boolean;
-    }
   /** The operating system says that this node's process is dead, in answer to `confirm` or unasked. */
   | { readonly kind: 'death'; readonly who: NodeId }
   /**
