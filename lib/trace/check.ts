@@ -4,13 +4,20 @@
  * 33(4), 2001, has a name for a property, the checker uses it.
  */
 import { copiesIn } from './copies.js';
-import { finding, properties, violate, type Finding, type Property, type Violation, type Findings } from './finding.js';
+import { finding, properties, violate, type Property, type Violation, type Findings } from './finding.js';
 import type { Traced } from './format.js';
 import { gather } from './gather.js';
-import { type History, viewsIn } from './history.js';
+import { type History, only, viewsIn } from './history.js';
 import { bound, drain, type GaugeLimits } from './properties/bounds.js';
 import { causal } from './properties/causality.js';
-import { noCreation, noDuplication, selfDelivery, sendingView, virtualSynchrony } from './properties/delivery.js';
+import {
+  noCreation,
+  noDuplication,
+  selfDelivery,
+  sendingView,
+  uniform,
+  virtualSynchrony,
+} from './properties/delivery.js';
 import { durable, oneHistory } from './properties/durable.js';
 import { keys } from './properties/keys.js';
 import { lease } from './properties/lease.js';
@@ -23,7 +30,6 @@ import { send } from './properties/send.js';
 import { timer } from './properties/timer.js';
 import { state } from './properties/state.js';
 import { total, totalPositions, type Contamination } from './properties/total.js';
-import { uniform } from './properties/uniform.js';
 import { version } from './properties/version.js';
 import * as views from './properties/views.js';
 import { followPasts } from './past.js';
@@ -106,10 +112,11 @@ export function check(records: readonly Traced[], options: CheckOptions = {}): R
   const copies = copiesIn(history, records, untraced.length === 0);
   send(found.SEND, copies);
   timer(found.TIMER, copies);
-  keys(found['KEY-HISTORY'], found['KEY-KEPT'], history, records, copies);
-  version(found.VERSION, history, records, copies, contaminated);
+  keys(found['KEY-HISTORY'], found['KEY-KEPT'], history, copies);
+  version(found.VERSION, history, copies, contaminated);
   const findings = Object.values(found);
-  for (const each of findings) expectHeld(each, options.expect ?? []);
+  const untested = findings.filter(({ held, property }) => held === 0 && options.expect?.includes(property));
+  for (const each of untested) violate(each, 'was to be put to the test and never was');
   return {
     ok: findings.every(({ violations }) => violations.length === 0),
     violations: findings.flatMap(({ violations }) => violations),
@@ -174,13 +181,7 @@ function checkPartitions(found: Findings, history: History, records: readonly Tr
   transitional(found.TRANSITIONAL, groups);
   mergeAgreement(found['MERGE-AGREE'], history, groups);
   mergeOnce(found['MERGE-ONCE'], groups);
-  mergeAll(found['MERGE-ALL'], history, groups, records);
-}
-
-function expectHeld(found: Finding, expected: readonly string[]): void {
-  if (found.held === 0 && expected.includes(found.property)) {
-    violate(found, 'was to be put to the test and never was');
-  }
+  mergeAll(found['MERGE-ALL'], history, groups, only('reborn', records));
 }
 
 function byProperty<T>(valueOf: (property: Property) => T): Record<Property, T> {

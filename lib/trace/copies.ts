@@ -27,6 +27,8 @@ export interface Copy {
 /** The copies of a run, and what excuses their groups. */
 export interface Copies {
   readonly all: readonly Copy[];
+  /** The records of the run, with those of its components. */
+  readonly records: readonly Traced[];
   /** True if no member of a view lacks a trace. */
   readonly isComplete: boolean;
   /** By group: the views in which it began, went on from a former state, or was forced. None if it has only begun once. */
@@ -68,7 +70,8 @@ export function copiesIn(history: History, records: readonly Traced[], isComplet
     const last = copy.steps.sort((one, other) => one.i - other.i).at(-1);
     copy.isFinal = last !== undefined && !last.replayed && lastViews.has(keyOf(last.p, last.g, last.dom, last.v));
   }
-  return { all, isComplete, diverged, flushed, breaks: breaksIn(history), living: new Set(ends.map(({ g }) => g)) };
+  const living = new Set(ends.map(({ g }) => g));
+  return { all, records, isComplete, diverged, flushed, breaks: breaksIn(history), living };
 }
 
 const stepKinds = new Set<Traced['e']>(['posted', 'taken', 'timer', 'outbox', 'entered', 'keyed']);
@@ -119,8 +122,21 @@ export function follow<State extends object>({ all }: Copies, follower: Follower
     for (const copy of waiting.get(key) ?? []) ready.push({ copy, state: make() });
     waiting.delete(key);
   };
+  const followCopy = (copy: Copy, state: State): void => {
+    const saves = listsBy(copy.saves, ({ i }) => i);
+    let count = 0;
+    const save = (): void => saves.get(count)?.forEach(({ g, h }) => release(keyOf(g, h), () => clone(state)));
+    save();
+    for (const step of copy.steps) {
+      if (step.i !== count) state = follower.begin(false);
+      follower.step(state, step);
+      count = step.i + 1;
+      save();
+    }
+    if (copy.isFinal) follower.end?.(state, copy);
+  };
   const drain = (): void => {
-    for (let next = ready.pop(); next; next = ready.pop()) followCopy(next.copy, next.state, follower, release);
+    for (let next = ready.pop(); next; next = ready.pop()) followCopy(next.copy, next.state);
   };
   drain();
   const saved = new Set(all.flatMap(({ saves }) => saves.map(({ g, h }) => keyOf(g, h))));
@@ -129,25 +145,6 @@ export function follow<State extends object>({ all }: Copies, follower: Follower
     release(key, () => follower.begin(false));
     drain();
   }
-}
-
-function followCopy<State extends object>(
-  copy: Copy,
-  state: State,
-  follower: Follower<State>,
-  release: (key: string, make: () => State) => void,
-): void {
-  const saves = listsBy(copy.saves, ({ i }) => i);
-  let count = 0;
-  const save = (): void => saves.get(count)?.forEach(({ g, h }) => release(keyOf(g, h), () => clone(state)));
-  save();
-  for (const step of copy.steps) {
-    if (step.i !== count) state = follower.begin(false);
-    follower.step(state, step);
-    count = step.i + 1;
-    save();
-  }
-  if (copy.isFinal) follower.end?.(state, copy);
 }
 
 /** A state with maps and sets of its own. It shares their entries and its other fields, which never change in place. */

@@ -4,7 +4,7 @@
  */
 import { entryOf } from '../lists.js';
 import type { Traced } from './format.js';
-import type { Of, Serving, StateIn, TracedView } from './history.js';
+import type { Of, StateIn, TracedView } from './history.js';
 import {
   domainGroup,
   History,
@@ -27,8 +27,12 @@ export function gather(
   quiesced: boolean,
   alive: Iterable<string> = survivorsIn(records),
 ): History {
-  const history = new History(found, quiesced, new Set(alive));
-  records.forEach((record, at) => take(history, record, at));
+  const history = new History(found, records, quiesced, new Set(alive));
+  records.forEach((record, at) => {
+    const process = entryOf(history.processes, record.p, () => new Process(record.p));
+    process.last = record;
+    (takers[record.e] as Taker<Traced> | undefined)?.(history, process, record, at);
+  });
   settle(history);
   return history;
 }
@@ -42,84 +46,42 @@ function survivorsIn(records: readonly Traced[]): Set<string> {
   return alive;
 }
 
-function take(history: History, record: Traced, at: number): void {
-  const process = entryOf(history.processes, record.p, () => new Process(record.p));
-  process.last = record;
-  switch (record.e) {
-    case 'deliver':
-      return takeDeliver(history, trackOf(history, process, record.g), record, at);
-    case 'send':
-      return takeSend(history, trackOf(history, process, record.g), record, at);
-    case 'xmit':
-      return takeXmit(history, trackOf(history, process, record.g), record);
-    case 'durable':
-      return takeDurable(history, trackOf(history, process, record.g), record);
-    case 'resumed':
-      // it stands before the view with which the membership begins
-      return void history.resumptions.push(record);
-    case 'stable':
-      return void stillThere(history, trackOf(history, process, record.g), record);
-    case 'view':
-      return takeView(history, trackOf(history, process, record.g), record, at);
-    case 'blocked':
-      return takeBlocked(history, trackOf(history, process, record.g), record);
-    case 'hash':
-      return takeHash(trackOf(history, process, record.g), record);
-    case 'state-in':
-      return takeStateIn(trackOf(history, process, record.g), record, at);
-    case 'state-out':
-      return takeStateOut(history, groupOf(history, record.g), record);
-    case 'sendfail':
-      multicastOf(history, groupOf(history, record.g), record.id).failed = true;
-      return;
-    case 'ask':
-      return void history.asks.push(record);
-    case 'answered': {
-      const isDelivered = process.tracks.get(record.g)?.requests.has(record.r) ?? false;
-      return void history.answers.push({ record, isDelivered });
-    }
-    case 'asked': {
-      const [view, domain] = [viewNow(process, record.g), viewNow(process, domainGroup)];
-      return void history.asked.push({ record, view, domain });
-    }
-    case 'tell':
-    case 'told':
-      return takeP2pMessage(history, process, record);
-    case 'left':
-    case 'excluded':
-      return takeEnd(history, process, record);
-    case 'gauge':
-      return void process.gauges.push(record);
-    case 'posted':
-    case 'taken':
-    case 'timer':
-    case 'outbox':
-    case 'entered':
-    case 'keyed':
-    case 'version':
-    case 'given-up':
-    case 'saved':
-    case 'loaded':
-    case 'start':
-    case 'diverged':
-    case 'part':
-    case 'transitional':
-    case 'carry':
-    case 'merge':
-    case 'contained':
-    case 'unmerged':
-    case 'adopt':
-    case 'internal':
-    case 'reborn':
-    case 'suspect':
-    case 'leased':
-    case 'leave':
-      return;
-  }
+type Taker<R> = (history: History, process: Process, record: R, at: number) => void;
+
+/** How each kind of record goes into the history. The properties read the other kinds by themselves. */
+const takers: { readonly [E in Traced['e']]?: Taker<Of<E>> } = {
+  view: ofMember(takeView),
+  blocked: ofMember(takeBlocked),
+  send: ofMember(takeSend),
+  xmit: ofMember(takeXmit),
+  deliver: ofMember(takeDeliver),
+  stable: ofMember<Of<'stable'>>(stillThere),
+  durable: ofMember(takeDurable),
+  hash: ofMember(takeHash),
+  'state-in': ofMember(takeStateIn),
+  'state-out': (history, _, { g }) => noteTransfer(groupOf(history, g)),
+  sendfail: (history, _, { g, id }) => (multicastOf(history, groupOf(history, g), id).failed = true),
+  answered: takeAnswer,
+  asked: takeOutcome,
+  tell: takeP2pMessage,
+  told: takeP2pMessage,
+  left: takeEnd,
+  excluded: takeEnd,
+  gauge: (_, { gauges }, record) => gauges.push(record),
+};
+
+/** Takes in a record of a process's part in a group. */
+function ofMember<R extends { readonly g: string }>(take: (track: Track, record: R, at: number) => void): Taker<R> {
+  return (history, process, record, at) => take(trackOf(history, process, record.g), record, at);
 }
 
-function viewNow(process: Process, group: string): TracedView | null {
-  return process.tracks.get(group)?.membership?.stays.at(-1)?.view ?? null;
+function takeAnswer({ answers }: History, { tracks }: Process, record: Of<'answered'>): void {
+  answers.push({ record, isDelivered: tracks.get(record.g)?.requests.has(record.r) ?? false });
+}
+
+function takeOutcome({ asked }: History, { tracks }: Process, record: Of<'asked'>): void {
+  const viewIn = (group: string) => tracks.get(group)?.membership?.stays.at(-1)?.view ?? null;
+  asked.push({ record, view: viewIn(record.g), domain: viewIn(domainGroup) });
 }
 
 /** Notes that something happened to a member between two point-to-point messages of its process. */
@@ -130,7 +92,7 @@ function touch(track: Track): void {
 function takeP2pMessage(history: History, process: Process, record: Of<'tell'> | Of<'told'>): void {
   const marks = [...process.touched].map((track) => {
     const stay = process.ended === null ? (track.membership?.stays.at(-1) ?? null) : null;
-    return { track, stay, delivered: stay?.delivered.length ?? 0, sent: track.sends.length };
+    return { track, stay, delivered: stay?.deliveries.length ?? 0, sent: track.sends.length };
   });
   process.touched.clear();
   const [from, to] = record.e === 'tell' ? [record.p, record.to] : [record.from, record.p];
@@ -140,18 +102,19 @@ function takeP2pMessage(history: History, process: Process, record: Of<'tell'> |
   (record.e === 'tell' ? between.tells : between.tolds).push(end);
 }
 
-function takeView(history: History, track: Track, record: Of<'view'>, at: number): void {
+function takeView(track: Track, record: Of<'view'>, at: number): void {
+  const { history } = track;
   // a view begins a new membership if it lets the process in, or is the first that the process knows of
   const rejoins = track.process.ended === null && (record.prev === null || record.joined.includes(record.p));
-  if (!rejoins && !stillThere(history, track, record)) return;
+  if (!rejoins && !stillThere(track, record)) return;
   if (record.h !== undefined && record.g !== domainGroup) track.group.replicated = true;
   const view = viewOf(history, track.group, record);
   const previous = track.membership?.stays.at(-1) ?? null;
   if (previous !== null && previous.view === view) {
     return violate(history.found['VIEW-MONO'], `${record.p} installs a view that it has`, previous.record, record);
   }
-  const continues = track.membership !== null && previous?.view.lineage === view.lineage;
-  const membership = continues && track.membership !== null ? track.membership : newMembership(track);
+  const continues = previous?.view.lineage === view.lineage;
+  const membership = continues ? previous.membership : newMembership(track);
   const rank = view.ranks.get(record.p) ?? 0;
   const stay = new Stay(history.stays.length, membership, view, rank, record, at, continues ? previous : null);
   history.stays.push(stay);
@@ -163,34 +126,30 @@ function takeView(history: History, track: Track, record: Of<'view'>, at: number
   touch(track);
 }
 
-function takeBlocked(history: History, track: Track, record: Of<'blocked'>): void {
-  if (stillThere(history, track, record)) track.blocked = record;
+function takeBlocked(track: Track, record: Of<'blocked'>): void {
+  if (stillThere(track, record)) track.blocked = record;
 }
 
-function takeSend(history: History, track: Track, record: Of<'send'>, at: number): void {
-  if (record.v !== null && !mayTransmit(history, track, record)) return;
-  const multicast = multicastOf(history, track.group, record.id);
-  if (!isFirst(history, record, multicast.sender === record.p, multicast.send)) return;
+function takeSend(track: Track, record: Of<'send'>, at: number): void {
+  if (record.v !== null && !mayTransmit(track, record)) return;
+  const multicast = multicastOf(track.history, track.group, record.id);
+  if (!isFirst(track.history, record, multicast.sender === record.p, multicast.send)) return;
   multicast.send = record;
   multicast.sendAt = at;
   multicast.order = record.o;
   multicast.uniform = record.u;
   track.sends.push(multicast);
   touch(track);
-  const stay = track.membership?.stays.at(-1) ?? null;
-  if (stay !== null) {
-    multicast.sentIn = stay;
-    multicast.seen = stay.delivered.length;
-    stay.sends.push(multicast);
-  }
+  multicast.sentIn = track.membership?.stays.at(-1) ?? null;
+  multicast.seen = multicast.sentIn?.deliveries.length ?? 0;
   if (record.v !== null) transmit(track, multicast, record, record.v);
 }
 
-function takeXmit(history: History, track: Track, record: Of<'xmit'>): void {
-  if (!mayTransmit(history, track, record)) return;
-  const multicast = multicastOf(history, track.group, record.id);
+function takeXmit(track: Track, record: Of<'xmit'>): void {
+  if (!mayTransmit(track, record)) return;
+  const multicast = multicastOf(track.history, track.group, record.id);
   const isOwn = multicast.sender === record.p && multicast.send !== null;
-  if (isFirst(history, record, isOwn, isOwn ? multicast.transmission : null))
+  if (isFirst(track.history, record, isOwn, isOwn ? multicast.transmission : null))
     transmit(track, multicast, record, record.v);
 }
 
@@ -209,35 +168,37 @@ function transmit(track: Track, multicast: Multicast, record: Of<'send'> | Of<'x
     multicast.ahead = true;
     track.ahead.push(multicast);
   }
-  multicast.stay = stayIn(track.membership, view);
+  multicast.stay = track.membership?.byView.get(view) ?? null;
   multicast.stay?.transmitted.push(multicast);
   track.transmitted.push(multicast);
 }
 
-function takeDeliver(history: History, track: Track, record: Of<'deliver'>, at: number): void {
-  if (!stillThere(history, track, record)) return;
-  const membership = track.membership;
-  const stay = stayIn(membership, record.v);
+function takeDeliver(track: Track, record: Of<'deliver'>, at: number): void {
+  if (!stillThere(track, record)) return;
+  const { history, group, membership } = track;
+  const stay = membership?.byView.get(record.v);
   const misplaced = (how: string): void =>
     violate(history.found['SENDING-VIEW'], `${record.p} delivers ${record.id} ${how}`, record);
-  if (membership === null || stay === null) return misplaced(`in view ${record.v}, which it never installed`);
-  const multicast = multicastOf(history, track.group, record.id, record);
-  if (!isTotal(record.o)) track.group.mixed = true;
+  if (!membership || !stay) return misplaced(`in view ${record.v}, which it never installed`);
+  const multicast = multicastOf(history, group, record.id);
+  if (multicast.send === null && multicast.order === '') {
+    multicast.order = record.o;
+    multicast.uniform = record.u;
+  }
+  if (!isTotal(record.o)) group.mixed = true;
   if (isLate(membership, stay)) misplaced(`after it has gone on from view ${record.v}`);
-  stay.delivered.push(multicast);
-  stay.deliveries.push(record);
+  const delivery = { record, stay, multicast };
+  stay.deliveries.push(delivery);
   membership.deliveredLast = stay;
   touch(track);
-  if (record.r !== undefined) takeServing(track, record.r, { record, stay, multicast });
+  if (record.r !== undefined) {
+    entryOf(group.requests, record.r, () => []).push(delivery);
+    track.requests.add(record.r);
+  }
   if (multicast.sender === record.p && multicast.own === null) {
     multicast.own = stay;
     multicast.ownAt = at;
   }
-}
-
-function takeServing(track: Track, request: string, serving: Serving): void {
-  entryOf(track.group.requests, request, () => []).push(serving);
-  track.requests.add(request);
 }
 
 /**
@@ -252,14 +213,14 @@ function isLate(membership: TracedMembership, stay: Stay): boolean {
   return !waited || (membership.deliveredLast !== null && membership.deliveredLast.at > stay.at);
 }
 
-function takeDurable(history: History, track: Track, record: Of<'durable'>): void {
-  const stay = stayIn(track.membership, record.v);
-  if (stillThere(history, track, record) && stay !== null) stay.durable = record;
+function takeDurable(track: Track, record: Of<'durable'>): void {
+  const stay = track.membership?.byView.get(record.v);
+  if (stillThere(track, record) && stay) stay.durable = record;
 }
 
 function takeHash(track: Track, record: Of<'hash'>): void {
   track.group.replicated = true;
-  stayIn(track.membership ?? track.memberships.at(-1) ?? null, record.v)?.hashes.push(record);
+  track.memberships.at(-1)?.byView.get(record.v)?.hashes.push(record);
 }
 
 /**
@@ -267,24 +228,21 @@ function takeHash(track: Track, record: Of<'hash'>): void {
  * and even the member's end may stand before it.
  */
 function takeStateIn(track: Track, record: Of<'state-in'>, at: number): void {
-  track.group.replicated = true;
-  track.group.transfers = true;
+  noteTransfer(track.group);
   const over = track.memberships.at(-1)?.byView.has(record.v) === true ? track.memberships.at(-1) : undefined;
   const membership = track.membership ?? over;
   const state: StateIn = { record, at, after: membership?.deliveredLast ?? null };
   (membership?.statesIn ?? track.statesAhead).push(state);
 }
 
-function takeStateOut(history: History, group: TracedGroup, record: Of<'state-out'>): void {
+function noteTransfer(group: TracedGroup): void {
   group.replicated = true;
   group.transfers = true;
-  history.statesOut.push(record);
 }
 
 /** Takes in `left` or `excluded`. The record ends one membership, or all of them if it names no group or the domain. */
 function takeEnd(history: History, process: Process, record: Of<'left'> | Of<'excluded'>): void {
-  history.ends.push(record);
-  history.found['AFTER-LEAVE'].held = history.ends.length;
+  history.found['AFTER-LEAVE'].held += 1;
   if (record.g === undefined || record.g === domainGroup) {
     process.ended ??= record;
     for (const track of process.tracks.values()) touch(track);
@@ -301,10 +259,10 @@ function takeEnd(history: History, process: Process, record: Of<'left'> | Of<'ex
 }
 
 /** True if the member may still trace this record. If not, notes the record as one after the end. */
-function stillThere(history: History, track: Track, record: Traced): boolean {
+function stillThere(track: Track, record: Traced): boolean {
   const end = track.process.ended ?? (track.membership === null ? track.memberships.at(-1)?.ended : null) ?? null;
   if (end === null) return true;
-  afterEnd(history, record, end);
+  afterEnd(track.history, record, end);
   return false;
 }
 
@@ -312,19 +270,13 @@ function stillThere(history: History, track: Track, record: Traced): boolean {
  * As `stillThere`. But a member that has left a group may have come back, and its trace shows its views only after its
  * state.
  */
-function mayTransmit(history: History, track: Track, record: Of<'send'> | Of<'xmit'>): boolean {
+function mayTransmit(track: Track, record: Of<'send'> | Of<'xmit'>): boolean {
   const over = track.memberships.at(-1);
   if (track.process.ended !== null || track.membership !== null || over === undefined) {
-    return stillThere(history, track, record);
+    return stillThere(track, record);
   }
-  history.comebacks.push({ record, over });
+  track.history.comebacks.push({ record, over });
   return true;
-}
-
-/** The member's stay in the view of this id; almost always the current one. */
-function stayIn(membership: TracedMembership | null, view: string): Stay | null {
-  const current = membership?.stays.at(-1);
-  return current?.view.id === view ? current : (membership?.byView.get(view) ?? null);
 }
 
 function groupOf({ groups }: History, name: string): TracedGroup {
@@ -332,7 +284,7 @@ function groupOf({ groups }: History, name: string): TracedGroup {
 }
 
 function trackOf(history: History, process: Process, name: string): Track {
-  return entryOf(process.tracks, name, () => new Track(process, groupOf(history, name)));
+  return entryOf(process.tracks, name, () => new Track(history, process, groupOf(history, name)));
 }
 
 function newMembership(track: Track): TracedMembership {
@@ -347,28 +299,19 @@ function newMembership(track: Track): TracedMembership {
 function viewOf(history: History, group: TracedGroup, record: Of<'view'>): TracedView {
   // a trace from another writer may not name the lineage: then there is only one
   const dom = record.dom ?? '';
-  let lineage = group.lineages.get(dom);
-  if (lineage === undefined) {
-    lineage = { group, dom, views: new Map(), epochs: [] };
-    group.lineages.set(dom, lineage);
-    history.lineages.push(lineage);
-  }
-  return entryOf(lineage.views, record.v, () => {
-    const ranks = new Map(record.m.map((member, rank) => [member, rank]));
-    return { lineage, id: record.v, k: record.k, members: record.m, ranks, stays: [], together: [], resumed: null };
+  const lineage = entryOf(group.lineages, dom, () => ({ group, dom, views: new Map(), epochs: [] }));
+  if (lineage.views.size === 0) history.lineages.push(lineage);
+  const { v: id, k, m: members } = record;
+  return entryOf(lineage.views, id, () => {
+    const ranks = new Map(members.map((member, rank) => [member, rank]));
+    return { lineage, id, k, record, members, ranks, stays: [], together: [], resumed: null };
   });
 }
 
-function multicastOf(history: History, group: TracedGroup, id: string, delivery?: Of<'deliver'>): Multicast {
-  let multicast = group.multicasts.get(id);
-  if (multicast === undefined) {
-    multicast = new Multicast(id, id.slice(0, Math.max(0, id.lastIndexOf(':'))), group);
+function multicastOf(history: History, group: TracedGroup, id: string): Multicast {
+  return entryOf(group.multicasts, id, () => {
+    const multicast = new Multicast(id, id.slice(0, Math.max(0, id.lastIndexOf(':'))), group);
     history.multicasts.push(multicast);
-    group.multicasts.set(id, multicast);
-  }
-  if (delivery !== undefined && multicast.send === null && multicast.order === '') {
-    multicast.order = delivery.o;
-    multicast.uniform = delivery.u;
-  }
-  return multicast;
+    return multicast;
+  });
 }

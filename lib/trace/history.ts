@@ -22,7 +22,7 @@ export const domainGroup = '$domain';
 export class Process {
   /** The process's part in each group, by group name, in the order in which the trace mentions them. */
   readonly tracks = new Map<string, Track>();
-  gauges: Of<'gauge'>[] = [];
+  readonly gauges: Of<'gauge'>[] = [];
   /** The last record of the trace. */
   last: Traced | null = null;
   /** The point-to-point messages to and from other nodes, in the order of the trace. */
@@ -58,6 +58,7 @@ export class Track {
   readonly requests = new Set<string>();
 
   constructor(
+    readonly history: History,
     readonly process: Process,
     readonly group: TracedGroup,
   ) {}
@@ -133,11 +134,8 @@ export interface StateIn {
 /** The time that one member spends in one view. */
 export class Stay {
   next: Stay | null = null;
-  /** D(p, v) in order, and its records at the same indexes. */
-  readonly delivered: Multicast[] = [];
-  readonly deliveries: Of<'deliver'>[] = [];
-  /** The multicasts that the member sent during the stay, transmitted or queued. */
-  readonly sends: Multicast[] = [];
+  /** D(p, v), in order. */
+  readonly deliveries: TracedDelivery[] = [];
   /**
    * The multicasts that the member transmitted in the view. Once the history is settled, they are in the order of
    * sending.
@@ -175,7 +173,8 @@ export interface TracedView {
   readonly lineage: GroupLineage;
   readonly id: string;
   readonly k: number;
-  /** The members by the first record of the view. VIEW-AGREE compares the other records. */
+  /** The first record of the view, and the members by that. VIEW-AGREE compares the other records. */
+  readonly record: Of<'view'>;
   readonly members: readonly string[];
   readonly ranks: ReadonlyMap<string, number>;
   readonly stays: Stay[];
@@ -206,7 +205,7 @@ export class TracedGroup {
   readonly lineages = new Map<string, GroupLineage>();
   readonly multicasts = new Map<string, Multicast>();
   /** The deliveries of requests, by the requests' names. */
-  readonly requests = new Map<string, Serving[]>();
+  readonly requests = new Map<string, TracedDelivery[]>();
   /** True if the members replicate a state: a trace has a digest or a transfer. */
   replicated = false;
   /** True if a trace has a transfer of state. */
@@ -220,8 +219,8 @@ export class TracedGroup {
   constructor(readonly name: string) {}
 }
 
-/** A delivery of a request. */
-export interface Serving {
+/** A multicast that a member has delivered. */
+export interface TracedDelivery {
   readonly record: Of<'deliver'>;
   readonly stay: Stay;
   readonly multicast: Multicast;
@@ -266,16 +265,6 @@ export class Multicast {
 }
 
 /**
- * A transmission after the end of a membership. Either the member has come back and waits for its state, or the
- * transmission is wrong.
- */
-export interface Comeback {
-  readonly record: Of<'send'> | Of<'xmit'>;
-  /** The membership that had ended. */
-  readonly over: TracedMembership;
-}
-
-/**
  * An `asked` record, with the asker's view of the group at that time (null if it was no member) and its configuration
  * of the domain.
  */
@@ -300,18 +289,17 @@ export class History {
   readonly stays: Stay[] = [];
   /** By sender and receiver. */
   readonly correspondences = new Map<string, Correspondence>();
-  /** Every `left` and `excluded`. */
-  readonly ends: Traced[] = [];
-  /** Transmissions that violate AFTER-LEAVE unless a later view shows that the member had come back. */
-  readonly comebacks: Comeback[] = [];
-  readonly statesOut: Of<'state-out'>[] = [];
-  readonly resumptions: Of<'resumed'>[] = [];
-  readonly asks: Of<'ask'>[] = [];
+  /**
+   * Transmissions after the end of a membership. They violate AFTER-LEAVE unless a later view shows that the member had
+   * come back and waited for its state.
+   */
+  readonly comebacks: { readonly record: Of<'send' | 'xmit'>; readonly over: TracedMembership }[] = [];
   readonly answers: TracedAnswer[] = [];
   readonly asked: TracedAsk[] = [];
 
   constructor(
     readonly found: Findings,
+    readonly records: readonly Traced[],
     /** True if the run ended healed and idle. */
     readonly quiesced: boolean,
     /** The processes that live at that end, in the domain or not. */
@@ -343,9 +331,19 @@ export function classOf(multicast: Multicast): number {
   return order * 2 + (multicast.uniform ? 1 : 0);
 }
 
+/** The records of one kind, in their order. */
+export function only<E extends Traced['e']>(e: E, records: readonly Traced[]): Of<E>[] {
+  return records.filter((record): record is Of<E> => record.e === e);
+}
+
 /** All views, lineage after lineage. */
 export function viewsIn({ lineages }: History): TracedView[] {
   return lineages.flatMap(({ views }) => [...views.values()]);
+}
+
+/** All deliveries, stay after stay. */
+export function deliveriesIn(stays: readonly Stay[]): TracedDelivery[] {
+  return stays.flatMap(({ deliveries }) => deliveries);
 }
 
 /** All tracks, process after process. */

@@ -3,7 +3,7 @@
  * states come from it.
  */
 import { writerOf } from './generations.js';
-import type { History, TracedMembership, Serving, StateOrigin } from './history.js';
+import type { History, TracedMembership, TracedDelivery, StateOrigin } from './history.js';
 
 /** The members from which a member has its state, directly or through others, the nearest first. */
 export function originsOf(history: History, membership: TracedMembership): readonly StateOrigin[] {
@@ -32,11 +32,6 @@ function loggedOrigin({ stays, track }: TracedMembership): StateOrigin | null {
 }
 
 /** True if the state that comes from an origin holds what this delivery applied. */
-export function holds({ membership, before, upTo = Infinity }: StateOrigin, { stay, record }: Serving): boolean {
+export function holds({ membership, before, upTo = Infinity }: StateOrigin, { stay, record }: TracedDelivery): boolean {
   return membership === stay.membership && stay.view.k < before && (record.pos ?? 0) <= upTo;
-}
-
-/** True if a member's state holds what this delivery applied at another member. */
-export function isInState(history: History, membership: TracedMembership, serving: Serving): boolean {
-  return originsOf(history, membership).some((origin) => holds(origin, serving));
 }

@@ -22,21 +22,7 @@ export type Parsed =
 
 /** Reads one trace. Errors name it by `file`. */
 export function parseTrace(file: string, text: string): Parsed {
-  const records: Traced[] = [];
-  let line = 0;
-  for (let from = 0; from < text.length;) {
-    line += 1;
-    const newline = text.indexOf('\n', from);
-    const row = text.slice(from, newline < 0 ? text.length : newline);
-    from = newline < 0 ? text.length : newline + 1;
-    if (row.trim() === '') continue;
-    const value = parseJson(row);
-    if (value === undefined && newline < 0) return { ok: true, records, torn: true };
-    const reason = value === undefined ? notJson(row) : whatIsWrong(value);
-    if (reason !== null) return { ok: false, error: { file, line, reason } };
-    records.push(value as Traced);
-  }
-  return { ok: true, records, torn: false };
+  return parseTraces([{ file, text }]);
 }
 
 /** Reads several traces and puts their records one after the other. Stops at the first error. */
@@ -44,10 +30,17 @@ export function parseTraces(traces: readonly { readonly file: string; readonly t
   const records: Traced[] = [];
   let torn = false;
   for (const { file, text } of traces) {
-    const parsed = parseTrace(file, text);
-    if (!parsed.ok) return parsed;
-    for (const record of parsed.records) records.push(record);
-    torn ||= parsed.torn;
+    for (let from = 0, line = 1; from < text.length; line++) {
+      const newline = text.indexOf('\n', from);
+      const row = text.slice(from, newline < 0 ? text.length : newline);
+      from += row.length + 1;
+      if (row.trim() === '') continue;
+      const value = parseJson(row);
+      const reason = value === undefined ? notJson(row) : whatIsWrong(value);
+      if (reason === null) records.push(value as Traced);
+      else if (value === undefined && newline < 0) torn = true;
+      else return { ok: false, error: { file, line, reason } };
+    }
   }
   return { ok: true, records, torn };
 }

@@ -25,14 +25,14 @@ import type {
   TracedView,
 } from './history.js';
 import { domainGroup, isCausal } from './history.js';
-import { type Findings, violate } from './finding.js';
+import { type Finding, violate } from './finding.js';
 import { causeIn, tellEarly } from './properties/causality.js';
 
 /**
  * How much of one view a process had sent or delivered before: for each member, by rank, the number of its causal and
  * total multicasts.
  */
-export interface TracedPast {
+interface TracedPast {
   readonly view: TracedView;
   readonly causes: Int32Array;
 }
@@ -70,60 +70,48 @@ class Walker {
   constructor(readonly process: Process) {}
 }
 
-/** The walk through all traces. */
-class PastWalk {
-  readonly walkers = new Map<string, Walker>();
-  /** How many pasts the writer of each point-to-point message had said by then. */
-  readonly saidBy = new Map<TracedP2pMessage, number>();
-  /** The process that waits for each point-to-point message that is not written yet. */
-  readonly waiting = new Map<TracedP2pMessage, Walker>();
-
-  constructor(readonly found: Findings) {}
+/** A point-to-point message that is written, and how many pasts its writer had said by then. */
+interface Written {
+  readonly tell: TracedP2pMessage;
+  readonly writer: Walker;
+  readonly upTo: number;
 }
 
 /** Follows all processes through their traces, gives each multicast its past, and finds early messages. */
-export function followPasts(history: History): void {
-  const walk = new PastWalk(history.found);
-  for (const process of history.processes.values()) walk.walkers.set(process.id, new Walker(process));
-  for (const walker of walk.walkers.values()) goOn(walk, walker);
-  for (let [stuck] = walk.waiting; stuck !== undefined; [stuck] = walk.waiting) {
-    const [tell, walker] = stuck;
-    walk.waiting.delete(tell);
-    const p2pMessage = walker.process.p2pMessages[walker.next]!;
-    violate(walk.found.LETTERS, `${walker.process.id} is handed a letter before it is told`, p2pMessage.record);
-    for (const mark of p2pMessage.marks) follow(walker, mark);
-    walker.next += 1;
-    goOn(walk, walker);
-  }
-  for (const walker of walk.walkers.values()) finish(walker);
-}
-
-/**
- * Follows a process up to a point-to-point message that is not written yet. Then follows the processes that waited for
- * messages that are written by then.
- */
-function goOn(walk: PastWalk, first: Walker): void {
-  const ready = [first];
-  for (let walker = ready.pop(); walker !== undefined; walker = ready.pop()) {
+export function followPasts({ processes, found }: History): void {
+  const walkers = [...processes.values()].map((process) => new Walker(process));
+  const written = new Map<TracedP2pMessage, Written>();
+  /** The process that waits for each point-to-point message that is not written yet. */
+  const waiting = new Map<TracedP2pMessage, Walker>();
+  /** Follows a process up to a message that is not written yet. Adds the readers of what it writes to `ready`. */
+  const walk = (walker: Walker, ready: Walker[]): void => {
     const { p2pMessages } = walker.process;
     for (; walker.next < p2pMessages.length; walker.next++) {
       const p2pMessage = p2pMessages[walker.next]!;
       const tell = tellOf(p2pMessage);
-      if (tell !== undefined && !walk.saidBy.has(tell)) {
-        walk.waiting.set(tell, walker);
-        break;
-      }
+      if (tell && !written.has(tell)) return void waiting.set(tell, walker);
       for (const mark of p2pMessage.marks) follow(walker, mark);
-      if (tell !== undefined) hear(walk, walker, p2pMessage, tell);
+      if (tell) hear(found.CAUSAL, walker, p2pMessage, written.get(tell)!);
       if (p2pMessage.record.e === 'told') continue;
       say(walker);
-      walk.saidBy.set(p2pMessage, walker.said.length);
-      const reader = walk.waiting.get(p2pMessage);
-      if (reader === undefined) continue;
-      walk.waiting.delete(p2pMessage);
-      ready.push(reader);
+      written.set(p2pMessage, { tell: p2pMessage, writer: walker, upTo: walker.said.length });
+      const reader = waiting.get(p2pMessage);
+      if (reader) ready.push(reader);
+      waiting.delete(p2pMessage);
     }
+  };
+  const goOn = (ready: Walker[]): void => {
+    while (ready.length > 0) walk(ready.pop()!, ready);
+  };
+  goOn(walkers.toReversed());
+  for (const [tell, walker] of waiting) {
+    waiting.delete(tell);
+    const { record, marks } = walker.process.p2pMessages[walker.next++]!;
+    violate(found.LETTERS, `${record.p} is handed a letter before it is told`, record);
+    for (const mark of marks) follow(walker, mark);
+    goOn([walker]);
   }
+  for (const walker of walkers) finish(walker);
 }
 
 /** The sending end of a message that was received, if a trace has it: the n-th of each belong together. */
@@ -148,18 +136,18 @@ function follow(walker: Walker, mark: TracedProgress): void {
     const multicast = mark.track.sends[place.sent]!;
     if (multicast.sentIn !== null) move(walker, place, multicast.sentIn, multicast.seen);
     if (multicast.stay === null || !isCausal(multicast.order)) continue;
-    multicast.past = pastOf(walker, place, multicast.stay);
+    const isCurrent = multicast.stay === place.stay;
+    multicast.past = isCurrent ? (place.copy ??= place.clock.slice()) : knownOf(walker, multicast.stay.view);
     place.own = multicast;
   }
   move(walker, place, mark.stay, mark.delivered);
   walker.dirty.add(place);
 }
 
-/** The past of a multicast that the process transmits in this stay. */
-function pastOf(walker: Walker, place: PastCursor, stay: Stay): Int32Array | undefined {
-  if (stay === place.stay) return (place.copy ??= place.clock.slice());
-  const known = walker.known.get(stay.view.lineage);
-  return known?.view === stay.view ? known.causes : undefined;
+/** The past in a view that the process's point-to-point messages carry, if any. */
+function knownOf({ known }: Walker, view: TracedView): Int32Array | undefined {
+  const past = known.get(view.lineage);
+  return past?.view === view ? past.causes : undefined;
 }
 
 function move(walker: Walker, place: PastCursor, stay: Stay | null, delivered: number): void {
@@ -167,12 +155,14 @@ function move(walker: Walker, place: PastCursor, stay: Stay | null, delivered: n
     place.stay = stay;
     place.delivered = 0;
     place.copy = null;
-    if (stay !== null) beginView(walker, place, stay.view);
+    place.got = new Int32Array(stay?.view.members.length ?? 0);
+    // point-to-point messages may have told a joiner of the view's multicasts before its trace shows that it is there
+    place.clock = ((stay && knownOf(walker, stay.view)) ?? place.got).slice();
   }
   if (stay === null) return;
   const { got, clock } = place;
   for (; place.delivered < delivered; place.delivered++) {
-    const multicast = stay.delivered[place.delivered]!;
+    const { multicast } = stay.deliveries[place.delivered]!;
     const cause = causeIn(stay.view, multicast);
     const rank = multicast.stay?.rank ?? 0;
     if (cause > got[rank]!) got[rank] = cause;
@@ -180,16 +170,6 @@ function move(walker: Walker, place: PastCursor, stay: Stay | null, delivered: n
     clock[rank] = cause;
     place.copy = null;
   }
-}
-
-/**
- * Begins the counts of a view. A joiner may have heard in point-to-point messages of the view's multicasts before its
- * trace shows that it is there.
- */
-function beginView(walker: Walker, place: PastCursor, view: TracedView): void {
-  const known = walker.known.get(view.lineage);
-  place.got = new Int32Array(view.members.length);
-  place.clock = known?.view === view ? known.causes.slice() : new Int32Array(view.members.length);
 }
 
 /**
@@ -211,8 +191,8 @@ function say(walker: Walker): void {
 function learn(walker: Walker, { view, causes }: TracedPast): void {
   const known = walker.known.get(view.lineage);
   if (known !== undefined && known.view !== view && known.view.k >= view.k) return;
-  const before = known?.view === view ? known.causes : null;
-  if (before !== null && causes.every((cause, rank) => cause <= (before[rank] ?? 0))) return;
+  const before = knownOf(walker, view);
+  if (before && causes.every((cause, rank) => cause <= (before[rank] ?? 0))) return;
   const past = { view, causes: causes.map((cause, rank) => Math.max(cause, before?.[rank] ?? 0)) };
   walker.known.set(view.lineage, past);
   walker.said.push(past);
@@ -222,36 +202,38 @@ function learn(walker: Walker, { view, causes }: TracedPast): void {
  * A process is handed a point-to-point message. It must have delivered what the message follows. In groups where it is
  * no member, it passes the message's past on.
  */
-function hear(walk: PastWalk, walker: Walker, p2pMessage: TracedP2pMessage, tell: TracedP2pMessage): void {
-  const writer = walk.walkers.get(tell.record.p)!;
-  const upTo = walk.saidBy.get(tell) ?? 0;
+function hear(found: Finding, walker: Walker, told: TracedP2pMessage, { tell, writer, upTo }: Written): void {
+  const from = walker.heard.get(writer) ?? 0;
   let meets = false;
   let isEarly = false;
-  for (let i = walker.heard.get(writer) ?? 0; i < upTo; i++) {
-    const said = writer.said[i]!;
-    const isShard = said.view.stays.some(({ record }) => record.shard ?? parseShardGroup(record.g));
+  for (const said of writer.said.slice(from, upTo)) {
+    const { view } = said;
+    const isShard = view.stays.some(({ record }) => record.shard ?? parseShardGroup(record.g));
     // L7: of a shard, a message follows only the view, and only at a member of that view
-    if (isShard && !said.view.members.includes(walker.process.id)) continue;
-    const past = isShard ? { view: said.view, causes: new Int32Array(said.causes.length) } : said;
-    const track = walker.process.tracks.get(past.view.lineage.group.name);
-    const place = track === undefined ? undefined : walker.places.get(track);
-    const { stay } = place ?? { stay: null };
-    if (place === undefined || stay === null || stay.view.lineage !== past.view.lineage) {
-      if (!isShard) learn(walker, past);
+    if (isShard && !view.members.includes(walker.process.id)) continue;
+    const causes = isShard ? new Int32Array(said.causes.length) : said.causes;
+    const track = walker.process.tracks.get(view.lineage.group.name);
+    const place = track && walker.places.get(track);
+    if (place?.stay?.view.lineage !== view.lineage) {
+      if (!isShard) learn(walker, said);
       continue;
     }
-    if (stay.covered || stay.patched || stay.view.k > past.view.k) continue;
+    const { stay, got } = place;
+    if (stay.covered || stay.patched || stay.view.k > view.k) continue;
     meets = true;
-    const rank = lackingRank(place, stay, past);
-    if (rank === null || hasSplitIn(past.view)) continue;
-    const cause = rank < 0 ? 0 : place.got[rank]! + 1;
-    if (!isEarly) tellEarly(walk.found.CAUSAL, [tell, p2pMessage], stay, past.view, rank, cause);
+    // the rank of a sender whose multicast the reader lacks
+    const rank = stay.view === view ? causes.findIndex((cause, i) => cause > got[i]!) : -1;
+    if ((stay.view === view && rank < 0) || hasSplitIn(view)) continue;
+    if (!isEarly) tellEarly(found, [tell, told], stay, view, rank, rank < 0 ? 0 : got[rank]! + 1);
     isEarly = true;
-    learn(walker, past);
-    if (stay.view === past.view) follows(place, past);
+    learn(walker, { view, causes });
+    if (stay.view !== view) continue;
+    // what the member sends next follows the message's past, even if that is not delivered
+    place.clock = place.clock.map((cause, i) => Math.max(cause, causes[i]!));
+    place.copy = null;
   }
-  if (meets) walk.found.CAUSAL.held += 1;
-  walker.heard.set(writer, Math.max(upTo, walker.heard.get(writer) ?? 0));
+  if (meets) found.held += 1;
+  walker.heard.set(writer, Math.max(upTo, from));
 }
 
 /**
@@ -263,20 +245,4 @@ function hasSplitIn({ stays }: TracedView): boolean {
     ({ next, record, membership: { ended } }) =>
       next === null && record.divisible && ended?.e === 'excluded' && ended.to !== undefined,
   );
-}
-
-/**
- * The rank of a sender whose multicast the reader lacks. -1 if the reader has not come to the view; null if it lacks
- * nothing.
- */
-function lackingRank({ got }: PastCursor, stay: Stay, { view, causes }: TracedPast): number | null {
-  if (stay.view !== view) return -1;
-  const rank = causes.findIndex((cause, i) => cause > got[i]!);
-  return rank < 0 ? null : rank;
-}
-
-/** Adds a message's past to the clock: what the member sends next follows that past, even if it is not delivered. */
-function follows(place: PastCursor, { causes }: TracedPast): void {
-  place.clock = place.clock.map((cause, rank) => Math.max(cause, causes[rank]!));
-  place.copy = null;
 }

@@ -7,8 +7,8 @@
  * - the places of multicasts in their senders' streams
  */
 import { listsBy } from '../lists.js';
-import type { Comeback, History, TracedMembership, GroupLineage, Stay, TracedView } from './history.js';
-import { classesMax, classOf, domainGroup, isCausal } from './history.js';
+import type { History, TracedMembership, GroupLineage, Of, Stay, TracedView } from './history.js';
+import { classesMax, classOf, domainGroup, isCausal, only } from './history.js';
 import { afterEnd } from './properties/leaving.js';
 
 /** Completes a gathered history. */
@@ -24,10 +24,10 @@ export function settle(history: History): void {
       }
     }
   }
-  for (const comeback of history.comebacks) {
-    if (!isBack(comeback)) afterEnd(history, comeback.record, comeback.over.ended);
+  for (const { record, over } of history.comebacks) {
+    if (!isBack(record, over)) afterEnd(history, record, over.ended);
   }
-  for (const record of history.resumptions) {
+  for (const record of only('resumed', history.records)) {
     const view = history.groups.get(record.g)?.lineages.get(record.dom)?.views.get(record.v);
     if (view?.ranks.has(record.p)) view.resumed = record;
   }
@@ -53,21 +53,19 @@ function placeAhead(membership: TracedMembership): void {
  * True if the process had come back: the view of its transmission names it as a member after the end of its former
  * membership.
  */
-function isBack({ record, over }: Comeback): boolean {
+function isBack(record: Of<'send' | 'xmit'>, over: TracedMembership): boolean {
   const { group } = over.track;
   const last = over.stays.at(-1)?.view;
-  for (const lineage of group.replicated ? group.lineages.values() : []) {
-    const view = lineage.views.get(record.v ?? '');
-    if (view?.ranks.has(record.p) !== true) continue;
-    if (last?.lineage !== lineage || last.k < view.k) return true;
-  }
-  return false;
+  const views = [...group.lineages.values()].flatMap((lineage) => lineage.views.get(record.v ?? '') ?? []);
+  const isLater = (view: TracedView): boolean => last?.lineage !== view.lineage || last.k < view.k;
+  return group.replicated && views.some((view) => view.ranks.has(record.p) && isLater(view));
 }
 
 /** Marks the stays whose deliveries, all or in part, are in a state that the member received or still waits for. */
 function coverByState(membership: TracedMembership): void {
-  if (membership.statesIn.length === 0) return coverWhileWaiting(membership);
-  const joins = membership.stays[0] !== undefined && joinsOthers(membership.stays[0]);
+  // others in its first view were in the group before
+  const joins = membership.stays[0]!.view.stays.some((stay) => stay.previous !== null);
+  if (joins && membership.statesIn.length === 0) return coverWhileWaiting(membership);
   for (const [i, state] of membership.statesIn.entries()) {
     const to = membership.stays.findIndex((stay) => stay.view.id === state.record.v);
     if (to < 0) continue;
@@ -86,18 +84,11 @@ function coverByState(membership: TracedMembership): void {
  * with the state are gone and it bootstraps the group anew.
  */
 function coverWhileWaiting(membership: TracedMembership): void {
-  const first = membership.stays[0];
-  if (first === undefined || !joinsOthers(first)) return;
   for (const stay of membership.stays) {
-    if (stay.delivered.length > 0 || stay.hashes.length > 0 || stay.view.members[0] === membership.track.process.id)
+    if (stay.deliveries.length > 0 || stay.hashes.length > 0 || stay.view.members[0] === membership.track.process.id)
       return;
     stay.covered = true;
   }
-}
-
-/** True if others in a member's first view were in the group before. */
-function joinsOthers(first: Stay): boolean {
-  return first.view.stays.some((stay) => stay.previous !== null);
 }
 
 function untilOf(stay: Stay): Stay['until'] {
@@ -139,11 +130,9 @@ function togetherIn(view: TracedView): TracedView['together'] {
 function epochsOf(lineage: GroupLineage): TracedView[][] {
   const views = [...lineage.views.values()].sort((a, b) => a.k - b.k);
   const epochs: TracedView[][] = [];
-  let before: TracedView | null = null;
-  for (const view of views) {
-    if (before !== null && view.resumed === null && isCarried(before, view)) epochs.at(-1)!.push(view);
+  for (const [i, view] of views.entries()) {
+    if (i > 0 && view.resumed === null && isCarried(views[i - 1]!, view)) epochs.at(-1)!.push(view);
     else epochs.push([view]);
-    before = view;
   }
   return epochs;
 }

@@ -3,14 +3,8 @@
  * Vitenberg, ACM CSUR 33(4), 2001.
  */
 import { omits, violate, type Finding } from '../finding.js';
-import {
-  viewsIn,
-  type History,
-  type Multicast,
-  type Stay,
-  type TracedP2pMessage,
-  type TracedView,
-} from '../history.js';
+import type { History, Multicast, Stay, TracedDelivery, TracedP2pMessage, TracedView } from '../history.js';
+import { viewsIn } from '../history.js';
 
 /**
  * CAUSAL: before a process delivers a multicast m, it delivers the causal and total multicasts that m follows. These
@@ -27,10 +21,10 @@ export function causal(found: Finding, history: History): void {
 }
 
 function checkPasts(found: Finding, stay: Stay): void {
-  if (stay.delivered.length === 0) return;
+  if (stay.deliveries.length === 0) return;
   const got = new Int32Array(stay.view.members.length);
-  for (let i = 0; i < stay.delivered.length; i++) {
-    const multicast = stay.delivered[i]!;
+  for (const delivery of stay.deliveries) {
+    const { multicast } = delivery;
     const cause = causeIn(stay.view, multicast);
     if (cause === 0) continue;
     const own = multicast.stay?.rank ?? 0;
@@ -43,18 +37,16 @@ function checkPasts(found: Finding, stay: Stay): void {
       if (got[rank]! < past[rank]!) hole = rank;
     }
     if (has) found.held += 1;
-    if (hole >= 0) tellHole(found, stay, i, hole, got[hole]! + 1);
+    if (hole >= 0) tellHole(found, delivery, hole, got[hole]! + 1);
     if (cause > got[own]!) got[own] = cause;
   }
 }
 
-function tellHole(found: Finding, stay: Stay, i: number, rank: number, cause: number): void {
+function tellHole(found: Finding, { record, stay, multicast }: TracedDelivery, rank: number, cause: number): void {
   if (omits(found)) return;
-  const delivery = stay.deliveries[i]!;
-  const { missing, what, later } = lacking(stay, rank, cause);
-  const sentence = `${stay.record.p} delivers ${delivery.id} ${later < 0 ? 'without' : 'before'} ${what}`;
-  const { send } = stay.delivered[i]!;
-  violate(found, `${sentence}, which its sender had before it`, missing?.send, send, delivery, stay.deliveries[later]);
+  const { what, send, later } = lacking(stay, rank, cause);
+  const sentence = `${record.p} delivers ${record.id} ${what}, which its sender had before it`;
+  violate(found, sentence, send, multicast.send, record, later);
 }
 
 type Ends = readonly [tell: TracedP2pMessage, told: TracedP2pMessage];
@@ -68,17 +60,17 @@ export function tellEarly(found: Finding, ends: Ends, stay: Stay, view: TracedVi
     const sentence = `${p2pMessage} in view ${stay.view.id} of ${stay.record.g}, and it follows view ${view.id}`;
     return violate(found, sentence, stay.record, tell.record, told.record);
   }
-  const { missing, what, later } = lacking(stay, rank, cause);
-  const sentence = `${p2pMessage} ${later < 0 ? 'without' : 'before'} ${what}, which it follows`;
-  violate(found, sentence, missing?.send, tell.record, told.record, stay.deliveries[later]);
+  const { what, send, later } = lacking(stay, rank, cause);
+  violate(found, `${p2pMessage} ${what}, which it follows`, send, tell.record, told.record, later);
 }
 
-/** A multicast that a member lacks at some point, and where the member delivers it afterwards; -1 if it never does. */
-function lacking(stay: Stay, rank: number, cause: number): { missing?: Multicast; what: string; later: number } {
-  const sender = stay.view.stays.find((other) => other.rank === rank);
+/** Describes a multicast that a member lacks at some point. `later`: the member's delivery afterwards, if any. */
+function lacking({ view, deliveries }: Stay, rank: number, cause: number) {
+  const sender = view.stays.find((other) => other.rank === rank);
   const missing = sender?.transmitted.find((multicast) => multicast.cause === cause);
-  if (missing === undefined) return { what: `a multicast of ${stay.view.members[rank] ?? 'another'}`, later: -1 };
-  return { missing, what: missing.id, later: stay.delivered.indexOf(missing) };
+  const later = deliveries.find(({ multicast }) => multicast === missing)?.record;
+  const name = missing?.id ?? `a multicast of ${view.members[rank] ?? 'another'}`;
+  return { what: `${later ? 'before' : 'without'} ${name}`, send: missing?.send, later };
 }
 
 /** The multicast's place in its sender's causal stream of this view, 0 if it has none. */

@@ -1,21 +1,22 @@
 /**
  * Checks which multicasts are delivered, and in which view: No Duplication, Delivery Integrity (NO-CREATE), Sending
- * View Delivery, Virtual Synchrony and Self Delivery of Chockler, Keidar, Vitenberg, ACM CSUR 33(4), 2001.
+ * View Delivery, Virtual Synchrony, Self Delivery and Safe Indication (UNIFORM) of Chockler, Keidar, Vitenberg, ACM
+ * CSUR 33(4), 2001.
  */
+import { listsBy } from '../../lists.js';
 import { violate, type Finding } from '../finding.js';
-import { tracksIn, viewsIn, type History, type Multicast, type Of, type Stay } from '../history.js';
+import type { History, Multicast, Of, Stay, TracedDelivery, TracedView } from '../history.js';
+import { deliveriesIn, tracksIn, viewsIn } from '../history.js';
 
 /** NO-DUP: an id is delivered at most once per process, sent once and transmitted once. */
 export function noDuplication(found: Finding, history: History): void {
   for (const { memberships } of tracksIn(history)) {
     const seen = new Map<Multicast, Of<'deliver'>>();
-    for (const { delivered, deliveries } of memberships.flatMap(({ stays }) => stays)) {
-      found.held += deliveries.length;
-      deliveries.forEach((delivery, i) => {
-        const earlier = seen.get(delivered[i]!);
-        if (earlier) violate(found, `${delivery.p} delivers ${delivery.id} twice`, earlier, delivery);
-        seen.set(delivered[i]!, delivery);
-      });
+    for (const { record, multicast } of memberships.flatMap(({ stays }) => deliveriesIn(stays))) {
+      found.held += 1;
+      const earlier = seen.get(multicast);
+      if (earlier) violate(found, `${record.p} delivers ${record.id} twice`, earlier, record);
+      seen.set(multicast, record);
     }
   }
 }
@@ -25,18 +26,15 @@ export function noDuplication(found: Finding, history: History): void {
  * view.
  */
 export function noCreation(found: Finding, history: History): void {
-  for (const stay of history.stays) {
-    found.held += stay.deliveries.length;
-    for (let i = 0; i < stay.deliveries.length; i++) {
-      const multicast = stay.delivered[i]!;
-      const delivery = stay.deliveries[i]!;
-      const wrong = whatIsWrong(history, stay, multicast, delivery);
-      if (wrong !== null) violate(found, `${delivery.p} delivers ${delivery.id}, ${wrong}`, multicast.send, delivery);
-    }
+  for (const delivery of deliveriesIn(history.stays)) {
+    found.held += 1;
+    const { record, multicast } = delivery;
+    const wrong = whatIsWrong(history, delivery);
+    if (wrong !== null) violate(found, `${record.p} delivers ${record.id}, ${wrong}`, multicast.send, record);
   }
 }
 
-function whatIsWrong(history: History, stay: Stay, multicast: Multicast, delivery: Of<'deliver'>): string | null {
+function whatIsWrong(history: History, { stay, multicast, record: delivery }: TracedDelivery): string | null {
   const { send } = multicast;
   if (!stay.view.ranks.has(multicast.sender)) return `whose sender is not in view ${stay.view.id}`;
   if (send === null) return history.processes.has(multicast.sender) ? 'which nobody has sent' : null;
@@ -54,23 +52,20 @@ function whatIsWrong(history: History, stay: Stay, multicast: Multicast, deliver
  * that view. A process transmits only in its current view, and nothing between `blocked` and the next view.
  */
 export function sendingView(found: Finding, history: History): void {
-  for (const stay of history.stays) checkDeliveredWhereSent(found, stay);
+  for (const delivery of deliveriesIn(history.stays)) checkDeliveredWhereSent(found, delivery);
   for (const multicast of history.multicasts) {
     if (multicast.transmission !== null) checkTransmission(found, multicast);
   }
 }
 
-function checkDeliveredWhereSent(found: Finding, stay: Stay): void {
-  found.held += stay.delivered.length;
-  for (let i = 0; i < stay.delivered.length; i++) {
-    const { transmission, stay: sentIn, send } = stay.delivered[i]!;
-    const delivery = stay.deliveries[i]!;
-    if (transmission === null) {
-      if (send !== null) violate(found, `${delivery.p} delivers ${delivery.id}, never transmitted`, send, delivery);
-    } else if (transmission.v !== delivery.v || (sentIn !== null && sentIn.view !== stay.view)) {
-      const views = `in view ${delivery.v}, transmitted in view ${transmission.v ?? 'none'}`;
-      violate(found, `${delivery.p} delivers ${delivery.id} ${views}`, transmission, delivery);
-    }
+function checkDeliveredWhereSent(found: Finding, { record, stay, multicast }: TracedDelivery): void {
+  const { transmission, stay: sentIn, send } = multicast;
+  found.held += 1;
+  if (transmission === null) {
+    if (send !== null) violate(found, `${record.p} delivers ${record.id}, never transmitted`, send, record);
+  } else if (transmission.v !== record.v || (sentIn !== null && sentIn.view !== stay.view)) {
+    const views = `in view ${record.v}, transmitted in view ${transmission.v ?? 'none'}`;
+    violate(found, `${record.p} delivers ${record.id} ${views}`, transmission, record);
   }
 }
 
@@ -96,15 +91,19 @@ export function virtualSynchrony(found: Finding, history: History): void {
 /** Reports the first multicast that only `has` has delivered. True if there is none. */
 function checkSubset(found: Finding, has: Stay, lacks: Stay): boolean {
   // most members deliver in the same order, and need no set
-  if (has.delivered.every((multicast, i) => multicast === lacks.delivered[i])) return true;
-  const delivered = new Set(lacks.delivered);
-  const i = has.delivered.findIndex((multicast) => !delivered.has(multicast));
-  if (i < 0) return true;
+  if (has.deliveries.every(({ multicast }, i) => multicast === lacks.deliveries[i]?.multicast)) return true;
+  const extra = firstLacking(lacks, has.deliveries);
+  if (!extra) return true;
   const to = has.next === null ? 'and stay to the end' : `and go on to view ${has.next.view.id}`;
   const both = `${has.record.p} and ${lacks.record.p} are in view ${has.view.id} of ${has.record.g} ${to}`;
-  const sentence = `${both}, but only ${has.record.p} delivers ${has.delivered[i]!.id}`;
-  violate(found, sentence, has.deliveries[i], has.next?.record, lacks.next?.record);
+  violate(found, `${both}, but only ${has.record.p} delivers ${extra.id}`, extra, has.next?.record, lacks.next?.record);
   return false;
+}
+
+/** The first of these deliveries whose multicast a member has not delivered in a stay. */
+function firstLacking({ deliveries }: Stay, wanted: readonly TracedDelivery[]): Of<'deliver'> | undefined {
+  const delivered = new Set(deliveries.map(({ multicast }) => multicast));
+  return wanted.find(({ multicast }) => !delivered.has(multicast))?.record;
 }
 
 /** SELF-DEL: a process that goes on from v has delivered everything that it transmitted in v. */
@@ -118,4 +117,42 @@ export function selfDelivery(found: Finding, history: History): void {
       violate(found, `${sentence} ${multicast.id}`, multicast.transmission, stay.next.record);
     }
   }
+}
+
+/**
+ * UNIFORM: if any member has delivered a multicast as uniform in v, even if it then died, so has every member of v that
+ * goes on to a primary view or is correct.
+ */
+export function uniform(found: Finding, history: History, view: TracedView): void {
+  const all = deliveriesIn(view.stays).filter(({ multicast }) => multicast.uniform);
+  const wanted = [...listsBy(all, ({ multicast }) => multicast).values()].map(([first]) => first!);
+  if (wanted.length === 0) return;
+  const tell = (stay: Stay | null, lacked: Of<'deliver'> | undefined): void => {
+    if (!stay || !lacked) return;
+    const sentence = `${lacked.p} has delivered uniform ${lacked.id} in view ${lacked.v}`;
+    violate(found, `${sentence}, and ${stay.record.p} goes on without`, lacked, (stay.next ?? stay).record);
+  };
+  const bound = view.stays.filter(mustHaveAll);
+  if (bound.length > 0) found.held += wanted.length;
+  for (const stay of bound) tell(stay, firstLacking(stay, wanted));
+  for (const member of view.members) tell(stayAcross(history, view, member), wanted[0]!.record);
+}
+
+function mustHaveAll(stay: Stay): boolean {
+  if (stay.until === null || stay.covered || stay.patched) return false;
+  return stay.until === 'end' || stay.next?.record.primary === true;
+}
+
+/** The stay from which a member skipped a view that it should have installed; null if it skipped none. */
+function stayAcross(history: History, view: TracedView, member: string): Stay | null {
+  const track = history.processes.get(member)?.tracks.get(view.lineage.group.name);
+  if (track === undefined || view.stays.some((stay) => stay.record.p === member)) return null;
+  for (const { stays } of track.memberships) {
+    for (const stay of stays) {
+      if (stay.view.lineage !== view.lineage || stay.view.k >= view.k || stay.covered) continue;
+      if (stay.until === 'end') return stay;
+      if (stay.next !== null && stay.next.view.k > view.k && stay.next.record.primary) return stay;
+    }
+  }
+  return null;
 }

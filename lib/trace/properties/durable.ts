@@ -19,7 +19,7 @@ export function durable(found: Finding, history: History): void {
 
 /** A member's delivery at a position. All multicasts of a durable group have one. */
 function deliveryAt({ deliveries }: Stay, position: number): Of<'deliver'> | undefined {
-  return deliveries[position - (deliveries[0]?.pos ?? 0)];
+  return deliveries[position - (deliveries[0]?.record.pos ?? 0)]?.record;
 }
 
 function checkConfirmation(found: Finding, history: History, stay: Stay, record: Of<'durable'>): void {
@@ -45,24 +45,20 @@ function checkResumption(found: Finding, group: TracedGroup, generation: Generat
     violate(found, sentence, confirmed, resumed);
   }
   const writer = writerOf(group, resumed);
-  if (writer !== undefined && parent?.durable) checkOrder(found, writer, parent, parent.durable, resumed);
+  if (writer && parent) checkOrder(found, writer, parent, resumed);
 }
 
 /** A member that did not go on may have delivered its last view in another order than those who confirmed it. */
-function checkOrder(
-  found: Finding,
-  writer: Stay,
-  { views }: Generation,
-  confirmed: Of<'durable'>,
-  resumed: Of<'resumed'>,
-): void {
+function checkOrder(found: Finding, writer: Stay, { views, durable }: Generation, resumed: Of<'resumed'>): void {
+  if (durable === null) return;
   const later = views.filter(({ k }) => k >= writer.view.k).flatMap(({ stays }) => stays);
   for (const { deliveries, next, durable: own } of later) {
-    const upTo = Math.min(next === null ? (own?.pos ?? 0) : confirmed.pos, resumed.pos);
-    const lost = deliveries.find(({ pos = 0, id }) => pos <= upTo && (deliveryAt(writer, pos)?.id ?? id) !== id);
+    const upTo = Math.min(next === null ? (own?.pos ?? 0) : durable.pos, resumed.pos);
+    const isLost = ({ pos = 0, id }: Of<'deliver'>) => pos <= upTo && (deliveryAt(writer, pos)?.id ?? id) !== id;
+    const lost = deliveries.find(({ record }) => isLost(record))?.record;
     if (lost === undefined) continue;
     const sentence = `${resumed.g} resumes from a log that has another multicast in the place of the durable ${lost.id}`;
-    return violate(found, sentence, lost, confirmed, resumed);
+    return violate(found, sentence, lost, durable, resumed);
   }
 }
 
@@ -90,7 +86,7 @@ function checkPoint(found: Finding, group: TracedGroup, first: TracedView, resum
   const writer = writerOf(group, resumed);
   const next = lastViewInLog(group, resumed)?.stays.find(({ deliveries }) => deliveries.length > 0)?.deliveries[0];
   if (writer === undefined || next === undefined) return;
-  if (next.pos === resumed.pos + 1 || deliveryAt(writer, resumed.pos) !== undefined) return;
+  if (next.record.pos === resumed.pos + 1 || deliveryAt(writer, resumed.pos) !== undefined) return;
   const sentence = `${resumed.g} resumes at position ${resumed.pos}, where ${writer.record.p} never was in that view`;
   violate(found, sentence, writer.record, resumed);
 }

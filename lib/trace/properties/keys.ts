@@ -10,7 +10,7 @@ import { entryOf } from '../../lists.js';
 import { type Copies, type Copy, follow, keyOf } from '../copies.js';
 import { violate, type Finding } from '../finding.js';
 import type { Traced } from '../format.js';
-import type { History, Of, TracedView } from '../history.js';
+import { type History, type Of, only, type TracedView } from '../history.js';
 import { withPositions } from '../keyed-copies.js';
 
 type Keyed = Of<'keyed'>;
@@ -40,12 +40,13 @@ interface Past {
  * KEY-KEPT: a shard confirms a message, or answers a read through a contact, only in a state that has all that it has
  * confirmed before. Only a shard that is given up or forced, or that is in memory and loses its placement, may lack some.
  */
-export function keys(one: Finding, kept: Finding, history: History, records: readonly Traced[], copies: Copies): void {
+export function keys(one: Finding, kept: Finding, history: History, copies: Copies): void {
   const all = copies.all.filter(({ steps }) => steps.some(({ e }) => e === 'keyed'));
   if (all.length === 0) return;
   const groups = new Set(all.map(({ group }) => group));
-  const confirmed = confirmedIn(records, groups);
-  const losses = lossesIn(history, records, groups);
+  const confirmed = confirmedIn(copies.records, groups);
+  const durable = new Set(only('resumed', history.records).map(({ g }) => g));
+  const losses = lossesIn(history, copies.records, durable);
   const ofKey = new Forks(history, losses, (first, second, loss) => {
     if (!loss) violate(one, `key ${second.k} of ${second.g} has two histories`, first, second);
   });
@@ -53,7 +54,7 @@ export function keys(one: Finding, kept: Finding, history: History, records: rea
     if (loss) (kept.excused ??= []).push({ property: kept.property, sentence: loss.why, events: [first, second] });
     else violate(kept, `${second.g} confirms two messages, each in a state that lacks the other`, first, second);
   });
-  const isAgreed = agreementIn(history, all);
+  const isAgreed = agreementIn(durable, all);
   const homes = new Map<string, Keyed>();
   const befores = new Map<string, { readonly step: Keyed; readonly before: string }>();
   const take = (past: Past, step: Keyed): void => {
@@ -80,16 +81,14 @@ export function keys(one: Finding, kept: Finding, history: History, records: rea
     ofShard.add('', past.confirmed, message);
     past.confirmed = message;
   };
-  follow<Past>(
-    { ...copies, all: withPositions(copies.all.filter(({ group }) => groups.has(group))) },
-    {
-      begin(isKnown) {
-        const start = isKnown ? null : undefined;
-        return { start, last: null, turn: 0, confirmed: start, keys: new Map() };
-      },
-      step: (past, step) => (step.e === 'keyed' ? take(past, step) : undefined),
+  const shards = { ...copies, all: withPositions(copies.all.filter(({ group }) => groups.has(group))) };
+  follow<Past>(shards, {
+    begin(isKnown) {
+      const start = isKnown ? null : undefined;
+      return { start, last: null, turn: 0, confirmed: start, keys: new Map() };
     },
-  );
+    step: (past, step) => (step.e === 'keyed' ? take(past, step) : undefined),
+  });
   ofKey.judge();
   ofShard.judge();
 }
@@ -102,6 +101,8 @@ interface AllowedLoss {
   readonly t: number;
 }
 
+type Losses = (shard: string) => readonly AllowedLoss[];
+
 /** Finds the forks of a key or a shard, each with the loss that excuses it. */
 class Forks {
   /** By shard and key, and by message: the messages that follow it. */
@@ -109,7 +110,7 @@ class Forks {
 
   constructor(
     private readonly history: History,
-    private readonly losses: ReadonlyMap<string, readonly AllowedLoss[]>,
+    private readonly lossesOf: Losses,
     private readonly report: (first: Keyed, second: Keyed, loss: AllowedLoss | undefined) => void,
   ) {}
 
@@ -128,7 +129,7 @@ class Forks {
         const steps = followers.map(({ step }) => step);
         steps.sort((a, b) => (a.dom === b.dom ? Number(a.v) - Number(b.v) : a.t - b.t));
         for (const [i, second] of steps.slice(1).entries()) {
-          const [first, losses] = [steps[i]!, this.losses.get(second.g) ?? []];
+          const [first, losses] = [steps[i]!, this.lossesOf(second.g)];
           const loss = losses.find((each) => this.#parts(each, first, second));
           this.report(first, second, loss && ++count <= losses.length ? loss : undefined);
         }
@@ -151,8 +152,7 @@ class Forks {
  * Tells whether the group has given a step its position. A copy in memory that resumes also applies the multicasts
  * that had none yet (rule H3), and numbers them by itself.
  */
-function agreementIn({ resumptions }: History, copies: readonly Copy[]): (step: Keyed) => boolean {
-  const durable = new Set(resumptions.map(({ g }) => g));
+function agreementIn(durable: ReadonlySet<string>, copies: readonly Copy[]): (step: Keyed) => boolean {
   const nameOf = (step: Keyed): string => keyOf(placeOf(step), step.k, step.time);
   const steps = copies.flatMap((copy) => copy.steps.filter((step) => step.e === 'keyed'));
   const delivered = new Set(steps.filter(({ replayed }) => !replayed).map(nameOf));
@@ -198,11 +198,7 @@ function confirmedIn(records: readonly Traced[], groups: ReadonlySet<string>): S
 }
 
 /** When each shard was allowed to lose messages. */
-function lossesIn(
-  history: History,
-  records: readonly Traced[],
-  groups: ReadonlySet<string>,
-): Map<string, AllowedLoss[]> {
+function lossesIn(history: History, records: readonly Traced[], durable: ReadonlySet<string>): Losses {
   const ordered = new Map<string, Map<string, AllowedLoss>>();
   const views = new Map<string, Of<'view'>>();
   const note = ({ g, t }: Of<'given-up' | 'resumed'>, name: string, loss: Omit<AllowedLoss, 't'>): void => {
@@ -219,16 +215,14 @@ function lossesIn(
       note(record, keyOf(dom, v), { why: 'it was forced on', dom, k: Number(v) });
     }
   }
-  const durable = new Set(history.resumptions.map(({ g }) => g));
   const withPlacement = (view: TracedView): AllowedLoss => ({
     why: 'its placement was lost too',
     dom: view.lineage.dom,
     k: view.k,
     t: timeOf(view),
   });
-  const lossesOf = (group: string): AllowedLoss[] => [
+  return (group) => [
     ...(ordered.get(group)?.values() ?? []),
     ...(durable.has(group) ? [] : breaksOf(history, ownerOfGroup(group)).map(withPlacement)),
   ];
-  return new Map([...groups].map((group) => [group, lossesOf(group)]));
 }

@@ -1,15 +1,10 @@
 /** Checks merges after a partition: the members of a group merge the same states, none twice, and lose none. */
-import {
-  type Content,
-  type MergingGroup,
-  type ReplicaPoint,
-  type TracedReplica,
-  ordersOf,
-} from '../partitions/replicas.js';
-import { contentOf, nameOf, pointOf } from '../partitions/replicas.js';
+import type { Content, MergingGroup, ReplicaPoint, TracedReplica } from '../partitions/replicas.js';
+import { contentOf, nameOf, ordersOf, pointOf } from '../partitions/replicas.js';
+import { entryOf } from '../../lists.js';
 import { violate, type Finding } from '../finding.js';
 import type { Traced } from '../format.js';
-import type { History, Of } from '../history.js';
+import { type History, type Of, only } from '../history.js';
 
 /** The replicas of the correct processes at a quiet end. */
 function finalOnes({ processes }: History, { current }: MergingGroup): TracedReplica[] {
@@ -23,8 +18,7 @@ export function mergeAgreement(found: Finding, history: History, groups: readonl
     const firsts = new Map<string, Passage>();
     for (const passage of group.replicas.flatMap((replica) => passagesOf(replica, final.includes(replica)))) {
       const { way, view, merges } = passage;
-      const first = firsts.get(way) ?? passage;
-      firsts.set(way, first);
+      const first = entryOf(firsts, way, () => passage);
       if (first !== passage) found.held += merges.length;
       if (spell(first) === spell(passage)) continue;
       const both = `${first.view.p} merges ${spell(first)} and ${view.p} merges ${spell(passage)}`;
@@ -44,11 +38,9 @@ interface Passage {
 function passagesOf({ steps, merges, reached }: TracedReplica, isFinal: boolean): Passage[] {
   const views = (isFinal ? steps : steps.slice(0, reached + 1)).filter((step) => step.e === 'view');
   const all = merges.map(({ record }) => record).filter((record) => record.e === 'merge');
+  const names = views.map(nameOf);
   return (isFinal ? views : views.slice(0, -1)).map((view, i) => ({
-    way: views
-      .slice(i, i + 2)
-      .map(nameOf)
-      .join(' '),
+    way: names.slice(i, i + 2).join(' '),
     view,
     merges: all.filter(({ dom, v }) => dom === view.dom && v === view.v),
   }));
@@ -84,28 +76,26 @@ function checkNews(found: Finding, group: MergingGroup, replica: TracedReplica):
  * state contains all that it has delivered since it last left the group, in whichever component and incarnation of its
  * node. Neither holds for a state that a member has reported as `unmerged`.
  */
-export function mergeAll(
-  found: Finding,
-  history: History,
-  groups: readonly MergingGroup[],
-  records: readonly Traced[],
-): void {
-  if (groups.length === 0) return;
-  const formerIncarnations = new Map(
-    records.flatMap((record) => (record.e === 'reborn' ? [[record.p, record.was]] : [])),
-  );
+export function mergeAll(found: Finding, history: History, groups: MergingGroup[], rebirths: Of<'reborn'>[]): void {
+  const formerOf = new Map(rebirths.map(({ p, was }) => [p, was]));
   for (const group of groups) {
-    const reported = group.records.flatMap((one) => (one.e === 'unmerged' ? (group.carried.get(one.c) ?? []) : []));
-    const compare = (owed: (ReplicaPoint | undefined)[], own: ReplicaPoint | undefined, record: Traced): void =>
-      checkContains(found, contentOf(group, owed), contentOf(group, [own, ...reported]), record);
-    for (const record of group.records) {
-      if (record.e !== 'contained') continue;
-      const [carried, own] = [group.carried.get(record.c), pointOf(group, record)];
-      compare([carried], own, record);
-      if (carried) checkOrders(found, group, carried, contentOf(group, [own, ...reported]), record);
+    const reported = only('unmerged', group.records).flatMap(({ c }) => group.carried.get(c) ?? []);
+    for (const record of only('contained', group.records)) {
+      const carried = group.carried.get(record.c);
+      const own = contentOf(group, [pointOf(group, record), ...reported]);
+      if (!carried || !own.isKnown) continue;
+      checkContains(found, contentOf(group, [carried]), own, record);
+      // a member has told its user the results of its own multicasts, and these depend on their order (X10)
+      const { replica, step } = carried;
+      const lost = ordersOf(group, replica).find((one) => one.isOwn && one.step <= step && !own.orders.has(one.name));
+      const sentence = `${record.p} drops a state with its own multicast in an order that the group lacks`;
+      if (lost) violate(found, sentence, replica.steps[lost.step], record);
     }
-    for (const replica of finalOnes(history, group))
-      compare(sinceLeaving(group, replica.process, formerIncarnations).map(endOf), endOf(replica), replica.view);
+    for (const replica of finalOnes(history, group)) {
+      const owed = contentOf(group, sinceLeaving(group, replica.process, formerOf).map(endOf));
+      const own = contentOf(group, [endOf(replica), ...reported]);
+      if (own.isKnown) checkContains(found, owed, own, replica.view);
+    }
   }
 }
 
@@ -114,37 +104,19 @@ function endOf(replica: TracedReplica): ReplicaPoint {
 }
 
 /** The replicas of a process and its former incarnations, back to the last time that it left the group. */
-function sinceLeaving(
-  group: MergingGroup,
-  process: string,
-  formerIncarnations: ReadonlyMap<string, string>,
-): TracedReplica[] {
+function sinceLeaving(group: MergingGroup, process: string, formerOf: ReadonlyMap<string, string>): TracedReplica[] {
   const incarnations = new Set([process]);
-  for (const incarnation of incarnations) incarnations.add(formerIncarnations.get(incarnation) ?? incarnation);
+  for (const incarnation of incarnations) incarnations.add(formerOf.get(incarnation) ?? incarnation);
   const own = [...incarnations].reverse().flatMap((incarnation) => group.records.filter(({ p }) => p === incarnation));
   const since = new Set(own.slice(own.findLastIndex(({ e }) => e === 'leave' || e === 'left') + 1));
   return group.replicas.filter(({ steps }) => since.has(steps[0]!));
 }
 
 function checkContains(found: Finding, owed: Content, own: Content, record: Traced): void {
-  if (!own.isKnown) return;
   for (const [id, step] of owed.steps) {
     if (step.e === 'view') continue;
     found.held += 1;
     if (own.steps.has(id)) continue;
     return violate(found, `${record.p} has lost ${id} of ${step.g}, and no member reports that`, step, record);
   }
-}
-
-/** A member has told its user the results of its own multicasts, and these depend on their order (X10). */
-function checkOrders(
-  found: Finding,
-  group: MergingGroup,
-  { replica, step }: ReplicaPoint,
-  own: Content,
-  record: Traced,
-): void {
-  const lost = ordersOf(group, replica).find((one) => one.isOwn && one.step <= step && !own.orders.has(one.name));
-  const sentence = `${record.p} drops a state with its own multicast in an order that the group lacks`;
-  if (lost && own.isKnown) violate(found, sentence, replica.steps[lost.step], record);
 }

@@ -7,15 +7,10 @@
  * anew, and a new line begins, unless it resumes from a log.
  */
 import { violate, type Finding } from '../finding.js';
-import {
-  domainGroup,
-  type TracedGroup,
-  type History,
-  type TracedMembership,
-  type Of,
-  type Serving,
-} from '../history.js';
-import { holds, isInState, originsOf } from '../origins.js';
+import type { TracedGroup, History, TracedMembership, Of, TracedDelivery } from '../history.js';
+import { domainGroup, only } from '../history.js';
+import { holds, originsOf } from '../origins.js';
+import { entryOf } from '../../lists.js';
 import { nameOf } from '../../ids.js';
 
 /**
@@ -25,7 +20,7 @@ import { nameOf } from '../../ids.js';
  */
 export function once(found: Finding, history: History): void {
   // a member's own question is a multicast with an id of its own; other questions come through a contact
-  const foreign = new Set(history.asks.filter(({ id }) => id === null).map(({ g, r }) => `${g} ${r}`));
+  const foreign = new Set(only('ask', history.records).flatMap(({ id, g, r }) => (id === null ? `${g} ${r}` : [])));
   for (const group of history.groups.values()) {
     for (const [request, servings] of group.requests) {
       found.held += servings.length;
@@ -34,55 +29,52 @@ export function once(found: Finding, history: History): void {
     }
   }
   for (const { record } of history.asked) {
-    const group = history.groups.get(record.g);
-    if (group === undefined || record.outcome !== 'ok') continue;
-    checkOutcome(found, history, group, record, foreign.has(`${record.g} ${record.r}`));
+    if (record.outcome === 'ok') checkOutcome(found, history, record, foreign.has(`${record.g} ${record.r}`));
   }
 }
 
-function checkAgreement(found: Finding, servings: readonly Serving[]): void {
-  const first = new Map<string, Serving>();
+function checkAgreement(found: Finding, servings: readonly TracedDelivery[]): void {
+  const first = new Map<string, TracedDelivery>();
   for (const serving of servings) {
     const { record } = serving;
-    const other = first.get(record.id);
-    if (other === undefined) first.set(record.id, serving);
-    else if (isApplied(other) !== isApplied(serving)) {
+    const other = entryOf(first, record.id, () => serving);
+    if (isApplied(other) !== isApplied(serving)) {
       const sentence = `${other.record.p} and ${record.p} do not agree whether ${record.id} repeats request ${record.r ?? ''}`;
       violate(found, sentence, other.record, record);
     }
   }
 }
 
-function isApplied({ record }: Serving): boolean {
+function isApplied({ record }: TracedDelivery): boolean {
   return record.repeated !== true;
 }
 
-function checkApplications(found: Finding, history: History, request: string, servings: readonly Serving[]): void {
-  const applied = new Map<TracedMembership, Serving>();
+function checkApplications(
+  found: Finding,
+  history: History,
+  request: string,
+  servings: readonly TracedDelivery[],
+): void {
+  const applied = new Map<TracedMembership, TracedDelivery>();
   for (const serving of servings) {
     const { membership } = serving.stay;
     if (!isApplied(serving)) continue;
-    const before = applied.get(membership);
-    if (before === undefined) applied.set(membership, serving);
-    else violate(found, `${serving.record.p} applies request ${request} twice`, before.record, serving.record);
+    const before = entryOf(applied, membership, () => serving);
+    if (before !== serving)
+      violate(found, `${serving.record.p} applies request ${request} twice`, before.record, serving.record);
   }
   for (const [membership, { record }] of applied) {
-    for (const origin of originsOf(history, membership)) {
-      const before = applied.get(origin.membership);
-      if (before === undefined || !holds(origin, before)) continue;
-      violate(found, `${record.p} applies request ${request}, which its state contains`, before.record, record);
-      break;
-    }
+    const [before] = originsOf(history, membership).flatMap((origin) => {
+      const there = applied.get(origin.membership);
+      return there && holds(origin, there) ? there.record : [];
+    });
+    if (before) violate(found, `${record.p} applies request ${request}, which its state contains`, before, record);
   }
 }
 
-function checkOutcome(
-  found: Finding,
-  history: History,
-  group: TracedGroup,
-  asked: Of<'asked'>,
-  isForeign: boolean,
-): void {
+function checkOutcome(found: Finding, history: History, asked: Of<'asked'>, isForeign: boolean): void {
+  const group = history.groups.get(asked.g);
+  if (group === undefined) return;
   const applied = (group.requests.get(asked.r) ?? []).filter(isApplied);
   found.held += 1;
   if (applied.length === 0) {
@@ -101,19 +93,20 @@ function checkOutcome(
 
 /** True if an excluded member has applied the request to its copy, and each state that knows it stems from that node. */
 function isFromCopy(history: History, group: TracedGroup, request: string): boolean {
-  const holders = history.ends.flatMap((end) =>
-    end.e === 'excluded' && end.g === group.name && end.rest?.includes(request) ? nameOf(end.p) : [],
-  );
-  const stems = ({ stay: { membership } }: Serving): boolean =>
+  const holders = only('excluded', history.records)
+    .filter(({ g, rest }) => g === group.name && rest?.includes(request))
+    .map(({ p }) => nameOf(p));
+  const stems = ({ stay: { membership } }: TracedDelivery): boolean =>
     holders.includes(nameOf((originsOf(history, membership).at(-1)?.membership ?? membership).track.process.id));
   return group.requests.get(request)?.every(stems) ?? false;
 }
 
 /** True if a member has applied the request, or has a state that contains it. Also true if the traces do not tell. */
-function has(history: History, membership: TracedMembership, applied: readonly Serving[]): boolean {
-  if (applied.some((serving) => serving.stay.membership === membership || isInState(history, membership, serving)))
+function has(history: History, membership: TracedMembership, applied: readonly TracedDelivery[]): boolean {
+  const origins = originsOf(history, membership);
+  if (applied.some((one) => one.stay.membership === membership || origins.some((origin) => holds(origin, one))))
     return true;
-  const oldest = originsOf(history, membership).at(-1)?.membership ?? membership;
+  const oldest = origins.at(-1)?.membership ?? membership;
   const donorsAreKnown = oldest.statesIn.length === 0;
   const start = oldest.stays.find(({ covered }) => !covered)?.view;
   if (!donorsAreKnown || start === undefined) return true;

@@ -3,7 +3,7 @@
  * and Isis' GBCAST. `causality.ts` checks causal order.
  */
 import { omits, violate, type Finding } from '../finding.js';
-import type { History, Multicast, Of, Stay } from '../history.js';
+import type { History, Multicast, Of, Stay, TracedDelivery } from '../history.js';
 import { classesMax, classOf, tracksIn, viewsIn } from '../history.js';
 
 /** FIFO: a process delivers a sender's multicasts of one class in one view in the order of sending, without a gap. */
@@ -11,14 +11,13 @@ export function fifo(found: Finding, history: History): void {
   for (const { transmitted } of tracksIn(history)) checkOrderOfTransmission(found, transmitted);
   for (const stay of history.stays) {
     const next = new Map<number, number>();
-    for (let i = 0; i < stay.delivered.length; i++) {
-      const multicast = stay.delivered[i]!;
+    for (const { multicast, record } of stay.deliveries) {
       if (multicast.stay?.view !== stay.view) continue;
       const stream = multicast.stay.index * classesMax + classOf(multicast);
       const expected = next.get(stream) ?? 0;
       if (multicast.place > 0) found.held += 1;
       if (multicast.place !== expected && !(stay.patched && multicast.place > expected)) {
-        tellDisorder(found, stay, stay.deliveries[i]!, multicast, expected);
+        tellDisorder(found, stay, record, multicast, expected);
       }
       if (multicast.place >= expected) next.set(stream, multicast.place + 1);
     }
@@ -61,31 +60,32 @@ export function barrier(found: Finding, history: History): void {
 }
 
 /** Checks that only barriers follow a barrier. */
-function checkEnd(found: Finding, stay: Stay): void {
-  const first = stay.delivered.findIndex(({ order }) => order === 'barrier');
+function checkEnd(found: Finding, { deliveries, view }: Stay): void {
+  const first = deliveries.findIndex(isBarrier);
   if (first < 0) return;
   found.held += 1;
-  const late = stay.delivered.findIndex(({ order }, i) => i > first && order !== 'barrier');
-  if (late < 0) return;
-  const [one, other] = [stay.deliveries[first]!, stay.deliveries[late]!];
-  const sentence = `${other.p} delivers ${other.id} after the barrier ${one.id} that ends view ${stay.view.id}`;
-  violate(found, sentence, one, other);
+  const one = deliveries[first]!.record;
+  const late = deliveries.slice(first).find((delivery) => !isBarrier(delivery))?.record;
+  if (late)
+    violate(found, `${late.p} delivers ${late.id} after the barrier ${one.id} that ends view ${view.id}`, one, late);
 }
 
 function compareSegments(found: Finding, first: Stay, other: Stay): void {
-  if (![first, other].some(({ delivered }) => delivered.some(({ order }) => order === 'barrier'))) return;
+  if (![first, other].some(({ deliveries }) => deliveries.some(isBarrier))) return;
   const segments = segmentsOf(first);
-  found.held += segments.at(-1) ?? 0;
-  const expected = new Map(first.delivered.map((multicast, i) => [multicast, segments[i]]));
-  const i = segmentsOf(other).findIndex((segment, at) => segment !== (expected.get(other.delivered[at]!) ?? segment));
+  found.held += segments.at(-1)?.[1] ?? 0;
+  const expected = new Map(segments);
+  const i = segmentsOf(other).findIndex(([id, segment]) => segment !== (expected.get(id) ?? segment));
   if (i < 0) return;
-  const here = other.deliveries[i]!;
-  const there = first.deliveries[first.delivered.indexOf(other.delivered[i]!)];
+  const here = other.deliveries[i]!.record;
+  const there = first.deliveries.find(({ record }) => record.id === here.id)?.record;
   violate(found, `${here.p} and ${first.record.p} deliver ${here.id} on two sides of a barrier`, here, there);
 }
 
 /** For each delivery, the number of barriers up to it. */
-function segmentsOf({ delivered }: Stay): number[] {
+function segmentsOf({ deliveries }: Stay): [id: string, barriers: number][] {
   let barriers = 0;
-  return delivered.map(({ order }) => (order === 'barrier' ? ++barriers : barriers));
+  return deliveries.map((delivery) => [delivery.record.id, isBarrier(delivery) ? ++barriers : barriers]);
 }
+
+const isBarrier = ({ multicast }: TracedDelivery): boolean => multicast.order === 'barrier';

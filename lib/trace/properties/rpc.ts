@@ -10,142 +10,115 @@
  * goes, so the group may deliver the question more than once. The checker finds such a question by its name.
  */
 import { violate, type Finding } from '../finding.js';
-import type { TracedAnswer, TracedAsk, History, TracedMembership, Of, Serving, TracedView } from '../history.js';
+import type { TracedAnswer, TracedAsk, History, TracedMembership, Of, TracedDelivery, TracedView } from '../history.js';
+import { only } from '../history.js';
 import { originsOf } from '../origins.js';
 import { keyOf } from '../copies.js';
+import { entryOf, listsBy } from '../../lists.js';
 
-class TracedAsks {
-  readonly asks = new Map<string, Of<'ask'>>();
-  /** The answers, by question and member. */
-  readonly answers = new Map<string, TracedAnswer[]>();
-  /** The questions that a member has said it will not answer, by question and member. */
-  readonly silent = new Set<string>();
-  readonly ended = new Map<string, Of<'asked'>>();
-
-  constructor(
-    readonly found: Finding,
-    readonly history: History,
-  ) {}
+/** What the traces say of one question. */
+interface Question {
+  ask?: Of<'ask'>;
+  end?: Of<'asked'>;
+  readonly servings: readonly TracedDelivery[];
+  /** The answers, by member. */
+  readonly answers: Map<string, Of<'answered'>[]>;
+  /** The members that have said that they will not answer. */
+  readonly silent: Set<string>;
 }
 
 /** RPC, see the head of this file. */
 export function rpc(found: Finding, history: History): void {
-  const asks = new TracedAsks(found, history);
-  for (const record of history.asks) {
-    const key = keyOf(record.g, record.r);
-    if (asks.asks.has(key)) violate(found, `ask ${record.r} begins twice`, asks.asks.get(key), record);
-    else asks.asks.set(key, record);
+  const questions = new Map<string, Question>();
+  const questionOf = ({ g, r }: Of<'ask' | 'answered' | 'asked'>): Question =>
+    entryOf(questions, keyOf(g, r), () => {
+      return { servings: history.groups.get(g)?.requests.get(r) ?? [], answers: new Map(), silent: new Set() };
+    });
+  for (const record of only('ask', history.records)) {
+    const question = questionOf(record);
+    if (question.ask) violate(found, `ask ${record.r} begins twice`, question.ask, record);
+    question.ask ??= record;
     found.held += 1;
   }
-  for (const answer of history.answers) checkAnswer(asks, answer);
-  for (const end of history.asked) checkEnd(asks, end);
-  for (const [key, record] of asks.asks) {
-    const isAlive = history.quiesced && history.alive.has(record.p);
-    if (isAlive && !asks.ended.has(key)) violate(found, `ask ${record.r} never ends`, record);
-  }
+  for (const answer of history.answers) checkAnswer(found, history, questionOf(answer.record), answer);
+  for (const end of history.asked) checkEnd(found, history, questionOf(end.record), end);
+  for (const { ask, end } of history.quiesced ? questions.values() : [])
+    if (ask && !end && history.alive.has(ask.p)) violate(found, `ask ${ask.r} never ends`, ask);
 }
 
-function servingsOf(history: History, { g, r }: { readonly g: string; readonly r: string }): readonly Serving[] {
-  return history.groups.get(g)?.requests.get(r) ?? [];
-}
-
-function checkAnswer({ found, history, asks, answers, silent }: TracedAsks, answer: TracedAnswer): void {
+function checkAnswer(found: Finding, history: History, question: Question, answer: TracedAnswer): void {
   const { record, isDelivered } = answer;
-  const key = keyOf(record.g, record.r, record.p);
-  if (record.silent) {
-    silent.add(key);
-    return;
-  }
-  const before = answers.get(key) ?? [];
-  answers.set(key, [...before, answer]);
-  if (before.length > 0 && before.length >= membershipsOf(history, record)) {
-    violate(found, `${record.p} answers ${record.r} twice`, before[0]!.record, record);
-  }
-  const asker = record.r.slice(0, Math.max(0, record.r.lastIndexOf(':')));
-  if (!asks.has(keyOf(record.g, record.r)) && history.processes.has(asker)) {
-    violate(found, `${record.p} answers ${record.r}, which nobody asked`, record);
-  }
-  if (!isDelivered) violate(found, `${record.p} answers ${record.r}, which it was not delivered`, record);
+  const { p, r } = record;
+  if (record.silent) return void question.silent.add(p);
+  const answers = entryOf(question.answers, p, () => []);
+  // a group that all members left has forgotten what it served
+  if (answers.length > 0 && answers.length >= applications(question, p).filter(Boolean).length)
+    violate(found, `${p} answers ${r} twice`, answers[0], record);
+  answers.push(record);
+  const asker = r.slice(0, Math.max(0, r.lastIndexOf(':')));
+  if (!question.ask && history.processes.has(asker)) violate(found, `${p} answers ${r}, which nobody asked`, record);
+  if (!isDelivered) violate(found, `${p} answers ${r}, which it was not delivered`, record);
 }
 
-/**
- * The number of memberships in which a member has applied a request. A group that all members left has forgotten what
- * it served.
- */
-function membershipsOf(history: History, record: Of<'answered'>): number {
-  const own = servingsOf(history, record).filter(({ record: { p, repeated } }) => p === record.p && repeated !== true);
-  return new Set(own.map(({ stay }) => stay.membership)).size;
+/** For each membership in which a member has delivered a question: false if that was only as a repetition. */
+function applications({ servings }: Question, member: string): boolean[] {
+  const own = servings.filter(({ record }) => record.p === member);
+  const byMembership = listsBy(own, ({ stay }) => stay.membership);
+  return [...byMembership.values()].map((all) => all.some(({ record }) => record.repeated !== true));
 }
 
-function checkEnd(all: TracedAsks, asked: TracedAsk): void {
-  const { record } = asked;
-  const ask = all.asks.get(keyOf(record.g, record.r));
-  const before = all.ended.get(keyOf(record.g, record.r));
-  if (ask === undefined) return violate(all.found, `${record.r} ends and never began`, record);
-  if (before !== undefined) return violate(all.found, `ask ${record.r} ends twice`, before, record);
-  all.ended.set(keyOf(record.g, record.r), record);
-  const views = viewsOfDelivery(all.history, ask);
-  checkReplies(all, ask, record, views);
-  if (record.outcome === 'ok' && views.length > 0) checkMissing(all, ask, asked, views);
+function checkEnd(found: Finding, history: History, question: Question, asked: TracedAsk): void {
+  const { ask, end } = question;
+  const { r, got, missing, outcome } = asked.record;
+  if (!ask) return violate(found, `${r} ends and never began`, asked.record);
+  if (end) return violate(found, `ask ${r} ends twice`, end, asked.record);
+  question.end = asked.record;
+  const tell = (what: string): void => violate(found, `ask ${r} ${what}`, ask, asked.record);
+  const views = viewsOfDelivery(history, question, ask);
+  for (const [i, member] of got.entries()) {
+    if (got.indexOf(member) < i) tell(`counts ${member} twice`);
+    if (views.length > 0 && !views.some(({ ranks }) => ranks.has(member)))
+      tell(`has a reply of ${member}, not in view ${views.map(({ id }) => id).join(', ')}`);
+    if (missing.includes(member)) tell(`has and lacks ${member}`);
+    if (!hasAnswered(history, question, ask, member)) tell(`has a reply of ${member}, which did not answer`);
+  }
+  const wrong = outcome === 'ok' && views.length > 0 && whatIsMissing(question, ask, asked, views);
+  if (wrong) tell(`ends without ${wrong}`);
 }
 
 /** The views in which the question was delivered. */
-function viewsOfDelivery(history: History, ask: Of<'ask'>): readonly TracedView[] {
-  if (ask.id === null) return [...new Set(servingsOf(history, ask).map(({ stay }) => stay.view))];
+function viewsOfDelivery(history: History, { servings }: Question, ask: Of<'ask'>): TracedView[] {
+  if (ask.id === null) return [...new Set(servings.map(({ stay }) => stay.view))];
   const view = history.groups.get(ask.g)?.multicasts.get(ask.id)?.stay?.view;
   return view === undefined ? [] : [view];
 }
 
-function checkReplies(all: TracedAsks, ask: Of<'ask'>, asked: Of<'asked'>, views: readonly TracedView[]): void {
-  const names = new Set<string>();
-  for (const member of asked.got) {
-    if (names.has(member)) violate(all.found, `ask ${asked.r} counts ${member} twice`, ask, asked);
-    names.add(member);
-    if (views.length > 0 && !views.some(({ ranks }) => ranks.has(member))) {
-      const where = views.map(({ id }) => id).join(', ');
-      violate(all.found, `ask ${asked.r} has a reply of ${member}, not in view ${where}`, ask, asked);
-    }
-    if (asked.missing.includes(member)) violate(all.found, `ask ${asked.r} has and lacks ${member}`, ask, asked);
-    if (!hasAnswered(all, ask, member)) {
-      violate(all.found, `ask ${asked.r} has a reply of ${member}, which did not answer`, ask, asked);
-    }
-  }
-}
-
 /** True if a member has answered, or if it has its state, with the replies, from a member that has. */
-function hasAnswered({ history, answers }: TracedAsks, ask: Of<'ask'>, member: string): boolean {
+function hasAnswered(history: History, { answers }: Question, ask: Of<'ask'>, member: string): boolean {
   const process = history.processes.get(member);
-  if (process === undefined || answers.has(keyOf(ask.g, ask.r, member))) return true;
+  if (process === undefined || answers.has(member)) return true;
   if (ask.id !== null) return false;
   const donors = (process.tracks.get(ask.g)?.memberships ?? []).flatMap((membership) => originsOf(history, membership));
-  return donors.some(({ membership }) => answers.has(keyOf(ask.g, ask.r, membership.track.process.id)));
+  return donors.some(({ membership }) => answers.has(membership.track.process.id));
 }
 
 /**
- * Checks that each member of a view of delivery has replied or is named as missing. If there are too few replies, each
- * missing member needs a reason.
+ * What a result lacks, if anything. Each member of a view of delivery must have replied or be named as missing. If
+ * there are too few replies, each missing member needs a reason.
  */
-function checkMissing(all: TracedAsks, ask: Of<'ask'>, asked: TracedAsk, views: readonly TracedView[]): void {
+function whatIsMissing(question: Question, ask: Of<'ask'>, asked: TracedAsk, views: TracedView[]): string | null {
   const { got, missing } = asked.record;
   const named = new Set([...got, ...missing]);
   const expected = views.filter(
     ({ members, ranks }) =>
       members.every((member) => named.has(member)) && missing.every((member) => ranks.has(member)),
   );
-  if (expected.length === 0) {
-    const sentence = `ask ${ask.r} ends without telling of each member of the view of its delivery`;
-    return violate(all.found, sentence, ask, asked.record);
-  }
-  const there = expected.map((view) => missingWithout(all, ask, asked, view));
-  if (there.some((member) => member === null)) return;
-  violate(all.found, `ask ${ask.r} ends without ${there[0] ?? ''}, which is still in the view`, ask, asked.record);
-}
-
-/** A member that is missing without a reason; null if there is none, or if there are enough replies. */
-function missingWithout(all: TracedAsks, ask: Of<'ask'>, asked: TracedAsk, view: TracedView): string | null {
-  const { got, missing } = asked.record;
-  if (got.length >= wantedOf(ask.want, view.members.length)) return null;
-  return missing.find((member) => !isGone(view, asked, member) && !isSilent(all, ask, member)) ?? null;
+  if (expected.length === 0) return 'telling of each member of the view of its delivery';
+  if (expected.some(({ members }) => got.length >= wantedOf(ask.want, members.length))) return null;
+  const there = expected.map((view) =>
+    missing.find((one) => !isGone(view, asked, one) && !isSilent(question, ask, one)),
+  );
+  return there.includes(undefined) ? null : `${there[0]!}, which is still in the view`;
 }
 
 function wantedOf(want: string | number, members: number): number {
@@ -158,14 +131,8 @@ function wantedOf(want: string | number, members: number): number {
  * True if a member has said that it will not reply, or has delivered the question only as a repetition. In the second
  * case the member has joined since, and may not know the reply.
  */
-function isSilent({ history, silent }: TracedAsks, ask: Of<'ask'>, member: string): boolean {
-  if (silent.has(keyOf(ask.g, ask.r, member))) return true;
-  if (ask.id !== null) return false;
-  const own = servingsOf(history, ask).filter(({ record }) => record.p === member);
-  const memberships = new Set(own.map(({ stay }) => stay.membership));
-  return [...memberships].some((membership) =>
-    own.every(({ stay, record }) => stay.membership !== membership || record.repeated === true),
-  );
+function isSilent(question: Question, ask: Of<'ask'>, member: string): boolean {
+  return question.silent.has(member) || (ask.id === null && applications(question, member).includes(false));
 }
 
 /**
@@ -178,7 +145,7 @@ function isGone(view: TracedView, { record, view: later, domain }: TracedAsk, me
   const { last, gone } = departureOf(view, member);
   if (later !== null && later.lineage === view.lineage) return gone !== null && gone <= later.k;
   if (domain !== null && domain.lineage.dom === view.lineage.dom && domain.k <= last) return false;
-  return gone !== null || !staysToEnd(view, member);
+  return gone !== null || membershipIn(view, member)?.stays.at(-1)?.until !== 'end';
 }
 
 /** The last installed view, from this one on, that still has the member, and the first one that does not. */
@@ -207,8 +174,4 @@ function hasLeft(view: TracedView, later: TracedView, member: string): boolean {
 
 function membershipIn(view: TracedView, member: string): TracedMembership | undefined {
   return view.stays.find((stay) => stay.record.p === member)?.membership;
-}
-
-function staysToEnd(view: TracedView, member: string): boolean {
-  return membershipIn(view, member)?.stays.at(-1)?.until === 'end';
 }

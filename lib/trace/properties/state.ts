@@ -5,7 +5,7 @@
 import { listsBy, entryOf } from '../../lists.js';
 import { violate, type Finding } from '../finding.js';
 import type { History, TracedMembership, Of, Stay, TracedView } from '../history.js';
-import { domainGroup, tracksIn, viewsIn } from '../history.js';
+import { domainGroup, only, tracksIn, viewsIn } from '../history.js';
 
 /**
  * STATE: when members install a view, their digests are equal. A joiner's `state-in` equals the donor's `state-out`. In
@@ -25,13 +25,10 @@ export function state(found: Finding, history: History): void {
 }
 
 function checkInstall(found: Finding, view: TracedView): void {
-  const digests = view.stays.filter((stay) => stay.record.h !== undefined).map((stay) => stay.record);
-  const first = digests[0];
-  for (const record of digests.slice(1)) {
-    found.held += 1;
-    if (record.h === first?.h) continue;
-    violate(found, `${first?.p ?? ''} and ${record.p} install view ${view.id} with different states`, first, record);
-  }
+  const [first, ...others] = view.stays.map(({ record }) => record).filter(({ h }) => h !== undefined);
+  found.held += others.length;
+  for (const record of others.filter(({ h }) => h !== first!.h))
+    violate(found, `${first!.p} and ${record.p} install view ${view.id} with different states`, first, record);
 }
 
 function checkPositions(found: Finding, view: TracedView): void {
@@ -55,7 +52,7 @@ function transferOf(record: Of<'state-in'> | Of<'state-out'>): string {
 }
 
 function checkTransfers(found: Finding, history: History): void {
-  const given = listsBy(history.statesOut, transferOf);
+  const given = listsBy(only('state-out', history.records), transferOf);
   for (const { memberships, statesAhead } of tracksIn(history)) {
     for (const { record } of [...memberships.flatMap((membership) => membership.statesIn), ...statesAhead]) {
       if (!history.processes.has(record.from)) continue;
@@ -70,7 +67,7 @@ function checkTransfers(found: Finding, history: History): void {
 function checkMembership(found: Finding, membership: TracedMembership): void {
   const { process } = membership.track;
   for (const stay of membership.stays) {
-    for (const delivery of stay.covered ? stay.deliveries : []) {
+    for (const { record: delivery } of stay.covered ? stay.deliveries : []) {
       const sentence = `${process.id} delivers ${delivery.id} of view ${stay.view.id}, which its state stands for`;
       violate(found, sentence, ...membership.statesIn.map(({ record }) => record), delivery);
     }
@@ -80,13 +77,13 @@ function checkMembership(found: Finding, membership: TracedMembership): void {
       violate(found, `${process.id} gets a state of view ${record.v}, in which it never was`, record);
     }
   }
-  const first = membership.stays[0];
-  if (first === undefined || membership.statesIn.length > 0 || !joinsOthers(first)) return;
+  const first = membership.stays[0]!;
+  if (membership.statesIn.length > 0 || !joinsOthers(first)) return;
   // the actor of a killed process may have had no time to trace its state
   if (!membership.track.group.transfers || membership.stays.at(-1)?.until !== 'end') return;
-  const active = membership.stays.find((stay) => stay.delivered.length > 0);
+  const active = membership.stays.find((stay) => stay.deliveries.length > 0);
   if (active !== undefined && !bootstrapsAgain(membership, active)) {
-    violate(found, `${process.id} delivers without having got a state`, first.record, active.deliveries[0]);
+    violate(found, `${process.id} delivers without having got a state`, first.record, active.deliveries[0]?.record);
   }
   if (membership.stays.at(-1)?.covered === true) {
     violate(found, `${process.id} still waits for its state when all is quiet`, first.record);

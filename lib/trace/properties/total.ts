@@ -6,8 +6,9 @@
  * position, or not at all: virtual synchrony allows it. The checker reports this as a contamination, not as a
  * violation.
  */
+import { entryOf } from '../../lists.js';
 import { violate, type Finding } from '../finding.js';
-import type { History, GroupLineage, Multicast, Of, Stay, TracedView } from '../history.js';
+import type { History, Of, Stay, TracedDelivery, TracedView } from '../history.js';
 import { isTotal } from '../history.js';
 
 /**
@@ -44,7 +45,7 @@ export function total(found: Finding, history: History): void {
   const ends = new Int32Array(history.stays.length).fill(unknown);
   const times = new Float64Array(history.stays.length);
   for (const view of history.lineages.flatMap(({ epochs }) => epochs.flat())) {
-    const base = baseOf(found, view.lineage, view, ends);
+    const base = baseOf(found, view, ends);
     for (const stay of view.stays) {
       ends[stay.index] = stay.covered ? unknown : countOn(found, stay, base, ends);
       checkTimes(found, stay, times);
@@ -54,20 +55,17 @@ export function total(found: Finding, history: History): void {
 }
 
 /** The position that the group has reached when it installs a view. */
-function baseOf(found: Finding, lineage: GroupLineage, view: TracedView, ends: Int32Array): number {
+function baseOf(found: Finding, view: TracedView, ends: Int32Array): number {
   if (view.resumed !== null) return view.resumed.pos;
-  let first: Stay | null = null;
-  for (const stay of view.stays) {
-    const { previous } = stay;
-    if (previous === null || !isComplete(previous) || ends[previous.index] === unknown) continue;
-    first ??= stay;
-    if (ends[first.previous!.index] !== ends[previous.index]) {
-      const [one, other] = [ends[first.previous!.index]!, ends[previous.index]!];
-      const sentence = `view ${view.id} of ${lineage.group.name} begins after position ${one} and after ${other}`;
-      violate(found, sentence, first.record, stay.record);
-    }
+  const { lineage } = view;
+  const endBefore = ({ previous }: Stay): number =>
+    previous && isComplete(previous) ? ends[previous.index]! : unknown;
+  const [first, ...others] = view.stays.filter((stay) => endBefore(stay) !== unknown);
+  for (const other of others.filter((stay) => endBefore(stay) !== endBefore(first!))) {
+    const positions = `after position ${endBefore(first!)} and after ${endBefore(other)}`;
+    violate(found, `view ${view.id} of ${lineage.group.name} begins ${positions}`, first!.record, other.record);
   }
-  if (first !== null) return ends[first.previous!.index]!;
+  if (first) return endBefore(first);
   const bootstrappers = view.stays.every((stay) => stay.previous === null && stay.record.prev === null);
   const isFirst = lineage.epochs[0]?.[0] === view && bootstrappers && view.stays.length === view.members.length;
   return isFirst ? 0 : unknown;
@@ -83,7 +81,7 @@ function countOn(found: Finding, stay: Stay, base: number, ends: Int32Array): nu
   const inherited = stay.previous === null ? unknown : ends[stay.previous.index]!;
   let last = inherited === unknown ? base : inherited;
   let before: Of<'deliver'> | Of<'view'> = stay.record;
-  for (const delivery of totalOf(stay)) {
+  for (const { record: delivery } of totalOf(stay)) {
     if (delivery.pos === undefined) {
       violate(found, `${delivery.p} delivers ${delivery.id} without a position`, delivery);
       continue;
@@ -103,7 +101,7 @@ function countOn(found: Finding, stay: Stay, base: number, ends: Int32Array): nu
 /** Checks that a stay's times do not go back, starting from the member's previous stay. */
 function checkTimes(found: Finding, stay: Stay, times: Float64Array): void {
   let last = stay.previous === null ? 0 : times[stay.previous.index]!;
-  for (const delivery of stay.deliveries) {
+  for (const { record: delivery } of stay.deliveries) {
     if (delivery.pos === undefined || delivery.time === undefined) continue;
     if (delivery.time < last) {
       violate(found, `${delivery.p} delivers ${delivery.id} at time ${delivery.time} after ${last}`, delivery);
@@ -118,9 +116,9 @@ function compareSequences(found: Finding, first: Stay, other: Stay): void {
   let i = 0;
   for (; i < ones.length && i < twos.length; i++) {
     found.held += 1;
-    if (ones[i]!.id !== twos[i]!.id) break;
+    if (ones[i]!.multicast !== twos[i]!.multicast) break;
   }
-  const [one, two] = [ones[i], twos[i]];
+  const [one, two] = [ones[i]?.record, twos[i]?.record];
   if (one === undefined && two === undefined) return;
   const [p, q] = [first.record.p, other.record.p];
   const where = `in view ${first.view.id} of ${first.record.g}`;
@@ -128,15 +126,12 @@ function compareSequences(found: Finding, first: Stay, other: Stay): void {
   violate(found, sentence, one, two);
 }
 
-function totalOf({ delivered, deliveries }: Stay): Of<'deliver'>[] {
-  return deliveries.filter((_, i) => isTotal(delivered[i]!.order));
+function totalOf({ deliveries }: Stay): TracedDelivery[] {
+  return deliveries.filter(({ multicast }) => isTotal(multicast.order));
 }
 
-/** Which multicast stands at which position, within one epoch of a group. */
-class Table {
-  readonly byPosition = new Map<number, Of<'deliver'>>();
-  readonly byMulticast = new Map<Multicast, Of<'deliver'>>();
-}
+/** The first delivery at each position, and of each id, within one epoch of a group. */
+type Table = Map<number | string, Of<'deliver'>>;
 
 /**
  * TOTAL-POS: among members that go on, each position has one multicast, and each multicast has one position. For
@@ -153,68 +148,53 @@ export function totalPositions(found: Finding, history: History): Contamination[
  */
 function checkEpoch(found: Finding, epoch: readonly TracedView[]): Contamination[] {
   const contaminated: Contamination[] = [];
-  const [agreed, others] = [new Table(), new Table()];
-  const compare = (multicast: Multicast, delivery: Of<'deliver'>): void => {
-    if (multicast.uniform) found.held += 1;
-    const other = clash(agreed, multicast, delivery) ?? clash(others, multicast, delivery);
-    if (other === null) enter(others, multicast, delivery);
-    else if (multicast.uniform) violate(found, tell(delivery, other), other, delivery);
-    else contaminated.push(contaminationOf(delivery, other));
-  };
+  const [agreed, others]: [Table, Table] = [new Map(), new Map()];
   const stays = epoch.flatMap((view) => view.stays.filter((stay) => !stay.covered));
-  for (const stay of stays) if (stay.until !== null) eachTotal(stay, (m, d) => agree(found, agreed, m, d));
-  const rest = stays.filter((stay) => stay.until === null);
+  const placed = stays.flatMap(totalOf).filter(({ record }) => record.pos !== undefined);
+  for (const { stay, record } of placed) if (stay.until !== null) agree(found, agreed, record);
+  const rest = placed.filter(({ stay }) => stay.until === null);
   // the uniform deliveries come first: a plain one must not take their places in the table
-  for (const stay of rest) eachTotal(stay, (m, d) => m.uniform && compare(m, d));
-  for (const stay of rest) eachTotal(stay, (m, d) => !m.uniform && compare(m, d));
-  return contaminated;
-}
-
-function eachTotal(stay: Stay, visit: (multicast: Multicast, delivery: Of<'deliver'>) => void): void {
-  for (let i = 0; i < stay.delivered.length; i++) {
-    const multicast = stay.delivered[i]!;
-    const delivery = stay.deliveries[i]!;
-    if (delivery.pos !== undefined && isTotal(multicast.order)) visit(multicast, delivery);
+  rest.sort((one, other) => Number(other.multicast.uniform) - Number(one.multicast.uniform));
+  for (const { multicast, record } of rest) {
+    if (multicast.uniform) found.held += 1;
+    const other = clash(agreed, record) ?? clash(others, record);
+    if (other === null) enter(others, record);
+    else if (multicast.uniform) violate(found, tell(record, other), other, record);
+    else contaminated.push(contaminationOf(record, other));
   }
+  return contaminated;
 }
 
 /**
  * A delivery that contradicts this one: it has another multicast at this position, or this multicast at another
  * position.
  */
-function clash(table: Table, multicast: Multicast, delivery: Of<'deliver'>): Of<'deliver'> | null {
-  const there = table.byPosition.get(delivery.pos ?? 0);
+function clash(table: Table, delivery: Of<'deliver'>): Of<'deliver'> | null {
+  const there = table.get(delivery.pos ?? 0);
   if (there !== undefined && there.id !== delivery.id) return there;
-  const elsewhere = table.byMulticast.get(multicast);
+  const elsewhere = table.get(delivery.id);
   return elsewhere !== undefined && elsewhere.pos !== delivery.pos ? elsewhere : null;
 }
 
-function enter(table: Table, multicast: Multicast, delivery: Of<'deliver'>): void {
-  if (!table.byMulticast.has(multicast)) table.byMulticast.set(multicast, delivery);
-  if (!table.byPosition.has(delivery.pos ?? 0)) table.byPosition.set(delivery.pos ?? 0, delivery);
+function enter(table: Table, delivery: Of<'deliver'>): void {
+  for (const key of [delivery.id, delivery.pos ?? 0]) entryOf(table, key, () => delivery);
 }
 
-function agree(found: Finding, agreed: Table, multicast: Multicast, delivery: Of<'deliver'>): void {
+function agree(found: Finding, agreed: Table, delivery: Of<'deliver'>): void {
   found.held += 1;
-  const other = clash(agreed, multicast, delivery);
-  if (other === null) enter(agreed, multicast, delivery);
+  const other = clash(agreed, delivery);
+  if (other === null) enter(agreed, delivery);
   else violate(found, tell(delivery, other), other, delivery);
   const { p, g, pos = 0, time } = delivery;
-  const there = agreed.byPosition.get(pos);
+  const there = agreed.get(pos);
   if (time === undefined || there?.time === undefined || there.time === time) return;
   violate(found, `${p} has time ${time} at position ${pos} of ${g}, ${there.p} has ${there.time}`, there, delivery);
 }
 
 function contaminationOf(delivery: Of<'deliver'>, other: Of<'deliver'>): Contamination {
-  return {
-    process: delivery.p,
-    group: delivery.g,
-    view: delivery.v,
-    id: delivery.id,
-    position: delivery.pos ?? 0,
-    instead: other.pos === delivery.pos ? other.id : null,
-    events: [delivery, other],
-  };
+  const { p: process, g: group, v: view, id, pos: position = 0 } = delivery;
+  const instead = other.pos === position ? other.id : null;
+  return { process, group, view, id, position, instead, events: [delivery, other] };
 }
 
 function tell(delivery: Of<'deliver'>, other: Of<'deliver'>): string {

@@ -2,8 +2,7 @@
 import { listsBy } from '../../lists.js';
 import { type Copies, keyOf } from '../copies.js';
 import { violate, type Finding } from '../finding.js';
-import type { Traced } from '../format.js';
-import type { History, Of, TracedView } from '../history.js';
+import { type History, type Of, only, type TracedView } from '../history.js';
 import type { Contamination } from './total.js';
 
 type Call = Of<'version'>;
@@ -12,18 +11,12 @@ type Call = Of<'version'>;
  * VERSION: all replicas, joiners and replays apply a position with the same version. It never goes back while members
  * carry the group on, or when the group resumes from a log.
  */
-export function version(
-  found: Finding,
-  history: History,
-  records: readonly Traced[],
-  copies: Copies,
-  contaminated: readonly Contamination[],
-): void {
-  const durable = new Set(history.resumptions.map(({ g }) => g));
+export function version(found: Finding, history: History, copies: Copies, contaminated: Contamination[]): void {
+  const durable = new Set(only('resumed', history.records).map(({ g }) => g));
   const astray = new Set(contaminated.map(({ process, group, view }) => keyOf(process, group, view)));
   // a member that did not go on may have numbered its last view by itself, also when it resumes in memory (rule H3)
   const isAgreed = ({ p, g, v, replayed }: Call): boolean => (replayed ? durable.has(g) : !astray.has(keyOf(p, g, v)));
-  const calls = records.filter((record) => record.e === 'version').filter(isAgreed);
+  const calls = only('version', copies.records).filter(isAgreed);
   calls.sort((one, other) => one.pos - other.pos);
   const byView = listsBy(calls, ({ g, dom, v }) => keyOf(g, dom, v));
   const callsIn = ({ lineage, id }: TracedView): Call[] => byView.get(keyOf(lineage.group.name, lineage.dom, id)) ?? [];

@@ -6,7 +6,7 @@
  * configurations of the domain.
  */
 import { violate, type Finding } from '../finding.js';
-import type { History, GroupLineage, TracedView } from '../history.js';
+import type { History, GroupLineage, Of, TracedView } from '../history.js';
 import { domainGroup, nodeName, tracksIn, viewsIn } from '../history.js';
 import { entryOf } from '../../lists.js';
 
@@ -52,9 +52,7 @@ function rises(before: { k: number; v: string }, after: { k: number; v: string }
  * same primary flag, everywhere and for ever.
  */
 export function viewAgreement(found: Finding, history: History): void {
-  for (const { id, lineage, stays } of viewsIn(history)) {
-    const first = stays[0]?.record;
-    if (first === undefined) continue;
+  for (const { id, lineage, stays, record: first } of viewsIn(history)) {
     for (const { record } of stays.slice(1)) {
       found.held += 1;
       const agreed = record.k === first.k && record.primary === first.primary && sameMembers(record.m, first.m);
@@ -70,8 +68,8 @@ function sameMembers(one: readonly string[], other: readonly string[]): boolean 
 /** PRIMARY-UNIQ: over all processes ever, each number has at most one primary configuration of the domain. */
 export function primaryUniqueness(found: Finding, history: History): void {
   for (const lineage of domains(history)) {
-    const byNumber = new Map<number, TracedView['stays'][number]['record']>();
-    for (const { record } of staysOf(lineage)) {
+    const byNumber = new Map<number, Of<'view'>>();
+    for (const { record } of [...lineage.views.values()].flatMap(({ stays }) => stays)) {
       if (!record.primary) continue;
       found.held += 1;
       const first = entryOf(byNumber, record.k, () => record);
@@ -90,34 +88,32 @@ export function primaryUniqueness(found: Finding, history: History): void {
  */
 export function primaryChain(found: Finding, history: History): void {
   for (const lineage of domains(history)) {
-    const primary = [...lineage.views.values()].filter((view) => view.stays[0]?.record.primary === true);
+    const primary = [...lineage.views.values()].filter((view) => view.record.primary);
     const byNumber = new Map(primary.map((view) => [view.k, view]));
     for (const view of primary) {
       const before = byNumber.get(view.k - 1);
       if (before === undefined) continue;
       found.held += 1;
-      const isStated = before.stays[0]?.record.voters !== undefined;
-      if (isStated ? !hasMajority(view) : !keepsQuorum(before, view) && !isRecoveryRound(before, view)) {
+      const isStated = before.record.voters !== undefined;
+      if (isStated ? !hasMajority(view.record) : !keepsQuorum(before, view) && !isRecoveryRound(before, view)) {
         const sentence = `state ${view.k} of the domain keeps no quorum of state ${before.k}`;
-        violate(found, sentence, before.stays[0]?.record, view.stays[0]?.record);
+        violate(found, sentence, before.record, view.record);
       }
-      if (isHeavy(before) && !isHeavy(view)) {
+      if (isHeavy(before.record) && !isHeavy(view.record)) {
         const sentence = `state ${view.k} of the domain weighs no more than the minimum, state ${before.k} did`;
-        violate(found, sentence, before.stays[0]?.record, view.stays[0]?.record);
+        violate(found, sentence, before.record, view.record);
       }
     }
   }
 }
 
 /** True if a configuration has a majority of its stated number of voters, or states none. */
-function hasMajority({ stays }: TracedView): boolean {
-  const { voters = 0, seated = 1 } = stays[0]?.record ?? {};
+function hasMajority({ voters = 0, seated = 1 }: Of<'view'>): boolean {
   return 2 * seated > voters;
 }
 
 /** True if a configuration weighs more than the minimum, or if the domain has no weights. */
-function isHeavy({ stays }: TracedView): boolean {
-  const { w, wmin } = stays[0]?.record ?? {};
+function isHeavy({ w, wmin }: Of<'view'>): boolean {
   return w === undefined || wmin === undefined || w > wmin;
 }
 
@@ -142,8 +138,8 @@ function keepsQuorum(before: TracedView, view: TracedView): boolean {
 
 /** True if the nodes that stay and the dead that have left folders are a quorum of the whole configuration before. */
 function isRecoveryRound(before: TracedView, view: TracedView): boolean {
-  const folders = before.stays[0]?.record.folders ?? [];
-  const voters = (view.stays[0]?.record.dead ?? []).filter((member) => folders.includes(member));
+  const folders = before.record.folders ?? [];
+  const voters = (view.record.dead ?? []).filter((member) => folders.includes(member));
   return voters.length > 0 && isQuorum(before.members, (member) => view.ranks.has(member) || voters.includes(member));
 }
 
@@ -158,7 +154,7 @@ export function primaryOnly(found: Finding, history: History): void {
   for (const stay of history.stays) {
     found.held += stay.deliveries.length;
     const { primary, divisible: partitionable } = stay.record;
-    for (const delivery of stay.deliveries) {
+    for (const { record: delivery } of stay.deliveries) {
       if (primary && (delivery.side === undefined || partitionable)) continue;
       const sentence = `${stay.record.p} delivers ${delivery.id} in view ${delivery.v}, which is not primary`;
       violate(found, sentence, stay.record, delivery);
@@ -168,8 +164,4 @@ export function primaryOnly(found: Finding, history: History): void {
 
 function domains(history: History): GroupLineage[] {
   return history.lineages.filter((lineage) => lineage.group.name === domainGroup);
-}
-
-function staysOf(lineage: GroupLineage): TracedView['stays'] {
-  return [...lineage.views.values()].flatMap((view) => view.stays);
 }
