@@ -10,6 +10,7 @@
  */
 import type { Incarnation, Millis } from '../ids.js';
 import { pieceOverheadBytes, piecesBytesMax, piecesKeptFor, sectionInPiecesBytesMax } from '../limits.js';
+import { entryOf } from '../lists.js';
 import { createDigest, digest, spellDigest, update } from './digest.js';
 import { type Reader, Malformed, Writer, owned } from './bytes.js';
 import { readU32, writeU32 } from './packet.js';
@@ -42,9 +43,8 @@ interface Partial {
   readonly length: number;
   /** The pieces that are there, by offset. */
   readonly pieces: Map<number, Uint8Array>;
-  /** Bytes of the section that are still missing, and the bytes that its pieces count for. */
-  missing: number;
-  bytes: number;
+  /** Bytes of the section that have come. */
+  got: number;
   lastAt: Millis;
 }
 
@@ -69,24 +69,15 @@ export function takePiece(
   if (length > sectionInPiecesBytesMax || at + bytes.length > length || bytes.length === 0) {
     throw new Malformed(`a piece of ${bytes.length} bytes at ${at} of ${length}`);
   }
-  const one: Partial = all.partial.get(key) ?? {
-    kind,
-    length,
-    pieces: new Map(),
-    missing: length,
-    bytes: 0,
-    lastAt: now,
-  };
-  all.partial.set(key, one);
+  const one = entryOf(all.partial, key, (): Partial => ({ kind, length, pieces: new Map(), got: 0, lastAt: now }));
   if (one.kind !== kind || one.length !== length) throw new Malformed('pieces of two sections under one name');
   one.lastAt = now;
   if (one.pieces.has(at)) return null;
   // memory is taken only for what has come, not for what is announced
   one.pieces.set(at, owned(bytes));
-  one.missing -= bytes.length;
-  one.bytes += bytes.length + pieceOverheadBytes;
+  one.got += bytes.length;
   all.bytes += bytes.length + pieceOverheadBytes;
-  if (one.missing > 0) {
+  if (one.got < length) {
     for (const oldest of all.partial) {
       if (all.bytes <= piecesBytesMax) break;
       forget(all, ...oldest);
@@ -101,8 +92,8 @@ export function takePiece(
   return { kind, body };
 }
 
-function forget(all: Pieces, key: string, { bytes }: Partial): void {
-  all.bytes -= bytes;
+function forget(all: Pieces, key: string, { got, pieces }: Partial): void {
+  all.bytes -= got + pieces.size * pieceOverheadBytes;
   all.partial.delete(key);
 }
 
