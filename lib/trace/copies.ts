@@ -10,8 +10,9 @@ import type { Violation } from './finding.js';
 import type { Traced } from './format.js';
 import type { History, Of } from './history.js';
 
+const stepKinds = ['posted', 'taken', 'timer', 'outbox', 'entered', 'keyed'] as const;
 /** A record of something that happens to a copy. */
-export type Step = Of<'posted' | 'taken' | 'timer' | 'outbox' | 'entered' | 'keyed'>;
+export type Step = Of<(typeof stepKinds)[number]>;
 
 /** One copy of a group's system state. */
 export interface Copy {
@@ -74,10 +75,8 @@ export function copiesIn(history: History, records: readonly Traced[], isComplet
   return { all, records, isComplete, diverged, flushed, breaks: breaksIn(history), living };
 }
 
-const stepKinds = new Set<Traced['e']>(['posted', 'taken', 'timer', 'outbox', 'entered', 'keyed']);
-
 function isStep(record: Traced): record is Step {
-  return stepKinds.has(record.e);
+  return (stepKinds as readonly string[]).includes(record.e);
 }
 
 /** One key for several names and numbers. */

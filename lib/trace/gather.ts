@@ -5,17 +5,7 @@
 import { entryOf } from '../lists.js';
 import type { Traced } from './format.js';
 import type { Of, StateIn, TracedView } from './history.js';
-import {
-  domainGroup,
-  History,
-  isTotal,
-  Multicast,
-  Process,
-  Stay,
-  TracedGroup,
-  TracedMembership,
-  Track,
-} from './history.js';
+import { domainGroup, History, Multicast, Process, Stay, TracedGroup, TracedMembership, Track } from './history.js';
 import { settle } from './settle.js';
 import { type Findings, violate } from './finding.js';
 import { afterEnd } from './properties/leaving.js';
@@ -59,7 +49,7 @@ const takers: { readonly [E in Traced['e']]?: Taker<Of<E>> } = {
   durable: ofMember(takeDurable),
   hash: ofMember(takeHash),
   'state-in': ofMember(takeStateIn),
-  'state-out': (history, _, { g }) => noteTransfer(groupOf(history, g)),
+  'state-out': (history, _, { g }) => (groupOf(history, g).replicated = true),
   sendfail: (history, _, { g, id }) => (multicastOf(history, groupOf(history, g), id).failed = true),
   answered: takeAnswer,
   asked: takeOutcome,
@@ -164,10 +154,7 @@ function transmit(track: Track, multicast: Multicast, record: Of<'send'> | Of<'x
   multicast.transmission = record;
   multicast.blocked = track.blocked;
   multicast.current = track.membership?.stays.at(-1) ?? null;
-  if (track.membership === null) {
-    multicast.ahead = true;
-    track.ahead.push(multicast);
-  }
+  if (track.membership === null) track.ahead.push(multicast);
   multicast.stay = track.membership?.byView.get(view) ?? null;
   multicast.stay?.transmitted.push(multicast);
   track.transmitted.push(multicast);
@@ -185,7 +172,6 @@ function takeDeliver(track: Track, record: Of<'deliver'>, at: number): void {
     multicast.order = record.o;
     multicast.uniform = record.u;
   }
-  if (!isTotal(record.o)) group.mixed = true;
   if (isLate(membership, stay)) misplaced(`after it has gone on from view ${record.v}`);
   const delivery = { record, stay, multicast };
   stay.deliveries.push(delivery);
@@ -228,16 +214,11 @@ function takeHash(track: Track, record: Of<'hash'>): void {
  * and even the member's end may stand before it.
  */
 function takeStateIn(track: Track, record: Of<'state-in'>, at: number): void {
-  noteTransfer(track.group);
+  track.group.replicated = true;
   const over = track.memberships.at(-1)?.byView.has(record.v) === true ? track.memberships.at(-1) : undefined;
   const membership = track.membership ?? over;
   const state: StateIn = { record, at, after: membership?.deliveredLast ?? null };
   (membership?.statesIn ?? track.statesAhead).push(state);
-}
-
-function noteTransfer(group: TracedGroup): void {
-  group.replicated = true;
-  group.transfers = true;
 }
 
 /** Takes in `left` or `excluded`. The record ends one membership, or all of them if it names no group or the domain. */

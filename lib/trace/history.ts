@@ -208,13 +208,6 @@ export class TracedGroup {
   readonly requests = new Map<string, TracedDelivery[]>();
   /** True if the members replicate a state: a trace has a digest or a transfer. */
   replicated = false;
-  /** True if a trace has a transfer of state. */
-  transfers = false;
-  /**
-   * True if a member has delivered a multicast outside the total order. Then a position does not say what a state
-   * contains.
-   */
-  mixed = false;
 
   constructor(readonly name: string) {}
 }
@@ -239,12 +232,10 @@ export class Multicast {
    */
   transmission: Of<'send'> | Of<'xmit'> | null = null;
   stay: Stay | null = null;
-  /** The sender's current stay at the transmission, and the `blocked` record that was in force. */
+  /** At the transmission: the sender's stay, unless its trace shows no view yet, and the `blocked` in force. */
   current: Stay | null = null;
   blocked: Of<'blocked'> | null = null;
   failed = false;
-  /** True if the sender transmitted the multicast before its trace shows its first view. */
-  ahead = false;
   /** The stay in which the sender delivered its own multicast, and where in the input it did. */
   own: Stay | null = null;
   ownAt = -1;

@@ -74,7 +74,7 @@ function checkTransmission(found: Finding, multicast: Multicast): void {
   found.held += 1;
   if (blocked !== null) violate(found, `${sender} transmits ${id} while blocked`, blocked, transmission);
   // a joiner multicasts while it waits for its state, and its trace shows its views only after that
-  const waited = multicast.ahead && multicast.group.replicated;
+  const waited = current === null && multicast.group.replicated;
   if (!waited && (current === null || current !== multicast.stay)) {
     violate(found, `${sender} transmits ${id} in a view that is not its current one`, current?.record, transmission);
   }

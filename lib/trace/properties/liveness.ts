@@ -53,9 +53,9 @@ function checkGroup(found: Finding, group: TracedGroup, living: readonly Process
 export function liveDelivery(found: Finding, history: History): void {
   for (const { process, group, membership, sends, sendsOfOldMemberships } of tracksIn(history)) {
     if (!process.correct || membership === null) continue;
-    for (const { id, stay, ahead, failed, own, send, transmission } of sends.slice(sendsOfOldMemberships)) {
+    for (const { id, stay, current, failed, own, send, transmission } of sends.slice(sendsOfOldMemberships)) {
       // the multicasts of a joiner that waits for its state may be a part of that state
-      const inState = stay === null ? ahead && group.replicated : stay.covered || stay.patched;
+      const inState = stay === null ? transmission && !current && group.replicated : stay.covered || stay.patched;
       if (failed || inState) continue;
       found.held += 1;
       if (own === null) violate(found, `${process.id} never delivers its own ${id}`, send, transmission);

@@ -5,7 +5,7 @@
 import { listsBy, entryOf } from '../../lists.js';
 import { violate, type Finding } from '../finding.js';
 import type { History, TracedMembership, Of, Stay, TracedView } from '../history.js';
-import { domainGroup, only, tracksIn, viewsIn } from '../history.js';
+import { deliveriesIn, domainGroup, isTotal, only, tracksIn, viewsIn } from '../history.js';
 
 /**
  * STATE: when members install a view, their digests are equal. A joiner's `state-in` equals the donor's `state-out`. In
@@ -13,14 +13,18 @@ import { domainGroup, only, tracksIn, viewsIn } from '../history.js';
  * contains. At a quiet end, no joiner waits for a state or has gone on without one.
  */
 export function state(found: Finding, history: History): void {
+  // after a multicast outside the total order, a position does not say what a state of the group contains
+  const mixed = new Set(deliveriesIn(history.stays).flatMap(({ record }) => (isTotal(record.o) ? [] : record.g)));
+  const transfers = history.records.filter((record) => record.e === 'state-in' || record.e === 'state-out');
+  const transferring = new Set(transfers.map(({ g }) => g));
   for (const view of viewsIn(history)) {
     checkInstall(found, view);
-    if (!view.lineage.group.mixed) checkPositions(found, view);
+    if (!mixed.has(view.record.g)) checkPositions(found, view);
   }
   checkTransfers(found, history);
   for (const { group, memberships } of tracksIn(history)) {
     if (group.replicated && group.name !== domainGroup)
-      for (const membership of memberships) checkMembership(found, membership);
+      for (const membership of memberships) checkMembership(found, membership, transferring.has(group.name));
   }
 }
 
@@ -64,7 +68,7 @@ function checkTransfers(found: Finding, history: History): void {
   }
 }
 
-function checkMembership(found: Finding, membership: TracedMembership): void {
+function checkMembership(found: Finding, membership: TracedMembership, hasTransfers: boolean): void {
   const { process } = membership.track;
   for (const stay of membership.stays) {
     for (const { record: delivery } of stay.covered ? stay.deliveries : []) {
@@ -80,7 +84,7 @@ function checkMembership(found: Finding, membership: TracedMembership): void {
   const first = membership.stays[0]!;
   if (membership.statesIn.length > 0 || !joinsOthers(first)) return;
   // the actor of a killed process may have had no time to trace its state
-  if (!membership.track.group.transfers || membership.stays.at(-1)?.until !== 'end') return;
+  if (!hasTransfers || membership.stays.at(-1)?.until !== 'end') return;
   const active = membership.stays.find((stay) => stay.deliveries.length > 0);
   if (active !== undefined && !bootstrapsAgain(membership, active)) {
     violate(found, `${process.id} delivers without having got a state`, first.record, active.deliveries[0]?.record);
