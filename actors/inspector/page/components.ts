@@ -6,7 +6,7 @@ import { type PageHistory, type Merge, nameOf } from './history.js';
 import { endFor, installedAt, type DrawnView } from './views.js';
 
 /** A time that a process spent in a component without a quorum. */
-export interface ComponentMembership {
+interface ComponentMembership {
   readonly process: string;
   readonly from: number;
   /** Infinity while it lasts. */
@@ -17,18 +17,8 @@ export interface ComponentMembership {
   readonly isSeen: boolean;
 }
 
-/** A merge with the memberships whose state it takes in. */
-export interface Meeting {
-  readonly merge: Merge;
-  readonly memberships: readonly ComponentMembership[];
-}
-
-/** All memberships and merges of a group that has these views. */
-export function componentsOf(
-  history: PageHistory,
-  group: string,
-  views: readonly DrawnView[],
-): { memberships: ComponentMembership[]; meetings: Meeting[] } {
+/** All memberships of a group that has these views, and each merge with those whose state it takes in. */
+export function componentsOf(history: PageHistory, group: string, views: readonly DrawnView[]) {
   const merges = [...history.merges.values()].filter((merge) => merge.group === group);
   const meetings = [...merges, ...views.flatMap((view) => missedMerge(view, merges))].map((merge) => ({
     merge,

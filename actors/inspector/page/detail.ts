@@ -3,15 +3,7 @@
  * order.
  */
 import { el, tableRow } from './dom.js';
-import {
-  beganAt,
-  type PageHistory,
-  isSettled,
-  lacking,
-  type DrawnMulticast,
-  nameOf,
-  viewOfMulticast,
-} from './history.js';
+import { type PageHistory, type DrawnMulticast, nameOf } from './history.js';
 import { spellTime } from './layout.js';
 
 /** The details as an element. `isTrace` is true for traces, which have the deliveries of all processes. */
@@ -43,18 +35,18 @@ function placeOf({ delivered, strength }: DrawnMulticast): string {
 function stateOf(history: PageHistory, multicast: DrawnMulticast): string {
   if (multicast.failed !== null) return `Never sent: ${multicast.failed}.`;
   if (multicast.stable !== null) {
-    return `Stable ${spellTime(multicast.stable - beganAt(multicast))} after it was sent: all members have it.`;
+    return `Stable ${spellTime(multicast.stable - multicast.began)} after it was sent: all members have it.`;
   }
-  if (isSettled(history, multicast)) return 'Its view has ended: all members that went on to the next view have it.';
-  const lack = lacking(history, multicast).map(nameOf);
+  if (history.isSettled(multicast)) return 'Its view has ended: all members that went on to the next view have it.';
+  const lack = history.lacking(multicast).map(nameOf);
   return `Not stable: ${lack.join(', ') || 'some members'} may not have it yet.`;
 }
 
 function tableOf(history: PageHistory, multicast: DrawnMulticast, isTrace: boolean): HTMLElement {
   const { sender, delivered, received } = multicast;
-  const view = viewOfMulticast(history, multicast);
+  const view = history.viewOf(multicast);
   const ids = [...new Set([...(view?.members ?? [sender]), ...delivered.keys(), ...received.keys()])];
-  const from = beganAt(multicast);
+  const from = multicast.began;
   const after = (t: number | undefined): string => (t === undefined ? '' : `+${spellTime(t - from)}`);
   const head = ['Member', 'Has it', 'Delivered', 'Position'].map((text) => el('th', { scope: 'col' }, text));
   const rows = ids.map((id) => {

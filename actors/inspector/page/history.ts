@@ -45,6 +45,16 @@ export class DrawnMulticast {
     /** The process that sent it. A record may come from an observer instead. */
     readonly sender = id.slice(0, id.lastIndexOf(':')),
   ) {}
+
+  /** The time at which it was sent, or, if unknown, first delivered. */
+  get began(): number {
+    return this.sent === Infinity ? Math.min(...Array.from(this.delivered.values(), ({ t }) => t)) : this.sent;
+  }
+
+  /** The latest time at which a process got it. */
+  get lastArrival(): number {
+    return Math.max(...Array.from(this.delivered.values(), ({ t }) => t), ...this.received.values());
+  }
 }
 
 /** The members of a view take in the state of a component. */
@@ -79,24 +89,101 @@ export class PageHistory {
   marks: Mark[] = [];
   from = Infinity;
   to = -Infinity;
-}
 
-/**
- * Takes in a record. The records of one process must come in their order; those of different processes may come in any.
- * `every`: one of so many multicasts is reported.
- */
-export function take(history: PageHistory, record: Seen, every = 1): void {
-  history.from = Math.min(history.from, record.t);
-  history.to = Math.max(history.to, record.t);
-  // the observer from outside is not a process of the domain
-  if (record.p !== '') touch(history, record.p, record.t);
-  // a component has configurations of its own, but a node that they exclude lives on
-  if ('side' in record && groupOf(record) === null) return;
-  if (!(record.e in multicastReaders)) return readers[record.e]?.(history, record as never);
-  const { g, id } = record as RecordOf<'send'>;
-  const multicast = entryOf(history.multicasts, `${g}\n${id}`, () => new DrawnMulticast(id, g, every));
-  if (record.e === 'send' || record.e === 'deliver') multicast.strength = `${record.u ? 'uniform ' : ''}${record.o}`;
-  multicastReaders[record.e]?.(multicast, record as never);
+  /**
+   * Takes in a record. The records of one process must come in their order; those of different processes may come in any.
+   * `every`: one of so many multicasts is reported.
+   */
+  take(record: Seen, every = 1): void {
+    this.from = Math.min(this.from, record.t);
+    this.to = Math.max(this.to, record.t);
+    // the observer from outside is not a process of the domain
+    if (record.p !== '') touch(this, record.p, record.t);
+    // a component has configurations of its own, but a node that they exclude lives on
+    if ('side' in record && groupOf(record) === null) return;
+    if (!(record.e in multicastReaders)) return readers[record.e]?.(this, record as never);
+    const { g, id } = record as RecordOf<'send'>;
+    const multicast = entryOf(this.multicasts, `${g}\n${id}`, () => new DrawnMulticast(id, g, every));
+    if (record.e === 'send' || record.e === 'deliver') multicast.strength = `${record.u ? 'uniform ' : ''}${record.o}`;
+    multicastReaders[record.e]?.(multicast, record as never);
+  }
+
+  /** The marks that belong to this group or to none. */
+  marksIn(group: string): Mark[] {
+    return this.marks.filter(({ record }) => (groupOf(record) ?? group) === group);
+  }
+
+  /** Finds a multicast by its id, in this group first. The process number may be missing, as in `ada:42`. */
+  findMulticast(group: string, id: string): DrawnMulticast | null {
+    const known = this.multicasts.get(`${group}\n${id}`);
+    if (known) return known;
+    const isWanted = (each: DrawnMulticast): boolean =>
+      each.id === id || `${nameOf(each.sender)}${each.id.slice(each.sender.length)}` === id;
+    const found = [...this.multicasts.values()].filter(isWanted);
+    return found.find((each) => each.group === group) ?? found[0] ?? null;
+  }
+
+  /**
+   * Forgets everything that ended before `t`, except views that are still current. A running domain keeps its last
+   * minutes.
+   */
+  forget(t: number): void {
+    for (const [key, multicast] of this.multicasts) if (multicast.began < t) this.multicasts.delete(key);
+    this.marks = this.marks.filter(({ record }) => record.t >= t);
+    for (const [key, { at }] of this.merges) if (Math.max(...at.values()) < t) this.merges.delete(key);
+    const apart = new Set<string>();
+    for (const [group, views] of this.views) {
+      const all = this.viewsOf(group);
+      for (const [key, view] of views) {
+        if (view.known < t && endOf(all, view) < t) views.delete(key);
+        else if (!view.isPrimary) for (const id of view.members) apart.add(id);
+      }
+    }
+    for (const [id, { end }] of this.processes)
+      if (end !== null && end.t < t && !apart.has(id)) this.processes.delete(id);
+    this.from = Math.max(this.from, t);
+  }
+
+  /** The groups with any events, those with the most multicasts first. */
+  groups(): string[] {
+    const counts = new Map<string, number>();
+    for (const name of this.views.keys()) counts.set(name, 0);
+    for (const { group } of this.multicasts.values()) counts.set(group, (counts.get(group) ?? 0) + 1);
+    counts.delete(domainGroup);
+    return [...counts].sort(([a, n], [b, m]) => m - n || (a < b ? -1 : 1)).map(([name]) => name);
+  }
+
+  /** The members of a view that are not known to have a multicast. */
+  lacking(multicast: DrawnMulticast): string[] {
+    if (multicast.stable !== null) return [];
+    const view = this.viewOf(multicast);
+    return (view?.members ?? []).filter(
+      (id) => id !== multicast.sender && !multicast.received.has(id) && !multicast.delivered.has(id),
+    );
+  }
+
+  /**
+   * True if the view of the multicast has ended. By virtual synchrony all members that went on to the next view then have
+   * it.
+   */
+  isSettled(multicast: DrawnMulticast): boolean {
+    const own = this.viewOf(multicast);
+    return own !== undefined && endOf(this.viewsOf(own.group), own) < Infinity;
+  }
+
+  /** The view in which a multicast was sent. Other components may have views with the same id. */
+  viewOf(multicast: DrawnMulticast): DrawnView | undefined {
+    const { group, view, sender } = multicast;
+    const same = this.viewsOf(group).filter(({ id, members }) => id === view && members.includes(sender));
+    return same.findLast(({ known }) => known <= multicast.began) ?? same[0];
+  }
+
+  /** The views of a group: lineage after lineage, and by number within each. */
+  viewsOf(group: string): DrawnView[] {
+    const views = [...(this.views.get(group)?.values() ?? [])].sort((a, b) => a.known - b.known);
+    const lineages = [...new Set(views.map(({ lineage }) => lineage))];
+    return views.sort((a, b) => lineages.indexOf(a.lineage) - lineages.indexOf(b.lineage) || a.number - b.number);
+  }
 }
 
 type RecordOf<Kind extends Seen['e']> = Extract<Seen, { e: Kind }>;
@@ -142,8 +229,8 @@ const readers: Readers<PageHistory> = {
 };
 
 function takeEnd(history: PageHistory, record: RecordOf<'left' | 'excluded'>): void {
-  if (groupOf(record) === null) return finish(history, record.p, record.t, record.e);
-  mark(history, record, record.e === 'left' ? 'has left the group' : `is out of the view: ${record.why}`, 'leave');
+  if (groupOf(record) === null) touch(history, record.p, record.t).end ??= { t: record.t, how: record.e };
+  else mark(history, record, record.e === 'left' ? 'has left the group' : `is out of the view: ${record.why}`, 'leave');
 }
 
 function touch(history: PageHistory, id: string, t: number): DrawnProcess {
@@ -160,18 +247,8 @@ function meet({ processes }: PageHistory, id: string, t: number): DrawnProcess {
   return entryOf(processes, id, () => ({ first: t, last: t, end: null }));
 }
 
-function finish(history: PageHistory, id: string, t: number, how: 'left' | 'excluded' | 'failed'): void {
-  const process = touch(history, id, t);
-  process.end ??= { t, how };
-}
-
 function mark({ marks }: PageHistory, record: Seen, text: string, kind = record.e): void {
   marks.push({ record, kind, text });
-}
-
-/** The marks that belong to this group or to none. */
-export function marksIn({ marks }: PageHistory, group: string): Mark[] {
-  return marks.filter(({ record }) => (groupOf(record) ?? group) === group);
 }
 
 /** The group of a record; null if it belongs to none, or to the domain itself. */
@@ -194,7 +271,10 @@ function takeView(history: PageHistory, record: RecordOf<'view'>): void {
   if (m.includes(p) && !view.installed.has(p)) view.installed.set(p, t);
   if (g !== domainGroup) return;
   for (const id of [...joined, ...m]) meet(history, id, t);
-  for (const [id, how] of left) finish(history, id, history.processes.get(id)?.last ?? t, how);
+  for (const [id, how] of left) {
+    const { last } = meet(history, id, t);
+    touch(history, id, last).end ??= { t: last, how };
+  }
 }
 
 function findView({ views }: PageHistory, { g, v, dom }: RecordOf<'view' | 'carry'>): DrawnView | undefined {
@@ -207,81 +287,4 @@ function takeCarry(history: PageHistory, record: RecordOf<'carry'>): void {
   if (view?.isPrimary !== false) return;
   view.ended = Math.min(view.ended, record.t);
   view.carried.add(record.c);
-}
-
-/** The time at which a multicast was sent, or, if unknown, first delivered. */
-export function beganAt({ sent, delivered }: DrawnMulticast): number {
-  return sent === Infinity ? Math.min(...Array.from(delivered.values(), ({ t }) => t)) : sent;
-}
-
-/** Finds a multicast by its id, in this group first. The process number may be missing, as in `ada:42`. */
-export function findMulticast({ multicasts }: PageHistory, group: string, id: string): DrawnMulticast | null {
-  const known = multicasts.get(`${group}\n${id}`);
-  if (known) return known;
-  const isWanted = (each: DrawnMulticast): boolean =>
-    each.id === id || `${nameOf(each.sender)}${each.id.slice(each.sender.length)}` === id;
-  const found = [...multicasts.values()].filter(isWanted);
-  return found.find((each) => each.group === group) ?? found[0] ?? null;
-}
-
-/**
- * Forgets everything that ended before `t`, except views that are still current. A running domain keeps its last
- * minutes.
- */
-export function forget(history: PageHistory, t: number): void {
-  for (const [key, multicast] of history.multicasts) if (beganAt(multicast) < t) history.multicasts.delete(key);
-  history.marks = history.marks.filter(({ record }) => record.t >= t);
-  for (const [key, { at }] of history.merges) if (Math.max(...at.values()) < t) history.merges.delete(key);
-  const apart = new Set<string>();
-  for (const [group, views] of history.views) {
-    const all = viewsOf(history, group);
-    for (const [key, view] of views) {
-      if (view.known < t && endOf(all, view) < t) views.delete(key);
-      else if (!view.isPrimary) for (const id of view.members) apart.add(id);
-    }
-  }
-  for (const [id, { end }] of history.processes)
-    if (end !== null && end.t < t && !apart.has(id)) history.processes.delete(id);
-  history.from = Math.max(history.from, t);
-}
-
-/** The groups with any events, those with the most multicasts first. */
-export function groupsIn(history: PageHistory): string[] {
-  const counts = new Map<string, number>();
-  for (const name of history.views.keys()) counts.set(name, 0);
-  for (const { group } of history.multicasts.values()) counts.set(group, (counts.get(group) ?? 0) + 1);
-  counts.delete(domainGroup);
-  return [...counts].sort(([a, n], [b, m]) => m - n || (a < b ? -1 : 1)).map(([name]) => name);
-}
-
-/** The members of a view that are not known to have a multicast. */
-export function lacking(history: PageHistory, multicast: DrawnMulticast): string[] {
-  if (multicast.stable !== null) return [];
-  const view = viewOfMulticast(history, multicast);
-  return (view?.members ?? []).filter(
-    (id) => id !== multicast.sender && !multicast.received.has(id) && !multicast.delivered.has(id),
-  );
-}
-
-/**
- * True if the view of the multicast has ended. By virtual synchrony all members that went on to the next view then have
- * it.
- */
-export function isSettled(history: PageHistory, multicast: DrawnMulticast): boolean {
-  const own = viewOfMulticast(history, multicast);
-  return own !== undefined && endOf(viewsOf(history, own.group), own) < Infinity;
-}
-
-/** The view in which a multicast was sent. Other components may have views with the same id. */
-export function viewOfMulticast(history: PageHistory, multicast: DrawnMulticast): DrawnView | undefined {
-  const { group, view, sender } = multicast;
-  const same = viewsOf(history, group).filter(({ id, members }) => id === view && members.includes(sender));
-  return same.findLast(({ known }) => known <= beganAt(multicast)) ?? same[0];
-}
-
-/** The views of a group: lineage after lineage, and by number within each. */
-export function viewsOf(history: PageHistory, group: string): DrawnView[] {
-  const views = [...(history.views.get(group)?.values() ?? [])].sort((a, b) => a.known - b.known);
-  const lineages = [...new Set(views.map(({ lineage }) => lineage))];
-  return views.sort((a, b) => lineages.indexOf(a.lineage) - lineages.indexOf(b.lineage) || a.number - b.number);
 }

@@ -5,16 +5,7 @@
  * axis is horizontal.
  */
 import type { Canvas, DiagramPoint, Span } from './canvas.js';
-import {
-  beganAt,
-  type PageHistory,
-  type DrawnMulticast,
-  nameOf,
-  type DrawnProcess,
-  viewsOf,
-  marksIn,
-  type Mark,
-} from './history.js';
+import { type PageHistory, type DrawnMulticast, nameOf, type DrawnProcess, type Mark } from './history.js';
 import { componentsOf } from './components.js';
 import { type DrawCandidate, type Room, thinOut } from './thinning.js';
 import { endFor, endOf, installedAt, type DrawnView } from './views.js';
@@ -65,7 +56,7 @@ export class Diagram<Size extends Pick<Canvas, 'length' | 'breadth'> = Canvas> {
     private readonly frame: DiagramFrame & { readonly room: Room },
     canvasFor: (names: readonly string[]) => Size,
   ) {
-    this.#views = viewsOf(history, frame.group);
+    this.#views = history.viewsOf(frame.group);
     this.#components = componentsOf(history, frame.group, this.#views);
     const shown = this.#processes();
     this.canvas = canvasFor(shown.map(nameOf));
@@ -86,14 +77,16 @@ export class Diagram<Size extends Pick<Canvas, 'length' | 'breadth'> = Canvas> {
 
   /** The events at one process. */
   get spots(): (Mark & { at: DiagramPoint })[] {
-    return marksIn(this.history, this.frame.group)
+    return this.history
+      .marksIn(this.frame.group)
       .filter(({ record }) => this.#places.has(record.p) && this.#isWithin(record.t))
       .map((mark) => ({ ...mark, at: this.#point(mark.record.p, mark.record.t) }));
   }
 
   /** A transfer begins when the donor last sent its state to this joiner, and ends when the joiner has it. */
   get transfers(): Span<DiagramPoint>[] {
-    const records = marksIn(this.history, this.frame.group)
+    const records = this.history
+      .marksIn(this.frame.group)
       .filter(({ kind, record }) => kind !== 'violation' && this.#places.has(record.p))
       .map(({ record }) => record);
     return records.flatMap((end) => {
@@ -188,9 +181,9 @@ export class Diagram<Size extends Pick<Canvas, 'length' | 'breadth'> = Canvas> {
     const within: (DrawCandidate & { readonly multicast: DrawnMulticast })[] = [];
     for (const multicast of history.multicasts.values()) {
       const { id, group, sender } = multicast;
-      const began = beganAt(multicast);
+      const began = multicast.began;
       if (group !== frame.group || !this.#places.has(sender) || began > frame.to) continue;
-      if (began < frame.from && lastOf(multicast) < frame.from) continue;
+      if (began < frame.from && multicast.lastArrival < frame.from) continue;
       within.push({ id, sender, u: this.#scale(began), multicast });
       if (began >= frame.from) this.sent += multicast.standsFor;
     }
@@ -201,7 +194,7 @@ export class Diagram<Size extends Pick<Canvas, 'length' | 'breadth'> = Canvas> {
         const t = delivered?.t ?? multicast.received.get(process) ?? Infinity;
         return t > frame.to ? [] : [{ ...this.#point(process, t), kind: delivered ? 'delivered' : 'received' }];
       });
-      return { multicast, from: this.#point(sender, beganAt(multicast)), to };
+      return { multicast, from: this.#point(sender, multicast.began), to };
     });
   }
 
@@ -228,12 +221,6 @@ function joined(spans: readonly Span[]): Span[] {
     else all.push(span);
   }
   return all;
-}
-
-function lastOf({ delivered, received }: DrawnMulticast): number {
-  let last = -Infinity;
-  for (const { t } of delivered.values()) last = Math.max(last, t);
-  return Math.max(last, ...received.values());
 }
 
 const units = [

@@ -3,33 +3,23 @@
  * text and geometry, never as markup.
  */
 import type { Rates, RecordsMessage, DomainSnapshot } from '../format.js';
+import { check, type Report } from '../../../lib/trace/check.js';
 import { formatUntraced } from '../../../lib/trace/report.js';
 import { type TraceText, readShown } from '../../../lib/trace/shown.js';
 import { formatTextFault, readUserText } from '../../../lib/user-text.js';
-import { DataPanel } from './data-panel.js';
+import { followTools, startDataPanel } from './data-panel.js';
 import { detailOf } from './detail.js';
-import { DiagramView } from './diagram.js';
+import { showDiagram } from './diagram.js';
 import { button, byId, el, fill, setText, onButton } from './dom.js';
-import {
-  beganAt,
-  findMulticast,
-  forget,
-  groupsIn,
-  PageHistory,
-  type DrawnMulticast,
-  nameOf,
-  take,
-  groupOf,
-} from './history.js';
+import { PageHistory, type DrawnMulticast, nameOf, groupOf } from './history.js';
 import { spellTime } from './layout.js';
-import { Overview } from './overview.js';
+import { showOverview } from './overview.js';
 import { showGroups, showSnapshot, showViewsOf, steadyGroups } from './panels.js';
-import { Plots } from './plots.js';
+import { plotFrom, plotRates, startPlots } from './plots.js';
 import { provenanceOf, traceProvenance } from './provenance.js';
-import { ShardField } from './shards.js';
+import { showShardField } from './shards.js';
 import { counted } from './spelling.js';
 import { listenTo } from './stream.js';
-import { OpenedTraces } from './traces.js';
 
 /** How long events of a running domain are kept, in nanoseconds. */
 const keptNanos = 120e9;
@@ -50,8 +40,8 @@ class InspectorPage {
   /** The observing node and the selected group; empty means the first. */
   node = '';
   group = '';
-  /** The opened traces; null while the page shows a running domain. */
-  opened: OpenedTraces | null = null;
+  /** True while the page shows traces, and not a running domain. */
+  isTrace = false;
   /** The end of the shown time; null follows the running domain. */
   to: number | null = null;
   span = spanLive;
@@ -59,6 +49,8 @@ class InspectorPage {
   spanAfter = spanLive;
   chosen: DrawnMulticast | null = null;
   lost = 0;
+  /** Deliveries before their sends. If there are any, the traces come from machines with different clocks. */
+  backward = 0;
   /** The domain's clock minus this page's clock, in nanoseconds. */
   clock = -Infinity;
   /** The time at which the inspector stopped answering; null while it answers. */
@@ -66,14 +58,6 @@ class InspectorPage {
 }
 
 const page = new InspectorPage();
-const plots = new Plots();
-const dataPanel = new DataPanel();
-const shardField = new ShardField(setGroup);
-const diagram = new DiagramView(byId('diagram'), choose);
-const overview = new Overview(byId('overview'), (middle) => {
-  const { from, to } = shownTime();
-  goTo(middle + (to - from) / 2);
-});
 let disconnect: (() => void) | null = null;
 /** The snapshot that waits for the next redraw. Undefined until a connection's first one, which is shown at once. */
 let unshown: DomainSnapshot | null | undefined;
@@ -103,7 +87,7 @@ function opened(): void {
 function told(event: string, data: unknown): void {
   if (event === 'snapshot' && unshown !== undefined) unshown = data as DomainSnapshot;
   else if (event === 'snapshot') takeSnapshot(data as DomainSnapshot);
-  else if (event === 'rates') plots.add((page.rates = data as Rates));
+  else if (event === 'rates') plotRates((page.rates = data as Rates));
   else if (event === 'records') takeRecords(data as RecordsMessage);
 }
 
@@ -111,7 +95,7 @@ function told(event: string, data: unknown): void {
 function fallSilent(): void {
   if (unshown) takeSnapshot(unshown);
   unshown = undefined;
-  if (page.opened !== null) return;
+  if (page.isTrace) return;
   page.silentFrom ??= now();
   document.body.classList.add('silent');
   byId('summary').classList.add('bad');
@@ -122,25 +106,26 @@ function takeSnapshot(snapshot: DomainSnapshot): void {
   unshown = null;
   page.snapshot = snapshot;
   const groups = snapshot.groups.map(({ name }) => name);
-  if (page.opened !== null) return;
+  if (page.isTrace) return;
   if (!groups.includes(page.group)) page.group = snapshot.matrix?.group ?? groups[0] ?? '';
   options('group', groups, page.group);
-  shardField.show(snapshot.groups.find(({ name }) => name === page.group));
+  const selected = snapshot.groups.find(({ name }) => name === page.group);
+  if (selected) showShardField(selected, setGroup);
   options('looker', snapshot.lookers, snapshot.self, nameOf);
   byId('looker-field').hidden = snapshot.lookers.length < 2;
   document.body.classList.toggle('outside', snapshot.isOutside);
-  plots.lookFrom(snapshot.isOutside);
+  plotFrom(snapshot.isOutside);
   showSnapshot(snapshot, page.group, page.rates);
-  dataPanel.follow(snapshot);
+  followTools(snapshot);
   setText(byId('provenance'), provenanceOf(snapshot));
 }
 
 function takeRecords({ records, every, lost, clock }: RecordsMessage): void {
   page.lost += lost;
   page.clock = Math.max(page.clock, clock - performance.now() * 1e6);
-  if (page.opened !== null) return;
-  for (const record of records) take(page.history, record, every);
-  forget(page.history, now() - keptNanos);
+  if (page.isTrace) return;
+  for (const record of records) page.history.take(record, every);
+  page.history.forget(now() - keptNanos);
 }
 
 /** Fills a select with choices, if they changed. */
@@ -155,7 +140,7 @@ function choose(multicast: DrawnMulticast | null): void {
   page.chosen = multicast;
   // keep the chosen multicast in sight
   if (multicast !== null && page.to === null) pause(true);
-  else if (multicast === null && page.opened === null) pause(false);
+  else if (multicast === null && !page.isTrace) pause(false);
   draw();
 }
 
@@ -169,37 +154,36 @@ function pause(isPaused: boolean): void {
 
 /** The time span that the diagram shows. */
 function shownTime(): { readonly from: number; readonly to: number } {
-  const { span, opened, history } = page;
+  const { span, isTrace, history } = page;
   const to = page.to ?? now();
-  const known = opened === null ? Math.max(spanNew, to - history.from) : Infinity;
+  const known = isTrace ? Infinity : Math.max(spanNew, to - history.from);
   return { from: to - Math.min(span, known), to };
 }
 
 /** Draws the diagram and its notes. */
 function draw(): void {
-  const { history, group, opened, chosen } = page;
+  const { history, group, isTrace, chosen, lost, backward } = page;
   const { from, to } = shownTime();
   if (!Number.isFinite(to)) return;
-  const origin = opened === null ? null : opened.history.from;
+  const origin = isTrace ? history.from : null;
   const picture = { history, group, from, to, origin, chosen };
-  const { arrows, lanes, sent } = diagram.show(picture);
+  const { arrows, lanes, sent } = showDiagram(picture, choose);
   // a running domain reports one multicast of so many, so their number is an estimate
-  const digits = opened === null ? 2 : 21;
+  const digits = isTrace ? 21 : 2;
   const about = Number(sent.toPrecision(digits)) === sent ? '' : 'about ';
-  if (opened !== null) overview.show(picture);
+  if (isTrace) showOverview(picture, (middle) => goTo(middle + (to - from) / 2));
   const many = new Intl.NumberFormat('en', { maximumSignificantDigits: digits }).format(sent);
   const what = [
     `${spellTime(to - from)}, ${lanes.length} processes`,
     sent > arrows.length
       ? `${arrows.length} of ${about}${many} multicasts are drawn; zoom in for more`
       : `${arrows.length} multicasts`,
-    ...(opened === null && page.lost > 0 ? [`${page.lost} records were dropped, as the page was too slow`] : []),
-    ...(opened !== null && opened.backward > 0
-      ? [`${opened.backward} deliveries come before their sends: the clocks of these traces differ`]
-      : []),
   ];
+  if (!isTrace && lost > 0) what.push(`${lost} records were dropped, as the page was too slow`);
+  if (isTrace && backward > 0)
+    what.push(`${backward} deliveries come before their sends: the clocks of these traces differ`);
   setText(byId('diagram-note'), what.join(' · '));
-  fill(byId('detail'), chosen === null ? [] : [detailOf(history, chosen, opened !== null)]);
+  fill(byId('detail'), chosen === null ? [] : [detailOf(history, chosen, isTrace)]);
 }
 
 function pan(share: number): void {
@@ -211,10 +195,9 @@ function pan(share: number): void {
 /** Moves the end of the shown time here, or as near as there are events. */
 function goTo(end: number): void {
   const { from, to } = shownTime();
-  const { history, opened } = page;
+  const { history, isTrace } = page;
   const span = to - from;
-  const [first, last] =
-    opened === null ? [history.from + span, now()] : [history.from + span / 4, history.to + span / 2];
+  const [first, last] = isTrace ? [history.from + span / 4, history.to + span / 2] : [history.from + span, now()];
   page.to = Math.min(last, Math.max(first, end));
   draw();
 }
@@ -222,10 +205,10 @@ function goTo(end: number): void {
 /** Zooms around the chosen multicast, or else around the middle. A running domain keeps its end at the present. */
 function zoom(factor: number): void {
   const { from, to } = shownTime();
-  const span = Math.min(page.opened === null ? spanMax : Infinity, Math.max(spanMin, (to - from) * factor));
+  const span = Math.min(page.isTrace ? Infinity : spanMax, Math.max(spanMin, (to - from) * factor));
   page.span = span;
   if (page.to === null) return draw();
-  const centre = page.chosen === null ? (from + to) / 2 : beganAt(page.chosen);
+  const centre = page.chosen === null ? (from + to) / 2 : page.chosen.began;
   goTo(centre + ((to - centre) * span) / (to - from));
 }
 
@@ -246,25 +229,32 @@ function showVerdict(text: string, isGood = false): void {
 }
 
 /** Turns to traces, or back to the running domain. */
-function turnTo(opened: OpenedTraces | null): void {
-  page.opened = opened;
-  page.history = opened?.history ?? new PageHistory();
-  document.body.classList.toggle('trace', opened !== null);
-  byId('findings').hidden = opened === null;
-  byId('live').hidden = opened === null || disconnect === null;
-  byId('pause').hidden = opened !== null;
+function turnTo(isTrace: boolean): void {
+  page.isTrace = isTrace;
+  page.history = new PageHistory();
+  document.body.classList.toggle('trace', isTrace);
+  byId('findings').hidden = !isTrace;
+  byId('live').hidden = !isTrace || disconnect === null;
+  byId('pause').hidden = isTrace;
   byId('looker-field').hidden = true;
 }
 
-/** Shows the first violation, or the whole time if there is none. */
+/**
+ * Checks traces with the code of `nact-groups check`; nothing leaves the browser. Shows the first violation, or the
+ * whole time if there is none.
+ */
 function showTraces(traces: readonly TraceText[]): void {
   const read = readShown(traces);
   if (!read.ok) return showVerdict(read.why);
-  const opened = new OpenedTraces(read.records);
-  const { history, report } = opened;
+  turnTo(true);
+  const { history } = page;
+  for (const record of read.records) history.take(record);
+  page.backward = 0;
+  for (const { sent, delivered } of history.multicasts.values())
+    for (const { t } of delivered.values()) if (t < sent && sent !== Infinity) page.backward += 1;
+  const report = check(read.records);
   const [first] = report.violations.flatMap(({ events }) => events);
-  const groups = groupsIn(history);
-  turnTo(opened);
+  const groups = history.groups();
   page.group = (first && groupOf(first)) ?? groups[0] ?? '';
   options('group', groups, page.group);
   setText(byId('domain'), traces.map(({ file }) => file).join(', '));
@@ -272,7 +262,7 @@ function showTraces(traces: readonly TraceText[]): void {
   byId('summary').classList.remove('bad');
   setText(byId('summary'), `${records} records of ${processes} ${processes === 1 ? 'process' : 'processes'}`);
   setText(byId('provenance'), traceProvenance);
-  showFindings(opened);
+  showFindings(report);
   const whole = Math.max(1, history.to - history.from);
   page.span = whole * 1.08;
   page.to = history.to + whole * 0.04;
@@ -303,13 +293,14 @@ function show(t: number, group: string, multicast: DrawnMulticast | null): void 
 /** Goes to the multicast whose id is in the search field. */
 function search(): void {
   const field = byId<HTMLInputElement>('message');
-  const multicast = findMulticast(page.history, page.group, field.value.trim());
-  if (multicast !== null) return show(beganAt(multicast), multicast.group, multicast);
+  const multicast = page.history.findMulticast(page.group, field.value.trim());
+  if (multicast !== null) return show(multicast.began, multicast.group, multicast);
   field.setCustomValidity('No multicast in these traces has this id.');
   field.reportValidity();
 }
 
-function showFindings({ report }: OpenedTraces): void {
+/** Lists the violations, and puts a mark into the history at each event that one names. */
+function showFindings(report: Report): void {
   const { violations, omitted } = report;
   const more = Object.values(omitted).reduce((sum, count) => sum + count, 0);
   const found = `${counted(violations.length, 'violation')}${more > 0 ? `, and ${more} more of the same kinds` : ''}.`;
@@ -319,6 +310,7 @@ function showFindings({ report }: OpenedTraces): void {
     const [where] = events;
     const [group] = events.flatMap((event) => groupOf(event) ?? []);
     const text = `${property}: ${sentence}`;
+    for (const record of events) page.history.marks.push({ record, kind: 'violation', text, number });
     if (!where) return el('li', {}, text);
     const [id] = events.flatMap((event) => ('id' in event && event.id !== null ? [event.id] : []));
     const multicast = page.history.multicasts.get(`${group ?? ''}\n${id ?? ''}`) ?? null;
@@ -333,7 +325,7 @@ function setGroup(group: string): void {
   page.group = group;
   page.chosen = null;
   byId<HTMLSelectElement>('group').value = group;
-  if (page.opened === null) {
+  if (!page.isTrace) {
     connect();
     if (page.snapshot) showSnapshot(page.snapshot, group, page.rates);
   } else showViewsOf(page.history, group, ({ known }) => show(known, group, null));
@@ -341,7 +333,7 @@ function setGroup(group: string): void {
 }
 
 function backToLive(): void {
-  turnTo(null);
+  turnTo(false);
   page.group = '';
   page.chosen = null;
   page.spanAfter = spanLive;
@@ -367,7 +359,7 @@ function listen(): void {
   byId('group').addEventListener('change', ({ target }) => setGroup((target as HTMLSelectElement).value));
   byId<HTMLSelectElement>('looker').addEventListener('change', (event) => {
     page.node = (event.target as HTMLSelectElement).value;
-    plots.clear();
+    plotRates(null);
     connect();
   });
   steadyGroups();
@@ -403,13 +395,15 @@ function listen(): void {
 function redraw(): void {
   if (document.hidden) return;
   if (unshown) takeSnapshot(unshown);
-  if (page.to === null && page.opened === null) draw();
+  if (page.to === null && !page.isTrace) draw();
 }
 
 async function fetchTrace(file: string): Promise<TraceText> {
   return { file, text: await (await fetch(`/file?name=${encodeURIComponent(file)}`)).text() };
 }
 
+startPlots();
+startDataPanel();
 listen();
 /** Trace files that the server was started with; empty if it shows a domain. */
 const served = await fetch('/files').then((response) => (response.ok ? (response.json() as Promise<string[]>) : []));

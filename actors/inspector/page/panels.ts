@@ -181,13 +181,12 @@ function waitRows({ waits, lack, side }: DomainSnapshot): HTMLElement[] {
 }
 
 function matrixParts(matrix: MatrixSeen): HTMLElement[] {
-  const cells = heat(matrix);
   const names = matrix.members.map(nameOf);
   const head = tableRow(
     el('th', { scope: 'col' }, 'member ↓ sender →'),
     ...names.map((name) => el('th', { scope: 'col', title: name }, shortened(name, charsMax))),
   );
-  const rows = cells.map((row, receiver) => {
+  const rows = heat(matrix).map((row, receiver) => {
     const isPaused = matrix.paused[receiver] === true;
     const title = names[receiver] ?? '';
     const text = `${shortened(title, charsMax)}${isPaused ? ' (behind)' : ''}`;

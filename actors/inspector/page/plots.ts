@@ -28,103 +28,87 @@ const latencyCurves: readonly Curve[] = [
   { label: 'stable p50', colour: '--c2', value: ({ stability }) => stability?.p50 ?? null },
 ];
 
-/** Both plots. */
-export class Plots {
-  readonly #points: Rates[] = [];
-  #isOutside = false;
-  #drawn: { readonly plot: uPlotClass; readonly curves: readonly Curve[]; readonly element: HTMLElement }[] = [];
+/** What the plots show. */
+let points: readonly Rates[] = [];
+let isOutside = false;
+let plots: ReturnType<typeof plotIn>[] = [];
 
-  constructor() {
-    this.#draw();
-    // the curves take their colours from the page
-    matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => this.#draw());
-    new ResizeObserver(() => this.#fit()).observe(byId('rates'));
-  }
-
-  /** Adds a point to both plots. */
-  add(rates: Rates): void {
-    this.#points.push(rates);
-    if (this.#points.length > pointsMax) this.#points.shift();
-    for (const { plot, curves } of this.#drawn) {
-      plot.setData(this.#data(curves));
-      // the legend shows the last values, unless the pointer is on others
-      if (plot.cursor.left === undefined || plot.cursor.left < 0) plot.setLegend({ idx: this.#points.length - 1 });
-    }
-    setText(byId('rates-note'), ratesNote(rates, this.#isOutside));
-    const delivered = this.#isOutside ? '' : 'its delivery here, and to ';
-    setText(
-      byId('latencies-note'),
-      `Time from hearing a multicast to ${delivered}the moment when all members are known to have it; sampled.`,
-    );
-  }
-
-  /** Shows the curves that exist from a node or from outside. */
-  lookFrom(isOutside: boolean): void {
-    if (isOutside === this.#isOutside) return;
-    this.#isOutside = isOutside;
-    this.#draw();
-  }
-
-  /** Removes all points, because the page turns to another node. */
-  clear(): void {
-    this.#points.length = 0;
-    for (const { plot, curves } of this.#drawn) plot.setData(this.#data(curves));
-  }
-
-  #data(curves: readonly Curve[]): uPlotClass.AlignedData {
-    const times = this.#points.map(({ at }) => at / 1000);
-    return [times, ...curves.map(({ value }) => this.#points.map(value))] as uPlotClass.AlignedData;
-  }
-
-  #draw(): void {
-    for (const { plot } of this.#drawn) plot.destroy();
-    this.#drawn = [this.#plot(byId('rates'), rateCurves, whole), this.#plot(byId('latencies'), latencyCurves, millis)];
-  }
-
-  #span(): [number, number] | [null, null] {
-    const [first, last] = [this.#points[0], this.#points.at(-1)];
-    return first && last ? [Math.min(first.at, last.at - spanMin) / 1000, last.at / 1000] : [null, null];
-  }
-
-  #plot(element: HTMLElement, all: readonly Curve[], spell: (value: number) => string) {
-    const curves = all.filter(({ isOwn = false }) => !isOwn || !this.#isOutside);
-    const { uPlot } = globalThis as unknown as { readonly uPlot: typeof uPlotClass };
-    const style = getComputedStyle(document.documentElement);
-    const [soft, line] = [style.getPropertyValue('--soft').trim(), style.getPropertyValue('--line').trim()];
-    const font = '11px system-ui, sans-serif';
-    const axis = { stroke: soft, grid: { stroke: line, width: 1 }, ticks: { show: false }, font };
-    const timeOfDay = (time: number | null) => (time === null ? '' : new Date(time * 1000).toLocaleTimeString('en-GB'));
-    const options: uPlotClass.Options = {
-      width: Math.max(240, element.clientWidth),
-      height,
-      cursor: { y: false },
-      // room for half the label at the end
-      padding: [null, 26, null, null],
-      scales: { x: { range: () => this.#span() }, y: { range: (_, __, most) => [0, Math.max(1, most * 1.1)] } },
-      axes: [
-        { ...axis, values: (_, times) => times.map(timeOfDay), space: 80 },
-        { ...axis, size: 62, values: (_, values) => values.map(spell) },
-      ],
-      series: [
-        { label: 'time', value: (_, time) => timeOfDay(time) },
-        ...curves.map(({ label, colour }) => ({
-          label,
-          stroke: style.getPropertyValue(colour).trim(),
-          width: 1.6,
-          points: { show: false },
-          value: (_: uPlotClass, value: number | null) => (value === null ? '–' : spell(value)),
-        })),
-      ],
-    };
-    return { plot: new uPlot(options, this.#data(curves), element), curves, element };
-  }
-
-  #fit(): void {
-    for (const { plot, element } of this.#drawn) plot.setSize({ width: Math.max(240, element.clientWidth), height });
-  }
+/** Draws both plots, and keeps them in step with the page. */
+export function startPlots(): void {
+  draw();
+  // the curves take their colours from the page
+  matchMedia('(prefers-color-scheme: dark)').addEventListener('change', draw);
+  new ResizeObserver(() => plots.forEach(({ plot, element }) => plot.setSize(sizeIn(element)))).observe(byId('rates'));
 }
 
-function ratesNote({ multicasts, deliveries, bytes, packets, unstableBytes, lag }: Rates, isOutside: boolean): string {
+/** Adds a point to both plots. Null removes all points, because the page turns to another node. */
+export function plotRates(rates: Rates | null): void {
+  points = rates ? [...points, rates].slice(-pointsMax) : [];
+  for (const { plot, data } of plots) plot.setData(data());
+  if (!rates) return;
+  // the legend shows the last values, unless the pointer is on others
+  for (const { plot } of plots) if ((plot.cursor.left ?? -1) < 0) plot.setLegend({ idx: points.length - 1 });
+  setText(byId('rates-note'), ratesNote(rates));
+  const goals = `${isOutside ? '' : 'its delivery here, and to '}the moment when all members are known to have it`;
+  setText(byId('latencies-note'), `Time from hearing a multicast to ${goals}; sampled.`);
+}
+
+/** Shows the curves that exist from a node or from outside. */
+export function plotFrom(outside: boolean): void {
+  if (outside === isOutside) return;
+  isOutside = outside;
+  draw();
+}
+
+function draw(): void {
+  for (const { plot } of plots) plot.destroy();
+  plots = [plotIn(byId('rates'), rateCurves, whole), plotIn(byId('latencies'), latencyCurves, millis)];
+}
+
+const sizeIn = ({ clientWidth }: HTMLElement) => ({ width: Math.max(240, clientWidth), height });
+
+function span(): [number, number] | [null, null] {
+  const [first, last] = [points[0], points.at(-1)];
+  return first && last ? [Math.min(first.at, last.at - spanMin) / 1000, last.at / 1000] : [null, null];
+}
+
+function plotIn(element: HTMLElement, all: readonly Curve[], spell: (value: number) => string) {
+  const curves = all.filter(({ isOwn = false }) => !isOwn || !isOutside);
+  const data = (): uPlotClass.AlignedData => [
+    points.map(({ at }) => at / 1000),
+    ...curves.map(({ value }) => points.map(value)),
+  ];
+  const { uPlot } = globalThis as unknown as { readonly uPlot: typeof uPlotClass };
+  const style = getComputedStyle(document.documentElement);
+  const [soft, line] = [style.getPropertyValue('--soft').trim(), style.getPropertyValue('--line').trim()];
+  const font = '11px system-ui, sans-serif';
+  const axis = { stroke: soft, grid: { stroke: line, width: 1 }, ticks: { show: false }, font };
+  const timeOfDay = (time: number | null) => (time === null ? '' : new Date(time * 1000).toLocaleTimeString('en-GB'));
+  const options: uPlotClass.Options = {
+    ...sizeIn(element),
+    cursor: { y: false },
+    // room for half the label at the end
+    padding: [null, 26, null, null],
+    scales: { x: { range: span }, y: { range: (_, __, most) => [0, Math.max(1, most * 1.1)] } },
+    axes: [
+      { ...axis, values: (_, times) => times.map(timeOfDay), space: 80 },
+      { ...axis, size: 62, values: (_, values) => values.map(spell) },
+    ],
+    series: [
+      { label: 'time', value: (_, time) => timeOfDay(time) },
+      ...curves.map(({ label, colour }) => ({
+        label,
+        stroke: style.getPropertyValue(colour).trim(),
+        width: 1.6,
+        points: { show: false },
+        value: (_: uPlotClass, value: number | null) => (value === null ? '–' : spell(value)),
+      })),
+    ],
+  };
+  return { plot: new uPlot(options, data(), element), data, element };
+}
+
+function ratesNote({ multicasts, deliveries, bytes, packets, unstableBytes, lag }: Rates): string {
   const number = new Intl.NumberFormat('en', { maximumFractionDigits: 1 });
   const heard = `${number.format(bytes / 1000)} kB/s, ${number.format(packets)} packets/s`;
   if (isOutside) return `${number.format(multicasts)} multicasts a second, ${heard}`;

@@ -2,7 +2,7 @@
 import { shardGroup } from '../../../lib/shard-names.js';
 import type { ShownTable } from '../../types/summary.js';
 import type { GroupSeen } from '../format.js';
-import { hasContents } from './data-panel.js';
+import { toolOf } from './data-panel.js';
 import { byId, el, fill, noteRow, tableRow } from './dom.js';
 
 const figure = new Intl.NumberFormat('en', { maximumSignificantDigits: 16 });
@@ -28,7 +28,7 @@ function tableOf({ name: group, shards }: GroupSeen, table: ShownTable, isFirst:
   if (total > rows.length) body.push(noteRow(columns.length, `${figure.format(total - rows.length)} more`));
   const caption = el('caption', {}, el('span', { class: 'name' }, title), ' ', el('span', { class: 'soft' }, group));
   const show = { type: 'button', 'data-contents': group, 'aria-label': `Show the contents of ${group}` };
-  if (isFirst && hasContents(group)) caption.append(' ', el('button', show, 'Show'));
+  if (isFirst && toolOf(group)) caption.append(' ', el('button', show, 'Show'));
   return el(
     'div',
     { class: 'scroll bounded', tabindex: 0, role: 'region', 'aria-label': `${title} of ${group}` },

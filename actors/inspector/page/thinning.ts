@@ -34,29 +34,21 @@ export function thinOut<Each extends DrawCandidate>(all: readonly Each[], room: 
   const before = keep(all, room);
   const drawn: Each[] = [];
   const lastOf = new Map<string, number>();
-  const draw = (each: Each): void => {
-    drawn.push(each);
-    lastOf.set(each.sender, each.u);
-  };
+  const lastAt = (i: number): number => lastOf.get((all[i] as Each).sender) ?? -Infinity;
   let next = 0;
   for (let i = 0; i < all.length; i++) {
-    const each = all[i] as Each;
-    if (each === before[next]) {
-      next += 1;
-      draw(each);
-      continue;
+    if (all[i] === before[next]) next += 1;
+    else {
+      const { u } = all[i] as Each;
+      const from = (drawn.at(-1)?.u ?? -Infinity) + gap;
+      const to = Math.min(u + gap / 2, (before[next]?.u ?? Infinity) - gap);
+      if (u < from || u > to) continue;
+      // prefer senders that were not drawn for long: one that always speaks after another would never appear
+      for (let j = i + 1; (all[j]?.u ?? Infinity) <= to; j++) if (lastAt(j) < lastAt(i)) i = j;
     }
-    const from = (drawn.at(-1)?.u ?? -Infinity) + gap;
-    const to = Math.min(each.u + gap / 2, (before[next]?.u ?? Infinity) - gap);
-    if (each.u < from || each.u > to) continue;
-    // prefer senders that were not drawn for long: one that always speaks after another would never appear
-    let [chosen, at] = [each, i];
-    for (let j = i + 1; j < all.length && (all[j] as Each).u <= to; j++) {
-      const other = all[j] as Each;
-      if ((lastOf.get(other.sender) ?? -Infinity) < (lastOf.get(chosen.sender) ?? -Infinity)) [chosen, at] = [other, j];
-    }
-    draw(chosen);
-    i = at;
+    const chosen = all[i] as Each;
+    drawn.push(chosen);
+    lastOf.set(chosen.sender, chosen.u);
   }
   return drawn;
 }

@@ -2,15 +2,7 @@
 import test from 'ava';
 import type { Seen } from '../../../actors/inspector/format.js';
 import { heat } from '../../../actors/inspector/page/heat.js';
-import {
-  beganAt,
-  PageHistory,
-  forget,
-  groupsIn,
-  isSettled,
-  lacking,
-  take,
-} from '../../../actors/inspector/page/history.js';
+import { PageHistory } from '../../../actors/inspector/page/history.js';
 import { Diagram, type DiagramFrame, spellTime } from '../../../actors/inspector/page/layout.js';
 import { sortGroups } from '../../../actors/inspector/page/panels.js';
 import { thinOut } from '../../../actors/inspector/page/thinning.js';
@@ -37,7 +29,7 @@ function deliver(t: number, p: string, id: string, pos: number): Seen {
 
 function historyOf(...records: Seen[]): PageHistory {
   const history = new PageHistory();
-  for (const record of records) take(history, record);
+  for (const record of records) history.take(record);
   return history;
 }
 
@@ -78,7 +70,7 @@ test('a multicast has an arrow to each member that delivered it or reported its 
   );
   t.is(bars.length, 1);
   t.true(bars[0]?.points.every(({ u, isSeen }) => u === 50 && isSeen));
-  t.deepEqual(lacking(history, arrows[0]!.multicast), []);
+  t.deepEqual(history.lacking(arrows[0]!.multicast), []);
 });
 
 test('a view that one process was seen to install is a bar across all its members', (t) => {
@@ -143,12 +135,12 @@ test('a multicast begins with its transmission, or with its first delivery if no
     ...{ t: 300, p: 'a#1', e: 'xmit', g: 'g', id: 'a#1:1', v: '1' },
   });
   const [queued, other] = [...history.multicasts.values()];
-  t.is(beganAt(queued!), 300);
-  t.is(beganAt(other!), 700);
-  t.deepEqual(lacking(history, queued!), ['b#2', 'c#3']);
-  t.false(isSettled(history, queued!));
-  take(history, view(800, 'a#1', 2, all));
-  t.true(isSettled(history, queued!));
+  t.is(queued!.began, 300);
+  t.is(other!.began, 700);
+  t.deepEqual(history.lacking(queued!), ['b#2', 'c#3']);
+  t.false(history.isSettled(queued!));
+  history.take(view(800, 'a#1', 2, all));
+  t.true(history.isSettled(queued!));
 });
 
 test('old events are forgotten but the current view is not; the busiest groups come first', (t) => {
@@ -156,8 +148,8 @@ test('old events are forgotten but the current view is not; the busiest groups c
     ...view(15, 'a#1', 1, all),
     g: 'quiet',
   } as Seen);
-  t.deepEqual(groupsIn(history), ['g', 'quiet']);
-  forget(history, 500);
+  t.deepEqual(history.groups(), ['g', 'quiet']);
+  history.forget(500);
   t.deepEqual(
     [...history.multicasts.values()].map(({ id }) => id),
     ['a#1:2'],
@@ -208,8 +200,8 @@ test('only as many multicasts are drawn as there is room for, each with all arro
 
 test('a sampled multicast counts for those that were left out', (t) => {
   const history = new PageHistory();
-  take(history, send(10, 'a#1:64'), 64);
-  take(history, send(20, 'a#1:65'));
+  history.take(send(10, 'a#1:64'), 64);
+  history.take(send(20, 'a#1:65'));
   t.is(layOut(history, frame).sent, 65);
 });
 
@@ -282,11 +274,11 @@ test('groups are sorted by the magnitude of their rates, but those under the poi
 test('views of two sides with the same id stay apart', (t) => {
   const history = new PageHistory();
   const same = { t: 1, e: 'view', g: 'g', v: '2', k: 2, prev: '1', joined: [], left: [] } as const;
-  take(history, { ...same, p: 'a#1', m: ['a#1', 'b#2'], dom: 'a#1', primary: true });
-  take(history, { ...same, p: 'c#3', m: ['c#3', 'd#4'], dom: '#9', side: '#9', primary: false });
-  for (const p of ['a#1', 'c#3']) take(history, { t: 2, p, e: 'xmit', g: 'g', id: `${p}:1`, v: '2' });
+  history.take({ ...same, p: 'a#1', m: ['a#1', 'b#2'], dom: 'a#1', primary: true });
+  history.take({ ...same, p: 'c#3', m: ['c#3', 'd#4'], dom: '#9', side: '#9', primary: false });
+  for (const p of ['a#1', 'c#3']) history.take({ t: 2, p, e: 'xmit', g: 'g', id: `${p}:1`, v: '2' });
   t.deepEqual(
-    [...history.multicasts.values()].map((each) => lacking(history, each)),
+    [...history.multicasts.values()].map((each) => history.lacking(each)),
     [['b#2'], ['d#4']],
   );
 });
