@@ -95,10 +95,10 @@ module.exports = {
       ...only(
         'actors',
         { path: '^actors/', pathNot: '^actors/(cli|toolkit|gateway|inspector/page|telemetry|adapters)/' },
-        ['^actors/', '^lib/', '^transport/', packages('nact', 'rxjs', 'winston', 'cbor-x')],
+        ['^actors/', '^lib/', '^transport/', packages('nact', 'rxjs', 'winston', 'cbor-x', 'ws')],
         { builtins: true },
       ),
-      comment: 'actors imports lib, transport, nact, rxjs, winston, cbor-x and node:*',
+      comment: 'actors imports lib, transport, nact, rxjs, winston, cbor-x, ws and node:*',
     },
     {
       ...only(

@@ -22,10 +22,14 @@ export interface Data {
   readonly answer: (request: PageRequest) => Promise<unknown>;
 }
 
-/** JSON with status 200, otherwise words for the user. */
-export interface HttpReply {
-  readonly status: number;
-  readonly text: string;
+/** The server answers with this status, and with the message as words for the user. */
+export class Refusal extends Error {
+  constructor(
+    readonly status: number,
+    why: string,
+  ) {
+    super(why);
+  }
 }
 
 /** The variable of the environment that sets the token. */
@@ -44,20 +48,16 @@ export function chooseToken(given: unknown, env: NodeJS.ProcessEnv): string {
   );
 }
 
-/** Answers a request from one of the server's own pages, or from a program. Never rejects. */
-export async function replyTo(request: IncomingMessage, { token, tokenAdvice, answer }: Data): Promise<HttpReply> {
+/** The JSON for a request from one of the server's own pages, or from a program. Rejects with a {@link Refusal}. */
+export async function replyTo(request: IncomingMessage, { token, tokenAdvice, answer }: Data): Promise<string> {
   if (!isSame(String(request.headers['x-inspector-token'] ?? ''), token))
-    return { status: 401, text: `Keys, jobs and locks need the inspector's token. ${tokenAdvice}` };
+    throw new Refusal(401, `Keys, jobs and locks need the inspector's token. ${tokenAdvice}`);
+  const asked = await requestIn(request);
   try {
-    const body = await bodyOf(request);
-    if (body === null) return { status: 413, text: `The inspector takes at most ${bodyBytesMax / 2 ** 20} MiB.` };
-    const asked = requestIn(body);
-    if (asked === null) return { status: 400, text: 'The request must be JSON with an action, a group and args.' };
-    return { status: 200, text: JSON.stringify((await answer(asked)) ?? null) };
+    return JSON.stringify((await answer(asked)) ?? null);
   } catch (error) {
     // no status from 500 on, since proxies replace the words of those
-    const status = error instanceof RequestFailed && error.code === 'refused' ? 403 : 422;
-    return { status, text: messageOf(error) };
+    throw new Refusal(error instanceof RequestFailed && error.code === 'refused' ? 403 : 422, messageOf(error));
   }
 }
 
@@ -67,17 +67,15 @@ function isSame(given: string, token: string): boolean {
   return timingSafeEqual(digest(given), digest(token));
 }
 
-/** Null if it is too large. It reads on to the end, since a browser takes no answer while it sends. */
-async function bodyOf(request: AsyncIterable<Buffer>): Promise<string | null> {
+/** It reads on to the end of a body that is too large, since a browser takes no answer while it sends. */
+async function requestIn(body: AsyncIterable<Buffer>): Promise<PageRequest> {
   const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const chunk of request) if ((bytes += chunk.length) <= bodyBytesMax) chunks.push(chunk);
-  return bytes > bodyBytesMax ? null : Buffer.concat(chunks).toString();
-}
-
-function requestIn(body: string): PageRequest | null {
+  for await (const chunk of body) if ((bytes += chunk.length) <= bodyBytesMax) chunks.push(chunk);
+  if (bytes > bodyBytesMax) throw new Refusal(413, `The inspector takes at most ${bodyBytesMax / 2 ** 20} MiB.`);
   const isName = (value: unknown): value is string | null => value === null || typeof value === 'string';
-  const json = ifPossible(() => JSON.parse(body) as Record<string, unknown> | null);
+  const json = ifPossible(() => JSON.parse(Buffer.concat(chunks).toString()) as Record<string, unknown> | null);
   const { node = null, group = null, action, args = null } = json ?? {};
-  return isName(node) && isName(group) && typeof action === 'string' ? { node, group, action, args } : null;
+  if (isName(node) && isName(group) && typeof action === 'string') return { node, group, action, args };
+  throw new Refusal(400, 'The request must be JSON with an action, a group and args.');
 }

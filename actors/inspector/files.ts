@@ -6,13 +6,7 @@ import { readFileSync, existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { entryOf } from '../../lib/lists.js';
-
-/** A file with its content type. */
-export interface ServedFile {
-  readonly type: string;
-  readonly body: Buffer;
-}
+import { Refusal } from './asking.js';
 
 const types: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
@@ -27,14 +21,18 @@ const compiled = fileURLToPath(new URL('../..', import.meta.url));
 const sources = path.join(compiled, '..', 'actors', 'inspector', 'page');
 
 const { resolve } = createRequire(import.meta.url);
-const cache = new Map<string, ServedFile>();
 
-/** The file at a path of the server, or null if there is none. */
-export function pageFile(address: string): ServedFile | null {
-  const where = whereIs(address);
-  if (where === null || !existsSync(where)) return null;
-  // cache only files that exist: requests for others could fill the memory
-  return entryOf(cache, where, () => ({ type: types[path.extname(where)] ?? 'text/plain', body: readFileSync(where) }));
+/** The content type and the body at an address of the server. Throws a {@link Refusal} if there is nothing. */
+export function fileAt(url: URL, traces: ReadonlyMap<string, () => string>): [type: string, body: string | Buffer] {
+  if (url.pathname === '/files') return ['application/json', JSON.stringify([...traces.keys()])];
+  if (url.pathname === '/file') {
+    const trace = traces.get(url.searchParams.get('name') ?? '');
+    if (!trace) throw new Refusal(404, 'There is no trace of this name.');
+    return ['text/plain; charset=utf-8', trace()];
+  }
+  const where = whereIs(url.pathname);
+  if (where === null || !existsSync(where)) throw new Refusal(404, 'This page does not exist.');
+  return [types[path.extname(where)] ?? 'text/plain', readFileSync(where)];
 }
 
 function whereIs(address: string): string | null {

@@ -7,13 +7,12 @@ import { checkedFlag, checkKeys, count, optional } from '../host/options/options
 import { messageOf } from '../../transport/errors.js';
 import { InvalidOption } from '../types/errors.js';
 import { hosts } from '../host/registry.js';
-import type { Host } from '../host/host.js';
 import type { NactSystem } from '../host/nact/nact-internals.js';
 import { RequestFailed } from '../operating/requests.js';
 import { chooseToken, type Data } from './asking.js';
 import { answerPage } from './data.js';
-import type { Listening, ServerOptions } from './server.js';
-import { type Vantage, vantageOf } from './vantage.js';
+import type { ServerOptions } from './server.js';
+import { vantageOf } from './vantage.js';
 import { Watching } from './watching.js';
 
 /**
@@ -88,7 +87,9 @@ const known = ['port', 'host', 'names', 'token', 'allowChanges'] as const satisf
 export function inspector(options: InspectorOptions = {}): Inspector {
   const { url, privateUrl, show, close } = openInspector(options);
   const plugin = (system: unknown): void => {
-    const host = hostOfSystem(system as NactSystem);
+    const host = hosts.get((system as NactSystem).name);
+    if (host === undefined || host.system !== system)
+      throw new InvalidOption('the inspector needs groups() before it: start(groups({ domain }), inspector({ port }))');
     show(vantageOf(host));
     url.then(
       (address) => host.log.info(`the inspector is at ${address}`),
@@ -98,48 +99,30 @@ export function inspector(options: InspectorOptions = {}): Inspector {
   return Object.assign(plugin, { url, privateUrl, close });
 }
 
-/** A running inspector. */
-export interface OpenInspector extends Pick<Inspector, 'url' | 'privateUrl' | 'close'> {
-  /**
-   * Adds a vantage point. Throws {@link InvalidOption} if another inspector observes there or if this one is closed.
-   */
-  readonly show: (from: Vantage) => void;
-}
-
 /** What the page tells its user to do. That depends on how the inspector was started. */
 const inProgram = {
   forToken: "Open the address in the inspector's privateUrl, or enter its option token or NACT_GROUPS_INSPECTOR_TOKEN.",
   forChanges: 'To change data, start it as inspector({ allowChanges: true }).',
 };
 
-/** Opens the page, which shows nothing yet. Throws {@link InvalidOption}. */
-export function openInspector(options: InspectorOptions, advice = inProgram): OpenInspector {
+/**
+ * Opens the page, which shows nothing until `show` adds a vantage point. Throws {@link InvalidOption}. So does `show`,
+ * if another inspector observes there or if this one is closed.
+ */
+export function openInspector(options: InspectorOptions, advice = inProgram) {
   const where = checked(options);
-  let listening: Listening | undefined;
-  let isClosed = false;
-  const close = (): void => {
-    isClosed = true;
-    watching.close();
-    listening?.close();
-  };
-  const watching = new Watching(close);
+  const watching = new Watching();
   const open = watching.open.bind(watching);
   const data = dataOf(watching, options, advice);
   const started = import('./server.js').then(({ listenAt }) => listenAt(where, { files: new Map(), open, data }));
-  const url = started.then((server) => {
-    listening = server;
-    if (isClosed) server.close();
-    return server.url;
+  const url = started.then(({ url, close }) => {
+    void watching.closed.promise.then(close);
+    return url;
   });
   const privateUrl = url.then((address) => `${address}#token=${encodeURIComponent(data.token)}`);
   // callers learn of the error through `url`; without a caller it must not end the process
   privateUrl.catch(() => undefined);
-  const show = (from: Vantage): void => {
-    if (isClosed)
-      throw new InvalidOption('this inspector is closed, or its systems have left their domains: create a new one');
-    watching.add(from);
-  };
-  return { url, privateUrl, show, close };
+  return { url, privateUrl, show: watching.add.bind(watching), close: watching.close.bind(watching) };
 }
 
 function dataOf(watching: Watching, { token, allowChanges = false }: InspectorOptions, advice = inProgram): Data {
@@ -156,14 +139,6 @@ function dataOf(watching: Watching, { token, allowChanges = false }: InspectorOp
       return answerPage(from.operator(), whyReadOnly, request);
     },
   };
-}
-
-function hostOfSystem(system: NactSystem): Host {
-  const host = hosts.get(system.name);
-  if (host?.system !== system) {
-    throw new InvalidOption('the inspector needs groups() before it: start(groups({ domain }), inspector({ port }))');
-  }
-  return host;
 }
 
 function checked(options: InspectorOptions): ServerOptions {

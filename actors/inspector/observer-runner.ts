@@ -11,7 +11,7 @@ import { type HeldKeys, holdKeys } from '../host/options/keys.js';
 import { resolveOptions } from '../host/options/options.js';
 import { systemRuntime } from '../host/runtime/runtime.js';
 import { openTransport } from '../node/transport-opening.js';
-import { type AdminChannel, Operator } from '../operating/operator.js';
+import { Operator } from '../operating/operator.js';
 import { RequestFailed } from '../operating/requests.js';
 import type { GroupsOptions } from '../types/options.js';
 import type { DomainSnapshot } from './format.js';
@@ -40,11 +40,28 @@ export class ObserverRunner {
   constructor(given: GroupsOptions, { isOperator = false } = {}) {
     const options = resolveOptions(given);
     const { domain, name, metadata } = options;
-    const incarnation = this.#runtime.incarnation();
-    this.observer = new Observer({ domain, name, metadata, incarnation, versions, isOperator }, this.now());
+    const clock = this.#runtime;
+    const incarnation = clock.incarnation();
+    const observer = new Observer({ domain, name, metadata, incarnation, versions, isOperator }, clock.now());
+    this.observer = observer;
     this.operator = new Operator({
-      ...knowledgeOf(this.observer, this.#runtime),
-      send: (to, message) => this.#transport?.stream(to.address, adminRpcTo(this.observer, to.incarnation, message)),
+      identity: { name, metadata },
+      clock,
+      config: () => observer.config,
+      whyUnknown() {
+        if (observer.refusal !== null)
+          return new RequestFailed('refused', `the nodes' authorize refuses this command: ${observer.refusal}`);
+        const silence = `no node of domain '${domain}' answers`;
+        const older = 'its nodes wait to form it, or run an older version of nact-groups, which ignores this request';
+        if (hearsNode(observer)) return new RequestFailed('outdated', `${silence}: ${older}`);
+        return new RequestFailed('silent', `${silence}: does one run, with the same transport and key?`);
+      },
+      distance({ incarnation }) {
+        const node = observer.nodes.get(incarnation);
+        if (!node?.shown || clock.now() - node.shownAt > shownKeptFor) return 2;
+        return node.shown.lack === '' ? 0 : 3;
+      },
+      send: (to, message) => this.#transport?.stream(to.address, adminRpcTo(observer, to.incarnation, message)),
     });
     this.opened = this.#open(options);
     this.opened.catch(() => (this.phase = 'refused'));
@@ -94,27 +111,4 @@ export class ObserverRunner {
       else this.#transport?.unicast(to, bytes);
     }
   }
-}
-
-/** What an operator learns of the domain from an observer. */
-function knowledgeOf(observer: Observer, clock: AdminChannel['clock']): Omit<AdminChannel, 'send'> {
-  const { domain, name, metadata } = observer.options;
-  return {
-    identity: { name, metadata },
-    clock,
-    config: () => observer.config,
-    whyUnknown() {
-      if (observer.refusal !== null)
-        return new RequestFailed('refused', `the nodes' authorize refuses this command: ${observer.refusal}`);
-      const silence = `no node of domain '${domain}' answers`;
-      const older = 'its nodes wait to form it, or run an older version of nact-groups, which ignores this request';
-      if (hearsNode(observer)) return new RequestFailed('outdated', `${silence}: ${older}`);
-      return new RequestFailed('silent', `${silence}: does one run, with the same transport and key?`);
-    },
-    distance({ incarnation }) {
-      const node = observer.nodes.get(incarnation);
-      if (!node?.shown || clock.now() - node.shownAt > shownKeptFor) return 2;
-      return node.shown.lack === '' ? 0 : 3;
-    },
-  };
 }

@@ -12,14 +12,15 @@
  * server alone, and none are inline.
  */
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, ServerResponse } from 'node:http';
 import { isIP, type AddressInfo, type Socket } from 'node:net';
+import type { Writable } from 'node:stream';
+import type { WebSocketServer } from 'ws';
 import { messageOf } from '../../transport/errors.js';
 import { InvalidOption } from '../types/errors.js';
-import { type Data, replyTo } from './asking.js';
-import { pageFile } from './files.js';
-import { openStream, type ServerContents, viewersMax, type Site } from './streams.js';
-import { isForSocket, openSocket, spellFrame } from './web-socket.js';
+import { type Data, Refusal, replyTo } from './asking.js';
+import { fileAt } from './files.js';
+import type { Spectator } from './watching.js';
 
 /** Where to listen. */
 export interface ServerOptions {
@@ -30,6 +31,25 @@ export interface ServerOptions {
   readonly names: readonly string[];
 }
 
+/** The contents of the server. */
+interface ServerContents {
+  /** Called when a page opens; the result is called when it closes. */
+  readonly open: (page: Spectator) => () => void;
+  /** Trace files as text, by name. */
+  readonly files: ReadonlyMap<string, () => string>;
+  /** Maps, queues and locks, if it shows a domain. */
+  readonly data?: Data;
+}
+
+/** What all requests to one server share. `streams` are the connections of the open pages. */
+type Site = ServerOptions & ServerContents & { readonly streams: Set<Writable>; readonly sockets: WebSocketServer };
+
+/** Most pages open at a time: more than anybody has tabs for one program. */
+export const viewersMax = 100;
+/** Most bytes that may wait for one page. */
+const waitingBytesMax = 1024 * 1024;
+/** A page that reads nothing for this long is disconnected, in milliseconds. */
+const stuckMillisMax = 15_000;
 /** Most time for a request to arrive, in milliseconds; then its connection is closed. */
 const requestMillisMax = 15_000;
 
@@ -45,35 +65,24 @@ const securityHeaders: Readonly<Record<string, string>> = {
   'cache-control': 'no-store',
 };
 
-/** A running server. */
-export interface Listening {
-  readonly url: string;
-  /** Closes the server and the streams of all pages. */
-  readonly close: () => void;
-}
-
 /**
  * Starts the server. Rejects with {@link InvalidOption} if it cannot listen there. The server does not keep the process
- * alive.
+ * alive. `close` also closes the streams of all pages.
  */
-export async function listenAt(options: ServerOptions, shown: ServerContents): Promise<Listening> {
+export async function listenAt(options: ServerOptions, shown: ServerContents) {
   const { port, host } = options;
-  const site: Site & ServerOptions = { ...options, ...shown, streams: new Set() };
-  const server = createServer((request, response) => {
-    try {
-      answer(site, request, response);
-    } catch (error) {
-      response.writeHead(500).end(`${messageOf(error)}\n`);
-    }
-  });
+  const { WebSocketServer } = await import('ws');
+  // a page sends nothing but the closing frame
+  const sockets = new WebSocketServer({ noServer: true, maxPayload: 1024 });
+  const site: Site = { ...options, ...shown, streams: new Set(), sockets };
+  const server = createServer((request, response) => answer(site, request, response, false));
+  // a request for any other protocol than a WebSocket for events is answered like a normal one
   server.on('upgrade', (request, socket: Socket) => {
     // the server no longer handles errors of this socket, and an unhandled one would end the process
     socket.on('error', () => socket.destroy());
-    try {
-      upgrade(site, request, socket);
-    } catch {
-      socket.destroy();
-    }
+    const response = new ServerResponse(request).setHeader('connection', 'close').on('finish', () => socket.end());
+    response.assignSocket(socket);
+    answer(site, request, response, request.headers.upgrade?.toLowerCase() === 'websocket');
   });
   server.maxConnections = 4 * viewersMax;
   server.requestTimeout = requestMillisMax;
@@ -88,54 +97,82 @@ export async function listenAt(options: ServerOptions, shown: ServerContents): P
     for (const stream of site.streams) stream.destroy();
     server.close().closeAllConnections();
   };
-  return { url: urlOf(server, host), close };
+  const bound = server.address() as AddressInfo;
+  const name = host === '0.0.0.0' || host === '::' ? 'localhost' : bound.family === 'IPv6' ? `[${host}]` : host;
+  return { url: `http://${name}:${bound.port}/`, close };
 }
 
-function urlOf(server: Server, host: string): string {
-  const { port, family } = server.address() as AddressInfo;
-  const everywhere = host === '0.0.0.0' || host === '::';
-  const shown = everywhere ? 'localhost' : family === 'IPv6' ? `[${host}]` : host;
-  return `http://${shown}:${port}/`;
-}
-
-function answer(site: Site & ServerOptions, request: IncomingMessage, response: ServerResponse): void {
+/** Answers a request, or says why not. `isSocket` is true if it asks for a WebSocket. */
+function answer(site: Site, request: IncomingMessage, response: ServerResponse, isSocket: boolean): void {
   for (const [name, value] of Object.entries(securityHeaders)) response.setHeader(name, value);
+  route(site, request, response, isSocket).catch((error: unknown) => {
+    if (response.headersSent) return void response.destroy();
+    const status = error instanceof Refusal ? error.status : 500;
+    response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(`${messageOf(error)}\n`);
+  });
+}
+
+async function route(site: Site, request: IncomingMessage, response: ServerResponse, isSocket: boolean): Promise<void> {
   if (!isOwnName(site, request.headers.host)) {
     const remedy = 'Open it by its address, or add the name to its option `names`.';
-    return refuse(response, 421, `The inspector does not know this host name. ${remedy}`);
+    throw new Refusal(421, `The inspector does not know this host name. ${remedy}`);
   }
   const url = new URL(request.url ?? '/', 'http://inspector');
-  if (url.pathname === '/ask' && site.data) return answerAsking(site.data, request, response);
-  if (request.method !== 'GET' && request.method !== 'HEAD') {
-    response.setHeader('allow', 'GET, HEAD');
-    return refuse(response, 405, 'This address answers only GET and HEAD.');
+  const data = url.pathname === '/ask' ? site.data : undefined;
+  const methods = data ? ['POST'] : ['GET', 'HEAD'];
+  if (!methods.includes(request.method ?? '')) {
+    response.setHeader('allow', methods.join(', '));
+    throw new Refusal(405, `This address answers only ${methods.join(' and ')}.`);
   }
-  if (url.pathname === '/events') return sendEvents(site, url, request, response);
-  if (url.pathname === '/files') return send(response, 'application/json', JSON.stringify([...site.files.keys()]));
-  if (url.pathname === '/file') {
-    const file = site.files.get(url.searchParams.get('name') ?? '');
-    if (!file) return refuse(response, 404, 'There is no trace of this name.');
-    return send(response, 'text/plain; charset=utf-8', file());
-  }
-  const file = pageFile(url.pathname);
-  if (file === null) return refuse(response, 404, 'This page does not exist.');
-  send(response, file.type, file.body);
+  if (url.pathname === '/events') return openStream(site, url, response, isSocket);
+  // a page of another site is refused even if it has the token. The browser's own verdict also holds behind a proxy
+  // that changes the Host header
+  const verdict = request.headers['sec-fetch-site'];
+  if (data && (verdict === undefined ? !isOwnPage(request) : verdict !== 'same-origin'))
+    throw new Refusal(403, 'Only pages of this inspector may ask it. A proxy must pass on the Host header.');
+  const [type, body] = data ? ['application/json', await replyTo(request, data)] : fileAt(url, site.files);
+  response.setHeader('content-type', type).end(body);
 }
 
-/** A page of another site is refused even if it has the token. */
-function answerAsking(data: Data, request: IncomingMessage, response: ServerResponse): void {
-  if (request.method !== 'POST') {
-    response.setHeader('allow', 'POST');
-    return refuse(response, 405, 'This address answers only POST.');
+/** Begins the stream of events to a page: through a WebSocket, or as server-sent events. */
+function openStream(site: Site, url: URL, response: ServerResponse, isSocket: boolean): void {
+  const { req: request } = response;
+  if (isSocket && !isOwnPage(request)) throw new Refusal(403, 'Only pages of this inspector can open its stream.');
+  if (site.streams.size >= viewersMax) throw new Refusal(503, `${viewersMax} pages are open already; close one first.`);
+  if (request.method === 'HEAD') throw new Refusal(405, 'A stream of events answers only GET.');
+  if (isSocket) {
+    return site.sockets.handleUpgrade(request, request.socket, Buffer.alloc(0), (socket) => {
+      socket.on('error', () => socket.terminate());
+      feed(site, url, request.socket, (event, data) => socket.send(JSON.stringify([event, data])));
+    });
   }
-  // the browser's own verdict also holds behind a proxy that changes the Host header
-  const site = request.headers['sec-fetch-site'];
-  if (site === undefined ? !isOwnPage(request) : site !== 'same-origin')
-    return refuse(response, 403, 'Only pages of this inspector may ask it. A proxy must pass on the Host header.');
-  void replyTo(request, data).then(({ status, text }) => {
-    if (status === 200) response.writeHead(status, { 'content-type': 'application/json' }).end(text);
-    else refuse(response, status, text);
+  response.writeHead(200, { 'content-type': 'text/event-stream' }).write('retry: 1000\n\n');
+  feed(site, url, response, (event, data) => response.write(`event: ${event}\ndata: ${JSON.stringify(data)}\n\n`));
+}
+
+/** Sends all events to a page from now on, as far as it takes them. `write` puts an event into the stream. */
+function feed(site: Site, { searchParams }: URL, stream: Writable, write: (event: string, data: unknown) => void) {
+  let takenAt = performance.now();
+  stream.on('drain', () => (takenAt = performance.now()));
+  const send = (event: string, data: unknown): boolean => {
+    if (stream.writableLength > waitingBytesMax) {
+      if (performance.now() - takenAt > stuckMillisMax) stream.destroy();
+      return false;
+    }
+    if (!stream.writableNeedDrain) takenAt = performance.now();
+    write(event, data);
+    return true;
+  };
+  const closed = site.open({
+    node: searchParams.get('node'),
+    group: searchParams.get('group'),
+    snapshot: (snapshot) => send('snapshot', snapshot),
+    rates: ({ rates }) => send('rates', rates),
+    records: (records) => send('records', records),
   });
+  site.streams.add(stream);
+  stream.on('close', () => site.streams.delete(stream));
+  stream.on('close', closed);
 }
 
 /** True if the Host header names this server: see the top of this file. */
@@ -143,43 +180,6 @@ export function isOwnName({ host, names }: Pick<ServerOptions, 'host' | 'names'>
   const found = /^(?:\[([\da-f:.]+)\]|([^:[\]]+))(?::\d{1,5})?$/i.exec(header ?? '');
   const name = (found?.[1] ?? found?.[2] ?? '').toLowerCase();
   return name === 'localhost' || isIP(name) > 0 || [host, ...names].some((own) => own.toLowerCase() === name);
-}
-
-function refuse(response: ServerResponse, status: number, why: string): void {
-  response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(`${why}\n`);
-}
-
-function send(response: ServerResponse, type: string, body: string | Buffer): void {
-  response.setHeader('content-type', type).end(body);
-}
-
-/** Sends the events as server-sent events. */
-function sendEvents(site: Site, url: URL, request: IncomingMessage, response: ServerResponse): void {
-  if (site.streams.size >= viewersMax) return refuse(response, 503, tooMany);
-  if (request.method === 'HEAD') return refuse(response, 405, 'A stream of events answers only GET.');
-  response.writeHead(200, { 'content-type': 'text/event-stream' });
-  response.write('retry: 1000\n\n');
-  openStream(site, url, response, (event, data) => `event: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
-}
-
-const tooMany = `${viewersMax} pages are open already; close one first.`;
-
-/** Answers a request to change the protocol. Anything but a WebSocket for events is answered like a normal request. */
-function upgrade(site: Site & ServerOptions, request: IncomingMessage, socket: Socket): void {
-  const url = new URL(request.url ?? '/', 'http://inspector');
-  const response = (): ServerResponse => {
-    const made = new ServerResponse(request);
-    made.assignSocket(socket);
-    made.setHeader('connection', 'close');
-    return made.on('finish', () => socket.end());
-  };
-  if (!isForSocket(request) || url.pathname !== '/events' || !isOwnName(site, request.headers.host)) {
-    return answer(site, request, response());
-  }
-  if (!isOwnPage(request)) return refuse(response(), 403, 'Only pages of this inspector can open its stream.');
-  if (site.streams.size >= viewersMax) return refuse(response(), 503, tooMany);
-  openSocket(request, socket);
-  openStream(site, url, socket, (event, data) => spellFrame(JSON.stringify([event, data])));
 }
 
 /**

@@ -2,13 +2,14 @@
  * Publishes what the monitored nodes show to all open pages and terminals: snapshots, rates and records. Without a
  * spectator it costs nothing: it reads no packet, makes no record and runs no timer.
  */
+import { deferred } from '../queues/deferred.js';
+import { InvalidOption } from '../types/errors.js';
 import type { RecordsMessage, Seen, DomainSnapshot } from './format.js';
-import { currentViews, listen, Monitor, seeSuspects, activityOf } from './monitor.js';
+import { clock, Monitor } from './monitor.js';
 import type { Activity } from './rates.js';
 import { snapshotOf } from './snapshot.js';
 import type { Vantage } from './vantage.js';
 import { Sampling } from './sampling.js';
-import { clock } from './view-records.js';
 
 /**
  * Time between two messages with records, in milliseconds. Snapshots and rates are sent at every few of these ticks.
@@ -35,27 +36,29 @@ interface SpectatorSlot {
   readonly spectator: Spectator;
   /** The last snapshot it received, so that it does not get the same one twice. */
   told: string;
+  /** Records that it has missed since it last took some. */
   lost: number;
 }
 
 /** The observed nodes of this process, and their spectators. */
 export class Watching {
+  /** Resolves when it is closed. That happens by itself after the last node has left its domain. */
+  readonly closed = deferred();
+  #isClosed = false;
   readonly #monitors: Monitor[] = [];
   readonly #seats = new Set<SpectatorSlot>();
   #records: Seen[] = [];
-  #lost = 0;
   #sampling: Sampling | null = null;
   #timer: NodeJS.Timeout | undefined;
   #ticks = 0;
 
-  /** `ended` is called after the last node has left its domain. */
-  constructor(readonly ended: () => void = () => undefined) {}
-
-  /** Adds a vantage point. Throws {@link InvalidOption} if another monitor is active there. */
+  /** Adds a vantage point. Throws {@link InvalidOption} if another monitor is active there, or after the end. */
   add(from: Vantage): void {
+    if (this.#isClosed)
+      throw new InvalidOption('this inspector is closed, or its systems have left their domains: create a new one');
     const monitor = new Monitor(from, this.#take.bind(this), () => this.#remove(from));
     this.#monitors.push(monitor);
-    listen(monitor, this.#sampling);
+    monitor.listen(this.#sampling);
   }
 
   /** Adds a spectator; the result removes it. */
@@ -65,7 +68,7 @@ export class Watching {
     if (this.#seats.size === 1) this.#listen(new Sampling());
     // begin with the present views; changes follow
     const now = clock();
-    const records = this.#monitors.flatMap((each) => currentViews(each, now));
+    const records = this.#monitors.flatMap((each) => each.currentViews(now));
     spectator.records({ records, every: 1, lost: 0, clock: now });
     this.#show(seat);
     return () => {
@@ -82,6 +85,8 @@ export class Watching {
   close(): void {
     this.#listen(null);
     this.#seats.clear();
+    this.#isClosed = true;
+    this.closed.resolve();
     for (const { stop } of this.#monitors.splice(0)) stop();
   }
 
@@ -89,47 +94,44 @@ export class Watching {
     const at = this.#monitors.findIndex((each) => each.from === from);
     if (at < 0) return;
     this.#monitors.splice(at, 1)[0]?.stop();
-    if (this.#monitors.length === 0) this.ended();
+    if (this.#monitors.length === 0) this.close();
   }
 
   /** Begins the work for spectators, or with null ends it. */
   #listen(sampling: Sampling | null): void {
     this.#sampling = sampling;
     this.#records = [];
-    for (const monitor of this.#monitors) listen(monitor, sampling);
+    for (const monitor of this.#monitors) monitor.listen(sampling);
     if (sampling) this.#timer = setInterval(() => this.#tick(), tickMillis).unref();
     else clearInterval(this.#timer);
   }
 
   #take(record: Seen): void {
-    if (this.#seats.size === 0) return;
-    if (this.#records.length >= recordsMax) this.#lost += 1;
-    else this.#records.push(record);
+    if (this.#records.length >= recordsMax) for (const seat of this.#seats) seat.lost += 1;
+    else if (this.#seats.size > 0) this.#records.push(record);
   }
 
   #tick(): void {
     this.#ticks += 1;
-    for (const monitor of this.#monitors) seeSuspects(monitor);
+    for (const monitor of this.#monitors) monitor.seeSuspects();
     this.#tellRecords();
     if (this.#ticks % ticksPerSnapshot === 0) for (const seat of this.#seats) this.#show(seat);
     if (this.#ticks % ticksPerRates === 0) this.#tellRates(performance.now());
   }
 
   #tellRecords(): void {
-    if (this.#records.length === 0) return;
-    const told = { records: this.#records, every: this.#sampling?.every ?? 1, lost: this.#lost, clock: clock() };
-    this.#records = [];
-    this.#lost = 0;
+    const records = this.#records.splice(0);
+    if (records.length === 0) return;
     for (const seat of this.#seats) {
-      if (seat.spectator.records({ ...told, lost: told.lost + seat.lost })) seat.lost = 0;
-      else seat.lost += told.records.length;
+      const told = { records, every: this.#sampling?.every ?? 1, lost: seat.lost, clock: clock() };
+      seat.lost = seat.spectator.records(told) ? 0 : seat.lost + records.length;
     }
   }
 
   #tellRates(now: number): void {
     this.#sampling?.review();
     for (const monitor of this.#monitors) {
-      const activity = activityOf(monitor, now);
+      const activity = monitor.activity(now);
       if (activity === null) continue;
       for (const { spectator } of this.#seats) if (this.monitorOf(spectator) === monitor) spectator.rates(activity);
     }

@@ -76,17 +76,11 @@ export class Observer {
   }
 }
 
-/** A question, and the address to which it goes; null: to all. */
-export interface ObserverQuestion {
-  readonly to: string | null;
-  readonly bytes: Uint8Array;
-}
-
 /**
  * The questions that are due: one to all nodes, and one to each node that wants to know whether the observer is where
- * it says, or for which there is an order.
+ * it says, or for which there is an order. `to` is an address, or null for all.
  */
-export function ask(observer: Observer, now: Millis): readonly ObserverQuestion[] {
+export function ask(observer: Observer, now: Millis): { to: string | null; bytes: Uint8Array }[] {
   forgetPieces(observer.pieces, now);
   if (now < observer.askAt) return [];
   observer.askAt = now + pollEvery;

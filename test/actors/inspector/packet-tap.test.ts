@@ -2,7 +2,7 @@
 import test from 'ava';
 import { PacketTap } from '../../../actors/inspector/packet-tap.js';
 import type { Seen } from '../../../actors/inspector/format.js';
-import { Monitor, activityOf } from '../../../actors/inspector/monitor.js';
+import { Monitor } from '../../../actors/inspector/monitor.js';
 import type { Vantage } from '../../../actors/inspector/vantage.js';
 import { Sampling } from '../../../actors/inspector/sampling.js';
 import { matrixOf } from '../../../lib/inspection/inspect.js';
@@ -89,16 +89,16 @@ test("a node's rate counts all its groups, also between samples, and ends when t
     packetTap.hear(bytes, net.now * 1e6);
     return 'pass';
   };
-  t.is(activityOf(observer, 0), null);
+  t.is(observer.activity(0), null);
 
   for (let i = 0; i < 6; i++) multicast(net, 'a', 'x');
   for (let i = 0; i < 4; i++) multicast(net, 'a', 'x', { group: 'h' });
   multicast(net, 'b', 'x');
   runUntil(net, () => isQuiet(net), 'all is quiet');
-  const busy = activityOf(observer, 2000);
+  const busy = observer.activity(2000);
   t.like(busy?.rates, { multicasts: 5.5, byGroup: { g: 3.5, h: 2 } });
   t.deepEqual(Object.fromEntries(busy?.bySender ?? []), { [at(net, 'a').node.self]: 5, [at(net, 'b').node.self]: 0.5 });
-  const idle = activityOf(observer, 3000);
+  const idle = observer.activity(3000);
   t.deepEqual([idle?.rates.multicasts, idle?.bySender.size], [0, 0]);
 });
 

@@ -8,8 +8,7 @@ import type { Spectator } from '../../../actors/inspector/watching.js';
 import { groups, inspector, InvalidOption, leaveDomain, memory, memoryHub } from '../../../actors/index.js';
 import { hosts } from '../../../actors/host/registry.js';
 import { outside } from '../../../actors/host/nact/nact-internals.js';
-import { isOwnName, listenAt } from '../../../actors/inspector/server.js';
-import { viewersMax } from '../../../actors/inspector/streams.js';
+import { isOwnName, listenAt, viewersMax } from '../../../actors/inspector/server.js';
 import { rememberingLogger } from '../../harness/systems.js';
 import { eventually } from '../../harness/waiting.js';
 
