@@ -157,12 +157,6 @@ export function stopped(hosts: readonly Host[]): { group: string; node: string; 
   );
 }
 
-/** A group whose replicas differ, with what they hold by node. */
-export interface Difference {
-  readonly group: string;
-  readonly states: Record<string, unknown>;
-}
-
 /** The members of each group, apart from lost shards. */
 export function membersByGroup(hosts: readonly Host[]): Map<string, LocalMember[]> {
   const all = hosts.flatMap(({ members }) => [...members.values()]);
@@ -172,13 +166,13 @@ export function membersByGroup(hosts: readonly Host[]): Map<string, LocalMember[
   );
 }
 
-/** Compares the replicas of a group that is at rest: first their states, then their timers, sends and counters. */
-export function differenceOf(group: string, members: readonly LocalMember[]): Difference | undefined {
+/** What the replicas of a group at rest hold, by node, if that differs: their states, or their timers, sends and counters. */
+export function differenceOf(members: readonly LocalMember[]): Record<string, unknown> | undefined {
   members.forEach(renewRecord);
   if (members[0]?.settings.kind !== 'replicated') return undefined;
   for (const partOf of [({ membership }: LocalMember) => membership.state, systemPartOf]) {
     if (new Set(members.map((member) => digestWith(member.host.refs, partOf(member)))).size === 1) continue;
-    return { group, states: Object.fromEntries(members.map((member) => [member.host.options.name, partOf(member)])) };
+    return Object.fromEntries(members.map((member) => [member.host.options.name, partOf(member)]));
   }
   return undefined;
 }

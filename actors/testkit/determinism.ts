@@ -22,7 +22,7 @@ import { Misused, NotDeterministic, show } from './errors.js';
 import type { Load } from './replay-process.js';
 import type { Replay, Replayed, ReplayStep, Outcome } from './replay.js';
 import { seedOf } from './seeds.js';
-import type { AmbientCall } from './ambient.js';
+import type { Call } from './calls.js';
 
 /**
  * Options of {@link expectDeterministic}.
@@ -114,7 +114,7 @@ export async function expectDeterministic<Msg>(check: DeterminismCheck<Msg>): Pr
   try {
     const steps = stepsOf(check);
     const state = encode(check.key ? new Map() : check.initialState, noRefs);
-    const whole: Replay = { steps, members, rank: 0, lag: 0, state, clock };
+    const whole: Replay = { steps, members, rank: 0, lag: 0, state };
     const first = await one(whole);
     await refuseCalls(check, first, () => two({ ...whole, rank: 1 }));
     refuseStateless(first);
@@ -126,7 +126,7 @@ export async function expectDeterministic<Msg>(check: DeterminismCheck<Msg>): Pr
         'that differs from process to process (its number, a measured time, the working directory, HOSTNAME or USER of the environment).',
     );
     compare(
-      await late({ ...whole, clock: otherClock }),
+      await late(whole),
       'At another time the same messages lead to a different state: the function reads the clock.',
     );
     compare(
@@ -193,7 +193,7 @@ async function refuseCalls<Msg>(
   { outcomes }: Replayed,
   atAnotherMember: () => Promise<Replayed>,
 ): Promise<void> {
-  const refuse = (step: number, { name, where }: Omit<AmbientCall, 'instead'>, harm: string, excuse: string): void => {
+  const refuse = (step: number, { name, where }: Call, harm: string, excuse: string): void => {
     const because = `The function calls ${name}()${harm}. The call is at ${where}. If ${excuse}, set allow: ['${name}'].`;
     throw new NotDeterministic(because, step, messages[step], null);
   };

@@ -1,8 +1,8 @@
 /** The simulated disk of a machine, with its faults. The library's real store runs on it. */
-import { normalize, sep } from 'node:path';
-import type { SimulationRandom } from '../../transport/simulation/random.js';
+import { basename, dirname, join, normalize, sep } from 'node:path';
+import { chance, integer, type SimulationRandom } from '../../transport/simulation/random.js';
+import type { FileSystem, FileLock, OpenFile } from '../disk/file-system.js';
 import { FileContents, Tree } from './disk-contents.js';
-import { Mount, type After, type DiskCall, type Device } from './disk-mount.js';
 import { Misused, show } from './errors.js';
 
 /**
@@ -41,14 +41,17 @@ export interface TestDisk {
   wipe(path?: string): void;
 }
 
-/** Which calls have to wait, and those that do. */
-interface HeldCalls {
-  readonly fits: (call: DiskCall) => boolean;
-  readonly waiting: [DiskCall, () => void][];
+/** A call that does not block its process. `path` is that under which the file was opened. */
+export interface DiskCall {
+  readonly kind: 'sync' | 'read' | 'write';
+  readonly path: string;
 }
 
+/** Calls `run` after so many simulated milliseconds. */
+type After = (millis: number, run: () => void) => void;
+
 /** A disk whose chance comes from a seed. */
-export class SimulatedDisk implements TestDisk, Device {
+export class SimulatedDisk implements TestDisk {
   capacity = Infinity;
   failsToSync = false;
   syncDelay: readonly [number, number] = [0.5, 2];
@@ -57,7 +60,7 @@ export class SimulatedDisk implements TestDisk, Device {
   isRestored = false;
   readonly locks = new Map<FileContents, Mount>();
   readonly #mounts: Mount[] = [];
-  readonly #holds = new Set<HeldCalls>();
+  readonly #holds = new Set<{ readonly fits: (call: DiskCall) => boolean; readonly waiting: (() => void)[] }>();
 
   constructor(readonly random: SimulationRandom) {}
 
@@ -81,27 +84,24 @@ export class SimulatedDisk implements TestDisk, Device {
     );
   }
 
-  get freeBytes(): number {
-    return this.capacity - this.usedBytes;
-  }
-
   holdSyncs(): () => void {
     return this.hold(({ kind }) => kind === 'sync');
   }
 
   /** Lets the calls that fit wait until the result is called. */
   hold(fits: (call: DiskCall) => boolean): () => void {
-    const hold: HeldCalls = { fits, waiting: [] };
+    const hold = { fits, waiting: [] as (() => void)[] };
     this.#holds.add(hold);
     return () => {
       this.#holds.delete(hold);
-      for (const [call, run] of hold.waiting.splice(0)) this.whenReleased(call, run);
+      for (const retry of hold.waiting.splice(0)) retry();
     };
   }
 
+  /** Calls `run` at once, or when the call is no longer held. */
   whenReleased(call: DiskCall, run: () => void): void {
     const hold = [...this.#holds].find(({ fits }) => fits(call));
-    if (hold) hold.waiting.push([call, run]);
+    if (hold) hold.waiting.push(() => this.whenReleased(call, run));
     else run();
   }
 
@@ -150,5 +150,174 @@ export class SimulatedDisk implements TestDisk, Device {
     const kept = [...this.tree.entries].filter(([each]) => !(each + sep).startsWith(prefix));
     if (path !== undefined && kept.length === this.tree.entries.size) throw this.#missing(path);
     this.tree = new Tree(kept);
+  }
+}
+
+function systemError(code: string, what: string): Error {
+  return Object.assign(new Error(`${code}: ${what}`), { code });
+}
+
+/** The file system of one process. After `kill`, its calls fail and have no effect. */
+export class Mount implements FileSystem {
+  /** Runs before each call that changes the disk. A test can end the process there. */
+  beforeChange: (() => void) | undefined;
+  #isDead = false;
+
+  constructor(
+    private readonly disk: SimulatedDisk,
+    private readonly after: After,
+    readonly now: () => number,
+  ) {}
+
+  /** Ends the process. Its locks are free, and what it wrote stays in the cache. */
+  kill(): void {
+    this.#isDead = true;
+    for (const [file, holder] of this.disk.locks) if (holder === this) this.disk.locks.delete(file);
+  }
+
+  #looking(): Tree {
+    if (this.#isDead) throw systemError('ESRCH', 'the process has ended');
+    return this.disk.tree;
+  }
+
+  #changing(): Tree {
+    if (!this.#isDead) this.beforeChange?.();
+    return this.#looking();
+  }
+
+  #file(path: string): FileContents {
+    const entry = this.#looking().get(path);
+    if (entry instanceof FileContents) return entry;
+    throw systemError(entry ? 'EISDIR' : 'ENOENT', path);
+  }
+
+  #checkDirectory(path: string): void {
+    const entry = this.#looking().get(path);
+    if (entry !== 'directory') throw systemError(entry ? 'ENOTDIR' : 'ENOENT', path);
+  }
+
+  #create(path: string, entry: FileContents | 'directory'): void {
+    this.#checkDirectory(dirname(path));
+    if (this.exists(path)) throw systemError('EEXIST', path);
+    this.#changing().change([path, entry]);
+  }
+
+  async #syncTime(path: string): Promise<void> {
+    this.#looking();
+    const [least, most] = this.disk.syncDelay;
+    await this.sleep(least + ((most - least) * integer(this.disk.random, 0, 1000)) / 1000);
+    await this.#turnOf({ kind: 'sync', path });
+  }
+
+  #turnOf(call: DiskCall): Promise<void> {
+    return new Promise((resolve) => this.disk.whenReleased(call, () => this.after(0, resolve)));
+  }
+
+  resolve(path: string): string {
+    return dirname(join(path, 'file'));
+  }
+
+  exists(path: string): boolean {
+    return !this.#isDead && this.disk.tree.get(path) !== undefined;
+  }
+
+  list(directory: string): string[] {
+    this.#checkDirectory(directory);
+    const paths = [...this.disk.tree.entries.keys()].filter((path) => dirname(path) === directory);
+    return paths.map((path) => basename(path)).sort();
+  }
+
+  checkRights(path: string): void {
+    if (!this.#looking().get(path)) throw systemError('ENOENT', path);
+  }
+
+  makeDirectory(path: string): void {
+    this.#create(path, 'directory');
+  }
+
+  removeDirectory(path: string): void {
+    if (this.list(path).length > 0) throw systemError('ENOTEMPTY', path);
+    this.#changing().change([path, undefined]);
+  }
+
+  syncDirectoryNow(path: string): void {
+    this.#checkDirectory(path);
+    const tree = this.#changing();
+    if (this.disk.failsToSync) throw systemError('EIO', 'the sync failed');
+    tree.sync(path);
+  }
+
+  async syncDirectory(path: string): Promise<void> {
+    await this.#syncTime(path);
+    this.syncDirectoryNow(path);
+  }
+
+  open(path: string, mode: 'read' | 'write' | 'create'): OpenFile {
+    if (mode === 'create') this.#create(path, new FileContents());
+    const contents = this.#file(path);
+    let isOpen = true;
+    const to = (use: 'read' | 'write'): FileContents => {
+      if (!isOpen || (use === 'write' && mode === 'read')) throw systemError('EBADF', path);
+      if (use === 'write') this.#changing();
+      else this.#looking();
+      return contents;
+    };
+    const file: OpenFile = {
+      size: () => to('read').size,
+      resize: (size) => to('write').resize(size),
+      readNow: (into, offset) => to('read').read(into, offset),
+      read: (into, offset) => this.#turnOf({ kind: 'read', path }).then(() => file.readNow(into, offset)),
+      writeNow: (bytes, offset) => {
+        if (!to('write').write(bytes, offset, this.disk.capacity - this.disk.usedBytes))
+          throw systemError('ENOSPC', path);
+      },
+      write: (bytes, offset) => this.#turnOf({ kind: 'write', path }).then(() => file.writeNow(bytes, offset)),
+      syncNow: () => {
+        to('write').sync(() => !this.disk.failsToSync || chance(this.disk.random, 0.5));
+        if (this.disk.failsToSync) throw systemError('EIO', 'the sync failed');
+      },
+      sync: () => this.#syncTime(path).then(() => file.syncNow()),
+      close: () => void (isOpen = false),
+    };
+    return file;
+  }
+
+  rename(from: string, to: string): void {
+    this.#checkDirectory(dirname(to));
+    this.#changing().change([from, undefined], [to, this.#file(from)]);
+  }
+
+  remove(path: string): void {
+    this.#file(path);
+    this.#changing().change([path, undefined]);
+  }
+
+  lock(path: string): FileLock | undefined {
+    if (!this.exists(path)) this.#create(path, new FileContents());
+    const { locks } = this.disk;
+    const file = this.#file(path);
+    if (locks.has(file)) return undefined;
+    locks.set(file, this);
+    const isInPlace = (): boolean => locks.get(file) === this && this.disk.tree.get(path) === file;
+    return {
+      isInPlace,
+      release: (remove) => {
+        if (remove && isInPlace()) this.disk.tree.change([path, undefined]);
+        if (locks.get(file) === this) locks.delete(file);
+      },
+    };
+  }
+
+  seemsLocked(path: string): boolean {
+    const entry = this.disk.tree.get(path);
+    return entry instanceof FileContents && this.disk.locks.has(entry);
+  }
+
+  sleep(millis: number): Promise<void> {
+    return new Promise((resolve) => this.after(millis, resolve));
+  }
+
+  salt(): number {
+    return integer(this.disk.random, 0, 0xffff) * 0x1_0000 + integer(this.disk.random, 0, 0xffff);
   }
 }

@@ -26,11 +26,10 @@ import { MembersStopped, Misused, NotInTime, ReplicasDiffer, show } from './erro
 import { IdleSkipper, isLong } from './idle-time.js';
 import { Machines } from './machines.js';
 import type { TestNode } from './node.js';
-import { Restores } from './restores.js';
 import { seedOf } from './seeds.js';
 import { checkFakeTimers } from './fake-timers.js';
 import { type ActorActivity, Simulation, type NetworkConditions } from './simulation.js';
-import { begin, end, goOn, runtimeOf, transportOf, type Apart, type SimulatedProcess } from './station.js';
+import { runtimeOf, transportOf, type Apart, type SimulatedProcess } from './station.js';
 
 /**
  * Options of {@link testDomain}.
@@ -171,7 +170,6 @@ export class TestDomain<Actors> {
   readonly #living = new Map<string, LivingNode<Actors>>();
   readonly #trace: Traced[] = [];
   readonly #log: string[] = [];
-  readonly #restores = new Restores(this.#trace);
   readonly #blame: Blame;
   /** The program of a node that starts, unless a deploy under way has given it the next. */
   #spawn: TestDomainOptions<Actors>['spawn'];
@@ -261,13 +259,12 @@ export class TestDomain<Actors> {
   #start(name: string, nodeName: string, apart?: Apart): TestNode<Actors> {
     if (this.#living.has(name)) throw new Misused(`a node '${name}' is running already`);
     const metadata = this.#metadataOf(name);
-    const simulation = this.#simulation;
-    const process = simulation.processOf(name);
-    begin(process, apart);
+    const process = this.#simulation.processOf(name);
+    process.begin(apart);
     systems += 1;
-    this.#restores.noteStart(this.#machines.diskOf(name), this.#living.size === 0);
-    const files = this.#machines.mount(simulation, process);
-    const runtime = runtimeOf(simulation, process, files, this.options.groups?.quorum === 'verified-deaths');
+    if (this.#living.size === 0) this.#machines.noteBoot(this.#trace);
+    const files = this.#machines.mount(process);
+    const runtime = runtimeOf(process, files, this.options.groups?.quorum === 'verified-deaths');
     const plugin = groupsIn(
       {
         quorum: 'majority',
@@ -275,7 +272,7 @@ export class TestDomain<Actors> {
         ...(metadata && { metadata }),
         domain: 'test',
         name: nodeName,
-        transport: transportOf(simulation, process),
+        transport: transportOf(process),
         logger: this.#logger(name),
         trace: (record) => {
           this.#trace.push(record.e === 'gauge' ? { ...record, rss: 0 } : record);
@@ -321,7 +318,7 @@ export class TestDomain<Actors> {
   crash(node: string | TestNode<Actors>): void {
     const { name, process, host, system } = this.#find(node);
     this.#living.delete(name);
-    end(this.#simulation, process);
+    process.end();
     this.#machines.kill(name);
     for (const actor of actorsUnder(host.system)) (actor as { afterStop?: unknown }).afterStop = () => undefined;
     endHost(host, new Error(`node ${name} has crashed`));
@@ -381,7 +378,7 @@ export class TestDomain<Actors> {
   /** Lets a paused process continue. */
   resume(node: string | TestNode<Actors>): void {
     const { process } = this.#find(node);
-    if (process.paused) goOn(process);
+    if (process.paused) process.resume();
   }
 
   /**
@@ -483,8 +480,8 @@ export class TestDomain<Actors> {
    */
   async expectConverged(within = withinDefault): Promise<void> {
     const compare = (group: string, members: readonly LocalMember[]): void => {
-      const differs = differenceOf(group, members);
-      if (differs) this.#check(false, new ReplicasDiffer(group, differs.states, this.seed));
+      const states = differenceOf(members);
+      if (states) this.#check(false, new ReplicasDiffer(group, states, this.seed));
     };
     const isQuiet = await this.#untilAtRest(within, compare);
     const hosts = this.#hosts;
@@ -537,7 +534,7 @@ export class TestDomain<Actors> {
 
   #check(quiesced: boolean, difference?: ReplicasDiffer): Report {
     const alive = [...this.#living.values()].map(({ id }) => id);
-    const runs = this.#restores.runs();
+    const runs = this.#machines.runsOf(this.#trace);
     const report = check(runs.pop() ?? [], { quiesced, alive, oneClock: true });
     const earlier = runs.flatMap((run) => check(run, { alive: [], oneClock: true }).violations);
     const error = this.#blame.errorOf([...earlier, ...report.violations], difference);

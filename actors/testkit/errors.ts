@@ -194,9 +194,6 @@ const showMax = 400;
 const linesMax = 8;
 
 function lastLines(log: readonly string[]): string {
-  if (log.length === 0) return '';
-  return `\n\nThe last warnings:${log
-    .slice(-linesMax)
-    .map((line) => `\n  ${line}`)
-    .join('')}`;
+  const lines = log.slice(-linesMax).map((line) => `\n  ${line}`);
+  return log.length === 0 ? '' : `\n\nThe last warnings:${lines.join('')}`;
 }

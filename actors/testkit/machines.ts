@@ -1,10 +1,9 @@
 /** Maps the nodes of a test to simulated machines, each with one disk. */
 import { schedule } from '../../transport/simulation/event-queue.js';
-import type { Medium } from '../../transport/simulation/medium.js';
 import { createRandom, fork, type SimulationRandom } from '../../transport/simulation/random.js';
 import { entryOf } from '../../lib/lists.js';
-import type { Mount } from './disk-mount.js';
-import { SimulatedDisk } from './disk.js';
+import type { Traced } from '../../lib/trace/format.js';
+import { type Mount, SimulatedDisk } from './disk.js';
 import { Misused, show } from './errors.js';
 import type { SimulatedProcess } from './station.js';
 
@@ -13,6 +12,8 @@ export class Machines {
   readonly #random: SimulationRandom;
   readonly #disks = new Map<string, SimulatedDisk>();
   readonly #mounts = new Map<string, Mount>();
+  /** Each start after all nodes were down: its place in the trace, and the disks on which they came back. */
+  readonly #boots: { readonly at: number; readonly disks: Map<SimulatedDisk, 'restored' | 'empty' | 'kept'> }[] = [];
 
   constructor(
     seed: number,
@@ -29,14 +30,34 @@ export class Machines {
     return entryOf(this.#disks, this.machineOf(node), () => new SimulatedDisk(fork(this.#random)));
   }
 
+  /** Call it before the first node starts, and before each that starts after all were down. */
+  noteBoot({ length }: readonly Traced[]): void {
+    this.#boots.push({ at: length, disks: new Map() });
+  }
+
+  /**
+   * The trace, cut at each restore: all nodes were down, and each has come back on a backup or on an empty disk. A
+   * restore gives up what came after its backup. So the checker takes what follows it for a run of its own.
+   */
+  runsOf(trace: readonly Traced[]): Traced[][] {
+    const cuts = this.#boots.flatMap(({ at, disks }) => {
+      const kinds = new Set(disks.values());
+      return kinds.has('restored') && !kinds.has('kept') ? at : [];
+    });
+    return [0, ...cuts].map((from, i) => trace.slice(from, cuts[i]));
+  }
+
   /** The file system of a new incarnation. It outlasts the transport, which a leaving node may close first. */
-  mount(medium: Medium<SimulatedProcess>, process: SimulatedProcess): Mount {
+  mount(process: SimulatedProcess): Mount {
+    const disk = this.diskOf(process.name);
+    const { disks } = this.#boots.at(-1)!;
+    if (!disks.has(disk)) disks.set(disk, disk.isRestored ? 'restored' : disk.files().length > 0 ? 'kept' : 'empty');
+    disk.isRestored = false;
     this.kill(process.name);
-    const mount = this.diskOf(process.name).mount(
-      (millis, run) => {
-        schedule(medium.agenda, medium.now + millis, () => (process.paused ? void process.overdue.push(run) : run()));
-      },
-      () => medium.now,
+    const { world } = process;
+    const mount = disk.mount(
+      (millis, run) => schedule(world.agenda, world.now + millis, () => process.whenRunning(run)),
+      () => world.now,
     );
     this.#mounts.set(process.name, mount);
     return mount;

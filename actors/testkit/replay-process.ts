@@ -4,15 +4,14 @@
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { wrapSources } from './ambient.js';
-import { wrapOutward } from './outward.js';
+import { wrapOutward, wrapSources } from './calls.js';
 import type { Reducer, Replay } from './replay.js';
 
 /** What the process loads before its first replay. */
 export interface Load {
   readonly module: string;
   readonly name: string;
-  /** `Date.now()` while the module loads. */
+  /** `Date.now()` in this process. */
   readonly clock: number;
   /** The working directory after the module has loaded; null keeps that of the parent. */
   readonly directory: string | null;

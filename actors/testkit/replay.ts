@@ -15,14 +15,12 @@ import type { NactRef } from '../host/nact/nact-internals.js';
 import { hosts, memberBehind } from '../host/registry.js';
 import { createRandom } from '../member/random.js';
 import { multicast } from '../members.js';
-import type { ReplicatedContext } from '../types/composing.js';
+import { type ReplicatedContext, sendTo, type SendTarget } from '../types/composing.js';
 import type { Context } from '../types/context.js';
 import type { Member, View } from '../types/views.js';
-import { noRefs } from '../codec/wire-format.js';
-import { noteCall, watched, wrapSources, type AmbientCall } from './ambient.js';
+import { noRefs, type RefCodec } from '../codec/wire-format.js';
+import { type Call, type Calls, noteCall, noteOutward, watched, wrapSources } from './calls.js';
 import { show } from './errors.js';
-import { noteOutward, type OutwardCall, watchedOutward } from './outward.js';
-import { type RecordedEffect, recordingInto } from './recorded-effects.js';
 
 /** A message of a replay, with the parts of its context that are the same at all members. */
 export interface ReplayStep {
@@ -46,8 +44,13 @@ export interface Replay {
   readonly lag: number;
   /** The encoded state before the first step. */
   readonly state: Uint8Array;
-  /** `Date.now()` during the whole replay. */
-  readonly clock: number;
+}
+
+/** A call of `ctx.send`, `ctx.after` or `ctx.cancel`. */
+interface RecordedEffect {
+  /** Equal for equal calls. */
+  readonly digest: string;
+  readonly shown: string;
 }
 
 /** What has happened in one step. */
@@ -58,13 +61,13 @@ export interface Outcome {
   /** The sends, timers and cancellations. A step that throws has none. */
   readonly effects: readonly RecordedEffect[];
   /** The plain messages, and the timers that were still pending when the function returned. */
-  readonly outward: readonly Pick<OutwardCall, 'name' | 'where'>[];
+  readonly outward: readonly Call[];
   /** What the function threw, or null if it returned a state. */
   readonly thrown: string | null;
   /** True if the function waited for `Date`. */
   readonly hasWaited: boolean;
   /** The first call of each kind whose result differs between replicas. */
-  readonly calls: readonly AmbientCall[];
+  readonly calls: Calls['ambient'];
 }
 
 /** The result of a replay. */
@@ -87,12 +90,10 @@ const timeStep = 1000;
  */
 const looksMax = 100_000;
 
-let clock: number | undefined;
 let looks = 0;
 
-/** Stops `Date` at the time of the replay. Call this before the module with the function loads. */
+/** Stops `Date` at this time. Call this before the module with the function loads. */
 export function holdClock(at: number): void {
-  clock = at;
   looks = 0;
   const held = (): number => {
     looks += 1;
@@ -102,7 +103,7 @@ export function holdClock(at: number): void {
           'for it never ends: use ctx.time, and do not wait',
       );
     }
-    return clock ?? at;
+    return at;
   };
   const now = (): number => {
     noteCall('Date.now', 'ctx.time', now);
@@ -126,7 +127,6 @@ export function holdClock(at: number): void {
 
 /** Applies all messages. If the function throws at a message, the state stays as it was. */
 export async function replay(f: Reducer, what: Replay): Promise<Replayed> {
-  clock = what.clock;
   const unwrap = wrapSources();
   spies.multicast = () => noteOutward(multicast, { name: 'multicast' });
   try {
@@ -147,21 +147,19 @@ async function replaySteps(f: Reducer, { steps, members, rank, lag, state }: Rep
     const time = timeOfFirst + (isTotal ? timeStep * index : timeStep * place + lag);
     const asked: RecordedEffect[] = [];
     const ctx = { ...contextOf(view, from, index, position, time), ...recordingInto(asked) };
-    const done: OutwardCall[] = [];
-    const made: AmbientCall[] = [];
+    const calls: Calls = { ambient: [], outward: [] };
     const g = actor ? keyed(f, actor) : f;
     let result: Omit<Outcome, 'outward' | 'hasWaited' | 'calls'>;
     looks = 0;
     try {
-      const apply = (): unknown => g.call(ctx, now, decode(message, noRefs), ctx);
-      now = await watched.run(made, () => watchedOutward.run(done, apply));
+      now = await watched.run(calls, () => g.call(ctx, now, decode(message, noRefs), ctx));
       result = { digest: digestWith(noRefs, now), shown: show(now), effects: [...asked], thrown: null };
     } catch (error) {
       const thrown = String(error);
       result = { digest: `threw ${thrown}`, shown: `it threw ${thrown}; state ${show(now)}`, effects: [], thrown };
     }
-    const outward = done.filter((call) => !isHarmless(call, ctx)).map(({ name, where }) => ({ name, where }));
-    outcomes.push({ ...result, outward, hasWaited: looks > looksMax, calls: [...made] });
+    const outward = calls.outward.filter((call) => !isHarmless(call, ctx)).map(({ name, where }) => ({ name, where }));
+    outcomes.push({ ...result, outward, hasWaited: looks > looksMax, calls: [...calls.ambient] });
   }
   try {
     return { outcomes, state: encode(now, noRefs) };
@@ -188,11 +186,40 @@ function keyed(f: Reducer, { key, initial }: NonNullable<ReplayStep['actor']>): 
  * True for a timer that is over, a reply, and a message to an actor that surely belongs to this process alone. An actor
  * of a system without a domain may stand in for a group.
  */
-function isHarmless({ target, isOver }: OutwardCall, { sender, parent }: Context): boolean {
+function isHarmless({ target, isOver }: Calls['outward'][number], { sender, parent }: Context): boolean {
   if (isOver) return isOver();
   if (target === sender || target === parent) return true;
   const ref = target as NactRef | undefined;
   return ref?.type === 'actor' && hosts.has(ref.system.name) && memberBehind(ref) === undefined;
+}
+
+/** Refs by their names: the rest of a ref differs from process to process. */
+const refsByName: RefCodec = { ...noRefs, isRef: (value) => 'system' in value && 'type' in value, pack: nameOf };
+
+function nameOf(target: unknown): string {
+  const { name, type } = Object(target) as { readonly name?: unknown; readonly type?: unknown };
+  return [target, name, type].find((each) => typeof each === 'string') ?? 'a target';
+}
+
+/**
+ * `ctx.send`, `ctx.after` and `ctx.cancel`. They only record their arguments, so that replays can be compared, and throw at a
+ * message that cannot be encoded, as the real ones do. A module may have no refs in this check, so any target will do.
+ */
+function recordingInto(effects: RecordedEffect[]): Pick<ReplicatedContext<unknown>, 'send' | 'after' | 'cancel'> {
+  const record = (call: string, ...args: unknown[]): void => {
+    encode(args, refsByName);
+    effects.push({ digest: digestWith(refsByName, [call, args]), shown: `ctx.${call}(${args.map(show).join(', ')})` });
+  };
+  return {
+    send(target, message) {
+      const redirected = (target as Partial<SendTarget<unknown>> | undefined)?.[sendTo]?.(message);
+      if (redirected) record('send', redirected.group, redirected.message);
+      else record('send', nameOf(target), message);
+    },
+    after: (millis, message, options) =>
+      record('after', millis, message, ...(options?.name === undefined ? [] : [{ name: options.name }])),
+    cancel: (name) => record('cancel', name),
+  };
 }
 
 function viewOf(names: readonly string[], rank: number): View {

@@ -1,9 +1,6 @@
 /** Seeds: the choice of a run, and runs with many seeds. */
 import { Misused, seedVariable } from './errors.js';
 
-/** The seed if none is given: the run is then the same each time. */
-const seedDefault = 1;
-
 /** The seed in the environment, or undefined. Throws {@link Misused}. */
 function seedInEnvironment(): number | undefined {
   const text = process.env[seedVariable];
@@ -18,9 +15,9 @@ function checked(seed: number, what: string): number {
   return seed;
 }
 
-/** The seed of a run. Throws {@link Misused}. */
+/** The seed of a run. Without any it is 1, so the run is the same each time. Throws {@link Misused}. */
 export function seedOf(seed: number | undefined): number {
-  return seed === undefined ? (seedInEnvironment() ?? seedDefault) : checked(seed, 'seed');
+  return seed === undefined ? (seedInEnvironment() ?? 1) : checked(seed, 'seed');
 }
 
 /**

@@ -11,7 +11,7 @@ import { resumeStreams, type Medium } from '../../transport/simulation/medium.js
 import { cut, mend, type NetworkRule, Network } from '../../transport/simulation/network.js';
 import { chance, createRandom, fork, type SimulationRandom } from '../../transport/simulation/random.js';
 import { budgetMillis } from '../host/runtime/run-loop.js';
-import { post, SimulatedProcess } from './station.js';
+import { SimulatedProcess } from './station.js';
 import { VirtualTimers } from './virtual-timers.js';
 
 /**
@@ -55,7 +55,7 @@ export class Simulation implements Medium<SimulatedProcess> {
   readonly options: Medium<SimulatedProcess>['options'];
   readonly counters = { packets: 0 };
   readonly onSend: Medium<SimulatedProcess>['onSend'] = new Set();
-  readonly post = post;
+  readonly post: Medium<SimulatedProcess>['post'] = (process, event) => process.post(event);
   /** What has to settle before time goes on. */
   readonly holds: Promise<unknown>[] = [];
   /** The clock of the network and of the protocol. It stands still while idle time is skipped. */
@@ -147,7 +147,7 @@ export class Simulation implements Medium<SimulatedProcess> {
   processOf(name: string): SimulatedProcess {
     const known = this.processes.find((process) => process.name === name);
     if (known) return known;
-    const process = new SimulatedProcess(name);
+    const process = new SimulatedProcess(name, this);
     this.processes.push(process);
     this.#cutSides();
     return process;

@@ -5,7 +5,7 @@
  * continues, the overdue timers fire first, and then it receives what its sockets hold, as in an event loop.
  */
 import type { Found, NodeEvent } from '../../lib/events.js';
-import type { Transport, TransportFactory, TransportHandlers } from '../../transport/transport.js';
+import type { TransportFactory, TransportHandlers } from '../../transport/transport.js';
 import { schedule } from '../../transport/simulation/event-queue.js';
 import {
   dropStreams,
@@ -23,32 +23,6 @@ import type { FileSystem } from '../disk/file-system.js';
 import { afterCallback } from '../host/runtime/run-loop.js';
 import type { Runtime, Timer } from '../host/runtime/runtime.js';
 import type { VirtualTimer, VirtualTimers } from './virtual-timers.js';
-
-/** A process with all its mutable state. It does not run until {@link begin}. */
-export class SimulatedProcess implements Station {
-  address: string;
-  node: object | null = null;
-  incarnation = 0;
-  paused = false;
-  readonly machineGone: boolean = false;
-  inbox: NodeEvent[] = [];
-  livenessConnections: readonly string[] = [];
-  /** True if it has a machine to itself, so that only the network tells it anything about the others. */
-  isApart = false;
-  /** The earlier processes of such a machine whose end its system can confirm, by identity. */
-  predecessors: string[] = [];
-  /** The milliseconds that its clocks have lost. In a sleep, only the monotonic one stands still. */
-  readonly lost = { monotonic: 0, wall: 0 };
-  handlers: TransportHandlers | undefined;
-  /** Timers and turns that came due during a pause. */
-  overdue: (() => void)[] = [];
-  /** Callbacks for the results of connection attempts, by address. */
-  readonly probes = new Map<string, ((found: Found) => void)[]>();
-
-  constructor(readonly name: string) {
-    this.address = addressOf(name);
-  }
-}
 
 /** Largest datagram of a simulated socket, as on a loopback interface, and size of its receive buffer, in bytes. */
 const datagramBytesMax = 60_000;
@@ -69,61 +43,111 @@ export interface Apart {
   readonly isSameSystem?: boolean | undefined;
 }
 
-/** Starts an incarnation of the process. */
-export function begin(process: SimulatedProcess, apart?: Apart): void {
-  process.isApart = apart !== undefined;
-  process.address = addressOf(apart?.port === undefined ? process.name : `${process.name}#${apart.port}`);
-  if (!apart?.isSameSystem) process.predecessors = [];
-  process.node = process;
-  process.incarnation += 1;
+/** What the runtimes of a simulation share. */
+interface World extends Medium<SimulatedProcess> {
+  readonly timers: VirtualTimers;
+  readonly holds: Promise<unknown>[];
+  readonly workClock: () => number;
+  incarnations: number;
 }
 
-/** Ends an incarnation. Its connections break, as when a process ends. */
-export function end(medium: Medium<SimulatedProcess>, process: SimulatedProcess): void {
-  if (process.node === null) return;
-  process.predecessors.push(identityOf(process));
-  process.node = null;
-  process.incarnation += 1;
-  process.paused = false;
-  process.inbox = [];
-  process.overdue = [];
-  process.handlers = undefined;
-  process.probes.clear();
-  dropStreams(medium, process);
-}
+/** A process with all its mutable state. It does not run until {@link SimulatedProcess.begin}. */
+export class SimulatedProcess implements Station {
+  address: string;
+  node: object | null = null;
+  incarnation = 0;
+  paused = false;
+  readonly machineGone: boolean = false;
+  inbox: NodeEvent[] = [];
+  livenessConnections: readonly string[] = [];
+  /** True if it has a machine to itself, so that only the network tells it anything about the others. */
+  isApart = false;
+  /** The earlier processes of such a machine whose end its system can confirm, by identity. */
+  predecessors: string[] = [];
+  /** The milliseconds that its clocks have lost. In a sleep, only the monotonic one stands still. */
+  readonly lost = { monotonic: 0, wall: 0 };
+  handlers: TransportHandlers | undefined;
+  /** Timers and turns that came due during a pause. */
+  overdue: (() => void)[] = [];
+  /** Callbacks for the results of connection attempts, by address. */
+  readonly probes = new Map<string, ((found: Found) => void)[]>();
 
-/** Passes an event of the network to the process. */
-export function post(process: SimulatedProcess, event: NodeEvent): void {
-  if (process.node === null) return;
-  if (process.paused) process.inbox.push(event);
-  else take(process, event);
-}
+  constructor(
+    readonly name: string,
+    readonly world: World,
+  ) {
+    this.address = addressOf(name);
+  }
 
-function take({ handlers, probes }: SimulatedProcess, event: NodeEvent): void {
-  if (event.kind === 'datagram') handlers?.datagram(event.bytes, event.from);
-  else if (event.kind === 'stream') handlers?.stream(event.bytes, event.from);
-  else if (event.kind === 'stream-down') handlers?.streamDown(event.to, 'the connection broke', event.wasUp ?? false);
-  else if (event.kind === 'probed') {
-    for (const resolve of probes.get(event.to) ?? []) resolve(event.found);
-    probes.delete(event.to);
+  /** Identifies this incarnation of the process for others that ask whether it has ended. */
+  get identity(): string {
+    return `${this.name} ${this.incarnation}`;
+  }
+
+  /** Starts an incarnation of the process. */
+  begin(apart?: Apart): void {
+    this.isApart = apart !== undefined;
+    this.address = addressOf(apart?.port === undefined ? this.name : `${this.name}#${apart.port}`);
+    if (!apart?.isSameSystem) this.predecessors = [];
+    this.node = this;
+    this.incarnation += 1;
+  }
+
+  /** Ends an incarnation. Its connections break, as when a process ends. */
+  end(): void {
+    if (this.node === null) return;
+    this.predecessors.push(this.identity);
+    this.node = null;
+    this.incarnation += 1;
+    this.paused = false;
+    this.inbox = [];
+    this.overdue = [];
+    this.handlers = undefined;
+    this.probes.clear();
+    dropStreams(this.world, this);
+  }
+
+  /** Runs something now, or after the pause. */
+  whenRunning(run: () => void): void {
+    if (this.paused) this.overdue.push(run);
+    else run();
+  }
+
+  /** Takes an event of the network. */
+  post(event: NodeEvent): void {
+    if (this.node === null) return;
+    if (this.paused) this.inbox.push(event);
+    else this.#take(event);
+  }
+
+  #take(event: NodeEvent): void {
+    const { handlers, probes } = this;
+    if (event.kind === 'datagram') handlers?.datagram(event.bytes, event.from);
+    else if (event.kind === 'stream') handlers?.stream(event.bytes, event.from);
+    else if (event.kind === 'stream-down') handlers?.streamDown(event.to, 'the connection broke', event.wasUp ?? false);
+    else if (event.kind === 'probed') {
+      for (const resolve of probes.get(event.to) ?? []) resolve(event.found);
+      probes.delete(event.to);
+    }
+  }
+
+  /** Continues after a pause. */
+  resume(): void {
+    this.paused = false;
+    for (const run of this.overdue.splice(0)) run();
+    for (const event of this.inbox.splice(0)) this.#take(event);
   }
 }
 
-/** Continues after a pause. */
-export function goOn(process: SimulatedProcess): void {
-  process.paused = false;
-  for (const run of process.overdue.splice(0)) run();
-  for (const event of process.inbox.splice(0)) take(process, event);
-}
-
 /** The transport of a process. */
-export function transportOf(medium: Medium<SimulatedProcess>, process: SimulatedProcess): TransportFactory {
+export function transportOf(process: SimulatedProcess): TransportFactory {
+  const medium = process.world;
   return async (_domain, handlers) => {
     process.handlers = handlers;
     const { incarnation } = process;
     /** False once this incarnation has ended: nothing that it sends is heard. */
     const isAlive = (): boolean => process.incarnation === incarnation;
-    const transport: Transport = {
+    return {
       address: process.address,
       isLocal: !process.isApart,
       isProtected: process.isApart,
@@ -159,42 +183,28 @@ export function transportOf(medium: Medium<SimulatedProcess>, process: Simulated
           if (!isAlive()) return resolve();
           // deliver what was written before
           schedule(medium.agenda, medium.now + 2 * medium.options.delayMax, () => {
-            if (isAlive()) end(medium, process);
+            if (isAlive()) process.end();
             resolve();
           });
         }),
     };
-    return transport;
   };
-}
-
-/** Identifies this incarnation of the process for others that ask whether it has ended. */
-function identityOf({ name, incarnation }: SimulatedProcess): string {
-  return `${name} ${incarnation}`;
-}
-
-/** What the runtimes of a simulation share. */
-interface World extends Medium<SimulatedProcess> {
-  readonly timers: VirtualTimers;
-  readonly holds: Promise<unknown>[];
-  readonly workClock: () => number;
-  incarnations: number;
 }
 
 /**
  * The scheduler, the clock and the random numbers of one incarnation, and what the shared machine reports about other
  * processes. Unless `isOneMachine`, the far side of a partition stands for other machines.
  */
-export function runtimeOf(medium: World, process: SimulatedProcess, files: FileSystem, isOneMachine: boolean): Runtime {
+export function runtimeOf(process: SimulatedProcess, files: FileSystem, isOneMachine: boolean): Runtime {
+  const { world: medium, incarnation: ownIncarnation } = process;
   const random = fork(medium.random);
-  const { incarnation: ownIncarnation } = process;
   const { timers } = medium;
   const inline = (run: () => void): void =>
     afterCallback(() => (process.paused ? process.overdue.push(() => inline(run)) : run()));
   const mayBe = (other: SimulatedProcess, identity: string): boolean =>
     !isOneMachine && isStreamCut(medium.network, process.address, other.address)
       ? identity.startsWith(`${other.name} `)
-      : other.node !== null && identityOf(other) === identity;
+      : other.node !== null && other.identity === identity;
   const runtime: Runtime = {
     isVirtual: true,
     hold: (promise) => void medium.holds.push(promise),
@@ -223,7 +233,7 @@ export function runtimeOf(medium: World, process: SimulatedProcess, files: FileS
     random: (limit) => integer(random, 0, limit - 1),
     incarnation: () => (medium.incarnations += 1),
     files,
-    process: identityOf(process),
+    process: process.identity,
     isDead: (identity) =>
       process.isApart
         ? process.predecessors.includes(identity)

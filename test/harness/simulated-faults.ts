@@ -6,7 +6,8 @@ import { type ControlMessage, controlMessage } from '../../lib/membership/messag
 import { Reader } from '../../lib/wire/bytes.js';
 import { readHeader, readSection, Section } from '../../lib/wire/packet.js';
 import { schedule } from '../../transport/simulation/event-queue.js';
-import { deliverHeld, severStream } from '../../transport/simulation/medium.js';
+import { severStream } from '../../transport/simulation/medium.js';
+import { deliverHeld } from './held-packets.js';
 import {
   cut,
   isStreamCut,

@@ -13,7 +13,6 @@ import {
   breakStream,
   connectionOf,
   datagramDelays,
-  interception,
   isCut,
   isStreamCut,
   sendOnStream,
@@ -101,7 +100,13 @@ export function sendDatagram<S extends Station>(medium: Medium<S>, packet: Simul
   for (const delay of datagramDelays(medium.network, packet)) arriveLater(medium, packet, peer, delay);
 }
 
-function arriveLater<S extends Station>(medium: Medium<S>, packet: SimulatedPacket, peer: S, delay: number): void {
+/** Has a datagram arrive after this delay, unless a partition or a full socket keeps it out. */
+export function arriveLater<S extends Station>(
+  medium: Medium<S>,
+  packet: SimulatedPacket,
+  peer: S,
+  delay: number,
+): void {
   after(medium, delay, () => {
     if (isCut(medium.network, packet.from, packet.to) || peer.address !== packet.to) return;
     if (peer.paused && queuedBytes(peer) > medium.options.socketBytes) return;
@@ -110,17 +115,7 @@ function arriveLater<S extends Station>(medium: Medium<S>, packet: SimulatedPack
 }
 
 function queuedBytes({ inbox }: Station): number {
-  let bytes = 0;
-  for (const event of inbox) if (event.kind === 'datagram') bytes += event.bytes.length;
-  return bytes;
-}
-
-/** Delivers a packet that a rule has held. No rule sees it again. */
-export function deliverHeld<S extends Station>(medium: Medium<S>, packet: SimulatedPacket): void {
-  const peer = processAt(medium, packet.to);
-  if (peer === undefined) return;
-  if (packet.kind !== 'stream') return arriveLater(medium, packet, peer, medium.options.delayMin);
-  arriveOnStream(medium, packet, medium.now + medium.options.delayMin);
+  return inbox.reduce((bytes, event) => bytes + (event.kind === 'datagram' ? event.bytes.length : 0), 0);
 }
 
 // Streams ---------------------------------------------------------------------------------------------------------
@@ -133,14 +128,21 @@ export function sendStream<S extends Station>(medium: Medium<S>, process: S, to:
 }
 
 function sendStreamPacket<S extends Station>(medium: Medium<S>, packet: SimulatedPacket): void {
+  const { from, to } = packet;
   const fate = sendOnStream(medium.network, packet, medium.now);
   if (fate.kind === 'arrives') arriveOnStream(medium, packet, fate.at);
   else if (fate.kind === 'stalls' && fate.first) {
-    after(medium, medium.options.streamPatience, () => loseTouch(medium, packet.from, packet.to, fate.epoch));
+    // a stream that has stalled for too long breaks at both ends
+    after(medium, medium.options.streamPatience, () => {
+      const { epoch, stalled } = connectionOf(medium.network, from, to);
+      if (epoch === fate.epoch && stalled.length > 0 && isStreamCut(medium.network, from, to))
+        severStream(medium, from, to);
+    });
   }
 }
 
-function arriveOnStream<S extends Station>(medium: Medium<S>, packet: SimulatedPacket, at: number): void {
+/** Has a stream message arrive at this time, unless its stream breaks before. */
+export function arriveOnStream<S extends Station>(medium: Medium<S>, packet: SimulatedPacket, at: number): void {
   const { epoch } = connectionOf(medium.network, packet.from, packet.to);
   schedule(medium.agenda, at, () => {
     if (connectionOf(medium.network, packet.from, packet.to).epoch !== epoch) return;
@@ -159,13 +161,6 @@ export function severStream<S extends Station>(medium: Medium<S>, a: string, b: 
   breakStream(medium.network, a, b);
   notifyStreamDown(medium, a, b, true);
   notifyStreamDown(medium, b, a, true);
-}
-
-/** A stream that has stalled for too long breaks at both ends. */
-function loseTouch<S extends Station>(medium: Medium<S>, a: string, b: string, epoch: number): void {
-  const connection = connectionOf(medium.network, a, b);
-  if (connection.epoch !== epoch || connection.stalled.length === 0 || !isStreamCut(medium.network, a, b)) return;
-  severStream(medium, a, b);
 }
 
 /** Has streams go on where they stalled. Call it when partitions have ended. */
@@ -221,12 +216,15 @@ export function probe<S extends Station>(medium: Medium<S>, process: S, to: stri
       if (process.incarnation === incarnation) medium.post(process, { kind: 'probed', to, found });
     });
   after(medium, between(medium.random, delayMin, delayMax), () => {
-    const found = interception(medium.network, process.address, to) ?? machineAnswer(medium, process.address, to);
+    const found = answerTo(medium, process.address, to);
     answer(found === 'silence' ? streamPatience : between(medium.random, delayMin, delayMax), found);
   });
 }
 
-function machineAnswer<S extends Station>({ processes, network }: Medium<S>, from: string, to: string): Found {
+/** A middlebox may answer in the place of the machine. */
+function answerTo<S extends Station>({ processes, network }: Medium<S>, from: string, to: string): Found {
+  const intercepted = Array.from(network.middleboxes, (box) => box.answer?.(from, to)).find(Boolean);
+  if (intercepted) return intercepted;
   const target = processes.find(({ address }) => withoutPort(address) === withoutPort(to));
   if (target === undefined || target.machineGone || isStreamCut(network, from, to)) return 'silence';
   return target.node === null || target.address !== to ? 'nobody' : 'somebody';

@@ -69,11 +69,6 @@ export function withoutPort(address: string): string {
   return mark < 0 ? address : address.slice(0, mark);
 }
 
-/** What a middlebox answers in the place of the process at `to`, if one does. */
-export function interception({ middleboxes }: Network, from: string, to: string): Found | undefined {
-  return Array.from(middleboxes, (box) => box.answer?.(from, to)).find((found) => found !== undefined);
-}
-
 /** Stops packets from one address to another, including those on their way. {@link mend} must be called once for each partition. */
 export function cut(network: Network, from: string, to: string): void {
   const key = `${from}>${to}`;

@@ -6,8 +6,7 @@ import type { FileSystem } from '../../../actors/disk/file-system.js';
 import { type Folder, openFolder } from '../../../actors/disk/folder.js';
 import type { LogFile } from '../../../actors/disk/log-file.js';
 import type { LogWriter } from '../../../actors/disk/log-writer.js';
-import type { Mount } from '../../../actors/testkit/disk-mount.js';
-import { SimulatedDisk } from '../../../actors/testkit/disk.js';
+import { type Mount, SimulatedDisk } from '../../../actors/testkit/disk.js';
 import { createRandom } from '../../../transport/simulation/random.js';
 
 /** An empty simulated disk. */

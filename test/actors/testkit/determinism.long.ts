@@ -88,7 +88,6 @@ async function replayHere(f: Reducer, applied: readonly unknown[]): Promise<Repl
       rank: 0,
       lag: 0,
       state: encode({}, noRefs),
-      clock: 0,
     });
   } finally {
     globalThis.Date = Date;

@@ -6,7 +6,8 @@ import type { Core } from '../simulation/core.js';
 import { bring, comeToRest, letPass, stoodStill, suspect, takeInHand, tellDeath } from '../simulation/by-hand.js';
 import { type SimulatedPacket, type PacketFate, cut, mend } from '../../../transport/simulation/network.js';
 import type { Traced } from '../../../lib/trace/format.js';
-import { deliverHeld, resumeStreams } from '../../../transport/simulation/medium.js';
+import { resumeStreams } from '../../../transport/simulation/medium.js';
+import { deliverHeld } from '../../harness/held-packets.js';
 import {
   crash,
   joinGroup,

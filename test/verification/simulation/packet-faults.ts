@@ -11,7 +11,7 @@ import { checksumOf, verifyChecksum } from '../../../transport/encryption/checks
 import { type Faults, ruleFor } from './fault-state.js';
 import type { SimulatedPacket } from '../../../transport/simulation/network.js';
 import { type SimulationRandom, between, chance, fork, integer, pick } from '../../../transport/simulation/random.js';
-import { deliverHeld } from '../../../transport/simulation/medium.js';
+import { deliverHeld } from '../../harness/held-packets.js';
 import { after } from './world.js';
 
 /** Datagrams of the past that may come again. */

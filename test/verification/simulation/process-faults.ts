@@ -11,7 +11,7 @@ import type { SimulatedPacket, NetworkRule } from '../../../transport/simulation
 import { between, chance, integer, pick, shuffled } from '../../../transport/simulation/random.js';
 import { some } from './subsets.js';
 import { sendOne } from './traffic.js';
-import { deliverHeld } from '../../../transport/simulation/medium.js';
+import { deliverHeld } from '../../harness/held-packets.js';
 import { type Process, after, crash, pause, restart, resume, setClock, start } from './world.js';
 
 /** Last words that are kept for later, at most. */

@@ -9,7 +9,7 @@ import { silence } from './network-faults.js';
 import type { SimulatedPacket, NetworkRule } from '../../../transport/simulation/network.js';
 import { burst, heldMax, holdLastWords, stopRepairs } from './process-faults.js';
 import { type SimulationRandom, between, chance, pick, shuffled } from '../../../transport/simulation/random.js';
-import { deliverHeld } from '../../../transport/simulation/medium.js';
+import { deliverHeld } from '../../harness/held-packets.js';
 import { type Process, after, crash, leaveDomain, leaveGroup, multicast } from './world.js';
 
 /**

@@ -1,8 +1,7 @@
 /** A disk that hangs or is slow holds up its group only for a while, and its member comes back by itself. */
 import test, { type ExecutionContext } from 'ava';
 import { explain, multicast, read } from '../../../actors/index.js';
-import type { DiskCall } from '../../../actors/testkit/disk-mount.js';
-import type { SimulatedDisk } from '../../../actors/testkit/disk.js';
+import type { DiskCall, SimulatedDisk } from '../../../actors/testkit/disk.js';
 import { openShop, timeout, viewCount, warnings, write, type Shop, type Written } from './writing.js';
 
 /** Checks that all members are back, and that what was confirmed outlasts a power cut. */
