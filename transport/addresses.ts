@@ -155,8 +155,10 @@ export function domainTag(domain: string): Uint8Array {
   return new Uint8Array(domainHash(domain).subarray(16, 24));
 }
 
-const multicastRemedy =
-  "choose one from 239.192.0.0 to 239.195.255.255, for IPv6 one from ff18::/16, or leave it out to have it derived from the domain's name";
+function refuseMulticast(why: string): never {
+  const remedy = 'choose one from 239.192.0.0 to 239.195.255.255, for IPv6 one from ff18::/16';
+  throw new TransportError(`${why}: ${remedy}, or leave it out to have it derived from the domain's name`);
+}
 
 /** The endpoint of a multicast address that a user gave. Throws a {@link TransportError} if the address is none. */
 export function multicastEndpoint(address: string, port: number): HostPort {
@@ -164,17 +166,15 @@ export function multicastEndpoint(address: string, port: number): HostPort {
   const host = family === 6 && !address.includes('%') ? shortIPv6(address) : address;
   const first = family === 4 ? Number(host.split('.')[0]) : parseInt(host, 16);
   if (family === 4 ? first < 224 || first > 239 : family !== 6 || first >> 8 !== 0xff) {
-    throw new TransportError(`'${address}' is not a multicast address: ${multicastRemedy}`);
+    refuseMulticast(`'${address}' is not a multicast address`);
   }
   if (family === 4 && host.startsWith('224.0.0.')) {
-    throw new TransportError(
-      `multicast address '${address}' is reserved for the network's own protocols: ${multicastRemedy}`,
-    );
+    refuseMulticast(`multicast address '${address}' is reserved for the network's own protocols`);
   }
   const scope = first & 0xf;
   if (family === 6 && (scope < 3 || scope > 14)) {
-    throw new TransportError(
-      `multicast address '${address}' is of scope ${scope}, which is for one interface or link, or reserved: ${multicastRemedy}`,
+    refuseMulticast(
+      `multicast address '${address}' is of scope ${scope}, which is for one interface or link, or reserved`,
     );
   }
   return { host, port, family: family === 4 ? 4 : 6 };

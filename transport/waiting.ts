@@ -5,17 +5,13 @@
  * give up on a peer whose answer lies unread. So these timeouts count turns of the event loop as well.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { silentMillisMax } from '../lib/limits.js';
 
 /** One turn of the event loop shortens a wait by this much at most: a wait of 2 s lasts 40 turns, however long each takes. */
 const partMillis = 50;
 
-/** A wait that can be called off. */
-export interface CancellableWait {
-  clear(): void;
-}
-
-/** Calls `run` after this time. A stall of the event loop counts as 50 ms at most. */
-export function afterAwake(millis: number, run: () => void): CancellableWait {
+/** Calls `run` after this time, unless the timer is cleared. A stall of the event loop counts as 50 ms at most. */
+export function afterAwake(millis: number, run: () => void): NodeJS.Timeout {
   let left = Math.ceil(millis / partMillis);
   const timer = setInterval(() => {
     left -= 1;
@@ -23,14 +19,14 @@ export function afterAwake(millis: number, run: () => void): CancellableWait {
     clearInterval(timer);
     run();
   }, partMillis);
-  return { clear: () => clearInterval(timer) };
+  return timer;
 }
 
 /** The result of a promise, or `otherwise` if the promise takes longer than this, measured as by {@link afterAwake}. */
 export function within<T>(millis: number, promise: Promise<T>, otherwise: T): Promise<T> {
   return new Promise((resolve, reject) => {
     const patience = afterAwake(millis, () => resolve(otherwise));
-    promise.then(resolve, reject).finally(() => patience.clear());
+    promise.then(resolve, reject).finally(() => clearInterval(patience));
   });
 }
 
@@ -39,29 +35,49 @@ export async function pollUntil(millis: number, holds: () => boolean): Promise<v
   let isLate = false;
   const patience = afterAwake(millis, () => (isLate = true));
   while (!isLate && !holds()) await sleep(1);
-  patience.clear();
+  clearInterval(patience);
+}
+
+/** The time between two ticks of the timer by which connections, sessions and streams measure silence. */
+export const tickMillis = 1000;
+
+/** So many ticks without a sign of life end one. */
+export const silentTicksMax = silentMillisMax / tickMillis;
+
+/** A tick that is later than this shows that the process is busy. */
+const lateMillis = 50;
+const lateWeight = 1 / 8;
+
+/**
+ * Calls `tick` until the timer is cleared. `weight` says how much the tick counts as silence. A late one counts little: a
+ * busy process needs many turns to reach an answer that waits behind megabytes.
+ */
+export function startTicks(tick: (weight: number) => void): NodeJS.Timeout {
+  let last = performance.now();
+  return setInterval(() => {
+    const now = performance.now();
+    const isLate = now - last > tickMillis + lateMillis;
+    last = now;
+    tick(isLate ? lateWeight : 1);
+  }, tickMillis).unref();
 }
 
 /** Exponential back-off: each wait is twice as long as the one before, up to a limit. */
 export class Backoff {
-  #millis: number;
+  #failures = 0;
 
   constructor(
     private readonly millisMin: number,
     private readonly millisMax: number,
-  ) {
-    this.#millis = millisMin;
-  }
+  ) {}
 
   /** The next wait, in milliseconds. */
   next(): number {
-    const millis = this.#millis;
-    this.#millis = Math.min(this.millisMax, millis * 2);
-    return millis;
+    return Math.min(this.millisMax, this.millisMin * 2 ** this.#failures++);
   }
 
   /** It worked: the next wait is the shortest again. */
   reset(): void {
-    this.#millis = this.millisMin;
+    this.#failures = 0;
   }
 }

@@ -8,7 +8,7 @@
 import type { Socket } from 'node:net';
 import { silentMillisMax } from '../../lib/limits.js';
 import { codeOf, reasonOf } from '../errors.js';
-import { afterAwake, type CancellableWait } from '../waiting.js';
+import { afterAwake, silentTicksMax, tickMillis } from '../waiting.js';
 import type { Handshake, RecordChannel } from './handshake.js';
 import { MessageKind, messageKindMax, MessageReader, unitsOf } from './messages.js';
 
@@ -17,6 +17,8 @@ import { MessageKind, messageKindMax, MessageReader, unitsOf } from './messages.
  * {@link Connection.take}.
  */
 export interface ConnectionEvents {
+  /** Only for one that this node has dialled: TCP has connected. The peer has sent nothing yet. */
+  connected?(): void;
   /** Checks the address in the peer's handshake before more is sent. Returns why it is refused, or null. */
   objection?(address: string): string | null;
   /** The other end has said who it is. */
@@ -39,14 +41,14 @@ export const noAnswer = 'ETIMEDOUT';
 /** The code with which a connection ends whose other end broke the protocol. */
 export const brokenProtocol = 'EPROTO';
 
-/** How often a connection checks for silence, and sends a keep-alive if it is idle. */
-const tickMillis = 1000;
-
-/** So many ticks without a byte end it. */
-const silentTicksMax = silentMillisMax / tickMillis;
-
 /** After the last byte the other end has so long to read it: closing at once would reset the connection. */
 const lingerMillisMax = 1000;
+
+/**
+ * A connection that takes none of its backlog for so long is given up. Otherwise the system would hold the bytes for a
+ * quarter of an hour. It is much longer than any failure detector waits, so it only ever cleans up.
+ */
+const stallMillisMax = 30_000;
 
 /** A connection. */
 export class Connection {
@@ -57,7 +59,7 @@ export class Connection {
   readonly #messages: MessageReader;
   #handshake: Handshake | null;
   #records: RecordChannel | undefined;
-  #patience: CancellableWait | undefined;
+  #patience: NodeJS.Timeout | undefined;
   #timer: NodeJS.Timeout | undefined;
   #bytesRead = 0;
   #bytesWritten = 0;
@@ -144,7 +146,8 @@ export class Connection {
 
   /**
    * Starts the handshake's timeout. The other end has two seconds for each step, as each takes a round trip: to accept
-   * the connection, to send a handshake, and to bring about the call of {@link keep}. Otherwise the connection ends.
+   * the connection, to send a handshake, and to bring about the call of {@link watch} or {@link watchWrites}.
+   * Otherwise the connection ends.
    */
   hurry(): void {
     this.#awaitStep();
@@ -152,19 +155,32 @@ export class Connection {
   }
 
   #awaitStep(): void {
-    this.#patience?.clear();
+    clearInterval(this.#patience);
     this.#patience = afterAwake(answerMillisMax, () => this.fail(`no answer within ${answerMillisMax} ms`, noAnswer));
-  }
-
-  /** Cancels the handshake's timeout. */
-  keep(): void {
-    this.#patience?.clear();
   }
 
   /** Cancels the handshake's timeout, and starts to send and to expect keep-alives. */
   watch(): void {
-    this.keep();
+    clearInterval(this.#patience);
     this.#timer ??= setInterval(() => this.#tick(), tickMillis).unref();
+  }
+
+  /**
+   * Cancels the handshake's timeout. From now on it ends once its socket has taken nothing for 30 s although something
+   * waits. That takes two idle halves in a row, since this process itself may have slept during the first.
+   */
+  watchWrites(): void {
+    const { socket } = this;
+    let wasStalled = false;
+    clearInterval(this.#patience);
+    socket.setTimeout(stallMillisMax / 2);
+    socket.on('timeout', () => {
+      const isWaiting = socket.writableLength > 0;
+      if (isWaiting && wasStalled) this.fail(`took nothing for ${stallMillisMax} ms`);
+      wasStalled = isWaiting;
+      socket.setTimeout(stallMillisMax / 2);
+    });
+    socket.on('drain', () => (wasStalled = false));
   }
 
   /** Ends it, and tells why. */
@@ -191,12 +207,12 @@ export class Connection {
     // what still comes is read and dropped
     socket.end();
     const linger = afterAwake(lingerMillisMax, () => socket.destroy());
-    socket.once('close', () => linger.clear());
+    socket.once('close', () => clearInterval(linger));
   }
 
   #stop(): void {
     this.hasEnded = true;
-    this.keep();
+    clearInterval(this.#patience);
     clearInterval(this.#timer);
   }
 

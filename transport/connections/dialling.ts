@@ -6,33 +6,24 @@ import { codeOf } from '../errors.js';
 import { within } from '../waiting.js';
 import { Connection, type ConnectionEvents, answerMillisMax } from './connection.js';
 import { ConnectingHandshake } from './encrypted-handshake.js';
-import { encodeHandshake, type HandshakeOptions, HandshakeReader, meshMagic } from './handshake.js';
+import { encodeHandshake, HandshakeReader, meshMagic } from './handshake.js';
+import type { ConnectionsOptions } from './listener.js';
 
-/** TCP keep-alive probes an idle connection after this time, so that one to a dead machine does not stay for ever. */
-const keepAliveMillis = 5000;
-
-/** The callbacks of an outgoing connection. */
-export interface DialEvents extends ConnectionEvents {
-  /** TCP has connected. The peer has sent nothing yet. */
-  connected?(): void;
-}
+/** TCP keep-alive probes an idle connection after five seconds, so that one to a dead machine does not stay for ever. */
+export const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 5000 };
 
 /** Dials other nodes. */
 export class Dialler {
   /** The connections that this node has made and that are open. Destroying one ends whatever it was made for. */
   readonly sockets = new Set<Socket>();
 
-  /** `localAddress`: where the connections come from; undefined: the system chooses. */
-  constructor(
-    private readonly own: HandshakeOptions,
-    readonly localAddress: string | undefined,
-  ) {}
+  constructor(private readonly own: ConnectionsOptions) {}
 
   /**
-   * Connects to an endpoint and sends a handshake to whoever answers. The connection ends itself unless its `keep` is
-   * called in time. `address`: what to advertise in place of this node's own.
+   * Connects to an endpoint and sends a handshake to whoever answers. The connection ends itself unless it is
+   * watched in time. `address`: what to advertise in place of this node's own.
    */
-  dial(to: HostPort, events: DialEvents, address = this.own.address): Connection {
+  dial(to: HostPort, events: ConnectionEvents, address = this.own.address): Connection {
     const { keyring, tag, magic } = this.own;
     const encrypted = keyring && new ConnectingHandshake({ keyring, tag, address, magic });
     const answer = encrypted ?? (magic === meshMagic ? new HandshakeReader(tag, magic) : undefined);
@@ -64,18 +55,11 @@ export class Dialler {
   }
 
   #open({ host, port, family }: HostPort): Socket {
-    const { localAddress, sockets } = this;
+    const { localAddress } = this.own;
     const from = localAddress !== undefined && isIP(localAddress) === family ? { localAddress } : {};
-    const socket = connect({
-      host,
-      port,
-      ...from,
-      noDelay: true,
-      keepAlive: true,
-      keepAliveInitialDelay: keepAliveMillis,
-    });
-    sockets.add(socket);
-    socket.once('close', () => sockets.delete(socket));
+    const socket = connect({ host, port, ...from, ...socketOptions });
+    this.sockets.add(socket);
+    socket.once('close', () => this.sockets.delete(socket));
     return socket;
   }
 }

@@ -40,6 +40,7 @@ export type EncryptedHandshakeOptions = HandshakeOptions & { readonly keyring: K
 type Role = RecordsOptions['writer'];
 
 const none = Buffer.alloc(0);
+const more = { kind: 'more' } as const;
 
 /** The hello of this end. `before`: the earlier bytes that its proof covers too. */
 function handshakeOf(own: HandshakeOptions, key: DomainKey, role: Role, share: Share, before: Uint8Array): Buffer {
@@ -66,39 +67,25 @@ function proofOf(tag: Uint8Array, key: DomainKey, role: Role, before: Uint8Array
   return createHmac('sha256', macKey).update(before).update(body).digest();
 }
 
-interface HandshakeRead {
-  readonly kind: 'read';
-  readonly key: DomainKey;
-  readonly share: Uint8Array;
-  readonly address: string;
-  readonly bytes: Buffer;
-  readonly rest: Buffer;
-}
-
 /** Reads the other end's handshake. The reasons are for the log of this node only. */
-function readHandshake(
-  options: EncryptedHandshakeOptions,
-  role: Role,
-  before: Uint8Array,
-  bytes: Buffer,
-): HandshakeRead | Extract<HandshakeMessage, { kind: 'more' | 'bad' }> {
+function readHandshake(options: EncryptedHandshakeOptions, role: Role, before: Uint8Array, bytes: Buffer) {
   const { magic, tag, keyring } = options;
   if (magic.some((byte, i) => (bytes[i] ?? byte) !== byte)) return bad('it does not speak this protocol');
-  if (bytes.length <= at.version) return { kind: 'more' };
+  if (bytes.length <= at.version) return more;
   const version = bytes.readUInt8(at.version);
   if (version !== encryptedVersion) return bad(version === 1 ? 'it has no key' : `it speaks version ${version}`);
-  if (bytes.length < fixedBytes) return { kind: 'more' };
+  if (bytes.length < fixedBytes) return more;
   const key = keyring.find(bytes.readUInt32BE(at.keyId));
   if (Buffer.compare(bytes.subarray(at.tag, at.nonce), tag) !== 0) return bad('it belongs to another domain');
   if (key === undefined) return bad('it has another key');
   const bodyEnd = fixedBytes + bytes.readUInt8(at.length);
   const end = bodyEnd + proofBytes;
-  if (bytes.length < end) return { kind: 'more' };
+  if (bytes.length < end) return more;
   const proof = proofOf(tag, key, role, before, bytes.subarray(0, bodyEnd));
   if (!timingSafeEqual(proof, bytes.subarray(bodyEnd, end))) return bad('its greeting is not authentic');
   const address = bytes.toString('latin1', fixedBytes, bodyEnd);
   const share = bytes.subarray(at.share, at.length);
-  return { kind: 'read', key, share, address, bytes: bytes.subarray(0, end), rest: bytes.subarray(end) };
+  return { kind: 'read', key, share, address, bytes: bytes.subarray(0, end), rest: bytes.subarray(end) } as const;
 }
 
 /** Whoever fails to show the key counts as a stranger, and gets no farewell. */
@@ -181,7 +168,7 @@ export class AcceptingHandshake implements Handshake {
 
   #prove(records: RecordChannel, chunk: Uint8Array): HandshakeMessage {
     const result = hello(this.#address, records, chunk);
-    return result.kind === 'hello' && !records.reader.isProven ? { kind: 'more' } : result;
+    return result.kind === 'hello' && !records.reader.isProven ? more : result;
   }
 }
 

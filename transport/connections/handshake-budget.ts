@@ -20,14 +20,10 @@ export class HandshakeBudget {
 
   /** True if a handshake from this address may be answered. `now`: in milliseconds. */
   take(address: string, now = performance.now()): boolean {
-    return this.#shareOf(address).take(now) && this.#all.take(now);
-  }
-
-  #shareOf(address: string): TokenBucket {
-    const known = this.#shares.get(address);
-    if (known !== undefined) return known;
-    const share = new TokenBucket(handshakesPerSecondMax / handshakeShares, handshakesAtOnceMax / handshakeShares);
-    setRecent(this.#shares, address, share, handshakeAddressesMax);
-    return share;
+    const share =
+      this.#shares.get(address) ??
+      new TokenBucket(handshakesPerSecondMax / handshakeShares, handshakesAtOnceMax / handshakeShares);
+    if (!this.#shares.has(address)) setRecent(this.#shares, address, share, handshakeAddressesMax);
+    return share.take(now) && this.#all.take(now);
   }
 }

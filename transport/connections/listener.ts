@@ -11,8 +11,9 @@ import { codeOf } from '../errors.js';
 import { AcceptingHandshake } from './encrypted-handshake.js';
 import { HandshakeBudget } from './handshake-budget.js';
 import { type RecordChannel, encodeHandshake, type HandshakeOptions, HandshakeReader, meshMagic } from './handshake.js';
-import { afterAwake, type CancellableWait, pollUntil } from '../waiting.js';
+import { afterAwake, pollUntil } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
+import type { TransportHandlers } from '../transport.js';
 
 /**
  * How long the last bytes may take. A few megabytes take some tens of turns of the event loop, which are long in a process
@@ -21,10 +22,17 @@ import type { Reporter } from '../reporter.js';
 const closeMillisMax = 5000;
 
 /** What a listener needs to know. */
-export interface ListenerOptions extends HandshakeOptions {
+interface ListenerOptions extends HandshakeOptions {
   /** A listening server. The listener accepts its connections, and closes it. */
   readonly server: Server;
   readonly reporter: Reporter;
+}
+
+/** What a node needs that both accepts and dials. */
+export interface ConnectionsOptions extends ListenerOptions {
+  readonly handlers: TransportHandlers;
+  /** Where outgoing connections come from; undefined: the system chooses. */
+  readonly localAddress: string | undefined;
 }
 
 /** The callbacks of a listener. */
@@ -48,7 +56,7 @@ export class Listener {
   refused = 0;
   readonly #budget = new HandshakeBudget();
   /** The oldest first. */
-  readonly #strangers = new Map<Socket, CancellableWait>();
+  readonly #strangers = new Map<Socket, NodeJS.Timeout>();
   #guests = 0;
 
   constructor(
@@ -83,7 +91,7 @@ export class Listener {
   }
 
   #forget(socket: Socket): void {
-    this.#strangers.get(socket)?.clear();
+    clearInterval(this.#strangers.get(socket));
     this.#strangers.delete(socket);
   }
 

@@ -10,7 +10,7 @@ import type { Reporter } from '../reporter.js';
 import { dnsSource, type DnsOptions } from './dns-records.js';
 import { endpointsOf } from './names.js';
 import { fileSource } from './seed-file.js';
-import { type AddressSource, LastAnswer, soonMillis } from './source.js';
+import { type AddressSource, LastAnswer } from './source.js';
 
 /** Where to look. */
 export interface PeerDiscoveryOptions {
@@ -59,9 +59,7 @@ export class PeerDiscovery {
     answer.report(this.options.reporter, source.what, true);
     this.#tell();
     if (source.millis === Infinity) return;
-    const isComplete = answer.fault === '' && answer.endpoints.length > 0;
-    const millis = isComplete ? source.millis : Math.min(soonMillis, source.millis);
-    this.#timers.set(source, setTimeout(() => void this.#poll(source, answer), millis).unref());
+    this.#timers.set(source, setTimeout(() => void this.#poll(source, answer), answer.lasts(source.millis)).unref());
   }
 
   #tell(): void {

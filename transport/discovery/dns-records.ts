@@ -39,7 +39,8 @@ export function dnsSource(dns: DnsOptions, millis: number, reporter: Reporter): 
       // a new resolver for each reading: see `names.ts`
       const resolver = new Resolver(questionOptions);
       if (dns.servers !== undefined) resolver.setServers(dns.servers);
-      const places = port === undefined ? await services(resolver, name) : [{ name, port }];
+      const places = port === undefined ? await orNone(resolver.resolveSrv(name)) : [{ name, port }];
+      places.sort((a, b) => (a.name === b.name ? a.port - b.port : a.name < b.name ? -1 : 1));
       const questions = places.flatMap((place) => [
         { what: `A of ${place.name}:${place.port}`, place, family: 4 as const },
         { what: `AAAA of ${place.name}:${place.port}`, place, family: 6 as const },
@@ -61,10 +62,4 @@ export function dnsSource(dns: DnsOptions, millis: number, reporter: Reporter): 
       return found();
     },
   };
-}
-
-/** SRV records: hosts and their ports. */
-async function services(resolver: Resolver, name: string): Promise<{ readonly name: string; readonly port: number }[]> {
-  const records = await orNone(resolver.resolveSrv(name));
-  return records.sort((a, b) => (a.name === b.name ? a.port - b.port : a.name < b.name ? -1 : 1));
 }

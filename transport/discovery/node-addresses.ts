@@ -23,7 +23,7 @@ export interface NodeAddresses {
 }
 
 /** The user's options, 'host:port' each. */
-export interface AddressOptions {
+interface AddressOptions {
   readonly listen: string;
   readonly advertise: string | undefined;
 }

@@ -27,12 +27,6 @@ const farAway: readonly HostPort[] = [
   { host: '2001:db8::1', port: 9, family: 6 },
 ];
 
-/** An address of this machine that may lead here from others. */
-interface Own extends Address {
-  /** True for a /32 address, which may be a floating one that moves between machines. */
-  readonly isAlone: boolean;
-}
-
 /** True if an address leads other machines to somebody else, or nowhere. */
 export function isOnlyHere(host: string): boolean {
   return isLoopback(host) || isLinkLocal(host);
@@ -85,14 +79,16 @@ export function strayAddress(
 }
 
 /** The addresses of this machine that others might use, the best first. */
-function ownAddresses(): readonly Own[] {
+function ownAddresses() {
   return Object.values(networkInterfaces())
     .flatMap((all) => all ?? [])
     .filter(({ internal, address }) => !internal && !address.startsWith('fe80:'))
-    .map(({ address, family, netmask }): Own => {
-      const isFour = family === 'IPv4';
-      return { host: address, family: isFour ? 4 : 6, isAlone: isFour && netmask === '255.255.255.255' };
-    })
+    .map(({ address, family, netmask }) => ({
+      host: address,
+      family: family === 'IPv4' ? (4 as const) : (6 as const),
+      /** True for a /32 address, which may be a floating one that moves between machines. */
+      isAlone: netmask === '255.255.255.255',
+    }))
     .sort((a, b) => Number(isLinkLocal(a.host)) - Number(isLinkLocal(b.host)) || a.family - b.family);
 }
 

@@ -4,7 +4,7 @@ import { endpointsMax } from '../../lib/limits.js';
 import { readAsciiText } from '../../lib/user-text.js';
 import type { Reporter } from '../reporter.js';
 import { endpointsOf } from './names.js';
-import { type AddressSource, LastAnswer, soonMillis } from './source.js';
+import { type AddressSource, LastAnswer } from './source.js';
 
 /** How often the file is read, in milliseconds. */
 const fileMillis = 500;
@@ -19,7 +19,7 @@ const fileBytesMax = 2 * endpointsMax * 264;
  */
 export function fileSource(file: string, refreshMillis: number, reporter: Reporter): AddressSource {
   let known: string | undefined;
-  let lines: SeedLine[] = [];
+  let lines: { readonly number: number; readonly address: string }[] = [];
   let names = new Map<string, LastAnswer>();
   return {
     what: `file ${file}`,
@@ -27,45 +27,26 @@ export function fileSource(file: string, refreshMillis: number, reporter: Report
     async read() {
       const text = await readList(file);
       if (text !== known) {
-        lines = linesOf(text);
+        lines = text.split('\n').flatMap((line, i) => {
+          const address = line.replace(/#.*/s, '').trim();
+          return address === '' ? [] : { number: i + 1, address };
+        });
         if (lines.splice(endpointsMax).length > 0) {
-          const many = `it has more than ${endpointsMax} addresses, the most that are tried`;
-          reporter.report(
-            'finding-many',
-            `${file}: ${many}; those after line ${lines.at(-1)?.number ?? 0} are left out`,
-          );
+          const many = `${file}: it has more than ${endpointsMax} addresses, the most that are tried`;
+          reporter.report('finding-many', `${many}; those after line ${lines.at(-1)?.number ?? 0} are left out`);
         }
         known = text;
         names = new Map(lines.map(({ address }) => [address, names.get(address) ?? new LastAnswer()]));
       }
       for (const { number, address } of lines) {
         const answer = names.get(address) as LastAnswer;
-        if (isDue(answer, refreshMillis)) await answer.renew(() => endpointsOf(address, 1));
+        if (performance.now() - answer.at >= answer.lasts(refreshMillis))
+          await answer.renew(() => endpointsOf(address, 1));
         answer.report(reporter, `${file}:${number}`);
       }
       return lines.flatMap(({ address }) => names.get(address)?.endpoints ?? []);
     },
   };
-}
-
-interface SeedLine {
-  readonly number: number;
-  readonly address: string;
-}
-
-/** The lines that hold an address, up to one more than the limit. */
-function linesOf(text: string): SeedLine[] {
-  const lines: SeedLine[] = [];
-  for (const [i, line] of text.split('\n').entries()) {
-    const address = line.replace(/#.*/s, '').trim();
-    if (address !== '' && lines.push({ number: i + 1, address }) > endpointsMax) break;
-  }
-  return lines;
-}
-
-function isDue({ fault, at }: LastAnswer, refreshMillis: number): boolean {
-  // sooner if it failed, as with every source that found nobody
-  return performance.now() - at >= (fault === '' ? refreshMillis : Math.min(soonMillis, refreshMillis));
 }
 
 /** The text of a list of addresses. Looks at the size first: a file is read into memory as a whole. */

@@ -4,7 +4,7 @@ import { messageOf } from '../errors.js';
 import type { HostPort } from '../addresses.js';
 
 /** A source that found nobody is read again after this time, in milliseconds: a service that comes up has no records yet. */
-export const soonMillis = 500;
+const soonMillis = 500;
 
 /** Where addresses come from. */
 export interface AddressSource {
@@ -34,6 +34,11 @@ export class LastAnswer {
       this.fault = messageOf(error);
     }
     this.at = performance.now();
+  }
+
+  /** How long it holds if answers are renewed every `millis`: less long if it has failed or found nobody. */
+  lasts(millis: number): number {
+    return this.fault === '' && this.endpoints.length > 0 ? millis : Math.min(soonMillis, millis);
   }
 
   /** Logs the fault, if there is a new one. */

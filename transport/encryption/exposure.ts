@@ -22,19 +22,11 @@ export class ExposedError extends TransportError {
   override readonly name = 'ExposedError';
 }
 
-/** What decides whether a transport may open. */
-export interface Exposure {
-  /** The transport and where it would be reached, in words. */
-  readonly what: string;
-  /** True if what it carries stays on this machine. */
-  readonly isLocal: boolean;
-  readonly keyring: Keyring | undefined;
-  /** The user trusts the network. */
-  readonly insecure: boolean;
-}
-
-/** Throws an {@link ExposedError} if anybody could read along. */
-export function refuseExposure({ what, isLocal, keyring, insecure }: Exposure): void {
+/**
+ * Throws an {@link ExposedError} if anybody could read along. `what`: the transport and where it would be reached, in
+ * words. `isLocal`: what it carries stays on this machine. `insecure`: the user trusts the network.
+ */
+export function refuseExposure(what: string, isLocal: boolean, keyring: Keyring | undefined, insecure: boolean): void {
   if (isLocal || keyring !== undefined || insecure) return;
   throw new ExposedError(`${what} reaches beyond this machine, and nothing protects what it carries`);
 }

@@ -46,19 +46,8 @@ export function isUnderKey(bytes: Buffer): boolean {
   return bytes.length >= encryptedBytes && bytes.readUInt32BE(0) === magic;
 }
 
-/** What differs from header to header, apart from the sender's address. */
-export interface FrameHeader {
-  readonly kind: Kind;
-  readonly keyId: number;
-  /** In hexadecimal digits. */
-  readonly incarnation: string;
-  readonly counter: number;
-  /** By the sender's clock: milliseconds since it was opened. */
-  readonly sentAt: number;
-}
-
 /** The header of a frame; undefined if it is no frame of the domain with this tag, or not as long as it says. */
-export function headerOf(frame: Buffer, tag: Uint8Array): FrameHeader | undefined {
+export function headerOf(frame: Buffer, tag: Uint8Array) {
   if (!isUnderKey(frame) || frame[at.version] !== version) return undefined;
   if (frame.readUInt8(at.kind) >= kinds || frame.readUInt16BE(at.length) !== frame.length) return undefined;
   for (let i = 0; i < tag.length; i++) if (frame[at.tag + i] !== tag[i]) return undefined;
@@ -69,6 +58,7 @@ export function headerOf(frame: Buffer, tag: Uint8Array): FrameHeader | undefine
     keyId: frame.readUInt32BE(at.keyId),
     incarnation: frame.toString('hex', at.incarnation, at.counter),
     counter: frame.readUIntBE(at.counter, 6),
+    /** By the sender's clock: milliseconds since it was opened. */
     sentAt: frame.readUIntBE(at.sentAt, 6),
   };
 }

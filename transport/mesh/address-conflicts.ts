@@ -7,7 +7,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { canonicalAddress, endpointAt, formatAddress, isLoopback, parseAddress, type HostPort } from '../addresses.js';
-import type { DialEvents } from '../connections/dialling.js';
+import type { ConnectionEvents } from '../connections/connection.js';
 import type { Mesh } from './mesh.js';
 import type { DialTarget } from './targets.js';
 
@@ -65,7 +65,7 @@ function whoAnswers({ selfChecks, dialler }: Mesh, at: HostPort): Promise<'this 
       resolve(selfChecks.get(address) ? 'this node' : hasAnswered ? 'another' : 'nobody');
       selfChecks.delete(address);
     };
-    const events: DialEvents = {
+    const events: ConnectionEvents = {
       identified: () => (hasAnswered = true),
       // another node says next whether it has a connection to that address
       message: end,

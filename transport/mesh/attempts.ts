@@ -3,34 +3,32 @@ import { addressFault, isLoopback } from '../addresses.js';
 import { noAnswer } from '../connections/connection.js';
 import { MessageKind } from '../connections/messages.js';
 import { reportOwnAddress } from './address-conflicts.js';
-import type { ConnectAttempt } from './peers.js';
-import type { Mesh } from './mesh.js';
+import type { ConnectAttempt, Mesh } from './mesh.js';
 import type { DialTarget } from './targets.js';
 
 /** Dials whoever ought to be connected and is not. */
 export function dialDue(mesh: Mesh): void {
-  if (mesh.peers.isClosing) return;
-  const isLinked = (peer: string): boolean => Boolean(mesh.peers.known.get(peer)?.link);
+  if (mesh.isClosing) return;
+  const isLinked = (peer: string): boolean => Boolean(mesh.peers.get(peer)?.link);
   for (const target of mesh.targets.due(performance.now(), isLinked)) beginAttempt(mesh, target);
 }
 
 /** Dials a target for which no attempt is under way. */
 export function beginAttempt(mesh: Mesh, target: DialTarget): void {
-  const { dialler, peers } = mesh;
-  if (dialler.localAddress !== undefined && !isLoopback(target.endpoint.host)) return refuse(mesh, target);
-  const connection = dialler.dial(target.endpoint, {
+  if (mesh.options.localAddress !== undefined && !isLoopback(target.endpoint.host)) return refuse(mesh, target);
+  const connection = mesh.dialler.dial(target.endpoint, {
     connected: () => (target.muteSince ??= performance.now()),
     identified: (address) => identified(mesh, attempt, address),
     message: (kind, bytes) => {
-      if (attempt.peer.link === connection) peers.receive(attempt.peer, connection, kind, bytes);
+      if (attempt.peer.link === connection) mesh.receive(attempt.peer, connection, kind, bytes);
       else replied(mesh, attempt, kind, bytes);
     },
     ended: (why, code) => {
       if (attempt.peer.attempts.has(attempt)) failed(mesh, attempt, why, code);
-      else peers.noteEnd(attempt.peer, connection, why);
+      else mesh.noteEnd(attempt.peer, connection, why);
     },
   });
-  const attempt: ConnectAttempt = { target, connection, peer: peers.at(target.key), isHeld: false, peerHas: false };
+  const attempt: ConnectAttempt = { target, connection, peer: mesh.at(target.key), isHeld: false, peerHas: false };
   target.isDialled = true;
   attempt.peer.attempts.add(attempt);
 }
@@ -40,44 +38,43 @@ function refuse(mesh: Mesh, target: DialTarget): void {
   const remedy = "have it listen on '0.0.0.0:0' (--listen), or on an address that the others reach";
   report(mesh, target, `it is no loopback address, and this node listens on the loopback interface only: ${remedy}`);
   target.retryAt = Infinity;
-  const peer = mesh.peers.known.get(target.key);
-  if (peer !== undefined) mesh.peers.doom(peer, 'no loopback address');
+  const peer = mesh.peers.get(target.key);
+  if (peer !== undefined) mesh.doom(peer, 'no loopback address');
 }
 
 /** The other end has given its address in the handshake. */
 function identified(mesh: Mesh, attempt: ConnectAttempt, address: string): void {
-  const { self, targets, peers } = mesh;
   const { target, connection, peer: expected } = attempt;
   const fault = addressFault(address);
   if (fault !== null) return connection.fail(fault);
-  targets.noteAnswer(target, address, performance.now());
-  if (address === self) {
+  mesh.targets.noteAnswer(target, address, performance.now());
+  if (address === mesh.self) {
     void reportOwnAddress(mesh, target, connection.socket.localAddress);
-    peers.abandon(attempt);
-    return peers.settle(expected, 'this node itself is there');
+    mesh.abandon(attempt);
+    return mesh.settle(expected, 'this node itself is there');
   }
   if (address === expected.address) return;
   expected.attempts.delete(attempt);
-  attempt.peer = peers.at(address);
+  attempt.peer = mesh.at(address);
   attempt.peer.attempts.add(attempt);
-  peers.settle(expected, `another node answers there: ${address}`);
+  mesh.settle(expected, `another node answers there: ${address}`);
 }
 
 /** The other end says whether it believes that the two nodes are connected. */
-function replied({ peers }: Mesh, attempt: ConnectAttempt, kind: number, bytes: Uint8Array): void {
+function replied(mesh: Mesh, attempt: ConnectAttempt, kind: number, bytes: Uint8Array): void {
   if (kind !== MessageKind.reply || attempt.isHeld || bytes.length !== 1)
     return attempt.connection.fail('it broke the protocol: no answer to the greeting');
   attempt.peerHas = bytes[0] !== 0;
-  peers.decide(attempt);
+  mesh.decide(attempt);
 }
 
 function failed(mesh: Mesh, attempt: ConnectAttempt, why: string, code: string | undefined): void {
   const { target, peer } = attempt;
-  mesh.peers.forget(attempt);
+  mesh.forget(attempt);
   const how = code === noAnswer ? 'mute' : code === 'ECONNREFUSED' ? 'refused' : 'other';
   mesh.targets.noteFailure(target, how, performance.now());
   if (peer.link === null && peer.arriving.size === 0) report(mesh, target, why);
-  mesh.peers.settle(peer, why);
+  mesh.settle(peer, why);
 }
 
 /** Logs a seed's fault, unless it is the same as before. Faults of the domain's nodes are for the failure detector. */

@@ -22,7 +22,7 @@ const firstWordMillisMax = 5000;
 export function localProbeOf({ targets, peers }: Mesh, now: number): Found {
   let found: Found = targets.seeds.size > 0 ? 'nobody' : 'silence';
   for (const { peer, muteSince, handshakeAt, isFree } of targets.otherSeeds) {
-    const { link, hasSpoken } = peers.known.get(peer) ?? {};
+    const { link, hasSpoken } = peers.get(peer) ?? {};
     if (handshakeAt !== null && !hasSpoken && now - handshakeAt < firstWordMillisMax) return 'somebody';
     if (link) {
       if (now - link.heardAt > aliveMillis) return 'somebody';

@@ -9,58 +9,56 @@ import { addressFault, parseAddress } from '../addresses.js';
 import { MessageKind, unitsOf } from '../connections/messages.js';
 import { checkSize } from '../errors.js';
 import { beginAttempt } from './attempts.js';
-import { isReachable, type MeshPeer } from './peers.js';
-import type { Mesh } from './mesh.js';
+import { isReachable, type Mesh, type MeshPeer } from './mesh.js';
 
 /** As with UDP. The core packs up to so many bytes together, and a heartbeat may have to wait behind as many. */
 export const datagramBytesMax = 60_000;
 
-/** Sends a datagram to every peer that is connected or may soon be. */
-export function multicast(mesh: Mesh, bytes: Uint8Array): void {
+/** Sends a datagram to every peer that is connected or may soon be. Its bytes must never be changed. */
+export function multicast(mesh: Mesh, bytes: Uint8Array): false {
   checkSize('datagram', bytes, datagramBytesMax);
-  if (mesh.peers.isClosing) return;
+  if (mesh.isClosing) return false;
   mesh.multicasts.push(bytes);
   flushSoon(mesh);
+  return false;
 }
 
 /** Sends a datagram to one address. */
 export function unicast(mesh: Mesh, to: string, bytes: Uint8Array): void {
-  const { peers } = mesh;
   checkSize('datagram', bytes, datagramBytesMax);
-  if (peers.isClosing) return;
+  if (mesh.isClosing) return;
   if (to === mesh.self) return loopBack(mesh, 'datagram', bytes);
-  const fault = peers.known.has(to) ? null : addressFault(to);
+  const fault = mesh.peers.has(to) ? null : addressFault(to);
   if (fault !== null) return mesh.options.reporter.report('unicast-address', `unicast to '${to}': ${fault}`);
-  const peer = peers.at(to);
+  const peer = mesh.at(to);
   if (reach(mesh, peer, false) && hasRoom(peer, bytes.length)) {
     peer.flow.datagrams.add(bytes);
     flushSoon(mesh);
   } else {
-    peers.drop(peer, 1);
-    peers.prune(peer);
+    mesh.drop(peer, 1);
+    mesh.prune(peer);
   }
 }
 
 /** Sends a stream message to one address. Throws if the message is over 1 MiB. */
 export function stream(mesh: Mesh, to: string, bytes: Uint8Array): void {
-  const { peers } = mesh;
   checkSize('stream message', bytes, streamMessageBytesMax);
-  if (peers.isClosing) return;
+  if (mesh.isClosing) return;
   if (to === mesh.self) return loopBack(mesh, 'stream', bytes);
-  const fault = peers.known.has(to) ? null : addressFault(to);
-  const peer = peers.at(to);
-  if (fault !== null) return peers.doom(peer, fault);
+  const fault = mesh.peers.has(to) ? null : addressFault(to);
+  const peer = mesh.at(to);
+  if (fault !== null) return mesh.doom(peer, fault);
   if (!reach(mesh, peer, true)) return;
   if (peer.flow.stream.bytes + bytes.length > streamBacklogBytesMax)
-    return peers.doom(peer, `more than ${streamBacklogBytesMax} bytes are waiting to be written to it`);
+    return mesh.doom(peer, `more than ${streamBacklogBytesMax} bytes are waiting to be written to it`);
   peer.hasMessages = true;
   peer.flow.stream.add(bytes);
   flushSoon(mesh);
 }
 
-function loopBack({ self, peers, options }: Mesh, by: 'datagram' | 'stream', bytes: Uint8Array): void {
+function loopBack(mesh: Mesh, by: 'datagram' | 'stream', bytes: Uint8Array): void {
   setImmediate(() => {
-    if (!peers.isClosing) options.handlers[by](bytes.slice(), self);
+    if (!mesh.isClosing) mesh.options.handlers[by](bytes.slice(), mesh.self);
   });
 }
 
@@ -82,14 +80,13 @@ function flushSoon(mesh: Mesh): void {
 
 /** Frames this turn's multicasts once for all peers, and writes each connection's queue in one system call. */
 export function flush(mesh: Mesh): void {
-  const { peers } = mesh;
   const shared = unitsOf(mesh.multicasts.splice(0), MessageKind.datagram);
   mesh.isFlushDue = false;
-  for (const peer of peers.known.values()) {
+  for (const peer of mesh.peers.values()) {
     for (const unit of shared) {
       if (peer.isDoomed) continue;
       if (hasRoom(peer, unit.bytes)) peer.flow.datagrams.addShared(unit);
-      else peers.drop(peer, unit.count);
+      else mesh.drop(peer, unit.count);
     }
     peer.flow.pump(peer.link);
   }

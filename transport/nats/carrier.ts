@@ -5,27 +5,15 @@
 import { datagramBacklogBytesMax } from '../../lib/limits.js';
 import { formatAddress, parseAddress, type HostPort } from '../addresses.js';
 import { DatagramsIn } from '../encryption/datagrams-in.js';
-import type { Keyring } from '../keyring.js';
-import type { Reporter } from '../reporter.js';
 import { EncryptedDatagrams } from '../encryption/encrypted-datagrams.js';
+import { startTicks } from '../waiting.js';
 import { Audience, cloggedBytes, type AudienceActions } from './audience.js';
-import type { NatsClient } from './client.js';
-import { payloadBytesMin, type NatsSettings } from './nats-options.js';
+import { payloadBytesMin } from './nats-options.js';
 import { Fragmenter, Joiner } from './pieces.js';
 import type { Interest, NatsSession } from './session.js';
 import { PacketKind, writeSignal, type Signal, type Signalling } from './signals.js';
 import { addressOf, channelName, domainSubject, drawId, idLength, idOf } from './subjects.js';
-import { startTicks } from './ticks.js';
-import { Uplink } from './uplink.js';
-
-/** What a carrier needs. */
-export interface CarrierOptions {
-  readonly client: NatsClient;
-  readonly settings: NatsSettings;
-  readonly domain: string;
-  readonly keyring: Keyring | undefined;
-  readonly reporter: Reporter;
-}
+import { type NatsSetup, Uplink } from './uplink.js';
 
 /** The callbacks of a carrier. They never run from inside a call. */
 export interface CarrierEvents {
@@ -57,10 +45,10 @@ export class Carrier implements Signalling {
   #number = 0;
   #dropped = 0;
 
-  constructor(private readonly options: CarrierOptions) {
-    const { client, settings, domain, keyring, reporter } = options;
+  constructor(private readonly options: NatsSetup) {
+    const { settings, domain, keyring, reporter } = options;
     this.subject = domainSubject(settings.subject, domain);
-    this.#uplink = new Uplink(client, settings, this.#interest(), reporter);
+    this.#uplink = new Uplink(options, this.#interest());
     const send = (parts: readonly Uint8Array[], to: HostPort | null): void =>
       this.#publish((to && idOf(formatAddress(to.host, to.port))) ?? all, parts);
     this.#encrypted = keyring && new EncryptedDatagrams({ keyring, domain, own: parseAddress(this.address), send });

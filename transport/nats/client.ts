@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { isIP, type Socket } from 'node:net';
 import type * as Nats from '@nats-io/transport-node';
 import { codeOf, reasonOf, TransportError } from '../errors.js';
-import { afterAwake, type CancellableWait } from '../waiting.js';
+import { afterAwake } from '../waiting.js';
 import type { NatsServer } from './nats-options.js';
 
 /** The client's package. */
@@ -74,7 +74,7 @@ function tried(authenticator: Nats.Authenticator, fault: string): Nats.Authentic
 async function leavingNoSocket<T>(connect: () => Promise<T>, signal: AbortSignal): Promise<T> {
   const attempt = new AsyncLocalStorage<true>();
   let latest: Socket | undefined;
-  let patience: CancellableWait | undefined;
+  let patience: NodeJS.Timeout | undefined;
   let late: Error | undefined;
   const end = (): void => void latest?.destroy();
   const note = (message: unknown): void => {
@@ -82,7 +82,7 @@ async function leavingNoSocket<T>(connect: () => Promise<T>, signal: AbortSignal
     // the client tries the addresses of a name one after the other
     end();
     latest = (message as { socket: Socket }).socket;
-    patience?.clear();
+    clearInterval(patience);
     patience = afterAwake(loginMillisMax, () => {
       late = new Error(`no answer within ${loginMillisMax} ms: check its address`);
       end();
@@ -96,7 +96,7 @@ async function leavingNoSocket<T>(connect: () => Promise<T>, signal: AbortSignal
     end();
     throw late ?? error;
   } finally {
-    patience?.clear();
+    clearInterval(patience);
     signal.removeEventListener('abort', end);
     unsubscribe('net.client.socket', note);
     attempt.disable();

@@ -58,11 +58,7 @@ export interface NatsServer extends Pick<NatsOptions, 'user' | 'pass' | 'token' 
 }
 
 /** Options that have passed the checks. */
-export interface NatsSettings {
-  readonly servers: readonly NatsServer[];
-  readonly subject: string;
-  readonly payloadBytesMax: number;
-}
+export type NatsSettings = Readonly<ReturnType<typeof natsSettingsOf>>;
 
 /** How subjects begin unless the user says otherwise. */
 export const subjectDefault = 'nact-groups';
@@ -75,7 +71,7 @@ const tlsFiles = ['caFile', 'certFile', 'keyFile'] as const;
 const example = "such as 'nats://10.0.0.1:4222'";
 
 /** Checks the options. Throws a {@link TransportError} that says what to change. */
-export function natsSettingsOf(options: NatsOptions): NatsSettings {
+export function natsSettingsOf(options: NatsOptions) {
   checkKeys('nats', options, ['servers', 'subject', ...credentials, 'tls', 'payloadBytesMax']);
   const { subject = subjectDefault, payloadBytesMax = Infinity } = options;
   if (typeof subject !== 'string' || subject.length > 200 || !/^[\w-]+(\.[\w-]+)*$/.test(subject)) {

@@ -45,20 +45,14 @@ export class Fragmenter {
   }
 }
 
-/** A whole frame, which may share the memory of its piece, and the id that its sender claims. */
-export interface Joined {
-  readonly id: string;
-  readonly frame: Buffer;
-}
-
 /** Joins the pieces of all senders. */
 export class Joiner {
   /** Messages that were no pieces, or whose frame lacks an earlier piece. */
   damaged = 0;
   readonly #incomplete = new Map<string, { readonly number: number; readonly frame: Buffer; filled: number }>();
 
-  /** Takes any bytes. Returns the frame that they complete, or null. */
-  join(message: Uint8Array): Joined | null {
+  /** Takes any bytes. Returns the frame that they complete, which may share their memory, and the id that its sender claims. */
+  join(message: Uint8Array): { readonly id: string; readonly frame: Buffer } | null {
     const piece = Buffer.from(message.buffer, message.byteOffset, message.length);
     if (piece.length <= at.bytes || piece[0] !== version) return this.#drop();
     const id = piece.toString('hex', at.id, at.number);

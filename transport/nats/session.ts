@@ -3,10 +3,9 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { NatsConnection, ServerInfo, Subscription } from '@nats-io/transport-node';
 import { silentMillisMax } from '../../lib/limits.js';
 import { entryOf } from '../../lib/lists.js';
-import { within } from '../waiting.js';
+import { silentTicksMax, startTicks, within } from '../waiting.js';
 import { loginMillisMax } from './client.js';
 import { payloadBytesMin, type NatsServer } from './nats-options.js';
-import { startTicks, tickMillis } from './ticks.js';
 
 /** The subjects that a node subscribes and publishes to, on every connection. */
 export interface Interest {
@@ -132,7 +131,7 @@ export class NatsSession {
   #tick(weight: number): void {
     this.#info = this.connection.info ?? this.#info;
     this.#silentTicks += weight;
-    if (this.#silentTicks * tickMillis < silentMillisMax) void this.#confirm();
+    if (this.#silentTicks < silentTicksMax) void this.#confirm();
     else this.#fail(new Error(`silent for ${silentMillisMax / 1000} s`));
   }
 

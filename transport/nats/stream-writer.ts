@@ -1,15 +1,10 @@
 /**
  * The writing end of one stream over NATS. It sends nothing twice: a loss ends the stream, and the core retransmits.
  */
-import { silentMillisMax } from '../../lib/limits.js';
 import { Queue } from '../../lib/queue.js';
 import { messageHeaderBytes, unitsOf } from '../connections/messages.js';
 import { keepAsking, PacketKind, type Signalling } from './signals.js';
 import { StreamWindow } from './stream-window.js';
-import { tickMillis } from './ticks.js';
-
-/** A stream breaks if the other end is silent for so many ticks. */
-export const silentTicksMax = silentMillisMax / tickMillis;
 
 /** Bytes of a stream in one packet. */
 const chunkBytesMax = 60_000;

@@ -12,11 +12,10 @@
 import { guestsMax, silentMillisMax, streamBacklogBytesMax } from '../../lib/limits.js';
 import { entryOf } from '../../lib/lists.js';
 import { MessageReader } from '../connections/messages.js';
-import { Backoff, pollUntil } from '../waiting.js';
+import { Backoff, pollUntil, silentTicksMax, startTicks, tickMillis } from '../waiting.js';
 import type { TransportHandlers } from '../transport.js';
 import { PacketKind, type Signal, type Signalling } from './signals.js';
-import { silentTicksMax, StreamWriter } from './stream-writer.js';
-import { startTicks, tickMillis } from './ticks.js';
+import { StreamWriter } from './stream-writer.js';
 
 /** A stream that is no liveness connection ends after so many ticks without a message, since each costs two packets a tick. */
 const idleTicksMax = 60;
@@ -31,17 +30,12 @@ interface NatsStreamReader {
   isTold: boolean;
 }
 
-interface NatsLivenessConnection {
-  readonly backoff: Backoff;
-  /** Time left until the next attempt, in milliseconds. */
-  wait: number;
-}
-
 /** The streams of one node, to and from any number of addresses. */
 export class NatsStreams {
   readonly #writers = new Map<string, StreamWriter>();
   readonly #readers = new Map<string, NatsStreamReader>();
-  readonly #livenessConnections = new Map<string, NatsLivenessConnection>();
+  /** `wait`: the milliseconds left until the next attempt. */
+  readonly #livenessConnections = new Map<string, { readonly backoff: Backoff; wait: number }>();
   readonly #timer: NodeJS.Timeout;
   /** Undefined from the call of `close` on. */
   #handlers: Pick<TransportHandlers, 'stream' | 'streamDown'> | undefined;

@@ -6,6 +6,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TransportError } from '../errors.js';
+import type { Keyring } from '../keyring.js';
 import { Backoff } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
 import { explain, hintFor, logIn, type NatsClient } from './client.js';
@@ -16,6 +17,15 @@ import { NatsSession, type Interest } from './session.js';
 const pauseMillisMin = 20;
 const pauseMillisMax = 250;
 
+/** What a node is opened with. */
+export interface NatsSetup {
+  readonly client: NatsClient;
+  readonly settings: NatsSettings;
+  readonly domain: string;
+  readonly keyring: Keyring | undefined;
+  readonly reporter: Reporter;
+}
+
 /** A node's connection to NATS, over whichever server it has at the moment. */
 export class Uplink {
   /** Undefined while the node has no server. */
@@ -25,15 +35,13 @@ export class Uplink {
   readonly #closing = new AbortController();
 
   constructor(
-    private readonly client: NatsClient,
-    private readonly settings: NatsSettings,
+    private readonly setup: NatsSetup,
     readonly interest: Interest,
-    private readonly reporter: Reporter,
   ) {}
 
   /** Connects. Rejects with a {@link TransportError} if no server serves the node. Later, calls `lost` for each loss. */
   async open(lost: (why: string) => void): Promise<NatsSession> {
-    const session = await this.#tryEach(shuffled(this.settings.servers));
+    const session = await this.#tryEach(shuffled(this.setup.settings.servers));
     if (typeof session === 'string') throw new TransportError(session);
     void this.#keep(session, lost);
     return session;
@@ -60,7 +68,7 @@ export class Uplink {
       this.session = undefined;
       if (this.#isClosed()) return;
       this.losses += 1;
-      this.reporter.report('nats-lost', `${why}; this node connects again`);
+      this.setup.reporter.report('nats-lost', `${why}; this node connects again`);
       lost(why);
       session = await this.#replace(session);
     }
@@ -69,7 +77,7 @@ export class Uplink {
 
   /** Tries all known servers until one serves the node or the uplink is closed. */
   async #replace({ server: lost, cluster }: NatsSession): Promise<NatsSession | undefined> {
-    const { settings, reporter } = this;
+    const { settings, reporter } = this.setup;
     const others = new Map(shuffled(settings.servers).map((server) => [server.address, server]));
     // announced addresses come last: they may belong to a network that this node cannot reach
     const announced = shuffled(cluster).filter(({ address }) => !others.has(address) && address !== lost.address);
@@ -88,11 +96,11 @@ export class Uplink {
 
   /** A session with the first server that serves the node; or a text with the fault of each. */
   async #tryEach(servers: readonly NatsServer[]): Promise<NatsSession | string> {
-    const { client, interest } = this;
     const faults: string[] = [];
     for (const server of servers) {
       try {
-        const session = new NatsSession(await logIn(client, server, this.#closing.signal), server, interest);
+        const connection = await logIn(this.setup.client, server, this.#closing.signal);
+        const session = new NatsSession(connection, server, this.interest);
         await session.begin();
         return session;
       } catch (error) {
@@ -103,7 +111,7 @@ export class Uplink {
   }
 
   #blame({ address }: NatsServer, error: unknown): string {
-    return `NATS server ${address}: ${explain(this.client, error, this.settings.subject)}`;
+    return `NATS server ${address}: ${explain(this.setup.client, error, this.setup.settings.subject)}`;
   }
 }
 

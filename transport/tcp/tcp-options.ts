@@ -6,8 +6,6 @@ import { parseHostPort } from '../addresses.js';
 import { messageOf, TransportError } from '../errors.js';
 import { optionMillisMax, optionsFault } from '../options.js';
 import type { DnsOptions } from '../discovery/dns-records.js';
-import type { PeerDiscoveryOptions } from '../discovery/discovery.js';
-import type { AddressOptions } from '../discovery/node-addresses.js';
 
 /**
  * Where to listen, and where the others are. Addresses are 'host:port', or '[host]:port' for IPv6.
@@ -62,11 +60,8 @@ const known = [
 const refreshMillisDefault = 5000;
 const refreshMillisMin = 100;
 
-/** Options that make sense, with their defaults. */
-export type CheckedTcpOptions = AddressOptions & Omit<PeerDiscoveryOptions, 'reporter' | 'found'>;
-
-/** Checks the options. Throws a {@link TransportError} that says what to give instead. */
-export function checkTcpOptions(options: TcpOptions): CheckedTcpOptions {
+/** Checks the options, and adds their defaults. Throws a {@link TransportError} that says what to give instead. */
+export function checkTcpOptions(options: TcpOptions) {
   const fault = optionsFault('tcp()', options, known);
   if (fault !== null) throw new TransportError(fault);
   const { listen = '127.0.0.1:0', advertise, seeds = [], dns, file, refreshMillis = refreshMillisDefault } = options;

@@ -5,9 +5,11 @@
  *
  * Datagrams travel over the connections as stream messages do, but are dropped when a peer reads too slowly.
  */
-import { createServer, type AddressInfo, type Server } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { datagramBacklogBytesMax, streamMessageBytesMax } from '../../lib/limits.js';
 import { canonicalAddress, isLoopback, type HostPort, domainTag } from '../addresses.js';
+import { socketOptions } from '../connections/dialling.js';
+import { meshMagic } from '../connections/handshake.js';
 import { listen } from '../connections/listener.js';
 import { codeOf, failedTo } from '../errors.js';
 import { PeerDiscovery } from '../discovery/discovery.js';
@@ -20,7 +22,7 @@ import { within, pollUntil } from '../waiting.js';
 import { createReporter } from '../reporter.js';
 import { refuseExposure } from '../encryption/exposure.js';
 import type { Transport, TransportFactory } from '../transport.js';
-import { checkTcpOptions, type CheckedTcpOptions, type TcpOptions } from './tcp-options.js';
+import { checkTcpOptions, type TcpOptions } from './tcp-options.js';
 
 /** Opening waits so long for the seeds to answer, in milliseconds, so that the first hello finds the nodes that are there. */
 const openMillisMax = 1000;
@@ -50,27 +52,41 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
     let started: Promise<unknown> | undefined;
     const seek = () =>
       (started ??= within(openMillisMax, discovery.start(), undefined)).then(() => discovery.endpoints);
-    const refuse = (listens: HostPort, reached: string): void => {
-      const what = `TCP mesh, listening on ${canonicalAddress(listens)}, advertised as ${reached},`;
-      refuseExposure({ what, isLocal: isLoopback(listens.host) && isLoopback(reached), keyring, insecure });
-    };
     const stop = (): void => {
       discovery.stop();
       reporter.close();
     };
-    const { server, place, bound } = await openAt(checked, seek, refuse).catch((error: unknown) => {
+    const refuse = (listens: HostPort, reached: string): void => {
+      const what = `TCP mesh, listening on ${canonicalAddress(listens)}, advertised as ${reached},`;
+      refuseExposure(what, isLoopback(listens.host) && isLoopback(reached), keyring, insecure);
+    };
+    const server = createServer(socketOptions);
+    let place: NodeAddresses;
+    try {
+      place = await placeOf(checked, (listens) => {
+        // before the node looks for anybody
+        refuse(listens, listens.host);
+        return seek();
+      });
+      refuse(place.listens, place.advertised.host);
+      await listen(server, place.listens.host, place.listens.port).catch((error: unknown) => {
+        throw failedTo(`tcp({ listen }): cannot listen on ${canonicalAddress(place.listens)}`, error, remedyFor(error));
+      });
+    } catch (error) {
       stop();
       throw error;
-    });
+    }
+    const bound = { ...place.listens, port: (server.address() as AddressInfo).port };
     const { advertised } = place;
     const isLocal = isLoopback(bound.host) && isLoopback(advertised.host);
     const address = canonicalAddress({ ...advertised, port: advertised.port === 0 ? bound.port : advertised.port });
     if (place.note !== '') reporter.report('advertise', place.note);
     const localAddress = isLocal ? bound.host : undefined;
-    const mesh = new Mesh({ server, address, tag: domainTag(domain), keyring, handlers, reporter, localAddress });
+    const tag = domainTag(domain);
+    const mesh = new Mesh({ server, address, tag, magic: meshMagic, keyring, handlers, reporter, localAddress });
     const timer = setInterval(() => {
       dialDue(mesh);
-      mesh.peers.tellOfParts();
+      mesh.tellOfParts();
     }, pollMillis).unref();
     let doubt = '';
     follow = (endpoints) => {
@@ -85,7 +101,11 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
     await seek();
     await pollUntil(openMillisMax, () => mesh.targets.isSettled);
 
-    const isAlone = checked.seeds.length === 0 && checked.dns === undefined && checked.file === undefined;
+    const { seeds, dns, file } = checked;
+    const sources = [seeds.length && `${seeds.length} seeds`, dns && `DNS ${dns.name}`, file && `file ${file}`]
+      .filter(Boolean)
+      .join(', ');
+    const isAlone = sources === '';
     let closed: Promise<void> | undefined;
     return {
       address,
@@ -97,15 +117,12 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
       datagramBytesMax,
       receiveBufferBytes: datagramBacklogBytesMax,
       description:
-        `${keyring === undefined ? '' : 'encrypted '}TCP mesh, listening on ${canonicalAddress(bound)}, advertised as ${address}, found by ${sourcesOf(checked)}, ` +
+        `${keyring === undefined ? '' : 'encrypted '}TCP mesh, listening on ${canonicalAddress(bound)}, advertised as ${address}, found by ${sources || 'others only'}, ` +
         `datagrams up to ${datagramBytesMax} B, ${datagramBacklogBytesMax} B of them and messages of ${streamMessageBytesMax} B for each peer`,
-      multicast(bytes) {
-        multicast(mesh, bytes);
-        return false;
-      },
+      multicast: (bytes) => multicast(mesh, bytes),
       unicast: (to, bytes) => unicast(mesh, to, bytes),
       stream: (to, bytes) => stream(mesh, to, bytes),
-      streamBacklog: (to) => mesh.peers.known.get(to)?.flow.stream.bytes ?? 0,
+      streamBacklog: (to) => mesh.peers.get(to)?.flow.stream.bytes ?? 0,
       tether(addresses) {
         mesh.targets.tether(addresses);
         dialDue(mesh);
@@ -115,10 +132,10 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
         dialDue(mesh);
       },
       probe: (to) => mesh.dialler.probe(to),
-      statistics: () => ({ datagramsDropped: mesh.peers.droppedCount, connectionsRefused: mesh.listener.refused }),
+      statistics: () => ({ datagramsDropped: mesh.droppedCount, connectionsRefused: mesh.listener.refused }),
       look: () => (isAlone ? 'nobody' : localProbeOf(mesh, performance.now())),
       get datagramsPending() {
-        return [...mesh.peers.known.values()].reduce((sum, { flow }) => sum + flow.datagrams.count, 0);
+        return [...mesh.peers.values()].reduce((sum, { flow }) => sum + flow.datagrams.count, 0);
       },
       close() {
         stop();
@@ -130,36 +147,8 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
   };
 }
 
-/** Chooses the node's addresses and listens. `bound` has the port that it got. Refuses an exposed address first. */
-async function openAt(
-  options: CheckedTcpOptions,
-  seek: () => Promise<readonly HostPort[]>,
-  refuse: (listens: HostPort, reached: string) => void,
-): Promise<{ server: Server; place: NodeAddresses; bound: HostPort }> {
-  const place = await placeOf(options, (listens) => {
-    // before the node looks for anybody
-    refuse(listens, listens.host);
-    return seek();
-  });
-  refuse(place.listens, place.advertised.host);
-  const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 5000 });
-  try {
-    await listen(server, place.listens.host, place.listens.port);
-  } catch (error) {
-    const remedy =
-      codeOf(error) === 'EADDRNOTAVAIL'
-        ? 'choose an address of this machine, or 0.0.0.0 for all of them, and advertise the one that others reach'
-        : 'choose another port, or 0 for one of the system’s choice';
-    throw failedTo(`tcp({ listen }): cannot listen on ${canonicalAddress(place.listens)}`, error, remedy);
-  }
-  return { server, place, bound: { ...place.listens, port: (server.address() as AddressInfo).port } };
-}
-
-function sourcesOf({ seeds, dns, file }: CheckedTcpOptions): string {
-  const sources = [
-    ...(seeds.length > 0 ? [`${seeds.length} seeds`] : []),
-    ...(dns === undefined ? [] : [`DNS ${dns.name}`]),
-    ...(file === undefined ? [] : [`file ${file}`]),
-  ];
-  return sources.join(', ') || 'others only';
+function remedyFor(error: unknown): string {
+  return codeOf(error) === 'EADDRNOTAVAIL'
+    ? 'choose an address of this machine, or 0.0.0.0 for all of them, and advertise the one that others reach'
+    : 'choose another port, or 0 for one of the system’s choice';
 }

@@ -3,12 +3,12 @@
  *
  * On ENOBUFS sending backs off. Datagrams then queue here and in Node up to a limit, beyond which the newest are dropped.
  */
+import type { Socket } from 'node:dgram';
 import { datagramBacklogBytesMax } from '../../lib/limits.js';
 import type { HostPort } from '../addresses.js';
 import { codeOf } from '../errors.js';
 import { Backoff, pollUntil } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
-import type { SendingSocket } from './send-queue.js';
 
 /**
  * When the kernel has no buffers, sending pauses for 2 ms, with exponential back-off up to 64 ms. The limit keeps a
@@ -42,7 +42,7 @@ const meanings: Readonly<Record<string, string>> = {
 
 /** What sending needs. */
 export interface DatagramsOutOptions {
-  readonly socket: SendingSocket;
+  readonly socket: Socket;
   /** The address of this node, for the log. */
   readonly address: string;
   /** Protects a datagram: returns what to send in its place. */
@@ -63,18 +63,24 @@ export class DatagramsOut {
   readonly #backoff = new Backoff(restMillisMin, restMillisMax);
   #resting: NodeJS.Timeout | undefined;
   #hasToldTooLarge = false;
+  /** What waits in a socket that does not count it itself, as those of Deno: each datagram until its callback. */
+  readonly #queued: { count: number; bytes: number } | undefined;
 
-  constructor(private readonly options: DatagramsOutOptions) {}
+  constructor(private readonly options: DatagramsOutOptions) {
+    const { socket } = options;
+    const isCounting = typeof socket.getSendQueueSize === 'function' && typeof socket.getSendQueueCount === 'function';
+    this.#queued = isCounting ? undefined : { count: 0, bytes: 0 };
+  }
 
   /** Datagrams that the system has not taken yet. */
   get pending(): number {
-    return this.#held.length + this.options.socket.getSendQueueCount();
+    return this.#held.length + (this.#queued?.count ?? this.options.socket.getSendQueueCount());
   }
 
   /** Sends a datagram. Returns true if the caller may change the bytes again. */
   send(bytes: Uint8Array, to: HostPort): boolean {
     const { socket, address, wrap, reporter } = this.options;
-    if (this.#heldBytes + socket.getSendQueueSize() + bytes.length > datagramBacklogBytesMax) {
+    if (this.#heldBytes + (this.#queued?.bytes ?? socket.getSendQueueSize()) + bytes.length > datagramBacklogBytesMax) {
       this.counts.datagramsDropped += 1;
       const why = `${datagramBacklogBytesMax} bytes wait for the system to take them`;
       reporter.report('send-waiting', `a datagram from ${address} is dropped: ${why}`);
@@ -88,8 +94,21 @@ export class DatagramsOut {
 
   /** Sends a datagram that is protected already, or drops it if the system has no buffers. */
   sendWrapped(pieces: Uint8Array | readonly Uint8Array[], to: HostPort): void {
-    if (this.#resting === undefined) this.options.socket.send(pieces, to.port, to.host, this.#onSent);
-    else this.counts.datagramsDropped += 1;
+    const { socket } = this.options;
+    const queued = this.#queued;
+    if (this.#resting !== undefined) this.counts.datagramsDropped += 1;
+    else if (queued === undefined) socket.send(pieces, to.port, to.host, this.#onSent);
+    else {
+      const bytes = [pieces].flat().reduce((sum, piece) => sum + piece.length, 0);
+      socket.send(pieces, to.port, to.host, (error) => {
+        queued.bytes -= bytes;
+        queued.count -= 1;
+        this.#onSent(error);
+      });
+      // only now, as `send` may throw
+      queued.bytes += bytes;
+      queued.count += 1;
+    }
   }
 
   /** Resolves when no datagram is left, or after a second. */

@@ -8,10 +8,11 @@
 import type { Socket, RemoteInfo } from 'node:dgram';
 import { networkInterfaces } from 'node:os';
 import { entryOf } from '../../lib/lists.js';
-import { formatAddress, usableInterfaces, type HostPort, type Interface } from '../addresses.js';
+import { formatAddress, usableInterfaces, type Interface } from '../addresses.js';
 import { codeOf, messageOf } from '../errors.js';
 import type { Reporter } from '../reporter.js';
-import { closeSocket, openGroup, setBuffer } from './udp-sockets.js';
+import { closeSocket, openGroup, setBuffer, type Sockets } from './udp-sockets.js';
+import type { MulticastPlace } from './multicast-options.js';
 import { channelEndpoint } from './channels.js';
 
 /**
@@ -21,16 +22,12 @@ import { channelEndpoint } from './channels.js';
 const pollMillis = 200;
 
 /** What keeping the IP multicast membership needs. */
-export interface GroupMembershipOptions {
-  readonly multicast: HostPort;
-  readonly on: Interface;
+interface GroupMembershipOptions extends MulticastPlace, Sockets {
   readonly reporter: Reporter;
   /** A multicast arrived. */
   readonly received: (bytes: Buffer, from: RemoteInfo) => void;
-  /** The node has joined the group anew. From now on it must send by this interface. */
-  readonly joinedAnew: (on: Interface) => void;
   /** This node's address is gone, and its interface has another. Told at each poll. */
-  readonly moved: (from: Interface, to: Interface) => void;
+  readonly moved: (why: string) => void;
 }
 
 /** The memberships in IP multicast groups. They have nothing to do with a process group's. */
@@ -49,15 +46,14 @@ export class GroupMembership {
   #fault = '';
   #polling: Promise<void> | undefined;
   #closing: Promise<unknown> = Promise.resolve();
+  /** It is in the domain's group. */
+  #socket: Socket;
 
-  /** `socket` is in the domain's group. */
-  constructor(
-    private socket: Socket,
-    private readonly options: GroupMembershipOptions,
-  ) {
+  constructor(private readonly options: GroupMembershipOptions) {
+    this.#socket = options.group;
     this.#on = options.on;
     this.#looks = looksOf(options.on);
-    this.receiveBufferBytes = this.#listenTo(socket, 'multicast');
+    this.receiveBufferBytes = this.#listenTo(options.group, 'multicast');
     const poll = (): void => void (this.#polling ??= this.#poll().finally(() => (this.#polling = undefined)));
     // the loopback interface does not change
     if (!options.on.loopback) this.#timer = setInterval(poll, pollMillis).unref();
@@ -73,7 +69,7 @@ export class GroupMembership {
     clearInterval(this.#timer);
     await this.#polling;
     this.#keepChannels([]);
-    await Promise.all([this.#closing, closeSocket(this.socket)]);
+    await Promise.all([this.#closing, closeSocket(this.#socket)]);
   }
 
   #keepChannels(hosts: readonly string[]): void {
@@ -114,7 +110,8 @@ export class GroupMembership {
       const other = usableInterfaces().find(({ name, family }) => name === first.name && family === multicast.family);
       // look again until the node is closed, or has its address back
       this.isSuspect = other !== undefined;
-      if (other !== undefined) moved(first, other);
+      if (other !== undefined)
+        moved(`${first.address} is gone from interface ${first.name}, which has ${other.address} now`);
       else if (hasChanged) tell('is down or gone: nothing is sent or received');
       return;
     }
@@ -132,18 +129,18 @@ export class GroupMembership {
 
   /** Leaves the group first: the system counts the members on this machine, and tells the network only of the first and the last. */
   async #join(on: Interface): Promise<void> {
-    const { multicast, joinedAnew } = this.options;
-    const former = this.socket;
+    const { multicast, unicast } = this.options;
+    const former = this.#socket;
     try {
       former.dropMembership(multicast.host, on.forMulticast);
     } catch {
       // the system has forgotten the membership
     }
     this.#on = on;
-    this.socket = await this.#open(multicast.host, 'multicast');
+    this.#socket = await this.#open(multicast.host, 'multicast');
     this.rejoined += 1;
     await closeSocket(former);
-    joinedAnew(on);
+    unicast.setMulticastInterface(on.forMulticast);
     const hosts = [...this.#channels.keys()];
     this.#keepChannels([]);
     this.#keepChannels(hosts);

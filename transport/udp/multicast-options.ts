@@ -1,5 +1,5 @@
 /** Validates the options of UDP multicast, and resolves them to an interface, an address and ports. */
-import { domainMulticast, multicastEndpoint, resolveInterface, type HostPort, type Interface } from '../addresses.js';
+import { domainMulticast, multicastEndpoint, resolveInterface, type HostPort } from '../addresses.js';
 import { TransportError } from '../errors.js';
 import { optionsFault } from '../options.js';
 
@@ -58,18 +58,10 @@ const known = [
 ] as const satisfies readonly (keyof UdpMulticastOptions)[];
 
 /** Where a node multicasts, and how. */
-export interface MulticastPlace {
-  readonly on: Interface;
-  /** The user has named the interface, and not one of its addresses. */
-  readonly isByName: boolean;
-  readonly multicast: HostPort;
-  readonly unicastPort: number;
-  readonly ttl: number;
-  readonly datagramBytesMax: number;
-}
+export type MulticastPlace = Readonly<ReturnType<typeof multicastPlaceOf>>;
 
 /** Checks the options and finds the interface. Throws a {@link TransportError} that says what to give instead. */
-export function multicastPlaceOf(options: UdpMulticastOptions, domain: string): MulticastPlace {
+export function multicastPlaceOf(options: UdpMulticastOptions, domain: string) {
   const fault = optionsFault('udpMulticast()', options, known);
   if (fault !== null) throw new TransportError(fault);
   const { ttl = 1, unicastPort = 0, datagramBytesMax = datagramBytesDefault, port } = options;
@@ -92,7 +84,9 @@ export function multicastPlaceOf(options: UdpMulticastOptions, domain: string): 
   }
   const derived = domainMulticast(domain, on.family);
   const multicast: HostPort = { host: given?.host ?? derived.address, port: port ?? derived.port, family: on.family };
-  return { on, isByName: options.interface === on.name, multicast, unicastPort, ttl, datagramBytesMax };
+  /** The user has named the interface, and not one of its addresses. */
+  const isByName = options.interface === on.name;
+  return { on, isByName, multicast, unicastPort, ttl, datagramBytesMax };
 }
 
 function checkNumber(name: string, value: number, min: number, max: number): void {

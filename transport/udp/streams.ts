@@ -21,24 +21,15 @@ import { streamBacklogBytesMax, streamMessageBytesMax } from '../../lib/limits.j
 import { parseAddress, type HostPort, addressFault, endpointOf } from '../addresses.js';
 import { brokenProtocol, Connection, type ConnectionEvents } from '../connections/connection.js';
 import { Dialler } from '../connections/dialling.js';
-import { type ListenerOptions, Listener } from '../connections/listener.js';
-import { type RecordChannel, streamsMagic } from '../connections/handshake.js';
+import { type ConnectionsOptions, Listener } from '../connections/listener.js';
+import type { RecordChannel } from '../connections/handshake.js';
 import { messageHeaderBytes, MessageKind } from '../connections/messages.js';
 import { checkSize } from '../errors.js';
 import { Backoff } from '../waiting.js';
-import type { TransportHandlers } from '../transport.js';
-import { whenStalled } from './stalling.js';
 
 /** A liveness connection that could not be opened is tried again after 100 ms, then after twice as long each time, up to 5 s. */
 const livenessConnectionMillisMin = 100;
 const livenessConnectionMillisMax = 5000;
-
-/** What streams need from their transport. */
-export interface StreamsOptions extends Omit<ListenerOptions, 'magic'> {
-  readonly handlers: Pick<TransportHandlers, 'stream' | 'streamDown'>;
-  /** The local address that outgoing connections come from. */
-  readonly localAddress: string;
-}
 
 class OutgoingStream {
   /** Null if a call has found the stream broken, and the handler is about to be told. */
@@ -68,10 +59,9 @@ export class TcpStreams {
   #livenessConnections = new Map<string, { readonly backoff: Backoff; timer?: NodeJS.Timeout }>();
   #isClosing = false;
 
-  constructor(private readonly options: StreamsOptions) {
-    const own = { ...options, magic: streamsMagic };
-    this.dialler = new Dialler(own, options.localAddress);
-    this.#listener = new Listener(own, {
+  constructor(private readonly options: ConnectionsOptions) {
+    this.dialler = new Dialler(options);
+    this.#listener = new Listener(options, {
       objection: ({ remoteAddress }, from) =>
         remoteAddress?.replace(/^::ffff:/, '') === parseAddress(from).host ? null : `it says it is ${from}`,
       identified: (socket, from, rest, records) => this.#accept(socket, from, rest, records),
@@ -144,8 +134,7 @@ export class TcpStreams {
   #dial(endpoint: HostPort, to: string, out: OutgoingStream): Connection {
     const isEncrypted = this.options.keyring !== undefined;
     const establish = (): void => {
-      connection.keep();
-      whenStalled(connection.socket, (why) => connection.fail(why));
+      connection.watchWrites();
       out.isUp = true;
       this.#livenessConnections.get(to)?.backoff.reset();
       const peer = this.#incoming.get(to);

@@ -17,6 +17,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { channelsMax } from '../../lib/limits.js';
 import { entryOf } from '../../lib/lists.js';
 import { formatAddress, type HostPort, endpointOf, domainTag, isLoopback } from '../addresses.js';
+import { streamsMagic } from '../connections/handshake.js';
 import { DatagramsIn } from '../encryption/datagrams-in.js';
 import { checkSize, codeOf } from '../errors.js';
 import { createReporter } from '../reporter.js';
@@ -28,11 +29,10 @@ import type { Transport, TransportFactory } from '../transport.js';
 import { channelEndpoint, hasChannels } from './channels.js';
 import { DatagramsOut } from './datagrams-out.js';
 import { GroupMembership } from './group-membership.js';
-import { multicastPlaceOf, type MulticastPlace, type UdpMulticastOptions } from './multicast-options.js';
+import { multicastPlaceOf, type UdpMulticastOptions } from './multicast-options.js';
 import { lookForUnread } from './stall-probe.js';
 import { TcpStreams } from './streams.js';
-import { bufferBytesWanted, closeSocket, setBuffer, openSockets, type Sockets } from './udp-sockets.js';
-import { withSendQueue } from './send-queue.js';
+import { bufferBytesWanted, closeSocket, setBuffer, openSockets } from './udp-sockets.js';
 
 /**
  * With a key, peers drop a node's datagrams until it has answered their challenge. Opening waits so many milliseconds for
@@ -62,161 +62,138 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
     const place = multicastPlaceOf(options, domain);
     const { on, multicast } = place;
     const where = `UDP multicast ${formatAddress(multicast.host, multicast.port)} on ${on.address} (${on.name})`;
-    refuseExposure({ what: where, isLocal: on.loopback, keyring, insecure });
-    const transport = run(await openSockets(place), place, domain, handlers, keyring);
-    if (keyring !== undefined) await sleep(introductionMillis);
-    return transport;
-  };
-}
+    refuseExposure(where, on.loopback, keyring, insecure);
+    const sockets = await openSockets(place);
+    const { unicast, server } = sockets;
+    const { port } = unicast.address();
+    const hasChecksums = keyring === undefined && !on.loopback;
+    const datagramBytesMax =
+      place.datagramBytesMax - (keyring !== undefined ? encryptedBytes : hasChecksums ? checksumBytes : 0);
+    const own: HostPort = { host: on.address, port, family: on.family };
+    const address = formatAddress(own.host, port);
+    const reporter = createReporter((error) => handlers.error(error));
+    /** The nodes of the domain by address, so that an acknowledgement needs no parsing. */
+    let endpoints = new Map<string, HostPort | null>();
+    let datagramsForeign = 0;
+    let isClosing = false;
+    let closed: Promise<void> | undefined;
 
-/** The transport over sockets that are open. */
-function run(
-  { group, unicast, server }: Sockets,
-  place: MulticastPlace,
-  ...[domain, handlers, keyring]: Parameters<TransportFactory>
-): Transport {
-  const { port } = unicast.address();
-  const { on, multicast } = place;
-  const hasChecksums = keyring === undefined && !on.loopback;
-  const datagramBytesMax =
-    place.datagramBytesMax - (keyring !== undefined ? encryptedBytes : hasChecksums ? checksumBytes : 0);
-  const own: HostPort = { host: on.address, port, family: on.family };
-  const address = formatAddress(own.host, port);
-  const reporter = createReporter((error) => handlers.error(error));
-  /** The nodes of the domain by address, so that an acknowledgement needs no parsing. */
-  let endpoints = new Map<string, HostPort | null>();
-  let datagramsForeign = 0;
-  let isClosing = false;
-  let closed: Promise<void> | undefined;
+    const sendChallenge = (pieces: readonly Uint8Array[], to: HostPort | null): void => {
+      if (!isClosing && (to === null || to.family === on.family)) out.sendWrapped(pieces, to ?? multicast);
+    };
+    const encrypted = keyring && new EncryptedDatagrams({ keyring, domain, own, send: sendChallenge });
+    const protection = encrypted ?? (hasChecksums ? 'checksum' : 'none');
+    const incoming = new DatagramsIn(protection, reporter, (bytes, from) => handlers.datagram(bytes, from));
+    const moved = (gone: string): void =>
+      place.isByName
+        ? handlers.moved(gone)
+        : reporter.report('moved', `${gone}: others cannot reach this node; start it anew`);
+    const membership = new GroupMembership({ ...place, ...sockets, reporter, received: takeMulticast, moved });
+    const receiveBytes = [membership.receiveBufferBytes, setBuffer(unicast, 'Recv')] as const;
+    const sendBytes = setBuffer(unicast, 'Send');
+    const out: DatagramsOut = new DatagramsOut({
+      socket: unicast,
+      address,
+      wrap(bytes, to) {
+        if (!encrypted) return hasChecksums ? [bytes, checksumOf(bytes)] : bytes;
+        // the kind only chooses a replay window, so it does no harm if a node's own port has the same number
+        return to.port === multicast.port ? encrypted.encryptMulticast(bytes) : encrypted.encryptUnicast(bytes);
+      },
+      reporter,
+      tooLarge: () => handlers.tooLarge(),
+      refused: (host) => (membership.isSuspect ||= host === multicast.host),
+    });
+    const identity = { address, tag: domainTag(domain), magic: streamsMagic, keyring };
+    const streams = new TcpStreams({ ...identity, server, handlers, reporter, localAddress: own.host });
+    encrypted?.challengeAll();
+    unicast.on('message', take);
+    unicast.on('error', (error) => reporter.report(`unicast-${codeOf(error)}`, `unicast socket: ${error.message}`));
 
-  const sendChallenge = (pieces: readonly Uint8Array[], to: HostPort | null): void => {
-    if (!isClosing && (to === null || to.family === on.family)) out.sendWrapped(pieces, to ?? multicast);
-  };
-  const encrypted = keyring && new EncryptedDatagrams({ keyring, domain, own, send: sendChallenge });
-  const protection = encrypted ?? (hasChecksums ? 'checksum' : 'none');
-  const incoming = new DatagramsIn(protection, reporter, (bytes, from) => handlers.datagram(bytes, from));
-  const membership = new GroupMembership(group, {
-    multicast,
-    on,
-    reporter,
-    received: takeMulticast,
-    joinedAnew: (anew) => unicast.setMulticastInterface(anew.forMulticast),
-    moved(from, to) {
-      const gone = `${from.address} is gone from interface ${from.name}, which has ${to.address} now`;
-      if (place.isByName) handlers.moved(gone);
-      else reporter.report('moved', `${gone}: others cannot reach this node; start it anew`);
-    },
-  });
-  const receiveBytes = [membership.receiveBufferBytes, setBuffer(unicast, 'Recv')] as const;
-  const sendBytes = setBuffer(unicast, 'Send');
-  const out: DatagramsOut = new DatagramsOut({
-    socket: withSendQueue(unicast),
-    address,
-    wrap(bytes, to) {
-      if (!encrypted) return hasChecksums ? [bytes, checksumOf(bytes)] : bytes;
-      // the kind only chooses a replay window, so it does no harm if a node's own port has the same number
-      return to.port === multicast.port ? encrypted.encryptMulticast(bytes) : encrypted.encryptUnicast(bytes);
-    },
-    reporter,
-    tooLarge: () => handlers.tooLarge(),
-    refused: (host) => (membership.isSuspect ||= host === multicast.host),
-  });
-  const streams = new TcpStreams({
-    server,
-    address,
-    tag: domainTag(domain),
-    keyring,
-    handlers,
-    reporter,
-    localAddress: own.host,
-  });
-  encrypted?.challengeAll();
-  unicast.on('message', take);
-  unicast.on('error', (error) => reporter.report(`unicast-${codeOf(error)}`, `unicast socket: ${error.message}`));
+    /** Node allocates each datagram's memory anew, so it can be the receiver's. */
+    function take(bytes: Buffer, from: RemoteInfo): void {
+      if (!isClosing) incoming.take(bytes, formatAddress(from.address, from.port));
+    }
 
-  /** Node allocates each datagram's memory anew, so it can be the receiver's. */
-  function take(bytes: Buffer, from: RemoteInfo): void {
-    if (!isClosing) incoming.take(bytes, formatAddress(from.address, from.port));
-  }
+    function takeMulticast(bytes: Buffer, from: RemoteInfo): void {
+      if (from.port === own.port && from.address === own.host) return;
+      if (!on.loopback || from.address === own.host || isLoopback(from.address)) return take(bytes, from);
+      // Linux gives a socket what came for its group over any interface on which some process has joined it
+      datagramsForeign += 1;
+      reporter.report('outside', `multicast from ${from.address}: not from this machine; dropped`);
+    }
 
-  function takeMulticast(bytes: Buffer, from: RemoteInfo): void {
-    if (from.port === own.port && from.address === own.host) return;
-    if (!on.loopback || from.address === own.host || isLoopback(from.address)) return take(bytes, from);
-    // Linux gives a socket what came for its group over any interface on which some process has joined it
-    datagramsForeign += 1;
-    reporter.report('outside', `multicast from ${from.address}: not from this machine; dropped`);
-  }
+    async function close(): Promise<void> {
+      isClosing = true;
+      reporter.close();
+      await Promise.all([out.close(), streams.close()]);
+      await Promise.all([membership.close(), closeSocket(unicast)]);
+    }
 
-  async function close(): Promise<void> {
-    isClosing = true;
-    reporter.close();
-    await Promise.all([out.close(), streams.close()]);
-    await Promise.all([membership.close(), closeSocket(unicast)]);
-  }
-
-  function send(bytes: Uint8Array, to: HostPort): boolean {
-    checkSize('datagram', bytes, datagramBytesMax);
-    return isClosing || out.send(bytes, to);
-  }
-
-  const published = new Map<number, HostPort>();
-  const channels: Transport['channels'] = {
-    subscribe: (numbers) => membership.subscribe(isClosing ? [] : numbers),
-    publish(channel, bytes) {
-      if (published.size > channelsMax) published.clear();
-      const to = entryOf(published, channel, () => channelEndpoint(multicast, channel));
-      return send(bytes, to);
-    },
-  };
-
-  return {
-    address,
-    isLocal: on.loopback,
-    isLoopback: on.loopback,
-    isProtected: keyring !== undefined,
-    datagramBytesMax,
-    receiveBufferBytes: Math.min(...receiveBytes),
-    description:
-      `UDP multicast ${formatAddress(multicast.host, multicast.port)} ttl ${place.ttl} on ${own.host} (${on.name}), ` +
-      `unicast and streams ${address}, ${keyring === undefined ? '' : 'encrypted '}datagrams up to ${datagramBytesMax} B, buffers asked ${bufferBytesWanted} B, ` +
-      `granted: multicast receive ${receiveBytes[0]} B, unicast receive ${receiveBytes[1]} B, send ${sendBytes} B`,
-    multicast: (bytes) => send(bytes, multicast),
-    unicast(to, bytes) {
+    function send(bytes: Uint8Array, to: HostPort): boolean {
       checkSize('datagram', bytes, datagramBytesMax);
-      if (isClosing) return;
-      if (encrypted && to === address) {
-        // a node does not decrypt what it has encrypted itself: it could be a reflection
-        setImmediate(() => {
-          if (!isClosing) handlers.datagram(bytes.slice(), address);
-        });
-        return;
-      }
-      const endpoint = endpoints.get(to) ?? endpointOf(to);
-      if (endpoint?.family === on.family) out.send(bytes, endpoint);
-      else reporter.report('unicast-address', `unicast to '${to}': not an IPv${on.family} address with a port`);
-    },
-    ...(hasChannels(multicast) ? { channels } : {}),
-    stream: (to, bytes) => streams.write(to, bytes),
-    tether: (to) => streams.tether(to),
-    probe: (to) => streams.dialler.probe(to),
-    look() {
-      const found = lookForUnread(multicast);
-      // of other machines nothing is known
-      return found === 'nobody' && !on.loopback ? 'silence' : found;
-    },
-    streamBacklog: (to) => streams.backlog(to),
-    setNodes(addresses) {
-      endpoints = new Map(addresses.map((each) => [each, endpointOf(each)]));
-    },
-    get datagramsPending() {
-      return isClosing ? 0 : out.pending;
-    },
-    statistics: () => ({
-      ...out.counts,
-      datagramsForeign,
-      ...incoming.statistics(),
-      multicastRejoined: membership.rejoined,
-    }),
-    close: () => (closed ??= close()),
+      return isClosing || out.send(bytes, to);
+    }
+
+    const published = new Map<number, HostPort>();
+    const channels: Transport['channels'] = {
+      subscribe: (numbers) => membership.subscribe(isClosing ? [] : numbers),
+      publish(channel, bytes) {
+        if (published.size > channelsMax) published.clear();
+        const to = entryOf(published, channel, () => channelEndpoint(multicast, channel));
+        return send(bytes, to);
+      },
+    };
+
+    if (keyring !== undefined) await sleep(introductionMillis);
+    return {
+      address,
+      isLocal: on.loopback,
+      isLoopback: on.loopback,
+      isProtected: keyring !== undefined,
+      datagramBytesMax,
+      receiveBufferBytes: Math.min(...receiveBytes),
+      description:
+        `UDP multicast ${formatAddress(multicast.host, multicast.port)} ttl ${place.ttl} on ${own.host} (${on.name}), ` +
+        `unicast and streams ${address}, ${keyring === undefined ? '' : 'encrypted '}datagrams up to ${datagramBytesMax} B, buffers asked ${bufferBytesWanted} B, ` +
+        `granted: multicast receive ${receiveBytes[0]} B, unicast receive ${receiveBytes[1]} B, send ${sendBytes} B`,
+      multicast: (bytes) => send(bytes, multicast),
+      unicast(to, bytes) {
+        checkSize('datagram', bytes, datagramBytesMax);
+        if (isClosing) return;
+        if (encrypted && to === address) {
+          // a node does not decrypt what it has encrypted itself: it could be a reflection
+          setImmediate(() => {
+            if (!isClosing) handlers.datagram(bytes.slice(), address);
+          });
+          return;
+        }
+        const endpoint = endpoints.get(to) ?? endpointOf(to);
+        if (endpoint?.family === on.family) out.send(bytes, endpoint);
+        else reporter.report('unicast-address', `unicast to '${to}': not an IPv${on.family} address with a port`);
+      },
+      ...(hasChannels(multicast) ? { channels } : {}),
+      stream: (to, bytes) => streams.write(to, bytes),
+      tether: (to) => streams.tether(to),
+      probe: (to) => streams.dialler.probe(to),
+      look() {
+        const found = lookForUnread(multicast);
+        // of other machines nothing is known
+        return found === 'nobody' && !on.loopback ? 'silence' : found;
+      },
+      streamBacklog: (to) => streams.backlog(to),
+      setNodes(addresses) {
+        endpoints = new Map(addresses.map((each) => [each, endpointOf(each)]));
+      },
+      get datagramsPending() {
+        return isClosing ? 0 : out.pending;
+      },
+      statistics: () => ({
+        ...out.counts,
+        datagramsForeign,
+        ...incoming.statistics(),
+        multicastRejoined: membership.rejoined,
+      }),
+      close: () => (closed ??= close()),
+    };
   };
 }

@@ -4,7 +4,7 @@
  */
 import { createInterface } from 'node:readline';
 import { nats } from '../../../transport/nats/nats.js';
-import { tickMillis } from '../../../transport/nats/ticks.js';
+import { tickMillis } from '../../../transport/waiting.js';
 import { bytesOf, listen } from '../listener.js';
 
 const open = nats({ servers: process.argv.slice(2) });

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { connect } from '@nats-io/transport-node';
 import test from 'ava';
 import { nats } from '../../../actors/nats.js';
-import { silentTicksMax } from '../../../transport/nats/stream-writer.js';
+import { silentTicksMax } from '../../../transport/waiting.js';
 import { startEventProcess } from '../../harness/event-process.js';
 import { openProxy } from '../../harness/proxy.js';
 import { stageOf } from '../../harness/stage.js';

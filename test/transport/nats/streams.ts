@@ -1,7 +1,7 @@
 /** Tests of the two ends of streams, with signals and ticks in a chosen order. */
 import test from 'ava';
 import { PacketKind } from '../../../transport/nats/signals.js';
-import { silentTicksMax } from '../../../transport/nats/stream-writer.js';
+import { silentTicksMax } from '../../../transport/waiting.js';
 import { NatsStreams } from '../../../transport/nats/streams.js';
 
 test('an incoming stream that fell silent in an earlier break does not break a stream that is just opening', (t) => {
