@@ -5,12 +5,15 @@
  *
  * @module nact-groups/telemetry
  */
-import type { MeterProvider, TracerProvider } from '@opentelemetry/api';
+import { metrics as api, trace } from '@opentelemetry/api';
+import type { Histogram, Meter, MeterProvider, Observable, TracerProvider } from '@opentelemetry/api';
 import type { Ref } from 'nact';
 import { checkKeys } from '../host/options/options.js';
 import { hostOf } from '../host/registry.js';
-import { offerMetrics } from './open-telemetry.js';
+import type { Host } from '../host/host.js';
 import { traceMessages } from './tracing.js';
+import { metrics, type Metric } from './metrics.js';
+import { Readings } from './readings.js';
 
 /**
  * Options of {@link instrument}.
@@ -35,6 +38,9 @@ export interface TelemetryOptions {
    */
   readonly attributes?: Readonly<Record<string, string>> | undefined;
 }
+
+/** The instrumentation scope of all metrics and spans of this package. */
+const scope = 'nact-groups';
 
 const known = [
   'meterProvider',
@@ -61,12 +67,45 @@ const known = [
 export function instrument(system: Ref<never>, options: TelemetryOptions = {}): () => void {
   checkKeys('instrument()', options, known);
   const host = hostOf(system);
+  const { meterProvider, tracerProvider, attributes } = options;
   const ends: (() => void)[] = [];
-  if (options.metrics ?? true) ends.push(offerMetrics(host, options.meterProvider, options.attributes ?? {}));
-  if (options.traces ?? true) ends.push(traceMessages(host, options.tracerProvider));
+  if (options.metrics ?? true) ends.push(offerMetrics(host, (meterProvider ?? api).getMeter(scope), attributes));
+  if (options.traces ?? true) ends.push(traceMessages(host, (tracerProvider ?? trace).getTracer(scope)));
   const end = (): void => {
     for (const each of ends.splice(0)) each();
   };
   host.left.promise.then(end, end);
   return end;
+}
+
+/**
+ * Registers a node's metrics, with the `extra` attributes on all of them. Call the result to end it. Counters and gauges
+ * are observable: a collector reads them, and they cost nothing in between. Histograms get one value for each batch of
+ * deliveries.
+ */
+function offerMetrics(host: Host, meter: Meter, extra: TelemetryOptions['attributes']): () => void {
+  const observables = new Map<Metric, Observable>();
+  const histograms = new Map<Metric, Histogram>();
+  for (const metric of Object.values<Metric>(metrics)) {
+    const { name, kind, unit, description, bounds = [] } = metric;
+    const advice = { explicitBucketBoundaries: [...bounds] };
+    if (kind === 'histogram') histograms.set(metric, meter.createHistogram(name, { unit, description, advice }));
+    else if (kind === 'counter') observables.set(metric, meter.createObservableCounter(name, { unit, description }));
+    else observables.set(metric, meter.createObservableGauge(name, { unit, description }));
+  }
+  const readings = new Readings(host, (metric, value, attributes) => {
+    histograms.get(metric)?.record(value, { ...extra, ...attributes });
+  });
+  const collect: Parameters<Meter['addBatchObservableCallback']>[0] = (result) => {
+    for (const { metric, value, attributes } of readings.now()) {
+      const observable = observables.get(metric);
+      if (observable) result.observe(observable, value, { ...extra, ...attributes });
+    }
+  };
+  const all = [...observables.values()];
+  meter.addBatchObservableCallback(collect, all);
+  return () => {
+    readings.stop();
+    meter.removeBatchObservableCallback(collect, all);
+  };
 }

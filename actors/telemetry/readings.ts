@@ -24,37 +24,27 @@ export interface Reading {
 /** A member keeps the series of so many targets that have confirmed all its sends. */
 const quietTargetsMax = 100;
 
-/** How the readings of several shards become one. Any other metric takes the sum. */
-const combiners = new Map<Metric, (one: number, other: number) => number>([
-  // a member that joins has no view yet
-  [metrics.members, (one, other) => Math.min(one || other, other || one)],
-  [metrics.behind, Math.max],
-  [metrics.timersOverdue, Math.max],
-  [metrics.sendsBlocked, Math.max],
-]);
+/** Values by the keys of their metrics. */
+type Values<Value = number> = { readonly [Key in keyof typeof metrics]?: Value };
 
-/** Makes one reading of those that have the same series. */
-function combined(readings: readonly Reading[]): Reading[] {
-  const series = listsBy(readings, ({ metric, attributes }) =>
-    [metric.name, attributes['nact_groups.group'], attributes['nact_groups.target']].join('\n'),
-  );
-  return Array.from(series.values(), (same) =>
-    same.reduce((one, { metric, value }) => ({
-      ...one,
-      value: combiners.get(metric)?.(one.value, value) ?? one.value + value,
-    })),
-  );
-}
+/** How the readings of several shards become one. Any other metric takes the sum. */
+const combiners: Values<(one: number, other: number) => number> = {
+  // a member that joins has no view yet
+  members: (one, other) => Math.min(one || other, other || one),
+  behind: Math.max,
+  timersOverdue: Math.max,
+  sendsBlocked: Math.max,
+};
 
 /** Reads one node's metrics. */
 export class Readings {
   readonly #tally: Tally;
   /** For each of the node's counters: its last value, and the sum of its earlier incarnations. */
   readonly #rising = new Map<string, { last: number; before: number }>();
-  /** The dropped messages at the last reading: of each member, and of all members that a series has had. */
-  readonly #dropped = new WeakMap<LocalMember | Counted, number>();
   /** The targets that have series, the oldest first. */
   readonly #targets = new WeakMap<LocalMember, Set<string>>();
+  /** The reading under way, by series. */
+  readonly #series = new Map<string, Reading>();
 
   /** `take` receives the values for histograms as they occur. */
   constructor(
@@ -75,119 +65,105 @@ export class Readings {
   now(): Reading[] {
     const { members, faults } = this.host;
     const byName = listsBy([...members.values()], ({ group }) => foldedAt(this.host, group));
-    const groups = [...this.#tally.groups].flatMap(([name, counted]) => this.#ofGroup(counted, byName.get(name) ?? []));
-    const own = [...byName].flatMap(([name, all]) =>
-      all.flatMap((member) => [...this.#ofMember(member, name), ...this.#ofPending(member, name)]),
-    );
+    this.#series.clear();
+    this.#readNode();
+    for (const [name, counted] of this.#tally.groups) this.#readGroup(counted, byName.get(name) ?? []);
+    for (const [name, all] of byName) for (const member of all) this.#readMember(member, name, byName);
     // report 0 for members that have stopped: no alert notices a series that ends. Another node takes over a shard
-    const stopped = [...faults.keys()]
-      .filter((group) => foldedAt(this.host, group) === group)
-      .map((group): Reading => ({ metric: metrics.members, value: 0, attributes: attributesOf(this.host, group) }));
-    const shards = [...members.values()].flatMap((member) =>
-      this.#ofShards(member, byName.get(allShardsOf(member.group))?.length ?? 0),
-    );
-    return [...this.#ofNode(), ...groups, ...combined(own), ...stopped, ...shards];
+    for (const group of faults.keys())
+      if (foldedAt(this.host, group) === group) this.#put(attributesOf(this.host, group), { members: 0 });
+    return [...this.#series.values()];
   }
 
-  /** Nothing unless the member is that of a placement. */
-  #ofShards(member: LocalMember, held: number): Reading[] {
-    const counts = shardedStatuses.get(member)?.counts();
-    if (!counts) return [];
-    const attributes = attributesOf(this.host, member.group);
-    const byStatus = Object.entries(counts).map(([status, value]) => {
-      return { metric: metrics.shards, value, attributes: { ...attributes, 'nact_groups.status': status } };
-    });
-    return [...byStatus, { metric: metrics.shardsHeld, value: held, attributes }];
-  }
-
-  #ofNode(): Reading[] {
-    const host = this.host;
-    const domain: Attributes = { 'nact_groups.domain': host.options.domain };
-    const all = statisticsOf(host);
-    const gauge = (metric: Metric, value: number): Reading => ({ metric, value, attributes: domain });
-    const counter = (metric: Metric, key: string, attributes = domain): Reading => ({
-      metric,
-      value: this.#risen(key, all[key]),
-      attributes,
-    });
-    const { core } = host.incarnation;
-    return [
-      gauge(metrics.nodes, all['nodes'] ?? 0),
-      gauge(metrics.suspected, all['suspected'] ?? 0),
-      gauge(metrics.wedged, core && lack(core) !== null ? 1 : 0),
-      gauge(metrics.credit, all['creditBytes'] ?? 0),
-      gauge(metrics.requests, host.incarnation.requests.open.size),
-      gauge(metrics.lag, host.ticker.lag / 1000),
-      counter(metrics.suspicions, 'suspicions'),
-      counter(metrics.retransmissions, 'framesResent'),
-      counter(metrics.packets, 'packetsOut', { ...domain, 'network.io.direction': 'transmit' }),
-      counter(metrics.packets, 'packetsIn', { ...domain, 'network.io.direction': 'receive' }),
-      counter(metrics.io, 'bytesOut', { ...domain, 'network.io.direction': 'transmit' }),
-      counter(metrics.droppedPackets, 'droppedMalformed', { ...domain, 'nact_groups.reason': 'malformed' }),
-      counter(metrics.droppedPackets, 'droppedForeign', { ...domain, 'nact_groups.reason': 'foreign' }),
-      counter(metrics.droppedPackets, 'droppedUnknown', { ...domain, 'nact_groups.reason': 'unknown' }),
-      counter(metrics.droppedPackets, 'datagramsNotAuthentic', { ...domain, 'nact_groups.reason': 'unauthentic' }),
-      counter(metrics.refusedConnections, 'connectionsRefused'),
-      counter(metrics.deadLetters, 'deadLetters'),
-    ];
-  }
-
-  #ofGroup(counted: Counted, members: readonly LocalMember[]): Reading[] {
-    const { attributes, viewChanges, multicasts, deliveries } = counted;
-    let dropped = this.#dropped.get(counted) ?? 0;
-    for (const member of members) {
-      dropped += member.dropped - (this.#dropped.get(member) ?? 0);
-      this.#dropped.set(member, member.dropped);
+  /** Adds values to the reading. Those of the same series become one. */
+  #put(attributes: Attributes, values: Values): void {
+    for (const [key, own] of Object.entries(values) as [keyof Values, number][]) {
+      const series = [key, ...Object.values(attributes)].join('\n');
+      const other = this.#series.get(series)?.value;
+      const value = other === undefined ? own : (combiners[key]?.(other, own) ?? other + own);
+      this.#series.set(series, { metric: metrics[key], value, attributes });
     }
-    this.#dropped.set(counted, dropped);
-    return [
-      { metric: metrics.viewChanges, value: viewChanges, attributes },
-      { metric: metrics.multicasts, value: multicasts, attributes },
-      { metric: metrics.deliveries, value: deliveries, attributes },
-      { metric: metrics.droppedMessages, value: dropped, attributes },
-    ];
   }
 
-  #ofMember({ host, group, outbox, mailbox, membership }: LocalMember, name: string): Reading[] {
+  #readNode(): void {
+    const { incarnation, options, ticker } = this.host;
+    const domain = { 'nact_groups.domain': options.domain };
+    const all = statisticsOf(this.host);
+    const risen = (key: string): number => this.#risen(key, all[key]);
+    this.#put(domain, {
+      nodes: all['nodes'] ?? 0,
+      suspected: all['suspected'] ?? 0,
+      wedged: incarnation.core && lack(incarnation.core) !== null ? 1 : 0,
+      credit: all['creditBytes'] ?? 0,
+      requests: incarnation.requests.open.size,
+      lag: ticker.lag / 1000,
+      suspicions: risen('suspicions'),
+      retransmissions: risen('framesResent'),
+      refusedConnections: risen('connectionsRefused'),
+      deadLetters: risen('deadLetters'),
+    });
+    this.#put(
+      { ...domain, 'network.io.direction': 'transmit' },
+      { packets: risen('packetsOut'), io: risen('bytesOut') },
+    );
+    this.#put({ ...domain, 'network.io.direction': 'receive' }, { packets: risen('packetsIn') });
+    this.#put({ ...domain, 'nact_groups.reason': 'malformed' }, { droppedPackets: risen('droppedMalformed') });
+    this.#put({ ...domain, 'nact_groups.reason': 'foreign' }, { droppedPackets: risen('droppedForeign') });
+    this.#put({ ...domain, 'nact_groups.reason': 'unknown' }, { droppedPackets: risen('droppedUnknown') });
+    this.#put({ ...domain, 'nact_groups.reason': 'unauthentic' }, { droppedPackets: risen('datagramsNotAuthentic') });
+  }
+
+  #readGroup({ attributes, counts }: Counted, members: readonly LocalMember[]): void {
+    for (const member of members) {
+      counts.droppedMessages += member.dropped - (this.#tally.dropped.get(member) ?? 0);
+      this.#tally.dropped.set(member, member.dropped);
+    }
+    this.#put(attributes, counts);
+  }
+
+  #readMember(member: LocalMember, name: string, byName: ReadonlyMap<string, readonly LocalMember[]>): void {
+    const { host, group, outbox, mailbox, membership } = member;
     const attributes = attributesOf(host, name);
     const { core } = host.incarnation;
     const { unstableBytes, behind } = core ? holding(coreOf(core, group), group) : { unstableBytes: 0, behind: 0 };
-    return [
-      { metric: metrics.members, value: membership.view?.members.length ?? 0, attributes },
-      { metric: metrics.behind, value: behind, attributes },
-      { metric: metrics.queueLength, value: outbox.last - outbox.accepted, attributes },
-      { metric: metrics.queueSize, value: queuedBytes(outbox), attributes },
-      { metric: metrics.mailbox, value: mailbox.length, attributes },
-      { metric: metrics.unstable, value: unstableBytes, attributes },
-    ];
+    this.#put(attributes, {
+      members: membership.view?.members.length ?? 0,
+      behind,
+      queueLength: outbox.last - outbox.accepted,
+      queueSize: queuedBytes(outbox),
+      mailbox: mailbox.length,
+      unstable: unstableBytes,
+    });
+    if (membership.systemState || this.#targets.has(member)) this.#readPending(member, name, attributes);
+    // only the member of a placement has them
+    const counts = shardedStatuses.get(member)?.counts();
+    if (!counts) return;
+    const placement = attributesOf(host, group);
+    for (const [status, shards] of Object.entries(counts))
+      this.#put({ ...placement, 'nact_groups.status': status }, { shards });
+    this.#put(placement, { shardsHeld: byName.get(allShardsOf(group))?.length ?? 0 });
   }
 
   /** Only for a group that has had a timer or a send. A series goes to 0: an exporter may repeat the last value of one that ends. */
-  #ofPending(member: LocalMember, name: string): Reading[] {
-    if (!member.membership.systemState && !this.#targets.has(member)) return [];
+  #readPending(member: LocalMember, name: string, attributes: Attributes): void {
     // only its oldest member counts those of a shard, so that the sum over all nodes is right
     const isCounted = name === member.group || member.membership.view?.rank === 0;
     const { timers, inbox, failed, sends = [] }: ReturnType<typeof pendingOf> = isCounted ? pendingOf(member) : {};
     const byTarget = new Map(sends.map((each) => [each.target, each]));
     const quiet = [...(this.#targets.get(member) ?? [])].filter((target) => !byTarget.has(target));
     this.#targets.set(member, new Set([...quiet.slice(-quietTargetsMax), ...byTarget.keys()]));
-    const ofGroup = attributesOf(member.host, name);
-    return [
-      { metric: metrics.timers, value: timers?.count ?? 0, attributes: ofGroup },
-      { metric: metrics.timersSize, value: timers?.bytes ?? 0, attributes: ofGroup },
-      { metric: metrics.timersOverdue, value: Math.max(0, -(timers?.nextIn ?? 0)) / 1000, attributes: ofGroup },
-      { metric: metrics.failed, value: failed?.count ?? 0, attributes: ofGroup },
-      ...(name === member.group ? [] : [{ metric: metrics.inbox, value: inbox?.count ?? 0, attributes: ofGroup }]),
-      ...[...quiet, ...byTarget.keys()].flatMap((target) => {
-        const { count = 0, bytes = 0, why } = byTarget.get(target) ?? {};
-        const attributes = { ...ofGroup, 'nact_groups.target': foldedAt(this.host, target) };
-        return [
-          { metric: metrics.sends, value: count, attributes },
-          { metric: metrics.sendsSize, value: bytes, attributes },
-          { metric: metrics.sendsBlocked, value: why === undefined ? 0 : 1, attributes },
-        ];
-      }),
-    ];
+    this.#put(attributes, {
+      timers: timers?.count ?? 0,
+      timersSize: timers?.bytes ?? 0,
+      timersOverdue: Math.max(0, -(timers?.nextIn ?? 0)) / 1000,
+      failed: failed?.count ?? 0,
+      ...(name !== member.group && { inbox: inbox?.count ?? 0 }),
+    });
+    for (const target of [...quiet, ...byTarget.keys()]) {
+      const { count = 0, bytes = 0, why } = byTarget.get(target) ?? {};
+      const ofTarget = { ...attributes, 'nact_groups.target': foldedAt(this.host, target) };
+      this.#put(ofTarget, { sends: count, sendsSize: bytes, sendsBlocked: why === undefined ? 0 : 1 });
+    }
   }
 
   /** Turns a counter that restarts into one that never falls. `value` is undefined if there is nothing to read now. */

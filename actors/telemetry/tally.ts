@@ -34,9 +34,7 @@ interface Sample {
 /** The counts of one group, or of all shards of the same actors, over all incarnations of the node. */
 export interface Counted {
   readonly attributes: Attributes;
-  viewChanges: number;
-  multicasts: number;
-  deliveries: number;
+  readonly counts: Record<'viewChanges' | 'multicasts' | 'deliveries' | 'droppedMessages', number>;
 }
 
 /** Counts for all readers of the node's metrics. */
@@ -44,6 +42,8 @@ export class Tally implements Meter {
   /** Keys are folded names of groups. */
   readonly groups = new Map<string, Counted>();
   readonly observers = new Set<Observe>();
+  /** The dropped messages of each member at the last reading. */
+  readonly dropped = new WeakMap<LocalMember, number>();
   readonly #counted = new WeakMap<LocalMember, Counted>();
   readonly #samples = new WeakMap<LocalMember, Sample>();
 
@@ -54,17 +54,17 @@ export class Tally implements Meter {
     for (const item of items) {
       if (item.kind === 'deliveries') {
         const { from, message, count } = item;
-        counted.deliveries += count;
+        counted.counts.deliveries += count;
         this.#observe(metrics.batch, count, counted);
         if (from.id === member.outbox.node) this.#end(member, metrics.delivery, message, message + count - 1);
-      } else if (item.kind === 'view') counted.viewChanges += 1;
+      } else if (item.kind === 'view') counted.counts.viewChanges += 1;
       else if (item.kind === 'progress') this.#end(member, metrics.stability, 0, item.stable);
       else if (item.kind === 'failed') this.#samples.delete(member);
     }
   }
 
   sent(member: LocalMember, message: number): void {
-    this.#of(member).multicasts += 1;
+    this.#of(member).counts.multicasts += 1;
     if (this.#sampleOf(member)?.open.size) return;
     const open = new Set([metrics.delivery, metrics.stability]);
     this.#samples.set(member, { outbox: member.outbox, message, at: this.host.runtime.now(), open });
@@ -88,7 +88,8 @@ export class Tally implements Meter {
       const group = foldedAt(member.host, member.group);
       return entryOf(this.groups, group, () => {
         if (this.groups.size >= this.host.members.size + groupsLeftMax) this.#forgetLeft();
-        return { attributes: attributesOf(this.host, group), viewChanges: 0, multicasts: 0, deliveries: 0 };
+        const counts = { viewChanges: 0, multicasts: 0, deliveries: 0, droppedMessages: 0 };
+        return { attributes: attributesOf(this.host, group), counts };
       });
     });
   }

@@ -19,7 +19,7 @@ import {
   trace,
   type Span,
   type SpanContext,
-  type TracerProvider,
+  type Tracer,
 } from '@opentelemetry/api';
 import { inspect } from 'node:util';
 import type { Delivery } from '../../lib/events.js';
@@ -27,11 +27,9 @@ import { isPromise } from '../host/callbacks/calls.js';
 import type { Host, LocalMember, SendSpan, Tracing } from '../host/host.js';
 import { foldedAt } from '../host/shards/shard-owners.js';
 import { contextBytes } from '../codec/trace-context.js';
-import { scope } from './open-telemetry.js';
 
 /** Starts to make spans at a node. Call the result to end it. */
-export function traceMessages(host: Host, provider: TracerProvider | undefined): () => void {
-  const tracer = (provider ?? trace).getTracer(scope);
+export function traceMessages(host: Host, tracer: Tracer): () => void {
   const tracing: Tracing = {
     begin(group, operation): SendSpan | undefined {
       const active = trace.getActiveSpan();
