@@ -13,16 +13,16 @@ import { Option, type Command } from 'commander';
 const main = fileURLToPath(new URL('../../bench/main.js', import.meta.url));
 
 /**
- * Runs the benchmarks with these arguments. Resolves with their exit status, or null if a signal ended them. Rejects if
+ * Runs the benchmarks with these arguments, and takes over their exit status, or 1 if a signal ended them. Rejects if
  * they are not installed. The benchmarks end when this process ends.
  */
-export async function runBench(args: readonly string[]): Promise<number | null> {
+export async function runBench(args: readonly string[]): Promise<void> {
   if (!existsSync(main))
     throw new Error(`the benchmarks are not installed: ${main} is missing; npm run build creates it`);
   // the benchmarks notice the end of this process by the end of the channel
   const child = spawn(process.execPath, [main, ...args], { stdio: ['inherit', 'inherit', 'inherit', 'ipc'] });
   const [code] = (await once(child, 'close')) as [number | null];
-  return code;
+  process.exitCode = code ?? 1;
 }
 
 /**

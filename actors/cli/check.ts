@@ -6,7 +6,7 @@ import { printEvent } from './output.js';
 import { readTraces } from './trace-files.js';
 
 /** Options of the command. */
-export interface CheckCommand {
+interface CheckCommand {
   readonly quiesced?: boolean;
   readonly oneMachine?: boolean;
   readonly json?: boolean;
@@ -14,11 +14,8 @@ export interface CheckCommand {
   readonly expect?: readonly Property[];
 }
 
-/**
- * Checks the traces and prints a report. Returns the exit status. Throws if a file is not a readable trace or if all
- * are empty.
- */
-export function runCheck(files: readonly string[], options: CheckCommand): number {
+/** Checks the traces, prints a report, and sets the exit status. Throws if a file is no readable trace, or all are empty. */
+export function runCheck(files: readonly string[], options: CheckCommand): void {
   const { records, growing, later } = readTraces(files);
   if (records.length === 0) throw new Error(`nothing to check: ${files.join(', ')} has no records`);
   const { quiesced = false, expect, oneMachine: oneClock } = options;
@@ -30,5 +27,5 @@ export function runCheck(files: readonly string[], options: CheckCommand): numbe
     );
   }
   printEvent(options.json, formatReport(report).trimEnd(), { ...report, growing, later });
-  return report.ok ? 0 : 1;
+  process.exitCode = report.ok ? 0 : 1;
 }

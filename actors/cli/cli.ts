@@ -5,33 +5,29 @@
  *
  * Commands that run a node load its code themselves: loading takes longer than all the work of the other commands.
  */
-import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { Argument, Command, CommanderError, Option } from 'commander';
 import { checkArguments, metadataOption, propertiesIn, wholeNumber } from './arguments.js';
 import { addBenchmarks, runBench } from './bench.js';
 import { runCheck } from './check.js';
 import { completionScript, shells } from './completion.js';
-import type { runDemo } from './demo.js';
-import { addDisk } from './disk-command.js';
-import type { runForce } from './force.js';
+import type { DemoCommand } from './demo.js';
+import type { DiskOptions } from './disk.js';
+import type { ForceCommand } from './force.js';
 import { addKeyCommands } from './keys.js';
-import type { runMember } from './member.js';
+import type { MemberCommand } from './member-session.js';
 import { addMemberFlags, addNatsFlags, addNodeFlags, directoryPath } from './node-flags.js';
 import { errorText } from './output.js';
-import type { runWatch } from './watch.js';
+import type { WatchCommand } from './watch.js';
 
 const misunderstood = 2;
 const failed = 1;
-
-function version(): string {
-  const text = readFileSync(new URL('../../../package.json', import.meta.url), 'utf8');
-  return (JSON.parse(text) as { version: string }).version;
-}
+const { version } = createRequire(import.meta.url)('../../../package.json') as { version: string };
 
 async function program(): Promise<Command> {
   const cli = new Command('nact-groups')
     .description('Virtually synchronous process groups for nact.')
-    .version(version())
+    .version(version)
     .showHelpAfterError('(--help lists commands and options)');
   addDemo(cli);
   addMember(cli);
@@ -79,7 +75,7 @@ function addDemo(cli: Command): void {
     );
   addNatsFlags(demo)
     .option('--json', 'print one JSON object a line')
-    .action(async (options: Parameters<typeof runDemo>[0]) => {
+    .action(async (options: DemoCommand) => {
       if (!(await (await import('./demo.js')).runDemo(options))) process.exitCode = failed;
     });
 }
@@ -129,9 +125,7 @@ function addMember(cli: Command): void {
     )
     .option('--json', 'print one JSON object a line')
     .addHelpText('after', memberHelp)
-    .action(async (options: Parameters<typeof runMember>[0]) => {
-      process.exitCode = await (await import('./member.js')).runMember(options);
-    });
+    .action(async (options: MemberCommand) => (await import('./member.js')).runMember(options));
 }
 
 const watchHelp = `
@@ -156,9 +150,7 @@ function addWatch(cli: Command): void {
   addNodeFlags(watch)
     .option('--json', 'print one JSON object for each change')
     .addHelpText('after', watchHelp)
-    .action(async (traces: string[], options: Parameters<typeof runWatch>[1]) =>
-      (await import('./watch.js')).runWatch(traces, options),
-    );
+    .action(async (traces: string[], options: WatchCommand) => (await import('./watch.js')).runWatch(traces, options));
 }
 
 const forceHelp = `
@@ -186,9 +178,7 @@ function addForce(cli: Command): void {
   addNodeFlags(force)
     .option('--json', 'print one JSON object a line')
     .addHelpText('after', forceHelp)
-    .action(async (nodes: string[], options: Parameters<typeof runForce>[1]) =>
-      (await import('./force.js')).runForce(nodes, options),
-    );
+    .action(async (nodes: string[], options: ForceCommand) => (await import('./force.js')).runForce(nodes, options));
 }
 
 function addBench(cli: Command): Command {
@@ -199,9 +189,7 @@ function addBench(cli: Command): Command {
     .argument('[options...]', 'options of the benchmark')
     .allowUnknownOption()
     .helpOption(false)
-    .action(async (_name: unknown, _rest: unknown, _options: unknown, command: Command) => {
-      process.exitCode = (await runBench(command.args)) ?? failed;
-    });
+    .action((_name: unknown, _rest: unknown, _options: unknown, command: Command) => runBench(command.args));
 }
 
 function addCheck(cli: Command): void {
@@ -217,9 +205,45 @@ function addCheck(cli: Command): void {
       propertiesIn,
     )
     .option('--json', 'print the report as one JSON object')
-    .action(
-      (files: string[], options: Parameters<typeof runCheck>[1]) => void (process.exitCode = runCheck(files, options)),
-    );
+    .action(runCheck);
+}
+
+const diskHelp = `
+The command changes nothing, and nodes may run meanwhile. Its exit status is 0 if all files are whole, and 1 otherwise.
+Without --partial or --group it also fails if the directory lacks shards, or if the sends between its groups do not fit.
+
+--group reads the group's newest log in the directory; another machine may have a newer one. It prints the snapshot, and
+then each view and message since. If it knows the actor's function, it prints the final state instead. It knows those of
+member and demo. The module of --module may also export the actor's onView, restore and codec.
+
+The name of sharded actors stands for all their shards in the directory. A line with the event "shard" begins each. Their
+module exports the keyed actors' function, and their initialState or initialStateFunc. Objects need only --objects.
+
+The timers of ctx.after and the unconfirmed sends of ctx.send follow the state, or else the snapshot. Only the function
+can tell what later messages have sent or set, and which timer has fired. A line with the event "unknown" says so.
+
+Values that JSON lacks look like {"$Map":[[key,value]]}, {"$bigint":"1"} or {"$Uint8Array":"base64"}. A key of yours
+that begins with $ gets a second $.`;
+
+function addDisk(cli: Command): void {
+  cli
+    .command('disk')
+    .description("show and check what nodes keep on disk, or print a group's state")
+    .argument('<directory>', "the directory of the nodes, one node's folder in it, one log, or a backup")
+    .option('--group <NAME>', "print this group's state, one JSON object a line")
+    .option('--module <FILE>', "with --group: the module that exports the actor's function")
+    .option('--export <NAME>', "with --module: the function's name (default: default, apply, or the group's name)")
+    .option('--messages', 'with --group: print the snapshot and the messages even if the function is known')
+    .addOption(new Option('--objects', 'with --group: print the final objects').conflicts(['module', 'messages']))
+    .option('--partial', "the directory is one machine's part of a domain: check only its files")
+    .option('--json', 'print the report as one JSON object')
+    .addHelpText('after', diskHelp)
+    .action(async (directory: string, options: DiskOptions, command: Command) => {
+      const needs = { module: 'group', messages: 'group', objects: 'group', export: 'module' };
+      for (const [flag, needed] of Object.entries(needs))
+        if (flag in options && !(needed in options)) command.error(`error: --${flag} works only with --${needed}`);
+      if (!(await (await import('./disk.js')).runDisk(directory, options))) process.exitCode = failed;
+    });
 }
 
 const completionHelp = `

@@ -7,37 +7,26 @@ import { type Command, Option } from 'commander';
 /** Shells for which there are scripts. */
 export const shells = ['bash', 'zsh', 'fish'] as const;
 
-/** A command with its subcommands, options and arguments. */
-interface CommandEntry {
-  /** The words after the program's name; empty for the program itself. */
-  readonly path: readonly string[];
-  readonly commands: readonly Command[];
-  readonly options: readonly Option[];
-  /** The allowed words for the argument; empty if anything is allowed. */
-  readonly words: readonly string[];
-  readonly takesFiles: boolean;
-}
-
 /** The script for a shell. */
 export function completionScript(program: Command, shell: (typeof shells)[number]): string {
-  const entries = entriesOf(program, []);
-  const name = program.name();
-  if (shell === 'bash') return bashScript(name, entries);
-  return shell === 'zsh' ? zshScript(name, entries) : fishScript(name, entries);
+  const scripts = { bash: bashScript, zsh: zshScript, fish: fishScript };
+  return scripts[shell](program.name(), entriesOf(program, []));
+}
+
+type CommandEntry = ReturnType<typeof entryOf>;
+
+/** A command with its subcommands, options and arguments. `path` is the words after the program's name. */
+function entryOf({ commands, options, registeredArguments: args }: Command, path: readonly string[]) {
+  // commander adds --help to the program itself only when it prints help
+  const help = options.some(({ long }) => long === '--help') ? [] : [new Option('--help', 'shows help')];
+  // the allowed words for the argument; empty if anything is allowed
+  const words = args.flatMap(({ argChoices }) => argChoices ?? []);
+  const takesFiles = args.some((argument) => /trace|file/i.test(argument.name()));
+  return { path, commands, options: [...options, ...help], words, takesFiles };
 }
 
 function entriesOf(command: Command, path: readonly string[]): CommandEntry[] {
-  const { commands, options, registeredArguments: args } = command;
-  // commander adds --help to the program itself only when it prints help
-  const help = options.some(({ long }) => long === '--help') ? [] : [new Option('--help', 'shows help')];
-  const entry: CommandEntry = {
-    path,
-    commands,
-    options: [...options, ...help],
-    words: args.flatMap(({ argChoices }) => argChoices ?? []),
-    takesFiles: args.some((argument) => /trace|file/i.test(argument.name())),
-  };
-  return [entry, ...commands.flatMap((each) => entriesOf(each, [...path, each.name()]))];
+  return [entryOf(command, path), ...command.commands.flatMap((each) => entriesOf(each, [...path, each.name()]))];
 }
 
 function takesFile({ flags }: Option): boolean {
@@ -66,7 +55,7 @@ function bashScript(name: string, entries: readonly CommandEntry[]): string {
   );
   const paths = entries.map(({ path }) => path.join(' ')).filter((path) => path !== '');
   return `# bash completion for ${name}
-_${identifier(name)}() {
+${functionOf(name)}() {
   local current="\${COMP_WORDS[COMP_CWORD]}" previous="\${COMP_WORDS[COMP_CWORD-1]}" path='' words='' files='' i
   for ((i = 1; i < COMP_CWORD; i++)); do
     case "\${path:+$path }\${COMP_WORDS[i]}" in
@@ -82,12 +71,13 @@ ${cases.join('\n')}
   COMPREPLY=($(compgen -W "$words" -- "$current"))
   if [[ $files == yes ]]; then COMPREPLY+=($(compgen -f -- "$current")); fi
 }
-complete -o filenames -F _${identifier(name)} ${name}
+complete -o filenames -F ${functionOf(name)} ${name}
 `;
 }
 
-function identifier(name: string): string {
-  return name.replace(/\W/g, '_');
+/** The name of the shell's function that completes a command. */
+function functionOf(name: string, path: readonly string[] = []): string {
+  return ['', name, ...path].join('_').replace(/\W/g, '_');
 }
 
 /**
@@ -95,15 +85,11 @@ function identifier(name: string): string {
  * completion; a sourced file has to register the function.
  */
 function zshScript(name: string, entries: readonly CommandEntry[]): string {
-  const main = `_${identifier(name)}`;
+  const main = functionOf(name);
   return `#compdef ${name}
 ${entries.map((entry) => zshFunction(name, entry)).join('\n')}
 if [[ $funcstack[1] == ${main} ]]; then ${main} "$@"; else compdef ${main} ${name}; fi
 `;
-}
-
-function zshName(name: string, path: readonly string[]): string {
-  return ['', identifier(name), ...path.map(identifier)].join('_');
 }
 
 function zshFunction(name: string, { path, commands, options, words, takesFiles }: CommandEntry): string {
@@ -115,10 +101,10 @@ function zshFunction(name: string, { path, commands, options, words, takesFiles 
   });
   if (words.length > 0) lines.push(quoted(`1:argument:(${words.join(' ')})`));
   else if (takesFiles) lines.push(quoted('*:file:_files'));
-  if (commands.length === 0) return `${zshName(name, path)}() {\n  _arguments ${lines.join(' \\\n    ')}\n}`;
+  if (commands.length === 0) return `${functionOf(name, path)}() {\n  _arguments ${lines.join(' \\\n    ')}\n}`;
   const listed = commands.map((each) => quoted(`${each.name()}:${bracketed(each.description())}`));
-  const next = commands.map((each) => `    ${each.name()}) ${zshName(name, [...path, each.name()])} ;;`);
-  return `${zshName(name, path)}() {
+  const next = commands.map((each) => `    ${each.name()}) ${functionOf(name, [...path, each.name()])} ;;`);
+  return `${functionOf(name, path)}() {
   local line state
   _arguments -C ${lines.join(' \\\n    ')} \\
     '1: :->command' '*:: :->rest'

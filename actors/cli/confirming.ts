@@ -7,9 +7,7 @@ export async function confirm(prompt: string, given: string, undone: string): Pr
   const name = printable(given);
   process.stderr.write(`${prompt} (${name}): `);
   const lines = createInterface({ input: process.stdin, terminal: false });
-  const answer = await new Promise<string | undefined>((resolve) => {
-    lines.once('line', resolve).once('close', resolve);
-  });
+  const answer = (await lines[Symbol.asyncIterator]().next()).value as string | undefined;
   lines.close();
   // an open pipe would keep the process alive
   process.stdin.destroy();

@@ -22,16 +22,11 @@ export interface Board {
   applied: number;
 }
 
-/** Begins a new board for so many events. */
-interface Clearing {
-  readonly total: number;
-}
-
-/** A message to the board. */
-export type BoardMessage = DemoEvent | Clearing;
+/** A message to the board: an event, or the order to begin a new board for so many events. */
+export type BoardMessage = DemoEvent | { readonly total: number };
 
 /** A board without events. */
-export function emptyBoard({ total }: Clearing): Board {
+export function emptyBoard({ total }: { readonly total: number }): Board {
   return { airports: new Map(), counts: new Uint8Array(total), applied: 0 };
 }
 

@@ -4,9 +4,8 @@ import { fork } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
-import type { BoardReport, BoardView, DemoNotice } from './demo-node.js';
-import { type Demo, DemoProcess, living } from './demo-state.js';
-import { number } from './demo-screen.js';
+import type { BoardReport, DemoNotices } from './demo-node.js';
+import { type Demo, DemoProcess, number } from './demo-state.js';
 
 /** Portions of events that a process has at a time. With so many it never waits for the next. */
 const portionsMax = 4;
@@ -24,17 +23,17 @@ export type Boards = readonly (BoardReport & { readonly name: string })[];
 
 /** The main act. Resolves with the boards once all events are acknowledged. */
 export async function enterAll(demo: Demo, names: readonly string[]): Promise<Boards> {
-  const { total, screen, children } = demo;
+  const { total, children } = demo;
   await gather(demo, names);
   const { applied, digest } = await (children[0] as DemoProcess).call('clear');
   const found = `found the board of an earlier run: ${number(applied)} events, digest ${digest}; a new one begins`;
-  if (applied > 0) screen.say(found, { event: 'found', applied, digest });
+  if (applied > 0) demo.say(found, { event: 'found', applied, digest });
   demo.act = 'entering';
   await until(demo, () => demo.stableCount >= total / 3);
   await killCoordinator(demo);
   await until(demo, () => demo.stableCount >= (2 * total) / 3);
   const name = String.fromCharCode(97 + children.length);
-  screen.say(`two thirds through: ${name} joins`, { event: 'join', name });
+  demo.say(`two thirds through: ${name} joins`, { event: 'join', name });
   await gather(demo, [name]);
   await until(demo, () => demo.stableCount === total, 0);
   return boardsOf(demo);
@@ -43,18 +42,18 @@ export async function enterAll(demo: Demo, names: readonly string[]): Promise<Bo
 /** Starts processes, and waits until all that live are in the group. */
 export async function gather(demo: Demo, names: readonly string[]): Promise<void> {
   for (const name of names) addChild(demo, name);
-  await until(demo, () => living(demo).every(({ view }, _, all) => view.length >= all.length));
+  await until(demo, () => demo.living.every(({ view }, _, all) => view.length >= all.length));
 }
 
 /** Asks all living processes for their boards. */
 export function boardsOf(demo: Demo): Promise<Boards> {
-  return Promise.all(living(demo).map(async (child) => ({ name: child.name, ...(await child.call('report')) })));
+  return Promise.all(demo.living.map(async (child) => ({ name: child.name, ...(await child.call('report')) })));
 }
 
 /** Waits for a result. In the main act it hands out events meanwhile, apart from the share that is `kept`. */
 async function until<T>(demo: Demo, look: () => T | undefined, kept = keptShare): Promise<T> {
   for (; demo.act !== 'over'; await sleep(pollMillis)) {
-    if (demo.act === 'entering') for (const child of living(demo).reverse()) feed(demo, child, kept);
+    if (demo.act === 'entering') for (const child of demo.living.reverse()) feed(demo, child, kept);
     const result = look();
     if (result) return result;
   }
@@ -67,9 +66,14 @@ function addChild(demo: Demo, name: string): void {
   const child = new DemoProcess(name, fork(file, args, { env: demo.env, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] }));
   demo.children.push(child);
   for (const output of [child.process.stdout, child.process.stderr]) {
-    createInterface({ input: output as Readable }).on('line', (line) => demo.screen.log(line));
+    createInterface({ input: output as Readable }).on('line', demo.log);
   }
-  child.process.on('message', (notice: DemoNotice) => child.alive && take(demo, child, notice));
+  child.notices.on('view', (view) => takeView(demo, child, view));
+  child.notices.on('failure', (message) => demo.failure.reject(new Error(`${name}: ${message}`)));
+  child.notices.on('transferred', ({ bytes, applied, ms }) => {
+    const text = `  ${name} has the state: ${number(applied)} events, ${number(bytes)} bytes, ${Math.round(ms)} ms after its start`;
+    if (demo.act === 'entering') demo.say(text, { event: 'transferred', name, bytes, applied, ms });
+  });
   child.process.on('exit', (code, signal) => {
     const how = signal ?? `status ${code ?? 'unknown'}`;
     if (child.alive) demo.failure.reject(new Error(`process ${name} ended by itself (${how})`));
@@ -77,20 +81,7 @@ function addChild(demo: Demo, name: string): void {
   });
 }
 
-function take(demo: Demo, child: DemoProcess, notice: DemoNotice): void {
-  if (notice.kind === 'view') takeView(demo, child, notice.view);
-  else if (notice.kind === 'progress') child.applied = notice.applied;
-  else if (notice.kind === 'error') demo.failure.reject(new Error(`${child.name}: ${notice.message}`));
-  else if (notice.kind === 'result') child.results.emit(String(notice.call), notice.value);
-  else if (notice.kind === 'transferred' && demo.act === 'entering') {
-    demo.screen.say(
-      `  ${child.name} has the state: ${number(notice.applied)} events, ${number(notice.bytes)} bytes, ${Math.round(notice.ms)} ms after its start`,
-      { event: 'transferred', name: child.name, bytes: notice.bytes, applied: notice.applied, ms: notice.ms },
-    );
-  }
-}
-
-function takeView({ act, seenViews, from, killed, screen }: Demo, child: DemoProcess, view: BoardView): void {
+function takeView({ act, seenViews, from, killed, say }: Demo, child: DemoProcess, view: DemoNotices['view'][0]): void {
   child.view = view.members;
   child.viewId = Number(view.id);
   if (act === 'restarting' || act === 'over' || seenViews.has(view.id)) return;
@@ -98,7 +89,7 @@ function takeView({ act, seenViews, from, killed, screen }: Demo, child: DemoPro
   const ms = Math.round(performance.now() - from);
   const isAfterKill = killed && !view.members.includes(killed.name);
   const after = isAfterKill ? `, ${Math.round(performance.now() - killed.at)} ms after the kill` : '';
-  screen.say(
+  say(
     `view ${view.id}: ${view.members.join(' ')}  (${view.cause})  at ${number(view.applied)} events, ${(ms / 1000).toFixed(1)} s${after}`,
     { event: 'view', ...view, ms },
   );
@@ -129,7 +120,7 @@ async function killCoordinator(demo: Demo): Promise<void> {
   const ids = [...victim.open].flat();
   demo.killed = { name, at: performance.now() };
   const event = { event: 'kill', name, unacknowledged: ids.length };
-  demo.screen.say(`a third through: the coordinator ${name} is killed with SIGKILL`, event);
+  demo.say(`a third through: the coordinator ${name} is killed with SIGKILL`, event);
   await victim.kill();
   await enterAgain(demo, victim, ids, ({ view, viewId }) => viewId > victim.viewId && !view.includes(name));
   demo.killed = undefined;
@@ -145,10 +136,10 @@ async function enterAgain(
   ids: readonly number[],
   isLater: (survivor: DemoProcess) => boolean,
 ): Promise<void> {
-  const survivor = await until(demo, () => living(demo).findLast((each) => each.name !== name && isLater(each)));
+  const survivor = await until(demo, () => demo.living.findLast((each) => each.name !== name && isLater(each)));
   const missing = await survivor.call('missing', ids);
   const made = ids.length - missing.length;
-  demo.screen.say(
+  demo.say(
     `  ${name} had ${number(ids.length)} events without a receipt: ${number(made)} are on the board, ` +
       `${number(missing.length)} are not and are entered again`,
     { event: 'unacknowledged', name, count: ids.length, onBoard: made, ids },

@@ -9,23 +9,17 @@ import { eventOf, readInput } from './demo-input.js';
 import { demoNetwork } from './demo-network.js';
 import { errorText } from './output.js';
 
-/** A view, and the number of events that were applied before it. */
-export interface BoardView {
-  readonly id: string;
-  readonly members: readonly string[];
-  readonly cause: string;
-  readonly applied: number;
-}
-
 /** From a process to the parent, as JSON over node's channel. */
-export type DemoNotice =
-  | { readonly kind: 'view'; readonly view: BoardView }
-  | { readonly kind: 'progress'; readonly applied: number }
+export interface DemoNotices {
+  /** A view, and the number of events that were applied before it. */
+  view: [{ id: string; members: readonly string[]; cause: string; applied: number }];
+  progress: [applied: number];
   /** A late joiner has received the state. */
-  | { readonly kind: 'transferred'; readonly bytes: number; readonly ms: number; readonly applied: number }
+  transferred: [{ bytes: number; applied: number; ms: number }];
+  failure: [message: string];
   /** The result of the parent's call with this number. */
-  | { readonly kind: 'result'; readonly call: number; readonly value: unknown }
-  | { readonly kind: 'error'; readonly message: string };
+  [call: `${number}`]: [value: unknown];
+}
 
 /** Time between two reports of progress to the parent, in milliseconds. */
 const noticeMillis = 100;
@@ -40,8 +34,8 @@ const started = performance.now();
 let received: number | undefined;
 let viewId = 0;
 
-function notify(notice: DemoNotice): void {
-  if (process.connected) process.send?.(notice);
+function notify<Kind extends keyof DemoNotices>(kind: Kind, ...values: DemoNotices[Kind]): void {
+  if (process.connected) process.send?.([kind, ...values]);
 }
 
 // the parent limits the events that are under way
@@ -65,7 +59,7 @@ const flights = spawnReplicated(
       board = state;
       // a member that bootstraps the group gets an empty board
       if (received !== undefined && state.applied > 0)
-        notify({ kind: 'transferred', bytes: received, ms: performance.now() - started, applied: state.applied });
+        notify('transferred', { bytes: received, applied: state.applied, ms: performance.now() - started });
       received = undefined;
     },
   },
@@ -73,7 +67,7 @@ const flights = spawnReplicated(
 
 views(flights).subscribe(({ id, members, cause }) => {
   viewId = Number(id);
-  notify({ kind: 'view', view: { id, members: members.map((member) => member.name), cause, applied: board.applied } });
+  notify('view', { id, members: members.map((member) => member.name), cause, applied: board.applied });
 });
 
 /** What a board holds. Its digest includes the order in which events were applied. */
@@ -123,11 +117,11 @@ const calls = {
 export type DemoCalls = typeof calls;
 
 function fail(error: unknown): void {
-  notify({ kind: 'error', message: errorText(error) });
+  notify('failure', errorText(error));
 }
 
 process.on('message', ([call, method, ids]: [number, keyof DemoCalls, number[]]) => {
-  calls[method](ids).then((value) => notify({ kind: 'result', call, value }), fail);
+  calls[method](ids).then((value) => notify(`${call}`, value), fail);
 });
 // a member that has ended rejects a flush with the cause, such as a damaged log
 views(flights).subscribe({ complete: () => void flush(flights).catch(fail) });
@@ -135,5 +129,5 @@ views(flights).subscribe({ complete: () => void flush(flights).catch(fail) });
 process.on('disconnect', () => process.exit(1));
 if (!process.connected) process.exit(1);
 
-setInterval(() => notify({ kind: 'progress', applied: board.applied }), noticeMillis);
+setInterval(() => notify('progress', board.applied), noticeMillis);
 ready(system).catch(fail);

@@ -4,6 +4,9 @@ import { pathToFileURL } from 'node:url';
 import type { ShardedProps } from '../sharding/types.js';
 import type { Context } from '../types/context.js';
 import type { Codec } from '../types/props.js';
+import type { Settings } from '../sharding/settings.js';
+import { shardFunction, shardProps } from '../sharding/shard/shard.js';
+import type { ShardState } from '../sharding/shard/state.js';
 import { apply as applyToBoard, emptyBoard } from './demo-board.js';
 import { applyMessage, emptyState, type MemberMessage, type MemberState } from './member-state.js';
 
@@ -54,4 +57,22 @@ export function builtInFunction(snapshot: unknown): Apply | undefined {
   if (keys !== Object.keys(emptyState()).join()) return undefined;
   return (state, message, ctx) =>
     applyMessage(state as MemberState, message as MemberMessage, ctx.from.id, ctx.position);
+}
+
+/** The functions of a shard, from a module with the function of its keyed actors. */
+export function functionsOf(group: string, functions: Functions): Functions {
+  const { apply, initial, linesOf } = functions;
+  if (!apply) return functions;
+  if (!initial)
+    throw new Error(`'${group}' is a shard, so let the module export its actors' initialState or initialStateFunc`);
+  const settings = initial as Settings;
+  const f = shardFunction(apply, settings) as Apply;
+  return {
+    apply(state, message, ctx) {
+      if ((state as ShardState).term && !settings.layer) throw new Error('objects need --objects, and no --module');
+      return f(state, message, ctx);
+    },
+    onView: shardProps(settings).onView as Apply,
+    linesOf,
+  };
 }

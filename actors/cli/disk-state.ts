@@ -102,10 +102,8 @@ class Playback {
     private readonly showsMessages: boolean,
   ) {
     this.#apply = functions.apply;
-    this.#member = memberWithoutNode(
-      log,
-      this.#apply ? functions : { ...functions, restore: (snapshot) => this.#show(snapshot) },
-    );
+    const showing = { ...functions, restore: (snapshot: unknown) => this.#show(snapshot) };
+    this.#member = memberWithoutNode(log, this.#apply ? functions : showing);
     // a shard's function finds its member by `ctx.self`
     registerMember(this.#member);
   }
@@ -131,7 +129,7 @@ class Playback {
     const version = this.#chunks === 0 ? versionIn(chunk) : 0;
     if (version > 0) return printLine({ event: 'version', version });
     await restoreChunk(this.#member, { kind: 'state', token, chunk, first: this.#chunks++ === 0, last });
-    if (last && !this.#apply) await this.#printPending();
+    if (last && !this.#apply) for (const line of pendingLines(this.#member)) await printLine(line);
   }
 
   async #takeView({ kind, info, position, isUpToDate }: Extract<Step, { info: ViewInfo }>): Promise<void> {
@@ -200,16 +198,12 @@ class Playback {
     );
   };
 
-  async #printPending(): Promise<void> {
-    for (const line of pendingLines(this.#member)) await printLine(line);
-  }
-
   async end(): Promise<void> {
     if (this.#apply) {
       const { state: value } = this.#member.membership;
       const lines = this.functions.linesOf?.(value) ?? [{ event: 'state', position: this.#position, value }];
       for (const line of lines) await printLine(line);
-      await this.#printPending();
+      for (const line of pendingLines(this.#member)) await printLine(line);
     }
     const what = this.#unknown();
     if (what !== undefined) await printLine({ event: 'unknown', what });

@@ -12,15 +12,18 @@ import { readVotes as decodeVotes, type Votes } from '../../lib/membership/resta
 import type { Config, GroupMember } from '../../lib/membership/configuration.js';
 import { Malformed } from '../../lib/wire/bytes.js';
 import type { StateCopy } from '../../lib/wire/durable-messages.js';
+import { must } from '../../lib/assert.js';
+import { storedShard } from '../../lib/membership/shards.js';
+import { parseShardGroup } from '../../lib/shard-names.js';
 import { dataIn, headOf, isNodeFolder, nestedCopies, nodeFolders, votesIn, type Listing } from '../disk/directory.js';
 import { damage, failure, guarded, ifPossible } from '../disk/failures.js';
 import { checkDomain, frameBytes, recordsOffset } from '../disk/format.js';
-import { readLog, type LogIdentity, type SharedTail } from '../disk/log-reader.js';
+import { readLog, type SharedTail } from '../disk/log-reader.js';
 import { asideEnd, backupLogs, escapeName, logName, logNameOf, parseLogName } from '../disk/names.js';
 import { SharedReader } from '../disk/redo.js';
 import { systemFiles as files } from '../disk/system-files.js';
 import { readVotes } from '../disk/votes.js';
-import { type Sends, SendsReader } from '../operating/backup/fitting.js';
+import { SendsReader } from '../operating/backup/fitting.js';
 import { readManifest } from '../operating/backup/manifest.js';
 import { DiskFailed } from '../types/disk-failed.js';
 import { openProgress } from './progress.js';
@@ -29,17 +32,7 @@ import { openProgress } from './progress.js';
 const triesMax = 3;
 
 /** A log whose records are all whole. */
-export interface WholeLog extends LogIdentity {
-  readonly path: string;
-  readonly format: number;
-  readonly bytes: number;
-  readonly cursor: Cursor;
-  readonly sends: Sends;
-  /** The file's time of modification before it was read. */
-  readonly modified: number;
-  /** Null if the log holds no state yet. */
-  readonly copy: StateCopy | null;
-}
+export type WholeLog = Awaited<ReturnType<typeof checkLog>>;
 
 /** What a directory holds. */
 export interface Survey {
@@ -54,28 +47,24 @@ export interface Survey {
 /** Checks every record below the path. Throws if no node has written there. */
 export async function survey(directory: string): Promise<Survey> {
   const path = resolve(directory);
-  if (logNameOf(path) && !ifPossible(() => files.list(path))) return surveyLog(path);
+  if (logNameOf(path) && !ifPossible(() => files.list(path))) {
+    guarded(path, () => files.checkRights(path));
+    return checkFiles(dirname(path), [], [path]);
+  }
   if (isBackup(path)) readManifest(path);
   for (let tries = 1; ; tries += 1) {
-    const found: Survey = { path, folders: foldersAt(path), domain: undefined, votes: [], logs: [], faults: [] };
-    const paths = dataIn(found.folders);
+    const folders = foldersAt(path);
+    const paths = dataIn(folders);
     if (paths.length === 0) {
       const why = "it holds no votes and no logs; give the path that the nodes have as their 'directory'";
       throw nestedCopies(files, path, undefined)[0] ?? new DiskFailed(path, why);
     }
-    await checkFiles(found, paths);
+    const found = await checkFiles(path, folders, paths);
     if (!isBackup(path)) checkComplete(found, paths);
     found.faults.push(...nestedCopies(files, path, found.domain));
     if (found.faults.length === 0 || tries === triesMax || dataIn(foldersAt(path)).join() === paths.join())
       return found;
   }
-}
-
-async function surveyLog(file: string): Promise<Survey> {
-  guarded(file, () => files.checkRights(file));
-  const found: Survey = { path: dirname(file), folders: [], domain: undefined, votes: [], logs: [], faults: [] };
-  await checkFiles(found, [file]);
-  return found;
 }
 
 /** The logs that were set aside. A folder that holds nothing else is no node's any more, but counts here. */
@@ -100,19 +89,21 @@ function foldersAt(path: string): Listing[] {
   return isNodeFolder(files, listing) ? [listing] : nodeFolders(files, path);
 }
 
-async function checkFiles(found: Survey, paths: readonly string[]): Promise<void> {
+async function checkFiles(root: string, folders: readonly Listing[], paths: readonly string[]): Promise<Survey> {
+  const found: Survey = { path: root, folders, domain: undefined, votes: [], logs: [], faults: [] };
   const progress = openProgress(paths.length, process.stderr, '{bar} {value}/{total} files {note}');
   const tails = new Map<string, SharedTail>();
   for (const [done, path] of paths.entries()) {
-    const name = logNameOf(path);
+    const onProgress = (bytes: number): void => progress.to(done, `${Math.round(bytes / 1e6)} MB`);
     try {
-      if (name) await checkLog(found, path, name, tails, (bytes) => progress.to(done, `${Math.round(bytes / 1e6)} MB`));
+      if (logNameOf(path)) found.logs.push(await checkLog(found, path, tails, onProgress));
       else checkVotes(found, path);
     } catch (error) {
       found.faults.push(error instanceof Malformed ? damage(path, 0, error.message) : failure(path, error));
     }
   }
   progress.close();
+  return found;
 }
 
 function checkVotes(found: Survey, path: string): void {
@@ -125,13 +116,9 @@ function checkVotes(found: Survey, path: string): void {
   throw new DiskFailed(path, 'one of the two copies of the votes is not whole; start a node, which repairs it', flaw);
 }
 
-async function checkLog(
-  found: Survey,
-  path: string,
-  { escaped, incarnation }: { readonly escaped: string; readonly incarnation: number },
-  tails: Map<string, SharedTail>,
-  onProgress: (bytes: number) => void,
-): Promise<void> {
+/** In the result, `modified` is the file's time before it was read, and `copy` is null if the log holds no state yet. */
+async function checkLog(found: Survey, path: string, tails: Map<string, SharedTail>, tell: (bytes: number) => void) {
+  const { escaped, incarnation } = must(logNameOf(path), "the log's name");
   const head = headOf(files, path);
   if (head?.kind !== 'log') throw damage(path, 0, 'it does not begin with the head of a log');
   if (escapeName(head.group) !== escaped) throw damage(path, 0, `it holds the group '${head.group}'`);
@@ -153,19 +140,11 @@ async function checkLog(
         reader.take(read);
         bytes += frameBytes + record.length;
       }
-      onProgress(bytes);
+      tell(bytes);
     }
     const { copy } = foundAt(cursor, incarnation);
-    found.logs.push({
-      ...identity,
-      path,
-      format,
-      bytes,
-      cursor,
-      sends: reader.end(),
-      modified,
-      copy: copy && { ...copy, hasTravelled: false },
-    });
+    const own: StateCopy | null = copy && { ...copy, hasTravelled: false };
+    return { ...identity, path, format, bytes, cursor, sends: reader.end(), modified, copy: own };
   } catch (error) {
     throw error instanceof Malformed ? damage(path, bytes, error.message) : error;
   }
@@ -225,4 +204,19 @@ export function newestLog(found: Survey, group: string): WholeLog | undefined {
   const last = lastVotes(found);
   const best = bestOf(copies, last?.ledger.groupRecords.get(group) ?? emptyGroupRecord, last?.config.id ?? latest);
   return found.logs.find(({ copy }) => copy === best);
+}
+
+/** The sharded actors of which the directory has a state. `here` are the numbers of the shards with one. */
+export function shardsIn({ logs }: Survey): { name: string; shards: number; here: number[] }[] {
+  const all = logs.flatMap(({ group, copy }) => (copy && parseShardGroup(group)) ?? []);
+  return [...new Map(all.map(({ name, shards }) => [name, shards]))].map(([name, shards]) => {
+    const here = new Set(all.flatMap((each) => (each.name === name && each.shards === shards ? each.shard : [])));
+    return { name, shards, here: [...here].sort((a, b) => a - b) };
+  });
+}
+
+/** True if a group is a shard. A log that comes without votes has only its name to tell. */
+export function isShardIn(found: Survey, group: string): boolean {
+  const stored = lastVotes(found)?.ledger.groupRecords;
+  return (stored ? storedShard((name) => stored.has(name), group) : parseShardGroup(group)) !== undefined;
 }

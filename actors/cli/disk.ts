@@ -1,17 +1,22 @@
 /** `nact-groups disk`: shows and checks what nodes keep on disk, and prints a group's state. It changes nothing. */
 import { relative } from 'node:path';
+import { statSync } from 'node:fs';
 import { nameOf } from '../../lib/ids.js';
 import { ownerOfGroup, shardGroup } from '../../lib/shard-names.js';
-import { readManifest } from '../operating/backup/manifest.js';
-import { type Functions, loadFunctions } from './disk-functions.js';
+import { hasFolder } from '../../lib/membership/configuration.js';
+import { listsBy } from '../../lib/lists.js';
+import { storedShard } from '../../lib/membership/shards.js';
+import { readManifest, checkLogs } from '../operating/backup/manifest.js';
+import { failure } from '../disk/failures.js';
+import { compareSends } from '../operating/backup/fitting.js';
+import { DiskFailed } from '../types/disk-failed.js';
+import { type Functions, loadFunctions, functionsOf } from './disk-functions.js';
 import { objectFunctions } from './disk-objects.js';
-import { functionsOf, isShardIn, shardsIn } from './disk-shards.js';
 import { printState } from './disk-state.js';
-import { isBackup, lastVotes, newestLog, setAsideIn, survey, type Survey, type WholeLog } from './disk-survey.js';
-import { checkWhole } from './disk-whole.js';
+import { isBackup, isShardIn, lastVotes, newestLog, setAsideIn, shardsIn, survey } from './disk-survey.js';
+import type { Survey, WholeLog } from './disk-survey.js';
 import { print, printEvent } from './output.js';
 import { paintFor, printable, sizeText, tableLines } from './terminal.js';
-import { hasFolder } from '../../lib/membership/configuration.js';
 
 /** The command's options. */
 export interface DiskOptions {
@@ -96,10 +101,8 @@ function reportOf(found: Survey, doubts: readonly string[]) {
   };
 }
 
-function linesOf(
-  path: string,
-  { ok, domain, lastView, absent, logs, sharded, doubts, backupTime, setAside, faults }: ReturnType<typeof reportOf>,
-): string[] {
+function linesOf(path: string, report: ReturnType<typeof reportOf>): string[] {
+  const { ok, domain, lastView, absent, logs, sharded, doubts, backupTime, setAside, faults } = report;
   const rows = logs.toSorted(
     (a, b) => a.group.localeCompare(b.group, 'en', { numeric: true }) || Number(b.newest) - Number(a.newest),
   );
@@ -132,4 +135,33 @@ function linesOf(
     ...setAside.map((file) => `${relative(path, file)} ${aside}`),
   ];
   return [...lines.map(printable), '', paintFor(process.stdout)(ok ? 'good' : 'bad', verdict)];
+}
+
+const remedy =
+  "it is no backup, so take one with nact-groups backup. If it is one machine's part of a larger domain, add --partial";
+
+/**
+ * Tells whether a directory is a whole copy of its domain: with all shards, and sends that fit. Adds to the faults of a
+ * survey. Resolves with what it cannot judge.
+ */
+async function checkWhole(found: Survey): Promise<string[]> {
+  const { path, faults, logs } = found;
+  if (found.folders.length === 0 || faults.length > 0) return [];
+  if (isBackup(path)) {
+    await checkLogs(path, readManifest(path), {}).catch((error: unknown) => faults.push(failure(path, error)));
+    return [];
+  }
+  const newest = [...new Set(logs.map(({ group }) => group))].flatMap((group) => newestLog(found, group) ?? []);
+  const sends = new Map(newest.map((log) => [log.group, log.sends]));
+  const stored = new Set((lastVotes(found) ?? found.votes[0])?.ledger.groupRecords.keys());
+  const absent = [...stored].filter((group) => !sends.has(group) && storedShard((name) => stored.has(name), group));
+  for (const [name, { length }] of listsBy(absent, ownerOfGroup))
+    faults.push(new DiskFailed(path, `it lacks ${length} of the shards of '${name}'; ${remedy}`));
+  const { misfits, doubts } = compareSends(sends);
+  if (misfits.length + doubts.length === 0) return [];
+  if (newest.some((log) => statSync(log.path, { throwIfNoEntry: false })?.mtimeMs !== log.modified))
+    return ['nodes have written while the logs were read'];
+  const more = misfits.length > 1 ? `, and ${misfits.length - 1} more pairs differ` : '';
+  if (misfits[0]) faults.push(new DiskFailed(path, `its sends do not fit: ${misfits[0]}${more}; ${remedy}`));
+  return doubts;
 }

@@ -1,14 +1,15 @@
-/** `nact-groups tools` and `nact-groups group`: what a domain has, and what an operator can do to a whole group. */
+/** `nact-groups domains`, `tools` and `group`: what there is, and what an operator can do to a whole group. */
 import { nameOf } from '../../lib/ids.js';
 import { listsBy } from '../../lib/lists.js';
 import { hasFolder, type GroupState } from '../../lib/membership/configuration.js';
 import { isDurable } from '../../lib/wire/capabilities.js';
+import { placedShard, storedShard } from '../../lib/membership/shards.js';
+import { ownerOfGroup } from '../../lib/shard-names.js';
 import { foldedName } from '../host/shards/sharded-status.js';
 import { valueIn } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
-import { placedShard, storedShard } from '../../lib/membership/shards.js';
-import { ownerOfGroup } from '../../lib/shard-names.js';
 import { RequestFailed } from '../operating/requests.js';
+import { readPidFiles } from '../node/pid-files.js';
 import { confirm } from './confirming.js';
 import { type CommandContext, printTable, toolOfGroup } from './operating.js';
 import { counted, errorText, print } from './output.js';
@@ -131,7 +132,7 @@ export async function deleteGroup(context: CommandContext, group: string): Promi
 async function awaitDisks({ operator, flags }: CommandContext, group: string): Promise<void> {
   const request = { group, action: 'group.confirm', args: null };
   const { nodes } = await operator.domain();
-  const asked = nodes.filter(hasFolder).map((node) => operator.sendTo(node, request, { wait: flags.wait * 1000 }));
+  const asked = nodes.filter(hasFolder).map((node) => operator.sendTo(node, request, flags.wait * 1000));
   const whys = (await Promise.allSettled(asked)).flatMap((end) =>
     end.status === 'rejected' ? errorText(end.reason) : [],
   );
@@ -144,7 +145,7 @@ export async function runAction(context: CommandContext, group: string, action: 
   if (action === 'group.delete') throw new Error('use nact-groups group delete, which asks first');
   if (action === 'shards.give-up') throw new Error('use nact-groups shards give-up, which asks first');
   const request = { group, action, args: args === undefined ? undefined : argumentIn(args) };
-  const result = await context.operator.send(request, { wait: context.flags.wait * 1000 });
+  const result = await context.operator.send(request, context.flags.wait * 1000);
   if (result !== undefined) await print(`${jsonOf(result)}\n`);
 }
 
@@ -156,4 +157,23 @@ function argumentIn(text: string): unknown {
     if ((error as Error).cause instanceof SyntaxError && !/^\s*["[{]/.test(text)) return text;
     throw error;
   }
+}
+
+/** Prints a row for each domain. */
+export async function listDomains(flags: { readonly json?: boolean }): Promise<void> {
+  const pidFiles = (await readPidFiles()).sort((one, other) => (one.name < other.name ? -1 : 1));
+  const rows = [...new Set(pidFiles.map(({ domain }) => domain))].sort().map((domain) => ({
+    domain,
+    nodes: pidFiles.flatMap(({ domain: own, name, pid, address, transport, hasKey, directory }) =>
+      own === domain ? { name, pid, address, transport, hasKey, directory } : [],
+    ),
+  }));
+  const ifEmpty = 'No node runs on this machine, unless it has another temporary directory.';
+  await printTable(flags, rows, ifEmpty, ({ domain, nodes }) => ({
+    domain,
+    'nodes here': nodes.map(({ name, pid }) => `${name} (pid ${pid})`).join(', '),
+    key: nodes.some(({ hasKey }) => hasKey) ? 'yes' : 'no',
+    directory: [...new Set(nodes.flatMap(({ directory }) => directory ?? []))].join(', '),
+    transport: nodes[0]?.transport.split(', ').slice(0, 2).join(', ') ?? '',
+  }));
 }

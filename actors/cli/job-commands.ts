@@ -11,9 +11,6 @@ const batchMax = 1000;
 /** A list shows so many characters of a value. */
 const charsMax = 200;
 
-/** Which jobs a command is for: those with these ids, or all in a state. */
-type JobFilter = readonly string[] | JobStage;
-
 async function* jobsIn({ ask }: CommandContext, group: string, state: JobStage, offset: number, limit: number) {
   for (let count = 0; count < limit;) {
     const { jobs, hasMore } = await ask(group, 'jobs.list', { state, offset: offset + count, limit: limit - count });
@@ -28,31 +25,23 @@ function valueOf(value: EncodedValue | number): unknown {
   return typeof value === 'number' ? `(${value} bytes: see jobs get)` : decodeShown(value);
 }
 
-type PrintedJob = Omit<JobRow, 'data' | 'result' | 'cause' | 'progress'> & Record<string, unknown>;
-
-/** A job with its values. `--json` gives whole values, whatever it takes. */
-async function shown({ ask, flags }: CommandContext, group: string, row: JobRow): Promise<PrintedJob> {
+/** Prints a job with its values. `--json` gives whole values, whatever it takes. */
+async function printJob({ ask, say, flags }: CommandContext, group: string, row: JobRow, width: number): Promise<void> {
   const isCut = [row.data, row.result, row.cause, row.progress].some((value) => typeof value === 'number');
-  const job = (isCut && flags.json ? (await ask(group, 'jobs.get', { id: row.id })).job : null) ?? row;
-  const { data, result, cause, progress, ...rest } = job;
-  const values = Object.entries({ data, result, progress, cause }).map(
-    ([name, value]) => [name, valueOf(value)] as const,
-  );
-  return { ...rest, ...Object.fromEntries(values.filter(([, value]) => value !== undefined)) };
-}
-
-async function printJob(context: CommandContext, group: string, row: JobRow, width: number): Promise<void> {
-  const job = await shown(context, group, row);
-  if (context.flags.json) return print(`${jsonOf(job)}\n`);
+  const whole = isCut && flags.json ? (await ask(group, 'jobs.get', { id: row.id })).job : null;
+  const { data, result, cause, progress, ...job } = whole ?? row;
+  const all = { data: valueOf(data), result: valueOf(result), progress: valueOf(progress), cause: valueOf(cause) };
+  const values = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
+  if (flags.json) return print(`${jsonOf({ ...job, ...values })}\n`);
   const { id, state, attempt, addedAt, dueAt, error, stack } = job;
   const due = state === 'delayed' ? `, due ${timeText(dueAt)}` : '';
   const value = (name: string): string[] =>
-    name in job ? [`${name}: ${cutTo(jsonOf(job[name]).slice(0, 2 * width + 1), width)}`] : [];
+    name in values ? [`${name}: ${cutTo(jsonOf(values[name]).slice(0, 2 * width + 1), width)}`] : [];
   const reason = error === null || stack?.includes(error) ? (stack ?? '') : `${error}\n${stack ?? ''}`;
-  const cause = typeof job['cause'] === 'string' ? `cause: ${job['cause']}`.split('\n') : value('cause');
-  const details = [...['data', 'progress', 'result'].flatMap(value), ...reason.split('\n').filter(Boolean), ...cause];
+  const why = typeof values['cause'] === 'string' ? `cause: ${values['cause']}`.split('\n') : value('cause');
+  const details = [...['data', 'progress', 'result'].flatMap(value), ...reason.split('\n').filter(Boolean), ...why];
   const head = `${id}  ${state}, ${counted(attempt, 'attempt')}, added ${timeText(addedAt)}${due}`;
-  await context.say([head, ...details.map((line) => `  ${line}`)], job);
+  await say([head, ...details.map((line) => `  ${line}`)], job);
 }
 
 function timeText(time: number): string {
@@ -87,12 +76,12 @@ const steps = {
   cancel: { done: 'cancelled', hint: 'only an unfinished job can be cancelled' },
 } as const;
 
-/** Retries, removes or cancels jobs. Throws at the end if that had no effect on a job that was named. */
+/** Retries, removes or cancels the jobs with these ids, or all in a state. Throws at the end if a named one is left. */
 export async function changeJobs(
   context: CommandContext,
   queue: string,
   step: keyof typeof steps,
-  chosen: JobFilter,
+  chosen: readonly string[] | JobStage,
 ): Promise<void> {
   const { force = false } = context.flags;
   const group = openGroup(context, 'jobs', queue);

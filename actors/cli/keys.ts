@@ -41,8 +41,8 @@ export function addKeyCommands(cli: Command): void {
   onFile('install', 'accept one more key, read from standard input; creates the file if there is none').action(
     installKey,
   );
-  onFile('use <id>', 'encrypt with this key from now on').action(useKey);
-  onFile('remove <id>', 'stop accepting this key').action(removeKey);
+  onFile('use <id>', 'encrypt with this key from now on').action(changing(withUsed, 'used'));
+  onFile('remove <id>', 'stop accepting this key').action(changing(without, 'removed'));
   for (const command of keys.commands) command.option('--json', 'print one JSON object a line');
 }
 
@@ -66,14 +66,12 @@ async function installKey({ keyFile, json }: KeyFlags): Promise<void> {
   printEvent(json, id, { id });
 }
 
-async function useKey(id: string, { keyFile, json }: KeyFlags): Promise<void> {
-  await replace(keyFile, withUsed(await keyLines(keyFile), id, idOf));
-  if (json) printEvent(json, '', { id, used: true });
-}
-
-async function removeKey(id: string, { keyFile, json }: KeyFlags): Promise<void> {
-  await replace(keyFile, without(await keyLines(keyFile), id, idOf));
-  if (json) printEvent(json, '', { id, removed: true });
+/** The action that changes the lines of a file for one key, and reports `outcome` under `--json`. */
+function changing(change: typeof withUsed, outcome: 'used' | 'removed') {
+  return async (id: string, { keyFile, json }: KeyFlags): Promise<void> => {
+    await replace(keyFile, change(await keyLines(keyFile), id, idOf));
+    if (json) printEvent(json, '', { id, [outcome]: true });
+  };
 }
 
 function idOf(line: string): string {

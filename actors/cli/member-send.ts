@@ -1,30 +1,8 @@
-/**
- * The command `send` of `nact-groups member`: multicasts at a given rate, or as fast as flow control allows, and counts
- * what becomes stable, or durable in a durable group.
- */
+/** The commands `send` and `ask` of `nact-groups member`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GroupFull, multicast, type GroupRef, type Order, type Receipt } from '../index.js';
+import { ask, AskFailed, AskTimedOut, GroupFull, multicast } from '../index.js';
+import type { AskOptions, GroupRef, Order, Receipt, Reply, Unanswered } from '../index.js';
 import type { MemberMessage } from './member-state.js';
-
-/** The promise of a receipt for which commands wait. */
-export type Confirmation = 'stable' | 'durable';
-
-/** The arguments of `send`. */
-class Send {
-  count = NaN;
-  /** Bytes of each message. */
-  size = 100;
-  uniform = false;
-  /** Messages a second; undefined means as fast as possible. */
-  rate: number | undefined;
-  /** With a rate: so many messages go at a time. */
-  batch = 1;
-
-  constructor(
-    readonly until: Confirmation,
-    public order: Order = until === 'durable' ? 'total' : 'fifo',
-  ) {}
-}
 
 const orders = ['fifo', 'causal', 'total', 'barrier'] as const;
 /** Messages between two waits for flow control when no rate is given. */
@@ -33,7 +11,7 @@ const burst = 64;
 const pauseMillisMax = 250;
 
 /** Reads `N [--size B] [--order O] [--uniform] [--rate R [--batch K]]`. Throws if it is something else. */
-export function parseSend(words: readonly string[], until: Confirmation): Send {
+export function parseSend(words: readonly string[], until: 'stable' | 'durable') {
   const usage = 'send N [--size B] [--order fifo|causal|total|barrier] [--uniform] [--rate R [--batch K]]';
   const refuse = (why: string): never => {
     throw new Error(`${why}: ${usage}`);
@@ -41,7 +19,19 @@ export function parseSend(words: readonly string[], until: Confirmation): Send {
   const numberOf = (what: string, word?: string, value = Number(word)): number =>
     Number.isFinite(value) && value >= 0 ? value : refuse(`${what} needs a number, not '${word ?? ''}'`);
   const orderOf = (word = ''): Order => orders.find((each) => each === word) ?? refuse(`unknown order '${word}'`);
-  const send = new Send(until);
+  const send = {
+    count: NaN,
+    /** Bytes of each message. */
+    size: 100,
+    order: orderOf(until === 'durable' ? 'total' : 'fifo'),
+    uniform: false,
+    /** Messages a second; undefined means as fast as possible. */
+    rate: undefined as number | undefined,
+    /** With a rate: so many messages go at a time. */
+    batch: 1,
+    /** The promise of a receipt for which the command waits. */
+    until,
+  };
   for (let i = 0; i < words.length; i++) {
     const word = words[i] as string;
     if (word === '--uniform') send.uniform = true;
@@ -59,7 +49,12 @@ export function parseSend(words: readonly string[], until: Confirmation): Send {
   return send;
 }
 
-/** Sends until all is sent or the signal aborts. Resolves with the `done` line once no message is open. */
+type Send = ReturnType<typeof parseSend>;
+
+/**
+ * Multicasts at a given rate, or as fast as flow control allows, until all is sent or the signal aborts. Resolves once
+ * no message is open, with a `done` line that counts what is stable, or durable in a durable group.
+ */
 export async function runSend(ref: GroupRef<MemberMessage>, send: Send, signal: AbortSignal): Promise<object> {
   const { count, size, order, uniform, rate, batch, until } = send;
   let sent = 0;
@@ -108,4 +103,33 @@ function load(size: number, number: number): Uint8Array {
   const bytes = new Uint8Array(size);
   for (let i = 0, rest = number; i < Math.min(8, size); i++, rest = Math.floor(rest / 256)) bytes[i] = rest % 256;
   return bytes;
+}
+
+/** Reads `all|majority|one|N TEXT`. Throws if it is something else. */
+export function parseAsk([who = '']: string[], rest: string): Pick<AskOptions, 'replies'> & { text: string } {
+  const text = rest.slice(who.length).trim();
+  const count = /^[1-9]\d*$/.test(who) ? Number(who) : undefined;
+  const replies = who === 'all' || who === 'majority' || who === 'one' ? who : count;
+  const usage = 'ask all|majority|one|N TEXT';
+  if (replies === undefined) throw new Error(`'${who}' is not a number of members: ${usage}`);
+  if (text === '') throw new Error(`the text is missing: ${usage}`);
+  return { replies, text };
+}
+
+/** Asks the members; each replies with its name and the text. Returns the fields of the command's `done` line. */
+export async function runAsk(ref: GroupRef<MemberMessage>, words: string[], rest: string): Promise<object> {
+  const { replies, text } = parseAsk(words, rest);
+  const from = performance.now();
+  const resultOf = (came: readonly Reply[], missing: readonly Unanswered[]) => ({
+    replies: came.map(({ member, value }) => ({ member: member.name, value })),
+    missing: missing.map(({ member, why }) => ({ member: member.name, why })),
+    ms: Math.round(1000 * (performance.now() - from)) / 1000,
+  });
+  try {
+    const came = await ask(ref, { type: 'ask', text }, { replies, order: 'total' });
+    return { ok: true, ...resultOf(came, came.missing) };
+  } catch (error) {
+    if (!(error instanceof AskTimedOut) && !(error instanceof AskFailed)) throw error;
+    return { ok: false, error: error.message, ...resultOf(error.replies, error.missing) };
+  }
 }

@@ -1,24 +1,24 @@
 /** The member that `nact-groups member` runs: its start, its leave, and the events that it prints. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { start } from 'nact';
-import { DiskFailed, domain, explain, flush, leaveDomain, spawnReplicated, status, views } from '../index.js';
-import type { GroupRef } from '../index.js';
+import { start } from 'nact';
+import { defaults } from '../../lib/state/options.js';
+import { DiskFailed, domain, explain, flush, type GroupRef, groups } from '../index.js';
+import { type GroupsOptions, leaveDomain, ready, spawnReplicated, status, views } from '../index.js';
+import { unwatched } from '../queues/deferred.js';
+import type { Context } from '../types/context.js';
 import { emptyState, copyState, applyMessage, type MemberMessage, type MemberState } from './member-state.js';
-import type { NodeFlags } from './node-flags.js';
-import { errorText } from './output.js';
+import { type NodeFlags, nodeOptions } from './node-flags.js';
 import { openTransfers } from './transfer-progress.js';
+import { printEvent } from './output.js';
 
 /** Options of the command. */
-export interface MemberCommand extends NodeFlags {
+export interface MemberCommand extends NodeFlags, Pick<GroupsOptions, 'voters' | 'minimumNodes' | 'directory'> {
   readonly group: string;
-  readonly voters?: number;
-  readonly minimumNodes: number;
+  readonly trace?: string;
   readonly weight: number;
   readonly heartbeat: number;
   readonly timeout?: number;
   readonly behindMax?: number;
-  readonly directory?: string;
-  readonly trace?: string;
 }
 
 /** Time between two polls of a member that has no state, in milliseconds. */
@@ -32,6 +32,7 @@ const drainMillisMax = 10_000;
 
 /** A running member. */
 export class MemberSession {
+  readonly system: ReturnType<typeof start>;
   ref!: GroupRef<MemberMessage, MemberState>;
   /** How long each delivery takes, in milliseconds. */
   slow = 0;
@@ -39,59 +40,102 @@ export class MemberSession {
   exiting = false;
   /** Set by the command `exit`. Resolves when the commands before it have had their time. */
   drained?: Promise<void>;
-  hasFailed = false;
   /** Aborts the sends that run. */
   sending = new AbortController();
   readonly running = new Set<Promise<void>>();
+  /** Resolves when the member has left, or rejects with the first error. */
+  readonly ended = unwatched();
 
-  constructor(
-    readonly options: MemberCommand,
-    readonly system: ReturnType<typeof start>,
-    readonly print: (event: Readonly<Record<string, unknown>>) => void,
-    readonly end: (code: number) => void,
-  ) {}
-}
+  constructor(readonly options: MemberCommand) {
+    const { voters, minimumNodes, directory, trace, weight: weights, behindMax } = options;
+    const { heartbeat, timeout = Math.max(defaults.timeout, 10 * heartbeat) } = options;
+    const rules = { voters, minimumNodes, weights, detector: { heartbeat, timeout }, limits: { behindMax } };
+    this.system = start(groups({ ...nodeOptions(options), ...rules, directory, trace }));
+    ready(this.system).then(
+      () => this.print('ready', { node: domain(this.system).self }),
+      // an exit before the node is ready, or while it is cut off, is not an error
+      (error: Error) => this.exiting || this.ended.reject(error),
+    );
+  }
 
-/** Spawns the member and prints its events. */
-export function spawnMember(session: MemberSession): void {
-  const { options, print } = session;
-  const showTransfer = openTransfers();
-  session.ref = spawnReplicated(
-    session.system,
-    (state: MemberState, message: MemberMessage, ctx) => {
-      if (!(message instanceof Uint8Array) && message.type === 'say' && !ctx.recovering) {
-        print({ event: 'say', from: ctx.from.name, text: message.text });
-      }
-      if (!(message instanceof Uint8Array) && message.type === 'ask') ctx.reply(`${ctx.me.name}: ${message.text}`);
-      const next = applyMessage(state, message, ctx.from.id, ctx.position);
-      return session.slow === 0 ? next : new Promise((resolve) => setTimeout(resolve, session.slow, next));
-    },
-    options.group,
-    {
+  /** Prints an event. */
+  print(event: string, fields: object): void {
+    const texts = Object.entries(fields)
+      .filter(([, value]) => value !== undefined && value !== '')
+      .map(([key, value]) => `${key}=${typeof value === 'string' ? value : JSON.stringify(value)}`);
+    printEvent(this.options.json, `${event} ${texts.join(' ')}`, { event, ...fields });
+  }
+
+  /** Spawns the member and prints its events. */
+  spawn(): void {
+    const { system, options } = this;
+    const showTransfer = openTransfers();
+    this.ref = spawnReplicated(system, this.#apply, options.group, {
       initialState: emptyState(),
       ...(options.directory === undefined ? { order: 'fifo' } : { durable: true }),
       snapshot: copyState,
       // programs read the output under --json, and need no progress
-      ...(options.json ? {} : { onTransfer: (progress) => showTransfer(progress, domain(session.system).self) }),
-    },
-  );
-  views(session.ref).subscribe(({ id, members, primary, cause }) =>
-    print({ event: 'view', id, members: members.map(({ name }) => name), primary, cause }),
-  );
-  status(session.ref).subscribe((value) => print({ event: 'status', status: value, why: explain(session.ref).why }));
-  if (options.directory !== undefined) printWaiting(session);
-}
+      ...(options.json ? {} : { onTransfer: (progress) => showTransfer(progress, domain(system).self) }),
+    });
+    views(this.ref).subscribe(({ id, members, primary, cause }) =>
+      this.print('view', { id, members: members.map(({ name }) => name), primary, cause }),
+    );
+    status(this.ref).subscribe((value) => this.print('status', { status: value, why: explain(this.ref).why }));
+    if (options.directory !== undefined) this.#printWaiting(this.ref);
+  }
 
-/** Prints what the member waits for, once it has waited for a second and whenever that changes. */
-function printWaiting({ ref, print }: MemberSession): void {
-  let shown = '';
-  const timer = setInterval(() => {
-    const now = explain(ref);
-    const waiting = now.status === 'active' ? [] : lasting(now.waiting);
-    if (waiting.length > 0 && waiting.join() !== shown) print({ event: 'waiting', waiting });
-    shown = waiting.join();
-  }, pollMillis).unref();
-  status(ref).subscribe({ complete: () => clearInterval(timer) });
+  readonly #apply = (state: MemberState, message: MemberMessage, ctx: Context): MemberState | Promise<MemberState> => {
+    if (!(message instanceof Uint8Array)) {
+      if (message.type === 'say' && !ctx.recovering) this.print('say', { from: ctx.from.name, text: message.text });
+      if (message.type === 'ask') ctx.reply(`${ctx.me.name}: ${message.text}`);
+    }
+    const next = applyMessage(state, message, ctx.from.id, ctx.position);
+    return this.slow === 0 ? next : sleep(this.slow, next);
+  };
+
+  /** Prints what the member waits for, once it has waited for a second and whenever that changes. */
+  #printWaiting(ref: this['ref']): void {
+    let shown = '';
+    const timer = setInterval(() => {
+      const now = explain(ref);
+      const waiting = now.status === 'active' ? [] : lasting(now.waiting);
+      if (waiting.length > 0 && waiting.join() !== shown) this.print('waiting', { waiting });
+      shown = waiting.join();
+    }, pollMillis).unref();
+    status(ref).subscribe({ complete: () => clearInterval(timer) });
+  }
+
+  /** Ends the command with an error once its node has stopped by itself, or for its disk. */
+  failWithNode(): void {
+    const poll = async (): Promise<void> => {
+      // a member that has ended rejects a flush with the cause
+      const cause: unknown = await flush(this.ref).catch((error: unknown) => error);
+      if (cause instanceof DiskFailed) this.ended.reject(cause);
+      else if (!this.exiting) this.ended.reject(new Error('the node has stopped; its log says why'));
+    };
+    domain(this.system).views.subscribe({ complete: () => void poll() });
+  }
+
+  /** Ends the sends that run. */
+  stopSending(): void {
+    this.sending.abort();
+    this.sending = new AbortController();
+  }
+
+  /** Ends running sends, and waits a limited time for the commands so far. */
+  async drain(): Promise<void> {
+    this.stopSending();
+    await Promise.race([Promise.all(this.running), sleep(drainMillisMax)]);
+  }
+
+  /** Leaves the domain and ends the command. */
+  async exit(): Promise<void> {
+    this.exiting = true;
+    this.stopSending();
+    setTimeout(this.ended.reject, leaveMillisMax, new Error(`could not leave within ${leaveMillisMax / 1000} s`));
+    await leaveDomain(this.system);
+    this.ended.resolve();
+  }
 }
 
 /** The causes that have a duration, without it. They name the command `force` in the place of the library's call. */
@@ -101,44 +145,4 @@ function lasting(causes: readonly string[]): string[] {
     .map((cause) =>
       cause.replace(/forceOn\(\['(.*?)'\]\)/, (_, names: string) => `'force ${names.replaceAll("', '", ' ')}'`),
     );
-}
-
-/** Ends the command with an error once its node has stopped by itself, or for its disk. */
-export function failWithNode(session: MemberSession): void {
-  const poll = async (): Promise<void> => {
-    // a member that has ended rejects a flush with the cause
-    const cause: unknown = await flush(session.ref).catch((error: unknown) => error);
-    if (cause instanceof DiskFailed) fail(session, cause);
-    else if (!session.exiting) fail(session, 'the node has stopped; its log says why');
-  };
-  domain(session.system).views.subscribe({ complete: () => void poll() });
-}
-
-/** Ends the command with the first error. */
-export function fail(session: MemberSession, error: unknown): void {
-  if (!session.hasFailed) process.stderr.write(`error: ${errorText(error)}\n`);
-  session.hasFailed = true;
-  session.end(1);
-}
-
-/** Ends the sends that run. */
-export function stopSending(session: MemberSession): void {
-  session.sending.abort();
-  session.sending = new AbortController();
-}
-
-/** Ends running sends, and waits a limited time for the commands so far. */
-export async function drain(session: MemberSession): Promise<void> {
-  stopSending(session);
-  await Promise.race([Promise.all(session.running), sleep(drainMillisMax)]);
-}
-
-/** Leaves the domain and ends the command. */
-export async function exit(session: MemberSession): Promise<void> {
-  session.exiting = true;
-  stopSending(session);
-  const timer = setTimeout(() => fail(session, `could not leave within ${leaveMillisMax / 1000} s`), leaveMillisMax);
-  await leaveDomain(session.system);
-  clearTimeout(timer);
-  session.end(0);
 }

@@ -7,16 +7,12 @@ import type { GroupsOptions } from '../index.js';
 import { endpoint, weight, wholeNumber } from './arguments.js';
 import { transportOf, type TransportFlags } from './transport-flags.js';
 
+/** Options of `groups` that have a flag of the same name. */
+type Passed = 'domain' | 'name' | 'insecure' | 'rekey' | 'quorum' | 'minimumWeight' | 'metadata';
+
 /** Values of the flags, under commander's names. */
-export interface NodeFlags extends TransportFlags {
-  readonly domain: string;
-  readonly name?: string;
+export interface NodeFlags extends TransportFlags, Pick<GroupsOptions, Passed> {
   readonly keyFile?: string;
-  readonly insecure?: boolean;
-  readonly rekey?: boolean;
-  readonly quorum?: 'majority' | 'verified-deaths';
-  readonly minimumWeight?: number;
-  readonly metadata?: Readonly<Record<string, string>>;
   readonly json?: boolean;
 }
 

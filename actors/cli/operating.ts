@@ -6,7 +6,7 @@ import { ifPossible } from '../disk/failures.js';
 import { ObserverRunner } from '../inspector/observer-runner.js';
 import { jsonOf } from '../operating/json.js';
 import type { Operator } from '../operating/operator.js';
-import { type Action, type AdminActions, type JobStage, RequestFailed } from '../operating/requests.js';
+import { type JobStage, RequestFailed } from '../operating/requests.js';
 import { type NodeFlags, outsideOptions } from './node-flags.js';
 import { print } from './output.js';
 import { printable, type Column, tableLines } from './terminal.js';
@@ -37,11 +37,8 @@ export interface CommandContext {
   /** The first configuration that the command has seen. */
   readonly config: Config;
   readonly flags: OperatorFlags;
-  readonly ask: <A extends Action>(
-    group: string | null,
-    action: A,
-    args: AdminActions[A]['args'],
-  ) => Promise<AdminActions[A]['answer']>;
+  /** Waits for as long as the flags say. */
+  readonly ask: Operator['ask'];
   /** Prints a line or several for people, or with `--json` an object. */
   readonly say: (text: string | readonly string[], object: object) => Promise<void>;
 }
@@ -56,7 +53,7 @@ export async function withContext(
   const { operator, opened, close } = new ObserverRunner(outsideOptions({ ...flags, name }));
   let hasWarned = false;
   const ask: CommandContext['ask'] = async (group, action, args) => {
-    const answer = await operator.ask(group, action, args, { wait });
+    const answer = await operator.ask(group, action, args, wait);
     if (!hasWarned && (answer as { isCurrent?: boolean } | null)?.isCurrent === false) {
       hasWarned = true;
       process.stderr.write('warning: the node that answers is cut off from the others, so this may be out of date\n');

@@ -1,11 +1,10 @@
 /** The arguments and the help of the commands with which an operator reads and changes data. */
 import { type Command, Option, Argument } from 'commander';
 import { jobStates, RequestFailed } from '../operating/requests.js';
-import { listActors, sendToActor, showActor } from './actor-commands.js';
+import { listActors, sendToActor, showActor, giveUp, listShards } from './shard-commands.js';
 import { metadataOption, wholeNumber } from './arguments.js';
-import { listDomains } from './domains.js';
-import { changeFailed, listFailed } from './failed-commands.js';
-import { deleteGroup, listGroups, listTools, runAction } from './group-commands.js';
+import { deleteGroup, listDomains, listGroups, listTools, runAction } from './group-commands.js';
+import { changeFailed, listFailed, repair, showVersions, switchVersions } from './replica-commands.js';
 import { changeJobs, getJob, listJobs, pauseQueue } from './job-commands.js';
 import { listLocks, releaseLock } from './lock-commands.js';
 import { clearMap, deleteKeys, getKey, listKeys, setKey, valueToSet } from './map-commands.js';
@@ -13,10 +12,7 @@ import { exportMap, importMap } from './map-files.js';
 import { addNodeFlags } from './node-flags.js';
 import { type CommandContext, type OperatorFlags, withContext } from './operating.js';
 import { errorText } from './output.js';
-import { repair } from './repair-command.js';
-import { giveUp, listShards } from './shard-commands.js';
 import { printable } from './terminal.js';
-import { showVersions, switchVersions } from './version-commands.js';
 
 /** Does a command's work. `args` are its arguments, of which commander has checked the number. */
 type CommandWork = (context: CommandContext, ...args: never[]) => Promise<void>;

@@ -6,8 +6,9 @@ import path from 'node:path';
 
 /** Blocks of bytes, which come out in the order in which they went in. */
 export class Spool {
-  /** Each block, or its length if the file has it. */
-  readonly #blocks: (Uint8Array | number)[] = [];
+  readonly #inMemory: Uint8Array[] = [];
+  /** The lengths of the further blocks, which the file has. */
+  readonly #inFile: number[] = [];
   #bytes = 0;
   #file: FileHandle | undefined;
 
@@ -15,25 +16,22 @@ export class Spool {
 
   async add(block: Uint8Array): Promise<void> {
     this.#bytes += block.length;
-    if (this.#bytes <= this.memoryBytesMax) return void this.#blocks.push(block);
+    if (this.#bytes <= this.memoryBytesMax) return void this.#inMemory.push(block);
     if (!this.#file) {
       const name = path.join(tmpdir(), `nact-groups-import-${randomUUID()}`);
       this.#file = await open(name, 'ax+', 0o600);
       await unlink(name);
     }
     await this.#file.appendFile(block);
-    this.#blocks.push(block.length);
+    this.#inFile.push(block.length);
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
+    yield* this.#inMemory;
     let at = 0;
-    for (const block of this.#blocks) {
-      if (typeof block !== 'number') {
-        yield block;
-        continue;
-      }
-      const { buffer, bytesRead } = await (this.#file as FileHandle).read(Buffer.alloc(block), 0, block, at);
-      at += block;
+    for (const length of this.#inFile) {
+      const { buffer, bytesRead } = await (this.#file as FileHandle).read(Buffer.alloc(length), 0, length, at);
+      at += length;
       yield buffer.subarray(0, bytesRead);
     }
   }

@@ -8,30 +8,22 @@
  */
 import { constants } from 'node:buffer';
 import { readFileSync, statSync } from 'node:fs';
-import type { Traced } from '../../lib/trace/format.js';
 import { formatParseError, parseTraces } from '../../lib/trace/parse.js';
-import type { TraceText } from '../../lib/trace/shown.js';
 import { formatTextFault, readUserText } from '../../lib/user-text.js';
 
-/** The contents of the files. */
-export interface TracesRead {
-  readonly texts: readonly TraceText[];
-  /** Files that grew while they were read. */
-  readonly growing: readonly string[];
-  /** Number of records left out because they were written after reading began. */
-  readonly later: number;
-}
-
 /** Reads and parses the files, one after the other. Throws if one is not a readable trace. */
-export function readTraces(files: readonly string[]): Omit<TracesRead, 'texts'> & { records: readonly Traced[] } {
+export function readTraces(files: readonly string[]) {
   const { texts, growing, later } = readTexts(files);
   const parsed = parseTraces(texts);
   if (!parsed.ok) throw new Error(formatParseError(parsed.error));
   return { records: parsed.records, growing, later };
 }
 
-/** Reads the files as text. Throws if a file cannot be read. */
-export function readTexts(files: readonly string[]): TracesRead {
+/**
+ * Reads the files as text. Throws if a file cannot be read. `growing` are the files that grew meanwhile, and `later` is
+ * the number of records left out because they were written after reading began.
+ */
+export function readTexts(files: readonly string[]) {
   const before = files.map((file) => statSync(file));
   const folder = files.find((_, i) => before[i]?.isDirectory() === true);
   if (folder !== undefined) throw new Error(`'${folder}' is a folder: give the trace files in it`);

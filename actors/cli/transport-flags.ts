@@ -1,18 +1,15 @@
 /** Chooses the transport by the flags. */
 import { subjectDefault, type NatsOptions } from '../../transport/nats/nats-options.js';
+import type { TcpOptions } from '../../transport/tcp/tcp-options.js';
 import { tcp } from '../../transport/tcp/tcp.js';
 import type { TransportFactory } from '../../transport/transport.js';
 import { udpMulticast } from '../../transport/udp/udp-multicast.js';
 
 /** Values of the flags, under commander's names. */
-export interface TransportFlags {
+export interface TransportFlags extends Pick<TcpOptions, 'listen' | 'advertise' | 'seeds' | 'dns'> {
   readonly transport: 'udp' | 'tcp' | 'nats';
   readonly interface?: string;
   readonly multicast?: { readonly address: string; readonly port: number };
-  readonly listen?: string;
-  readonly advertise?: string;
-  readonly seeds?: readonly string[];
-  readonly dns?: string;
   readonly seedsFile?: string;
   readonly servers?: readonly string[];
   readonly subject?: string;
@@ -37,10 +34,7 @@ function natsOptions(flags: TransportFlags): NatsOptions {
   const [user, pass, token] = ['NATS_USER', 'NATS_PASSWORD', 'NATS_TOKEN'].map((name) =>
     process.env[name] === '' ? undefined : process.env[name],
   );
-  const tls = {
-    ...(tlsCa === undefined ? {} : { caFile: tlsCa }),
-    ...(tlsCert === undefined ? {} : { certFile: tlsCert }),
-    ...(tlsKey === undefined ? {} : { keyFile: tlsKey }),
-  };
+  const files = Object.entries({ caFile: tlsCa, certFile: tlsCert, keyFile: tlsKey });
+  const tls = Object.fromEntries(files.filter(([, file]) => file !== undefined));
   return { servers, subject, user, pass, token, credsFile, ...(Object.keys(tls).length === 0 ? {} : { tls }) };
 }

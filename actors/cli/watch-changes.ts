@@ -1,14 +1,16 @@
-/** Differences between two snapshots of a domain: one change a line, for logs and programs. */
+/** `nact-groups watch` for logs and programs: a line for each difference between two snapshots of a domain. */
 import { isDeepStrictEqual } from 'node:util';
 import { nameOf } from '../../lib/ids.js';
 import { isOverdue, spellDue } from '../../lib/inspection/due.js';
+import { parseShardGroup } from '../../lib/shard-names.js';
 import type { DomainSnapshot, GroupSeen } from '../inspector/format.js';
 import type { ShownTable } from '../types/summary.js';
-import { counted } from './output.js';
-import { type Paint, printable } from './terminal.js';
+import { counted, printEvent } from './output.js';
+import { type Paint, printable, paintFor } from './terminal.js';
+import { ratesLine, type Output, timeOfDay } from './watch-screen.js';
 
 /** One change of a domain: a line for people, and an event for programs. */
-export type Change = readonly [text: string, event: { readonly event: string } & Record<string, unknown>];
+type Change = readonly [text: string, event: { readonly event: string } & Record<string, unknown>];
 /** The earlier snapshot; null for the first. */
 type Before = DomainSnapshot | null;
 
@@ -88,4 +90,47 @@ function summaryText({ title, columns: heads, rows, total }: ShownTable): string
   const texts = rows.map((row) => heads.map((head, i) => `${head}: ${row[i] ?? ''}`).join(', '));
   if (total > rows.length) texts.push(`${total - rows.length} more`);
   return `${title} (${texts.join('; ') || 'none'})`;
+}
+
+/** Summaries, timers and sends may change all the time. So they are printed once in so many milliseconds at most. */
+const summariesEvery = 5000;
+
+/** Returns a function that gives those of the changes that are due. */
+function paced(changesOf: typeof summaryChanges): (snapshot: DomainSnapshot) => Change[] {
+  let printed: DomainSnapshot | null = null;
+  let dueAt = 0;
+  return (snapshot) => {
+    const changes = performance.now() < dueAt ? [] : changesOf(printed, snapshot);
+    if (changes.length > 0) [printed, dueAt] = [snapshot, performance.now() + summariesEvery];
+    return changes;
+  };
+}
+
+/** Writes a line for each change. */
+export function lineOutput(isJson: boolean): Output {
+  const paint = paintFor(process.stdout);
+  let last: DomainSnapshot | null = null;
+  let wasIdle = true;
+  const [summariesOf, pendingOf] = [paced(summaryChanges), paced(pendingChanges)];
+  return {
+    snapshot(snapshot) {
+      const changes = [...changesBetween(last, snapshot, paint), ...summariesOf(snapshot), ...pendingOf(snapshot)];
+      for (const [text, event] of changes) printEvent(isJson, `${timeOfDay()} ${text}`, event);
+      last = snapshot;
+      return true;
+    },
+    rates({ rates }) {
+      // print an idle domain's rates only once
+      const isIdle = rates.multicasts === 0;
+      const isListed = (group: string): boolean =>
+        !parseShardGroup(group) || last?.groups.some(({ name }) => name === group) === true;
+      const byGroup = Object.fromEntries(Object.entries(rates.byGroup).filter(([group]) => isListed(group)));
+      if (!isIdle || !wasIdle)
+        printEvent(isJson, `${timeOfDay()} ${ratesLine(rates)}`, { event: 'rates', ...rates, byGroup });
+      wasIdle = isIdle;
+      return true;
+    },
+    say: (text) => void process.stderr.write(`${text}\n`),
+    close: () => undefined,
+  };
 }

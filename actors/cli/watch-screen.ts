@@ -4,8 +4,9 @@ import { listsBy } from '../../lib/lists.js';
 import { isOverdue, spellDue } from '../../lib/inspection/due.js';
 import type { GroupSeen, Rates, DomainSnapshot } from '../inspector/format.js';
 import type { ShownTable } from '../types/summary.js';
+import type { Spectator } from '../inspector/watching.js';
 import { counted } from './output.js';
-import { cutTo, printable, wrapped, type Paint, type Column, tableLines, type Tone } from './terminal.js';
+import { cutTo, printable, wrapped, type Paint, type Column, tableLines, type Tone, paintFor } from './terminal.js';
 
 /** The contents of the screen. */
 export interface ScreenContents {
@@ -26,16 +27,11 @@ export interface Screen {
   readonly scrolled: number;
 }
 
-/** One screenful. */
-export interface ScreenPage {
-  /** They fit the screen in number and length. */
-  readonly lines: readonly string[];
-  /** The largest useful value of `scrolled`. */
-  readonly scrolledMax: number;
-}
-
-/** Lays out the screen: the domain and its rates stay at the top; the tables of nodes and groups scroll below. */
-export function watchScreen(contents: ScreenContents, screen: Screen): ScreenPage {
+/**
+ * Lays out the screen: the domain and its rates stay at the top; the tables of nodes and groups scroll below. The
+ * `lines` fit the screen in number and length. `scrolledMax` is the largest useful value of `scrolled`.
+ */
+export function watchScreen(contents: ScreenContents, screen: Screen): { lines: string[]; scrolledMax: number } {
   const { snapshot, rates = null, sending, said = [] } = contents;
   const { columns: width, rows, paint } = screen;
   const { lack, waits, groups, number: configNumber } = snapshot;
@@ -227,4 +223,56 @@ function tableOf<T>(rows: readonly T[], width: number, isBad: (row: T) => boolea
   const [first = '', ...lines] = tableLines(rows, columns, width);
   const head: ScreenLine = { tone: 'soft', text: first };
   return [head, ...lines.map((text, i): ScreenLine => ({ text, head, ...(isBad(rows[i] as T) && { tone: 'bad' }) }))];
+}
+
+/** Shows a domain. */
+export interface Output extends Pick<Spectator, 'snapshot' | 'rates'> {
+  /** Shows a message that is in no snapshot. */
+  readonly say: (text: string) => void;
+  close(): void;
+}
+
+/** The time as `watch` shows it. */
+export function timeOfDay(): string {
+  return new Date().toLocaleTimeString('en-GB');
+}
+
+/** Number of messages that stay on the screen. */
+const saidMax = 3;
+
+/** Draws tables on the terminal's alternate screen, so that the normal one is unchanged afterwards. */
+export function screenOutput(end: () => void): Output {
+  const { stdout, stdin } = process;
+  const paint = paintFor(stdout);
+  let picture: Partial<ScreenContents> = {};
+  let scrolled = 0;
+  const draw = (news: Partial<ScreenContents> = {}): boolean => {
+    const { snapshot } = (picture = { ...picture, ...news });
+    if (!snapshot) return true;
+    const screen = { columns: stdout.columns, rows: stdout.rows - 1, paint, scrolled };
+    const { lines, scrolledMax } = watchScreen({ ...picture, snapshot }, screen);
+    scrolled = Math.min(scrolled, scrolledMax);
+    const help = helpLine(timeOfDay(), scrolledMax - scrolled, scrolledMax > 0, stdout.columns);
+    const text = lines.map((line) => `${line}\u001b[K`).join('\n');
+    return stdout.write(`\u001b[H${text}\n\u001b[J\u001b[${stdout.rows};1H${paint('soft', help)}`);
+  };
+  const onKey = (keys: Buffer): void => {
+    // in raw mode control-C arrives as a character
+    if (keys.includes('q') || keys.includes('\u0003')) return end();
+    scrolled = Math.max(0, scrolled + scrollOf(keys.toString('latin1'), stdout.rows >> 1));
+    draw();
+  };
+  stdout.write('\u001b[?1049h\u001b[?25l');
+  stdout.on('resize', draw);
+  if (stdin.isTTY) stdin.setRawMode(true).on('data', onKey);
+  return {
+    snapshot: (snapshot) => draw({ snapshot }),
+    rates: ({ rates, bySender }) => draw({ rates, sending: bySender }),
+    say: (text) => draw({ said: [...(picture.said ?? []).filter((each) => each !== text), text].slice(-saidMax) }),
+    close: () => {
+      stdout.off('resize', draw);
+      if (stdin.isTTY) stdin.off('data', onKey).setRawMode(false).pause();
+      stdout.write('\u001b[?25h\u001b[?1049l');
+    },
+  };
 }

@@ -11,15 +11,14 @@ import { tokenVariable } from '../inspector/asking.js';
 import { openInspector } from '../inspector/inspector.js';
 import { lookFromOutside } from '../inspector/outside.js';
 import { listenAt } from '../inspector/server.js';
-import type { Vantage } from '../inspector/vantage.js';
 import { Watching } from '../inspector/watching.js';
 import { deferred } from '../queues/deferred.js';
-import type { GroupsOptions } from '../types/options.js';
 import { type NodeFlags, outsideOptions } from './node-flags.js';
 import { printEvent } from './output.js';
 import { onStopRequest } from './signals.js';
 import { readTexts } from './trace-files.js';
-import { screenOutput, lineOutput, type Output } from './watch-output.js';
+import { lineOutput } from './watch-changes.js';
+import { screenOutput } from './watch-screen.js';
 
 /** Options of the command. */
 export interface WatchCommand extends Omit<NodeFlags, 'domain'> {
@@ -49,17 +48,7 @@ export async function runWatch(traces: readonly string[], options: WatchCommand)
     return showTraces(traces, options);
   }
   if (domain === undefined) throw new Error('give the domain to watch: --domain NAME');
-  const isScreen = !web && process.stdout.isTTY && options.json !== true;
-  const ended = deferred();
-  onStopRequest(() => ended.resolve());
-  const output = isScreen ? screenOutput(ended.resolve) : lineOutput(options.json ?? false);
-  try {
-    // log lines would overwrite the tables
-    const logger = isScreen ? loggerTo(output.say) : undefined;
-    await watchDomain({ ...outsideOptions({ ...options, domain }), logger }, output, ended.promise, options);
-  } finally {
-    output.close();
-  }
+  return watchDomain({ ...options, domain });
 }
 
 function checkShard(group: string, web: boolean): void {
@@ -70,25 +59,36 @@ function checkShard(group: string, web: boolean): void {
 }
 
 /** Shows the domain until the end, and always closes the connection. */
-async function watchDomain(
-  reach: GroupsOptions,
-  output: Output,
-  ended: Promise<void>,
-  options: WatchCommand,
-): Promise<void> {
-  const { vantage, opened, close } = lookFromOutside(reach);
+async function watchDomain(options: WatchCommand & NodeFlags): Promise<void> {
+  const { web, port, host, allowChanges, json = false, shard = null } = options;
+  const isScreen = !web && process.stdout.isTTY && !json;
+  const { promise: ended, resolve: end } = deferred();
+  onStopRequest(() => end());
+  // log lines would overwrite the tables
+  const logger = isScreen ? loggerTo((text) => output.say(text)) : undefined;
+  const { vantage, opened, close } = lookFromOutside({ ...outsideOptions(options), logger });
+  const output = isScreen ? screenOutput(end) : lineOutput(json);
   const unanswered = setTimeout(() => {
     if (vantage.hearing().length > 0) return;
     output.say(`no node of domain '${vantage.domain}' answers yet: does one run, with the same transport and key?`);
   }, silenceMillis);
-  let hide = (): void => undefined;
+  let shown: { close(): void } | undefined;
   try {
-    hide = options.web ? await showPage(vantage, options) : showTerminal(vantage, output, options.shard ?? null);
+    if (web) {
+      const page = (shown = openInspector({ port, host, allowChanges }, advice));
+      page.show(vantage);
+      // whoever has set the token knows it, and wants it in no log
+      tellUrl(await page.url, json, process.env[tokenVariable] ? undefined : await page.privateUrl);
+    } else {
+      const watching = (shown = new Watching());
+      watching.add(vantage);
+      watching.open({ node: null, group: shard, ...output, records: () => true });
+    }
     await Promise.race([ended, opened.then(() => ended)]);
   } finally {
     clearTimeout(unanswered);
-    hide();
-    await close();
+    shown?.close();
+    await close().finally(() => output.close());
   }
 }
 
@@ -128,19 +128,3 @@ const advice = {
   forToken: 'Open the second address that nact-groups watch has printed, or enter NACT_GROUPS_INSPECTOR_TOKEN.',
   forChanges: 'To change data, start nact-groups watch with --allow-changes.',
 };
-
-async function showPage(from: Vantage, { port, host, allowChanges, json }: WatchCommand): Promise<() => void> {
-  const look = openInspector({ port, host, allowChanges }, advice);
-  look.show(from);
-  // whoever has set the token knows it, and wants it in no log
-  tellUrl(await look.url, json, process.env[tokenVariable] ? undefined : await look.privateUrl);
-  return look.close;
-}
-
-/** Shows the domain in the terminal until the result is called. */
-function showTerminal(from: Vantage, show: Output, group: string | null): () => void {
-  const watching = new Watching();
-  watching.add(from);
-  watching.open({ node: null, group, ...show, records: () => true });
-  return () => watching.close();
-}

@@ -2,9 +2,9 @@
  * Attaches the admin RPC to a node: its server for operators, and a client with which its inspector asks other nodes.
  */
 import type { Effect } from '../../lib/events.js';
-import type { Incarnation } from '../../lib/ids.js';
 import { type AdminRpc, adminRpcPacket, isOfOperator } from '../../lib/inspection/admin-rpc.js';
 import { entryOf } from '../../lib/lists.js';
+import type { NodeInfo } from '../../lib/membership/configuration.js';
 import { objectionToOperator } from '../host/callbacks/authorizing.js';
 import type { Host, LocalMember } from '../host/host.js';
 import type { IncarnationState } from '../host/incarnation/incarnation-state.js';
@@ -34,7 +34,8 @@ export function takeAdminRpc(
   const { session, said } = adminRpc;
   if (!isOfOperator(said)) return operators.get(host.incarnation)?.take(source, adminRpc);
   const { incarnation } = host;
-  const reply = (answer: AdminRpc['said']): void => send(host, incarnation, source, from, { session, said: answer });
+  const peer = { incarnation: source, address: from };
+  const reply = (answer: AdminRpc['said']): void => send(host, incarnation, peer, { session, said: answer });
   const server = entryOf(adminServers, host, () => createServer(host));
   server.take({ source, address: from, session, send: reply }, said);
 }
@@ -48,27 +49,21 @@ export function operatorWithin(host: Host): Operator {
     config: () => incarnation.domain ?? null,
     whyUnknown: () => new RequestFailed('silent', `${incarnation.id} is in no domain`),
     distance: ({ id }) => (id === incarnation.id ? 0 : incarnation.core?.membership.suspects.has(id) ? 2 : 1),
-    send: (to, message) => send(host, incarnation, to.incarnation, to.address, message),
+    send: (to, message) => send(host, incarnation, to, message),
   };
   return entryOf(operators, incarnation, () => new Operator(channel));
 }
 
-function send(
-  host: Host,
-  incarnation: IncarnationState,
-  destination: Incarnation,
-  address: string,
-  said: Omit<AdminRpc, 'proof'>,
-): void {
-  if (incarnation.core === undefined) return;
-  const { version, domain, source, lineage, number } = incarnation.core.out;
-  const adminRpc = { ...said, proof: 0 };
-  if (destination === source) queueMicrotask(() => takeAdminRpc(host, { source, from: address, adminRpc }));
-  else
-    host.transport?.stream(
-      address,
-      adminRpcPacket({ version, domain, source, destination, lineage, number }, adminRpc),
-    );
+type Peer = Pick<NodeInfo, 'incarnation' | 'address'>;
+
+/** Sends a message of this incarnation to a node or an operator. */
+function send(host: Host, { core }: IncarnationState, to: Peer, message: Omit<AdminRpc, 'proof'>): void {
+  if (core === undefined) return;
+  const { version, domain, source, lineage, number } = core.out;
+  const header = { version, domain, source, destination: to.incarnation, lineage, number };
+  const adminRpc = { ...message, proof: 0 };
+  if (to.incarnation === source) queueMicrotask(() => takeAdminRpc(host, { source, from: to.address, adminRpc }));
+  else host.transport?.stream(to.address, adminRpcPacket(header, adminRpc));
 }
 
 function createServer(host: Host): AdminServer {

@@ -19,7 +19,7 @@ import {
 import { type SessionClock, type Identity, AdminSession } from './session.js';
 import { decodeShown, encodeShown } from './values.js';
 
-/** How long an operator waits by default, in milliseconds. */
+/** How long an operator waits by default for a node, and then for its answer, in milliseconds. */
 const waitMillis = 20_000;
 /** A node gets this long to answer a handshake before the next one is asked, in milliseconds. */
 const handshakeMillis = 2000;
@@ -41,12 +41,6 @@ export interface AdminChannel {
   send(to: NodeInfo, message: Omit<AdminRpc, 'proof'>): void;
 }
 
-/** Options of a request. */
-export interface AdminRequestOptions {
-  /** How long to wait for a node, and then for its answer, in milliseconds. Default 20,000. */
-  readonly wait?: number;
-}
-
 /** See the top of this file. */
 export class Operator {
   readonly #sessions = new Map<Incarnation, AdminSession>();
@@ -64,20 +58,20 @@ export class Operator {
     group: string | null,
     action: A,
     args: AdminActions[A]['args'],
-    options?: AdminRequestOptions,
+    wait?: number,
   ): Promise<AdminActions[A]['answer']> {
-    return this.send({ group, action, args }, options) as Promise<AdminActions[A]['answer']>;
+    return this.send({ group, action, args }, wait) as Promise<AdminActions[A]['answer']>;
   }
 
   /** As {@link ask}, for any action. */
-  async send(request: AdminRequest, { wait = waitMillis }: AdminRequestOptions = {}): Promise<unknown> {
+  async send(request: AdminRequest, wait = waitMillis): Promise<unknown> {
     const { clock } = this.channel;
     await this.domain(wait);
     for (const end = clock.now() + wait; ; await this.#pause()) {
       const errors: RequestFailed[] = [];
       for (const node of this.#nodesFor(await this.domain(wait), request)) {
         try {
-          return await this.sendTo(node, request, { wait });
+          return await this.sendTo(node, request, wait);
         } catch (error) {
           if (!(error instanceof RequestFailed) || (error.code !== 'missing' && error.code !== 'silent')) throw error;
           errors.push(error);
@@ -90,7 +84,7 @@ export class Operator {
   }
 
   /** Sends a request to one node, after the earlier ones to that node. */
-  sendTo(node: NodeInfo, request: AdminRequest, { wait = waitMillis }: AdminRequestOptions = {}): Promise<unknown> {
+  sendTo(node: NodeInfo, request: AdminRequest, wait = waitMillis): Promise<unknown> {
     const { incarnation } = node;
     const call = () => this.#call(node, request, wait);
     const turn = (this.#turns.get(incarnation) ?? Promise.resolve()).then(call, call);

@@ -40,8 +40,7 @@ export async function serve(
   try {
     // the node's turn has to end first
     await Promise.resolve();
-    const request = requestIn(decodeValue(bytes, host.refs));
-    const value = await carryOut(host, operator, request, actionFor(host, own, request));
+    const value = await carryOut(host, own, operator, requestIn(decodeValue(bytes, host.refs)));
     return encodeValue({ ok: true, value } satisfies AdminAnswer, host.refs);
   } catch (error) {
     const code =
@@ -64,12 +63,9 @@ function actionFor(host: Host, own: NodeActions, { group, action }: AdminRequest
   throw new RequestFailed('missing', `${host.incarnation.id} offers no action '${action}' in '${String(group)}'`);
 }
 
-async function carryOut(
-  host: Host,
-  operator: ObserverIdentity,
-  { group, action, args }: AdminRequest,
-  { changes, run }: OperatorAction,
-) {
+async function carryOut(host: Host, own: NodeActions, operator: ObserverIdentity, request: AdminRequest) {
+  const { group, action, args } = request;
+  const { changes, run } = actionFor(host, own, request);
   const operation = { action, changes: changes !== undefined };
   const why = objectionToOperator(host, operator, { operation }, group ?? undefined);
   if (why !== null) throw new RequestFailed('refused', `the nodes' authorize refuses ${action}: ${why}`);

@@ -12,10 +12,7 @@ const repeatMillis = { least: 250, most: 2000 };
 export type SessionClock = Pick<Runtime, 'now' | 'after' | 'cancel'>;
 
 /** Who the operator says it is. `metadata` is in the form of a node's claims. */
-export interface Identity {
-  readonly name: string;
-  readonly metadata: string;
-}
+export type Identity = Pick<Said<'hello'>, 'name' | 'metadata'>;
 
 /** One session. It takes one call at a time, and is over after any failure. */
 export class AdminSession {

@@ -65,11 +65,8 @@ function mayPass(error: unknown): boolean {
 type Place = Readonly<Record<'folder' | 'domain', string>>;
 
 async function copyAll(cut: Cut, groups: readonly Pin[][], place: Place, options: BackupOptions): Promise<Entry[]> {
-  const meter = new Meter(
-    'copying',
-    groups.map(([first]) => first as Pin),
-    options,
-  );
+  const firsts = groups.map(([first]) => first as Pin);
+  const meter = new Meter('copying', firsts, options);
   const entries: Entry[] = [];
   const errors: unknown[] = [];
   const left = groups.entries();

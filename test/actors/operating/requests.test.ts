@@ -142,7 +142,7 @@ test.serial('operator: a read goes on at another node, and a change without an a
   const { shop, c, ask } = await opened(t, openStock);
   const changes = () => shop.log.filter((line) => line.includes("sets the key 'tea'")).length;
   intercept(shop.node('b').system, (send) => changes() === 0 && send());
-  const set = ask(stock, 'map.set', { key: 'tea', value: encodeShown(5), ttl: null }, { wait: 500 });
+  const set = ask(stock, 'map.set', { key: 'tea', value: encodeShown(5), ttl: null }, 500);
   await t.throwsAsync(set, {
     code: 'uncertain',
     message: /b#\d+ has not answered in time; it may have made the change/,

@@ -6,8 +6,7 @@ import { PacketTap, followedMax } from '../../../actors/inspector/packet-tap.js'
 import { Sampling } from '../../../actors/inspector/sampling.js';
 import { snapshotDecoder, stateEncoder, StateRefused } from '../../../actors/codec/snapshot.js';
 import { bootstrapTable, define, definition, openTable, StructureTable } from '../../../actors/codec/structures.js';
-import { parseAsk } from '../../../actors/cli/member-ask.js';
-import { parseSend } from '../../../actors/cli/member-send.js';
+import { parseAsk, parseSend } from '../../../actors/cli/member-send.js';
 import { contextBytes, contextIfFits, messageAt } from '../../../actors/codec/trace-context.js';
 import { decodeWith, encodeValue, encodeWith } from '../../../actors/codec/values.js';
 import { noRefs } from '../../../actors/codec/wire-format.js';

@@ -1,6 +1,11 @@
-/** `nact-groups failed`: the messages that `BacklogFull` has stopped, and the failed sends and timers of objects. */
+/**
+ * `nact-groups failed`, `versions` and `repair`: the messages that `BacklogFull` has stopped and the failed sends and
+ * timers of objects, which version of its function a group runs, and replicas that differ.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ownerOfGroup } from '../../lib/shard-names.js';
+import { nameOf } from '../../lib/ids.js';
+import { placedShard } from '../../lib/membership/shards.js';
 import { jsonOf } from '../operating/json.js';
 import type { FailedRow } from '../operating/requests.js';
 import { decodeShown } from '../operating/values.js';
@@ -64,4 +69,43 @@ async function change({ ask, flags }: CommandContext, group: string, step: 'retr
     if (outcome !== 'busy') return outcome === 'done';
   }
   throw new Error(`the sends of '${group}' still pile up: repeat this when its targets work, or give a longer --wait`);
+}
+
+/** Prints where the deploy of a group, or of sharded actors, stands. */
+export async function showVersions(context: CommandContext, name: string): Promise<void> {
+  const versions = await context.ask(name, 'versions.show', null);
+  const { current, nodes, unneeded, waiting } = versions;
+  const lines = [
+    `'${name}' runs ${current === null ? 'no version yet' : `version ${current}`}${waiting ? `; ${waiting}` : ''}.`,
+    ...Object.entries(nodes).map(([node, runs]) => `  ${node} has ${runs.join(', ')}`),
+    ...unneeded.map((version) => `The function of version ${version} may go: no running process needs it.`),
+  ];
+  await context.say(lines, { name, ...versions });
+}
+
+/** Switches to the newest version. */
+export async function switchVersions(context: CommandContext, name: string): Promise<void> {
+  const version = await context.ask(name, 'versions.switch', null);
+  await context.say(`'${name}' runs version ${version}.`, { event: 'switched', name, version });
+}
+
+/** Repairs a group, or all shards of sharded actors, one after the other. */
+export async function repair({ ask, say, config, flags: { keep } }: CommandContext, name: string): Promise<void> {
+  const nodes = config.groups.get(name)?.members.map(({ node }) => nameOf(node)) ?? [];
+  if (keep !== undefined && nodes.length > 0 && !nodes.includes(keep))
+    throw new Error(`--keep takes one of ${nodes.join(', ')}, not '${keep}'`);
+  const shards = [...config.groups.keys()].filter((group) => placedShard(config.groups, group)?.name === name);
+  let count = 0;
+  for (const group of shards.length > 0 ? shards : [name]) {
+    if (keep !== undefined && config.groups.get(group)?.members.every(({ node }) => nameOf(node) !== keep)) {
+      await say(`'${group}' is left as it is: ${keep} has no replica of it.`, { event: 'skipped', group });
+      count += 1;
+      continue;
+    }
+    const losers = await ask(group, 'group.repair', { keep });
+    count += losers.length;
+    const text = `'${group}': ${losers.join(', ')} set the state aside, and fetch that of the others.`;
+    if (losers.length > 0) await say(text, { event: 'repaired', group, losers });
+  }
+  if (count === 0) await say(`The replicas of '${name}' are equal.`, { event: 'equal', name });
 }
