@@ -12,7 +12,6 @@ import {
   type RateLimitOptions,
   type WaitOptions,
 } from '../toolkit/index.js';
-import { FormerCounts, skewMillis } from './limiters/former.js';
 import { digestOfText, limiterOptionNames, type CallSite, originOf, textOf, Unnamed } from './limiters/names.js';
 import { checkOptions, type OnNode, openOn } from './node.js';
 
@@ -33,6 +32,9 @@ export interface RateLimitStoreOptions extends Omit<RateLimitOptions, 'limit' | 
   /** How many clients may have a count. The request of another one fails. Default 1,000,000. */
   readonly maxKeys?: number | undefined;
 }
+
+/** Where a store counts. */
+type Counts = { readonly own: RateLimit; readonly former: ReturnType<typeof formerCounts> | undefined };
 
 const remedy = "give each store a name, as in { name: 'logins' }";
 /** How many stores each system has had, and those without a name. */
@@ -59,7 +61,7 @@ export class RateLimitStore {
   readonly #onNode: OnNode<RateLimit>;
   #options: RateLimitOptions & { readonly window: number };
   #name: (() => string) | undefined;
-  #opened: { readonly own: RateLimit; readonly former: FormerCounts | undefined } | undefined;
+  #opened: Counts | undefined;
 
   /** `where` is an actor system, or the options of `groups`. */
   constructor(where: Ref<never> | GroupsOptions, options: RateLimitStoreOptions = {}) {
@@ -124,7 +126,7 @@ export class RateLimitStore {
     return this.#onNode.opened.close().finally(this.#onNode.release);
   }
 
-  #open(): { readonly own: RateLimit; readonly former: FormerCounts | undefined } {
+  #open(): Counts {
     if (this.#opened) return this.#opened;
     // its calls fail with the reason
     if (this.#onNode.opened.status.state === 'left') return { own: this.#onNode.opened, former: undefined };
@@ -132,13 +134,13 @@ export class RateLimitStore {
     const { system } = this.#onNode;
     const own = rateLimit(system, (this.#name as () => string)(), this.#options);
     const isSole = this.#unnamed && bySystem.get(system)?.count === 1 && this.#options.replica !== false;
-    return (this.#opened = { own, former: isSole ? new FormerCounts(system, this.#options) : undefined });
+    return (this.#opened = { own, former: isSole ? formerCounts(system, this.#options) : undefined });
   }
 
   async #count(call: 'take' | 'get' | 'refund', key: string): Promise<Allowance> {
     const { own, former } = this.#open();
     const count = await own[call](key);
-    const earlier = await former?.repeat(key, (limit) => limit[call](key));
+    const earlier = await former?.(key, (limit) => limit[call](key));
     return earlier && earlier.used > count.used ? earlier : count;
   }
 
@@ -154,7 +156,7 @@ export class RateLimitStore {
   async #forget(key: string | undefined, forget: (limit: RateLimit) => Promise<void>): Promise<void> {
     const { own, former } = this.#open();
     await forget(own);
-    await former?.repeat(key, forget);
+    await former?.(key, forget);
   }
 }
 
@@ -171,4 +173,43 @@ function termsOf(options: { readonly windowMs: number }): string {
 /** Callers of some methods expect no failure, so a rejection would end their process. It becomes a warning. */
 async function unawaited(change: Promise<unknown>): Promise<void> {
   await change.catch((error: unknown) => process.emitWarning(`a rate limit was not lowered: ${String(error)}`));
+}
+
+/** The name that release 0.2.0 gave to its first limiter. */
+const formerName = 'express-rate-limit-1';
+const numbered = /^express-rate-limit-\d+$/;
+/** The names of the limits are read this often at most, in milliseconds. */
+const pollMillis = 100;
+/** Clocks may differ by this much, in milliseconds. */
+const skewMillis = 1000;
+
+/**
+ * Carries over the counts that release 0.2.0 has stored for a limiter without a name. That release numbered such limiters in
+ * order of creation, so a number does not identify one. An open window carries over only if this program has no other
+ * limiter, the old program uses no other number, and the window's length fits. Nothing opens a window under the former
+ * name, so that name dies out.
+ */
+function formerCounts(system: Ref<never>, options: RateLimitOptions & { readonly window: number }) {
+  const limit = rateLimit(system, formerName, options);
+  const { now } = environment(system);
+  let polledAt = -Infinity;
+  let wereSeen = false;
+
+  const exist = (): boolean => {
+    if (Math.abs(now() - polledAt) < pollMillis) return wereSeen;
+    const names = limit.explain().summary?.[0]?.rows.map(([name]) => String(name)) ?? [];
+    polledAt = now();
+    return (wereSeen = names.filter((name) => numbered.test(name)).join() === formerName);
+  };
+  const fits = ({ used, resetAt }: Allowance) => used > 0 && resetAt <= now() + options.window + skewMillis;
+
+  /** Repeats a call under the former name, if the key has a window there. Without a key: if any has. */
+  return async <T>(key: string | undefined, call: (limit: RateLimit) => Promise<T>): Promise<T | undefined> => {
+    try {
+      return exist() && (key === undefined || fits(await limit.get(key))) ? await call(limit) : undefined;
+    } catch {
+      // the store was closed or cut off just after its own call, whose result holds
+      return undefined;
+    }
+  };
 }

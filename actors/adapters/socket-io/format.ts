@@ -9,9 +9,16 @@
  * A command also has its JSON, for servers with another parser.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { randomUUID } from 'node:crypto';
 import type { Environment } from '../../index.js';
-import { type Command, type RecoveryRpc, noNamespace, packetTypes } from './commands.js';
-import { bufferOf, pack, type PackedJson, unpack } from './values.js';
+import { type Command, isRecoveryRpc, noNamespace, packetTypes, type RecoveryRpc } from './commands.js';
+
+/** A value as a message of a group. In the JSON, `mark` and an index stand for each of the binaries. */
+interface PackedJson {
+  readonly json: string;
+  readonly mark: string;
+  readonly binaries: readonly Uint8Array[];
+}
 
 /** A list of values, exactly. */
 export type Exact = { readonly bytes: Uint8Array } | { readonly frames: PackedJson };
@@ -47,18 +54,14 @@ const overheadBytes = 1024;
 /** The format of one server. */
 export class Format {
   constructor(
-    private readonly parser: Parser | undefined,
+    /** Set if this server has a custom parser. */
+    readonly parser: Parser | undefined,
     private readonly env: Environment,
   ) {}
 
-  /** Whether this server has a custom parser. */
-  get isExact(): boolean {
-    return this.parser !== undefined;
-  }
-
   /** Packs a command. Throws if its values cannot be sent. */
-  pack(command: Command): PackedCommand {
-    const exactly = this.isExact && this.#valuesIn(command);
+  pack(command: Command | RecoveryRpc): PackedCommand {
+    const exactly = this.parser && !isRecoveryRpc(command) && this.#valuesIn(command);
     if (!exactly) return { command: pack(command) };
     const exact = { rest: pack(withValues(command, [])), values: exactly };
     const both = { command: attempt(() => pack(command)) ?? nothing, exact };
@@ -142,4 +145,45 @@ export function attempt<T>(run: () => T): T | undefined {
 function withValues(command: Command, values: readonly unknown[]): Command {
   if ('packet' in command) return { ...command, packet: { ...command.packet, data: values } };
   return 'args' in command ? { ...command, args: values } : command;
+}
+
+/**
+ * Packs a value by Socket.IO's own rules: JSON, with binary data at any depth. So a client gets the
+ * same whichever server it is connected to, also for instances of classes, which a group's messages cannot hold.
+ * Throws what `JSON.stringify` throws.
+ */
+function pack(value: unknown): PackedJson {
+  const binaries: Uint8Array[] = [];
+  let mark = '';
+  const marked = (item: unknown): unknown => {
+    if (!isBinary(item)) return item;
+    // random, so that no text of a client can pass for it
+    mark ||= randomUUID();
+    return `${mark}${binaries.push(bufferOf(item)) - 1}`;
+  };
+  // replaces a binary within its parent, before a Buffer's `toJSON` makes a list of all its bytes
+  const json = JSON.stringify({ value }, (_key, parent: unknown) => {
+    if (typeof parent !== 'object' || parent === null || !Object.values(parent).some(isBinary)) return parent;
+    if (Array.isArray(parent)) return parent.map(marked);
+    return Object.fromEntries(Object.entries(parent).map(([key, item]) => [key, marked(item)]));
+  });
+  return { json, mark, binaries };
+}
+
+/** Unpacks a value. Binary data arrives as Buffers. */
+function unpack({ json, mark, binaries }: PackedJson): unknown {
+  const revive = (_key: string, item: unknown): unknown => {
+    const bytes = typeof item === 'string' && item.startsWith(mark) && binaries[Number(item.slice(mark.length))];
+    return bytes ? bufferOf(bytes) : item;
+  };
+  return (JSON.parse(json, binaries.length === 0 ? undefined : revive) as { readonly value: unknown }).value;
+}
+
+function isBinary(value: unknown): value is ArrayBuffer | ArrayBufferView {
+  return value instanceof ArrayBuffer || ArrayBuffer.isView(value);
+}
+
+/** The same bytes as a Buffer. */
+function bufferOf(data: ArrayBuffer | ArrayBufferView): Buffer {
+  return ArrayBuffer.isView(data) ? Buffer.from(data.buffer, data.byteOffset, data.byteLength) : Buffer.from(data);
 }

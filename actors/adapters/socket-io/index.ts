@@ -79,22 +79,18 @@ export function createAdapter(where: Ref<never> | GroupsOptions, options: Adapte
   let reserved: OnNode<Servers> | undefined;
   let latest: Servers | undefined;
 
-  function linkOf(server: SocketIoServer): ServerLink {
-    const known = opened.get(server);
-    if (known) return known;
-    const link = new ServerLink(reserved ?? join(), server, timeout, maxBytes);
-    opened.set(server, link);
-    [reserved, latest] = [undefined, link.servers];
-    return link;
-  }
-
   return class extends NamespaceAdapter {
     static async ready(): Promise<void> {
       await (latest ?? (reserved ??= join()).opened).ready();
     }
 
     constructor(namespace: Namespace) {
-      const link = linkOf(namespace.server);
+      let link = opened.get(namespace.server);
+      if (!link) {
+        link = new ServerLink(reserved ?? join(), namespace.server, timeout, maxBytes);
+        opened.set(namespace.server, link);
+        [reserved, latest] = [undefined, link.servers];
+      }
       super(namespace, link);
       link.adapters.set(namespace.name, this);
     }

@@ -4,10 +4,10 @@ import { setImmediate } from 'node:timers/promises';
 import { environment } from '../../index.js';
 import type { OnNode } from '../node.js';
 import { type Command, type RecoveryRpc, isRecoveryRpc, noNamespace } from './commands.js';
-import { Format, type PackedCommand, type Parser } from './format.js';
+import { Format, type Parser } from './format.js';
 import { SessionRecovery } from './recovery/recovery.js';
 import type { ServerAnswer, Answering, LocalServer, ServerRequest, Servers } from './servers.js';
-import { pack } from './values.js';
+import type { RunRpc } from './recovery/handover.js';
 
 /** The parts of Socket.IO's server that an adapter uses. */
 export interface SocketIoServer {
@@ -46,8 +46,9 @@ export class ServerLink implements LocalServer {
     const { parser, connectionStateRecovery, pingInterval = 25_000, pingTimeout = 20_000 } = opts;
     this.servers = onNode.opened;
     this.#format = new Format(parser, environment(onNode.system));
+    const run: RunRpc = (rpc, take) => this.#gather({ ...rpc, ...noNamespace }, false, timeout, take);
     this.recovery = connectionStateRecovery
-      ? new SessionRecovery(this.#id, this.#format, (rpc, take) => this.#run(rpc, take), {
+      ? new SessionRecovery(this.#id, this.#format, run, {
           maxBytes,
           awayMillis: connectionStateRecovery.maxDisconnectionDuration,
           unnoticedMillis: pingInterval + pingTimeout + timeout,
@@ -70,24 +71,23 @@ export class ServerLink implements LocalServer {
   tell(command: Command): { readonly position?: number | undefined; readonly sent?: Promise<void> } {
     const { local } = command.target.flags;
     if (local && !this.recovery) return {};
-    let request: ServerRequest;
+    let request: ServerRequest | undefined;
+    let fault!: Error;
     try {
-      request = this.#requestOf(this.#format.pack(command), false);
+      request = this.#requestOf(command, false);
     } catch (error) {
-      const position = this.recovery?.record(command, undefined);
-      return local
-        ? { position }
-        : { position, sent: Promise.reject(error instanceof Error ? error : new Error(String(error))) };
+      fault = error instanceof Error ? error : new Error(String(error));
     }
     const position = this.recovery?.record(command, request);
-    return local ? { position } : { position, sent: this.servers.tell(this, request) };
+    if (local) return { position };
+    return { position, sent: request ? this.servers.tell(this, request) : Promise.reject(fault) };
   }
 
   /** Sends a command, unless it is local, and passes each result to `take`. Resolves when all are there. */
   async gather(command: Command, take: (result: unknown) => void): Promise<void> {
     const { local, timeout = this.timeout } = command.target.flags;
     if (local) return;
-    await this.#gather(this.#requestOf(this.#format.pack(command), this.#format.isExact), timeout, take);
+    await this.#gather(command, this.#format.parser !== undefined, timeout, take);
   }
 
   obey(request: ServerRequest, { give, count }: Answering<ServerAnswer>): void {
@@ -113,16 +113,13 @@ export class ServerLink implements LocalServer {
     await closed;
   }
 
-  #run(rpc: RecoveryRpc, take: (result: unknown) => void): Promise<void> {
-    return this.#gather(this.#requestOf({ command: pack({ ...rpc, ...noNamespace }) }, false), this.timeout, take);
-  }
-
-  #gather(request: ServerRequest, timeout: number, take: (result: unknown) => void): Promise<void> {
+  #gather(command: Command | RecoveryRpc, isExact: boolean, timeout: number, take: (result: unknown) => void) {
+    const request = this.#requestOf(command, isExact);
     return this.servers.gather(this, request, timeout, (result) => take(this.#format.unpackResult(result)));
   }
 
-  #requestOf(parcel: PackedCommand, isExact: boolean): ServerRequest {
-    return { ...parcel, stamp: { origin: this.#id, number: ++this.#sent }, isExact };
+  #requestOf(command: Command | RecoveryRpc, isExact: boolean): ServerRequest {
+    return { ...this.#format.pack(command), stamp: { origin: this.#id, number: ++this.#sent }, isExact };
   }
 
   #answerOf(result: unknown, isExact: boolean): ServerAnswer {

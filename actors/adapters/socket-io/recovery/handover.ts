@@ -10,13 +10,12 @@
  * so does the owner, in causal order. Otherwise the successor answers when it has fetched.
  */
 import { randomInt, randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import type { RecoveryRpc } from '../commands.js';
-import type { PackedCommand } from '../format.js';
+import { bytesOf, owned, type PackedCommand } from '../format.js';
 import type { Answering } from '../servers.js';
 import type { Archive, SessionBackup, RecoveredSession, Piece } from './archive.js';
 import type { JournalSwitch, SeenCommands } from './journal.js';
-import { fetchLists, giveList, type RunRpc } from './parts.js';
 
 /** A session, and where its history goes on in this server's journal. */
 export interface Claimed extends RecoveredSession {
@@ -33,6 +32,18 @@ interface HandoverPeer {
 type SessionClaim = Extract<RecoveryRpc, { kind: 'claim' }>;
 type HandoverHead = Omit<RecoveredSession, 'missed'> & { readonly seen: SeenCommands };
 
+/** Sends an RPC to the other servers, and passes each result to `take`. Resolves when all are there. */
+export type RunRpc = (rpc: RecoveryRpc, take: (result: unknown) => void) => Promise<void>;
+
+/** A long list travels in parts. Its head comes last, so a list without its head is not complete. */
+interface ListPart<Item, Head> {
+  readonly from: string;
+  readonly items: Item[];
+  readonly head?: Head;
+}
+
+/** The size of one part. Packing it takes a few milliseconds. */
+const partBytes = 256 * 1024;
 const thisProcess = randomUUID();
 /** The pause between two backups, so that one serves many clients. */
 const backupMillis = 200;
@@ -72,7 +83,7 @@ export class Handover {
   async #claim(rpc: SessionClaim): Promise<Claimed | undefined> {
     const { own } = this.archive;
     const position = own.next;
-    const lists = await fetchLists<PackedCommand, HandoverHead>(this.run, rpc);
+    const lists = await this.#fetchLists<PackedCommand, HandoverHead>(rpc);
     const all = lists.map(({ items, head: { seen, ...head } }): Claimed => {
       return { ...head, missed: items, journalSwitch: { journal: own.id, position, seen } };
     });
@@ -121,7 +132,7 @@ export class Handover {
       case 'copy': {
         if (rpc.owner !== id) break;
         const items: (Piece | SessionBackup)[] = rpc.kind === 'copy' ? this.#copies() : this.archive.handOff();
-        return void giveList(id, { items, head: this.archive.seen }, answering);
+        return void this.#giveList(items, this.archive.seen, answering);
       }
     }
     answering.count(0);
@@ -144,7 +155,7 @@ export class Handover {
     if (!found?.data) return answering.count(0);
     const { sid, rooms, data, owner, missed } = found;
     const head: HandoverHead = { sid, rooms, data, owner, seen: this.archive.seen };
-    void giveList(this.#me.id, { items: missed, head }, answering);
+    void this.#giveList(missed, head, answering);
   }
 
   /** Fetches sessions or copies. Those of an owner that fails meanwhile are lost. */
@@ -152,7 +163,7 @@ export class Handover {
     const { id: journal, next: position } = this.archive.own;
     const at = performance.now();
     const rpc = { kind: kind === 'adopt' ? 'hand-over' : 'copy', owner } as const;
-    const fetch = fetchLists<unknown, SeenCommands>(this.run, rpc)
+    const fetch = this.#fetchLists<unknown, SeenCommands>(rpc)
       .then((lists) => {
         for (const { items, head: seen } of lists) {
           if (kind === 'adopt') this.archive.inherit(items as Piece[], { journal, position, seen }, at);
@@ -166,6 +177,37 @@ export class Handover {
         answering.count(1);
       });
     this.#fetches.add(fetch);
+  }
+
+  /** Answers with a list. The event loop turns between the parts, so that the node keeps its heartbeat. */
+  async #giveList(list: unknown[], head: object, { give, count }: Answering): Promise<void> {
+    const from = this.#me.id;
+    let [items, bytes, parts]: [unknown[], number, number] = [[], 0, 1];
+    for (const item of list) {
+      const size = bytesOf(item);
+      if (items.length > 0 && bytes + size > partBytes) {
+        give({ from, items } satisfies ListPart<unknown, object>);
+        [items, bytes, parts] = [[], 0, parts + 1];
+        await setImmediate();
+      }
+      items.push(item);
+      bytes += size;
+    }
+    give({ from, items, head } satisfies ListPart<unknown, object>);
+    count(parts);
+  }
+
+  /** Runs an RPC, and resolves with the complete lists. */
+  async #fetchLists<Item, Head>(rpc: RecoveryRpc) {
+    const begun = new Map<string, Item[][]>();
+    const lists: { items: Item[]; head: Head }[] = [];
+    await this.run(rpc, (result) => {
+      const { from, items = [], head } = owned(result) as ListPart<Item, Head>;
+      const parts = [...(begun.get(from) ?? []), items];
+      begun.set(from, parts);
+      if (head !== undefined) lists.push({ items: parts.flat(), head });
+    });
+    return lists;
   }
 
   #copies(): SessionBackup[] {

@@ -11,9 +11,8 @@ import { type Command, type SocketIoPacket, packetTypes } from '../commands.js';
 import { attempt, bytesOf, type Format, owned, type PackedCommand } from '../format.js';
 import type { ServerRequest } from '../servers.js';
 import { Archive, type Limits } from './archive.js';
-import { type Claimed, Handover } from './handover.js';
+import { type Claimed, Handover, type RunRpc } from './handover.js';
 import { type ClientEffect, follow, unseen } from './journal.js';
-import type { RunRpc } from './parts.js';
 import { beginTrail, noteChange, noteEvent, offsetAt, replayOffset, type Trail } from './trail.js';
 
 /** The parts of Socket.IO's socket that recovery uses. */
