@@ -6,16 +6,14 @@
  */
 export { JobFailed, ToolFull, WaitTimedOut } from './base/errors.js';
 export type { Tool, ToolOptions, ToolStatus, WaitOptions } from './base/types.js';
-export { jobs } from './jobs/jobs.js';
+export { jobs } from './jobs/queue.js';
 export type * from './jobs/types.js';
 export { rateLimit } from './limits/rate-limit.js';
-export type { Allowance, RateLimit, RateLimitOptions, TakeOptions } from './limits/types.js';
-export { leader } from './locks/leader.js';
-export type { Leader } from './locks/leader.js';
+export type { Allowance, RateLimit, RateLimitOptions, TakeOptions } from './limits/rate-limit.js';
+export { leader, whileLeader } from './locks/leader.js';
+export type { Candidacy, Lead, Leader, LeaderOptions } from './locks/leader.js';
 export { lock } from './locks/lock.js';
 export type { AcquireOptions, Hold, Lock, LockOptions } from './locks/lock.js';
-export { whileLeader } from './locks/while-leader.js';
-export type { Candidacy, Lead, LeaderOptions } from './locks/while-leader.js';
 export { sharedMap } from './map/shared-map.js';
 export type * from './map/types.js';
 export { topic } from './topics/topic.js';

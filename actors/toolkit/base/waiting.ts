@@ -3,6 +3,7 @@ import type { Environment } from '../../index.js';
 import { checkMillis, checkOptions, invalid } from '../../common/checks.js';
 import { WaitTimedOut } from './errors.js';
 import type { WaitOptions } from './types.js';
+import { onePer } from './one-per.js';
 
 /** The names in {@link WaitOptions}. */
 export const waitNames: readonly string[] = ['signal', 'timeout'];
@@ -30,16 +31,11 @@ export function checkWait(owner: string, options: WaitOptions, known = waitNames
 }
 
 /** Many waits may share a signal. They share one listener, because Node.js warns of more than ten. */
-const waitsBySignal = new WeakMap<AbortSignal, Set<() => void>>();
-
-function waitsOf(signal: AbortSignal): Set<() => void> {
-  const known = waitsBySignal.get(signal);
-  if (known) return known;
+const waitsOf = onePer((signal: AbortSignal) => {
   const waits = new Set<() => void>();
-  waitsBySignal.set(signal, waits);
   signal.addEventListener('abort', () => waits.forEach((end) => end()), { once: true });
   return waits;
-}
+});
 
 /**
  * Makes the signal and the timeout reject a promise. Settle the promise through the result. `giveUp` withdraws the call

@@ -1,26 +1,175 @@
-/** A queue's jobs and workers, and the transitions of a job between stages. state.ts decides when to make them. */
-import { place } from '../base/heap.js';
-import type { Packed } from '../../common/packing.js';
-import type { Full } from '../link/machine.js';
-import { type JobExtras, setDetails } from './extras.js';
+/** A queue's data, and the transitions of a job between stages. state.ts decides when to make them. */
+import { Heap, place } from '../base/heap.js';
+import { type Packed, sizeOf } from '../../common/packing.js';
+import { type Full, nameOf, secondsSince } from '../link/machine.js';
+import type { SummaryTable } from '../../index.js';
 import {
   type AddJob,
   boundsDefault,
   type Event,
-  type JobRecord,
   type JobMessage,
   type JobNotice,
+  type JobRecord,
   type JobTurn,
   newJob,
   type QueueSettings,
+  type Stage,
+  stageNames,
   type WorkerRecord,
 } from './records.js';
-import { bytesOf, StageIndex } from './stage-index.js';
 
 /** The pause before another attempt doubles up to this, in milliseconds. */
 const backoffMax = 3_600_000;
 /** The most bytes that a queue keeps of done jobs, and again of failed ones. */
 const keptBytesMax = 64 * 1024 * 1024;
+
+/** The current attempt of a running job. */
+export interface Running {
+  /** Grows from attempt to attempt, over all jobs. */
+  readonly ticket: number;
+  readonly startedAt: number;
+  readonly progress?: Packed;
+}
+
+/** Why a job may have crashed a process. */
+export interface CrashSuspicion {
+  /** The attempts whose workers were lost, and have not come back. */
+  readonly lost: readonly (readonly [ticket: number, worker: string])[];
+  /** The largest number of processes that had workers when one of these attempts was lost. */
+  readonly processes: number;
+  /** The next attempt has its process to itself for so long, in milliseconds. */
+  readonly aloneMillis: number;
+  /** When the lost attempt began. Set until a message has shown the time of the loss. */
+  readonly untimedSince: number | undefined;
+  /** True if the process that was lost last ran no other job of this queue. */
+  readonly wasAlone: boolean;
+}
+
+/** A schedule's last and next tick. Ticks are times of the workers' clocks; `dueAt` is a time of the group. */
+export interface SchedulePlan {
+  readonly last: number;
+  /** Undefined until a worker has worked it out. */
+  readonly next?: { readonly tick: number; readonly dueAt: number };
+}
+
+/**
+ * The part of a queue's state that the snapshots and logs of release 0.2.0 lack. Entries are replaced, never changed.
+ * The keys of the first four maps are job ids.
+ */
+export interface JobExtras {
+  readonly running: Map<string, Running>;
+  readonly timeLimits: Map<string, number>;
+  readonly suspicions: Map<string, CrashSuspicion>;
+  /** The stack and the causes of what a job last threw, the oldest first. */
+  readonly details: Map<string, Packed>;
+  detailBytes: number;
+  readonly plans: Map<string, SchedulePlan>;
+  /** The sessions that get events. */
+  readonly listeners: Set<string>;
+}
+
+/** Beyond this the oldest failures keep only their messages. */
+const detailBytesMax = 32 * 1024 * 1024;
+
+/** Returns a copy, or empty extras. */
+export function copyOf(extras?: JobExtras): JobExtras {
+  return {
+    running: new Map(extras?.running),
+    timeLimits: new Map(extras?.timeLimits),
+    suspicions: new Map(extras?.suspicions),
+    details: new Map(extras?.details),
+    detailBytes: extras?.detailBytes ?? 0,
+    plans: new Map(extras?.plans),
+    listeners: new Set(extras?.listeners),
+  };
+}
+
+/** Replaces the details of a job. '' stands for none. */
+function setDetails(extras: JobExtras, id: string, details: Packed): void {
+  extras.detailBytes += sizeOf(details) - sizeOf(extras.details.get(id) ?? '');
+  extras.details.delete(id);
+  if (details !== '') extras.details.set(id, details);
+  while (extras.detailBytes > detailBytesMax) {
+    const [oldest, dropped] = extras.details.entries().next().value as [string, Packed];
+    extras.details.delete(oldest);
+    extras.detailBytes -= sizeOf(dropped);
+  }
+}
+
+const by = (rank: (job: JobRecord) => number) =>
+  new Heap<JobRecord>(place, (one, other) => (rank(one) - rank(other) || one.number - other.number) < 0);
+
+/** What a job counts towards a limit of bytes. */
+export function bytesOf({ id, data, outcome }: JobMessage): number {
+  return id.length + sizeOf(data) + sizeOf(outcome);
+}
+
+/** The jobs by stage, each stage in the order in which its jobs are taken. `takeOff` a job before you change it. */
+class StageIndex {
+  readonly delayed = by(({ dueAt }) => dueAt);
+  /** The delayed jobs that may have crashed a process. They do not go on to `waiting` when they are due. */
+  readonly suspects = by(({ dueAt }) => dueAt);
+  readonly waiting = by(({ priority }) => priority);
+  readonly running = by(() => 0);
+  readonly done = by(() => 0);
+  readonly failed = by(() => 0);
+  readonly bytes: Record<Stage, number> = { delayed: 0, waiting: 0, running: 0, done: 0, failed: 0 };
+
+  constructor(private readonly isSuspect: (id: string) => boolean) {}
+
+  get counts(): Record<Stage, number> {
+    const counts = Object.fromEntries(stageNames.map((stage) => [stage, this[stage].size])) as Record<Stage, number>;
+    counts.delayed += this.suspects.size;
+    return counts;
+  }
+
+  put(job: JobRecord, stage: Stage): void {
+    job.stage = stage;
+    this.#heapOf(job).add(job);
+    this.bytes[stage] += bytesOf(job);
+  }
+
+  takeOff(job: JobRecord): void {
+    this.#heapOf(job).remove(job);
+    this.bytes[job.stage] -= bytesOf(job);
+  }
+
+  /** The first jobs of these stages. */
+  list(stages: readonly Stage[], limit: number): JobRecord[] {
+    const heaps = stages.flatMap((stage) => (stage === 'delayed' ? [this.suspects, this.delayed] : [this[stage]]));
+    return heaps.flatMap((heap) => heap.firsts(limit)).slice(0, limit);
+  }
+
+  summary(now: number): SummaryTable[] {
+    const { counts } = this;
+    const next = [...this.running.firsts(10), ...this.waiting.firsts(10)];
+    const rows = next.map(({ number, stage, worker, attempt, dueAt }) => [
+      number,
+      stage,
+      nameOf(worker),
+      attempt,
+      secondsSince(dueAt, now),
+    ]);
+    const waited = secondsSince(this.waiting.first?.dueAt, now);
+    return [
+      {
+        title: 'Jobs',
+        columns: [...Object.keys(counts), 'next has waited'],
+        rows: [[...Object.values(counts), waited]],
+      },
+      {
+        title: 'Current jobs',
+        columns: ['number', 'state', 'process', 'attempt', 'due for'],
+        rows,
+        total: counts.running + counts.waiting,
+      },
+    ];
+  }
+
+  #heapOf({ id, stage }: JobRecord): Heap<JobRecord> {
+    return stage === 'delayed' && this.isSuspect(id) ? this.suspects : this[stage];
+  }
+}
 
 /** The data of a queue's state machine. A parameter `loose` is a job that {@link JobTable.loosen} has detached. */
 export class JobTable {
@@ -41,7 +190,7 @@ export class JobTable {
     const [, id, , , , , , timeLimit] = op;
     if (this.jobs.has(id)) return false;
     const job = newJob(op, ++this.count, watchers, time);
-    const full = isAdmitted ? undefined : this.refusal(job);
+    const full = isAdmitted ? undefined : this.exceeded(1, bytesOf(job));
     if (full) return full;
     this.loadRow(job);
     if (timeLimit) this.extras?.timeLimits.set(id, timeLimit);
@@ -55,21 +204,17 @@ export class JobTable {
     this.#stageIndex.put(job, job.stage);
   }
 
-  /** The limit that one more unfinished job would exceed, if any. */
-  refusal(job: JobMessage): Full | undefined {
-    return this.#exceeded(1, bytesOf(job));
-  }
-
   /** An empty queue takes one send of any size, since that would hold up all later ones for ever. */
   hasRoom(count: number, bytes: number): boolean {
-    return this.#unfinished + count === 1 || this.#exceeded(count, bytes) === undefined;
+    return this.#unfinished + count === 1 || this.exceeded(count, bytes) === undefined;
   }
 
   get #unfinished(): number {
     return this.jobs.size - this.#stageIndex.done.size - this.#stageIndex.failed.size;
   }
 
-  #exceeded(count: number, bytes: number): Full | undefined {
+  /** The limit that so many more unfinished jobs would exceed, if any. */
+  protected exceeded(count: number, bytes: number): Full | undefined {
     const { maxBacklog, maxBytes } = this.bounds;
     if (this.#unfinished + count > maxBacklog) return { option: 'maxBacklog', limit: maxBacklog };
     const { delayed, waiting, running } = this.#stageIndex.bytes;

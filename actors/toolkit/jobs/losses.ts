@@ -3,8 +3,7 @@
  * job becomes a *suspect*: it may have crashed its process. A worker that rejoins clears its suspects. quarantine.ts
  * runs the suspects.
  */
-import type { JobTable } from './backlog.js';
-import type { CrashSuspicion, JobExtras } from './extras.js';
+import type { CrashSuspicion, JobExtras, JobTable } from './backlog.js';
 import { isGuilty, processesOf } from './quarantine.js';
 import { cancelled, type AttemptId, type End, type JobOp, type JobRecord, type JobTurn } from './records.js';
 

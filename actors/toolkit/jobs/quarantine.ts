@@ -3,8 +3,7 @@
  * Suspects occupy at most half of the processes, or one. They go to the last remaining process only after a wait. Once
  * a suspect has run twice as long as before its crash, its process gets other jobs again.
  */
-import type { JobTable } from './backlog.js';
-import type { JobExtras, CrashSuspicion } from './extras.js';
+import type { CrashSuspicion, JobTable } from './backlog.js';
 import type { JobRecord, JobTurn, WorkerRecord } from './records.js';
 
 /** A suspect waits so long for a process without other jobs, in milliseconds. Those may be waiting for the suspect. */
@@ -13,26 +12,17 @@ const patienceMillis = 30_000;
 const lastMillis = 5000;
 const lastMillisMax = 300_000;
 
-/** The workers of one session. */
-interface WorkerSession {
-  readonly workers: WorkerRecord[];
-  running: number;
-}
-
-/** Which processes the suspects keep from other jobs, and until when. */
-export interface Quarantine {
+/** Which processes the suspects keep from other jobs, and until when. This is the answer if there are none. */
+const noQuarantine = {
   /** The sessions that get no other job now. */
-  readonly closed: ReadonlySet<string>;
+  closed: new Set<string>() as ReadonlySet<string>,
   /** The next time at which that changes by itself. */
-  readonly until: number;
-}
-
-/** The result if there are no suspects. */
-export const noQuarantine: Quarantine = { closed: new Set(), until: Infinity };
+  until: Infinity,
+};
 
 /** The processes that have workers, by session. */
-export function processesOf({ workers }: JobTable): Map<string, WorkerSession> {
-  const processes = new Map<string, WorkerSession>();
+export function processesOf({ workers }: JobTable) {
+  const processes = new Map<string, { readonly workers: WorkerRecord[]; running: number }>();
   for (const worker of workers.values()) {
     const process = processes.get(worker.session) ?? { workers: [], running: 0 };
     processes.set(worker.session, process);
@@ -53,7 +43,9 @@ export function convict(queue: JobTable, loose: JobRecord, turn: JobTurn): void 
 }
 
 /** Starts the suspects that can begin, and drains processes for those that cannot. */
-export function runSuspects(queue: JobTable, extras: JobExtras, turn: JobTurn): Quarantine {
+export function runSuspects(queue: JobTable, turn: JobTurn): Readonly<typeof noQuarantine> {
+  const { extras } = queue;
+  if (!extras?.suspicions.size) return noQuarantine;
   const { time } = turn;
   const closed = new Set<string>();
   let until = Infinity;

@@ -1,35 +1,36 @@
-/** The object that `jobs` returns. It turns a user's calls into operations of the queue's state machine. */
+/** `jobs`, and the object that it returns. That turns a user's calls into operations of the queue's state machine. */
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
 import { domain, environment, NotAMember, type SendTarget, sendTo } from '../../index.js';
-import { checkChoice, checkCount, checkName, invalid } from '../../common/checks.js';
-import { nextNumber } from '../base/numbers.js';
-import { pack } from '../../common/packing.js';
+import { checkChoice, checkCount, checkName, checkOptions, invalid, onlyGiven } from '../../common/checks.js';
+import { nextNumber, onePer } from '../base/one-per.js';
+import { pack, unpack } from '../../common/packing.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler, waitNames } from '../base/waiting.js';
-import { Handle } from '../link/handle.js';
+import { Handle, toolNames } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
+import { serveJobs } from '../operating/jobs.js';
 import type { JobWork } from './attempt.js';
-import { infoOf, schedulesOf } from './describing.js';
-import { eventsOf } from './events.js';
-import { sendOptionsOf, settingsOf, termNames, termsOf } from './options.js';
-import { JobPool } from './pool/pool.js';
+import { eventsOf, infoOf, Results } from './results.js';
 import {
   type AddJob,
   type Described,
   type Query,
+  type QueueSettings,
   scheduleMark,
   type SentJob,
   type Stage,
   stageNames,
   type TermList,
+  termsOf,
 } from './records.js';
-import { Results } from './results.js';
+import { JobPool } from './pool/pool.js';
 import { JobState, type SettingsAnswer } from './state.js';
-import { planFor, timingOf } from './timing.js';
+import { planFor, tickAfter, timingOf } from './timing.js';
 import type {
   AddedJob,
   AddOptions,
+  JobContext,
   JobEvent,
   JobInfo,
   Jobs,
@@ -41,17 +42,77 @@ import type {
   SendJobOptions,
 } from './types.js';
 import { Worker } from './worker.js';
+import { schedulesIn } from './schedules.js';
 
 const kind = { noun: 'jobs', create: () => new JobState() };
-const addNames = [...waitNames, ...termNames, 'id'];
+/** The names in {@link JobTerms}. */
+const termNames = ['attempts', 'backoff', 'delay', 'priority', 'timeLimit'] as const;
+/** The options that limit a queue. */
+const boundNames = ['maxBacklog', 'maxBytes', 'keep', 'maxCrashes'] as const;
+const optionNames = [...toolNames, ...termNames, ...boundNames, 'concurrency', 'isolation', 'durable'];
+const sendNames = [...termNames, 'id'] as const;
+const addNames = [...waitNames, ...sendNames];
 const repeatNames = [...waitNames, ...termNames, 'every', 'cron', 'timeZone'];
 /** The most jobs for which an object remembers that it has given up waiting. */
 const givenUpMax = 10_000;
 /** With the option `reload`: what ends the latest worker, by system and queue. */
-const workers = new WeakMap<object, Map<string, () => void>>();
+const workersOf = onePer(() => new Map<string, () => void>());
+
+/**
+ * Opens a queue of jobs, and does its share of them with `f`. The least busy process gets each job. If that process
+ * dies, another one does the job, so a job is done at least once.
+ *
+ * @example
+ * ```ts
+ * const squares = jobs(system, 'squares', async (n: number) => n * n, { concurrency: 4 });
+ * console.log(await squares.add(7).done); // 49, from whichever process did it
+ * ```
+ */
+export function jobs<Data, Result = unknown>(
+  parent: Ref<never>,
+  name: string,
+  f: ((data: Data, context: JobContext) => Result | Promise<Result>) | undefined,
+  options?: JobsOptions,
+): Jobs<Data, Result>;
+/**
+ * Opens a queue of jobs, and does its share of them in child processes or threads. `module` is the URL or the absolute
+ * path of a file whose default export is the function. Such a job may compute for long, hang or crash.
+ *
+ * @example
+ * ```ts
+ * jobs<string, Buffer>(system, 'thumbnails', new URL('./thumbnail.js', import.meta.url), { timeLimit: 60_000 });
+ * ```
+ */
+export function jobs<Data = unknown, Result = unknown>(
+  parent: Ref<never>,
+  name: string,
+  module: URL | string,
+  options?: JobsOptions,
+): Jobs<Data, Result>;
+/** Opens a queue whose jobs other processes do. */
+export function jobs<Data = unknown, Result = unknown>(
+  parent: Ref<never>,
+  name: string,
+  options?: JobsOptions,
+): Jobs<Data, Result>;
+export function jobs(
+  parent: Ref<never>,
+  name: string,
+  f?: unknown,
+  options: JobsOptions = none,
+): Jobs<unknown, unknown> {
+  const isModule = typeof f === 'string' || f instanceof URL;
+  if (typeof f === 'object' && !isModule && options === none) return jobs(parent, name, undefined, f as JobsOptions);
+  if (f !== undefined && typeof f !== 'function' && !isModule)
+    throw invalid('the third argument of jobs', 'a function, or the URL of a module', f);
+  checkOptions('jobs', options, optionNames);
+  const queue = new JobQueue(parent, name, f as JobWork | URL | string | undefined, options);
+  if (options.replica !== false) serveJobs(queue);
+  return queue;
+}
 
 /** What `jobs` returns. */
-export class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
+class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
   readonly #terms: TermList;
   readonly #results = new Results(this.link);
   readonly #worker: Worker | undefined;
@@ -66,7 +127,10 @@ export class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown>
     const { concurrency = 1, durable = false, isolation } = options;
     checkCount('concurrency', concurrency);
     const terms = termsOf(options);
-    const settings = settingsOf(options);
+    for (const bound of boundNames)
+      if (options[bound] !== undefined) checkCount(bound, options[bound], bound === 'keep' ? 0 : 1);
+    // only the given ones, so that those of other processes stay
+    const settings = onlyGiven<QueueSettings>(options, [...boundNames, ...termNames]);
     if (typeof work === 'function' && isolation !== undefined)
       throw invalid(
         'isolation',
@@ -123,7 +187,11 @@ export class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown>
   }
 
   with(options: SendJobOptions): SendTarget<unknown> {
-    const given = sendOptionsOf(options);
+    checkOptions('with', options, sendNames);
+    if (options.id !== undefined) checkName('id', options.id);
+    termsOf(options);
+    // only the given options, and always in the same order
+    const given = onlyGiven<SendJobOptions>(options, sendNames);
     return { [sendTo]: (value) => this[sendTo](value, given) };
   }
 
@@ -217,7 +285,13 @@ export class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown>
 
   async schedules(options: WaitOptions = none): Promise<JobSchedule<unknown>[]> {
     checkWait('schedules', options);
-    return schedulesOf(this.link, await this.#query<SettingsAnswer>(['settings'], options));
+    const [settings, ticks] = await this.#query<SettingsAnswer>(['settings'], options);
+    return schedulesIn(settings).flatMap(([name, schedule]) => {
+      if (!schedule) return [];
+      const { every, cron, timeZone, data } = schedule;
+      const nextAt = ticks.get(name) ?? tickAfter(schedule, this.env.now());
+      return [{ name, data: unpack(this.env.codec, data), ...(every > 0 ? { every } : { cron, timeZone }), nextAt }];
+    });
   }
 
   override async close(options?: WaitOptions): Promise<void> {
@@ -246,10 +320,9 @@ export class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown>
 
   /** The earlier object stays open, since modules that were not loaded again still use it. */
   #replaceEarlier(worker: Worker): void {
-    const ends = workers.get(this.env.system) ?? new Map<string, () => void>();
+    const ends = workersOf(this.env.system);
     ends.get(this.name)?.();
     ends.set(this.name, () => void worker.giveWay().then(() => this.#pool?.close()));
-    workers.set(this.env.system, ends);
   }
 
   #await(id: string, options: WaitOptions, caller: Settler<unknown>, isWatched: boolean, waited = 0): void {

@@ -1,7 +1,8 @@
-/** The types of a job queue's state machine: its records, operations and notices. */
+/** The records, operations and notices of a job queue's state machine. */
 import { place } from '../base/heap.js';
 import type { Packed } from '../../common/packing.js';
 import type { Turn } from '../link/machine.js';
+import { checkCount, checkMillis, invalid } from '../../common/checks.js';
 import type { JobTerms, SendJobOptions } from './types.js';
 
 /** Where a job stands. */
@@ -67,6 +68,17 @@ export const boundsDefault = {
 
 /** The options of a job. A time limit of 0 is none. Logs of release 0.2.0 lack the optional fields, here and below. */
 export type TermList = readonly [priority: number, delay: number, attempts: number, backoff: number, limit?: number];
+
+/** Checks the given terms, and completes them by the queue's defaults. */
+export function termsOf(given: JobTerms, usual: TermList = [0, 0, 1, 1000]): TermList {
+  const { priority = usual[0], delay = usual[1], attempts = usual[2], backoff = usual[3], timeLimit } = given;
+  checkCount('attempts', attempts);
+  checkMillis('backoff', backoff, 0);
+  checkMillis('delay', delay, 0);
+  if (!Number.isFinite(priority)) throw invalid('priority', 'a finite number', priority);
+  if (timeLimit !== undefined && timeLimit !== Infinity) checkMillis('timeLimit', timeLimit);
+  return [priority, delay, attempts, backoff, timeLimit ?? usual[4] ?? 0];
+}
 
 /** When a job repeats: `every` or `cron` is set. */
 export interface Timing {

@@ -1,15 +1,55 @@
-/** The callers in one process that wait for the results of jobs. They go on waiting across an exclusion. */
+/** What the users in one process learn of jobs: descriptions, results and events. */
+import { Subject, type Subscriber } from 'rxjs';
 import { JobFailed } from '../base/errors.js';
-import { unpack } from '../../common/packing.js';
+import { pack, type Packed, unpack } from '../../common/packing.js';
 import type { Settler } from '../base/waiting.js';
-import type { ToolLink } from '../link/link.js';
-import type { ToolListener } from '../link/listener.js';
-import { unpackDetails } from './describing.js';
-import { revive, stackOf } from '../../common/thrown.js';
-import { cancelled, type JobNotice } from './records.js';
+import type { ToolLink, ToolListener } from '../link/link.js';
+import { revive, stackOf, type Thrown } from '../../common/thrown.js';
+import { onePer } from '../base/one-per.js';
+import type { Codec } from '../../index.js';
+import { cancelled, type Described, type Event, type JobNotice } from './records.js';
 import type { JobState } from './state.js';
+import type { JobEvent, JobInfo } from './types.js';
 
-/** The waiting callers, by the id of their job. */
+/** Packs the details of a failure. */
+export function packDetails(codec: Codec, thrown: Thrown): Packed {
+  return pack(codec, typeof thrown === 'string' ? [thrown] : thrown);
+}
+
+/** Undefined if there are no details. */
+function unpackDetails(codec: Codec, details: Packed | undefined): Thrown | undefined {
+  const thrown = details ? (unpack(codec, details) as Thrown | [string]) : undefined;
+  return Array.isArray(thrown) ? thrown[0] : thrown;
+}
+
+/** The stack and the cause of a failure, as far as the queue has them. */
+function failureOf(codec: Codec, details: Packed | undefined): { stack?: string; cause?: unknown } {
+  const thrown = unpackDetails(codec, details);
+  if (typeof thrown !== 'object') return {};
+  return { stack: stackOf(thrown), ...(thrown.cause !== undefined && { cause: thrown.cause }) };
+}
+
+/** Describes a job. */
+export function infoOf({ env: { codec }, clockOffset }: ToolLink<JobState>, job: Described): JobInfo<unknown, unknown> {
+  const { id, data, stage, attempt, priority, addedAt, dueAt, outcome, details, progress } = job;
+  const isDone = stage === 'done';
+  return {
+    id,
+    data: unpack(codec, data),
+    state: stage,
+    attempt,
+    priority,
+    addedAt: addedAt - clockOffset,
+    dueAt: dueAt - clockOffset,
+    result: isDone ? unpack(codec, outcome) : undefined,
+    // a job that is done has details only if its result could not be sent: they say why
+    error: (isDone ? unpackDetails(codec, details) : outcome || undefined) as string | undefined,
+    ...failureOf(codec, details),
+    ...(progress !== undefined && { progress: unpack(codec, progress) }),
+  };
+}
+
+/** The callers that wait for results, by the id of their job. They go on waiting across an exclusion. */
 export class Results implements ToolListener {
   readonly #waiting = new Map<string, Settler<unknown>[]>();
 
@@ -53,4 +93,27 @@ export class Results implements ToolListener {
     for (const settlers of this.#waiting.values()) for (const settler of settlers) settler.reject(why);
     this.#waiting.clear();
   }
+}
+
+/**
+ * Returns the function that adds a subscriber to the events. Call its result when that has unsubscribed: the group
+ * sends events only to processes that have subscribers.
+ */
+export const eventsOf = onePer((link: ToolLink<JobState>) => {
+  const events = new Subject<Event>();
+  link.listeners.add({
+    opened: () => events.observed && link.tell(['listen', true]),
+    notice: (notice: JobNotice) => notice[0] === 'event' && events.next(notice),
+  });
+  return (subscriber: Subscriber<JobEvent<unknown>>) => {
+    if (!events.observed) link.tell(['listen', true]);
+    subscriber.add(events.subscribe((event) => subscriber.next(eventOf(link, event))));
+    return () => events.observed || link.tell(['listen', false]);
+  };
+});
+
+function eventOf({ env: { codec } }: ToolLink, [, kind, id, attempt, value, details]: Event): JobEvent<unknown> {
+  if (kind === 'progress') return { kind, id, attempt, progress: unpack(codec, value) };
+  if (kind === 'completed') return { kind, id, attempt, result: unpack(codec, value) };
+  return { kind, id, attempt, error: String(value), ...failureOf(codec, details) };
 }

@@ -2,8 +2,7 @@
  * Jobs that repeat, as the replicated state sees them. Replicas may have different time zone data, so they compute no
  * tick themselves. They ask the workers, take the first answer, and add one job when that tick is due.
  */
-import type { JobTable } from './backlog.js';
-import type { JobExtras } from './extras.js';
+import type { JobExtras, JobTable } from './backlog.js';
 import { processesOf } from './quarantine.js';
 import { type JobOp, type JobTurn, type Schedule, scheduleMark, type QueueSettings, type Timing } from './records.js';
 

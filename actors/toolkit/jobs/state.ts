@@ -2,27 +2,25 @@
 import type { Codec, SummaryTable } from '../../index.js';
 import { sizeOf, unpack } from '../../common/packing.js';
 import { dueMax, type Full, type Machine, nameOf, rowsOf, type Saved } from '../link/machine.js';
-import { JobTable } from './backlog.js';
-import { copyOf, type JobExtras } from './extras.js';
+import { bytesOf, copyOf, type JobExtras, JobTable } from './backlog.js';
 import { comeBack, endLate, takeBack, timeLosses } from './losses.js';
-import { termsOf } from './options.js';
-import { convict, noQuarantine, processesOf, runSuspects } from './quarantine.js';
 import {
   cancelled,
   type Described,
   type End,
-  type JobRecord,
   type JobNotice,
-  type JobTurn,
   type JobOp,
+  type JobRecord,
+  type JobTurn,
   type Query,
+  type QueueSettings,
   rowOf,
   type SentJob,
-  type QueueSettings,
+  termsOf,
   type WorkerRecord,
 } from './records.js';
+import { convict, processesOf, runSuspects } from './quarantine.js';
 import { addTicks, askForTicks, followSchedules, takeTick } from './schedules.js';
-import { bytesOf } from './stage-index.js';
 
 /** The answer to the operation `settings`: the settings, and the next tick of each schedule that has one. */
 export type SettingsAnswer = readonly [settings: QueueSettings, ticks: ReadonlyMap<string, number | undefined>];
@@ -117,7 +115,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
       this.requeue(job, turn.time);
     }
     if (extras?.suspicions.size && !turn.isView) timeLosses(this, extras, turn.time);
-    const { closed, until } = extras?.suspicions.size ? runSuspects(this, extras, turn) : noQuarantine;
+    const { closed, until } = runSuspects(this, turn);
     this.#wakeAt = Math.min(nextTick, until);
     for (let job = waiting.first; job && !isPaused; job = waiting.first) {
       const worker = this.#leastBusy(closed);
@@ -262,7 +260,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
   #retry(id: string, { time }: JobTurn): boolean | Full {
     const job = this.jobs.get(id);
     if (job?.stage !== 'failed') return false;
-    const full = this.refusal(job);
+    const full = this.exceeded(1, bytesOf(job));
     if (full) return full;
     this.loosen(job);
     job.failures = job.crashes = 0;

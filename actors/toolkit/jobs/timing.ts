@@ -3,7 +3,7 @@ import { Cron } from 'croner';
 import { InvalidOption } from '../../index.js';
 import { invalid } from '../../common/checks.js';
 import type { ToolLink } from '../link/link.js';
-import { onePerLink } from '../link/registry.js';
+import { onePer } from '../base/one-per.js';
 import type { JobNotice, Timing } from './records.js';
 import type { JobState } from './state.js';
 import type { RepeatOptions } from './types.js';
@@ -45,7 +45,7 @@ export function tickAfter({ every, cron, timeZone }: Timing, time: number): numb
 }
 
 /** Lets this process answer the group's questions for ticks. */
-export const planFor = onePerLink((link: ToolLink<JobState>) => {
+export const planFor = onePer((link: ToolLink<JobState>) => {
   const notice = (asked: JobNotice): void => {
     if (asked[0] !== 'plan') return;
     const [, name, last, timing] = asked;

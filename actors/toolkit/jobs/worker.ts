@@ -1,12 +1,10 @@
 /** Runs a user's function for the jobs that the group gives to this process, and follows them through an exclusion. */
-import { NotAMember } from '../../index.js';
-import { nextNumber } from '../base/numbers.js';
-import type { ToolLink } from '../link/link.js';
-import type { ToolListener } from '../link/listener.js';
+import { type Environment, NotAMember } from '../../index.js';
+import { nextNumber } from '../base/one-per.js';
+import type { ToolLink, ToolListener } from '../link/link.js';
 import { Attempt, type AttemptOutcome, interrupted, type JobWork } from './attempt.js';
 import type { JobPool } from './pool/pool.js';
 import type { AttemptId, JobNotice } from './records.js';
-import { inOwnTurn } from './starts.js';
 import type { JobState } from './state.js';
 
 /** A process that its own stall has cut off has this many milliseconds to rejoin before its jobs abort. */
@@ -218,4 +216,30 @@ export class Worker implements ToolListener {
     }
     this.#changed();
   }
+}
+
+/** The waiting starts of each system. A system has an entry from a start until the event loop has turned. */
+const bySystem = new WeakMap<object, Set<() => void>>();
+
+/**
+ * Starts at most one job of a system per turn of the event loop, so that the node keeps sending heartbeats.
+ * Calls `start` in the next free turn, which may be this one unless `isLater`. A function that already waits is not
+ * queued twice.
+ */
+function inOwnTurn({ system, soon }: Environment, start: () => void, isLater: boolean): void {
+  const known = bySystem.get(system);
+  if (known) return void known.add(start);
+  const waiting = new Set<() => void>();
+  bySystem.set(system, waiting);
+  const turn = () => {
+    const [first] = waiting;
+    if (!first) return void bySystem.delete(system);
+    waiting.delete(first);
+    first();
+    soon(turn);
+  };
+  if (isLater) waiting.add(start);
+  else start();
+  // the first of these may still belong to this turn, ahead of all timers
+  soon(() => soon(turn));
 }

@@ -1,14 +1,103 @@
 /** The public function `rateLimit`: fixed-window counters that all processes share. */
 import type { Ref } from 'nact';
 import { checkChoice, checkCount, checkKey, checkMillis, checkOptions, invalid } from '../../common/checks.js';
-import type { WaitOptions } from '../base/types.js';
+import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 import { checkWait, none, waitNames } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';
-import type { Full } from '../link/machine.js';
-import { estimatesOf } from './estimates.js';
+import { type Full, skewMillisMax, timeOf } from '../link/machine.js';
+import { domain } from '../../index.js';
+import type { ToolLink } from '../link/link.js';
+import { linksOf } from '../link/registry.js';
+import { onePer } from '../base/one-per.js';
 import { type WindowCount, LimitState, type Take } from './state.js';
-import { noteSwitch } from './switching.js';
-import type { Allowance, RateLimit, RateLimitOptions, TakeOptions } from './types.js';
+
+/**
+ * Options of {@link rateLimit}.
+ *
+ * @example
+ * ```ts
+ * const roughly: RateLimitOptions = { limit: 1000, window: 1000, exact: false, slack: 20 };
+ * rateLimit(system, 'search', roughly);
+ * ```
+ */
+export interface RateLimitOptions extends ToolOptions {
+  /** How much each key may take in one window. With `Infinity` the tool only counts. */
+  readonly limit: number;
+  /**
+   * The length of a window in milliseconds. A key's first take opens its window, and a take with another length moves
+   * its end. Default 60,000.
+   */
+  readonly window?: number | undefined;
+  /** With false, `take` and `get` answer at once from this process's count, also while it is cut off. Default true. */
+  readonly exact?: boolean | undefined;
+  /**
+   * If not `exact`: how much of a key this process allows before the others know. Further takes wait. Default: `limit`.
+   */
+  readonly slack?: number | undefined;
+  /** How many keys may have an open window. A take for another key fails with {@link ToolFull}. Default 1,000,000. */
+  readonly maxKeys?: number | undefined;
+  /** Keeps the counts in the node's `directory`. Durable limits have names of their own. Default false. */
+  readonly durable?: boolean | undefined;
+}
+
+/**
+ * Options of a take or a refund.
+ *
+ * @example
+ * ```ts
+ * const large: TakeOptions = { cost: 10 };
+ * await rateLimit(system, 'uploads', { limit: 100 }).take('ann', large);
+ * ```
+ */
+export interface TakeOptions extends WaitOptions {
+  /** How much the call counts. Default 1. */
+  readonly cost?: number | undefined;
+}
+
+/**
+ * Where a key stands.
+ *
+ * @example
+ * ```ts
+ * const { allowed, resetAt }: Allowance = await rateLimit(system, 'logins', { limit: 5 }).take('ann');
+ * if (!allowed) console.log(`try again in ${resetAt - Date.now()} ms`);
+ * ```
+ */
+export interface Allowance {
+  /** True if the take was counted. After `get` and `refund`: true if anything is left. */
+  readonly allowed: boolean;
+  readonly left: number;
+  /** What was allowed in this window. Refused takes do not count. */
+  readonly used: number;
+  /** The end of the window in milliseconds since 1970; the present if none is open. */
+  readonly resetAt: number;
+  /** By how much all processes together may exceed the limit: 0 if `exact`, `Infinity` while this one is cut off. */
+  readonly offBy: number;
+}
+
+/**
+ * A limit that all processes count together.
+ *
+ * @example
+ * ```ts
+ * const logins: RateLimit = rateLimit(system, 'logins', { limit: 5 });
+ * if ((await logins.take('ann')).allowed) await logins.reset('ann'); // her password was right
+ * ```
+ */
+export interface RateLimit extends Tool {
+  /** Counts the cost if the key has that much left. */
+  take(key: string, options?: TakeOptions): Promise<Allowance>;
+  /** Gives the cost back to the key's open window. */
+  refund(key: string, options?: TakeOptions): Promise<Allowance>;
+  /** Keeps the key's open window open for at least so many milliseconds from now. Does nothing if none is open. */
+  prolong(key: string, millis: number, options?: WaitOptions): Promise<Allowance>;
+  /** Looks without counting. */
+  get(key: string, options?: WaitOptions): Promise<Allowance>;
+  /** Ends the key's window. */
+  reset(key: string, options?: WaitOptions): Promise<void>;
+  /** Ends the windows of all keys. */
+  clear(options?: WaitOptions): Promise<void>;
+}
 
 const inMemory = { noun: 'rate limit', group: 'tools.limits', create: () => new LimitState() };
 const onDisk = { ...inMemory, group: 'tools.limits.durable' };
@@ -35,7 +124,7 @@ class Limit extends Handle<LimitState> implements RateLimit {
   readonly #isExact: boolean;
   /** An object that only looks or refunds need not repeat the `window`. */
   readonly #hasWindow: boolean;
-  /** The group for the opposite value of `durable`. The first take checks it and clears this: see switching.ts. */
+  /** The group for the opposite value of `durable`. The first take checks it and clears this: see `noteSwitch`. */
   #otherGroup: string | undefined;
 
   constructor(parent: Ref<never>, name: string, options: RateLimitOptions) {
@@ -133,3 +222,104 @@ function costOf(owner: string, key: string, options: TakeOptions): number {
   if (!Number.isSafeInteger(cost) || cost < 1) throw invalid('cost', 'a whole number of 1 or more', cost);
   return cost;
 }
+
+/** A program may open a limit for each request or customer. So only this many names are checked. */
+const namesMax = 100;
+
+const checkedAt = onePer((_: ToolLink<LimitState>) => new Set<string>());
+
+/**
+ * Limits with and without `durable` are in two groups. So a deploy that changes the option begins the counts anew.
+ * Warns, once for each name, if other processes may count under it in `otherGroup`.
+ */
+function noteSwitch({ env, link, name, title }: Handle<LimitState>, otherGroup: string): void {
+  const checked = checkedAt(link);
+  if (checked.size >= namesMax || checked.has(name)) return;
+  checked.add(name);
+  const { groups, self } = domain(env.system);
+  const others = groups.find((group) => group.name === otherGroup)?.members.filter((id) => id !== self) ?? [];
+  const replica = linksOf(env.system).get(otherGroup)?.link.machine as LimitState | undefined;
+  if (others.length === 0 || replica?.limits.has(name) === false) return;
+  env.warn(
+    `durable ${name}`,
+    `${others.join(', ')} hold rate limits with another 'durable' than ${title} has here. If they have that limit too, ` +
+      'they count apart from this process, which has begun at zero; give all processes the same durable',
+  );
+}
+
+/** Rate limits with `exact: false`. A process decides alone, from its replica plus its own takes in flight. */
+class Estimates {
+  /** What this process has taken and the group has not applied yet, by name and key. */
+  readonly #underWay = new Map<string, number>();
+  /** What this process has allowed while it was cut off. The group never learns of it. */
+  #alone = new LimitState();
+  #lookedAt = 0;
+
+  constructor(private readonly link: ToolLink<LimitState>) {}
+
+  /** The count as far as this process knows. With `isAsStored`, an open window keeps the length that it has. */
+  count(name: string, key: string, window: number, isAsStored: boolean, now = this.#now()): WindowCount {
+    this.#alone.advance({ time: now });
+    const agreed = this.link.machine?.look(name, key, window, { time: now, isLegacy: isAsStored });
+    const alone = this.#alone.find(name, key, now);
+    const used = (agreed?.[0] ?? 0) + (alone?.used ?? 0) + (this.#underWay.get(idOf(name, key)) ?? 0);
+    return [used, agreed?.[1] ?? alone?.resetAt ?? (used > 0 ? now + window : now)];
+  }
+
+  /** Decides at once. Returns undefined if the group has to decide, because `slack` or `maxKeys` is used up. */
+  take(op: Take, slack: number): WindowCount | Full | undefined {
+    const [, name, key, cost, limit, window, maxKeys] = op;
+    const { link } = this;
+    if (!link.machine) return undefined;
+    const now = this.#now();
+    const [used, end] = this.count(name, key, window, false, now);
+    const resetAt = used > 0 ? end : now + window;
+    if (used + cost > limit) return [used, resetAt, false];
+    if (link.isCurrent) {
+      if ((this.#underWay.get(idOf(name, key)) ?? 0) + cost > slack) return undefined;
+      if (used === 0 && (link.machine.limits.get(name)?.size ?? 0) >= maxKeys) return undefined;
+      const call = link.enqueue(['take', name, key, cost, Infinity, window, Infinity], 'refuse');
+      const arrived = this.track(op);
+      call.settler = { resolve: arrived, reject: arrived };
+    } else {
+      const result = this.#alone.take(['take', name, key, cost, Infinity, resetAt - now, maxKeys], unmoved(now));
+      if ('option' in result) return result;
+    }
+    return [used + cost, resetAt, true];
+  }
+
+  /** Counts a take as under way until the result is called. */
+  track([, name, key, cost]: Take): () => void {
+    const id = idOf(name, key);
+    this.#underWay.set(id, (this.#underWay.get(id) ?? 0) + cost);
+    return () => {
+      const left = (this.#underWay.get(id) ?? 0) - cost;
+      if (left > 0) this.#underWay.set(id, left);
+      else this.#underWay.delete(id);
+    };
+  }
+
+  /** The group's time. A process that has not learned it yet follows its own clock, which may be set back. */
+  #now(): number {
+    const now = timeOf(this.link);
+    if (now < this.#lookedAt - skewMillisMax) this.#alone = new LimitState();
+    return (this.#lookedAt = now);
+  }
+
+  /** Forgets what this process has allowed alone: for one key, or for all. */
+  forget(name: string, key?: string): void {
+    this.#alone.apply(key === undefined ? ['clear', name] : ['reset', name, key], '', unmoved(0));
+  }
+}
+
+/** A turn under release 0.2.0's rules: an open window keeps its end, whatever length a later take gives. */
+function unmoved(time: number): { readonly time: number; readonly isLegacy: true } {
+  return { time, isLegacy: true };
+}
+
+function idOf(name: string, key: string): string {
+  return `${name.length} ${name}${key}`;
+}
+
+/** The estimates of a process. */
+const estimatesOf = onePer((link: ToolLink<LimitState>) => new Estimates(link));

@@ -7,9 +7,9 @@
  *
  * Claims are stored as extra keys of the bounds. In a log of release 0.2.0, the last process to give a limit sets it.
  */
+import { onePer } from '../base/one-per.js';
 import type { ToolLink } from './link.js';
-import { type Machine, nextStamp, timeOf, type Turn } from './machine.js';
-import { onePerLink } from './registry.js';
+import { nextStamp, timeOf, type Turn } from './machine.js';
 
 interface BoundsClaim {
   readonly given: object;
@@ -23,12 +23,8 @@ type BoundsRules = Pick<Turn<never>, 'isLegacy'>;
 
 const prefix = 'claim of ';
 
-/** Claims these limits in each session of this process. Every map object calls this, even without limits. */
-export function claimBounds<M extends Machine>(link: ToolLink<M>, given: object = {}): void {
-  claimantOf(link)(given);
-}
-
-const claimantOf = onePerLink((link: ToolLink) => {
+/** Its result claims limits in each session of this process. Every map object calls that, even without limits. */
+export const claimantOf = onePer((link: ToolLink) => {
   let given: Readonly<Record<string, unknown>> | undefined;
   let since: number | undefined;
   const opened = () => {
@@ -41,7 +37,7 @@ const claimantOf = onePerLink((link: ToolLink) => {
     });
   };
   link.listeners.add({ opened });
-  return (more: object) => {
+  return (more: object = {}) => {
     if (given && Object.keys(more).length === 0) return;
     given = { ...given, ...more };
     since = undefined;

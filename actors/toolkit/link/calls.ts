@@ -122,25 +122,13 @@ export class Calls {
     if (!uncertain) return;
     for (const call of sent) {
       if (call.op === null && call.mode === 'queue') this.queued.push(call);
-      else reject([call], uncertain);
+      else rejectCalls([call], uncertain);
     }
-  }
-
-  /** Fails the calls that may not wait while the process is cut off. */
-  refuse(unsent: Error, uncertain: Error, mayWait: (mode: ToolCall['mode']) => boolean): void {
-    const isRefused = ({ mode }: ToolCall) => !mayWait(mode);
-    reject(this.queued.take(isRefused), unsent);
-    reject([...this.sent].filter(isRefused), uncertain);
-  }
-
-  /** Fails the queued calls: all, or all but the operations that may wait. */
-  fail(why: Error, isAll: boolean): void {
-    const isRefused = ({ mode, op }: ToolCall) => isAll || mode !== 'queue' || op === null;
-    reject(this.queued.take(isRefused), why);
   }
 }
 
-function reject(calls: readonly ToolCall[], why: Error): void {
+/** Fails calls. One that stays in its list gets no result any more. */
+export function rejectCalls(calls: readonly ToolCall[], why: Error): void {
   for (const call of calls) {
     call.settler?.reject(why);
     call.settler = undefined;

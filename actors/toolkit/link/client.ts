@@ -14,7 +14,7 @@ import {
   spawnMember,
   type View,
 } from '../../index.js';
-import { nextNumber } from '../base/numbers.js';
+import { nextNumber } from '../base/one-per.js';
 import { ignore } from '../base/waiting.js';
 import { BatchLink } from './batches.js';
 import { type Machine, skewMillisMax } from './machine.js';

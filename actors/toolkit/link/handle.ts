@@ -9,25 +9,12 @@ import type { Tool, ToolOptions, ToolStatus, WaitOptions } from '../base/types.j
 import { checkWait, ignore, limited, none, type Settler } from '../base/waiting.js';
 import { BatchLink } from './batches.js';
 import type { Mode } from './calls.js';
-import type { ToolLink } from './link.js';
-import type { ToolListener } from './listener.js';
+import type { ToolLink, ToolListener } from './link.js';
 import type { Full, Machine } from './machine.js';
-import { groupFor, type OpenedLink, openLink, type OwnLink } from './registry.js';
+import { groupFor, type OpenedLink, openLink, type ToolKind } from './registry.js';
 
 /** The names in {@link ToolOptions}. */
 export const toolNames = ['replica', 'whileWedged'];
-
-/** A kind of tool. */
-export interface ToolKind<M extends Machine> {
-  readonly noun: string;
-  /** The group that all names share. A process never leaves it. If absent, each name has a group of its own. */
-  readonly group?: string;
-  /** Absent if the tool's own link needs none. */
-  readonly create?: () => M;
-  readonly own?: OwnLink<M>;
-  /** Offers the actions of a shared group to operators. Called for each object that has a replica. */
-  readonly serve?: (link: ToolLink<M>) => void;
-}
 
 /** Returns the environment of a tool's parent, after checking the arguments that all tools take. */
 export function checkedEnvironment(noun: string, parent: Ref<never>, name: string): Environment {
@@ -68,12 +55,13 @@ export class Handle<M extends Machine> implements Tool {
   #isSettled = false;
 
   constructor(
-    { noun, group, create, own, serve }: ToolKind<M>,
+    kind: ToolKind<M>,
     parent: Ref<never>,
     readonly name: string,
     options: ToolOptions,
     durable = false,
   ) {
+    const { noun, group, own, serve } = kind;
     const { replica = true, whileWedged } = options;
     checkChoice('replica', replica);
     checkChoice('durable', durable);
@@ -89,7 +77,7 @@ export class Handle<M extends Machine> implements Tool {
       this.link = new EndedLink(this.env, groupName, why);
       return;
     }
-    const opened = openLink(this.env, groupName, replica ? create : undefined, durable, own);
+    const opened = openLink(this.env, groupName, replica || own ? kind : {}, durable);
     this.link = opened.link;
     if (replica) serve?.(this.link);
     this.#owned = group === undefined ? opened : undefined;
@@ -152,24 +140,6 @@ export class Handle<M extends Machine> implements Tool {
         (error) => settler.reject(error),
       );
     });
-  }
-
-  /** Like `limited`, for a wait that also ends when this object is closed. */
-  untilClosed<T>(options: WaitOptions, caller: Settler<T>, giveUp: () => boolean): Settler<T> {
-    const forget = this.during((why) => {
-      giveUp();
-      settler.reject(why);
-    });
-    const resolve = (value: T) => {
-      caller.resolve(value);
-      forget();
-    };
-    const reject = (error: unknown) => {
-      caller.reject(error);
-      forget();
-    };
-    const settler = limited(this, options, { resolve, reject }, giveUp);
-    return settler;
   }
 
   /** An observable that completes when this object is closed. `subscribe` returns what ends a subscription. */

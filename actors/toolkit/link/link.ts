@@ -27,8 +27,7 @@ import {
 } from '../../index.js';
 import type { ToolStatus } from '../base/types.js';
 import { ignore } from '../base/waiting.js';
-import { type ToolCall, Calls } from './calls.js';
-import type { ToolListener } from './listener.js';
+import { Calls, rejectCalls, type ToolCall } from './calls.js';
 import type { Machine, Operation } from './machine.js';
 import { bytesAtMost } from './operations.js';
 import type { SessionResult } from './sessions.js';
@@ -47,6 +46,27 @@ const operationBytes = 80;
 const detached = new AsyncResource('nact-groups/toolkit');
 // otherwise Jest reports it as an open handle
 detached.emitDestroy();
+
+/** The part of a tool that lives in one process and follows its link. */
+export interface ToolListener {
+  /** A session has begun. Operations that this function sends go ahead of the queued calls. */
+  opened?(): void;
+  notice?(notice: never): void;
+  /** The others may go on without this process from now on. The session may still survive. */
+  cut?(why: Error): void;
+  /** A partition has lasted so long that calls fail, unless they may wait. */
+  refused?(why: Error): void;
+  /** The session has survived a partition or a stall. */
+  confirmed?(): void;
+  /** The process leaves the group. Operations that this function sends are its last. */
+  stopping?(): void;
+  /** The session is over. Comes after `cut`. */
+  closed?(): void;
+  /** There is no session, and none in sight. */
+  failed?(why: Error): void;
+  /** The link is over for good. Comes after `failed`. */
+  ended?(why: Error): void;
+}
 
 /** The client side of a replicated state machine: one session at a time, and its calls. */
 export abstract class ToolLink<M extends Machine = Machine> {
@@ -70,10 +90,14 @@ export abstract class ToolLink<M extends Machine = Machine> {
   /** The title of the tool that `explain` is describing. */
   protected explained: string | undefined;
   protected state: GroupStatus = 'joining';
+  /** False if the link goes on at every side of a partition. */
+  protected readonly needsQuorum: boolean = true;
   /** Undefined while a link has yet to load what it needs. */
   protected abstract readonly member: GroupRef<never> | undefined;
   /** Notices that came during a partition. A grant among them is valid only if the session survives. */
   readonly #held: SessionResult[] = [];
+  /** Ends the waits of {@link unlessCut}. */
+  readonly #waits = new Set<() => void>();
   /** Why this link has left its group by itself. */
   #fault: Error | undefined;
   #isScheduled = false;
@@ -108,11 +132,6 @@ export abstract class ToolLink<M extends Machine = Machine> {
   /** How far the group's time is ahead of this process's clock. Users get times by their own clock. */
   get clockOffset(): number {
     return this.env.leadOf(this.group);
-  }
-
-  /** False if the link goes on at every side of a partition. */
-  protected get needsQuorum(): boolean {
-    return true;
   }
 
   /** Explains the group, with the summary for the tool of this title. */
@@ -177,6 +196,18 @@ export abstract class ToolLink<M extends Machine = Machine> {
     return new Promise((resolve) => {
       if (this.cutOff || (this.session === undefined && this.calls.isEmpty)) resolve();
       else this.enqueue(null, 'refuse').settler = { resolve: () => resolve(), reject: () => resolve() };
+    });
+  }
+
+  /** Resolves when `wait` calls `end`, or without a result at the next cut. */
+  unlessCut<T = void>(wait: (end: (result?: T) => void) => void): Promise<T | undefined> {
+    return new Promise((resolve) => {
+      const end = (result?: T) => {
+        this.#waits.delete(end);
+        resolve(result);
+      };
+      this.#waits.add(end);
+      wait(end);
     });
   }
 
@@ -270,7 +301,8 @@ export abstract class ToolLink<M extends Machine = Machine> {
 
   /** Fails what waits for a session. Unless `isFinal`, calls that may wait go on waiting. */
   protected fail(why: Error, isFinal = true): void {
-    this.calls.fail(why, isFinal);
+    const isRefused = ({ mode, op }: ToolCall) => isFinal || mode !== 'queue' || op === null;
+    rejectCalls(this.calls.queued.take(isRefused), why);
     for (const listener of [...this.listeners]) listener.failed?.(why);
   }
 
@@ -370,6 +402,7 @@ export abstract class ToolLink<M extends Machine = Machine> {
     this.cutOff = why;
     if (!this.over) this.#cancelGrace = this.env.after(graceMillis, () => this.#refuseWaiting(why));
     for (const listener of [...this.listeners]) listener.cut?.(why);
+    for (const end of this.#waits) end();
   }
 
   #uncut(): void {
@@ -378,11 +411,10 @@ export abstract class ToolLink<M extends Machine = Machine> {
   }
 
   #refuseWaiting(why: Error): void {
-    this.calls.refuse(
-      why,
-      new MulticastFailed(this.session ?? this.group, true, 'this process is cut off'),
-      this.mayWait,
-    );
+    const uncertain = new MulticastFailed(this.session ?? this.group, true, 'this process is cut off');
+    const isRefused = ({ mode }: ToolCall) => !this.mayWait(mode);
+    rejectCalls(this.calls.queued.take(isRefused), why);
+    rejectCalls([...this.calls.sent].filter(isRefused), uncertain);
     for (const listener of [...this.listeners]) listener.refused?.(why);
     // the wait for a process that stalls may turn into a lasting one
     if (this.cutOff && !this.over) this.#cancelGrace = this.env.after(graceMillis, () => this.#refuseWaiting(why));

@@ -59,16 +59,6 @@ export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   summary(now: number, title?: string): SummaryTable[];
 }
 
-/** A machine that goes on at every side of a partition. */
-export interface PartitionableMachine<Op extends Operation = Operation, Notice = unknown> extends Machine<Op, Notice> {
-  /** How the group merges, in words. A replica with another rule must not take part. */
-  readonly rule: string;
-  /** How many operations of a session this state contains. */
-  applied(session: string): number;
-  /** Takes in the state of another side. Yields between steps, and asks for a turn for each. */
-  merge(other: this, nextTurn: () => Turn<Notice>): Iterable<void>;
-}
-
 /** A copy of a machine's state. */
 export interface Saved {
   readonly head: unknown;

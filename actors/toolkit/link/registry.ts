@@ -1,6 +1,7 @@
 /** The links of each system. A link is made when a tool first needs it, and all users of its group share it. */
 import { digestOf, environment, type Environment, InvalidOption } from '../../index.js';
 import { invalid } from '../../common/checks.js';
+import { onePer } from '../base/one-per.js';
 import { ClientLink } from './client.js';
 import type { ToolLink } from './link.js';
 import type { Machine } from './machine.js';
@@ -14,32 +15,38 @@ export interface OpenedLink<M extends Machine> {
   users: number;
 }
 
-/** A link of another kind: one that goes on at every side of a partition, or one to shards. */
-export interface OwnLink<M extends Machine> {
+/** A kind of tool. */
+export interface ToolKind<M extends Machine> {
+  readonly noun: string;
+  /** The group that all names share. A process never leaves it. If absent, each name has a group of its own. */
+  readonly group?: string;
+  /** Absent if the tool has a link of its own. */
+  readonly create?: () => M;
+  /** Makes a link of another kind: one that goes on at every side of a partition, or one to shards. */
+  readonly own?: (env: Environment, group: string) => ToolLink<M>;
   /** The options that all replicas must share, in words. */
-  readonly rule: string;
-  readonly link: (env: Environment, group: string) => ToolLink<M>;
+  readonly rule?: string;
+  /** Offers the actions of a shared group to operators. Called for each object that has a replica. */
+  readonly serve?: (link: ToolLink<M>) => void;
 }
 
-const bySystem = new WeakMap<object, Map<string, OpenedLink<Machine>>>();
+/** The links of a system, by group. That of a client has another key. */
+export const linksOf = onePer(() => new Map<string, OpenedLink<Machine>>());
 
 /** Returns the system's link to a group. Without `create`, the process holds no state. */
 export function openLink<M extends Machine>(
   { system }: Environment,
   group: string,
-  create: (() => M) | undefined,
+  { create, own, rule = "whenCut: 'majority' and no shards" }: Omit<ToolKind<M>, 'noun'>,
   durable: boolean,
-  own?: OwnLink<M>,
 ): OpenedLink<M> {
-  const rule = own?.rule ?? "whenCut: 'majority' and no shards";
-  const links = bySystem.get(system) ?? new Map<string, OpenedLink<Machine>>();
-  bySystem.set(system, links);
+  const links = linksOf(system);
   const key = create || own ? group : `${group}+clients`;
   let opened = links.get(key);
   if (!opened || opened.link.over) {
     const env = environment(system);
     const link =
-      own?.link(env, group) ??
+      own?.(env, group) ??
       (create ? new ReplicaLink(env, group, create, durable) : new ClientLink<M>(env, group, durable));
     link.listeners.add({ ended: () => links.get(key)?.link === link && links.delete(key) });
     opened = { link, durable, rule, users: 0 };
@@ -55,15 +62,10 @@ export function openLink<M extends Machine>(
   return opened as OpenedLink<M>;
 }
 
-/** The state of a group, if the system holds a replica of it. */
-export function replicaOf<M extends Machine>({ system }: Environment, group: string): M | undefined {
-  return bySystem.get(system)?.get(group)?.link.machine as M | undefined;
-}
-
 /** The result tells whether a call that this process has made so far to another group of a tool is still open. */
 export function watchOtherCalls(own: ToolLink): () => boolean {
   const watches: (() => boolean)[] = [];
-  for (const { link } of bySystem.get(own.env.system)?.values() ?? []) {
+  for (const { link } of linksOf(own.env.system).values()) {
     if (link.group !== own.group && !link.calls.isEmpty) watches.push(link.calls.watch());
   }
   return () => watches.some((isOpen) => isOpen());
@@ -73,13 +75,4 @@ export function watchOtherCalls(own: ToolLink): () => boolean {
 export function groupFor(kind: string, name: string): string {
   const plain = name.replace(/[^\w.-]/g, '_').slice(0, 100);
   return `tools.${kind}.${plain}${plain === name ? '' : `$${digestOf(name).slice(0, 24)}`}`;
-}
-
-/** Returns a function that gives each link one companion, made on first use. */
-export function onePerLink<M extends Machine, T>(create: (link: ToolLink<M>) => T): (link: ToolLink<M>) => T {
-  const known = new WeakMap<ToolLink<M>, T>();
-  return (link) => {
-    if (!known.has(link)) known.set(link, create(link));
-    return known.get(link) as T;
-  };
 }

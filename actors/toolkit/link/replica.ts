@@ -29,13 +29,15 @@ import type { EncodedOperations } from './operations.js';
 import { SendGate } from './send-gate.js';
 import {
   type ClientUpdate,
-  type ToolMessage,
-  type SessionResult,
   type EffectSink,
-  type ToolState,
+  emptyState,
+  restore,
+  type SessionResult,
+  snapshot,
+  type ToolMessage,
   ToolReducer,
+  type ToolState,
 } from './sessions.js';
-import { emptyState, restore, snapshot } from './snapshots.js';
 
 const lossText = 'has lost its earlier state, confirmed writes included: the domain has gone on without it';
 const uniformly = { uniform: true };
@@ -64,8 +66,6 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
   readonly #unsynced = new Map<SessionResult[], () => void>();
   readonly #addressees = new Map<string, Ref<ClientUpdate>>();
   #isReleasing = false;
-  /** Ends the reads under a lease that wait. */
-  readonly #readers = new Set<() => void>();
   /** The number of steps so far, and of those that are known to be on all disks. */
   #steps = 0;
   #stepsOnDisks = 0;
@@ -116,7 +116,7 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
       this.#domain = view;
       this.#dismissClients();
     });
-    this.listeners.add({ cut: () => this.#readers.forEach((end) => end()), ended: () => watching.unsubscribe() });
+    this.listeners.add({ ended: () => watching.unsubscribe() });
   }
 
   get emit(): EffectSink['emit'] {
@@ -137,12 +137,7 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
     let now: { readonly result: T | undefined } | undefined;
     const reached = read(this.member, () => (now = { result: f() }), underLease);
     if (now && !this.#mayLackDisks) return now.result;
-    return new Promise((resolve) => {
-      const end = (result?: T) => {
-        this.#readers.delete(end);
-        resolve(result);
-      };
-      this.#readers.add(end);
+    return this.unlessCut<T>((end) => {
       reached.then(({ result }) => this.#onDisks().then(() => end(result))).catch(() => end());
     });
   }

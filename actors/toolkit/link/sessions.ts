@@ -9,7 +9,7 @@
  */
 import type { Ref } from 'nact';
 import type { View } from '../../index.js';
-import { type Machine, nodeOf, type SentMessage, type Turn } from './machine.js';
+import { type Machine, nodeOf, type Saved, type SentMessage, type Turn } from './machine.js';
 import { type EncodedOperations, forEachOperation } from './operations.js';
 
 /** The reply to a session's next operation, or a notice. */
@@ -171,7 +171,10 @@ export class ToolReducer implements Turn<unknown> {
     }
     sessions.set(session, number);
     const client = clients.get(session);
-    if (client) confirm(client, confirmed);
+    if (client) {
+      for (const note of client.notes.splice(0, confirmed - client.confirmed)) client.confirmedWeight += weightOf(note);
+      client.confirmed = confirmed;
+    }
     const receive = this.#receiverFor(session);
     forEachOperation(ops, (op) => {
       const result = op && machine.apply(op, session, this);
@@ -212,7 +215,42 @@ export class ToolReducer implements Turn<unknown> {
   }
 }
 
-function confirm(client: ToolClient, count: number): void {
-  for (const result of client.notes.splice(0, count - client.confirmed)) client.confirmedWeight += weightOf(result);
-  client.confirmed = count;
+type SnapshotHead = Omit<ToolState, 'machine'> & Omit<Saved, 'rows'>;
+
+const pageRows = 500;
+
+/** The present state for a joiner or a disk: a head, then pages of rows. The group goes on while they are read. */
+export function snapshot({ machine, origin, sessions, clients, ...rest }: ToolState): Iterable<unknown> {
+  const { rows, ...saved } = machine.save();
+  const copies = [...clients].map(
+    ([session, client]) => [session, { ...client, notes: client.notes.slice() }] as const,
+  );
+  return pagesOf({ ...saved, origin, sessions: new Map(sessions), clients: new Map(copies), ...rest }, rows);
+}
+
+function* pagesOf(head: SnapshotHead, rows: Iterable<unknown>): Iterable<unknown> {
+  yield head;
+  const page: unknown[] = [];
+  for (const row of rows) if (page.push(row) === pageRows) yield page.splice(0);
+  yield page;
+}
+
+/** The state of a new group. */
+export function emptyState<M extends Machine>(machine: M): ToolState<M> {
+  return { machine, origin: undefined, sessions: new Map(), clients: new Map() };
+}
+
+/** Reads a snapshot into an empty machine. */
+export async function restore<M extends Machine>(machine: M, pages: AsyncIterable<unknown>): Promise<ToolState<M>> {
+  let state = emptyState(machine);
+  for await (const page of pages) {
+    if (Array.isArray(page)) {
+      for (const row of page) machine.loadRow(row as never);
+    } else {
+      const { head, extras, ...rest } = page as SnapshotHead;
+      machine.loadHead(head as never, extras as never);
+      state = { machine, ...rest };
+    }
+  }
+  return state;
 }

@@ -1,13 +1,13 @@
 /** The claims of one process on locks: those that wait, and those that are granted. */
 import { NotAMember } from '../../index.js';
 import type { WaitOptions } from '../base/types.js';
-import type { Settler } from '../base/waiting.js';
+import { limited, type Settler } from '../base/waiting.js';
 import type { Mode } from '../link/calls.js';
-import type { Handle, ToolKind } from '../link/handle.js';
-import type { ToolLink } from '../link/link.js';
-import type { ToolListener } from '../link/listener.js';
-import { onePerLink } from '../link/registry.js';
+import type { Handle } from '../link/handle.js';
+import type { ToolLink, ToolListener } from '../link/link.js';
 import { serveLocks } from '../operating/locks.js';
+import { onePer } from '../base/one-per.js';
+import type { ToolKind } from '../link/registry.js';
 import { type Grant, Use } from './grant.js';
 import { KeptLocks } from './kept.js';
 import { LockState, type LockNotice, reading } from './state.js';
@@ -30,8 +30,8 @@ interface Terms {
   readonly settler: Settler<Use | undefined>;
 }
 
-/** A claim that waits. */
-type LockRequest = Terms & { readonly name: string };
+/** A claim that waits. After `forget`, the closing of its handle no longer concerns it. */
+type LockRequest = Terms & { readonly name: string; readonly forget: () => void };
 
 /** The log reports a claim that has waited this long for a holder in its own process. */
 const ownWaitMillis = 5000;
@@ -42,8 +42,6 @@ class LockClaims implements ToolListener {
   readonly #kept: KeptLocks;
   /** The ticket of the latest claim on each lock, while that claim waits. */
   readonly #latest = new Map<string, number>();
-  /** Ends the waits for releases that are not complete yet. */
-  readonly #releasing = new Set<() => void>();
   #tickets = 0;
   #isPolling = false;
   /** Set when the node leaves. From its second call of `#finish` on, nobody gets a lock. */
@@ -67,7 +65,11 @@ class LockClaims implements ToolListener {
       this.#withdraw(ticket);
       return false;
     };
-    const request = { name, permits, isTry, mayKeep, mode, settler: handle.untilClosed(options, caller, giveUp) };
+    const forget = handle.during((why) => {
+      giveUp();
+      request.settler.reject(why);
+    });
+    const request = { name, permits, isTry, mayKeep, mode, forget, settler: limited(handle, options, caller, giveUp) };
     this.#send(request, ticket);
     this.#waiting.set(ticket, request);
     this.#latest.set(name, ticket);
@@ -80,6 +82,7 @@ class LockClaims implements ToolListener {
     if (!request) return;
     this.#endWait(request, ticket);
     this.link.tell(['release', request.name, ticket]);
+    request.forget();
   }
 
   /** Returns false if this process has made a later claim on the same lock. */
@@ -94,14 +97,10 @@ class LockClaims implements ToolListener {
     const isLast = use.end() && grant.uses.size === 0;
     const isKept = this.#kept.has(grant);
     if (!isLast || (isKept && grant.permits === reading)) return Promise.resolve();
-    return new Promise((resolve) => {
-      const end = () => {
-        this.#releasing.delete(end);
-        resolve();
-      };
+    return this.link.unlessCut((end) => {
       if (isKept) this.#kept.rest(grant, end);
-      if ((isKept || this.#giveBack(grant, end)) && this.link.isCurrent) this.#releasing.add(end);
-      else resolve();
+      const isUnderWay = isKept || this.#giveBack(grant, end);
+      if (!isUnderWay || !this.link.isCurrent) end();
     });
   }
 
@@ -124,7 +123,6 @@ class LockClaims implements ToolListener {
   cut(why: Error): void {
     this.#kept.dropAll();
     for (const { uses } of this.#granted.values()) for (const use of uses) use.lose(why);
-    for (const end of this.#releasing) end();
   }
 
   closed(): void {
@@ -174,15 +172,19 @@ class LockClaims implements ToolListener {
     const request = this.#waiting.get(ticket);
     if (!request) return;
     const isLatest = this.#endWait(request, ticket);
-    const { name, permits, settler } = request;
-    if (fence === undefined) return settler.resolve(undefined);
-    const grant = { name, ticket, permits, fence, uses: new Set<Use>() };
+    const { name, permits, settler, forget } = request;
+    if (fence === undefined) {
+      settler.resolve(undefined);
+      return forget();
+    }
+    const grant = { system: this.link.env.system, name, ticket, permits, fence, uses: new Set<Use>() };
     const use = new Use(grant);
     this.#granted.set(ticket, grant);
     if (permits === reading || spare > 0) this.#kept.add(grant, spare);
     // a further hold would pass the claims that are on their way
     if (spare > 0 && !isLatest) this.#kept.drop(grant);
     settler.resolve(use);
+    forget();
   }
 
   /** Returns false if the grant has ended before. */
@@ -215,4 +217,4 @@ class LockClaims implements ToolListener {
 }
 
 /** The claims of a process. */
-export const claimsOf = onePerLink((link: ToolLink<LockState>) => new LockClaims(link));
+export const claimsOf = onePer((link: ToolLink<LockState>) => new LockClaims(link));

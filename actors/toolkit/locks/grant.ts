@@ -1,8 +1,10 @@
 /** A lock that the group has granted to this process, and its holders here. */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { LateSignal } from '../base/late-signal.js';
 
 /** A claim that the group has granted. */
 export interface Grant {
+  readonly system: object;
   readonly name: string;
   readonly ticket: number;
   readonly permits: number;
@@ -38,4 +40,30 @@ export class Use extends LateSignal {
     this.#ending?.resolve();
     return this.grant.uses.delete(this);
   }
+}
+
+const storage = new AsyncLocalStorage<readonly Use[]>();
+let running = 0;
+let resting: NodeJS.Timeout | undefined;
+
+/** The uses of this lock within which the running code is through `run`, also after an `await`. */
+export function usesAround(system: object, name: string): Use[] {
+  const all = storage.getStore() ?? [];
+  return all.filter(({ grant, isOpen }) => grant.system === system && grant.name === name && isOpen);
+}
+
+/** Runs a function under a lock. */
+export async function runWithin<T>(use: Use, f: () => T): Promise<Awaited<T>> {
+  running += 1;
+  try {
+    return await storage.run([...(storage.getStore() ?? []).filter(({ isOpen }) => isOpen), use], f);
+  } finally {
+    if (--running === 0) resting ??= setTimeout(rest, 20).unref();
+  }
+}
+
+/** An enabled `AsyncLocalStorage` slows every `await` of the process. Disabling it after each run costs more. */
+function rest(): void {
+  resting = undefined;
+  if (running === 0) storage.disable();
 }

@@ -6,8 +6,7 @@ import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 import { checkWait, ignore, none, waitNames } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';
 import { claimsOf, lockKind } from './claims.js';
-import { Use } from './grant.js';
-import { runWithin, usesAround } from './nesting.js';
+import { runWithin, Use, usesAround } from './grant.js';
 import { type LockState, reading } from './state.js';
 
 /**
@@ -155,13 +154,10 @@ class OpenLock extends Handle<LockState> implements Lock {
 
   async run<Result>(f: (hold: Hold) => Result, options: AcquireOptions = none): Promise<Awaited<Result>> {
     checkFunction('the first argument of run', f);
-    const [use, hold] = await this.#claim(
-      'run',
-      options,
-      (use) => [use as Use, this.#hold(use as Use, false)] as const,
-    );
+    const take = (use: Use | undefined) => [use as Use, this.#hold(use as Use, false)] as const;
+    const [use, hold] = await this.#claim('run', options, take);
     try {
-      return await runWithin({ system: this.env.system, use }, () => f(hold));
+      return await runWithin(use, () => f(hold));
     } finally {
       await hold.release();
     }

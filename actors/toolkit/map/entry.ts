@@ -9,6 +9,11 @@ export type EntryMessage = readonly [key: string, data: Packed, version: number,
 /** The key under which an entry stores its index in the eviction heap. */
 export const agePlace = Symbol('place by age');
 
+/** When an entry that is written now ends; 0 for never. */
+export function endOf(ttl: number, { time }: { readonly time: number }): number {
+  return ttl === 0 ? 0 : time + ttl;
+}
+
 /** A key's value. */
 export class StoredEntry {
   [place] = -1;

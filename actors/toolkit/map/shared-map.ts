@@ -1,18 +1,17 @@
 /** `sharedMap`, and the reads of a map with a replica. */
 import type { Ref } from 'nact';
-import type { Observable } from 'rxjs';
+import type { Observable, Subscriber } from 'rxjs';
 import { GroupRefused } from '../../index.js';
 import { checkOptions } from '../../common/checks.js';
 import { toolNames } from '../link/handle.js';
-import { serveMap } from '../operating/map.js';
-import { serveShardedMap } from '../operating/sharded-map.js';
-import { changesOf } from './changes.js';
+import { serveMap, serveShardedMap } from '../operating/map.js';
+import type { ToolListener } from '../link/link.js';
+import { timeOf } from '../link/machine.js';
 import type { StoredEntry } from './entry.js';
-import { Remote } from './remote.js';
-import { InShards } from './sharded/map.js';
-import { isSharded, refusals, shardNames } from './sharded/options.js';
+import { MapClient, Remote } from './writer.js';
+import { InShards, isSharded, refusals, shardNames } from './sharded/map.js';
 import type { MapChange, MapEntry, RemoteMap, ShardedMap, ShardOptions, SharedMap, SharedMapOptions } from './types.js';
-import { MapClient } from './writer.js';
+import type { KeyChange, MapState } from './state.js';
 
 const optionNames = [...toolNames, 'ttl', 'durable', ...Object.keys(refusals), ...shardNames];
 
@@ -72,7 +71,7 @@ export function sharedMap<Value>(
 }
 
 class Local<Value> extends MapClient<Value> implements SharedMap<Value> {
-  readonly changes: Observable<MapChange<Value>> = changesOf(this);
+  readonly changes: Observable<MapChange<Value>> = this.observe((subscriber) => this.#follow(subscriber));
 
   get size(): number {
     return this.#entries?.size ?? 0;
@@ -88,12 +87,7 @@ class Local<Value> extends MapClient<Value> implements SharedMap<Value> {
 
   entry(key: string): MapEntry<Value> | undefined {
     const entry = this.#entries?.get(key);
-    if (!entry) return undefined;
-    return {
-      value: entry.read(this.env.codec) as Value,
-      version: entry.version,
-      expiresAt: entry.expiresAt === 0 ? undefined : entry.expiresAt - this.link.clockOffset,
-    };
+    return entry && this.described(entry.read(this.env.codec), entry.version, entry.expiresAt);
   }
 
   *keys(): MapIterator<string> {
@@ -116,10 +110,43 @@ class Local<Value> extends MapClient<Value> implements SharedMap<Value> {
     for (const [key, value] of this) f.call(self, value, key, this);
   }
 
+  /** Passes on the changes that this process applies from now on. The result ends that. */
+  #follow(subscriber: Subscriber<MapChange<Value>>): () => void {
+    const { link, env } = this;
+    let known = link.machine;
+    const notice = ([kind, now, old]: KeyChange) => {
+      const change = { kind, key: (now ?? old)?.key, value: now?.read(env.codec), old: old?.read(env.codec) };
+      subscriber.next(change as MapChange<Value>);
+    };
+    const opened = () => {
+      const before = known?.entries ?? new Map<string, StoredEntry>();
+      const fresh = link.machine as MapState;
+      known = fresh;
+      for (const change of differences(before, fresh.entries, timeOf(link))) notice(change);
+    };
+    const listener: ToolListener = { notice, opened, failed: (why) => subscriber.error(why) };
+    link.listeners.add(listener);
+    link.observers += 1;
+    return () => {
+      link.listeners.delete(listener);
+      link.observers -= 1;
+    };
+  }
+
   /** A map that its group has refused must not look like an empty one. */
   get #entries(): ReadonlyMap<string, StoredEntry> | undefined {
     const { machine, over } = this.link;
     if (!machine && over instanceof GroupRefused) throw over;
     return machine?.entries;
+  }
+}
+
+function* differences(before: MapState['entries'], after: MapState['entries'], now: number): Iterable<KeyChange> {
+  for (const [key, old] of before) {
+    if (!after.has(key)) yield [old.expiresAt > 0 && old.expiresAt <= now ? 'expired' : 'deleted', undefined, old];
+  }
+  for (const [key, entry] of after) {
+    const old = before.get(key);
+    if (old?.version !== entry.version) yield ['set', entry, old];
   }
 }

@@ -5,7 +5,7 @@ import { type Packed, sizeOf } from '../../common/packing.js';
 import { BoundsClaims } from '../link/bounds.js';
 import { dueMax, type Full, type Machine, nextStamp, rowsOf, type Saved, type Turn } from '../link/machine.js';
 import { type Contests, stepOut, wins } from './contests.js';
-import { agePlace, StoredEntry, type EntryMessage } from './entry.js';
+import { agePlace, endOf, type EntryMessage, StoredEntry } from './entry.js';
 
 /** How much a map may hold. */
 export type MapBounds = Readonly<typeof unbounded>;
@@ -299,8 +299,4 @@ export class MapState implements Machine<MapOp, KeyChange> {
       for (const entry of this.entries.values()) this.#byAge.add(entry);
     }
   }
-}
-
-function endOf(ttl: number, { time }: MapTurn): number {
-  return ttl === 0 ? 0 : time + ttl;
 }

@@ -9,7 +9,7 @@ import { limited, type Settler } from '../base/waiting.js';
 import type { Handle } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
 import type { EntryMessage } from './entry.js';
-import type { Sequence } from './sequence.js';
+import type { Sequence } from './late-writes.js';
 import type { MapState } from './state.js';
 
 interface Update {

@@ -13,15 +13,15 @@ import {
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, none, type Settler, waitNames } from '../base/waiting.js';
-import { claimBounds } from '../link/bounds.js';
-import { checkedEnvironment, Handle, type ToolKind } from '../link/handle.js';
+import { claimantOf } from '../link/bounds.js';
+import { checkedEnvironment, Handle } from '../link/handle.js';
 import { type Full, timeOf } from '../link/machine.js';
+import type { ToolKind } from '../link/registry.js';
 import type { EntryMessage } from './entry.js';
-import { lateWrite, type WriteStep } from './late-writes.js';
-import { Sequence } from './sequence.js';
-import { kindFor } from './merging/options.js';
+import { lateWrite, Sequence, type WriteStep } from './late-writes.js';
+import { kindFor } from './merging/link.js';
 import type { MapBounds, MapState, MapOp, Pairs } from './state.js';
-import type { MapEntry, MapWriter, SharedMapOptions, WriteOptions } from './types.js';
+import type { MapEntry, MapWriter, RemoteMap, SharedMapOptions, WriteOptions } from './types.js';
 import { Updates } from './updates.js';
 
 const writeNames = [...waitNames, 'ttl'];
@@ -161,27 +161,27 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
     return this.within(options, entry, () => false);
   }
 
-  /** Reads an entry without a message. */
+  /** Reads an entry without a message. If its time may be over, the group decides. */
   protected leased(key: string): LeasedRow | Promise<LeasedRow> {
-    return this.link.readUnderLease(() => this.#localRow(key));
+    return this.link.readUnderLease(() => {
+      const entry = this.link.machine?.entries.get(key);
+      if (!entry) return null;
+      return entry.expiresAt === 0 || entry.expiresAt > timeOf(this.link) ? entry.row : undefined;
+    });
   }
 
-  /** The entry in this replica; null if there is none. Undefined if its time may be over, which the group decides. */
-  #localRow(key: string): EntryMessage | null | undefined {
-    const entry = this.link.machine?.entries.get(key);
-    if (!entry) return null;
-    return entry.expiresAt === 0 || entry.expiresAt > timeOf(this.link) ? entry.row : undefined;
+  #entryOf(row: LeasedRow): MapEntry<Value> | undefined {
+    return row ? this.described(unpack(this.env.codec, row[1]), row[2], row[3]) : undefined;
   }
 
-  #entryOf(row: EntryMessage | null | undefined): MapEntry<Value> | undefined {
-    if (!row) return undefined;
-    const expiresAt = row[3] === 0 ? undefined : row[3] - this.link.clockOffset;
-    return { value: unpack(this.env.codec, row[1]) as Value, version: row[2], expiresAt };
+  /** An entry as users see it. */
+  protected described(value: unknown, version: number, end: number): MapEntry<Value> {
+    return { value: value as Value, version, expiresAt: end === 0 ? undefined : end - this.link.clockOffset };
   }
 
   protected override async settled(): Promise<void> {
     if (this.link.cutOff || this.#sequence.isEmpty) return;
-    await Promise.race([this.#sequence.before(), new Promise((cut) => this.listen({ cut }))]);
+    await this.link.unlessCut<unknown>((end) => void this.#sequence.before()?.then(end));
   }
 
   /** Checks the arguments of a call, and returns its `ttl`. */
@@ -200,8 +200,24 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
       this.#unseeded = full;
       if (full) this.env.warn('initial entries', `the initial entries of ${this.title} exceed its ${full.option}`);
     };
-    claimBounds(link, bounds);
+    claimantOf(link)(bounds);
     if (seed.length > 0) this.listen({ opened: () => link.tell(seeding, seeded) });
+  }
+}
+
+/** A map with `replica: false`. */
+export class Remote<Value> extends MapClient<Value> implements RemoteMap<Value> {
+  async get(key: string, options?: WaitOptions): Promise<Value | undefined> {
+    return (await this.fetch(key, options))?.value;
+  }
+
+  async has(key: string, options?: WaitOptions): Promise<boolean> {
+    return (await this.fetch(key, options)) !== undefined;
+  }
+
+  async count(options: WaitOptions = none): Promise<number> {
+    checkWait('count', options);
+    return this.call(['count'], options);
   }
 }
 

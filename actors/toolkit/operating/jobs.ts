@@ -1,11 +1,14 @@
 /** An operator's actions on a queue. They use an object that the program has opened, and so change no setting. */
 import { serveOperators } from '../../index.js';
 import { checkChoice, checkCount, checkName } from '../../common/checks.js';
-import { infoOf } from '../jobs/describing.js';
-import type { JobQueue } from '../jobs/queue.js';
+import { infoOf } from '../jobs/results.js';
 import { type Described, type Stage, stageNames } from '../jobs/records.js';
-import type { JobInfo } from '../jobs/types.js';
+import type { JobInfo, Jobs } from '../jobs/types.js';
+import type { Handle } from '../link/handle.js';
+import type { JobState } from '../jobs/state.js';
 import { caughtUp, pageBytes, patience, quoted, stateOf } from './reading.js';
+
+type JobQueue = Handle<JobState> & Jobs<unknown, unknown>;
 
 interface JobSelection {
   readonly ids: readonly string[];

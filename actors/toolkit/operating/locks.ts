@@ -3,26 +3,24 @@ import { serveOperators } from '../../index.js';
 import { checkKey } from '../../common/checks.js';
 import type { ToolLink } from '../link/link.js';
 import { nameOf } from '../link/machine.js';
-import { onePerLink } from '../link/registry.js';
 import { type LockState, seemsKept } from '../locks/state.js';
+import { onePer } from '../base/one-per.js';
 
 /** Answers operators for as long as the link lasts. */
-export const serveLocks = onePerLink((link: ToolLink<LockState>): void => {
+export const serveLocks = onePer((link: ToolLink<LockState>): void => {
   const end = serveOperators(link.env.system, link.group, {
     'locks.list': { run: () => list(link) },
     'locks.release': {
       changes: ({ title }: { title: string }) => `releases ${title}`,
-      run: ({ title }: { title: string }) => revoke(link, title),
+      /** Aborts the holders' signals, and hands the lock on at once. Resolves with the names of the holders. */
+      async run({ title }: { title: string }) {
+        checkKey(title);
+        return link.call<string[]>(['revoke', title], 'refuse');
+      },
     },
   });
   link.listeners.add({ ended: end });
 });
-
-/** Aborts the holders' signals, and hands the lock on at once. Resolves with the names of the holders. */
-async function revoke(link: ToolLink<LockState>, title: string): Promise<string[]> {
-  checkKey(title);
-  return link.call<string[]>(['revoke', title], 'refuse');
-}
 
 async function list(link: ToolLink<LockState>) {
   await link.drained();

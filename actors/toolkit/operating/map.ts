@@ -1,11 +1,12 @@
 /** An operator's actions on a map. They use an object that the program has opened, and so change no setting. */
 import { domain, NotAMember, type OperatorAction, serveOperators } from '../../index.js';
 import { checkCount, checkKey, checkMillis } from '../../common/checks.js';
-import { nextNumber } from '../base/numbers.js';
+import { nextNumber } from '../base/one-per.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { type Full, timeOf } from '../link/machine.js';
 import type { EntryMessage } from '../map/entry.js';
 import type { MapClient } from '../map/writer.js';
+import type { InShards } from '../map/sharded/map.js';
 import { caughtUp, pageBytes, patience, quoted, stateOf } from './reading.js';
 
 type OperatedMap = MapClient<unknown>;
@@ -25,12 +26,11 @@ const envelopeBytes = 1024;
 /** Answers operators for as long as the map is open. */
 export function serveMap(map: OperatedMap): void {
   const { env, link, title } = map;
-  const exports = new Exports(map);
   const end = serveOperators(env.system, link.group, {
     'map.describe': { run: () => describe(map) },
     'map.keys': { run: (args: Parameters<typeof keysOf>[1]) => keysOf(map, args) },
     'map.get': { run: ({ key }: { key: string }) => entryOf(map, key) },
-    'map.export': { run: (args: Parameters<Exports['page']>[0]) => exports.page(args) },
+    'map.export': { run: exporting(map) },
     ...mapWrites(map),
     'map.import': {
       changes: ({ rows }: { rows: readonly OperatedEntry[] }) =>
@@ -50,8 +50,40 @@ export function serveMap(map: OperatedMap): void {
   });
 }
 
+/** The same for a sharded map. No process has all its entries, so it refuses the actions that need them. */
+export function serveShardedMap(map: InShards<unknown>): void {
+  const { env, link, title, name } = map;
+  const refusal = (what: string) => () => {
+    throw new Error(
+      `${title} has shards, so the command line cannot ${what}: use keys(), get and setMany in a program`,
+    );
+  };
+  const end = serveOperators(env.system, link.group, {
+    ...mapWrites(map),
+    'map.describe': {
+      async run() {
+        const entries = await map.count(patience);
+        const entryBytesMax = env.messageBytesMax;
+        return { isCurrent: true, name, entries, bytes: null, entryBytesMax, entriesMax: Infinity };
+      },
+    },
+    'map.get': {
+      async run({ key }: { key: string }) {
+        const entry = await map.fetch(key, patience);
+        if (!entry) return { isCurrent: true, entry: null };
+        const { value, version, expiresAt = null } = entry;
+        return { isCurrent: true, entry: { value: env.codec.encode(value), version, expiresAt } };
+      },
+    },
+    'map.keys': { run: refusal('list its keys') },
+    'map.export': { run: refusal('export it') },
+    'map.import': { run: refusal('import into it') },
+  });
+  map.during(end);
+}
+
 /** The actions that change a map with or without shards. */
-export function mapWrites(map: OperatedMap): Record<string, OperatorAction> {
+function mapWrites(map: OperatedMap): Record<string, OperatorAction> {
   const { env, title } = map;
   return {
     'map.set': {
@@ -117,17 +149,23 @@ async function keysOf(
   return { ...read, keys, hasMore: bound !== undefined || keys.length < sorted.length };
 }
 
-/** The exports that are under way. */
-class Exports {
-  readonly #open = new Map<string, { readonly rows: Iterator<unknown>; readonly cancel: () => void }>();
+/** Returns the action that gives the pages of exports. */
+function exporting(map: OperatedMap) {
+  const { env, title } = map;
+  const underWay = new Map<string, { readonly rows: Iterator<unknown>; readonly cancel: () => void }>();
 
-  constructor(private readonly map: OperatedMap) {}
+  const take = (cursor: string): Iterator<unknown> => {
+    const found = underWay.get(cursor);
+    if (!found) throw new Error(`the export of ${title} was interrupted at its node: begin it again`);
+    underWay.delete(cursor);
+    found.cancel();
+    return found.rows;
+  };
 
-  async page({ prefix, cursor }: { prefix: string; cursor: string | null }) {
-    const { map } = this;
+  return async ({ prefix, cursor }: { prefix: string; cursor: string | null }) => {
     checkKey(prefix);
     const read = cursor === null ? await caughtUp(map) : { isCurrent: map.status.isCurrent };
-    const source = cursor === null ? stateOf(map).save().rows[Symbol.iterator]() : this.#take(cursor);
+    const source = cursor === null ? stateOf(map).save().rows[Symbol.iterator]() : take(cursor);
     const rows: OperatedEntry[] = [];
     for (let [bytes, seen] = [0, 0]; bytes < pageBytes && rows.length < pageRows && seen < stride; seen++) {
       const next = source.next() as IteratorResult<EntryMessage | readonly [string, unknown], undefined>;
@@ -138,25 +176,12 @@ class Exports {
       rows.push([key, encoded(map, data), endOf(map, expiresAt)]);
       bytes += key.length + sizeOf(data);
     }
-    return { ...read, rows, cursor: this.#keep(source) };
-  }
-
-  #take(cursor: string): Iterator<unknown> {
-    const found = this.#open.get(cursor);
-    if (!found) throw new Error(`the export of ${this.map.title} was interrupted at its node: begin it again`);
-    this.#open.delete(cursor);
-    found.cancel();
-    return found.rows;
-  }
-
-  /** A cursor is valid once and at one node, so a page that is lost cannot leave a gap. */
-  #keep(rows: Iterator<unknown>): string {
-    const { env } = this.map;
-    const cursor = `${domain(env.system).self} ${nextNumber(env)}`;
-    this.#open.set(cursor, { rows, cancel: env.after(exportMillis, () => this.#open.delete(cursor)) });
-    for (const oldest of this.#open.keys()) if (this.#open.size > exportsMax) this.#take(oldest);
-    return cursor;
-  }
+    // a cursor is valid once and at one node, so a page that is lost cannot leave a gap
+    const fresh = `${domain(env.system).self} ${nextNumber(env)}`;
+    underWay.set(fresh, { rows: source, cancel: env.after(exportMillis, () => underWay.delete(fresh)) });
+    for (const oldest of underWay.keys()) if (underWay.size > exportsMax) take(oldest);
+    return { ...read, rows, cursor: fresh };
+  };
 }
 
 async function importRows(map: OperatedMap, rows: readonly OperatedEntry[]) {

@@ -5,26 +5,22 @@ export function isPattern(name: string): boolean {
   return /(^|\.)[*>](\.|$)/.test(name);
 }
 
-interface Branch<Item> {
-  readonly items: Set<Item>;
-  readonly next: Map<string, Branch<Item>>;
-}
-
-function newBranch<Item>(): Branch<Item> {
-  return { items: new Set(), next: new Map() };
+class Branch<Item> {
+  readonly items = new Set<Item>();
+  readonly next = new Map<string, Branch<Item>>();
 }
 
 /** A trie of items by pattern. Finding those for a topic takes no longer if there are many other patterns. */
 export class Patterns<Item> {
   /** Names without wildcards, each as one word. */
-  readonly #plain = newBranch<Item>();
-  readonly #wild = newBranch<Item>();
+  readonly #plain = new Branch<Item>();
+  readonly #wild = new Branch<Item>();
 
   add(pattern: string, item: Item): void {
     const [root, words] = this.#pathOf(pattern);
     let branch = root;
     for (const word of words) {
-      const next = branch.next.get(word) ?? newBranch();
+      const next = branch.next.get(word) ?? new Branch();
       branch.next.set(word, next);
       branch = next;
     }

@@ -549,7 +549,7 @@ export const toolMutants: readonly Mutant[] = [
     name: 'a subscription begins anew after an exclusion',
     rule: 'TOPIC',
     why: 'Messages would be missing without a word.',
-    file: '../actors/toolkit/topics/subscriptions.js',
+    file: '../actors/toolkit/topics/topic.js',
     find: 'after === undefined ?',
     replace: 'hit() ?',
     foundBy: 'actors/toolkit/simulated',

@@ -4,9 +4,9 @@ import type { EventEmitter } from 'node:events';
 import { deserialize } from 'node:v8';
 import type { Worker } from 'node:worker_threads';
 import { ignore, type Settler } from '../../base/waiting.js';
+import { revive, summaryOf, thrownOf } from '../../../common/thrown.js';
 import { killGroup } from './kill.js';
 import type { PoolTask, RunnerOrder, RunnerReport, RunOutcome } from './messages.js';
-import { revive, summaryOf, thrownOf } from '../../../common/thrown.js';
 
 /** How long a job has to end after its signal has aborted, and a process to exit after it was told to. */
 const graceMs = 1000;
@@ -25,7 +25,8 @@ export class Runner {
   /** The run that has not settled, and why it was aborted. */
   #job: (Settler<RunOutcome> & { readonly progress: (value: unknown) => void; why?: unknown }) | undefined;
   /** The orders until the program listens. A module that Node.js preloads could take them away. */
-  #early: RunnerOrder[] | undefined = [];
+  readonly #early: RunnerOrder[] = [];
+  #isListening = false;
   #crash: JobCrashed | undefined;
   #killing: NodeJS.Timeout | undefined;
 
@@ -70,8 +71,10 @@ export class Runner {
     try {
       if (report[0] === 'progress') this.#job?.progress(deserialize(report[1]));
       else if (report[0] === 'uncaught') this.#crashed(revive(report[1]));
-      else if (report[0] === 'ready') this.#sendEarly();
-      else this.#job?.resolve(report);
+      else if (report[0] === 'ready') {
+        this.#isListening = true;
+        for (const order of this.#early.splice(0)) this.#send(order);
+      } else this.#job?.resolve(report);
     } catch (error) {
       this.abort(error);
     }
@@ -90,15 +93,9 @@ export class Runner {
   /** An order fails only if its process has ended or did not start, which `ended` reports. */
   #send(order: RunnerOrder): void {
     if (!this.isUsable) return;
-    if (this.#early) this.#early.push(order);
+    if (!this.#isListening) this.#early.push(order);
     else if ('threadId' in this.worker) this.worker.postMessage(order);
     else this.worker.send?.(order, ignore);
-  }
-
-  #sendEarly(): void {
-    const orders = this.#early ?? [];
-    this.#early = undefined;
-    for (const order of orders) this.#send(order);
   }
 
   /** Says whether the thread or process keeps this program alive. */

@@ -1,6 +1,6 @@
 /** The state of a map with `whenCut: 'both'`. It tracks the origin of each entry, so that two states can merge. */
 import type { Packed } from '../../../common/packing.js';
-import { type PartitionableMachine, dueMax, nextStamp, rowsOf, type Saved } from '../../link/machine.js';
+import { dueMax, nextStamp, rowsOf, type Saved } from '../../link/machine.js';
 import { StoredEntry, type EntryMessage } from '../entry.js';
 import { type KeyChange, MapState, type MapOp, type MapTurn } from '../state.js';
 import { choose, type MergeCandidate, type Combine, inheritedMax, keepsVersion } from './choosing.js';
@@ -22,10 +22,11 @@ export function ruleOf(combine: Combine | undefined): string {
 }
 
 /** The state machine of a map that can merge. */
-export class PartitionableMap extends MapState implements PartitionableMachine<MapOp, KeyChange> {
+export class PartitionableMap extends MapState {
   readonly origins = new Map<string, WriteOrigin>();
   readonly deletions = new Deletions();
   readonly knowledge = new Knowledge();
+  /** How the group merges, in words. A replica with another rule must not take part. */
   rule: string;
   readonly #combine: Combine | undefined;
   /** The operation that is being applied. */
@@ -62,6 +63,7 @@ export class PartitionableMap extends MapState implements PartitionableMachine<M
     return this.knowledge.sessions.get(session)?.count ?? 0;
   }
 
+  /** Takes in the state of another side. Yields between steps, and asks for a turn for each. */
   *merge(other: this, nextTurn: () => MapTurn): Iterable<void> {
     this.version = Math.max(this.version, other.version);
     this.isSeeded ||= other.isSeeded;

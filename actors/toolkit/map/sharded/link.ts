@@ -1,19 +1,39 @@
-/** The link of a sharded map. It sends each call to the shard of its key, and follows the placement for its status. */
-import { domain, type Environment, NotAMember, read, type View } from '../../../index.js';
-import type { Placement } from '../../../sharding/index.js';
+/**
+ * The link of a sharded map. It sends each call to the shard of its key, with the results and errors that a map without
+ * shards has, and follows the placement for its status.
+ */
+import { find, firstValueFrom, type Observable } from 'rxjs';
+import {
+  ask,
+  AskFailed,
+  AskTimedOut,
+  domain,
+  type Environment,
+  MulticastFailed,
+  NotAMember,
+  read,
+  type Replies,
+  type View,
+} from '../../../index.js';
+import type { Placement, Sharded, ShardedProps } from '../../../sharding/index.js';
 import { invalid } from '../../../common/checks.js';
-import { nextNumber } from '../../base/numbers.js';
+import { nextNumber, onePer } from '../../base/one-per.js';
 import { ignore } from '../../base/waiting.js';
 import type { ToolCall } from '../../link/calls.js';
 import { ToolLink } from '../../link/link.js';
-import type { Operation } from '../../link/machine.js';
+import { type Full, type Operation, skewMillisMax } from '../../link/machine.js';
 import type { EntryMessage } from '../entry.js';
 import type { MapOp, MapState, Pairs } from '../state.js';
-import { applyToEntry, type ShardEntry } from './entry.js';
-import type { EntryProps } from './options.js';
-import { type Entries, Shards } from './shards.js';
-import type { Observable } from 'rxjs';
+import type { Packed } from '../../../common/packing.js';
+import { applyToEntry, type EntryOp, type FoundEntry, noTimer, type ShardEntry } from './entry.js';
 
+/** The props of a map's keyed actors. */
+export type EntryProps = ShardedProps<ShardEntry | undefined> & { readonly shards: number };
+
+/** The keyed actors of a map. */
+type Entries = Sharded<EntryOp, ShardEntry | undefined>;
+
+const underLease = { lease: true };
 const keyLengthMax = 4096;
 /** The most that may be under way, in bytes. It leaves most of the node's queue to other requests. */
 const openWeightMax = 16 * 1024 * 1024;
@@ -24,14 +44,15 @@ const patienceMillis = 30_000;
 const forEver = 2 ** 31 - 1;
 
 /** The links of each system that hand their shards over, by group. Only then can the process open that map again. */
-const leaving = new WeakMap<object, Map<string, Promise<unknown>>>();
+const leavingOf = onePer(() => new Map<string, Promise<unknown>>());
 
 /** A link that reaches the keyed actors of a map. */
 export class ShardedLink extends ToolLink<MapState> {
   protected member: Entries | undefined;
   /** The states of a key's actor. Set with {@link entries}. */
   watch!: (key: string) => Observable<ShardEntry | undefined>;
-  #shards: Shards | undefined;
+  /** How far the shards' time was ahead of this process's clock in the last reply that told it. */
+  #shardOffset: number | undefined;
   /** The no-ops that the placement has answered in this session. They wait for the calls before them. */
   readonly #confirmed = new Set<ToolCall>();
   /** What this session has under way. Requests of an earlier one may wait for ever. */
@@ -57,7 +78,7 @@ export class ShardedLink extends ToolLink<MapState> {
     return this.member as Entries;
   }
 
-  /** {@link Shards} gives times by this process's clock. */
+  /** The times in results are by this process's clock. */
   override get clockOffset(): number {
     return 0;
   }
@@ -74,43 +95,37 @@ export class ShardedLink extends ToolLink<MapState> {
 
   override leave(): Promise<void> {
     const { member, env, group } = this;
-    const all = leaving.get(env.system) ?? new Map<string, Promise<unknown>>();
+    const all = leavingOf(env.system);
     if (member) {
       const gone = new Promise<void>((complete) => member.placement.subscribe({ complete }));
-      leaving.set(env.system, all.set(group, gone));
+      all.set(group, gone);
       void gone.then(() => all.delete(group));
     }
     return super.leave();
   }
 
   /** Resolves when each shard that is not lost has as many replicas as it can have with this process. */
-  placed(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const watching = this.entries.placement.subscribe({
-        next: (placement) => {
-          if (!this.#isPlaced(placement)) return;
-          resolve();
-          queueMicrotask(() => watching.unsubscribe());
-        },
-        complete: () => void this.entries.ready().then(resolve, reject),
-      });
-    });
+  async placed(): Promise<void> {
+    const placed = this.entries.placement.pipe(find((placement) => this.#isPlaced(placement)));
+    if (!(await firstValueFrom(placed))) await this.entries.ready();
   }
 
-  /** See {@link Shards.readUnderLease}. Only a call can promise that an entry is on the disks. */
+  /** Only a call can promise that an entry is on the disks. */
   leased(key: string): Promise<EntryMessage | null | undefined> | undefined {
     if (this.props.durable || !this.env.hasLease() || !this.isCurrent || this.calls.hasWrites) return undefined;
-    return this.#shards?.readUnderLease(key).catch(() => undefined);
+    return this.#readLeased(key).catch(() => undefined);
   }
 
   protected sendNext(call: ToolCall): void {
     if (!call.op) return this.#sendNoOps();
-    const [op, shards] = [call.op as MapOp, this.#shards as Shards];
-    const weight = call.bytes + requestBytes * shards.requestsFor(op);
+    const op = call.op as MapOp;
+    const isToAll = op[0] === 'count' || op[0] === 'clear';
+    const requests = op[0] === 'many' ? op[1].length : isToAll ? this.props.shards : 1;
+    const weight = call.bytes + requestBytes * requests;
     this.calls.sent.push(call);
     const open = this.#open;
     open.weight += weight;
-    shards.run(op, call.mode === 'queue' ? forEver : patienceMillis, (result, error) => {
+    this.#run(op, call.mode === 'queue' ? forEver : patienceMillis, (result, error) => {
       open.weight -= weight;
       if (!error) this.calls.answer(call, result);
       else if (this.calls.sent.remove(call)) call.settler?.reject(error);
@@ -136,10 +151,9 @@ export class ShardedLink extends ToolLink<MapState> {
   async #spawn(): Promise<void> {
     const { env, group, props } = this;
     const { spawnSharded, watch } = await env.inRealTime(import('../../../sharding/index.js'));
-    await leaving.get(env.system)?.get(group);
+    await leavingOf(env.system).get(group);
     if (this.over) return;
     this.member = spawnSharded(env.system, applyToEntry, group, { ...props, compare: false });
-    this.#shards = new Shards(env, this.member, props.shards);
     this.watch = (key) => (checkLength(key), watch(this.entries.of(key)));
     this.follow(this.member);
   }
@@ -168,9 +182,68 @@ export class ShardedLink extends ToolLink<MapState> {
     const { sent } = this.calls;
     while (sent.first?.op === null && this.#confirmed.delete(sent.first)) this.calls.answer(sent.first, undefined);
   }
+
+  /** Sends all messages at once, so calls keep their order. Calls `done` once. `timeout` is in milliseconds. */
+  #run(op: MapOp, timeout: number, done: (result: unknown, error?: Error) => void): void {
+    const failed = (error: Error) => done(undefined, asInMap(error));
+    if (op[0] === 'bound' || op[0] === 'seed') done(undefined);
+    else if (op[0] === 'count' || op[0] === 'clear') this.entries[op[0]]().then(done, failed);
+    else if (op[0] === 'many') this.#setMany(op[1], op[2], timeout).then(done, failed);
+    else {
+      const answered = (replies: Replies) =>
+        done(op[0] === 'get' ? this.#found(op[1], replies) : this.#result(replies));
+      this.#ask(op[1] as string, op.toSpliced(1, 1) as unknown as EntryOp, timeout).then(answered, failed);
+    }
+  }
+
+  /** An entry with all completed writes; null if there is none. Undefined if the shard has to decide. */
+  async #readLeased(key: string): Promise<EntryMessage | null | undefined> {
+    const entry = await read(this.entries.of(key), (state) => state, underLease);
+    if (!entry) return null;
+    const [data, version, end = 0] = entry;
+    if (end !== 0 && end - (this.#shardOffset ?? Infinity) <= this.env.now()) return undefined;
+    return this.#rowOf(key, data, version, end);
+  }
+
+  async #setMany(pairs: Pairs, ttl: number, timeout: number): Promise<unknown> {
+    // later steps must not begin while some writes of this one are open
+    const writes = await Promise.allSettled(pairs.map(([key, data]) => this.#ask(key, ['set', data, ttl], timeout)));
+    let full: unknown;
+    for (const write of writes) {
+      if (write.status === 'rejected') throw write.reason;
+      full ??= this.#result(write.value);
+    }
+    return full;
+  }
+
+  #found(key: string, replies: Replies): EntryMessage | undefined {
+    const found = replies[0]?.value as FoundEntry | undefined;
+    if (!found) return undefined;
+    const clockOffset = found[3] - this.env.now();
+    this.#shardOffset = clockOffset > skewMillisMax ? clockOffset : 0;
+    return this.#rowOf(key, found[0], found[1], found[2]);
+  }
+
+  #rowOf(key: string, data: Packed, version: number, end: number): EntryMessage {
+    return [key, data, version, end === 0 ? 0 : end - (this.#shardOffset ?? 0)];
+  }
+
+  #result(replies: Replies): unknown {
+    const value = replies[0]?.value;
+    return value === noTimer ? ({ option: 'shards', limit: this.props.shards } satisfies Full) : value;
+  }
+
+  #ask(key: string, op: EntryOp, timeout: number): Promise<Replies> {
+    return ask(this.entries.of(key), op, { replies: 'one', timeout });
+  }
 }
 
 function checkLength(key: string): void {
   if (key.length > keyLengthMax)
     throw invalid('a key of a sharded map', `at most ${keyLengthMax} characters long`, key);
+}
+
+function asInMap(error: Error): Error {
+  if (!(error instanceof AskFailed || error instanceof AskTimedOut)) return error;
+  return new MulticastFailed(error.group, error.mayHaveTakenEffect, error.message);
 }

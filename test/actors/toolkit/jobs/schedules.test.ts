@@ -2,7 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { environment } from '../../../../actors/index.js';
 import { type JobContext, jobs, type RepeatOptions } from '../../../../actors/toolkit/index.js';
-import { copyOf } from '../../../../actors/toolkit/jobs/extras.js';
+import { copyOf } from '../../../../actors/toolkit/jobs/backlog.js';
 import { takeTick } from '../../../../actors/toolkit/jobs/schedules.js';
 import { JobState } from '../../../../actors/toolkit/jobs/state.js';
 import { tickAfter } from '../../../../actors/toolkit/jobs/timing.js';
