@@ -10,6 +10,7 @@ export interface Problem {
   readonly code?: string;
   readonly detail?: string;
   readonly name?: string;
+  readonly subscriptionsMax?: number;
   readonly mayHaveTakenEffect?: boolean;
   readonly issues?: readonly { readonly path: readonly (string | number)[]; readonly message: string }[];
 }
@@ -51,7 +52,7 @@ export async function problemIn(response: Response): Promise<Problem> {
   return {
     status,
     detail: `${url} has answered ${status}, and not as a gateway does`,
-    mayHaveTakenEffect: status >= 500,
+    mayHaveTakenEffect: status >= 500 || status < 400,
   };
 }
 

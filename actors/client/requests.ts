@@ -39,7 +39,12 @@ export function pause(
 ): Promise<unknown> {
   const wait = new Attempt(signals);
   wait.endIn(Math.min(most, Math.random() * Math.min(pauseMillis.last, pauseMillis.first * 1.5 ** failures)));
-  return new Promise((resolve) => (wait.signal.aborted ? resolve(0) : wait.signal.addEventListener('abort', resolve)));
+  return untilAbort(wait.signal);
+}
+
+function untilAbort(signal: AbortSignal): Promise<undefined> {
+  if (signal.aborted) return Promise.resolve(undefined);
+  return new Promise((resolve) => signal.addEventListener('abort', () => resolve(undefined)));
 }
 
 /** The gateways of one client. It keeps to one until that fails. */
@@ -65,7 +70,8 @@ export class Gateways {
   ): Promise<Response> {
     const { headers: given, credentials = 'same-origin' } = this.options;
     const url = `${this.urls[this.current] ?? ''}/${path}`;
-    const headers = { ...(typeof given === 'function' ? await given() : given), ...more };
+    const own = typeof given === 'function' ? await Promise.race([given(), untilAbort(signal)]) : given;
+    const headers = { ...own, ...more };
     if (body === undefined) return fetch(url, { headers, credentials, signal });
     return fetch(url, {
       method: 'POST',
@@ -106,7 +112,8 @@ export class Gateways {
         try {
           const response = await this.fetch(path, body, headers, attempt.signal);
           if (response.status === 204) return undefined;
-          if (response.ok && response.headers.get('content-type') === 'application/json') return await response.json();
+          if (response.ok && response.headers.get('content-type')?.startsWith('application/json'))
+            return await response.json();
           problem = await problemIn(response);
         } catch (error) {
           cause = error;
@@ -116,6 +123,7 @@ export class Gateways {
         mayHaveTakenEffect ||= args !== undefined && (problem?.mayHaveTakenEffect ?? true);
         if (problem) cause = new GatewayError({ ...problem, mayHaveTakenEffect });
         if (problem && !isPassing(problem)) throw cause;
+        if (mayHaveTakenEffect) headers['idempotency-repeated'] = 'true';
         this.avoid(used);
         await pause(failures, [signal, closing.signal], until - Date.now());
       }

@@ -3,6 +3,9 @@ import type { Live } from './types.js';
 
 type Observer<Value> = { next?(value: Value): void; error?(error: unknown): void; complete?(): void };
 
+/** A refused subscription stays so for this long, or a component would ask again as it shows the error. In milliseconds. */
+const refusalMillis = 1000;
+
 /** Runs a listener. Its error must not end the stream of all others, so it is thrown apart. */
 function guarded(listener: () => void): void {
   try {
@@ -63,12 +66,25 @@ export class Store<Value> {
   finish(error?: unknown): void {
     this.end = { error, at: Date.now() };
     this.set(error ? undefined : this.value);
-    if (this.#listeners.size > 0) this.onUse(false);
+    this.onUse(false);
     this.#listeners.clear();
   }
 
+  /** Forgets a refusal that is old enough. */
+  revived(): this {
+    if (this.end?.error && Date.now() >= this.end.at + refusalMillis) this.end = undefined;
+    return this;
+  }
+
   #listen(listener: () => void): () => void {
-    if (!this.end && this.#listeners.add(listener).size === 1) this.onUse(true);
+    const { end } = this.revived();
+    if (end?.error) {
+      // it asks anew when the refusal is old enough, so that a listener which subscribes again does not spin
+      const timer = setTimeout(() => (stop = this.#listen(listener)), end.at + refusalMillis - Date.now());
+      let stop = (): void => clearTimeout(timer);
+      return () => stop();
+    }
+    if (!end && this.#listeners.add(listener).size === 1) this.onUse(true);
     guarded(listener);
     return () => void (this.#listeners.delete(listener) && this.#listeners.size === 0 && this.onUse(false));
   }

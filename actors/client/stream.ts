@@ -11,8 +11,12 @@ import type { ClientStatus } from './types.js';
 
 /** So many ids fit into the headers that proxies take. */
 const idsMax = 200;
-/** A refused subscription stays so for this long, or a component would ask again as it shows the error. In milliseconds. */
-const refusalMillis = 1000;
+
+/** How many subscriptions outlast a refused stream. A server's own failure may pass, so all outlast that. */
+function keptAfter(problem: Problem): number {
+  const { status = 0, subscriptionsMax = Infinity } = problem;
+  return status >= 400 && status < 500 && !isPassing(problem) ? 0 : subscriptionsMax;
+}
 
 /** The subscriptions of a client. */
 export class Stream {
@@ -35,7 +39,7 @@ export class Stream {
   /** The store of a path. */
   storeOf(path: string): Store<unknown> {
     const known = this.#known.get(path)?.deref();
-    if (known && Date.now() < (known.end?.at ?? Infinity) + refusalMillis) return known;
+    if (known) return known.revived();
     const store: Store<unknown> = new Store((isUsed) => {
       if (isUsed) this.#used.set(path, store);
       else if (this.#used.get(path) === store) this.#used.delete(path);
@@ -75,8 +79,9 @@ export class Stream {
       const end = await this.#read(attempt).catch(() => undefined);
       attempt.end();
       if (signal.aborted) return;
-      if (typeof end === 'object' && !isPassing(end))
-        return [...this.#streamed.values()].forEach((store) => store.finish(new GatewayError(end)));
+      const refused = typeof end === 'object' ? [...this.#streamed.values()].slice(keptAfter(end)) : [];
+      for (const store of refused) store.finish(new GatewayError(end as Problem));
+      if (refused.length > 0) return;
       if (end === 'renew' || (this.status.value?.state === 'live' && Date.now() > since + 1000)) failures = 0;
       if (end === 'renew') continue;
       if (this.status.value?.state === 'live') this.#tell({ state: 'reconnecting' });

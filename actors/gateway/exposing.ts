@@ -1,6 +1,6 @@
 /** Checks what a program lists, and gives objects, actors and maps one form. Nothing else can be reached. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { filter, firstValueFrom, map, type Observable } from 'rxjs';
+import { filter, firstValueFrom, map, type Observable, timeout } from 'rxjs';
 import { events, type GroupRef, InvalidOption, read } from '../index.js';
 import { callAs, type Caller, type Objects, type User } from '../objects/index.js';
 import { type Sharded, watch } from '../sharding/index.js';
@@ -55,6 +55,8 @@ export class Exposure {
 }
 
 const keyLengthMax = 4096;
+/** The longest wait of a read, in milliseconds. */
+export const readMillis = 10_000;
 
 /**
  * Lists what clients may do with objects, keyed actors, a map or a replicated actor. Throws `InvalidOption`.
@@ -129,7 +131,12 @@ function sourceOf(target: unknown): Source {
 }
 
 function pushed(changes: Source['changes']): Source {
-  return { hasKeys: true, pushes: true, changes, read: (key, f) => firstValueFrom(changes(key).pipe(map(f))) };
+  return {
+    hasKeys: true,
+    pushes: true,
+    changes,
+    read: (key, f) => firstValueFrom(changes(key).pipe(timeout(readMillis), map(f))),
+  };
 }
 
 function ofMap(entries: SharedMap<unknown>): Source {
@@ -137,7 +144,7 @@ function ofMap(entries: SharedMap<unknown>): Source {
     hasKeys: true,
     pushes: false,
     changes: (key) => entries.changes.pipe(filter((change) => change.key === key)),
-    read: async (key, f) => f((await entries.latest(key, { timeout: 10_000 }))?.value),
+    read: async (key, f) => f((await entries.latest(key, { timeout: readMillis }))?.value),
   };
 }
 

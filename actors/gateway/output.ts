@@ -9,7 +9,10 @@ export function jsonOf(value: unknown): string {
       if (typeof part !== 'object') return typeof part === 'bigint' ? String(part) : part;
       const original = this[name];
       if (original instanceof Uint8Array) return Buffer.from(original).toString('base64');
-      if (part instanceof Promise) throw new TypeError('a promise has no JSON: watch must not be async');
+      if (part instanceof Promise) {
+        part.catch(() => undefined);
+        throw new TypeError('a promise has no JSON: watch must not be async');
+      }
       return part instanceof Map || part instanceof Set ? [...part] : part;
     }) ?? 'null'
   );

@@ -5,7 +5,7 @@ import type { User } from '../objects/index.js';
 import { invalid } from '../common/checks.js';
 import { stackOf, thrownOf } from '../common/thrown.js';
 import { Budget, type Limits, Share } from './budget.js';
-import type { Exposure } from './exposing.js';
+import { type Exposure, readMillis } from './exposing.js';
 import { Feed } from './feeds.js';
 import { arrayIn, idempotencyKeyIn, validated, valuesIn } from './input.js';
 import { checkSite } from './origins.js';
@@ -16,8 +16,6 @@ import type { GatewayOptions } from './types.js';
 
 /** What a request and a subscription count towards `limits.bytesMax`. */
 const weights = { request: 12 * 1024, subscription: 1024 };
-/** The longest wait of a read, in milliseconds. */
-const readMillis = 10_000;
 
 const everybody: User = Object.freeze({ id: '' });
 
@@ -55,12 +53,11 @@ export class Server {
   /** `path` lies below the gateway's base, and `given` is the framework's request. Never rejects. */
   async serve(request: IncomingMessage, response: ServerResponse, path: string, query: string, given: unknown) {
     let share: Share | undefined;
-    // the response of a pipelined request would never close if its connection ended before its turn
-    if (!response.socket) await new Promise((resolve) => response.once('socket', resolve));
     try {
       checkSite(request, response, this.settings.origins);
       if (request.method === 'OPTIONS') return answer(response, undefined);
-      if (!this.#isAble) throw unavailable();
+      // the response of a pipelined request would never close if its connection ended before its turn
+      if (!this.#isAble || !response.socket) throw unavailable();
       const user = await this.#userOf(given);
       share = new Share(this.#budget, user === everybody ? request.socket : user.id);
       share.take('bytes', weights.request);
@@ -153,11 +150,10 @@ export class Server {
     // a schema may add a time or a random id
     const fingerprint = method + JSON.stringify(sent);
     const args = await validated(rules.input, sent);
-    const result = await exposure
-      .call(key, method, args, { user, idempotencyKey, fingerprint })
-      .catch((error: unknown) => {
-        throw problemOfCall(error, rules.errors) ?? this.#problemOf(error, `${name}.${method}`);
-      });
+    const caller = { user, idempotencyKey, fingerprint, isRepetition: 'idempotency-repeated' in request.headers };
+    const result = await exposure.call(key, method, args, caller).catch((error: unknown) => {
+      throw problemOfCall(error, rules.errors) ?? this.#problemOf(error, `${name}.${method}`);
+    });
     try {
       return result === undefined ? undefined : jsonOf(result);
     } catch (error) {
@@ -173,6 +169,9 @@ export class Server {
     if (given.length === 0 || given.some((each) => typeof each !== 'string'))
       throw new Problem('bad-request', 'name what to watch, such as ?watch=auctions/vase');
     const paths = [...new Set(given as string[])];
+    const { subscriptionsMax } = limits;
+    if (paths.length > subscriptionsMax)
+      throw new Problem('too-many', `a client may have ${subscriptionsMax} subscriptions`, { subscriptionsMax });
     share.take('subscriptions', paths.length);
     share.take('bytes', paths.length * weights.subscription);
     const admitted = await Promise.allSettled(paths.map((path) => this.#admit(user, path)));

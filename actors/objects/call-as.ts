@@ -24,7 +24,7 @@ export function callAs<Methods>(ref: MethodsOf<Methods>, caller: Caller): Result
   const callable = ref as Partial<Callable> | undefined;
   if (!callable?.[callFor])
     throw invalid('the first argument of callAs', 'the ref of an object that this process has spawned', ref);
-  checkOptions('callAs', caller, ['user', 'idempotencyKey', 'fingerprint']);
+  checkOptions('callAs', caller, ['user', 'idempotencyKey', 'fingerprint', 'isRepetition']);
   if (caller.user !== undefined && typeof caller.user?.id !== 'string')
     throw invalid('user', 'an object whose id is a string', caller.user);
   if (caller.idempotencyKey !== undefined) checkName('idempotencyKey', caller.idempotencyKey);

@@ -257,14 +257,15 @@ function isFault(error: Error): boolean {
 
 /** Each repetition is a new attempt, so that the calls of its method that changed nothing run anew. */
 function originFor(
-  { user, idempotencyKey, fingerprint }: Caller,
+  { user, idempotencyKey, fingerprint, isRepetition }: Caller,
   { name, env, limits }: Kind,
   key: string,
 ): Partial<Origin> {
   if (idempotencyKey === undefined) return { user };
   const id = digestOf(JSON.stringify([name, key, user?.id, idempotencyKey]));
   const digest = typeof fingerprint === 'string' && { digest: digestOf(fingerprint, 12) };
-  return { user, id, ...digest, attempt: Math.floor(env.now()), keep: limits.rememberFor + 2 * limits.timeout };
+  const [attempt, keep] = [Math.floor(env.now()), limits.rememberFor + 2 * limits.timeout];
+  return { user, id, ...digest, attempt, keep, owner: user?.id ?? '', isRepetition };
 }
 
 /** A call that a method makes. Throws if its target waits for that method. */

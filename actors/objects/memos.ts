@@ -6,10 +6,11 @@
  * Any other call runs anew in the next attempt of its letter. After a conflict the numbers of a series mean nothing, so
  * no more of it runs in that attempt.
  */
-import { pack, type Packed } from '../common/packing.js';
+import { pack, type Packed, sizeOf } from '../common/packing.js';
 import type { Activation, Coordinator } from './coordinator.js';
 import { CallFailed } from './errors.js';
 import type { Origin } from './nesting.js';
+import { tooManyRemembered } from './receipts.js';
 import type { Memo } from './replica.js';
 import { failure, type Outcome } from './run.js';
 import { tickMillis } from './sweeping.js';
@@ -24,6 +25,8 @@ export class Memos {
   readonly #released: string[] = [];
   /** By a call's id: how to release the memos of its own calls, and until when that may happen. The oldest come first. */
   readonly #below = new Map<string, { readonly release: () => void; readonly until: number }>();
+  /** The bytes of the memos that calls with idempotency keys have caused, by the tick of their end and by user. */
+  readonly #owed = new Map<number, { all: number; readonly byUser: Map<string, number> }>();
 
   constructor(private readonly coordinator: Coordinator) {}
 
@@ -36,7 +39,7 @@ export class Memos {
   ): Promise<void> | void {
     const { coordinator } = this;
     const { kind, env } = coordinator;
-    const { id, digest = '', attempt = 0, follows = 0, keep, root } = origin;
+    const { id, digest = '', attempt = 0, follows = 0, keep, root, owner } = origin;
     const [seriesId, number] = [id.slice(0, id.indexOf('.')), Number(id.slice(id.indexOf('.') + 1))];
     const [known, series] = [this.#memoOf(id), this.#memoOf(seriesId)];
     const hadEffects = known !== undefined && (known.hasEffects ?? known.attempt === undefined);
@@ -60,8 +63,11 @@ export class Memos {
       const refusal = failure(kind, refusalOf(kind.title(activation.key), isConflict));
       return commit(refusal, hadEffects, isConflict && attempt > brokenIn ? [seriesWith(retried, attempt)] : []);
     }
+    if (owner !== undefined && !known && this.#isFullFor(owner))
+      return end(coordinator.busy(activation.key, tooManyRemembered), false);
     return coordinator.run(activation, call, origin, (outcome, { calls }) => {
       const { answer, effects } = outcome;
+      if (owner !== undefined) this.#charge(owner, kept.ticks, 200 + sizeOf(answer[1]));
       const hasEffects = hadEffects || effects.length > 0 || (calls?.effective ?? 0) > 0;
       const memo = { ...kept, answer, hasEffects, attempt: hasEffects && answer[0] === 'result' ? undefined : attempt };
       commit(outcome, hasEffects, [
@@ -82,6 +88,23 @@ export class Memos {
       while (this.#released.length > 0 && !coordinator.isOver)
         coordinator.stageForShard(['drop', ...this.#released.splice(-dropping.most)]);
     });
+  }
+
+  /** Such memos are never released, so they have a limit like that of receipts. */
+  #isFullFor(user: string): boolean {
+    const { kind, term } = this.coordinator;
+    let bytes = 0;
+    for (const [until, { all, byUser }] of this.#owed) {
+      if (until < term.shared.tick) this.#owed.delete(until);
+      else bytes += all + (byUser.get(user) ?? 0);
+    }
+    return bytes >= kind.limits.rememberBytesMax / kind.shards;
+  }
+
+  #charge(user: string, ticks: number, bytes: number): void {
+    const until = this.coordinator.term.shared.tick + ticks;
+    const { all = 0, byUser = new Map<string, number>() } = this.#owed.get(until) ?? {};
+    this.#owed.set(until, { all: all + bytes, byUser: byUser.set(user, (byUser.get(user) ?? 0) + bytes) });
   }
 
   #keepBelow(id: string, release: () => void, millis: number): void {

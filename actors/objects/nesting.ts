@@ -26,6 +26,9 @@ export interface Origin {
   readonly trace?: Uint8Array | undefined;
   readonly isTimer?: boolean;
   readonly user?: User | undefined;
+  /** If it stems from a call with an idempotency key: the id of that call's user, and see `Caller`. */
+  readonly owner?: string;
+  readonly isRepetition?: boolean | undefined;
 }
 
 /** A short name for some data. */

@@ -42,10 +42,10 @@ export interface Memo {
   readonly root: Packed | undefined;
 }
 
-/** A call with an idempotency key that has committed. It is kept `until` a tick; a commit counts that from its own. */
+/** A call with an idempotency key that has committed or was repeated. It is kept `until` a tick; a commit counts that from its own. */
 export interface Receipt {
   readonly digest: string;
-  readonly result: Packed;
+  readonly answer: Answer;
   readonly until: number;
 }
 
@@ -237,8 +237,8 @@ function apply(shared: Shared, effect: Effect, ctx: KeyedContext): void {
   }
 }
 
-function bytesOf({ result }: Receipt): number {
-  return 200 + sizeOf(result);
+function bytesOf({ answer }: Receipt): number {
+  return 200 + sizeOf(answer[1]);
 }
 
 function dropReceipts(receipts: NonNullable<Shared['receipts']>, tick: number): void {

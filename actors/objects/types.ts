@@ -78,6 +78,8 @@ export interface Caller {
   readonly idempotencyKey?: string | undefined;
   /** What a repetition must have in common with the first call. Default: the method and the arguments. */
   readonly fingerprint?: string | undefined;
+  /** Says that an earlier try may still arrive. This one is then remembered even if it throws or changes nothing. */
+  readonly isRepetition?: boolean | undefined;
 }
 
 /**

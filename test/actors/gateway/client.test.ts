@@ -1,8 +1,9 @@
 /** The client, against real gateways: calls, reads, subscriptions and their types. */
+import assert from 'node:assert';
 import { createServer } from 'node:http';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
-import { from } from 'rxjs';
+import { firstValueFrom, from, retry, tap } from 'rxjs';
 import { z } from 'zod';
 import { type ClientOptions, connect, GatewayError } from '../../../actors/client/index.js';
 import { expose, gateway } from '../../../actors/gateway/index.js';
@@ -150,6 +151,35 @@ test('a repetition gets the first result, also if a schema adds something new ea
   const list = client.lists.of('k', { idempotencyKey: 'one' });
   t.deepEqual([await list.add('tea'), await list.add('tea')], [1, 1]);
   await t.throwsAsync(list.add('milk'), { code: 'conflict' });
+});
+
+test('subscriptions outlast a failure of the server, and a refused one can be tried again', async (t) => {
+  const answers = [() => assert.fail('the database is down'), () => undefined];
+  const [{ url }] = await startSite(t, { authenticate: () => (answers.shift() ?? (() => ({ id: 'ann' })))() });
+  const errors: string[] = [];
+  const noting = tap<number>({ error: ({ code }: GatewayError) => errors.push(code) });
+  t.is(await firstValueFrom(from(clientOf(t, url).total.watch()).pipe(noting, retry())), 0);
+  t.deepEqual(errors, ['unauthenticated']);
+});
+
+test('one subscription too many is refused alone', async (t) => {
+  const [{ url }] = await startSite(t, { limits: { subscriptionsMax: 1 } });
+  const client = clientOf(t, url);
+  const [first, second] = ['tea', 'milk'].map((key) => firstValueFrom(from(client.prices.of(key).watch())));
+  await t.throwsAsync(second!, { code: 'too-many' });
+  t.is(await first, null);
+});
+
+test('a repetition says that it is one, and headers that never come do not outlast the timeout', async (t) => {
+  const [{ url, server }] = await startSite(t);
+  const marks: unknown[] = [];
+  server.prependListener(
+    'request',
+    ({ headers, socket }) => marks.push(headers['idempotency-repeated']) > 1 || socket.destroy(),
+  );
+  t.deepEqual([await clientOf(t, url).lists.of('k').count(), marks], [0, [undefined, 'true']]);
+  const stalled = clientOf(t, url, 'ann', { timeout: 50, headers: () => new Promise(() => undefined) });
+  await t.throwsAsync(stalled.total.read(), { code: 'timeout' });
 });
 
 test('bad URLs, options and keys are refused at once', (t) => {

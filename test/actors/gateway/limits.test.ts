@@ -219,7 +219,7 @@ test('all is given back if a connection closes with requests that wait behind a 
   const responses = responsesAt(server);
   const targets = ['GET /api/watch?watch=total', 'GET /api/total', 'GET /api/watch?watch=lists/k'];
   const { socket } = written(t, url, targets.map((target) => headOf(target)).join(''));
-  await eventually(() => responses.length === 3 && responses[0]!.headersSent, 'all three requests');
+  await eventually(() => responses.length === 3 && responses.every(({ headersSent }) => headersSent), 'three answers');
   socket.destroy();
   await eventually(() => responses[0]!.closed, 'the end of the connection');
   const stream = await begin(`${url}/watch?watch=total&watch=lists/k`);

@@ -95,3 +95,24 @@ test('bad refs, users and keys are refused at once', async (t) => {
   const nested = act('k', (_, here) => callAs(here.lists.of('other'), once).list());
   await t.throwsAsync(domain.until(nested), { message: /leave out idempotencyKey/ });
 });
+
+test('a delayed first try does not commit behind the answer to its repetition', async (t) => {
+  const { domain, lists, list } = await started(t);
+  const take = script((ctx) => ctx.state.pop() ?? (ctx.key === 'throws' ? fail('empty') : 'empty'));
+  for (const key of ['returns', 'throws']) {
+    const tried = (isRepetition: boolean) => outcomes([callAs(lists.of(key), { ...once, isRepetition }).act(take)]);
+    t.deepEqual(await domain.until(tried(true)), ['empty']);
+    await domain.until(lists.of(key).add('tea'));
+    t.deepEqual([await domain.until(tried(false)), await list(key)], [['empty'], ['tea']]);
+  }
+});
+
+test('what failed calls have awaited takes bounded memory, and one user cannot take it all', async (t) => {
+  const { domain, lists, replica } = await started(t, { rememberBytesMax: 2000 });
+  const look = script(async (_, here) => (await here.lists.of('other').list(), fail()));
+  const tried = (user: typeof ann, n: number) => callAs(lists.of('k'), { user, idempotencyKey: String(n) }).act(look);
+  const ends = await domain.until(outcomes([...upTo(50).map((n) => tried(ann, n)), tried(bob, 1)]));
+  t.deepEqual([ends.slice(-2), replica().shared.memos.size], [['busy', 'no'], 6]);
+  await domain.advance(600_000);
+  t.deepEqual(await domain.until(outcomes([tried(ann, 51)])), ['no']);
+});
