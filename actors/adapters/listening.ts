@@ -10,7 +10,7 @@
  */
 import cluster from 'node:cluster';
 import { Server } from 'node:net';
-import { setImmediate, setTimeout } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 
 /** The function by which `listen` asks the primary. Node.js does not document it, and has no other hook for this. */
 interface QueryServer {
@@ -53,14 +53,20 @@ function warnIfLateForPm2(): void {
   );
 }
 
-async function whenReady(listen: () => void): Promise<void> {
-  if ((await Promise.race([untilAllAreReady(), setTimeout(waitMillisMax, 'late', { ref: false })])) === 'late') {
+function whenReady(listen: () => void): void {
+  let isLate = false;
+  const timer = setTimeout(() => {
+    isLate = true;
     process.emitWarning(
       `a server listens although the adapters of nact-groups have no state after ${waitMillisMax} ms: ` +
         "a reload may lose it. To wait longer, await each adapter's ready() before you listen",
     );
-  }
-  listen();
+    listen();
+  }, waitMillisMax).unref();
+  void untilAllAreReady().then(() => {
+    clearTimeout(timer);
+    if (!isLate) listen();
+  });
 }
 
 const asking = cluster as QueryServer;
@@ -68,5 +74,5 @@ const ask = asking._getServer?.bind(cluster);
 // the sockets of a node never wait here, since they are `exclusive`
 if (cluster.isWorker && ask) {
   asking._getServer = (server, ...rest) =>
-    server instanceof Server ? void whenReady(() => ask(server, ...rest)) : ask(server, ...rest);
+    server instanceof Server ? whenReady(() => ask(server, ...rest)) : ask(server, ...rest);
 }

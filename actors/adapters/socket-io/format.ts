@@ -61,7 +61,7 @@ export class Format {
 
   /** Packs a command. Throws if its values cannot be sent. */
   pack(command: Command | RecoveryRpc): PackedCommand {
-    const exactly = this.parser && !isRecoveryRpc(command) && this.#valuesIn(command);
+    const exactly = this.parser !== undefined && !isRecoveryRpc(command) && this.#valuesIn(command);
     if (!exactly) return { command: pack(command) };
     const exact = { rest: pack(withValues(command, [])), values: exactly };
     const both = { command: attempt(() => pack(command)) ?? nothing, exact };
