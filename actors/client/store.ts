@@ -43,8 +43,7 @@ export class Store<Value> {
     return this.value;
   };
 
-  readonly subscribe = (listener: (value: Value | undefined) => void): (() => void) =>
-    this.#listen(() => listener(this.value));
+  subscribe = this.#subscriber();
 
   /** Gives an observer each value, and the end. An error that it does not take is thrown apart. */
   observe(observer: Observer<Value>): () => void {
@@ -72,8 +71,14 @@ export class Store<Value> {
 
   /** Forgets a refusal that is old enough. */
   revived(): this {
-    if (this.end?.error && Date.now() >= this.end.at + refusalMillis) this.end = undefined;
+    if (!this.end?.error || Date.now() < this.end.at + refusalMillis) return this;
+    // React subscribes again only to another function
+    [this.end, this.subscribe] = [undefined, this.#subscriber()];
     return this;
+  }
+
+  #subscriber(): Live<Value>['subscribe'] {
+    return (listener) => this.#listen(() => listener(this.value));
   }
 
   #listen(listener: () => void): () => void {

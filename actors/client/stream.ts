@@ -31,6 +31,8 @@ export class Stream {
   #streamed = new Map<string, Store<unknown>>();
   #running: AbortController | undefined;
   #isDue = false;
+  /** True once a subscription of the present stream was refused. */
+  #isBroken = false;
 
   constructor(private readonly gateways: Gateways) {
     this.status.set({ state: 'idle' });
@@ -43,6 +45,7 @@ export class Stream {
     const store: Store<unknown> = new Store((isUsed) => {
       if (isUsed) this.#used.set(path, store);
       else if (this.#used.get(path) === store) this.#used.delete(path);
+      this.#isBroken ||= store.end !== undefined;
       if (!this.#isDue) setTimeout(() => this.#follow());
       this.#isDue = true;
     });
@@ -64,7 +67,9 @@ export class Stream {
     const [used, streamed] = [this.#used, this.#streamed];
     this.#isDue = false;
     if (this.gateways.isClosed) return this.close();
-    if (used.size === streamed.size && [...used].every(([path, store]) => streamed.get(path) === store)) return;
+    const isSame = used.size === streamed.size && [...used].every(([path, store]) => streamed.get(path) === store);
+    if (isSame && !this.#isBroken) return;
+    this.#isBroken = false;
     this.#running?.abort();
     for (const [path, store] of streamed) if (used.get(path) !== store) store.set(undefined);
     this.#streamed = new Map(used);

@@ -6,6 +6,7 @@ import { readFileSync, existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { entryOf } from '../../lib/lists.js';
 import { Refusal } from './asking.js';
 
 const types: Readonly<Record<string, string>> = {
@@ -21,6 +22,8 @@ const compiled = fileURLToPath(new URL('../..', import.meta.url));
 const sources = path.join(compiled, '..', 'actors', 'inspector', 'page');
 
 const { resolve } = createRequire(import.meta.url);
+/** The files that were read, so that no request holds up the node with the disk again. */
+const contents = new Map<string, Buffer>();
 
 /** The content type and the body at an address of the server. Throws a {@link Refusal} if there is nothing. */
 export function fileAt(url: URL, traces: ReadonlyMap<string, () => string>): [type: string, body: string | Buffer] {
@@ -32,7 +35,7 @@ export function fileAt(url: URL, traces: ReadonlyMap<string, () => string>): [ty
   }
   const where = whereIs(url.pathname);
   if (where === null || !existsSync(where)) throw new Refusal(404, 'This page does not exist.');
-  return [types[path.extname(where)] ?? 'text/plain', readFileSync(where)];
+  return [types[path.extname(where)] ?? 'text/plain', entryOf(contents, where, () => readFileSync(where))];
 }
 
 function whereIs(address: string): string | null {

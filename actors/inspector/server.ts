@@ -143,6 +143,8 @@ function openStream(site: Site, url: URL, response: ServerResponse, isSocket: bo
   if (isSocket) {
     return site.sockets.handleUpgrade(request, request.socket, Buffer.alloc(0), (socket) => {
       socket.on('error', () => socket.terminate());
+      // a peer that has closed only its half would keep its seat
+      request.socket.on('end', () => socket.terminate());
       feed(site, url, request.socket, (event, data) => socket.send(JSON.stringify([event, data])));
     });
   }

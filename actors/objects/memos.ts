@@ -63,8 +63,8 @@ export class Memos {
       const refusal = failure(kind, refusalOf(kind.title(activation.key), isConflict));
       return commit(refusal, hadEffects, isConflict && attempt > brokenIn ? [seriesWith(retried, attempt)] : []);
     }
-    if (owner !== undefined && !known && this.#isFullFor(owner))
-      return end(coordinator.busy(activation.key, tooManyRemembered), false);
+    if (owner !== undefined && this.#isFullFor(owner))
+      return end(coordinator.busy(activation.key, tooManyRemembered), hadEffects);
     return coordinator.run(activation, call, origin, (outcome, { calls }) => {
       const { answer, effects } = outcome;
       if (owner !== undefined) this.#charge(owner, kept.ticks, 200 + sizeOf(answer[1]));
