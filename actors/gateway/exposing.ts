@@ -127,7 +127,7 @@ function sourceOf(target: unknown): Source {
   if (some.changes) return ofMap(target as SharedMap<unknown>);
   if (some.fetch)
     throw new InvalidOption('a map with replica: false cannot be watched: give it a replica here, or shards');
-  return ofActor(target as GroupRef<never>);
+  return ofActor(target);
 }
 
 function pushed(changes: Source['changes']): Source {
