@@ -51,7 +51,7 @@ export async function problemIn(response: Response): Promise<Problem> {
     return { ...(JSON.parse(text) as Problem), status };
   return {
     status,
-    detail: `${url} has answered ${status}, and not as a gateway does`,
+    detail: `${url.slice(0, 200)} has answered ${status}, and not as a gateway does`,
     mayHaveTakenEffect: status >= 500 || status < 400,
   };
 }

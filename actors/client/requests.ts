@@ -91,7 +91,7 @@ export class Gateways {
   /** Makes a call, or without arguments a read. */
   async ask(path: string, args: unknown[] | undefined, { signal, idempotencyKey }: CallOptions): Promise<unknown> {
     const { timeout = 60_000 } = this.options;
-    const body = args && JSON.stringify(args.slice(0, args.findLastIndex((each) => each !== undefined) + 1));
+    const body = args && JSON.stringify(args.slice(0, args.findLastIndex((each) => each !== undefined) + 1), plain);
     const headers: Record<string, string> = args
       ? { 'idempotency-key': encodeURIComponent(idempotencyKey ?? randomKey()) }
       : {};
@@ -137,6 +137,14 @@ export class Gateways {
     this.isClosed = true;
     for (const each of this.#open) each.abort();
   }
+}
+
+/** Writes in the gateway's way what JSON would lose. */
+function plain(this: Record<string, unknown>, name: string, part: unknown): unknown {
+  const original = this[name];
+  if (original instanceof Uint8Array) return btoa(Array.from(original, (byte) => String.fromCharCode(byte)).join(''));
+  if (part instanceof Map || part instanceof Set) return [...part];
+  return typeof part === 'bigint' ? String(part) : part;
 }
 
 /** `randomUUID` would need HTTPS. */

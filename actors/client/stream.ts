@@ -111,15 +111,17 @@ export class Stream {
     );
     if (!response.headers.get('content-type')?.startsWith('text/event-stream')) return problemIn(response);
     const [reader, eventsIn] = [(response.body as ReadableStream<Uint8Array>).getReader(), eventReader()];
+    let end: 'renew' | undefined;
     for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
       attempt.endIn(patienceMillis);
       for (const event of eventsIn(chunk.value)) {
         if (attempt.signal.aborted) return undefined;
-        if (event.event === 'renew') return 'renew';
-        this.#take(event);
+        // it reads on to the end, since an abort makes Node.js open a connection that it may never use
+        if (event.event === 'renew') end = 'renew';
+        else this.#take(event);
       }
     }
-    return undefined;
+    return end;
   }
 
   #take({ event, id, data = '' }: ServerEvent): void {

@@ -17,7 +17,7 @@ declare global {
  */
 export type Json<T> = T extends Uint8Array | bigint
   ? string
-  : T extends { toJSON: () => infer Plain }
+  : T extends Record<'toJSON', () => infer Plain>
     ? Plain
     : T extends ReadonlyMap<infer Key, infer Value>
       ? [Json<Key>, Json<Value>][]
@@ -43,7 +43,8 @@ export interface Live<Value> {
   readonly subscribe: (listener: (value: Value | undefined) => void) => () => void;
   /** For RxJS and its like. */
   readonly [Symbol.observable]: () => {
-    subscribe: (observer: { next?: (value: Value) => void }) => { unsubscribe: () => void };
+    /** Gives the observer each value. */
+    subscribe: (observer: { next?: (value: Value) => void }) => Record<'unsubscribe', () => void>;
   };
 }
 
@@ -139,7 +140,10 @@ export type GatewayClient<Gateway> = {
         readonly '~types': { hasKeys: infer HasKeys; view: infer View; methods: infer Methods };
       }
         ? HasKeys extends true
-          ? { of: (key: string, options?: CallOptions) => Remote<View, Methods> }
+          ? {
+              /** The object, actor or entry with this key. */
+              of: (key: string, options?: CallOptions) => Remote<View, Methods>;
+            }
           : Remote<View, Methods>
         : never;
     }

@@ -1,5 +1,6 @@
 /** `gateway`: checks the options, and mounts a server in `node:http`, Express and Fastify. */
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage, Server as HttpServer, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 import type { Ref } from 'nact';
 import { environment } from '../index.js';
 import { checkName, checkOptions, invalid } from '../common/checks.js';
@@ -18,6 +19,7 @@ const reserved = ['watch', 'status', 'close', 'then'];
 /** What the plugin needs of Fastify. */
 interface Fastify {
   readonly prefix: string;
+  readonly server: HttpServer;
   removeAllContentTypeParsers(): void;
   addContentTypeParser(type: string, parse: () => Promise<void>): void;
   addHook(name: 'preClose', run: () => Promise<void>): void;
@@ -64,7 +66,13 @@ export function gateway<Api extends Record<string, Exposed>, Request = IncomingM
     // the gateway reads bodies itself, within its own limits
     app.removeAllContentTypeParsers();
     app.addContentTypeParser('*', async () => undefined);
-    app.addHook('preClose', async () => close());
+    const sockets = new Set<Socket>();
+    app.server.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
+    app.addHook('preClose', async () => {
+      close();
+      // clients open connections ahead of need, and the server would wait for their first request
+      for (const socket of sockets) if (socket.bytesRead === 0) socket.destroy();
+    });
     const mount = (name: string, rest = ''): void =>
       app.all(`${app.prefix ? '' : base}/${name}${rest}`, (request, reply) => {
         const { raw, params } = request;

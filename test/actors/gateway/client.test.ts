@@ -24,6 +24,8 @@ test('a call has its arguments, its user and its result, also with any text as a
     t.deepEqual(await bob.lists.of(key).read(), [{ text: `${key}!`, at: '1970-01-01T00:00:00.000Z', isOwn: false }]);
   }
   t.is(await ann.lists.of('k').count(5), 6);
+  const odd = [new Map([['a', 1n]]), new Set([2]), Uint8Array.of(255)];
+  t.deepEqual(await ann.lists.of('k').echo(odd), [[['a', '1']], [2], '/w==']);
   t.is(await ann.lists.of('k').clear(), undefined);
   void [
     // @ts-expect-error -- an unlisted method

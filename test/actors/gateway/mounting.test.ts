@@ -1,5 +1,7 @@
 /** A gateway in `node:http`, Express and Fastify, beside the program's own routes. */
+import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { connect } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import express from 'express';
 import fastify from 'fastify';
@@ -87,4 +89,15 @@ test("openApi has the listed methods and reads with zod's schemas, and no other"
   t.like(paths['/lists/add'], { post: { parameters: [{ name: 'key', required: true }, { name: 'Idempotency-Key' }] } });
   t.notRegex(JSON.stringify(paths['/total']), /"key"/);
   t.notRegex(text, /unlisted|secret/);
+});
+
+test('Fastify closes although a connection has never been used', async (t) => {
+  const [{ api }] = await startSite(t);
+  const app = fastify();
+  await app.register(api.fastify);
+  const { port } = new URL(await app.listen({ host: '127.0.0.1', port: 0 }));
+  const socket = connect(Number(port), '127.0.0.1').on('error', () => undefined);
+  t.teardown(() => void socket.destroy());
+  await once(app.server, 'connection');
+  await t.notThrowsAsync(Promise.all([app.close(), once(socket, 'close')]));
 });
