@@ -28,7 +28,8 @@ export function callAs<Methods>(ref: MethodsOf<Methods>, caller: Caller): Result
   if (caller.user !== undefined && typeof caller.user?.id !== 'string')
     throw invalid('user', 'an object whose id is a string', caller.user);
   if (caller.idempotencyKey !== undefined) checkName('idempotencyKey', caller.idempotencyKey);
-  if (typeof (caller.fingerprint ?? '') !== 'string') throw invalid('fingerprint', 'a string', caller.fingerprint);
+  if (caller.fingerprint !== undefined && typeof caller.fingerprint !== 'string')
+    throw invalid('fingerprint', 'a string', caller.fingerprint);
   const get = (_: object, name: string | symbol) =>
     typeof name === 'string' && name !== 'then'
       ? (...args: unknown[]) => (callable as Callable)[callFor](name, args, caller)

@@ -14,6 +14,7 @@ import type { JobWork } from './attempt.js';
 import { eventsOf, infoOf, Results } from './results.js';
 import {
   type AddJob,
+  boundsDefault,
   type Described,
   type Query,
   type QueueSettings,
@@ -127,8 +128,9 @@ class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
     const { concurrency = 1, durable = false, isolation } = options;
     checkCount('concurrency', concurrency);
     const terms = termsOf(options);
+    const bounds = { ...boundsDefault, ...options };
     for (const bound of boundNames)
-      if (options[bound] !== undefined) checkCount(bound, options[bound], bound === 'keep' ? 0 : 1);
+      if (bounds[bound] !== undefined) checkCount(bound, bounds[bound], bound === 'keep' ? 0 : 1);
     // only the given ones, so that those of other processes stay
     const settings = onlyGiven<QueueSettings>(options, [...boundNames, ...termNames]);
     if (typeof work === 'function' && isolation !== undefined)
