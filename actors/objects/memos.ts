@@ -63,8 +63,11 @@ export class Memos {
       const refusal = failure(kind, refusalOf(kind.title(activation.key), isConflict));
       return commit(refusal, hadEffects, isConflict && attempt > brokenIn ? [seriesWith(retried, attempt)] : []);
     }
-    if (owner !== undefined && this.#isFullFor(owner))
-      return end(coordinator.busy(activation.key, tooManyRemembered), hadEffects);
+    if (owner !== undefined && this.#isFullFor(owner)) {
+      // the call of an earlier run may have had effects, or may still
+      const refusal = new CallFailed('busy', `${kind.title(activation.key)} is busy: ${tooManyRemembered}`, true);
+      return end(failure(kind, refusal), hadEffects);
+    }
     return coordinator.run(activation, call, origin, (outcome, { calls }) => {
       const { answer, effects } = outcome;
       if (owner !== undefined) this.#charge(owner, kept.ticks, 200 + sizeOf(answer[1]));

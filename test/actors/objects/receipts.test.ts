@@ -113,6 +113,7 @@ test('what failed calls have awaited takes bounded memory, and one user cannot t
   const tried = (user: typeof ann, n: number) => callAs(lists.of('k'), { user, idempotencyKey: String(n) }).act(look);
   const ends = await domain.until(outcomes([...upTo(50).map((n) => tried(ann, n)), tried(bob, 1)]));
   t.deepEqual([ends.slice(-2), replica().shared.memos.size], [['busy', 'no'], 6]);
+  t.like(await t.throwsAsync(domain.until(tried(ann, 1))), { code: 'busy', mayHaveTakenEffect: true });
   for (const _ of upTo(20)) await domain.until(outcomes([tried(ann, 1)]));
   t.deepEqual(await domain.until(outcomes([tried(bob, 2)])), ['no']);
   await domain.advance(600_000);
