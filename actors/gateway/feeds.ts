@@ -4,7 +4,7 @@
  * Invariant: a watcher's first state is read after it has come. So it is no older than any that another gateway has shown.
  */
 import { createHash } from 'node:crypto';
-import { retry, type Subscription } from 'rxjs';
+import type { Observer, Subscription } from 'rxjs';
 import type { User } from '../objects/index.js';
 import type { Exposure } from './exposing.js';
 import { jsonOf } from './output.js';
@@ -29,11 +29,11 @@ export interface Watcher {
 }
 
 /** The watchers of one key. */
-export class Feed {
+export class Feed implements Partial<Observer<unknown>> {
   /** Those that have had a state, and those that wait for a read. */
   readonly #live = new Set<Watcher>();
   readonly #joining = new Set<Watcher>();
-  readonly #following: Subscription;
+  #following: Subscription;
   #isReading = false;
   #isStale = false;
 
@@ -43,11 +43,25 @@ export class Feed {
     private readonly key: string,
     private readonly onEmpty: () => void,
   ) {
-    const { source } = exposure;
-    this.#following = source
-      .changes(key)
-      .pipe(retry({ delay: retryMillis }))
-      .subscribe((state) => (source.pushes ? this.#prepare(state, this.#live)() : this.#refresh()));
+    // operators would take more memory than all else that an idle key has
+    this.#following = exposure.source.changes(key).subscribe(this);
+  }
+
+  /** Takes a state, or the news of one. */
+  next(state: unknown): void {
+    if (this.exposure.source.pushes) this.#prepare(state, this.#live)();
+    else this.#refresh();
+  }
+
+  /** Subscribes again after a pause. */
+  error(): void {
+    setTimeout(() => {
+      if (this.#isWatched) this.#following = this.exposure.source.changes(this.key).subscribe(this);
+    }, retryMillis).unref();
+  }
+
+  get #isWatched(): boolean {
+    return this.#live.size + this.#joining.size > 0;
   }
 
   /** Gives a watcher the present state, and later ones. */
@@ -59,7 +73,7 @@ export class Feed {
 
   leave(watcher: Watcher): void {
     const was = this.#live.delete(watcher) || this.#joining.delete(watcher);
-    if (!was || this.#live.size + this.#joining.size > 0) return;
+    if (!was || this.#isWatched) return;
     this.#following.unsubscribe();
     this.onEmpty();
   }
@@ -72,7 +86,7 @@ export class Feed {
   async #read(): Promise<void> {
     const { source } = this.exposure;
     this.#isReading = true;
-    while (this.#isStale && this.#live.size + this.#joining.size > 0) {
+    while (this.#isStale && this.#isWatched) {
       this.#isStale = false;
       const joiners = [...this.#joining];
       try {

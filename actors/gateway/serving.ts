@@ -68,7 +68,7 @@ export class Server {
       else answer(response, problem);
     } finally {
       if (response.closed || request.socket.destroyed) share?.release();
-      else if (share) response.once('close', share.release.bind(share));
+      else if (share) response.on('close', share.release.bind(share));
     }
   }
 
@@ -178,7 +178,7 @@ export class Server {
     if (!this.#isAble) throw unavailable();
     if (request.socket.destroyed) return;
     const stream = new Stream(response, share, endAt, this.#problemOf, server);
-    response.once('close', () => (this.#streams.delete(stream), stream.end()));
+    response.on('close', () => (this.#streams.delete(stream), stream.end()));
     this.#streams.add(stream);
     this.#timer ??= setInterval(() => this.#poll(), this.#pollMillis).unref();
     for (const [index, each] of admitted.entries()) {

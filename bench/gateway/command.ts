@@ -25,7 +25,7 @@ ${commandLine('gateway')} [options]
   --clients 1500         the watchers in 'kill'
   --seconds 1            length of a measurement
   --rounds 3             measurements of each side
-  --warm-up 3            seconds for each row of calls or changes before that
+  --warm-up 20           seconds for each row of calls or changes before that
   --shards 6
   --modules FOLDER       folder with Socket.IO's npm packages, by default ${defaultModules}
 ${jsonHelp}
@@ -50,7 +50,7 @@ const spec = {
   clients: { type: 'string', default: '1500' },
   seconds: { type: 'string', default: '1' },
   rounds: { type: 'string', default: '3' },
-  'warm-up': { type: 'string', default: '3' },
+  'warm-up': { type: 'string', default: '20' },
   shards: { type: 'string', default: '6' },
   modules: { type: 'string', default: defaultModules },
   json: { type: 'string' },

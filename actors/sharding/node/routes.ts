@@ -126,8 +126,10 @@ export class Route implements ShardRoute {
   watch(key: string): Observable<unknown> {
     const { sharding } = this;
     return new Observable<Uint8Array>((each) => servicesOf(sharding).watchingOf(key).subscribe(key, each)).pipe(
-      map((bytes) => decodeValue(bytes, sharding.host.refs) as [state?: unknown, version?: number]),
-      map((found) => this.#shown(key, found.length > 0, found[0], found[1])),
+      map((bytes) => {
+        const found = decodeValue(bytes, sharding.host.refs) as [state?: unknown, version?: number];
+        return this.#shown(key, found.length > 0, found[0], found[1]);
+      }),
     );
   }
 
