@@ -91,7 +91,7 @@ export class Gateways {
   /** Makes a call, or without arguments a read. */
   async ask(path: string, args: unknown[] | undefined, { signal, idempotencyKey }: CallOptions): Promise<unknown> {
     const { timeout = 60_000 } = this.options;
-    const body = args && JSON.stringify(args.slice(0, args.findLastIndex((each) => each !== undefined) + 1), plain);
+    const body = args && bodyOf(args);
     const headers: Record<string, string> = args
       ? { 'idempotency-key': encodeURIComponent(idempotencyKey ?? randomKey()) }
       : {};
@@ -139,11 +139,21 @@ export class Gateways {
   }
 }
 
+/** Throws `TypeError` if an argument would arrive as another. */
+function bodyOf(all: readonly unknown[]): string {
+  const args = all.slice(0, all.findLastIndex((each) => each !== undefined) + 1);
+  if (!args.includes(undefined)) return JSON.stringify(args, plain);
+  throw new TypeError(`argument ${args.indexOf(undefined)} is undefined, which JSON lacks: put it last, or pass null`);
+}
+
 /** Writes in the gateway's way what JSON would lose. */
 function plain(this: Record<string, unknown>, name: string, part: unknown): unknown {
-  const original = this[name];
+  let original = this[name];
+  if (original instanceof ArrayBuffer) original = new Uint8Array(original);
+  if (original instanceof DataView)
+    original = new Uint8Array(original.buffer, original.byteOffset, original.byteLength);
   if (original instanceof Uint8Array) return btoa(Array.from(original, (byte) => String.fromCharCode(byte)).join(''));
-  if (part instanceof Map || part instanceof Set) return [...part];
+  if (part instanceof Map || part instanceof Set || ArrayBuffer.isView(part)) return [...(part as Iterable<unknown>)];
   return typeof part === 'bigint' ? String(part) : part;
 }
 

@@ -31,6 +31,8 @@ export class Stream {
   #streamed = new Map<string, Store<unknown>>();
   #running: AbortController | undefined;
   #isDue = false;
+  /** A stream lasts a millisecond for each subscription, or quick changes would end each before it has brought anything. */
+  #keptUntil = 0;
   /** True once a subscription of the present stream was refused. */
   #isBroken = false;
 
@@ -46,7 +48,7 @@ export class Stream {
       if (isUsed) this.#used.set(path, store);
       else if (this.#used.get(path) === store) this.#used.delete(path);
       this.#isBroken ||= store.end !== undefined;
-      if (!this.#isDue) setTimeout(() => this.#follow());
+      if (!this.#isDue) setTimeout(() => this.#follow(), Math.max(0, this.#keptUntil - performance.now()));
       this.#isDue = true;
     });
     this.#known.set(path, new WeakRef(store));
@@ -73,6 +75,7 @@ export class Stream {
     this.#running?.abort();
     for (const [path, store] of streamed) if (used.get(path) !== store) store.set(undefined);
     this.#streamed = new Map(used);
+    this.#keptUntil = performance.now() + used.size;
     if (used.size === 0) return this.#tell({ state: 'idle' });
     if (this.status.value?.state === 'idle') this.#tell({ state: 'connecting' });
     void this.#run((this.#running = new AbortController()).signal);

@@ -5,6 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { Observer, Subscription } from 'rxjs';
+import { ShardLost } from '../index.js';
 import type { User } from '../objects/index.js';
 import type { Exposure } from './exposing.js';
 import { jsonOf } from './output.js';
@@ -24,12 +25,12 @@ export interface Watcher {
   /** False while its client does not read. It must then {@link Feed.join} again. */
   wants(): boolean;
   show(frame: Frame): void;
-  /** Gets what `watch` has thrown. */
+  /** Gets what `watch` has thrown, or why the key has no more states. */
   fail(error: unknown): void;
 }
 
 /** The watchers of one key. */
-export class Feed implements Partial<Observer<unknown>> {
+export class Feed implements Observer<unknown> {
   /** Those that have had a state, and those that wait for a read. */
   readonly #live = new Set<Watcher>();
   readonly #joining = new Set<Watcher>();
@@ -53,11 +54,16 @@ export class Feed implements Partial<Observer<unknown>> {
     else this.#refresh();
   }
 
-  /** Subscribes again after a pause. */
-  error(): void {
+  /** A lost shard may come back. Any other error ends the subscriptions, unless a gateway that stops has ended them first. */
+  error(error: unknown): void {
     setTimeout(() => {
+      if (!(error instanceof ShardLost)) for (const watcher of [...this.#live, ...this.#joining]) watcher.fail(error);
       if (this.#isWatched) this.#following = this.exposure.source.changes(this.key).subscribe(this);
     }, retryMillis).unref();
+  }
+
+  complete(): void {
+    this.error(new Error(`the program has closed what ${this.path} shows`));
   }
 
   get #isWatched(): boolean {

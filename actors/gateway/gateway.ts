@@ -67,7 +67,8 @@ export function gateway<Api extends Record<string, Exposed>, Request = IncomingM
     app.removeAllContentTypeParsers();
     app.addContentTypeParser('*', async () => undefined);
     const sockets = new Set<Socket>();
-    app.server.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
+    for (const event of ['connection', 'secureConnection'])
+      app.server.on(event, (socket: Socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
     app.addHook('preClose', async () => {
       close();
       // clients open connections ahead of need, and the server would wait for their first request

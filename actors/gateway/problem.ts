@@ -48,7 +48,9 @@ export function unavailable(mayHaveTakenEffect = false): Problem {
 export function problemOfCall(error: unknown, listed: readonly string[] = []): Problem | undefined {
   if (error instanceof CallFailed) {
     const { code, mayHaveTakenEffect } = error;
-    if (code === 'conflict') return new Problem(code, 'this Idempotency-Key belongs to another call: use a new one');
+    // the other conflict is that of a method's own call: a new key would repeat what that has done
+    if (code === 'conflict' && !mayHaveTakenEffect)
+      return new Problem(code, 'this Idempotency-Key belongs to another call: use a new one');
     if (code === 'too-large') return new Problem(code, 'the arguments, the state or the result would be too large');
     return ['busy', 'timeout', 'unavailable', 'ended'].includes(code) ? unavailable(mayHaveTakenEffect) : undefined;
   }

@@ -1,7 +1,7 @@
 /** Serves a request, whichever framework has passed it on. See docs/wire.md. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Environment } from '../index.js';
-import type { User } from '../objects/index.js';
+import { CallFailed, type User } from '../objects/index.js';
 import { invalid } from '../common/checks.js';
 import { stackOf, thrownOf } from '../common/thrown.js';
 import { Budget, type Limits, Share } from './budget.js';
@@ -152,7 +152,10 @@ export class Server {
     const args = await validated(rules.input, sent);
     const caller = { user, idempotencyKey, fingerprint, isRepetition: 'idempotency-repeated' in request.headers };
     const result = await exposure.call(key, method, args, caller).catch((error: unknown) => {
-      throw problemOfCall(error, rules.errors) ?? this.#problemOf(error, `${name}.${method}`);
+      throw (
+        problemOfCall(error, rules.errors) ??
+        this.#problemOf(error, `${name}.${method}`, error instanceof CallFailed && error.mayHaveTakenEffect)
+      );
     });
     try {
       return result === undefined ? undefined : jsonOf(result);

@@ -131,5 +131,5 @@ function refusalOf(title: string, isConflict: boolean): CallFailed {
     );
   const remedy = 'derive them from its own arguments and ctx.id, or use ctx.send';
   const why = `with other arguments or in another order than in an earlier run, whose call has committed: ${remedy}`;
-  return new CallFailed('conflict', `a method has called ${title} ${why}`);
+  return new CallFailed('conflict', `a method has called ${title} ${why}`, true);
 }

@@ -13,6 +13,9 @@ import { tickMillis } from './sweeping.js';
 /** Why a call is refused. */
 export const tooManyRemembered = 'its shard remembers too many calls; try again later, or raise rememberBytesMax';
 
+/** The receipts of calls that have not committed belong to this owner, who gets only so much of the table. */
+const uncommitted = { owner: '\0uncommitted', share: 1 / 8 };
+
 /** The receipts of one shard. */
 export class Receipts {
   /** Those whose commits are not confirmed yet. */
@@ -28,7 +31,7 @@ export class Receipts {
     const [{ id, owner = '', isRepetition }, { key }, { receipts }] = [origin, activation, term.shared];
     const digest = origin.digest ?? digestOf(call, 12);
     const own = receipts?.byUser.get(owner);
-    const known = this.#drafted.get(id) ?? own?.calls.get(id);
+    const known = this.#drafted.get(id) ?? own?.calls.get(id) ?? receipts?.byUser.get(uncommitted.owner)?.calls.get(id);
     if (known?.digest === digest) return end({ answer: known.answer, effects: [] });
     if (known) {
       const why = `another call of ${kind.title(key)} has had this idempotency key: give each call its own`;
@@ -43,9 +46,12 @@ export class Receipts {
       const hasCommitted = error === undefined && effects.length + (calls?.effective ?? 0) > 0;
       // an earlier try must not commit behind this answer; but after the library's own refusals the caller tries again
       if (!hasCommitted && (!isRepetition || error?.name === 'CallFailed')) return end(outcome);
+      const taken = hasCommitted ? 0 : (term.shared.receipts?.byUser.get(uncommitted.owner)?.bytes ?? 0);
+      if (taken >= (uncommitted.share * rememberBytesMax) / kind.shards)
+        return end(coordinator.busy(key, tooManyRemembered));
       const receipt = { digest, answer, until: Math.ceil(rememberFor / tickMillis) };
       this.#drafted.set(id, receipt);
-      end({ answer, effects: [...effects, ['receipt', owner, id, receipt]] });
+      end({ answer, effects: [...effects, ['receipt', hasCommitted ? owner : uncommitted.owner, id, receipt]] });
       coordinator.whenConfirmed(() => this.#drafted.delete(id));
     });
   }

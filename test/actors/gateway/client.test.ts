@@ -1,12 +1,15 @@
 /** The client, against real gateways: calls, reads, subscriptions and their types. */
 import assert from 'node:assert';
 import { createServer } from 'node:http';
+import { setTimeout as nextTimer } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
-import { firstValueFrom, from, retry, tap } from 'rxjs';
+import { firstValueFrom, from, lastValueFrom, retry, tap } from 'rxjs';
 import { z } from 'zod';
 import { type ClientOptions, connect, GatewayError } from '../../../actors/client/index.js';
 import { expose, gateway } from '../../../actors/gateway/index.js';
+import { jsonOf } from '../../../actors/gateway/output.js';
+import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { eventually } from '../../harness/waiting.js';
 import { type Api, listening, startSite } from './site.js';
 
@@ -26,6 +29,9 @@ test('a call has its arguments, its user and its result, also with any text as a
   t.is(await ann.lists.of('k').count(5), 6);
   const odd = [new Map([['a', 1n]]), new Set([2]), Uint8Array.of(255)];
   t.deepEqual(await ann.lists.of('k').echo(odd), [[['a', '1']], [2], '/w==']);
+  const binary = [Uint8Array.of(255).buffer, new DataView(Uint8Array.of(0, 255).buffer, 1), Float64Array.of(1.5)];
+  t.deepEqual(await ann.lists.of('k').echo(binary), ['/w==', '/w==', [1.5]]);
+  t.is(jsonOf(binary), '["/w==","/w==",[1.5]]');
   t.is(await ann.lists.of('k').clear(), undefined);
   void [
     // @ts-expect-error -- an unlisted method
@@ -189,4 +195,39 @@ test('bad URLs, options and keys are refused at once', (t) => {
   t.throws(() => connect('http://host', { header: {} } as never), { message: /no option 'header'/ });
   t.throws(() => connect('http://host', { timeout: 0 }), { message: /timeout must be .*, not 0/ });
   t.throws(() => connect<Api>('http://host').lists.of(5 as never), { message: /key must be a string, not 5/ });
+});
+
+test('an undefined argument before another is refused, since it would arrive as null', async (t) => {
+  const [{ url }] = await startSite(t);
+  const add = clientOf(t, url).lists.of('k').add as (...args: unknown[]) => Promise<number>;
+  await t.throwsAsync(add(undefined, 5), { instanceOf: TypeError, message: /argument 0 is undefined/ });
+  t.is(await add('tea', undefined), 1);
+});
+
+test('a subscription whose states cannot be had ends with an error, and the log has the cause', async (t) => {
+  const [{ system, log, prices }] = await startSite(t);
+  const state = ({ key }: { key: string }): number => (key === 'broken' ? assert.fail('no state for this key') : 0);
+  const counters = spawnObjects(system, defineObject({ state, methods: { one: () => 1 } }), 'counters', { shards: 1 });
+  const exposed = { counters: expose(counters, { watch: (n) => n }), prices: expose(prices, { watch: (n) => n }) };
+  const api = gateway(system, { authenticate: 'public', expose: exposed });
+  const client = connect<typeof api>(`${await listening(t, createServer(api))}/api`);
+  t.teardown(client.close);
+  await t.throwsAsync(lastValueFrom(from(client.counters.of('broken').watch())), { code: 'failed' });
+  t.regex(JSON.stringify(log.lines), /no state for this key/);
+  const closing = from(client.prices.of('tea').watch()).pipe(tap(() => void prices.close()));
+  await t.throwsAsync(lastValueFrom(closing), { code: 'failed' });
+});
+
+test('subscriptions that change quickly do not begin a large stream anew each time', async (t) => {
+  const [{ url }] = await startSite(t);
+  let streams = 0;
+  const client = clientOf(t, url, 'ann', { headers: () => (streams++, { 'x-user': 'ann' }) });
+  const since = performance.now();
+  for (let i = 0; i < 300; i++) client.lists.of(`steady ${i}`).watch(() => undefined);
+  for (let i = 0; i < 50; i++) {
+    client.lists.of(`new ${i}`).watch(() => undefined);
+    await nextTimer();
+  }
+  await new Promise((resolve) => client.lists.of('last').watch(resolve));
+  t.true(streams <= 2 + (performance.now() - since) / 300, `${streams} streams`);
 });

@@ -6,6 +6,8 @@ import { expose, gateway } from '../../../actors/gateway/index.js';
 import { InvalidOption } from '../../../actors/index.js';
 import { eventually } from '../../harness/waiting.js';
 import { leftoversAt } from '../../verification/objects/leftovers.js';
+import { problemOfCall } from '../../../actors/gateway/problem.js';
+import { CallFailed } from '../../../actors/objects/index.js';
 import { ask, type Asked, outcomeOf, userOf, watching } from './asking.js';
 import { listening, startSite } from './site.js';
 
@@ -316,4 +318,20 @@ test('bad arguments of expose are refused with their value and a remedy', async 
   ];
   for (const [target, rules, message] of cases)
     t.throws(() => expose(target as never, rules as never), { instanceOf: InvalidOption, message }, String(message));
+});
+
+test('failed calls that claim to be repetitions leave room for all calls that commit', async (t) => {
+  const [{ url }] = await startSite(t, { authenticate: 'public', props: { shards: 1, rememberBytesMax: 64 * 1024 } });
+  const outcomes = new Set<string>();
+  for (let i = 0; i < 200; i++) {
+    const headers = { 'idempotency-key': `no ${i}`, 'idempotency-repeated': 'true' };
+    outcomes.add(await outcomeOf(`${url}/lists/fail?key=${i}`, { headers, body: '[true]' }));
+  }
+  t.deepEqual([...outcomes], ['422 refused', '503 unavailable']);
+  for (let i = 0; i < 100; i++) t.is(await outcomeOf(`${url}/lists/add?key=k`, keyed(`yes ${i}`, '["x"]')), '200');
+});
+
+test("only a reused idempotency key is a conflict for a client, not that of a method's own call", (t) => {
+  t.is(problemOfCall(new CallFailed('conflict', 'reused'))?.code, 'conflict');
+  t.is(problemOfCall(new CallFailed('conflict', 'other arguments than in an earlier run', true)), undefined);
 });

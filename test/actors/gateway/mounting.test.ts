@@ -1,7 +1,9 @@
 /** A gateway in `node:http`, Express and Fastify, beside the program's own routes. */
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { connect } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import test, { type ExecutionContext } from 'ava';
 import express from 'express';
 import fastify from 'fastify';
@@ -100,4 +102,17 @@ test('Fastify closes although a connection has never been used', async (t) => {
   t.teardown(() => void socket.destroy());
   await once(app.server, 'connection');
   await t.notThrowsAsync(Promise.all([app.close(), once(socket, 'close')]));
+});
+
+test('Fastify closes although a connection with TLS has never been used', async (t) => {
+  const [{ api }] = await startSite(t);
+  const request = 'req -x509 -newkey ed25519 -nodes -subj /CN=localhost -keyout - -out -'.split(' ');
+  const pem = execFileSync('openssl', request, { stdio: 'pipe' });
+  const app = fastify({ https: { key: pem, cert: pem } });
+  await app.register(api.fastify);
+  const port = Number(new URL(await app.listen({ host: '127.0.0.1', port: 0 })).port);
+  const socket = connectTls({ port, host: '127.0.0.1', servername: 'localhost', ca: pem }).on('error', () => undefined);
+  t.teardown(() => void socket.destroy());
+  await once(app.server, 'secureConnection');
+  await t.notThrowsAsync(Promise.all([app.close(), new Promise((resolve) => socket.resume().on('close', resolve))]));
 });
