@@ -1,7 +1,8 @@
 /**
  * Writes a directory that all later releases must open: `node dist/test/actors/disk/kept/main.js format-4`. The archive holds
  * the files of three killed nodes, and their state. Add an archive for each new format, and never replace one.
- * A name such as `shards-2` writes durable shards instead, `versions-4` actors with versions, `shared-5` shared logs, and `objects-3` objects.
+ * A name such as `shards-2` writes durable shards instead, `versions-4` actors with versions, `shared-5` shared logs, `objects-3` objects,
+ * and `forms-3` every stored form of objects.
  */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -9,6 +10,7 @@ import { join } from 'node:path';
 import { openStage, root } from '../../../harness/stage.js';
 import { salesOf, writeShops } from '../shops.js';
 import { writeComposing } from './composing.js';
+import { writeForms } from './forms.js';
 import { writeShards } from './shards.js';
 import { writeShared } from './shared.js';
 import { useTools } from './tools.js';
@@ -20,7 +22,13 @@ const [name] = process.argv.slice(2);
 if (name === undefined) throw new Error('give the name of the archive, such as format-2');
 const stage = openStage('kept');
 const [kind = ''] = name.split('-');
-const write = { shards: writeShards, versions: writeVersions, shared: writeShared, objects: writeObjects }[kind];
+const write = {
+  shards: writeShards,
+  versions: writeVersions,
+  shared: writeShared,
+  objects: writeObjects,
+  forms: writeForms,
+}[kind];
 const parts = await (write?.(stage.folder).then(() => [kind]) ?? writeGroups());
 const archive = execFileSync('tar', ['-czf', '-', '--owner=0', '--group=0', ...parts], { cwd: stage.folder });
 stage.clear(false);
