@@ -1,6 +1,7 @@
 /** The objects that errands call. Their `timeout` is short, so a slow method makes the calls behind it time out. */
 import { createHash } from 'node:crypto';
 import type { ObjectContext, ObjectDefinition, Objects } from '../../../actors/objects/index.js';
+import { book } from './booking.js';
 import type { Place } from './surroundings.js';
 import type { Entry } from './told.js';
 
@@ -15,6 +16,8 @@ export interface DeskMethods {
    * `luckyAt`, and for some values of `ctx.id`. So no second run takes back the call of a first, as rule B4 would let it.
    */
   relay(ctx: Context, id: string, to: string, luckyAt: number): Promise<string>;
+  /** Books a payment, or throws. */
+  pay(ctx: Context, id: string, amount: number): Promise<string>;
   /** Keeps the key to itself for so long. */
   hold(ctx: Context, millis: number): Promise<void>;
 }
@@ -44,6 +47,11 @@ export function deskOf(place: Place, desks: () => Desks): ObjectDefinition<Entry
         const isUnlucky = createHash('sha256').update(ctx.id).digest().readUInt8() < 100;
         await decide(ctx, 'relay', id, isUnlucky && clock() < luckyAt);
         return desks().of(to).enter(id);
+      },
+      async pay(ctx, id, amount) {
+        const booking = await book(place, id, amount);
+        ctx.state.push(booking);
+        return booking.mark;
       },
       hold: (_, millis) => io(millis),
     },

@@ -115,7 +115,8 @@ export class Errands {
   }
 }
 
-function endOf(error: unknown): TryEnd {
+/** How a try has ended that has rejected with this. */
+export function endOf(error: unknown): TryEnd {
   if (error instanceof CallFailed) return { end: error.mayHaveTakenEffect ? 'unknown' : 'refused', code: error.code };
   const { mark } = error as { mark?: string };
   return mark === undefined ? { end: 'broken', code: String(error) } : { end: 'thrown', mark };

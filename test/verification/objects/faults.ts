@@ -13,7 +13,18 @@ type Fault = (world: World) => Promise<void>;
 /** Waits for a node that has just begun or ended a method, or has just been told something. */
 async function aim(world: World): Promise<string> {
   const { domain, random, told } = world;
-  const kind = pick(random, ['run', 'run', 'return', 'return', 'confirmed', 'result', 'state', 'event', 'tried']);
+  const kind = pick(random, [
+    'run',
+    'run',
+    'return',
+    'return',
+    'confirmed',
+    'result',
+    'state',
+    'event',
+    'tried',
+    'pay',
+  ]);
   await world.burst();
   world.call();
   const [from, end] = [told.length, domain.now + 200];

@@ -1,6 +1,7 @@
 /** The objects of the workload. No two runs of a method do the same: chance picks their pauses, errors and effects. */
 import type { ObjectContext, ObjectDefinition, Objects } from '../../../actors/objects/index.js';
 import { type Errand, type Errands, rootKeys } from './errand.js';
+import { book } from './booking.js';
 import type { Place } from './surroundings.js';
 import type { Call, Effect, Seen, Verb } from './told.js';
 
@@ -32,6 +33,10 @@ export interface Methods {
   insist(ctx: Context, errand: Errand): Promise<void>;
   /** Makes the send or timer that is the root of an errand. */
   post(ctx: Context, errand: Errand): void;
+  /** Books a payment, or throws. Gives or throws the mark of its run. */
+  pay(ctx: Context, id: string, amount: number): Promise<string>;
+  /** Changes nothing itself, and awaits the payment at the object `to`. */
+  forward(ctx: Context, id: string, amount: number, to: string): Promise<string>;
 }
 
 /** What the methods need of their process. */
@@ -94,6 +99,12 @@ export function definitionOf(home: Home, release: number): ObjectDefinition<Stat
         const mark = await home.errands.run(errand);
         marksIn(ctx.state, release).push(mark);
       },
+      async pay(ctx, id, amount) {
+        const booking = await book(home, id, amount);
+        marksIn(ctx.state, release).push(JSON.stringify(booking));
+        return booking.mark;
+      },
+      forward: (_, id, amount, to) => home.objects.of(to).pay(id, amount),
       post(ctx, errand) {
         if (errand.how === 'timer') ctx.after(home.pick([0, 5, 200]), this).insist(errand);
         else ctx.send(home.objects.of(home.pick(rootKeys))).insist(errand);

@@ -4,6 +4,7 @@ import { createRandom, fork } from '../../../transport/simulation/random.js';
 import { faultsIn, figuresOf } from './checker/check.js';
 import { storm } from './faults.js';
 import { leftoversAt } from './leftovers.js';
+import { bookingsAt } from './payment.js';
 import { planOf } from './plan.js';
 import type { Evidence } from './told.js';
 import { World } from './world.js';
@@ -30,6 +31,7 @@ export async function play(seed: number, hasVoters = false): Promise<{ world: Wo
 
 async function judge(world: World): Promise<string | undefined> {
   const { domain, counts } = world;
+  world.payers.repeatAll();
   await domain.advance(sweptMillis);
   // a call would end its node's session, and so hide one that was left behind
   const leftovers = leftoversIn(world, 'after the faults');
@@ -60,8 +62,9 @@ async function evidenceOf(world: World): Promise<Evidence> {
   const { domain, told, outages, running } = world;
   const histories = await domain.until(domain.nodes[0]!.actors.histories());
   const errands = await domain.until(domain.nodes[0]!.actors.errandCommits());
-  world.story.push(`${domain.now.toFixed(3)} == committed: ${JSON.stringify({ histories, errands })}`);
-  return { told, outages, histories, errands, living: running.map((node) => world.labelOf(node)) };
+  const bookings = await domain.until(bookingsAt(domain.nodes[0]!.actors));
+  world.story.push(`${domain.now.toFixed(3)} == committed: ${JSON.stringify({ histories, errands, bookings })}`);
+  return { told, outages, histories, errands, bookings, living: running.map((node) => world.labelOf(node)) };
 }
 
 /** The plan, and the faults and all that was told among the lines of the log. */

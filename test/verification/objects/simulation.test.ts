@@ -16,6 +16,9 @@ for (const [seed, hasVoters] of [
       'nested: answered',
       'errands: with several runs',
       'tries: thrown',
+      'payments: entered again at another process',
+      'payments: answered while another try was in doubt',
+      'payments: refused (conflict)',
       'runs that another process has repeated',
     ])
       t.true(world.counts.has(what), what);

@@ -85,12 +85,25 @@ export type ErrandWord =
       readonly contextId: string;
     };
 
+/** What is told of a try of the payment `id`. Its `amount` is the argument in which tries may differ. */
+export type PaymentWord =
+  | {
+      readonly event: 'pay';
+      readonly id: string;
+      readonly ticket: string;
+      readonly amount: number;
+      readonly isRepetition: boolean;
+      readonly isRelayed: boolean;
+    }
+  | ({ readonly event: 'paid'; readonly ticket: string } & TryEnd);
+
 /** What a process tells. A `watcher` subscribes to both the states and the events of a key. */
 export type Word =
   | Call
   | Result
   | Run
   | ErrandWord
+  | PaymentWord
   | { readonly event: 'return'; readonly mark: string; readonly effects: readonly Effect[] }
   | { readonly event: 'confirmed'; readonly key: string; readonly seen: Seen }
   | { readonly event: 'subscribe'; readonly watcher: string; readonly key: string }
@@ -121,6 +134,11 @@ export interface Entry {
   readonly mark: string;
 }
 
+/** What the payment `id` leaves at its object. */
+export interface Booking extends Entry {
+  readonly amount: number;
+}
+
 /** What has committed of the errands: the marks of their roots' runs, and their entries. */
 export interface ErrandCommits {
   readonly roots: readonly string[];
@@ -133,6 +151,8 @@ export interface Evidence {
   readonly told: readonly Told[];
   readonly histories: Histories;
   readonly errands: ErrandCommits;
+  /** Only a run with payments has these. */
+  readonly bookings?: readonly Booking[];
   readonly outages: readonly Outage[];
   /** The processes that run at the end. */
   readonly living: readonly string[];

@@ -106,7 +106,7 @@ export class Workload implements Home {
 
   /** Reads what has committed. It is whole only while nothing is under way. */
   async histories(): Promise<Histories> {
-    const [archived = [], ...present] = await Promise.all([archive, ...this.keys].map((key) => this.#marksOf(key)));
+    const [archived = [], ...present] = await Promise.all([archive, ...this.keys].map((key) => this.marksOf(key)));
     const removedOf = (key: string): string[] =>
       archived.flatMap((line) => (line.startsWith(`${key} `) ? line.slice(key.length + 1) : []));
     return Object.fromEntries(this.keys.map((key, i) => [key, [...removedOf(key), ...present[i]!]]));
@@ -114,7 +114,7 @@ export class Workload implements Home {
 
   /** Reads what has committed of the errands. */
   async errandCommits(): Promise<ErrandCommits> {
-    const roots = await Promise.all(rootKeys.map((key) => this.#marksOf(key)));
+    const roots = await Promise.all(rootKeys.map((key) => this.marksOf(key)));
     return { roots: roots.flat(), entries: await this.errands.entries() };
   }
 
@@ -125,13 +125,14 @@ export class Workload implements Home {
     (errand.how === 'call' ? ref.insist(errand) : ref.post(errand)).then(end, end);
   }
 
-  #marksOf(key: string): Promise<string[]> {
+  /** Reads the marks in the state of a key. */
+  marksOf(key: string): Promise<string[]> {
     return read(this.objects.of(key), (state) => marksIn(state, this.program.release), { linearizable: true });
   }
 
   #make(how: Call['how'], key: string, order: Order): Promise<Pick<Result, 'mark' | 'seen'>> {
     const ref = this.objects.of(key);
-    if (how === 'read') return this.#marksOf(key).then((marks) => ({ seen: marks.at(-1) ?? null }));
+    if (how === 'read') return this.marksOf(key).then((marks) => ({ seen: marks.at(-1) ?? null }));
     return how === 'multicast' ? multicast(ref, ['act', order]).delivered.then(() => ({})) : ref.act(order);
   }
 

@@ -5,6 +5,7 @@ import { environment, leaveDomain, readiness } from '../../../actors/index.js';
 import { TestDomain } from '../../../actors/testkit/domain.js';
 import { between, fork, integer, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
 import { placementOf } from '../../actors/sharding/kit.js';
+import { Payers } from './payers.js';
 import type { Plan } from './plan.js';
 import type { Outage, Told } from './told.js';
 import { Workload } from './workload.js';
@@ -16,6 +17,7 @@ export class World {
   readonly told: Told[] = [];
   readonly outages: Outage[] = [];
   readonly domain: TestDomain<Workload>;
+  readonly payers: Payers;
   /** The hosts that run when all is well. */
   hosts: readonly string[];
   /** The release of each node that starts from now on. */
@@ -31,6 +33,7 @@ export class World {
   ) {
     this.hosts = plan.hosts;
     this.release = plan.release;
+    this.payers = new Payers(this, fork(random));
     const groups = { directory: 'data', ...(plan.hasVoters && { voters: this.roster.length }) };
     this.domain = new TestDomain({ seed, groups, spawn: (system, node) => this.#spawn(system, node) });
   }
@@ -61,6 +64,11 @@ export class World {
     return this.domain.nodes.map(({ name }) => name);
   }
 
+  /** The processes that can make calls. */
+  get able(): Workload[] {
+    return this.domain.nodes.flatMap(({ actors, isPaused }) => (isPaused || actors.isLeaving ? [] : actors));
+  }
+
   labelOf(node: string): string {
     return this.domain.node(node).actors.program.label;
   }
@@ -77,10 +85,11 @@ export class World {
     this.outages.push({ processes, from: this.domain.now, until: Infinity });
   }
 
-  /** Lets some node make a few calls. */
+  /** Lets some node make a few calls, and the payers some tries. */
   call(): void {
-    const able = this.domain.nodes.filter(({ actors, isPaused }) => !isPaused && !actors.isLeaving);
-    if (able.length > 0) pick(this.random, able).actors.step();
+    const { able } = this;
+    if (able.length > 0) pick(this.random, able).step();
+    this.payers.step();
   }
 
   /** Makes calls in quick succession, so that the next fault meets them on their way. */

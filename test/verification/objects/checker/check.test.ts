@@ -174,3 +174,42 @@ for (const [i, [violation, marks, lines]] of errandStories.entries()) {
     if (violation) t.regex(faults[0]!, violation);
   });
 }
+
+/** A try of the payment `p`, with its mark or its code. */
+const pay = (amount: number, end: TryEnd['end'] | 'open', detail = '', isRepetition = false) => {
+  const how = end === 'entered' || end === 'thrown' ? { mark: detail } : { code: detail };
+  return (ticket: string): Line[] => [
+    { event: 'pay', id: 'p', ticket, amount, isRepetition, isRelayed: false },
+    ...(end === 'open' ? [] : [{ event: 'paid', ticket, end, ...how } as const]),
+  ];
+};
+const [paid, lost] = [pay(1, 'entered', 'x'), pay(1, 'unknown', 'timeout')];
+
+/** The one violation, or null; the marks of the bookings, all of the amount 1; the tries, one after the other. */
+const paymentStories: readonly (readonly [RegExp | null, string, ReturnType<typeof pay>[]])[] = [
+  [null, 'x', [pay(1, 'thrown', 'w'), lost, paid, pay(2, 'refused', 'conflict'), paid]],
+  [null, '', [lost, pay(1, 'thrown', 'w', true), pay(1, 'thrown', 'w')]],
+  [/^ONCE.*x and y/, 'x y', [lost, pay(1, 'entered', 'y', true)]],
+  [/^KEPT/, '', [paid]],
+  [/^ANSWER/, 'x', [paid, pay(1, 'thrown', 'w')]],
+  [/^ANSWER/, '', [pay(1, 'thrown', 'v', true), pay(1, 'thrown', 'w')]],
+  [/^CONFLICT/, 'x', [lost, pay(2, 'entered', 'x', true)]],
+  [/^CONFLICT/, 'x', [paid, pay(2, 'thrown', 'w')]],
+  [/^REFUSED.*repetition/, 'x', [lost, pay(1, 'thrown', 'w', true)]],
+  [/^REFUSED.*each/, 'x', [pay(1, 'refused', 'timeout')]],
+  [/^SERVED.*no other/, '', [pay(1, 'refused', 'conflict')]],
+  [/^SERVED.*no other/, 'x', [paid, pay(2, 'refused', 'conflict'), pay(1, 'refused', 'conflict')]],
+  [/^SERVED.*not ended/, '', [pay(1, 'open')]],
+  [/^SERVED.*failed/, '', [pay(1, 'broken')]],
+];
+
+for (const [i, [violation, marks, tries]] of paymentStories.entries()) {
+  test(`payment ${i + 1}: ${violation?.source ?? 'sound'}`, (t) => {
+    const told = tries.flatMap((each, n) => each(`t${n}`)).map((line, time) => ({ process: 'p', ...line, time }));
+    const bookings = marks.split(' ').flatMap((mark) => (mark ? { id: 'p', mark, amount: 1 } : []));
+    const errands = { roots: [], entries: [] };
+    const faults = faultsIn({ told, histories: {}, errands, bookings, outages: [], living: ['p'] });
+    t.is(faults.length, violation ? 1 : 0, faults.join('\n'));
+    if (violation) t.regex(faults[0]!, violation);
+  });
+}

@@ -5,6 +5,7 @@ import { faultsInErrands, happeningsInErrands } from './errands.js';
 import { faultsInEvents } from './events.js';
 import { Facts } from './facts.js';
 import { faultsInOrder } from './order.js';
+import { faultsInPayments, happeningsInPayments } from './payments.js';
 
 /** No fault explains these. */
 const misuses = ['conflict', 'cycle', 'unknown', 'too-large', 'TypeError'];
@@ -35,6 +36,7 @@ const checks = [
   faultsInEvents,
   faultsInService,
   faultsInErrands,
+  faultsInPayments,
 ];
 
 /** The violations, each with the name of its property first. What is still under way counts as one. */
@@ -61,6 +63,6 @@ export function figuresOf(evidence: Evidence): Map<string, number> {
   for (const { id, process } of runs.values())
     if ((commits.get(id)?.process ?? process) !== process) count('runs that another process has repeated');
   for (const { event } of evidence.told) if (['state', 'event', 'gap'].includes(event)) count(`watched: ${event}`);
-  for (const what of happeningsInErrands(evidence)) count(what);
+  for (const what of [...happeningsInErrands(evidence), ...happeningsInPayments(evidence)]) count(what);
   return figures;
 }
