@@ -1,5 +1,5 @@
 /**
- * The methods of docs/verification.md. `npm run verify` starts one of them, and .ci/runner.mjs runs the steps of all.
+ * The methods of docs/internals/verification.md. `npm run verify` starts one of them, and .ci/runner.mjs runs the steps of all.
  *
  * A method has:
  * - `what`: its line in the help.

@@ -98,7 +98,7 @@ function checkMulticast(options: MulticastOptions): void {
  * A keyed actor is read from this process's replica of its shard. Without one, the process fetches a copy of the state.
  *
  * `f` gets the state itself, not a copy. Do not change it: write `[...list].sort()`, not `list.sort()`. Such a change
- * does not get into the replica, and the log reports it as an error (docs/state.md).
+ * does not get into the replica, and the log reports it as an error (docs/actors.md).
  *
  * Rejects with {@link NotAMember} if the member leaves or is excluded first, with {@link WouldDeadlock} inside the
  * group's own function, with whatever `f` throws, and, if `linearizable`, with {@link GroupWedged}.

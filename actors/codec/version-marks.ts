@@ -1,4 +1,4 @@
-/** How processes, states and logs tell their version. docs/disk-format.md describes the bytes. */
+/** How processes, states and logs tell their version. docs/internals/disk-format.md describes the bytes. */
 import { NotDecodable } from '../types/errors.js';
 import { decode } from './decoder.js';
 import { encode } from './encoder.js';

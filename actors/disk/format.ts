@@ -1,5 +1,5 @@
 /**
- * The on-disk encoding of file headers, checksummed records and a log's synced offset. docs/disk-format.md describes
+ * The on-disk encoding of file headers, checksummed records and a log's synced offset. docs/internals/disk-format.md describes
  * it.
  */
 import { crc32 } from '../../transport/encryption/crc32.js';

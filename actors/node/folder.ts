@@ -3,7 +3,7 @@
  *
  * The node syncs its votes before it sends anything that depends on them (P1). The nodes of a machine share a
  * directory, with one folder each. A starting node takes over the vote files of the dead nodes there, and answers as
- * their acceptor (P6). So the domain recovers after a restart (P5). The rules are in docs/protocol.md.
+ * their acceptor (P6). So the domain recovers after a restart (P5). The rules are in docs/internals/protocol.md.
  */
 import { dirname } from 'node:path';
 import { inheritEvery } from '../../lib/limits.js';

@@ -1,4 +1,4 @@
-/** The hooks for a layer in which one holder does the work of a shard, as that of objects: see docs/layers.md. */
+/** The hooks for a layer in which one holder does the work of a shard, as that of objects: see docs/internals/layers.md. */
 
 /**
  * A message of a {@link Connection}.

@@ -1,5 +1,5 @@
 /**
- * The records in the log of a durable group. docs/disk-format.md describes their bytes.
+ * The records in the log of a durable group. docs/internals/disk-format.md describes their bytes.
  *
  * A log is a single `blank` record, or it begins with `start`. Then come the chunks of one snapshot, and the views and
  * messages that follow the snapshot. Chunks may stand between those, because the snapshot is written beside the

@@ -7,7 +7,7 @@
  * (multicasts, point-to-point messages, states) under the group key. It leaves the membership protocol's messages
  * alone, so membership never waits for a key.
  *
- * docs/protocol.md states the rules, K1 to K9:
+ * docs/internals/protocol.md states the rules, K1 to K9:
  *
  * - An *epoch* begins with each configuration that drops a node (K1), and has that configuration's number. So all nodes
  *   agree on it.

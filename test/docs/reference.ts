@@ -1,5 +1,5 @@
 /** The examples in the docstrings: each export of the package has one, and each is a program that the compiler takes. So is the README's code. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
@@ -24,62 +24,11 @@ declare const handlers: TransportHandlers;
 declare const key: Key;
 `;
 
-/** What the code of each guide has around it, where the text says so or a reader can guess it. */
-const aroundGuides: Readonly<Record<string, string>> = {
-  'backups.md': 'declare const system: Ref<unknown>;',
-  'composing.md': `
-    type Step = { readonly type: 'place' | 'expire' | 'paid'; readonly id: string };
-    type Orders = ReadonlyMap<string, string>;
-    declare const system: Ref<unknown>;
-    declare const stock: GroupRef<{ readonly type: 'reserve'; readonly id: string; readonly replyTo: Ref<Step> }>;
-    declare const next: (state: Orders, msg: Step) => Orders;
-    declare const initialState: Orders;`,
-  'cuts.md': '',
-  'disk.md': '',
-  'errors.md': 'declare const stock: GroupRef<{ readonly sku: string; readonly n: number }>;',
-  'gateway.md': `
-    type Bid = { readonly args: [number]; readonly result: boolean };
-    type Api = Gateway<{ auctions: Exposed<true, { price: number; isMine: boolean }, { bid: Bid }> }>;
-    declare const system: Ref<unknown>;
-    declare const client: GatewayClient<Api>;
-    declare const userOf: (request: unknown) => User | undefined;`,
-  'guarantees.md': 'declare const system: Ref<unknown>;',
-  'inspector.md': around,
-  'metrics.md': 'declare const system: Ref<unknown>;',
-  'moving.md': '',
-  'objects.md': 'declare const system: Ref<unknown>;',
-  'quorum.md': '',
-  'refs.md': `
-    type Desk = Ref<{ readonly order: string; readonly replyTo: Ref<number> }>;
-    declare const system: Ref<unknown>;
-    declare const offices: GroupRef<{ readonly name: string; readonly desk: Desk }, unknown>;
-    declare const state: Readonly<Record<string, { readonly desk: Desk }>>;
-    declare const order: string;
-    declare const price: (order: string) => number;`,
-  'running.md': `
-    import { setTimeout } from 'node:timers/promises';
-    declare const system: Ref<unknown>;
-    declare const server: { close(): void };`,
-  'security.md': 'declare const key: Key;',
-  'state.md': `
-    type Page = readonly string[];
-    declare class Store { freeze(): Copy; insert(page: Page): void; }
-    declare class Copy { pages(): AsyncIterable<Page>; close(): void; }
-    declare const system: Ref<unknown>;
-    declare const openStore: () => Store;
-    declare const apply: (store: Store, order: string) => Store;`,
-  'testing.md': `
-    declare const domain: TestDomain<unknown>;
-    declare const ref: GroupRef<string>;
-    declare const message: string;
-    declare const question: string;
-    declare const seen: readonly string[];
-    declare const spawn: (system: Ref<unknown>) => unknown;`,
-  'transports.md': '',
-  ...Object.fromEntries(
-    readdirSync(path.join(root, 'docs/tools')).map((page) => [`tools/${page}`, 'declare const system: Ref<unknown>;']),
-  ),
-};
+/** What the code of a guide has around it, where the text says so or a reader can guess it. */
+function aroundGuide(page: string): string {
+  const file = path.join(root, 'test/docs/around', page.replace(/md$/, 'txt'));
+  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+}
 
 /** The module that the guide on testing tests. */
 const stockModule = `
@@ -205,12 +154,19 @@ test('every example compiles', (t) => {
 });
 
 test('the code of the guides compiles', (t) => {
-  const pieces = Object.entries(aroundGuides).flatMap(([page, around]) => {
-    const text = readFileSync(path.join(root, 'docs', page), 'utf8');
-    const found = [...text.matchAll(/^```ts\n([^]*?)^```$/gm)];
-    t.true(found.length > 0, `${page} has no code`);
-    return found.map(([, code = ''], i) => [path.join(root, `${page}-${i}.ts`), moduleOf(code, around)] as const);
+  const pages = readdirSync(path.join(root, 'docs'), { recursive: true, encoding: 'utf8' });
+  // a test runs the files of the tutorial, and compiles them together
+  const guides = pages.filter((page) => /^(internals\/)?[\w-]+\.md$/.test(page) && page !== 'tutorial.md');
+  const pieces = guides.flatMap((page) => {
+    const found = [...readFileSync(path.join(root, 'docs', page), 'utf8').matchAll(/^```(\w*)\n([^]*?)^```$/gm)];
+    for (const [, language] of found) t.notRegex(language ?? '', /^(|[cm]?js|javascript|typescript)$/, `${page}: write ts`);
+    return found
+      .filter(([, language]) => language === 'ts')
+      .map(([, , code = ''], i) => {
+        return [path.join(root, `${path.basename(page)}-${i}.ts`), moduleOf(code, aroundGuide(page))] as const;
+      });
   });
+  t.true(pieces.length > 40);
   t.deepEqual(faultsOf(new Map([...pieces, [path.join(root, 'stock.ts'), stockModule]])), []);
 });
 

@@ -40,6 +40,6 @@ test('the tests of upgrades know each release', (t) => {
 test('the lock file, the command line and the name of the packed file in the manual have this version', (t) => {
   t.like(JSON.parse(read('package-lock.json')), { version, packages: { '': { version } } });
   t.is(execFileSync(process.execPath, [cli, '--version'], { encoding: 'utf8' }).trim(), version);
-  const manual = ['README.md', 'docs/running.md', 'docs/kubernetes.md'].map(read).join('\n');
+  const manual = ['README.md', 'docs/running.md', 'docs/deploying.md'].map(read).join('\n');
   t.deepEqual([...new Set(manual.match(/nact-groups-[\d.]+tgz/g))], [`nact-groups-${version}.tgz`]);
 });

@@ -1,7 +1,7 @@
 /**
  * The system state in a transfer or a snapshot. It goes in chunks of its own, *pages*, before the first chunk of the
  * user's state. A chunk begins with four bytes that no head of a state has (../state-head.ts). The next byte is 1 if the
- * page goes on in the next chunk. A page is the CBOR of `[kind, rows]`; docs/disk-format.md lists the rows.
+ * page goes on in the next chunk. A page is the CBOR of `[kind, rows]`; docs/internals/disk-format.md lists the rows.
  *
  * Release 0.3.0 refuses a kind that it does not know, but ignores further cells. So a page of a later kind stands behind
  * an empty page: `[1, [], kind, rows]`.

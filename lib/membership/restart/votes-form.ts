@@ -1,4 +1,4 @@
-/** The binary form of an acceptor's persistent state. docs/disk-format.md describes it. */
+/** The binary form of an acceptor's persistent state. docs/internals/disk-format.md describes it. */
 import type { Incarnation } from '../../ids.js';
 import { inheritedIncarnationsMax, nodesMax } from '../../limits.js';
 import { Reader, Writer } from '../../wire/bytes.js';

@@ -12,7 +12,7 @@ test('a night, the release check and the manual have every method', (t) => {
   t.true(methods.includes('sim'));
   for (const tier of ['nightly', 'release-check'])
     t.deepEqual(namesIn(node(`.ci/${tier}.mjs`, '--list'), /(?<=^npm run verify -- )\w+/gm), methods);
-  const [table = ''] = readFileSync(`${root}/docs/verification.md`, 'utf8').split('\n## ');
+  const [table = ''] = readFileSync(`${root}/docs/internals/verification.md`, 'utf8').split('\n## ');
   t.deepEqual(namesIn(table, /(?<=^\| `)\w+/gm), methods);
 });
 

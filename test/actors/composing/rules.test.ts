@@ -1,5 +1,5 @@
 /**
- * One scenario for each part of the rules M1 to M9 in docs/protocol.md. `npm run verify -- mutants composing` takes
+ * One scenario for each part of the rules M1 to M9 in docs/internals/protocol.md. `npm run verify -- mutants composing` takes
  * each part out, and its scenario must fail.
  */
 import test, { type ExecutionContext } from 'ava';

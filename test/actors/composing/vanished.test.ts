@@ -1,4 +1,4 @@
-/** Rule M9 of docs/protocol.md: a target forgets the counters of a source only if that can never repeat a send. */
+/** Rule M9 of docs/internals/protocol.md: a target forgets the counters of a source only if that can never repeat a send. */
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { hostOf, memberOf } from '../../../actors/host/registry.js';

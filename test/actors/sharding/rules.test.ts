@@ -1,4 +1,4 @@
-/** Scenarios for the rules Z1 to Z7 of docs/protocol.md. Some follow public reports of what went wrong elsewhere. */
+/** Scenarios for the rules Z1 to Z7 of docs/internals/protocol.md. Some follow public reports of what went wrong elsewhere. */
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { ask, groupRef, GroupRefused, leave, leaveDomain, multicast, read, ShardLost } from '../../../actors/index.js';

@@ -1,6 +1,6 @@
 /**
  * `npm run verify -- chaos [--only NAME]... [--minutes M] [--short] [--times N] [--seed S] [--no-voters] [--write] [--json]`: what goes wrong with real processes on
- * real networks, and what comes of it, as a table, or as one JSON object; `--write` puts a summary into docs/verification.md.
+ * real networks, and what comes of it, as a table, or as one JSON object; `--write` puts a summary into docs/internals/verification.md.
  *
  * The scenarios `history-*` treat the library as a black box: see `black-box/run.ts`. `--seed` gives their first seed, and
  * `--no-voters` sets their machines up with `minimumNodes` alone, which does not keep the promise that they check.
@@ -23,7 +23,7 @@ import { inMB, inWords, play, short, type Length, type Row } from './play.js';
 import type { Scenario } from './scenario.js';
 import { scenarios } from './scenarios.js';
 
-const page = path.join(root, 'docs/verification.md');
+const page = path.join(root, 'docs/internals/verification.md');
 /** All scenarios together take so long, each its part: of that, so much is left when traces are checked. */
 const minutesDefault = 60;
 const played = 0.85;

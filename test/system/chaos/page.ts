@@ -1,5 +1,5 @@
 /**
- * The figures of a run in docs/verification.md: the scenarios that readers ask about, and what all of them came to.
+ * The figures of a run in docs/internals/verification.md: the scenarios that readers ask about, and what all of them came to.
  * The command itself prints every scenario.
  */
 import { readFileSync, writeFileSync } from 'node:fs';

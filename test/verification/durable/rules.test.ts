@@ -1,4 +1,4 @@
-/** The situation behind each of the rules P1 to P10 in docs/protocol.md. */
+/** The situation behind each of the rules P1 to P10 in docs/internals/protocol.md. */
 import { leaveDomain } from '../../../actors/index.js';
 import { beginRejoin } from '../../../actors/member/lifecycle.js';
 import { confirms, lose, reach, scenario } from './scenario.js';

@@ -1,5 +1,5 @@
 /**
- * `npm run verify -- explore [options]`: looks at every order of events in a small world (see docs/verification.md), and prints how many
+ * `npm run verify -- explore [options]`: looks at every order of events in a small world (see docs/internals/verification.md), and prints how many
  * states there were. What must not be ends it: the way there is printed as a scenario, which is played to see that it shows it.
  * Exit status 0 only if the search came to its end and found nothing.
  *

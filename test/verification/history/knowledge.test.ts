@@ -1,4 +1,4 @@
-/** Only knowledge justifies forgetting: the scenarios of J14, Q2, Q5 and Q8 in docs/protocol.md, as callers see them. */
+/** Only knowledge justifies forgetting: the scenarios of J14, Q2, Q5 and Q8 in docs/internals/protocol.md, as callers see them. */
 import test from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
 import { domain as domainOf, DomainRefused, ready } from '../../../actors/index.js';

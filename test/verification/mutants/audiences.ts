@@ -1,4 +1,4 @@
-/** The mutants of the rules of audiences: see A1 to A4 in docs/protocol.md. */
+/** The mutants of the rules of audiences: see A1 to A4 in docs/internals/protocol.md. */
 import type { Mutant } from './list.js';
 
 const foundBy = 'lib/group/audiences';

@@ -1,4 +1,4 @@
-/** The mutants of backups: see P12 and P13 in docs/protocol.md. */
+/** The mutants of backups: see P12 and P13 in docs/internals/protocol.md. */
 import type { Mutant } from './list.js';
 
 /** `npm run verify -- mutants actors/backup` tries them. */

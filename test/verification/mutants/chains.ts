@@ -1,4 +1,4 @@
-/** The mutants of the rule of chains: see S7 in docs/protocol.md. */
+/** The mutants of the rule of chains: see S7 in docs/internals/protocol.md. */
 import type { Mutant } from './list.js';
 
 /** `npm run verify -- mutants S7` tries them. */

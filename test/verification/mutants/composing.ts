@@ -1,4 +1,4 @@
-/** The mutants of sends and timers: see M1 to M12 in docs/protocol.md. */
+/** The mutants of sends and timers: see M1 to M12 in docs/internals/protocol.md. */
 import type { Mutant } from './list.js';
 
 /** `npm run verify -- mutants composing` tries them. */

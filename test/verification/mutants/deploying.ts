@@ -1,4 +1,4 @@
-/** The mutants of versions and of the comparison of replicas: see U1 to U6 in docs/protocol.md. */
+/** The mutants of versions and of the comparison of replicas: see U1 to U6 in docs/internals/protocol.md. */
 import type { Mutant } from './list.js';
 
 /** `npm run verify -- mutants deploying` tries them. */

@@ -1,4 +1,4 @@
-/** The mutants of a gateway's guards: see B7 in docs/protocol.md, and docs/gateway.md. */
+/** The mutants of a gateway's guards: see B7 in docs/internals/protocol.md, and docs/gateway.md. */
 import type { Mutant } from './list.js';
 
 /** `npm run verify -- mutants actors/gateway/` tries them. */

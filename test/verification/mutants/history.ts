@@ -1,4 +1,4 @@
-/** The mutants of the rules that keep one history: see "One history" in docs/protocol.md. */
+/** The mutants of the rules that keep one history: see "One history" in docs/internals/protocol.md. */
 import type { Mutant } from './list.js';
 
 const foundBy = 'verification/history/rules';

@@ -1,4 +1,4 @@
-/** The mutants of the rules of leases: see "Leases" in docs/protocol.md. */
+/** The mutants of the rules of leases: see "Leases" in docs/internals/protocol.md. */
 import type { Mutant } from './list.js';
 
 const foundBy = 'verification/history/leases';

@@ -8,7 +8,7 @@
 
 export interface Mutant {
   readonly name: string;
-  /** The rule it breaks, by its number in docs/protocol.md. */
+  /** The rule it breaks, by its number in docs/internals/protocol.md. */
   readonly rule: string;
   /** What goes wrong without the idea. */
   readonly why: string;

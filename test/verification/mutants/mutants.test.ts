@@ -47,8 +47,8 @@ for (const mutant of [...mutants, ...toolMutants, ...burstMutants]) {
   });
 }
 
-test('each mutant breaks a rule of docs/protocol.md, and no two have one name', (t) => {
-  const protocol = readFileSync(new URL('../../../../docs/protocol.md', import.meta.url), 'utf8');
+test('each mutant breaks a rule of docs/internals/protocol.md, and no two have one name', (t) => {
+  const protocol = readFileSync(new URL('../../../../docs/internals/protocol.md', import.meta.url), 'utf8');
   const stated = new Set(
     [...protocol.matchAll(/^- \*\*([ABDJEKSOFTLRVWPXQHNMZU]\d+)\.\*\*/gm)].map(([, rule]) => rule),
   );

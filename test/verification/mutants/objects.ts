@@ -1,4 +1,4 @@
-/** The mutants of objects, terms and watchers: see B1 to B7, Z12 and Z13 in docs/protocol.md. */
+/** The mutants of objects, terms and watchers: see B1 to B7, Z12 and Z13 in docs/internals/protocol.md. */
 import type { Mutant } from './list.js';
 
 /** `npm run verify -- mutants actors/objects/` tries them. */

@@ -1,4 +1,4 @@
-/** The mutants of keyed actors, and of requests to many groups: see Z1 to Z10, T8, T9 and R1 to R6 in docs/protocol.md. */
+/** The mutants of keyed actors, and of requests to many groups: see Z1 to Z10, T8, T9 and R1 to R6 in docs/internals/protocol.md. */
 import type { Mutant } from './list.js';
 
 /** `npm run verify -- mutants sharding/ requests-apart` tries them. */

@@ -1,6 +1,6 @@
 /**
  * `npm run verify -- explore --deployment [options]`: looks at every course of faults in a small deployment, from its cold boot
- * (see docs/verification.md). Exit status 0 only if the search came to its end and found nothing.
+ * (see docs/internals/verification.md). Exit status 0 only if the search came to its end and found nothing.
  */
 import { readCommandLine, understood, wholeNumber } from '../../../harness/command-line.js';
 import { playCourse, readCourse, writeCourse } from './course.js';

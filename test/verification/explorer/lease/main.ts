@@ -1,5 +1,5 @@
 /**
- * `npm run verify -- explore --lease [options]`: model-checks the lease rule (see docs/verification.md), for each node as the
+ * `npm run verify -- explore --lease [options]`: model-checks the lease rule (see docs/internals/verification.md), for each node as the
  * reader and each kind of newcomer. Exit status 0 only if it found nothing, or with `--mutants` a counterexample for each.
  */
 import { readCommandLine, understood, wholeNumber } from '../../../harness/command-line.js';
