@@ -159,7 +159,8 @@ test('the code of the guides compiles', (t) => {
   const guides = pages.filter((page) => /^(internals\/)?[\w-]+\.md$/.test(page) && page !== 'tutorial.md');
   const pieces = guides.flatMap((page) => {
     const found = [...readFileSync(path.join(root, 'docs', page), 'utf8').matchAll(/^```(\w*)\n([^]*?)^```$/gm)];
-    for (const [, language] of found) t.notRegex(language ?? '', /^(|[cm]?js|javascript|typescript)$/, `${page}: write ts`);
+    for (const [, language] of found)
+      t.notRegex(language ?? '', /^(|[cm]?js|javascript|typescript)$/, `${page}: write ts`);
     return found
       .filter(([, language]) => language === 'ts')
       .map(([, , code = ''], i) => {
