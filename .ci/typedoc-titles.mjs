@@ -1,6 +1,6 @@
 /**
- * Names the guides on the site by their headings instead of their files, and groups them as the README's table does:
- * each row is a group. Pages of examples go with the guide that lists them.
+ * Names the guides on the site by their headings instead of their files. It groups and orders them as the README's table
+ * does: each row is a group. All other pages are for contributors.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -8,19 +8,25 @@ import { fileURLToPath } from 'node:url';
 import { Converter, ReflectionKind } from 'typedoc';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
+/** A listener with this priority runs after typedoc has sorted the groups by name. */
+const afterSorting = -1000;
 
 export function load(app) {
-  const groups = readGroups();
+  const [groups, places] = [readGroups(), new Map()];
   app.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
     for (const guide of project.getReflectionsByKind(ReflectionKind.Document)) {
       const file = path.relative(root, project.files.getReflectionPath(guide));
-      const group = groups.get(file) ?? groups.get(`${path.dirname(file)}.md`);
-      if (group === undefined) app.logger.warn(`${file} is in no row of the README's guides`);
-      else guide.frontmatter.category = group;
+      guide.frontmatter.category = groups.get(file) ?? 'For contributors';
+      places.set(guide, [...groups.keys(), 'CONTRIBUTING.md'].indexOf(file));
       const heading = /^\s*# (.*)\n/.exec(guide.content[0]?.text ?? '');
       if (heading) guide.name = heading[1].replaceAll('`', '');
     }
   });
+  const placeOf = (page) => (places.get(page) >= 0 ? places.get(page) : groups.size + 1);
+  const sort = ({ project }) => {
+    for (const { children } of project.categories ?? []) children.sort((one, other) => placeOf(one) - placeOf(other));
+  };
+  app.converter.on(Converter.EVENT_RESOLVE_END, sort, afterSorting);
 }
 
 /** The row of each file that the README's table of guides links to. */

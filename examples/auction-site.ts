@@ -1,4 +1,16 @@
-/** The auctions in a browser: three server processes behind one address, and a button that kills one of them. */
+/**
+ * The auctions in a browser: three server processes behind one address, and a button that kills one of them.
+ *
+ *     npm run auctions     prints the address; PORT changes the port
+ *
+ * Open the page in two windows, and bid. The button "Kill this server" sends SIGKILL to that process. The page goes on at
+ * another server, and a new one starts. No bid is lost, and none counts twice. The state is only in memory.
+ *
+ * The page, auction-site.html, has no code for repeating a call or for reconnecting, and it needs no bundler.
+ *
+ * This site believes any name, and lets any visitor kill a server. So it listens only on the loopback address. A real site
+ * checks a cookie or a token in `authenticate`.
+ */
 import cluster from 'node:cluster';
 import { readFileSync } from 'node:fs';
 import { unescape } from 'node:querystring';

@@ -1,6 +1,12 @@
 /**
  * Live auctions with wallets. Each bid holds money, a timer closes the auction, and the winner gets one mail. Start it in
  * several terminals, type bids such as `ann 10`, and kill any of them.
+ *
+ * The end of an auction and its two sends commit together. `congratulate` may run twice, so the mail service gets `ctx.id`
+ * as its idempotency key.
+ *
+ * `bid` awaits `hold`, which commits by itself. If the bid then exceeds its time limit, or its caller and its coordinator
+ * both die, the money stays held. A real wallet would set a timer for each hold, and ask the auction about it.
  */
 import { realpathSync } from 'node:fs';
 import { createInterface } from 'node:readline';

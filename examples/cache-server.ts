@@ -8,6 +8,12 @@
  *
  * On one machine it needs no settings. On several machines, set VOTERS, DIRECTORY, SEEDS or DNS, LISTEN, ADVERTISE and
  * NACT_GROUPS_KEY_FILE in the environment.
+ *
+ * If a write fails, the server answers 503: the write may have taken effect or not. A read can miss a write that another
+ * server confirmed a moment ago, unless it has the option `linearizable`.
+ *
+ * A server that is cut off from the majority answers reads, which may be old. It answers writes and `/healthz` with 503,
+ * and recovers by itself. A server that the others refuse for good ends with status 1, so that a supervisor restarts it.
  */
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';

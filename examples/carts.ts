@@ -3,6 +3,8 @@
  * an item. Type `ann tea` to add an item, `ann` to see a cart, and `ann pay` to end it.
  *
  *     node carts.js NAME
+ *
+ * A cart begins with its first item. It ends when its owner pays, or half an hour after its last item.
  */
 import { createInterface } from 'node:readline';
 import { start } from 'nact';

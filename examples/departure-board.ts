@@ -3,6 +3,11 @@
  * events. Kill the process that a page is connected to, and the page goes on with another.
  *
  *     node departure-board.js NAME [PORT]     start it four times, with different names, and open one of the addresses
+ *
+ * Each node publishes its page's address in `metadata`, so every page knows the other servers. A browser opens at most six
+ * event streams to one server; more tabs need HTTP/2.
+ *
+ * A copy of this program also needs departure-board.html, and the package `vega-datasets`, which has the airports.
  */
 import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';

@@ -1,4 +1,8 @@
-/** Rehearses a rolling deploy that changes the rule and the state of auctions, under bids and crashes. */
+/**
+ * Rehearses a rolling deploy that changes the rule and the state of auctions, under bids and crashes.
+ *
+ * Three simulated processes hold the auctions on disk. The vase keeps its old bid of 100, and the new rule refuses 105.
+ */
 import { multicast, read, versions } from 'nact-groups';
 import { spawnSharded } from 'nact-groups/sharding';
 import { testDomain } from 'nact-groups/testkit';

@@ -5,6 +5,9 @@
  *
  * Start it several times with different names. Each process sends some scores, waits until every process has them, and
  * prints its board.
+ *
+ * `ctx.mine` is true in the process that has sent the message. A crash of that process can lose or repeat the
+ * announcement, which is fine for a line on the screen. For an e-mail, use `ctx.send` to a queue of jobs.
  */
 import { dispatch, start } from 'nact';
 import { groups, leaveDomain, multicast, read, spawnReplicated } from 'nact-groups';

@@ -3,6 +3,9 @@
  * is charged once, or its item goes back on the shelf.
  *
  *     node orders.js NAME
+ *
+ * Each process places two orders, and one of its cards gets no answer. Start ann and bob, and kill ann within five
+ * seconds: her timer still fires, once. The program needs no outbox, no retries and no check for repetitions.
  */
 import { dispatch, type Ref, start } from 'nact';
 import { groups, leaveDomain, type ReplicatedContext, spawnReplicated } from 'nact-groups';

@@ -4,6 +4,9 @@
  *
  *     node phone-book.js serve [NAME]
  *     node phone-book.js ask PERSON [NUMBER]
+ *
+ * `ask` waits for a majority of answers. The prop `accept` checks each question before any replica sees it: `ask dora none`
+ * fails with `RequestRefused`.
  */
 import { start } from 'nact';
 import { ask, groupRef, groups, leaveDomain, spawnReplicated } from 'nact-groups';

@@ -5,6 +5,9 @@
  *     node presence.js NAME
  *
  * What you type goes to everybody, and `@NAME text` to one person. Control-C or control-D leaves the room.
+ *
+ * Everybody sees the same views, at the same place among the lines. Whispers keep the order of their sender, but have no
+ * fixed place among the lines of others.
  */
 import { createInterface } from 'node:readline';
 import { dispatch, start } from 'nact';

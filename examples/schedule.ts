@@ -1,4 +1,9 @@
-/** A schedule that runs in one process of many. Start it in several terminals, and kill the one that reports. */
+/**
+ * A schedule that runs in one process of many. Start it in several terminals, and kill the one that reports.
+ *
+ * The signal stops the schedule when this process loses the lead. A run that is due between two leaders is left out. If
+ * every run counts, let a queue repeat a job.
+ */
 import { Cron } from 'croner';
 import { start } from 'nact';
 import { groups, leaveDomain } from 'nact-groups';

@@ -5,6 +5,9 @@
  *     node search.js NAME [PIECES]
  *
  * It looks for numbers whose SHA-256 begins with five zeros in hexadecimal.
+ *
+ * Around a change of the view, two members may do the same piece. The function counts only the first result. Give each
+ * piece a few milliseconds of work: the others take a process for dead if it blocks its event loop for long.
  */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';

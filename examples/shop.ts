@@ -1,4 +1,13 @@
-/** A shop in several processes: shared carts, one order at a time, a common rate limit, and live news in the browser. */
+/**
+ * A shop in several processes: shared carts, one order at a time, a common rate limit, and live news in the browser.
+ *
+ *     PORT=3000 node shop.js     and with 3001 and 3002 in two more terminals
+ *
+ * Fill a cart at one server, kill that server, and buy at another. If a server dies during a sale, another one runs the job
+ * again. An order names its items, so the second run sells nothing else. Give a real payment the job's `id`.
+ *
+ * A copy of this program also needs shop.html, and the package `express`.
+ */
 import { readFileSync } from 'node:fs';
 import express from 'express';
 import { start } from 'nact';

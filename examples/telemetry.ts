@@ -6,6 +6,9 @@
  *
  * Start it MEMBERS times (default: 2) with different names. When all are there, the oldest sends the order. On SIGTERM
  * a process prints its metrics and leaves.
+ *
+ * A copy of this program also needs the packages that it imports. In production, use `@opentelemetry/sdk-node` with an
+ * exporter in place of the lines that set up the console.
  */
 import { context, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';

@@ -5,6 +5,9 @@
  *     node workers.js [UP-TO]
  *
  * Counts the primes below a number, and prints how many each member has found.
+ *
+ * If a member dies before it has answered, the program asks again. So the work must be harmless to repeat. A thread can
+ * die while its process lives, so all nodes need `quorum: 'majority'`.
  */
 import { fork } from 'node:child_process';
 import { setImmediate as yieldIfDue } from 'node:timers/promises';

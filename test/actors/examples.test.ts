@@ -22,13 +22,11 @@ test.serial('twenty lines: several processes share one replicated stock', async 
   t.pass();
 });
 
-test('the README shows its two programs as they are', (t) => {
+test('the README shows its first program as it is', (t) => {
   const root = new URL('../../../', import.meta.url);
   const readme = readFileSync(new URL('README.md', root), 'utf8');
   const blocks = [...readme.matchAll(/```ts\n(import \{ start[\s\S]*?)```/g)].map(([, code = '']) => code);
-  const examples = ['first-tools', 'twenty-lines'].map((name) =>
-    readFileSync(new URL(`examples/${name}.ts`, root), 'utf8'),
-  );
+  const examples = ['first-tools'].map((name) => readFileSync(new URL(`examples/${name}.ts`, root), 'utf8'));
   const bare = (text: string) =>
     text
       .replace(/\/\*[\s\S]*?\*\//g, '')

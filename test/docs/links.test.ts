@@ -1,4 +1,4 @@
-/** Links from one guide to another: each leads to a file that is there, and to a heading of it; and the code of examples that guides show. */
+/** The manual's size, and its links: each leads to a file that is there, and to a heading of it. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import test from 'ava';
 
@@ -7,16 +7,9 @@ const filesIn = (folder: string, ending: string) =>
   readdirSync(new URL(folder, root))
     .filter((file) => file.endsWith(ending))
     .map((file) => `${folder}${file}`);
-const pages = filesIn('docs/examples/', '.md');
-const guides = [
-  'README.md',
-  'CONTRIBUTING.md',
-  'SECURITY.md',
-  'CHANGELOG.md',
-  ...filesIn('docs/', '.md'),
-  ...filesIn('docs/tools/', '.md'),
-  ...pages,
-];
+const manual = ['README.md', ...filesIn('docs/', '.md')];
+const internals = filesIn('docs/internals/', '.md');
+const guides = [...manual, ...internals, 'CONTRIBUTING.md', 'SECURITY.md', 'CHANGELOG.md'];
 
 const textOf = (file: URL) => readFileSync(file, 'utf8').replace(/^```[^]*?^```$/gm, '');
 
@@ -79,36 +72,29 @@ test('the map in CONTRIBUTING.md has every folder of the source', (t) => {
   }
 });
 
-test('every guide can be found from the README, and is on the site', (t) => {
-  const readme = textOf(new URL('README.md', root));
-  const examples = textOf(new URL('docs/examples.md', root));
-  const { projectDocuments } = JSON.parse(readFileSync(new URL('typedoc.json', root), 'utf8')) as {
-    readonly projectDocuments: readonly string[];
-  };
-  for (const guide of guides.filter((file) => file.startsWith('docs/'))) {
-    const isFound = pages.includes(guide)
-      ? examples.includes(`(${guide.slice('docs/'.length)})`)
-      : readme.includes(`(${guide})`);
-    t.true(isFound, `${guide} is neither in the README nor in docs/examples.md`);
-    t.true(projectDocuments.includes(guide), `${guide} is not in typedoc.json`);
-  }
+test('the README leads to each page of the manual and each example, and CONTRIBUTING.md to all other pages', (t) => {
+  const missingIn = (index: string, files: readonly string[]) =>
+    files.filter((file) => file !== index && !textOf(new URL(index, root)).includes(`(${file})`));
+  t.deepEqual(missingIn('README.md', [...manual, ...filesIn('examples/', '.ts')]), []);
+  t.deepEqual(missingIn('CONTRIBUTING.md', internals), []);
 });
 
-test('every example has a page, and the code on it is that of the example', (t) => {
-  // neither how far it is indented counts, nor what is said to the formatter
-  const linesOf = (text: string) =>
-    text
-      .split('\n')
-      .map((line) => line.trim())
-      .filter((line) => line !== '// prettier-ignore')
-      .join('\n');
-  const nameOf = (file: string) => file.replace(/^.*\/|\..*$/g, '');
-  t.deepEqual(pages.map(nameOf), filesIn('examples/', '.ts').map(nameOf));
-  for (const page of pages) {
-    const source = linesOf(readFileSync(new URL(`examples/${nameOf(page)}.ts`, root), 'utf8'));
-    const blocks = [...readFileSync(new URL(page, root), 'utf8').matchAll(/^```ts\n([^]*?)^```$/gm)];
-    t.true(blocks.length > 0, `${page} shows no code`);
-    for (const [, code = ''] of blocks)
-      t.true(source.includes(linesOf(code)), `not in the example of ${page}:\n${code}`);
-  }
+test('the manual has at most 25 pages and 35,000 words', (t) => {
+  const words = manual.flatMap((page) => readFileSync(new URL(page, root), 'utf8').match(/\S+/g) ?? []);
+  t.true(manual.length <= 25, `${manual.length} pages`);
+  t.true(words.length <= 35_000, `${words.length} words`);
+});
+
+test('the pages that errors, docstrings and comments name are there', (t) => {
+  const sources = ['lib', 'transport', 'actors', 'examples', 'bench'].flatMap((folder) =>
+    readdirSync(new URL(folder, root), { recursive: true, encoding: 'utf8' })
+      .filter((file) => /\.(ts|html)$/.test(file))
+      .map((file) => readFileSync(new URL(`${folder}/${file}`, root), 'utf8')),
+  );
+  const named = new Set(sources.flatMap((text) => text.match(/\bdocs\/[\w/-]+\.md/g) ?? []));
+  t.true(named.size > 10);
+  t.deepEqual(
+    [...named].filter((page) => !guides.includes(page)),
+    [],
+  );
 });

@@ -173,7 +173,8 @@ test('the code of the guides compiles', (t) => {
 
 test('the code of the README compiles', (t) => {
   const readme = readFileSync(path.join(root, 'README.md'), 'utf8');
-  const pieces = [...readme.matchAll(/^```ts\n([^]*?)^```$/gm)].map(([, code]) => code);
-  t.true(pieces.length > 1);
-  t.deepEqual(faultsOf(new Map(pieces.map((code = '', i) => [path.join(root, `readme-${i}.ts`), code]))), []);
+  const [whole = '', ...parts] = [...readme.matchAll(/^```ts\n([^]*?)^```$/gm)].map(([, code = '']) => code);
+  t.true(parts.length > 1);
+  const pieces = [whole, ...parts.map((code) => moduleOf(code, aroundGuide('README.md')))];
+  t.deepEqual(faultsOf(new Map(pieces.map((code, i) => [path.join(root, `readme-${i}.ts`), code]))), []);
 });
