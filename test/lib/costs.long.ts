@@ -1,6 +1,6 @@
 /**
- * The costs of orders and strengths, as `docs/actors.md` states them for one multicast in an otherwise idle group of
- * four: network delays until the last member has delivered, and packets until all members know that all have.
+ * The costs of orders and strengths, as `docs/internals/actors.md` states them for one multicast in an otherwise idle
+ * group of four: network delays until the last member has delivered, and packets until all members know that all have.
  */
 import test from 'ava';
 import type { Order } from '../../lib/membership/configuration.js';
