@@ -11,7 +11,7 @@ import { sectionsOf } from './tables.js';
 const guide = readFileSync(new URL('../../../docs/monitoring.md', import.meta.url), 'utf8');
 
 test('each metric is in the guide, with its kind and unit, and no other', (t) => {
-  const rows = sectionsOf(guide).flatMap((section) => section.rows.filter(({ cells }) => cells.length === 3));
+  const rows = sectionsOf(guide).flatMap((section) => section.rows.filter(({ cells }) => cells.length === 2));
   const kindOf = ({ kind, unit }: Metric) => (unit.startsWith('{') ? kind : `${kind}, ${unit}`);
   t.deepEqual(
     new Map(rows.map(({ names: [name = ''], cells: [kind = ''] }) => [`nact_groups.${name}`, kind])),

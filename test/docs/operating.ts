@@ -1,11 +1,11 @@
-/** The lines of the log and of `explain` that docs/operating.md quotes are those that the code writes. */
+/** The lines of the log and of `explain` that the manual quotes are those that the code writes. */
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import ts from 'typescript';
 import { isOwn, readPackage } from './package-source.js';
-import { sectionsOf, type Row } from './tables.js';
+import { sectionsOf, type Section } from './tables.js';
 
-const guide = readFileSync(new URL('../../../docs/operating.md', import.meta.url), 'utf8');
+const read = (page: string) => readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8');
 
 /** Stands for a part of a text that is known only when the program runs. */
 const gap = '\u0000';
@@ -49,13 +49,23 @@ function isWritten(quoted: string): boolean {
   return texts.some((text) => pattern.test(text));
 }
 
-for (const heading of ['What `explain` says', 'What the log says']) {
-  test(`the code writes what the guide quotes under "${heading}"`, (t) => {
-    const from = guide.indexOf(`## ${heading}\n`);
-    t.not(from, -1);
-    const rows: readonly Row[] = sectionsOf(guide.slice(from))[0]?.rows ?? [];
-    const quoted = rows.flatMap(({ names }) => names);
-    t.true(quoted.length > 7);
+/** The section of the details that has this heading. */
+function detailsUnder(heading: string): readonly Section[] {
+  const details = read('internals/operating.md');
+  const from = details.indexOf(`## ${heading}\n`);
+  return from === -1 ? [] : sectionsOf(details.slice(from)).slice(0, 1);
+}
+
+const places: readonly (readonly [where: string, sections: readonly Section[], least: number])[] = [
+  ['by symptom', sectionsOf(read('operating.md')), 40],
+  ['under "What `explain` says"', detailsUnder('What `explain` says'), 5],
+  ['under "What the log says"', detailsUnder('What the log says'), 25],
+];
+
+for (const [where, sections, least] of places) {
+  test(`the code writes what the manual quotes ${where}`, (t) => {
+    const quoted = sections.flatMap(({ rows }) => rows.flatMap(({ names }) => names));
+    t.true(quoted.length >= least);
     t.deepEqual(
       quoted.filter((each) => !isWritten(each)),
       [],

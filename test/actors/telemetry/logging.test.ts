@@ -40,7 +40,7 @@ function remembering(format: winston.Logform.Format) {
   };
 }
 
-/** Lines that docs/operating.md lists, with their fields besides level, message, domain and node. */
+/** Lines that the manual lists, with their fields besides level, message, domain and node. */
 const kinds: readonly (readonly [string, RegExp, string])[] = [
   ['in the domain', /^in the domain$/, 'founding number size'],
   ['a decree', /^decree$/, 'changes number size'],
@@ -214,7 +214,7 @@ test.serial('an error in an actor under the default policy is logged with its pl
   t.deepEqual(printed, []);
 });
 
-test('each line has the fields that docs/operating.md lists, and a view is always a number and logged once', async (t) => {
+test('each line has the fields that the manual lists, and a view is always a number and logged once', async (t) => {
   const { lines, logger } = remembering(winston.format.json());
   const cut = new Set<string>();
   const hub = memoryHub(({ from, to }) => ({ kind: cut.has(from) === cut.has(to) ? 'pass' : 'drop' }));
@@ -261,7 +261,7 @@ test('each line has the fields that docs/operating.md lists, and a view is alway
   dispatch(a, 'bad');
   await logged('threw');
 
-  const guide = readFileSync(new URL('../../../../docs/operating.md', import.meta.url), 'utf8');
+  const guide = readFileSync(new URL('../../../../docs/internals/operating.md', import.meta.url), 'utf8');
   const [, table = ''] = /^\| field \| content \|\n([^]*?)\n\n/m.exec(guide) ?? [];
   const documented = [...table.matchAll(/^\|([^|]*)\|/gm)].flatMap(([, names = '']) =>
     [...names.matchAll(/`(\w+)`/g)].map(([, name]) => name),
