@@ -74,7 +74,7 @@ export interface ShardedProps<State> extends VersionProps<State> {
    */
   readonly digests?: number | undefined;
   /**
-   * The number of shards, from 1 to 4,096. It is the same in all processes, and never changes. Take about ten times the
+   * The number of shards, from 1 to 4,096. It is the same in all processes, and never changes. Take about twice the
    * greatest number of processes. Default 64.
    */
   readonly shards?: number | undefined;
