@@ -31,8 +31,12 @@ export class Stream {
   #streamed = new Map<string, Store<unknown>>();
   #running: AbortController | undefined;
   #isDue = false;
-  /** A stream lasts a millisecond for each subscription, or quick changes would end each before it has brought anything. */
+  /**
+   * Quick changes must not end each stream before it has brought anything. So a stream lasts a millisecond for each
+   * subscription, and a grace that grows while streams bring no value.
+   */
   #keptUntil = 0;
+  #graceMillis = 0;
   /** True once a subscription of the present stream was refused. */
   #isBroken = false;
 
@@ -75,7 +79,8 @@ export class Stream {
     this.#running?.abort();
     for (const [path, store] of streamed) if (used.get(path) !== store) store.set(undefined);
     this.#streamed = new Map(used);
-    this.#keptUntil = performance.now() + used.size;
+    this.#keptUntil = performance.now() + used.size + this.#graceMillis;
+    this.#graceMillis = Math.min(1000, 2 * this.#graceMillis + 25);
     if (used.size === 0) return this.#tell({ state: 'idle' });
     if (this.status.value?.state === 'idle') this.#tell({ state: 'connecting' });
     void this.#run((this.#running = new AbortController()).signal);
@@ -130,6 +135,7 @@ export class Stream {
   #take({ event, id, data = '' }: ServerEvent): void {
     const said = JSON.parse(data) as Problem & { watch?: string; value?: unknown; server?: string };
     const store = this.#streamed.get(said.watch ?? '');
+    if (event !== 'hello') this.#graceMillis = 0;
     if (event === 'hello') this.#tell({ state: 'live', server: said.server });
     else if (event === 'problem') store?.finish(new GatewayError(said));
     else if (event === undefined && store && !store.end && store.id !== id) store.set(said.value, id);

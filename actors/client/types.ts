@@ -15,17 +15,19 @@ declare global {
  * const bid: Json<{ at: Date; tags: Set<string> }> = { at: '2026-01-01T00:00:00.000Z', tags: ['new'] };
  * ```
  */
-export type Json<T> = T extends Uint8Array | bigint
+export type Json<T> = T extends Uint8Array | ArrayBuffer | DataView | bigint
   ? string
-  : T extends Record<'toJSON', () => infer Plain>
-    ? Plain
-    : T extends ReadonlyMap<infer Key, infer Value>
-      ? [Json<Key>, Json<Value>][]
-      : T extends ReadonlySet<infer Value>
-        ? Json<Value>[]
-        : T extends object
-          ? { [Name in keyof T]: Json<T[Name]> }
-          : T;
+  : T extends ArrayBufferView & Iterable<infer Item>
+    ? Json<Item>[]
+    : T extends Record<'toJSON', () => infer Plain>
+      ? Plain
+      : T extends ReadonlyMap<infer Key, infer Value>
+        ? [Json<Key>, Json<Value>][]
+        : T extends ReadonlySet<infer Value>
+          ? Json<Value>[]
+          : T extends object
+            ? { [Name in keyof T]: Json<T[Name]> }
+            : T;
 
 /**
  * A value that changes. RxJS's `from` takes it, and so does `useSyncExternalStore(live.subscribe, live.get)`.

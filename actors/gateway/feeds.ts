@@ -9,6 +9,7 @@ import { ShardLost } from '../index.js';
 import type { User } from '../objects/index.js';
 import type { Exposure } from './exposing.js';
 import { jsonOf } from './output.js';
+import { unavailable } from './problem.js';
 
 /** After a failure, a feed tries again in so many milliseconds. */
 const retryMillis = 250;
@@ -54,7 +55,7 @@ export class Feed implements Observer<unknown> {
     else this.#refresh();
   }
 
-  /** A lost shard may come back. Any other error ends the subscriptions, unless a gateway that stops has ended them first. */
+  /** A lost shard may come back. Any other error ends the subscriptions. */
   error(error: unknown): void {
     setTimeout(() => {
       if (!(error instanceof ShardLost)) for (const watcher of [...this.#live, ...this.#joining]) watcher.fail(error);
@@ -62,8 +63,9 @@ export class Feed implements Observer<unknown> {
     }, retryMillis).unref();
   }
 
+  /** This process has closed the source, but another gateway may have it. */
   complete(): void {
-    this.error(new Error(`the program has closed what ${this.path} shows`));
+    this.error(unavailable());
   }
 
   get #isWatched(): boolean {

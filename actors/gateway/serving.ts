@@ -135,7 +135,10 @@ export class Server {
         }
       };
       const end = (text: string | Problem): void => (cancel(), text instanceof Problem ? reject(text) : resolve(text));
-      void exposure.source.read(key, view).then(end, () => end(unavailable()));
+      void exposure.source.read(key, view).then(end, (error: unknown) => {
+        this.env.warn('gateway read', `a read of ${name} has failed at the gateway: ${stackOf(thrownOf(error))}`);
+        end(unavailable());
+      });
     });
   }
 

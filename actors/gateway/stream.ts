@@ -7,7 +7,7 @@ import type { User } from '../objects/index.js';
 import type { Share } from './budget.js';
 import type { Feed, Frame, Watcher } from './feeds.js';
 import { privateHeaders } from './output.js';
-import type { Problem } from './problem.js';
+import { Problem } from './problem.js';
 
 /** While so many bytes wait for a client, it skips states. */
 const backlogBytes = 256 * 1024;
@@ -38,6 +38,7 @@ class Subscription implements Watcher {
   }
 
   fail(error: unknown): void {
+    if (error instanceof Problem && error.code === 'unavailable') return this.stream.end();
     this.feed.leave(this);
     this.stream.refuse(this.feed.path, error);
   }

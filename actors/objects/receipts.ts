@@ -13,8 +13,8 @@ import { tickMillis } from './sweeping.js';
 /** Why a call is refused. */
 export const tooManyRemembered = 'its shard remembers too many calls; try again later, or raise rememberBytesMax';
 
-/** The receipts of calls that have not committed belong to this owner, who gets only so much of the table. */
-const uncommitted = { owner: '\0uncommitted', share: 1 / 8 };
+/** The owner of a receipt has this prefix if its call has not committed. All those get only so much of the table. */
+const uncommitted = { prefix: '\0', share: 1 / 8 };
 
 /** The receipts of one shard. */
 export class Receipts {
@@ -31,7 +31,8 @@ export class Receipts {
     const [{ id, owner = '', isRepetition }, { key }, { receipts }] = [origin, activation, term.shared];
     const digest = origin.digest ?? digestOf(call, 12);
     const own = receipts?.byUser.get(owner);
-    const known = this.#drafted.get(id) ?? own?.calls.get(id) ?? receipts?.byUser.get(uncommitted.owner)?.calls.get(id);
+    const known =
+      this.#drafted.get(id) ?? own?.calls.get(id) ?? receipts?.byUser.get(uncommitted.prefix + owner)?.calls.get(id);
     if (known?.digest === digest) return end({ answer: known.answer, effects: [] });
     if (known) {
       const why = `another call of ${kind.title(key)} has had this idempotency key: give each call its own`;
@@ -46,13 +47,22 @@ export class Receipts {
       const hasCommitted = error === undefined && effects.length + (calls?.effective ?? 0) > 0;
       // an earlier try must not commit behind this answer; but after the library's own refusals the caller tries again
       if (!hasCommitted && (!isRepetition || error?.name === 'CallFailed')) return end(outcome);
-      const taken = hasCommitted ? 0 : (term.shared.receipts?.byUser.get(uncommitted.owner)?.bytes ?? 0);
-      if (taken >= (uncommitted.share * rememberBytesMax) / kind.shards)
-        return end(coordinator.busy(key, tooManyRemembered));
+      const holder = hasCommitted ? owner : uncommitted.prefix + owner;
+      if (!hasCommitted && this.#isFullFor(holder)) return end(coordinator.busy(key, tooManyRemembered));
       const receipt = { digest, answer, until: Math.ceil(rememberFor / tickMillis) };
       this.#drafted.set(id, receipt);
-      end({ answer, effects: [...effects, ['receipt', hasCommitted ? owner : uncommitted.owner, id, receipt]] });
+      end({ answer, effects: [...effects, ['receipt', holder, id, receipt]] });
       coordinator.whenConfirmed(() => this.#drafted.delete(id));
     });
+  }
+
+  /** Here too a user gets no more than is still free. One large answer counts for half of the share at most. */
+  #isFullFor(holder: string): boolean {
+    const { kind, term } = this.coordinator;
+    const most = (uncommitted.share * kind.limits.rememberBytesMax) / kind.shards;
+    let taken = 0;
+    for (const [each, { bytes }] of term.shared.receipts?.byUser ?? [])
+      if (each.startsWith(uncommitted.prefix)) taken += Math.min(bytes, most / 2) * (each === holder ? 2 : 1);
+    return taken >= most;
   }
 }

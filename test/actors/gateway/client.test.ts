@@ -214,8 +214,25 @@ test('a subscription whose states cannot be had ends with an error, and the log 
   t.teardown(client.close);
   await t.throwsAsync(lastValueFrom(from(client.counters.of('broken').watch())), { code: 'failed' });
   t.regex(JSON.stringify(log.lines), /no state for this key/);
-  const closing = from(client.prices.of('tea').watch()).pipe(tap(() => void prices.close()));
-  await t.throwsAsync(lastValueFrom(closing), { code: 'failed' });
+  client.counters
+    .of('broken')
+    .read()
+    .catch(() => undefined);
+  await eventually(() => log.lines.some((line) => /a read of counters.*no state/.test(line)), 'the read is logged');
+  t.teardown(client.prices.of('tea').watch(() => void prices.close()));
+  await eventually(() => client.status.get()?.state === 'reconnecting', 'a closed map sends its watchers elsewhere');
+});
+
+test('subscriptions that change quicker than a stream begins still get values', async (t) => {
+  const [{ url }] = await startSite(t);
+  const client = clientOf(t, url, 'ann', { headers: () => nextTimer(100, { 'x-user': 'ann' }) });
+  const values: unknown[] = [];
+  client.lists.of('steady').watch((value) => values.push(value));
+  for (let i = 0; values.length === 0; i++) {
+    const stop = client.lists.of(`new ${i}`).watch(() => undefined);
+    await nextTimer(20).then(stop);
+  }
+  t.deepEqual(values, [[]]);
 });
 
 test('subscriptions that change quickly do not begin a large stream anew each time', async (t) => {

@@ -335,3 +335,16 @@ test("only a reused idempotency key is a conflict for a client, not that of a me
   t.is(problemOfCall(new CallFailed('conflict', 'reused'))?.code, 'conflict');
   t.is(problemOfCall(new CallFailed('conflict', 'other arguments than in an earlier run', true)), undefined);
 });
+
+test("one user's failed repetitions leave room for those of others", async (t) => {
+  const [{ url }] = await startSite(t, { props: { shards: 1, rememberBytesMax: 64 * 1024 } });
+  const repeat = (user: string, method: string, body: string) =>
+    outcomeOf(`${url}/lists/${method}?key=k`, {
+      user,
+      body,
+      headers: { 'idempotency-key': method, 'idempotency-repeated': 'true' },
+    });
+  t.is(await repeat('ann', 'echo', JSON.stringify(['x'.repeat(10_000)])), '200');
+  t.is(await repeat('ann', 'fail', '[true]'), '503 unavailable');
+  t.is(await repeat('bob', 'fail', '[true]'), '422 refused');
+});
