@@ -241,7 +241,7 @@ export interface GroupsOptions {
    * - `verified-deaths`: any remaining nodes, once the operating system has confirmed that all others are dead. So the
    *   last node goes on even if all others are killed. Only for domains whose nodes are all processes of one machine.
    *
-   * Default: `verified-deaths` for `udpMulticast` on the loopback interface (on Linux), else `majority`. See
+   * Default: `verified-deaths` for `udpMulticast` on the loopback interface, else `majority`. See
    * docs/guarantees.md.
    */
   readonly quorum?: 'majority' | 'verified-deaths' | undefined;

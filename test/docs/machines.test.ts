@@ -34,7 +34,7 @@ test('each program, command and manifest for several machines has both options',
 });
 
 test('each page that advises `voters` names `directory` too', (t) => {
-  const advising = pages.filter((file) => read(file).includes('#several-machines-voters'));
+  const advising = pages.filter((file) => read(file).includes('#the-number-of-voters'));
   t.true(advising.includes('README.md'));
   t.deepEqual(
     advising.filter((file) => !/`directory`/i.test(read(file))),
