@@ -13,8 +13,9 @@ export interface Namespace {
   readonly name: string;
   readonly server: SocketIoServer;
   readonly sockets: ReadonlyMap<string, Socket & { readonly acks: Map<unknown, unknown> }>;
-  use(middleware: (socket: unknown, next: (error?: unknown) => void) => void): unknown;
+  use(middleware: (socket: Socket & { readonly id: string }, next: (error?: unknown) => void) => void): unknown;
   _onServerSideEmit(args: readonly unknown[]): void;
+  _remove: (socket: unknown) => void;
 }
 
 /** The method by which Socket.IO's adapter visits the local sockets of a broadcast. Its types call it private. */
@@ -40,11 +41,14 @@ export class NamespaceAdapter extends Adapter {
   /** The sockets whose connection recovery has been told of. */
   readonly #connected = new WeakSet<Socket>();
   #isFailing = false;
+  /** The number of sessions that are being looked for. Undefined before the first. */
+  #restoring: number | undefined;
 
   constructor(namespace: Namespace, link: ServerLink) {
     super(namespace);
     this.#link = link;
-    namespace.use((_socket, next) => {
+    namespace.use((socket, next) => {
+      link.recovery?.noteSocket(socket);
       const { obstacle } = link;
       if (obstacle) obstacle.then(() => next(), next);
       else next();
@@ -90,8 +94,14 @@ export class NamespaceAdapter extends Adapter {
 
   /** Socket.IO takes null or a rejection to mean that the client is not recovered. */
   override async restoreSession(pid: string, offset: string): Promise<Session> {
-    await this.#link.obstacle;
-    return (await this.#link.recovery?.restore(this.nsp.name, pid, offset)) as Session;
+    if (this.#restoring === undefined) this.#keepForArrivals();
+    this.#restoring = (this.#restoring ?? 0) + 1;
+    try {
+      await this.#link.obstacle;
+      return (await this.#link.recovery?.restore(this.nsp.name, pid, offset)) as Session;
+    } finally {
+      this.#restoring -= 1;
+    }
   }
 
   override broadcast(packet: SocketIoPacket, options: BroadcastOptions): void {
@@ -138,9 +148,9 @@ export class NamespaceAdapter extends Adapter {
   }
 
   override async fetchSockets(options: BroadcastOptions): Promise<unknown[]> {
-    const batches: unknown[] = [await super.fetchSockets(options)];
+    const batches: unknown[] = [super.fetchSockets(options)];
     await this.#gather({ kind: 'fetch' }, options, (sockets) => batches.push(sockets));
-    return batches.flat();
+    return (await Promise.all(batches)).flat();
   }
 
   override async sockets(rooms: Set<Room>): Promise<Set<string>> {
@@ -180,6 +190,14 @@ export class NamespaceAdapter extends Adapter {
       case 'emit-with-ack':
         return this.nsp._onServerSideEmit([...command.args, giveOnce(answering)]);
     }
+  }
+
+  /** `cleanupEmptyChildNamespaces` replaces `_remove` by one that deletes the namespace, whoever is on the way in. */
+  #keepForArrivals(): void {
+    const { nsp } = this;
+    const [deleting, plain] = [nsp._remove, (Object.getPrototypeOf(nsp) as Namespace)._remove];
+    const isAwaited = () => this.#restoring !== 0 || this.#link.recovery?.isArriving(nsp.name);
+    if (deleting !== plain) nsp._remove = (socket) => (isAwaited() ? plain : deleting).call(nsp, socket);
   }
 
   /** Broadcasts to local clients. An event with a position in the journal gets its offset. */

@@ -251,3 +251,59 @@ test.serial('clients that roam during a deploy get each broadcast of each server
     }
   }
 });
+
+const checking = { connectionStateRecovery: { skipMiddlewares: false } };
+
+for (const place of ['the same server', 'another server', 'an heir'] as const) {
+  test(`a client that was refused twice is recovered at ${place}`, async (t) => {
+    const { a, b, roamer } = await begin(t, checking);
+    let refusals = 0;
+    b.io.use((_socket, next) => next(refusals++ < 2 ? new Error('expired') : undefined));
+    await lose(a, roamer);
+    for (const news of [1, 2]) {
+      a.io.emit('news', news);
+      await t.throwsAsync(roamer.visit(b.url), { message: 'expired' });
+    }
+    if (place === 'an heir') await b.io.close();
+    a.io.emit('news', 3);
+    t.true(await roamer.visit((place === 'the same server' ? b : a).url));
+    t.deepEqual(roamer.news, [0, 1, 2, 3]);
+  });
+}
+
+test('a client is recovered while its last attempt is still in a middleware', async (t) => {
+  const { a, b, roamer } = await begin(t, checking);
+  const held: (() => void)[] = [];
+  b.io.use((_socket, next) => held.push(next) > 1 && next());
+  await lose(a, roamer);
+  a.io.emit('news', 1);
+  void new Roamer(t).visit(b.url, roamer.memory);
+  await eventually(() => held.length === 1, 'the first attempt');
+  t.true(await roamer.visit(b.url));
+  held[0]?.();
+  await setImmediate();
+  b.io.to(roamer.id).emit('news', 2);
+  await settle(b);
+  t.deepEqual(roamer.news, [0, 1, 2]);
+});
+
+test('a dynamic namespace stays while a client is on its way back, and goes after it', async (t) => {
+  const site = await siteOn(t, memoryHub(), 'a', { ...checking, cleanupEmptyChildNamespaces: true });
+  const { io, url } = site;
+  io.of(/^\/doc-\d+$/).use((socket, next) => {
+    if (socket.recovered) for (const other of socket.nsp.sockets.values()) other.disconnect();
+    next();
+  });
+  const roamer = await arrive(t, site, '/doc-1');
+  for (const news of [1, 2]) {
+    // first its own old socket is the last to leave, then another one
+    if (news === 2) await arrive(t, site, '/doc-1');
+    roamer.deafen();
+    t.true(await roamer.visit(`${url}/doc-1`));
+    io.of('/doc-1').emit('news', news);
+    await settle(site, '/doc-1');
+    t.is(roamer.news.at(-1), news);
+  }
+  await lose(site, roamer, '/doc-1');
+  t.false(io._nsps.has('/doc-1'));
+});

@@ -26,6 +26,8 @@ export interface ArchivedSession extends EndedConnection {
   readonly data: PackedResult | undefined;
   readonly live?: { readonly data: unknown } | undefined;
   readonly at: number;
+  /** Set after a failed attempt to come back: what the client had missed by then. */
+  readonly replay?: PackedCommand[];
 }
 
 /** A session, brought up to the present. */
@@ -34,6 +36,8 @@ export interface RecoveredSession extends Pick<ArchivedSession, 'sid' | 'data' |
   readonly missed: PackedCommand[];
   /** Set if this comes from a copy: the server that had the session. */
   readonly owner?: string | undefined;
+  /** How long the client has been away, in milliseconds. Release 0.3.0 does not tell. */
+  readonly age?: number | undefined;
 }
 
 /** A session's copy, in case its server dies. A client that comes with `offsets[i]` needs `missed` from `i` on. */
@@ -106,14 +110,14 @@ export class Archive {
     this.#sessions.take(pid);
     const { value: session, extra: live } = item;
     const { trail, end, sid, data } = session;
-    const replay = this.#replays.take(trail)?.parcels;
+    const replay = this.#replays.take(trail)?.parcels ?? session.replay;
     const journal = this.#journals.get(trail.journal)?.journal;
     if (!journal || performance.now() - session.at > this.#limits.awayMillis) return undefined;
     const missed = sentAfter(session, offset, journal, replay);
     const later = this.#entriesFrom(journal, end);
     const rooms = new Set(session.rooms);
     if (!missed || !later || !follow(later, within, rooms, missed)) return undefined;
-    return { sid, data, live, rooms: [...rooms], missed };
+    return { sid, data, live, rooms: [...rooms], missed, age: performance.now() - session.at };
   }
 
   /** A copy of a session, if it is still here. Its time is its age, as a negative number. */
@@ -121,8 +125,9 @@ export class Archive {
     const session = this.#sessions.items.get(pid)?.value;
     const later = session && this.own.slice(session.end);
     if (!later || !session.data || session.trail.journal !== this.own.id) return undefined;
-    const { trail, sid, data, at } = session;
-    const { offsets, events: missed } = tailOf(trail, this.own, tailBytesMax);
+    const { trail, sid, data, at, replay } = session;
+    const whole = replay && { offsets: [trail.base as string], events: [...replay] };
+    const { offsets, events: missed } = whole ?? tailOf(trail, this.own, tailBytesMax);
     const rooms = new Set(session.rooms);
     if (!follow(later, trail.namespace, rooms, missed)) return undefined;
     return { sid, pid, within: trail.namespace, data, rooms: [...rooms], offsets, missed, at: at - performance.now() };
@@ -139,10 +144,10 @@ export class Archive {
     if (item?.value.within !== within) return undefined;
     this.#copies.take(pid);
     const { sid, data, owner, offsets, at, ...copy } = item.value;
-    const later = this.#entriesAfter(item.extra);
-    if (!later || !offsets.includes(offset) || performance.now() - at > this.#limits.awayMillis) return undefined;
+    const [later, age] = [this.#entriesAfter(item.extra), performance.now() - at];
+    if (!later || !offsets.includes(offset) || age > this.#limits.awayMillis) return undefined;
     const [rooms, missed] = [new Set(copy.rooms), copy.missed.slice(offsets.indexOf(offset))];
-    return follow(later, within, rooms, missed) ? { sid, data, rooms: [...rooms], missed, owner } : undefined;
+    return follow(later, within, rooms, missed) ? { sid, data, rooms: [...rooms], missed, owner, age } : undefined;
   }
 
   /** Drops the copies of a server that closes. Its successor knows better. */

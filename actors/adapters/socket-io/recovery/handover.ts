@@ -153,8 +153,8 @@ export class Handover {
   #giveSession(rpc: SessionClaim, answering: Answering): void {
     const found = this.#take(rpc);
     if (!found?.data) return answering.count(0);
-    const { sid, rooms, data, owner, missed } = found;
-    const head: HandoverHead = { sid, rooms, data, owner, seen: this.archive.seen };
+    const { sid, rooms, data, owner, age, missed } = found;
+    const head: HandoverHead = { sid, rooms, data, owner, age, seen: this.archive.seen };
     void this.#giveList(missed, head, answering);
   }
 

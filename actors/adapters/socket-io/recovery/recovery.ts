@@ -27,6 +27,13 @@ export interface Socket {
   leave(room: Room): unknown;
   packet(packet: SocketIoPacket): void;
   _onclose(reason: string): void;
+  _cleanup(): void;
+}
+
+/** A session on its way through the middlewares. */
+interface Arrival extends Claimed, Readonly<Record<'within' | 'pid' | 'offset', string>> {
+  readonly at: number;
+  socket?: Socket;
 }
 
 /** What an entry takes beyond its content, in bytes. */
@@ -43,8 +50,8 @@ export class SessionRecovery {
   readonly #timer: NodeJS.Timeout;
   /** The connected clients, by their private ids. */
   readonly #connected = new Map<string, { readonly socket: Socket; readonly trail: Trail }>();
-  /** Sessions on their way through the middlewares, by the ids of their sockets. */
-  readonly #arriving = new Map<string, Claimed & { readonly at: number }>();
+  /** By the ids of their sockets. */
+  readonly #arriving = new Map<string, Arrival>();
 
   constructor(id: string, format: Format, run: RunRpc, limits: Limits) {
     this.#archive = new Archive(id, limits);
@@ -53,7 +60,7 @@ export class SessionRecovery {
     const expire = (): void => {
       this.#archive.expire();
       const oldest = performance.now() - limits.unnoticedMillis;
-      for (const [sid, { at }] of this.#arriving) if (at < oldest) this.#arriving.delete(sid);
+      this.#turnAway(({ at }) => at < oldest);
     };
     this.#timer = setInterval(expire, expiryMillis).unref();
   }
@@ -94,13 +101,29 @@ export class SessionRecovery {
     if (!claimed) return null;
     const { sid, rooms, live, data } = claimed;
     const session = { sid, pid, rooms: [...rooms], data: live ? live.data : data && this.#format.unpackResult(data) };
-    this.#arriving.set(sid, { ...claimed, at: performance.now() });
+    this.#arriving.set(sid, { ...claimed, within, pid, offset, at: performance.now() });
     return { ...session, missedPackets: [] };
+  }
+
+  /** Notes the socket that goes through the middlewares. */
+  noteSocket(socket: Socket & { readonly id: string }): void {
+    const arrival = this.#arriving.get(socket.id);
+    if (arrival) arrival.socket = socket;
+  }
+
+  /** True if a session is on its way through the middlewares of a namespace. */
+  isArriving(namespace: string): boolean {
+    return [...this.#arriving.values()].some(({ within }) => within === namespace);
   }
 
   /** Begins the trail of a client, and sends it what it has missed. Socket.IO then tells it that it is connected. */
   connect(sid: string, socket: Socket): void {
-    const missed = socket.recovered ? this.#catchUp(sid, socket) : [];
+    const rooms = new Set(socket.rooms);
+    const missed = socket.recovered ? this.#catchUp(sid, rooms) : [];
+    if (missed && socket.recovered) {
+      for (const room of [...socket.rooms]) if (!rooms.has(room)) socket.leave(room);
+      socket.join([...rooms]);
+    }
     const packets = missed && attempt(() => missed.map((parcel) => this.#format.unpack(parcel)));
     if (!missed || !packets?.every((command) => 'packet' in command)) return startAnew(socket);
     const { offset } = socket.handshake.auth;
@@ -123,10 +146,17 @@ export class SessionRecovery {
     this.handover.backUp(pid);
   }
 
-  /** Forgets a socket that has ended. It is undefined if it has never been connected. */
+  /** Forgets a socket that has ended. It is undefined if it has never been connected: then its client may try again. */
   disconnect(sid: string, socket: Socket | undefined): void {
-    this.#arriving.delete(sid);
     if (socket) this.#connected.delete(socket.pid);
+    const arrival = this.#arriving.get(sid);
+    const rooms = new Set(arrival?.rooms);
+    const replay = this.#catchUp(sid, rooms);
+    if (!arrival || !replay) return;
+    const { within, pid, offset, data, live, at, age = 0 } = arrival;
+    const trail = beginTrail(within, this.#archive.own, offset, replay.length);
+    this.#archive.keep({ sid, pid, rooms: [...rooms], data, live, trail, replay, end: trail.origin + 1, at: at - age });
+    this.handover.backUp(pid);
   }
 
   /** Gives up all histories, since this server may have missed commands. */
@@ -138,24 +168,34 @@ export class SessionRecovery {
   /** Hands the sessions to another server. If none takes them, their clients are not recovered. */
   async close(): Promise<void> {
     clearInterval(this.#timer);
+    this.#turnAway(() => true);
     await this.handover.close().catch(() => undefined);
     this.#archive.clear();
   }
 
-  /** Adds what has happened since the claim. Undefined if the client cannot be recovered after all. */
-  #catchUp(sid: string, socket: Socket): PackedCommand[] | undefined {
+  /** Ends an arrival, and adds what has happened since the claim. Undefined if the client cannot be recovered after all. */
+  #catchUp(sid: string, rooms: Set<Room>): PackedCommand[] | undefined {
     const claimed = this.#arriving.get(sid);
     this.#arriving.delete(sid);
     const entries = claimed && this.#archive.own.slice(claimed.journalSwitch.position);
     if (!entries) return undefined;
-    const rooms = new Set(socket.rooms);
-    if (!follow(unseen(entries, claimed.journalSwitch.seen), socket.nsp.name, rooms, claimed.missed)) return undefined;
-    for (const room of [...socket.rooms]) if (!rooms.has(room)) socket.leave(room);
-    socket.join([...rooms]);
-    return claimed.missed;
+    const { journalSwitch, within, missed } = claimed;
+    return follow(unseen(entries, journalSwitch.seen), within, rooms, missed) ? missed : undefined;
+  }
+
+  /** Ends attempts that are still in a middleware. Their sessions go back to the archive. */
+  #turnAway(isChosen: (arrival: Arrival) => boolean): void {
+    for (const { socket } of [...this.#arriving.values()].filter(isChosen)) {
+      if (!socket) continue;
+      socket._cleanup();
+      // Socket.IO does that again after the middleware, when the id may belong to the next attempt
+      socket._cleanup = () => undefined;
+      socket.conn.close(true);
+    }
   }
 
   #drop(within: string, pid: string): void {
+    this.#turnAway((arrival) => arrival.pid === pid && arrival.within === within);
     const socket = this.#connected.get(pid)?.socket;
     if (socket?.nsp.name !== within) return;
     socket._onclose('transport close');
