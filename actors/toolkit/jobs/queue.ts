@@ -27,7 +27,7 @@ import {
 } from './records.js';
 import { JobPool } from './pool/pool.js';
 import { JobState, type SettingsAnswer } from './state.js';
-import { planFor, tickAfter, timingOf } from './timing.js';
+import { planFor, skipsStale, tickAfter, timingOf } from './timing.js';
 import type {
   AddedJob,
   AddOptions,
@@ -53,7 +53,7 @@ const boundNames = ['maxBacklog', 'maxBytes', 'keep', 'maxCrashes'] as const;
 const optionNames = [...toolNames, ...termNames, ...boundNames, 'concurrency', 'isolation', 'durable'];
 const sendNames = [...termNames, 'id'] as const;
 const addNames = [...waitNames, ...sendNames];
-const repeatNames = [...waitNames, ...termNames, 'every', 'cron', 'timeZone'];
+const repeatNames = [...waitNames, ...termNames, 'every', 'cron', 'timeZone', 'skipStale'];
 /** The most jobs for which an object remembers that it has given up waiting. */
 const givenUpMax = 10_000;
 /** With the option `reload`: what ends the latest worker, by system and queue. */
@@ -171,7 +171,7 @@ class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
       // the wait for the result begins with the group's answer, ahead of any notice that follows
       const answered = (isNew: boolean | Full) => {
         if (typeof isNew !== 'boolean') return reject(this.fullError(isNew));
-        this.#await(id, options, result, isNew, Math.max(0, this.env.now() - since));
+        this.#results.add(id, this.#limited(id, options, result, Math.max(0, this.env.now() - since)), isNew);
         resolve({ id, isNew, done });
       };
       this.send(op, options, { resolve: answered, reject });
@@ -201,7 +201,7 @@ class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
     return new Promise((resolve, reject) => {
       checkId('result', id, options);
       this.admit('queue');
-      this.#await(id, options, { resolve, reject }, false);
+      this.#results.addInTurn(id, this.#limited(id, options, { resolve, reject }));
     });
   }
 
@@ -280,8 +280,8 @@ class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
     checkName('the name of a schedule', name);
     checkWait('stopRepeating', options);
     const key = `${scheduleMark}${name}` as const;
-    const [settings] = await this.#query<SettingsAnswer>(['settings'], options);
-    await this.call(['bound', { [key]: undefined }], options);
+    const before = this.call<SettingsAnswer>(['settings'], options);
+    const [[settings]] = await Promise.all([before, this.call(['bound', { [key]: undefined }], options)]);
     return settings[key] !== undefined;
   }
 
@@ -292,7 +292,11 @@ class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
       if (!schedule) return [];
       const { every, cron, timeZone, data } = schedule;
       const nextAt = ticks.get(name) ?? tickAfter(schedule, this.env.now());
-      return [{ name, data: unpack(this.env.codec, data), ...(every > 0 ? { every } : { cron, timeZone }), nextAt }];
+      const timing = {
+        ...(every > 0 ? { every } : { cron, timeZone }),
+        ...(skipsStale(schedule) && { skipStale: true }),
+      };
+      return [{ name, data: unpack(this.env.codec, data), ...timing, nextAt }];
     });
   }
 
@@ -327,14 +331,14 @@ class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
     ends.set(this.name, () => void worker.giveWay().then(() => this.#pool?.close()));
   }
 
-  #await(id: string, options: WaitOptions, caller: Settler<unknown>, isWatched: boolean, waited = 0): void {
+  #limited(id: string, options: WaitOptions, caller: Settler<unknown>, waited = 0): Settler<unknown> {
     const giveUp = () => {
       this.#results.delete(id, settler);
       if (this.#givenUp.add(id).size > givenUpMax) this.#givenUp.delete(this.#givenUp.values().next().value as string);
       return true;
     };
     const settler = limited(this, options, caller, giveUp, waited);
-    this.#results.add(id, settler, isWatched);
+    return settler;
   }
 
   async #list(stages: readonly [Stage, ...Stage[]], options: ListOptions): Promise<JobInfo<unknown, unknown>[]> {
@@ -346,12 +350,11 @@ class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
     return rows.map((row) => infoOf(this.link, row));
   }
 
-  /** Runs a query. A replica first catches up with the group, unless it is cut off, and then reads locally. */
+  /** Runs a query. It goes through the group, to keep its place among the calls. A replica that is cut off reads locally. */
   async #query<T>(op: Query, options: WaitOptions): Promise<T> {
-    if (!this.hasReplica) return this.call(op, options);
+    if (!this.link.cutOff || !this.link.machine) return this.call(op, options);
     this.admit('queue');
-    if (!this.link.cutOff || !this.link.machine) await this.call(null, options);
-    return this.link.machine?.query(op) as T;
+    return this.link.machine.query(op) as T;
   }
 }
 

@@ -80,7 +80,10 @@ export function termsOf(given: JobTerms, usual: TermList = [0, 0, 1, 1000]): Ter
   return [priority, delay, attempts, backoff, timeLimit ?? usual[4] ?? 0];
 }
 
-/** When a job repeats: `every` or `cron` is set. */
+/**
+ * When a job repeats: by `every` if that is positive, or else by `cron`. With `skipStale` the unused one of the two is
+ * -1 or '-', not 0 or '': replicas of release 0.3.0 pass only these fields on to the workers.
+ */
 export interface Timing {
   readonly every: number;
   readonly cron: string;

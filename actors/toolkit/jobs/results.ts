@@ -52,6 +52,8 @@ export function infoOf({ env: { codec }, clockOffset }: ToolLink<JobState>, job:
 /** The callers that wait for results, by the id of their job. They go on waiting across an exclusion. */
 export class Results implements ToolListener {
   readonly #waiting = new Map<string, Settler<unknown>[]>();
+  /** The callers whose turn has not come. An end that is told before it may be undone by an earlier call. */
+  readonly #early = new WeakSet<Settler<unknown>>();
 
   constructor(private readonly link: ToolLink<JobState>) {}
 
@@ -61,6 +63,15 @@ export class Results implements ToolListener {
     if (others) others.push(settler);
     else this.#waiting.set(id, [settler]);
     if (!isWatched) this.link.tell(['watch', id]);
+  }
+
+  /** Begins a wait behind the calls so far: the answer to the first `watch` marks its turn. */
+  addInTurn(id: string, settler: Settler<unknown>): void {
+    const begin = () => this.#early.delete(settler);
+    this.#early.add(settler);
+    this.add(id, settler, true);
+    this.link.enqueue(['watch', id], 'queue').settler = { resolve: begin, reject: begin };
+    this.link.enqueue(['watch', id], 'queue');
   }
 
   delete(id: string, settler: Settler<unknown>): void {
@@ -77,7 +88,10 @@ export class Results implements ToolListener {
     if (notice[0] !== 'over') return;
     const [, id, how, outcome, details] = notice;
     const { codec } = this.link.env;
-    for (const settler of this.#waiting.get(id) ?? []) {
+    const all = this.#waiting.get(id) ?? [];
+    const early = all.filter((settler) => this.#early.has(settler));
+    for (const settler of all) {
+      if (this.#early.has(settler)) continue;
       const thrown = unpackDetails(codec, details);
       if (how !== 'done') {
         const options = thrown === undefined ? {} : { cause: revive(thrown) };
@@ -85,7 +99,8 @@ export class Results implements ToolListener {
       } else if (thrown === undefined) settler.resolve(unpack(codec, outcome));
       else settler.reject(new JobFailed(id, 'unsendable', stackOf(thrown)));
     }
-    this.#waiting.delete(id);
+    if (early.length > 0) this.#waiting.set(id, early);
+    else this.#waiting.delete(id);
   }
 
   /** A durable job survives the loss of all replicas, so its callers wait until the link ends. */

@@ -51,11 +51,16 @@ export function addTicks(queue: JobTable, { plans }: JobExtras, turn: JobTurn): 
       continue;
     }
     const { data, terms } = queue.bounds[`${scheduleMark}${name}`] as Schedule;
-    queue.add(['add', `${name}@${new Date(next.tick).toISOString()}`, data, ...terms], [], turn.time);
+    queue.add(['add', idOfTick(name, next.tick), data, ...terms], [], turn.time);
     plans.set(name, { last: next.tick });
     ask(queue, name, next.tick, processesOf(queue).keys(), turn);
   }
   return due;
+}
+
+/** The id of the job that a tick adds. */
+export function idOfTick(name: string, tick: number): string {
+  return `${name}@${new Date(tick).toISOString()}`;
 }
 
 function ask({ bounds }: JobTable, name: string, last: number, sessions: Iterable<string>, turn: JobTurn): void {

@@ -1,10 +1,12 @@
 /** Computes the ticks of schedules, when the group asks for them. */
+import { existsSync, readFileSync } from 'node:fs';
 import { Cron } from 'croner';
 import { InvalidOption } from '../../index.js';
-import { invalid } from '../../common/checks.js';
+import { checkChoice, invalid } from '../../common/checks.js';
 import type { ToolLink } from '../link/link.js';
 import { onePer } from '../base/one-per.js';
 import type { JobNotice, Timing } from './records.js';
+import { idOfTick } from './schedules.js';
 import type { JobState } from './state.js';
 import type { RepeatOptions } from './types.js';
 
@@ -14,7 +16,8 @@ const catchUpMillis = 10_000;
 const everyMax = 100 * 365 * 24 * 3_600_000;
 
 /** Checks when a job repeats. */
-export function timingOf({ every, cron, timeZone }: RepeatOptions, now: number): Timing {
+export function timingOf({ every, cron, timeZone, skipStale = false }: RepeatOptions, now: number): Timing {
+  checkChoice('skipStale', skipStale);
   if ((every === undefined) === (cron === undefined)) {
     throw new InvalidOption("repeat takes either every or cron, such as { every: 60_000 } or { cron: '0 3 * * *' }");
   }
@@ -22,12 +25,12 @@ export function timingOf({ every, cron, timeZone }: RepeatOptions, now: number):
     if (!Number.isInteger(every) || every < 1 || every > everyMax)
       throw invalid('every', 'a whole number of milliseconds, from 1 up to a hundred years', every);
     if (timeZone !== undefined) throw invalid('timeZone', 'left out without cron', timeZone);
-    return { every, cron: '', timeZone: '' };
+    return { every, cron: skipStale ? '-' : '', timeZone: '' };
   }
   const wanted = "an expression such as '30 2 * * *'";
   // croner takes a text with a colon for a single date
   if (typeof cron !== 'string' || cron.includes(':')) throw invalid('cron', wanted, cron);
-  const timing = { every: 0, cron, timeZone: zoneOf(timeZone) };
+  const timing = { every: skipStale ? -1 : 0, cron, timeZone: zoneOf(timeZone) };
   let next: number | undefined;
   try {
     next = tickAfter(timing, now);
@@ -44,28 +47,54 @@ export function tickAfter({ every, cron, timeZone }: Timing, time: number): numb
   return new Cron(cron, { timezone: timeZone }).nextRun(new Date(time))?.getTime();
 }
 
-/** Lets this process answer the group's questions for ticks. */
+/** True for a schedule with the option `skipStale`. */
+export function skipsStale({ every, cron }: Timing): boolean {
+  return every !== 0 && cron !== '';
+}
+
+/** Lets this process answer the group's questions for ticks. With `skipStale` it answers when the last job has ended. */
 export const planFor = onePer((link: ToolLink<JobState>) => {
-  const notice = (asked: JobNotice): void => {
-    if (asked[0] !== 'plan') return;
+  /** The questions that wait, by the id of that job. */
+  const held = new Map<string, JobNotice & { 0: 'plan' }>();
+  const notice = (told: JobNotice): void => {
+    const asked = told[0] === 'over' ? held.get(told[1]) : told;
+    if (asked?.[0] !== 'plan') return;
     const [, name, last, timing] = asked;
+    if (told[0] === 'over') held.delete(told[1]);
+    else if (skipsStale(timing)) {
+      held.set(idOfTick(name, last), asked);
+      return link.tell(['watch', idOfTick(name, last)]);
+    }
     const now = link.env.now();
     try {
-      const tick = tickAfter(timing, now - last > catchUpMillis ? now : last);
+      const tick = tickAfter(timing, now - last > (skipsStale(timing) ? 0 : catchUpMillis) ? now : last);
       if (tick !== undefined) link.tell(['plan', name, last, tick, tick + link.clockOffset, timing]);
     } catch (error) {
       link.env.warn('schedule', `this process cannot follow schedule '${name}' of '${link.group}': ${String(error)}`);
     }
   };
-  link.listeners.add({ notice });
+  link.listeners.add({ notice, closed: () => held.clear() });
 });
 
+/** Checks a zone, or finds that of this process. Node.js has no name for many forms of `TZ`, or takes them for UTC. */
 function zoneOf(timeZone: string | undefined): string {
+  const wanted = "the name of a time zone, such as 'Europe/Berlin' or 'UTC'";
+  if (isZone(timeZone)) return timeZone;
+  if (timeZone !== undefined) throw invalid('timeZone', wanted, timeZone);
+  const given = process.env['TZ']?.replace(/^:?(posix\/|right\/)?/, '');
+  const known = new Intl.DateTimeFormat('en').resolvedOptions().timeZone;
+  if (isZone(known) && isZone(given ?? known)) return known;
+  const file = given ?? '/etc/localtime';
+  // a zone's file ends with its POSIX rule. A rule without an offset or summer time is UTC, and so is a missing file
+  const rule = file.startsWith('/') ? existsSync(file) && readFileSync(file, 'latin1').split('\n').at(-2) : file;
+  if (!rule || /^[^\d/]*[0:]*$/.test(rule)) return 'UTC';
+  throw invalid('timeZone', `${wanted}, since Node.js has none for TZ='${file}'`, timeZone);
+}
+
+function isZone(timeZone: unknown): timeZone is string {
   try {
-    if (timeZone !== undefined && typeof timeZone !== 'string') throw new TypeError('no text');
-    const { timeZone: known = 'UTC' } = new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions();
-    return timeZone ?? known;
+    return typeof timeZone === 'string' && Boolean(new Intl.DateTimeFormat('en', { timeZone }));
   } catch {
-    throw invalid('timeZone', "the name of a time zone, such as 'Europe/Berlin' or 'UTC'", timeZone);
+    return false;
   }
 }

@@ -184,8 +184,10 @@ export interface RepeatOptions extends WaitOptions, JobTerms {
   readonly every?: number | undefined;
   /** A cron expression of five fields, or of six with the seconds first. */
   readonly cron?: string | undefined;
-  /** The time zone of `cron`, such as `Europe/Berlin`. Default: that of this process. */
+  /** The time zone of `cron`, such as `Europe/Berlin`. Default: that of this process, if a name for it is known. */
   readonly timeZone?: string | undefined;
+  /** Skips the ticks that come while the job of the last one is unfinished, so that none pile up. Default false. */
+  readonly skipStale?: boolean | undefined;
 }
 
 /**
@@ -197,7 +199,7 @@ export interface RepeatOptions extends WaitOptions, JobTerms {
  * for (const { name, nextAt } of all) console.log(name, nextAt);
  * ```
  */
-export interface JobSchedule<Data> extends Pick<RepeatOptions, 'every' | 'cron' | 'timeZone'> {
+export interface JobSchedule<Data> extends Pick<RepeatOptions, 'every' | 'cron' | 'timeZone' | 'skipStale'> {
   readonly name: string;
   readonly data: Data;
   /** The next tick, in milliseconds since 1970; undefined if there is none. */

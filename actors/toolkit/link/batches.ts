@@ -37,6 +37,8 @@ export abstract class BatchLink<M extends Machine> extends ToolLink<M> {
     const batch = [first];
     let room = Math.min(batchBytesMax, this.env.messageBytesMax - envelopeBytes) - first.bytes;
     for (let call = first.next; call && call.bytes <= room && batch.length < batchCalls; call = call.next) {
+      // a queue hands out its jobs after each batch, and a survey has to show that
+      if ((call.op?.[0] === 'counts' || call.op?.[0] === 'list') && call.op[0] !== first.op?.[0]) break;
       room -= call.bytes;
       batch.push(call);
     }

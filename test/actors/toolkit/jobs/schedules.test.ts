@@ -141,3 +141,26 @@ test.serial('a schedule that cannot work is refused with its cause', async (t) =
   for (const [options, why] of bad)
     await fails(a.repeat('report', null, options as RepeatOptions), 'InvalidOption', why);
 });
+
+for (const timing of [{ every: 1000 }, { cron: '* * * * * *', timeZone: 'UTC' }]) {
+  test.serial(`with skipStale no ticks pile up behind a job: ${JSON.stringify(timing)}`, async (t) => {
+    let [runs, isDown] = [0, true];
+    const back: (() => void)[] = [];
+    const f = (_: number) => (runs++, isDown && new Promise<void>((resolve) => back.push(resolve)));
+    const { shop, a, c, now, fails } = await trio(t, (system, name) =>
+      jobs<number>(system, 'sync', name === 'a' ? undefined : f, { replica: name !== 'c' }),
+    );
+    await fails(a.repeat('sync', 0, { ...timing, skipStale: 1 as never }), 'InvalidOption', /skipStale/);
+    await now(a.repeat('sync', 0, { ...timing, skipStale: true }));
+    await shop.advance(5000);
+    await shop.join('d');
+    await now(c.repeat('sync', 0, { ...timing, skipStale: true }));
+    t.like(await now(a.schedules()), [{ ...timing, skipStale: true }]);
+    t.like(await now(a.counts()), { waiting: 0, running: 1 });
+    isDown = false;
+    for (const resolve of back) resolve();
+    await shop.advance(3000);
+    t.true(runs === 3 || runs === 4, `${runs} runs`);
+    await shop.expectConverged();
+  });
+}
