@@ -9,7 +9,7 @@ import { domain } from '../../index.js';
 import type { ToolLink } from '../link/link.js';
 import { linksOf } from '../link/registry.js';
 import { onePer } from '../base/one-per.js';
-import { type WindowCount, LimitState, type Take } from './state.js';
+import { type WindowCount, type LimitOp, LimitState, type Take } from './state.js';
 
 /**
  * Options of {@link rateLimit}.
@@ -159,8 +159,7 @@ class Limit extends Handle<LimitState> implements RateLimit {
     checkKey(key);
     checkMillis('the time of prolong', millis);
     checkWait('prolong', options);
-    const count = await this.call<WindowCount>(['prolong', this.name, key, 0, this.#terms.window, millis], options);
-    return this.#allowance(count);
+    return this.#allowance(await this.#change(['prolong', this.name, key, 0, this.#terms.window, millis], options));
   }
 
   async get(key: string, options: WaitOptions = none): Promise<Allowance> {
@@ -168,7 +167,7 @@ class Limit extends Handle<LimitState> implements RateLimit {
     checkWait('get', options);
     this.admit('queue');
     const { link, name } = this;
-    const isLocal = link.machine !== undefined && !(this.#isExact && link.isCurrent);
+    const isLocal = link.machine !== undefined && !(link.isCurrent && (this.#isExact || this.#isChanging(key)));
     if (!isLocal) return this.#lower(key, 0, options);
     return this.#allowance(estimatesOf(link).count(name, key, this.#terms.window, !this.#hasWindow), false);
   }
@@ -176,28 +175,40 @@ class Limit extends Handle<LimitState> implements RateLimit {
   async reset(key: string, options: WaitOptions = none): Promise<void> {
     checkKey(key);
     checkWait('reset', options);
-    await this.call(['reset', this.name, key], options);
+    await this.#change(['reset', this.name, key], options);
     estimatesOf(this.link).forget(this.name, key);
   }
 
   async clear(options: WaitOptions = none): Promise<void> {
     checkWait('clear', options);
-    await this.call(['clear', this.name], options);
+    await this.#change(['clear', this.name], options);
     estimatesOf(this.link).forget(this.name);
   }
 
   async #lower(key: string, cost: number, options: WaitOptions): Promise<Allowance> {
     const fields = [this.name, key, cost] as const;
     const op = this.#hasWindow ? (['lower', ...fields, this.#terms.window] as const) : (['refund', ...fields] as const);
-    return this.#allowance(await this.call<WindowCount | Full>(op, options));
+    return this.#allowance(await (cost > 0 ? this.#change(op, options) : this.call<WindowCount | Full>(op, options)));
+  }
+
+  /** Sends a call that estimates cannot foresee. Until its result, the group decides about its key. */
+  #change(op: LimitOp, options: WaitOptions): Promise<WindowCount | Full> {
+    const changes = changesOf(this.link);
+    const id = op[0] === 'clear' ? this.name : idOf(this.name, op[2]);
+    changes.set(id, op);
+    return this.call<WindowCount | Full>(op, options).finally(() => changes.get(id) === op && changes.delete(id));
+  }
+
+  #isChanging(key: string): boolean {
+    const changes = changesOf(this.link);
+    return changes.size > 0 && this.link.isCurrent && (changes.has(this.name) || changes.has(idOf(this.name, key)));
   }
 
   #estimate(op: Take, options: WaitOptions): WindowCount | Full | Promise<WindowCount | Full> {
     this.admit('queue');
     const estimates = estimatesOf(this.link);
-    return (
-      estimates.take(op, this.#terms.slack) ?? this.call<WindowCount | Full>(op, options).finally(estimates.track(op))
-    );
+    const count = this.#isChanging(op[2]) ? undefined : estimates.take(op, this.#terms.slack);
+    return count ?? this.call<WindowCount | Full>(op, options).finally(estimates.track(op));
   }
 
   #allowance(count: WindowCount | Full, isExact = this.#isExact): Allowance {
@@ -226,6 +237,8 @@ function costOf(owner: string, key: string, options: TakeOptions): number {
 /** A program may open a limit for each request or customer. So only this many names are checked. */
 const namesMax = 100;
 
+/** The last change under way, by name and key; for `clear`, by name. */
+const changesOf = onePer((_: ToolLink<LimitState>) => new Map<string, LimitOp>());
 const checkedAt = onePer((_: ToolLink<LimitState>) => new Set<string>());
 
 /**

@@ -15,7 +15,7 @@ export type Take = readonly [
 ];
 
 /** Under the rules of release 0.2.0, `lower` and `prolong` count as refunds. So they begin with a refund's fields. */
-type LimitOp =
+export type LimitOp =
   | Take
   | readonly ['refund', name: string, key: string, cost: number]
   | readonly ['lower', name: string, key: string, cost: number, window: number]

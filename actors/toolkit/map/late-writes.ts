@@ -10,12 +10,14 @@ import type { MapState, MapOp } from './state.js';
 type WriteTask = () => Promise<void> | undefined;
 
 /**
- * The writes of one map object that are not sent as a whole yet. Keeps the writes to each key in the order of their
- * calls, although `update` and `setMany` take several steps.
+ * The calls of one process to a map that are not sent as a whole yet. Keeps the calls for each key in their order,
+ * although `update` and `setMany` take several steps.
  */
 export class Sequence {
   /** The end of the last write by key; under undefined, that of the last write to any keys. */
   readonly #tails = new Map<string | undefined, Promise<void>>();
+  /** The number of functions of `update` that run. Such a function may await a read, so reads do not wait then. */
+  computing = 0;
 
   get isEmpty(): boolean {
     return this.#tails.size === 0;

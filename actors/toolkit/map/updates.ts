@@ -88,6 +88,7 @@ export class Updates {
     let ttl: number | null = null;
     for (const update of updates) {
       if (update.stage === 'over') return false;
+      this.sequence.computing += 1;
       try {
         const result = update.f(data === undefined ? undefined : unpack(env.codec, data));
         update.result = result instanceof Promise ? await unlessAbandoned(update, result) : result;
@@ -96,6 +97,7 @@ export class Updates {
       } catch (error) {
         thrown.set(update, error);
       }
+      this.sequence.computing -= 1;
     }
     if (updates.length === 0) return true;
     if (updates.some(({ stage }) => stage === 'over')) return false;

@@ -11,6 +11,7 @@ import {
   onlyGiven,
 } from '../../common/checks.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
+import { onePer } from '../base/one-per.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, none, type Settler, waitNames } from '../base/waiting.js';
 import { claimantOf } from '../link/bounds.js';
@@ -28,6 +29,7 @@ const writeNames = [...waitNames, 'ttl'];
 /** The most that one step of `setMany` writes. */
 const stepEntries = 1000;
 const stepSize = 1024 * 1024;
+const sequenceOf = onePer(() => new Sequence());
 
 /** Null if there is no entry. Undefined if the group has to decide. */
 export type LeasedRow = EntryMessage | null | undefined;
@@ -35,7 +37,7 @@ export type LeasedRow = EntryMessage | null | undefined;
 /** What a map with a replica and one without have in common. */
 export class MapClient<Value> extends Handle<MapState> implements MapWriter<Value> {
   readonly #ttl: number | null;
-  readonly #sequence = new Sequence();
+  readonly #sequence = sequenceOf(this.link);
   readonly #updates: Updates = new Updates(this, this.#sequence);
   /** Set if the initial entries did not fit. */
   #unseeded: Full | undefined;
@@ -87,9 +89,9 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
     this.unlessFull(full);
   }
 
-  /** A write waits for the earlier updates of its key, and for an earlier `setMany`. */
+  /** A call waits for the earlier updates of its key, and for an earlier `setMany`. */
   override send<T>(op: MapOp | null, options: WaitOptions, settler: Settler<T>, mode = this.mode): void {
-    if (this.#sequence.isEmpty || op?.[0] === 'get' || op?.[0] === 'count')
+    if (this.#sequence.isEmpty || (this.#sequence.computing > 0 && (op?.[0] === 'get' || op?.[0] === 'count')))
       return super.send(op, options, settler, mode);
     this.admit(mode);
     const task = lateWrite(this, { op }, options, settler, mode);
@@ -154,7 +156,7 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
   async latest(key: string, options: WaitOptions = none): Promise<MapEntry<Value> | undefined> {
     this.#check('latest', key, options, waitNames);
     this.admit();
-    const row = this.leased(key);
+    const row = this.#sequence.computing === 0 && this.#sequence.before(key) ? undefined : this.leased(key);
     if (row === undefined) return this.fetch(key, options);
     if (!(row instanceof Promise)) return this.#entryOf(row);
     const entry = row.then((found) => (found === undefined ? this.fetch(key) : this.#entryOf(found)));

@@ -113,7 +113,8 @@ export class ShardedLink extends ToolLink<MapState> {
   /** Only a call can promise that an entry is on the disks. */
   leased(key: string): Promise<EntryMessage | null | undefined> | undefined {
     if (this.props.durable || !this.env.hasLease() || !this.isCurrent || this.calls.hasWrites) return undefined;
-    return this.#readLeased(key).catch(() => undefined);
+    // without the shards' time the read might have to ask after all, behind later calls
+    return this.#shardOffset === undefined ? undefined : this.#readLeased(key).catch(() => undefined);
   }
 
   protected sendNext(call: ToolCall): void {
