@@ -102,16 +102,18 @@ export class KeyvStore extends EventEmitter {
 
   /** The value of a key, as Keyv has serialized it. */
   async get<Value>(key: string): Promise<Value | undefined> {
-    const inMap = this.#keyOf(key);
-    if (!this.#mayReadLocally()) return (await this.#store.read(inMap))?.value as Value | undefined;
-    const { value, expiresAt = Infinity } = this.#store.whole?.entry(inMap) ?? {};
-    // the group removes an entry a moment after its end, and not at all while this process is cut off
-    return expiresAt > this.#store.now() ? (value as Value) : undefined;
+    return (await this.getMany<Value>([key]))[0];
   }
 
   /** The values of several keys. */
   async getMany<Value>(keys: readonly string[]): Promise<(Value | undefined)[]> {
-    return inBatches(keys, (key) => this.get<Value>(key));
+    return this.#each(keys, async (key) => {
+      const inMap = this.#keyOf(key);
+      if (!this.#mayReadLocally()) return (await this.#store.read(inMap))?.value as Value | undefined;
+      const { value, expiresAt = Infinity } = this.#store.whole?.entry(inMap) ?? {};
+      // the group removes an entry a moment after its end, and not at all while this process is cut off
+      return expiresAt > this.#store.now() ? (value as Value) : undefined;
+    });
   }
 
   /** True if the key has a value. */
@@ -121,13 +123,12 @@ export class KeyvStore extends EventEmitter {
 
   /** Like `has`, for several keys. */
   async hasMany(keys: readonly string[]): Promise<boolean[]> {
-    return inBatches(keys, (key) => this.has(key));
+    return (await this.getMany(keys)).map((value) => value !== undefined);
   }
 
   /** Writes a value that ends after `ttl` milliseconds; never with 0 or none. */
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
-    if (ttl !== undefined && ttl < 0) await this.delete(key);
-    else await this.#store.map.set(this.#keyOf(key), value, ttl ? { ttl: Math.ceil(ttl) } : undefined);
+    await this.setMany([{ key, value, ttl: ttl ?? 0 }]);
     return true;
   }
 
@@ -135,33 +136,43 @@ export class KeyvStore extends EventEmitter {
   async setMany<Result = boolean[]>(
     entries: readonly { key: string; value: unknown; ttl?: number }[],
   ): Promise<Result> {
-    return (await inBatches(entries, ({ key, value, ttl }) => this.set(key, value, ttl))) as Result;
+    await this.#each(entries, async ({ key, value, ttl }) => {
+      if (ttl !== undefined && ttl < 0) await this.#store.map.delete(this.#keyOf(key));
+      else await this.#store.map.set(this.#keyOf(key), value, ttl ? { ttl: Math.ceil(ttl) } : undefined);
+    });
+    return entries.map(() => true) as Result;
   }
 
   /** Resolves with false if the key had no value. */
   async delete(key: string): Promise<boolean> {
-    return this.#store.map.delete(this.#keyOf(key));
+    return this.#store.inTurn(() => this.#store.map.delete(this.#keyOf(key)));
   }
 
   /** Resolves with true if each key had a value. For Keyv 6 it resolves with one such result for each key. */
   async deleteMany<Result = boolean>(keys: readonly string[]): Promise<Result> {
-    const results = await inBatches(keys, (key) => this.delete(key));
+    const results = await this.#each(keys, async (key) => this.#store.map.delete(this.#keyOf(key)));
     return (this.#isForKeyv6 ? results : results.every(Boolean)) as Result;
   }
 
   /** Deletes the entries of this namespace. Rejects if Keyvs with different namespaces share the store. */
   async clear(): Promise<void> {
-    await inBatches(await this.#store.keys(this.#keyOf('')), (key) => this.#store.map.delete(key));
+    const [store, prefix] = [this.#store, this.#keyOf('')];
+    await store.inTurn(async () => inBatches(await store.keys(prefix), (key) => store.map.delete(key)), Infinity);
   }
 
   /** The keys and values of this namespace. */
   async *iterator<Value>(): AsyncGenerator<[string, Awaited<Value>], void> {
+    await this.#store.inTurn(() => Promise.resolve());
     yield* this.#store.entries(JSON.stringify(this.#namespace ?? '')) as AsyncIterable<[string, Awaited<Value>]>;
   }
 
   /** Closes the store. The other processes keep the entries. */
   async disconnect(): Promise<void> {
-    await this.#store.close();
+    await (this.#store.map.status.state === 'wedged' ? this.#store.close() : this.#store.inTurn(this.#store.close));
+  }
+
+  #each<Item, Result>(items: readonly Item[], f: (item: Item) => Promise<Result>): Promise<Result[]> {
+    return this.#store.inTurn(() => inBatches(items, f), items.length);
   }
 
   /** The quotes keep namespace `a` with key `b:c` apart from namespace `a:b` with key `c`. */

@@ -36,6 +36,8 @@ export class StoreMap<Value> {
   readonly read: (key: string) => Promise<MapEntry<Value> | undefined>;
   readonly close: () => Promise<void>;
   readonly now: () => number;
+  /** What the next call has to wait for. */
+  #turn: Promise<unknown> | undefined;
 
   constructor(where: Ref<never> | GroupsOptions, name: string, lease: boolean, options: StoreOptions<Value>) {
     const read = checkedFlag('lease', lease) ? 'latest' : 'fetch';
@@ -48,6 +50,14 @@ export class StoreMap<Value> {
     this.read = (key) => opened[read](key);
     this.close = () => opened.close().finally(release);
     this.now = environment(system).now;
+  }
+
+  /** Makes a call behind the earlier ones. Later ones wait for its start, or for its end if it has many `items`. */
+  inTurn<T>(call: () => Promise<T>, items = 1): Promise<T> {
+    const result = this.#turn?.then(call) ?? call();
+    const end = () => this.#turn === turn && (this.#turn = undefined);
+    const turn: Promise<unknown> | undefined = (this.#turn = (items > batch ? result : this.#turn)?.then(end, end));
+    return result;
   }
 
   /** The keys that begin with a prefix. */

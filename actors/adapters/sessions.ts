@@ -70,6 +70,10 @@ export class Sessions extends StoreMap<string> {
   readonly #evicts: boolean;
   /** The sessions with a touch under way that nobody waits for. */
   readonly #touching = new Set<string>();
+  /** The last save under way, by id. */
+  readonly #saves = new Map<string, Promise<unknown>>();
+  /** The touches that read their session, and that no save has followed. */
+  readonly #reading = new Set<{ readonly id: string }>();
   /** The objects that stand for a stored session, with its id. */
   readonly #stored = new WeakMap<object, string>();
 
@@ -98,9 +102,9 @@ export class Sessions extends StoreMap<string> {
 
   /** Writes a session, unless it is the copy of one that has ended. */
   async save(id: string, session: Session): Promise<void> {
-    if (this.#stored.get(session) === id) return void (await this.replace(id, session));
     const ttl = timeLeft(session) ?? this.#ttl;
-    await (ttl <= 0 ? this.destroy(id) : this.map.set(id, JSON.stringify(session), { ttl }));
+    if (ttl > 0 && this.#stored.get(session) === id) return void (await this.replace(id, session));
+    await (ttl <= 0 ? this.destroy(id) : this.#saving(id, this.map.set(id, JSON.stringify(session), { ttl })));
     // a request may save its new session again. A program may use a plain object as the pattern for many
     if (Object.getPrototypeOf(session) !== Object.prototype) this.noteStored(id, session);
   }
@@ -110,7 +114,8 @@ export class Sessions extends StoreMap<string> {
     const json = JSON.stringify(session);
     const ttl = timeLeft(session) ?? this.#ttl;
     // the map has no conditional deletion, so a session whose cookie is over first has to win the write
-    const isWritten = await this.#change(id, Math.max(1, ttl), (old) => (fits(old) ? json : undefined));
+    const written = this.#change(id, Math.max(1, ttl), (old) => (fits(old) ? json : undefined));
+    const isWritten = await this.#saving(id, written);
     if (isWritten && ttl <= 0) await this.destroy(id);
     return isWritten;
   }
@@ -122,7 +127,8 @@ export class Sessions extends StoreMap<string> {
     if (ttl <= 0) return this.destroy(id);
     const { cookie } = session;
     const age = cookie?.originalMaxAge;
-    const entry = this.whole ? this.whole.entry(id) : await this.read(id);
+    const entry = this.whole && !this.#saves.has(id) ? this.whole.entry(id) : await this.#readUnlessSaved(id);
+    if (entry === null) return;
     const wasEndless = entry?.value.includes(endless);
     // a request may have given a cookie its first end, or have taken the end away
     const isNewKind = left === undefined ? age === null && wasEndless === false : typeof age === 'number' && wasEndless;
@@ -147,6 +153,7 @@ export class Sessions extends StoreMap<string> {
 
   async all<Data>(): Promise<Record<string, Data>> {
     const all: [string, Data][] = [];
+    if (this.whole && this.#saves.size > 0) await Promise.allSettled(this.#saves.values());
     for await (const [id, json] of this.entries('')) all.push([id, this.#parse(id, json)]);
     return Object.fromEntries(all);
   }
@@ -155,6 +162,20 @@ export class Sessions extends StoreMap<string> {
     if ('count' in this.map) return this.map.count();
     await this.read('');
     return this.map.size;
+  }
+
+  /** Null if a save was called meanwhile, which sets the end itself. */
+  async #readUnlessSaved(id: string): Promise<MapEntry<string> | undefined | null> {
+    const touch = { id };
+    this.#reading.add(touch);
+    const read = this.read(id).then((entry) => (this.#reading.has(touch) ? entry : null));
+    return read.finally(() => this.#reading.delete(touch));
+  }
+
+  #saving<T>(id: string, save: Promise<T>): Promise<T> {
+    this.#saves.set(id, save);
+    for (const touch of this.#reading) if (touch.id === id) this.#reading.delete(touch);
+    return save.finally(() => this.#saves.get(id) === save && this.#saves.delete(id));
   }
 
   /** Changes the JSON of a session, unless there is none or `f` returns nothing. Says whether it did. */
