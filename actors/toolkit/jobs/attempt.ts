@@ -6,7 +6,7 @@ import { ignore } from '../base/waiting.js';
 import type { ToolLink } from '../link/link.js';
 import { stackOf, thrownOf } from '../../common/thrown.js';
 import { packDetails } from './results.js';
-import { type JobPool, Unsendable } from './pool/pool.js';
+import { type JobPool, UnfitModule, Unsendable } from './pool/pool.js';
 import type { End, RunJob } from './records.js';
 import type { JobState } from './state.js';
 import type { JobContext } from './types.js';
@@ -32,6 +32,8 @@ export class Attempt extends LateSignal {
   readonly addedAt: number;
   /** The session to which the group has assigned this attempt; undefined if it has taken the job back. */
   session: string | undefined;
+  /** Set if the job has not begun, since its module does not load. */
+  unfit: UnfitModule | undefined;
   /** True if the function has read its `signal`. */
   #hasSignal = false;
   /** Set when the time limit is over. */
@@ -79,7 +81,7 @@ export class Attempt extends LateSignal {
     const call = (value: unknown) => (typeof f === 'function' ? f(value, context) : f.run(value, context, this.signal));
     new Promise((resolve) => resolve(call(unpack(env.codec, data)))).then(
       (result) => this.#settle(() => this.#returned(result)),
-      (error: unknown) => this.#settle(() => (this.loss ? interrupted : this.#threw(error))),
+      (error: unknown) => this.#settle(() => this.#failed(error)),
     );
   }
 
@@ -130,6 +132,11 @@ export class Attempt extends LateSignal {
       env.warn(`result ${group}`, `${this.#title}: ${why}`);
       return ['done', pack(env.codec, undefined), packDetails(env.codec, why)];
     }
+  }
+
+  #failed(error: unknown): AttemptOutcome {
+    if (error instanceof UnfitModule) this.unfit = error;
+    return this.loss || this.unfit ? interrupted : this.#threw(error);
   }
 
   #threw(error: unknown): AttemptOutcome {

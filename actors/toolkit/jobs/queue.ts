@@ -300,6 +300,14 @@ class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
     });
   }
 
+  override async ready(options: WaitOptions = none): Promise<void> {
+    const [, why] = await Promise.all([
+      super.ready(options),
+      this.#worker?.loaded && this.within(options, this.#worker.loaded),
+    ]);
+    if (why) throw why;
+  }
+
   override async close(options?: WaitOptions): Promise<void> {
     await super.close(options).catch((error: Error) => {
       if (this.status.state === 'left') this.#worker?.abort(error);

@@ -3,12 +3,15 @@ import { type Environment, NotAMember } from '../../index.js';
 import { nextNumber } from '../base/one-per.js';
 import type { ToolLink, ToolListener } from '../link/link.js';
 import { Attempt, type AttemptOutcome, interrupted, type JobWork } from './attempt.js';
+import { mayBeJob } from './pool/options.js';
 import type { JobPool } from './pool/pool.js';
 import type { AttemptId, JobNotice } from './records.js';
 import type { JobState } from './state.js';
 
 /** A process that its own stall has cut off has this many milliseconds to rejoin before its jobs abort. */
 const returnMillis = 3000;
+/** The pause after a module has failed to load, and how long a load may take before the log says so. */
+const loadMillis = 5000;
 
 const abortTexts = { cancelled: 'was cancelled', removed: 'was removed', taken: 'has gone to another attempt' };
 
@@ -27,6 +30,10 @@ export class Worker implements ToolListener {
   #session: string | undefined;
   #offered: number | undefined;
   #isRetired = false;
+  /** False until the module has loaded, and from a load that has failed until one succeeds. */
+  #isFit = true;
+  /** Resolves after the first load, or when that is slow. Gives the error if no later load can succeed. */
+  readonly loaded: Promise<Error | void> | undefined;
   readonly #awaitingIdle: (() => void)[] = [];
   /** Called when the queue is closed, and this worker idle. */
   readonly unwatch: () => void;
@@ -44,6 +51,8 @@ export class Worker implements ToolListener {
       this.abort(new NotAMember(link.group, 'the system leaves its domain'));
       return this.#isSettled ? undefined : idle;
     });
+    // a module that opens its own queue would start one process after the other
+    if (typeof f !== 'function' && !mayBeJob) this.loaded = this.#load(f);
   }
 
   get isIdle(): boolean {
@@ -77,7 +86,7 @@ export class Worker implements ToolListener {
     if (notice[0] === 'paused') return this.#handBack();
     if (notice[0] !== 'run') return;
     const attempt = new Attempt(this.link, notice);
-    if (this.#isRetired) return this.#report(attempt, interrupted);
+    if (this.#isRetired || !this.#isFit) return this.#report(attempt, interrupted);
     this.#queued.add(attempt);
     this.#startSoon();
   }
@@ -132,6 +141,31 @@ export class Worker implements ToolListener {
     return idle;
   }
 
+  /** Takes no jobs until the module has loaded. */
+  #load(pool: JobPool): Promise<Error | void> {
+    const { env, group } = this.link;
+    this.#isFit = false;
+    return new Promise((resolve) => {
+      if (this.#isRetired) return resolve();
+      const slow = `this process takes no jobs of '${group}' yet: its module is still loading`;
+      const cancel = env.after(loadMillis, () => resolve(env.warn(`load ${group}`, slow)));
+      const fit = () => ((this.#isFit = true), this.#changed());
+      const unfit = (why: Error) => (this.#refuse(why), pool.isCopy ? why : undefined);
+      void env.inRealTime(pool.load()).finally(cancel).then(fit, unfit).then(resolve);
+    });
+  }
+
+  /** Leaves all jobs to other workers, and loads the module again after a pause. */
+  #refuse(why: Error): void {
+    const { env, group } = this.link;
+    this.#isFit = false;
+    this.#offer();
+    this.#handBack();
+    if (this.#isRetired) return;
+    env.error(`module ${group}`, `this process takes no jobs of '${group}': ${String(why)}`);
+    env.after(loadMillis, () => void this.#load(this.f as JobPool));
+  }
+
   #handBack(): void {
     for (const attempt of this.#queued) this.#report(attempt, interrupted);
     this.#queued.clear();
@@ -148,7 +182,7 @@ export class Worker implements ToolListener {
 
   /** Offers the group this worker's concurrency slots, less those that strays occupy. */
   #offer(): void {
-    const places = this.#isRetired ? 0 : Math.max(0, this.concurrency - this.#strays.size);
+    const places = this.#isRetired || !this.#isFit ? 0 : Math.max(0, this.concurrency - this.#strays.size);
     if (this.#session === undefined || places === this.#offered) return;
     this.#offered = places;
     this.link.tell(['work', this.#number, places]);
@@ -169,6 +203,7 @@ export class Worker implements ToolListener {
     attempt.run(this.f, this.timeLimit, (ending) => {
       this.#running.delete(attempt);
       this.#strays.delete(attempt);
+      if (attempt.unfit && this.#isFit) this.#refuse(attempt.unfit);
       this.#report(attempt, ending);
       this.#changed();
     });

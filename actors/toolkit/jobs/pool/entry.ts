@@ -1,29 +1,56 @@
 /** The program of a pool's thread or process. It loads the user's module, and runs one job at a time. */
+import { realpathSync } from 'node:fs';
 import { deserialize, serialize } from 'node:v8';
 import { parentPort, Worker } from 'node:worker_threads';
-import { killGroup } from './kill.js';
-import type { PoolTask, RunnerOrder, RunnerReport, RunOutcome } from './messages.js';
+import { killPrograms, type Lineage, unlessGone } from './kill.js';
+import type { Envelope, PoolTask, RunnerOrder, RunnerReport, RunOutcome } from './messages.js';
 import { revive, summaryOf, thrownOf } from '../../../common/thrown.js';
 
 type JobFunction = (data: unknown, context: object) => unknown;
 
 const remedy = 'write `export default async (data, job) => ...` or `module.exports = async (data, job) => ...` there';
 
-let loading: Promise<JobFunction | RunOutcome> | undefined;
+const task = unlessGone(() => realpathSync('/proc/thread-self'));
+// the `/proc` of another namespace has other numbers
+const lineage: Lineage = [crypto.randomUUID(), task?.startsWith(`/proc/${process.pid}/`) ? task : undefined];
+const ignore = (): void => undefined;
+const report = takeChannel();
+
+let job: JobFunction | undefined;
 let running: AbortController | undefined;
 
-function report(nactGroups: RunnerReport['nactGroups']): void {
-  if (parentPort) parentPort.postMessage({ nactGroups });
-  else process.send?.({ nactGroups });
+/** Keeps the channel for the pool. To the module it looks like one to a parent that neither listens nor speaks. */
+function takeChannel(): (report: RunnerReport) => void {
+  if (parentPort) {
+    const post = parentPort.postMessage.bind(parentPort);
+    parentPort.addEventListener(
+      'message',
+      (event) => obey((event as MessageEvent).data) && event.stopImmediatePropagation(),
+    );
+    Object.assign(parentPort, {
+      postMessage: ignore,
+      close: ignore,
+      unref: ignore,
+      removeAllListeners: () => parentPort,
+    });
+    return (nactGroups) => post({ nactGroups });
+  }
+  const [send, emit] = [process.send?.bind(process), process.emit.bind(process) as (...args: unknown[]) => boolean];
+  process.on('message', obey).on('removeListener', (_, removed) => removed === obey && process.on('message', obey));
+  Object.assign(process, {
+    emit: (...args: unknown[]) => (args[0] === 'message' && obey(args[1])) || emit(...args),
+    send: (...args: unknown[]) => (process.nextTick(args.find((each) => typeof each === 'function') ?? ignore), true),
+    disconnect: ignore,
+  });
+  return (nactGroups) => send?.({ nactGroups }, ignore);
 }
 
 /** Lets the parent alone decide when this process ends, and tells the parent if it crashes. */
 function bindToParent(parent: number): void {
   // systemd and PM2 signal every process of a service, but the parent may still wait for the job
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined);
-  process.prependListener('disconnect', () => killGroup(process.pid));
-  // without the flags of this process: a loader is meant for the user's module alone
-  new Worker(new URL('./parent-watch.js', import.meta.url), { workerData: parent, execArgv: [], env: {} }).unref();
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, ignore);
+  // It also keeps this process alive. Without the flags of this process: a loader is meant for the user's module alone
+  new Worker(new URL('./parent-watch.js', import.meta.url), { workerData: [parent, lineage], execArgv: [], env: {} });
   process.on('uncaughtExceptionMonitor', (error) => {
     if (process.listenerCount('uncaughtException') === 0) report(['uncaught', thrownOf(error)]);
   });
@@ -43,13 +70,14 @@ async function importOf(module: string): Promise<unknown> {
   }
 }
 
-/** The function of a module, or why it has none. */
-async function load(module: string): Promise<JobFunction | RunOutcome> {
+/** Finds the function of a module, or says why it has none. */
+async function load(module: string): Promise<RunOutcome> {
   try {
     const loaded = (await importOf(module)) as { default?: { default?: unknown } };
     // a compiler that writes CommonJS turns `export default` into `module.exports.default`
-    const found = [loaded.default, loaded.default?.default].find((each) => typeof each === 'function');
-    if (found) return found as JobFunction;
+    job = [loaded.default, loaded.default?.default].find((each): each is JobFunction => typeof each === 'function');
+    // a promise that the module has rejected and left unhandled ends this program now, and not in a job
+    if (job) return await new Promise((resolve) => setImmediate(resolve, ['loaded']));
     const names = Object.keys(loaded).join(', ') || 'nothing';
     return ['unfit', `has no function as its default export (it exports ${names}); ${remedy}`];
   } catch (error) {
@@ -66,7 +94,7 @@ function returned(result: unknown, hasReadSignal: boolean): RunOutcome {
   }
 }
 
-async function run({ module, id, attempt, data }: PoolTask): Promise<RunOutcome> {
+async function run({ id, attempt, data }: PoolTask): Promise<RunOutcome> {
   const { signal } = (running = new AbortController());
   let hasReadSignal = false;
   const context = {
@@ -80,10 +108,7 @@ async function run({ module, id, attempt, data }: PoolTask): Promise<RunOutcome>
     },
   };
   try {
-    const job = await (loading ??= load(module));
-    if (typeof job !== 'function') return job;
-    signal.throwIfAborted();
-    const result: unknown = await job(deserialize(data), context);
+    const result: unknown = await job?.(deserialize(data), context);
     return returned(result, hasReadSignal);
   } catch (error) {
     return ['threw', thrownOf(error), typeof error === 'string'];
@@ -92,10 +117,17 @@ async function run({ module, id, attempt, data }: PoolTask): Promise<RunOutcome>
   }
 }
 
+/** Returns false for a message that is no order. */
+function obey(message: unknown): boolean {
+  const order = (message as Envelope<RunnerOrder>)?.nactGroups;
+  if (order?.[0] === 'load') void load(order[1]).then(report);
+  else if (order?.[0] === 'run') void run(order[1]).then(report);
+  else if (order?.[0] === 'abort') running?.abort(revive(order[1]));
+  else if (order?.[0] === 'exit') process.exit(0);
+  return order !== undefined;
+}
+
+process.env['NACT_GROUPS_JOB'] = lineage[0];
+process.on('exit', () => killPrograms(lineage));
 if (!parentPort) bindToParent(Number(process.argv.at(-1)));
-(parentPort ?? process).on('message', (order: RunnerOrder) => {
-  if (order[0] === 'run') void run(order[1]).then(report);
-  else if (order[0] === 'abort') running?.abort(revive(order[1]));
-  else if (order[0] === 'exit') process.exit(0);
-});
-report(['ready']);
+report(['ready', lineage]);

@@ -3,31 +3,28 @@
  * message to a thread would turn a `Buffer` into a `Uint8Array`.
  */
 import type { Thrown } from '../../../common/thrown.js';
+import type { Lineage } from './kill.js';
 
 /** One run of a job. */
 export interface PoolTask {
-  /** The URL of the module. */
-  readonly module: string;
   readonly id: string;
   readonly attempt: number;
   readonly data: Uint8Array;
 }
 
 /** A message to a thread or process. */
-export type RunnerOrder = readonly ['run', task: PoolTask] | readonly ['abort', why: Thrown] | readonly ['exit'];
+export type RunnerOrder = ['load', url: string] | ['run', task: PoolTask] | ['abort', why: Thrown] | ['exit'];
 
-/** How a run has ended, if its thread or process is still there. A module that is `unfit` gives no function. */
+/** How a load or a run has ended, if its thread or process is still there. A module that is `unfit` gives no function. */
 export type RunOutcome =
+  | readonly ['loaded']
   | readonly ['returned', result: Uint8Array, hasReadSignal: boolean]
   | readonly ['unsendable', why: string]
   | readonly ['threw', thrown: Thrown, wasString: boolean]
   | readonly ['unfit', why: string, cause?: Thrown];
 
-/** A message to the pool. Its key sets it apart from those that a job or a loader sends on the same channel. */
-export interface RunnerReport {
-  readonly nactGroups:
-    | RunOutcome
-    | readonly ['ready']
-    | readonly ['progress', value: Uint8Array]
-    | readonly ['uncaught', thrown: Thrown];
-}
+/** A message to the pool. */
+export type RunnerReport = RunOutcome | ['ready', Lineage] | ['progress', value: Uint8Array] | ['uncaught', Thrown];
+
+/** The key sets these messages apart from those of a loader on the same channel. */
+export type Envelope<Message> = { readonly nactGroups?: Message } | null | undefined;

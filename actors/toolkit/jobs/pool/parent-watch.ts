@@ -3,14 +3,16 @@
  * thread forever. Started by entry.ts.
  */
 import { workerData } from 'node:worker_threads';
-import { killGroup } from './kill.js';
+import { killGroup, killPrograms, type Lineage } from './kill.js';
 
 /** Shorter than the others take to exclude the parent, and to give its job to another process. */
 const intervalMs = 100;
 
-const parent = workerData as number;
+const [parent, lineage] = workerData as [number, Lineage];
 
 // An orphan gets another parent. Windows needs no watch: it ends the children of Node.js with their parent
 setInterval(() => {
-  if (process.ppid !== parent) killGroup(process.pid);
+  if (process.ppid === parent) return;
+  killPrograms(lineage);
+  killGroup(process.pid);
 }, intervalMs);

@@ -15,12 +15,17 @@ import type { JobContext } from '../types.js';
 import type { RunOutcome } from './messages.js';
 import { type Isolation, startWorker } from './options.js';
 import { Runner } from './runner.js';
-import { revive } from '../../../common/thrown.js';
+import { revive, summaryOf } from '../../../common/thrown.js';
 
 /** Stands for the result of a job that has succeeded, if that result cannot leave its thread or process. */
 export class Unsendable {
   constructor(readonly why: string) {}
 }
+
+/** The module gives no function, so no job has begun. */
+export class UnfitModule extends InvalidOption {}
+
+const recipe = "With a bundler, deploy the module beside the bundle, and name it by path.resolve('jobs/NAME.js')";
 
 /** The URL of a module's file. Throws {@link InvalidOption} if there is none. */
 function locate(module: unknown): string {
@@ -35,15 +40,17 @@ function locate(module: unknown): string {
   const url = isAbsolute(text) ? pathToFileURL(text).href : text;
   const file = fileURLToPath(url);
   if (existsSync(file) && statSync(file).isFile()) return url;
-  throw new InvalidOption(`a job's module must be a file, but there is none at ${file}`);
+  throw new InvalidOption(`a job's module must be a file, but there is none at ${file}. ${recipe}`);
 }
 
 /** The threads or processes of one queue. */
 export class JobPool {
   readonly #module: string;
+  /** True for a name such as webpack and Next.js give to their copy of a file, which lacks the file's imports. */
+  readonly isCopy: boolean;
   readonly #runners = new Set<Runner>();
   /** The runs that have not settled. */
-  readonly #runs = new Map<Runner, Promise<RunOutcome>>();
+  readonly #runs = new Map<Runner, Promise<unknown>>();
   readonly #events = new EventEmitter().setMaxListeners(0);
   #closed: Error | undefined;
 
@@ -58,33 +65,36 @@ export class JobPool {
     private readonly isPatient: () => boolean = () => false,
   ) {
     this.#module = locate(module);
+    this.isCopy = /\/([\da-f]{20}|server\/assets\/[^/]+)\.\w+$/.test(this.#module);
     checkChoice('isolation', isolation, ['process', 'thread']);
     checkCount('concurrency', size);
+  }
+
+  /** Loads the module in a new thread or process, which stays if there is room. Rejects with {@link UnfitModule}. */
+  async load(): Promise<void> {
+    const runner = this.#start();
+    await this.#occupy(runner, this.#load(runner));
+    if (this.#runners.size > this.size && !this.#runs.has(runner)) await runner.end();
   }
 
   /**
    * Settles as the function does, also after the signal has aborted. A function that has not ended a second after that
    * is ended by force, and the run rejects with the signal's reason. If `progress` throws, that aborts the job too.
-   * Rejects with `JobCrashed` after a crash, and with {@link InvalidOption} if the module gives no function. If the
+   * Rejects with `JobCrashed` after a crash, and with {@link UnfitModule} if the module gives no function. If the
    * caller passes `signal`, this reads `context.signal` only if the function has read its own.
    */
   async run(data: unknown, context: JobContext, signal = context.signal): Promise<unknown> {
-    const task = { module: this.#module, id: context.id, attempt: context.attempt, data: serialize(data) };
+    const task = { id: context.id, attempt: context.attempt, data: serialize(data) };
     while (this.#runs.size >= this.size && !signal.aborted) await once(this.#events, 'free', { signal }).catch(ignore);
     if (this.#closed) throw this.#closed;
     signal.throwIfAborted();
-    const runner = this.#idleRunner();
+    const idle = [...this.#runners].find((each) => each.isUsable && !this.#runs.has(each));
+    const runner = idle ?? this.#start();
     const abort = (): void => runner.abort(signal.reason, this.isPatient());
-    const run = runner.run(task, context.progress);
+    const work = async () => resultOf(await runner.run(task, context.progress), context);
     signal.addEventListener('abort', abort);
-    this.#runs.set(runner, run);
-    try {
-      return await this.#resultOf(await run, runner, context);
-    } finally {
-      signal.removeEventListener('abort', abort);
-      this.#runs.delete(runner);
-      this.#events.emit('free');
-    }
+    const run = this.#occupy(runner, idle ? work() : this.#load(runner, signal).then(work));
+    return run.finally(() => signal.removeEventListener('abort', abort));
   }
 
   /** Aborts all runs, and resolves when all threads or processes are gone. */
@@ -95,35 +105,35 @@ export class JobPool {
     await Promise.all([...this.#runners].map((runner) => runner.end()));
   }
 
-  #idleRunner(): Runner {
-    for (const runner of this.#runners) if (runner.isUsable && !this.#runs.has(runner)) return runner;
-    const runner = new Runner(startWorker(this.isolation));
+  #start(): Runner {
+    const runner = new Runner(startWorker(this.isolation), this.#module);
     this.#runners.add(runner);
     void runner.ended.then(() => this.#runners.delete(runner));
     return runner;
   }
 
-  async #resultOf(outcome: RunOutcome, runner: Runner, context: JobContext): Promise<unknown> {
-    switch (outcome[0]) {
-      case 'returned': {
-        const [, result, hasReadSignal] = outcome;
-        if (hasReadSignal) void context.signal;
-        return deserialize(result);
-      }
-      case 'unsendable':
-        return new Unsendable(outcome[1]);
-      case 'threw': {
-        const [, thrown, wasString] = outcome;
-        // what is neither an error nor a string has crossed as the text that shows it
-        throw typeof thrown === 'string' && !wasString ? { [inspect.custom]: () => thrown } : revive(thrown);
-      }
-      case 'unfit': {
-        const [, why, cause] = outcome;
-        // Node.js loads a module once, so only a new runner can load one that has been mended
-        await runner.end();
-        const options = cause === undefined ? {} : { cause: revive(cause) };
-        throw new InvalidOption(`the job's module ${fileURLToPath(this.#module)} ${why}`, options);
-      }
-    }
+  #occupy(runner: Runner, run: Promise<unknown>): Promise<unknown> {
+    this.#runs.set(runner, run);
+    return run.finally(() => this.#runs.delete(runner) && this.#events.emit('free'));
   }
+
+  async #load(runner: Runner, signal?: AbortSignal): Promise<void> {
+    const outcome = await runner.run().catch((error): RunOutcome => ['unfit', `does not load (${summaryOf(error)})`]);
+    // Node.js loads a module once, so only a new runner can load one that has been mended
+    if (outcome[0] === 'unfit') await runner.end();
+    if (this.#closed) throw this.#closed;
+    signal?.throwIfAborted();
+    if (outcome[0] !== 'unfit') return;
+    const [, why, cause] = outcome;
+    const message = `the job's module ${fileURLToPath(this.#module)} ${why}${this.isCopy ? `. ${recipe}` : ''}`;
+    throw new UnfitModule(message, cause === undefined ? {} : { cause: revive(cause) });
+  }
+}
+
+function resultOf([how, value, flag]: RunOutcome, context: JobContext): unknown {
+  if (how === 'unsendable') return new Unsendable(value);
+  // what is neither an error nor a string has crossed as the text that shows it
+  if (how === 'threw') throw typeof value === 'string' && !flag ? { [inspect.custom]: () => value } : revive(value);
+  if (flag) void context.signal;
+  return how === 'returned' ? deserialize(value) : undefined;
 }

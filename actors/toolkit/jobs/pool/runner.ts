@@ -1,15 +1,21 @@
 /** One thread or process of a pool, as its parent sees it. */
 import type { ChildProcess } from 'node:child_process';
 import type { EventEmitter } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { deserialize } from 'node:v8';
 import type { Worker } from 'node:worker_threads';
 import { ignore, type Settler } from '../../base/waiting.js';
 import { revive, summaryOf, thrownOf } from '../../../common/thrown.js';
-import { killGroup } from './kill.js';
-import type { PoolTask, RunnerOrder, RunnerReport, RunOutcome } from './messages.js';
+import { killGroup, killPrograms, type Lineage, programsOf } from './kill.js';
+import type { Envelope, PoolTask, RunnerOrder, RunnerReport, RunOutcome } from './messages.js';
 
 /** How long a job has to end after its signal has aborted, and a process to exit after it was told to. */
 const graceMs = 1000;
+/** How long a thread has to collect its killed programs. They would stay as zombies. */
+const collectMs = 100;
+/** A thread gets no `exit` event when this process exits. */
+const living = new Set<Lineage>();
+const killAll = (): void => living.forEach((lineage) => killPrograms(lineage));
 
 /** The thread or process of a job has ended before the job. After an uncaught exception, that is the `cause`. */
 class JobCrashed extends Error {
@@ -24,29 +30,42 @@ export class Runner {
   isUsable = true;
   /** The run that has not settled, and why it was aborted. */
   #job: (Settler<RunOutcome> & { readonly progress: (value: unknown) => void; why?: unknown }) | undefined;
-  /** The orders until the program listens. A module that Node.js preloads could take them away. */
-  readonly #early: RunnerOrder[] = [];
-  #isListening = false;
+  #lineage: Lineage = ['', undefined];
   #crash: JobCrashed | undefined;
   #killing: NodeJS.Timeout | undefined;
 
-  constructor(private readonly worker: ChildProcess | Worker) {
+  constructor(
+    private readonly worker: ChildProcess | Worker,
+    private readonly module: string,
+  ) {
     const events: EventEmitter = worker;
-    events.on('message', (message?: Partial<RunnerReport>) => message?.nactGroups && this.#take(message.nactGroups));
+    events.on('message', (message: Envelope<RunnerReport>) => message?.nactGroups && this.#take(message.nactGroups));
     events.on('error', (cause) => this.#crashed(cause));
     for (const event of ['error', 'exit']) events.on(event, () => (this.isUsable = false));
-    this.ended = endOf(worker).then((how) => this.#job?.reject(this.#job.why ?? this.#crash ?? this.#error(how)));
+    this.ended = endOf(worker).then((how) => {
+      killPrograms(this.#lineage);
+      living.delete(this.#lineage);
+      this.#job?.reject(this.#job.why ?? this.#crash ?? this.#error(how));
+    });
   }
 
-  /** Rejects only when the thread or process is gone: with the reason of `abort`, or with {@link JobCrashed}. */
-  run(task: PoolTask, progress: (value: unknown) => void): Promise<RunOutcome> {
+  /**
+   * Runs a task. The first call has none, and waits for the module to load. Rejects only when the thread or process is
+   * gone: with the reason of `abort`, or with {@link JobCrashed}.
+   */
+  async run(task?: PoolTask, progress: (value: unknown) => void = ignore): Promise<RunOutcome> {
     this.#hold('ref');
-    this.#send(['run', task]);
-    return new Promise<RunOutcome>((resolve, reject) => (this.#job = { resolve, reject, progress })).finally(() => {
+    if (task) this.#send(['run', task]);
+    try {
+      return await new Promise<RunOutcome>((resolve, reject) => (this.#job = { resolve, reject, progress }));
+    } finally {
+      // The module may share a program between jobs, so it ends with them. Only Linux tells whether there are any
+      const isSpent = this.#job?.why !== undefined && (!this.#lineage[1] || programsOf(this.#lineage).length > 0);
       clearTimeout(this.#killing);
       this.#job = this.#killing = undefined;
+      if (this.isUsable && isSpent) await this.end();
       if (this.isUsable) this.#hold('unref');
-    });
+    }
   }
 
   /** Aborts the job's signal. Unless `isPatient`, the job is ended by force after `graceMs`. */
@@ -54,26 +73,30 @@ export class Runner {
     if (!this.#job) return;
     this.#job.why ??= why;
     this.#send(['abort', thrownOf(why)]);
-    if (!isPatient) this.#killing ??= setTimeout(() => this.#kill(), graceMs);
+    if (!isPatient) this.#killing ??= setTimeout(() => void this.#kill(), graceMs);
   }
 
   /** Lets an idle thread or process exit, so that its `exit` listeners run. */
   async end(): Promise<void> {
     this.#hold('ref');
-    this.#send(['exit']);
     this.isUsable = false;
-    const timer = setTimeout(() => this.#kill(), graceMs);
+    if ('threadId' in this.worker && killPrograms(this.#lineage)) await sleep(collectMs);
+    this.#send(['exit']);
+    const timer = setTimeout(() => void this.#kill(), graceMs);
     await this.ended;
     clearTimeout(timer);
   }
 
-  #take(report: RunnerReport['nactGroups']): void {
+  #take(report: RunnerReport): void {
     try {
       if (report[0] === 'progress') this.#job?.progress(deserialize(report[1]));
       else if (report[0] === 'uncaught') this.#crashed(revive(report[1]));
       else if (report[0] === 'ready') {
-        this.#isListening = true;
-        for (const order of this.#early.splice(0)) this.#send(order);
+        this.#lineage = report[1];
+        if ('threadId' in this.worker) living.add(this.#lineage);
+        process.off('exit', killAll).on('exit', killAll);
+        // not earlier: a module that Node.js preloads could take the order away
+        this.#send(this.isUsable ? ['load', this.module] : ['exit']);
       } else this.#job?.resolve(report);
     } catch (error) {
       this.abort(error);
@@ -92,10 +115,8 @@ export class Runner {
 
   /** An order fails only if its process has ended or did not start, which `ended` reports. */
   #send(order: RunnerOrder): void {
-    if (!this.isUsable) return;
-    if (!this.#isListening) this.#early.push(order);
-    else if ('threadId' in this.worker) this.worker.postMessage(order);
-    else this.worker.send?.(order, ignore);
+    if ('threadId' in this.worker) this.worker.postMessage({ nactGroups: order });
+    else if (this.worker.connected) this.worker.send({ nactGroups: order }, ignore);
   }
 
   /** Says whether the thread or process keeps this program alive. */
@@ -105,10 +126,17 @@ export class Runner {
     if ('channel' in this.worker) this.worker.channel?.[how]?.();
   }
 
-  #kill(): void {
+  async #kill(): Promise<void> {
     this.isUsable = false;
+    if (killPrograms(this.#lineage)) {
+      // the job may take the end of its program for success
+      this.#job &&= { ...this.#job, resolve: ignore };
+      if ('threadId' in this.worker) await sleep(collectMs);
+    }
     if ('threadId' in this.worker) void this.worker.terminate();
     else this.worker.kill('SIGKILL');
+    // a thread may wait for its next program by now
+    killPrograms(this.#lineage);
   }
 }
 

@@ -1,5 +1,5 @@
 /** The module of the pool's tests. A job's data names what it does. */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { parentPort, threadId } from 'node:worker_threads';
 import type { JobContext } from '../../../../actors/toolkit/index.js';
@@ -11,6 +11,20 @@ function spin(job: JobContext, note: unknown = process.pid): never {
   job.progress(note);
   for (;;);
 }
+
+/** Starts programs that hide from their parent in each way, and returns their pids. */
+function startPrograms(): number[] {
+  const orphan = (line: string) => Number(execFileSync('sh', ['-c', `${line} 120 >/dev/null 2>&1 & echo $!`]));
+  const children = [{}, { detached: true }, { detached: true, env: {} }].map((options) =>
+    Number(spawn('/bin/sleep', ['120'], { stdio: 'ignore', ...options }).pid),
+  );
+  return [...children, orphan('sleep'), orphan('setsid sleep')];
+}
+
+/** What the module's own listeners have heard. */
+const heard: unknown[] = [];
+const channel = (parentPort ?? process) as NodeJS.EventEmitter;
+channel.on('message', (message) => heard.push(message));
 
 const acts = {
   where,
@@ -31,12 +45,46 @@ const acts = {
   raise(_: JobContext, value: unknown) {
     throw value;
   },
-  chatter() {
-    for (const message of ['ready', null, ['returned']]) {
+  async chatter() {
+    const forged = [['threw', 'forged', true], ['progress'], ['ready'], ['uncaught', 'forged'], 7];
+    const messages = [
+      'ready',
+      null,
+      ['returned'],
+      { cmd: 'NODE_HANDLE' },
+      ...forged.map((nactGroups) => ({ nactGroups })),
+    ];
+    for (const message of messages) {
       if (parentPort) parentPort.postMessage(message);
-      else process.send?.(message);
+      else await new Promise((resolve) => process.send?.(message, resolve));
     }
     return 'said';
+  },
+  heard: () => heard,
+  hangUp() {
+    channel.removeAllListeners('message');
+    if (parentPort) parentPort.close();
+    else process.disconnect();
+    return where();
+  },
+  leavePrograms: startPrograms,
+  async obeyWithPrograms(job: JobContext) {
+    job.progress(startPrograms());
+    await once(job.signal, 'abort');
+  },
+  spinWithPrograms: (job: JobContext) => spin(job, startPrograms()),
+  waitForPrograms(job: JobContext) {
+    job.progress(startPrograms());
+    try {
+      execFileSync('sleep', ['120']);
+    } catch {
+      return 'taken for success';
+    }
+    return never;
+  },
+  exitWithPrograms(job: JobContext) {
+    job.progress(startPrograms());
+    process.exit(3);
   },
   unsendable: () => ({ next: () => 1 }),
   async obey(job: JobContext) {

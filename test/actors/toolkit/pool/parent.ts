@@ -1,6 +1,6 @@
 /**
  * A program that runs one job in a pool, which it never closes: `parent.js ISOLATION ACT [MODULE]`. It prints progress
- * and the outcome as lines of JSON. SIGINT and SIGTERM abort the job.
+ * and the outcome as lines of JSON. SIGINT and SIGTERM abort the job, and SIGUSR2 exits at once.
  */
 import { JobPool } from '../../../../actors/toolkit/jobs/pool/pool.js';
 
@@ -9,6 +9,7 @@ const print = (event: string, value: unknown): void => console.log(JSON.stringif
 
 const controller = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => controller.abort(new Error('orderly')));
+process.on('SIGUSR2', () => process.exit(0));
 
 const context = {
   id: 'a',

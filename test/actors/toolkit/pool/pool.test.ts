@@ -1,4 +1,5 @@
 /** The pool of a job's module, with real threads and processes. */
+import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -48,6 +49,12 @@ function isGone(pid: unknown): boolean {
     return isCollected(pid);
   }
 }
+
+const allGone = (pids: unknown): Promise<unknown> =>
+  eventually(() => (pids as number[]).every(isGone), "the end of the job's programs");
+
+/** Only Linux tells which programs a job has started. */
+const onLinux = process.platform === 'linux' ? test.serial : test.serial.skip;
 
 function fileWith(t: ExecutionContext, name: string, source: string): string {
   const file = path.join(stageOf(t).folder, name);
@@ -122,6 +129,48 @@ for (const isolation of ['thread', 'process'] as const) {
     await t.throwsAsync(spinning.result, { message: 'enough' });
     t.is(isGone(pid), isolation === 'process');
     t.not(await begin(pool, 'where').result, first);
+  });
+
+  test.serial(`${isolation}: the module's messages and those of the pool do not meet`, async (t) => {
+    const pool = poolOf(t, isolation);
+    const chatter = begin(pool, 'chatter');
+    t.deepEqual([await chatter.result, chatter.notes], ['said', []]);
+    const obeying = begin(pool, 'obey');
+    await obeying.started();
+    obeying.abort();
+    await obeying.result;
+    t.deepEqual(await begin(pool, 'heard').result, []);
+    t.is(await begin(pool, 'hangUp').result, await begin(pool, 'where').result);
+  });
+
+  for (const act of ['obeyWithPrograms', 'spinWithPrograms', 'waitForPrograms', 'exitWithPrograms'] as const) {
+    onLinux(`${isolation}: the programs of a job end with it, and no others: ${act}`, async (t) => {
+      const pool = poolOf(t, isolation, 2);
+      const own = spawn('sleep', ['120']);
+      t.teardown(() => own.kill());
+      const [job, neighbour] = [begin(pool, act), begin(pool, 'obeyWithPrograms')];
+      const [pids, others] = [await job.started(), (await neighbour.started()) as number[]];
+      job.abort();
+      t.not(await job.result.catch(String), 'taken for success');
+      await allGone(pids);
+      t.deepEqual([own.pid, ...others].filter(isGone), []);
+    });
+  }
+
+  onLinux(`${isolation}: close() ends the programs that earlier jobs have left`, async (t) => {
+    const pool = poolOf(t, isolation);
+    const pids = (await begin(pool, 'leavePrograms').result) as number[];
+    t.deepEqual(pids.filter(isGone), []);
+    await pool.close();
+    await allGone(pids);
+  });
+
+  onLinux(`${isolation}: the programs of a job do not outlive the queue's process`, async (t) => {
+    const doomed = program(t, parent, isolation, 'spinWithPrograms');
+    const pids = (await told(doomed, 'progress')) as number[];
+    t.deepEqual(pids.filter(isGone), []);
+    doomed.child.kill(isolation === 'process' ? 'SIGKILL' : 'SIGUSR2');
+    await allGone(pids);
   });
 
   test(`${isolation}: a module without a function is named, and loaded anew for the next job`, async (t) => {
