@@ -301,10 +301,8 @@ class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
   }
 
   override async ready(options: WaitOptions = none): Promise<void> {
-    const [, why] = await Promise.all([
-      super.ready(options),
-      this.#worker?.loaded && this.within(options, this.#worker.loaded),
-    ]);
+    const loaded = this.#worker?.loaded && this.within(options, this.#worker.loaded);
+    const [, why] = await Promise.all([super.ready(options), loaded]);
     if (why) throw why;
   }
 

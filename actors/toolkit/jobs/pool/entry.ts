@@ -14,6 +14,7 @@ const task = unlessGone(() => realpathSync('/proc/thread-self'));
 // the `/proc` of another namespace has other numbers
 const lineage: Lineage = [crypto.randomUUID(), task?.startsWith(`/proc/${process.pid}/`) ? task : undefined];
 const ignore = (): void => undefined;
+const isFunction = (value: unknown): value is JobFunction => typeof value === 'function';
 const report = takeChannel();
 
 let job: JobFunction | undefined;
@@ -22,26 +23,18 @@ let running: AbortController | undefined;
 /** Keeps the channel for the pool. To the module it looks like one to a parent that neither listens nor speaks. */
 function takeChannel(): (report: RunnerReport) => void {
   if (parentPort) {
-    const post = parentPort.postMessage.bind(parentPort);
-    parentPort.addEventListener(
-      'message',
-      (event) => obey((event as MessageEvent).data) && event.stopImmediatePropagation(),
-    );
-    Object.assign(parentPort, {
-      postMessage: ignore,
-      close: ignore,
-      unref: ignore,
-      removeAllListeners: () => parentPort,
-    });
+    const [port, post] = [parentPort, parentPort.postMessage.bind(parentPort)];
+    port.addEventListener('message', (event) => obey((event as MessageEvent).data) && event.stopImmediatePropagation());
+    Object.assign(port, { postMessage: ignore, close: ignore, unref: ignore, removeAllListeners: () => port });
     return (nactGroups) => post({ nactGroups });
   }
-  const [send, emit] = [process.send?.bind(process), process.emit.bind(process) as (...args: unknown[]) => boolean];
-  process.on('message', obey).on('removeListener', (_, removed) => removed === obey && process.on('message', obey));
-  Object.assign(process, {
-    emit: (...args: unknown[]) => (args[0] === 'message' && obey(args[1])) || emit(...args),
-    send: (...args: unknown[]) => (process.nextTick(args.find((each) => typeof each === 'function') ?? ignore), true),
-    disconnect: ignore,
-  });
+  const send = process.on('message', obey).send?.bind(process);
+  for (const name of ['on', 'once', 'addListener', 'prependListener', 'removeAllListeners'] as const) {
+    const method = process[name].bind(process) as (...args: unknown[]) => NodeJS.Process;
+    process[name] = (...args: unknown[]) => (args[0] === 'message' ? process : method(...args));
+  }
+  process.send = (...args) => (process.nextTick(args.find(isFunction) ?? ignore), true);
+  process.disconnect = ignore;
   return (nactGroups) => send?.({ nactGroups }, ignore);
 }
 
@@ -75,7 +68,7 @@ async function load(module: string): Promise<RunOutcome> {
   try {
     const loaded = (await importOf(module)) as { default?: { default?: unknown } };
     // a compiler that writes CommonJS turns `export default` into `module.exports.default`
-    job = [loaded.default, loaded.default?.default].find((each): each is JobFunction => typeof each === 'function');
+    job = [loaded.default, loaded.default?.default].find(isFunction);
     // a promise that the module has rejected and left unhandled ends this program now, and not in a job
     if (job) return await new Promise((resolve) => setImmediate(resolve, ['loaded']));
     const names = Object.keys(loaded).join(', ') || 'nothing';

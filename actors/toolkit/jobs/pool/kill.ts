@@ -23,25 +23,22 @@ export function killPrograms(lineage: Lineage, killed: readonly string[] = []): 
 /** The children, all that bear the mark, and whatever has one of these as its parent or the leader of its session. */
 export function programsOf([mark, task]: Lineage): string[] {
   if (!task) return [];
-  const textOf = (file: string): string => unlessGone(() => readFileSync(file, 'latin1')) ?? '';
-  const statOf = (pid: string): string[] => [
-    pid,
-    ...textOf(`/proc/${pid}/stat`)
-      .replace(/^.*\) /s, '')
-      .split(' '),
-  ];
-  const [all, since] = [unlessGone(() => readdirSync('/proc')) ?? [], Number(statOf('self')[20])];
-  const younger = all
-    .filter(Number)
-    .map(statOf)
-    .filter((stat) => Number(stat[20]) >= since);
+  const { since } = statOf('self');
+  const all = (unlessGone(() => readdirSync('/proc')) ?? []).filter(Number).map(statOf);
+  const younger = all.filter((each) => each.since >= since);
   const found = new Set(textOf(`${task}/children`).match(/\d+/g));
-  for (const [pid = ''] of younger) if (textOf(`/proc/${pid}/environ`).includes(mark)) found.add(pid);
+  for (const { pid } of younger) if (textOf(`/proc/${pid}/environ`).includes(mark)) found.add(pid);
   // this loop also visits those that it adds
-  for (const elder of found)
-    for (const [pid = '', , parent, , session] of younger) if (elder === parent || elder === session) found.add(pid);
+  for (const elder of found) for (const { pid, elders } of younger) if (elders.includes(elder)) found.add(pid);
   return [...found];
 }
+
+function statOf(pid: string): { pid: string; elders: unknown[]; since: number } {
+  const fields = /.*\) (.*)/s.exec(textOf(`/proc/${pid}/stat`))?.[1]?.split(' ') ?? [];
+  return { pid, elders: [fields[1], fields[3]], since: Number(fields[19]) };
+}
+
+const textOf = (file: string): string => unlessGone(() => readFileSync(file, 'latin1')) ?? '';
 
 /** Gives undefined if the process has ended, or is another user's. */
 export function unlessGone<T>(call: () => T): T | undefined {
