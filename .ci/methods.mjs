@@ -274,6 +274,12 @@ export const methods = {
     needsRegistry: true,
     steps: () => [alone()],
   },
+  bundlers: {
+    what: "runs a job's module under the newest webpack, Next.js, esbuild and Vite",
+    program: 'dist/test/system/bundlers/main.js',
+    needsRegistry: true,
+    steps: () => [alone()],
+  },
   package: {
     what: 'installs the package from its file, its repository and its folder, and prints its size',
     program: '.ci/installed.mjs --tree --sources',

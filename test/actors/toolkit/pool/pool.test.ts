@@ -266,7 +266,7 @@ test('a pool refuses what it cannot run', (t) => {
     t.throws(() => Reflect.construct(JobPool, args) as unknown, { name: 'InvalidOption', message });
   refuses(/absolute path .* not '\.\/job\.js'/, './job.js', 'thread', 1);
   refuses(/file URL.* not 'data:/, new URL('data:text/javascript,'), 'thread', 1);
-  refuses(/none at .*absent\.js/, new URL('./absent.js', module), 'thread', 1);
+  refuses(/none at .*absent\.js\. With a bundler/, new URL('./absent.js', module), 'thread', 1);
   refuses(/none at .*below/, `${fileURLToPath(module)}/below`, 'thread', 1);
   refuses(/must be a file/, new URL('.', module), 'thread', 1);
   refuses(/isolation must be 'process' or 'thread', not 'fork'/, module, 'fork', 1);
