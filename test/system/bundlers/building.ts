@@ -13,11 +13,15 @@ const run = (line: string): string => execSync(line, { env, encoding: 'utf8', st
 
 async function served(command: string): Promise<string> {
   const port = String(await freePort());
-  const child = spawn('next', [...command.split(' '), '-H', '127.0.0.1', '-p', port], {
-    env,
-    detached: true,
-    stdio: 'ignore',
-  });
+  const child = spawn(
+    path.resolve('node_modules/.bin', 'next'),
+    [...command.split(' '), '-H', '127.0.0.1', '-p', port],
+    {
+      env,
+      detached: true,
+      stdio: 'ignore',
+    },
+  );
   const [closed, forget] = [once(child, 'close'), endWithThisProcess(() => kill(child, true))];
   const get = (page: string) => fetch(`http://127.0.0.1:${port}/${page}`, { signal: AbortSignal.timeout(patience) });
   try {
