@@ -24,7 +24,7 @@ import { Watching } from './watching.js';
  * ```
  */
 export interface InspectorOptions {
-  /** Port to listen on; default 0: a free port, see `url`. */
+  /** Port to listen on; default 0: a free port, see `url`. A cluster's worker takes a free one if this is in use. */
   readonly port?: number | undefined;
   /**
    * Address to listen on; default 127.0.0.1. Whoever reaches it sees the names of nodes and groups, their metadata and

@@ -11,6 +11,7 @@
  * another origin read the answer, and only pages of this server can open a WebSocket. Scripts and styles come from this
  * server alone, and none are inline.
  */
+import cluster from 'node:cluster';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, ServerResponse } from 'node:http';
 import { isIP, type AddressInfo, type Socket } from 'node:net';
@@ -87,7 +88,10 @@ export async function listenAt(options: ServerOptions, shown: ServerContents) {
   server.maxConnections = 4 * viewersMax;
   server.requestTimeout = requestMillisMax;
   server.on('connection', (socket) => socket.unref());
-  await once(server.listen(port, host), 'listening').catch((error: NodeJS.ErrnoException) => {
+  // `exclusive`: otherwise the workers of a cluster would share one port. The first of them gets a given one
+  await once(server.listen({ port, host, exclusive: true }), 'listening').catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'EADDRINUSE' && cluster.isWorker)
+      return once(server.listen({ port: 0, host, exclusive: true }), 'listening');
     const advice = error.code === 'EADDRINUSE' ? ': another program uses this port; port 0 takes a free one' : '';
     throw new InvalidOption(`the inspector cannot listen on ${host}, port ${port} (${error.message})${advice}`);
   });
