@@ -35,6 +35,8 @@ export class ObserverRunner {
   #keys: HeldKeys | undefined;
   #timer: NodeJS.Timeout | undefined;
   #reached = '';
+  /** The transport's last complaint, as the end of an error's text. */
+  #complaint = '';
 
   /** Uses only the options for its address and its protection. Throws {@link InvalidOption}. */
   constructor(given: GroupsOptions, { isOperator = false } = {}) {
@@ -48,13 +50,14 @@ export class ObserverRunner {
       identity: { name, metadata },
       clock,
       config: () => observer.config,
-      whyUnknown() {
+      whyUnknown: () => {
         if (observer.refusal !== null)
           return new RequestFailed('refused', `the nodes' authorize refuses this command: ${observer.refusal}`);
         const silence = `no node of domain '${domain}' answers`;
         const older = 'its nodes wait to form it, or run an older version of nact-groups, which ignores this request';
         if (hearsNode(observer)) return new RequestFailed('outdated', `${silence}: ${older}`);
-        return new RequestFailed('silent', `${silence}: does one run, with the same transport and key?`);
+        const question = 'does one run, with the same transport and key?';
+        return new RequestFailed('silent', `${silence}: ${question}${this.#complaint}`);
       },
       distance({ incarnation }) {
         const node = observer.nodes.get(incarnation);
@@ -85,7 +88,10 @@ export class ObserverRunner {
       datagram: this.#take,
       stream: this.#take,
       streamDown: () => undefined,
-      error: (error) => void logger.warn(`transport: ${error.message}`),
+      error: ({ message }) => {
+        this.#complaint = ` The transport says: ${message}`;
+        logger.warn(`transport: ${message}`);
+      },
       tooLarge: () => undefined,
       moved: (why) => void logger.warn(`${why}: the domain cannot be observed any more`),
     });

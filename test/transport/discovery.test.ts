@@ -153,6 +153,18 @@ test('a node reads a changed file again, and reports each bad line once', async 
   t.is(found.faults.length, 2);
 });
 
+test('a file without an address is named, and read again', async (t) => {
+  for (const text of ['', '\n  \r\n', '# none yet\n']) {
+    const file = freshFile(t);
+    writeFileSync(file, text);
+    const found = follow(t, { file });
+    await found.first;
+    t.deepEqual(found.faults, [`file ${file}: it has no address; write a 'host:port' a line`]);
+    writeFileSync(file, '10.0.0.4:7000');
+    await found.found('10.0.0.4:7000');
+  }
+});
+
 /** Names are looked up in this table, until the test ends; what is not in it is nowhere. */
 function lookUpIn(t: ExecutionContext, table: ReadonlyMap<string, string>): string[] {
   const asked: string[] = [];

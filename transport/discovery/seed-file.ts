@@ -35,6 +35,8 @@ export function fileSource(file: string, refreshMillis: number, reporter: Report
           const many = `${file}: it has more than ${endpointsMax} addresses, the most that are tried`;
           reporter.report('finding-many', `${many}; those after line ${lines.at(-1)?.number ?? 0} are left out`);
         }
+        if (lines.length === 0)
+          reporter.report('finding', `file ${file}: it has no address; write a 'host:port' a line`);
         known = text;
         names = new Map(lines.map(({ address }) => [address, names.get(address) ?? new LastAnswer()]));
       }
