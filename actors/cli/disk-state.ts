@@ -21,7 +21,7 @@ import { isIndirect, noMessage } from '../member/composing/receiving.js';
 import { contextOf } from '../member/context.js';
 import { applyInternal, messageIn } from '../member/replaying.js';
 import { restoreChunk } from '../member/restore.js';
-import { viewOf, asLogged } from '../member/views.js';
+import { loggedReleases, viewOf } from '../member/views.js';
 import { isInternal } from '../messages/payload.js';
 import { jsonPieces } from '../operating/json.js';
 import { acceptAnyTarget, dropUnknownSends, pendingLines, shownRefs, standIn } from './disk-effects.js';
@@ -132,12 +132,12 @@ class Playback {
     if (last && !this.#apply) for (const line of pendingLines(this.#member)) await printLine(line);
   }
 
-  async #takeView({ kind, info, position, isUpToDate }: Extract<Step, { info: ViewInfo }>): Promise<void> {
+  async #takeView({ kind, info, position, release }: Extract<Step, { info: ViewInfo }>): Promise<void> {
     const { membership, group } = this.#member;
     this.#position = position;
     membership.viewInfo = info;
-    const view = viewOf(info, ({ name, id }) => ({ name, id, ref: standIn('member', group, id) }));
-    membership.view = asLogged(view, isUpToDate);
+    membership.view = viewOf(info, ({ name, id }) => ({ name, id, ref: standIn('member', group, id) }));
+    loggedReleases.set(membership.view, release);
     if (kind === 'start') return;
     const { id, time, members } = info;
     const { onView } = this.functions;

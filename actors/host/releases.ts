@@ -20,7 +20,7 @@ export class Releases {
 
   /**
    * True if none of these nodes runs 0.3.0. All members of a view get the same answer for it. A member that replays its
-   * log does not, so no change of a replicated state may depend on it.
+   * log does not, so a change of a replicated state asks `allows` in member/composing/effects.ts.
    */
   areCurrent(members: readonly { readonly id: NodeId }[]): boolean {
     return members.every(({ id }) => this.#current.has(id));

@@ -9,6 +9,7 @@ import {
   kindCarried,
   kindClose,
   kindDigest,
+  kindFire,
   kindOf,
   kindRelayed,
   kindRepair,
@@ -33,6 +34,7 @@ import { abortCall } from './composing/effects.js';
 import { keepIfStopped } from './composing/failed.js';
 import { answerBatch, isIndirect, noMessage } from './composing/receiving.js';
 import { markerApplied, noteSynced } from './composing/relay.js';
+import { warnOfEndedTimer } from './composing/warnings.js';
 import { applyInternal, messageIn } from './replaying.js';
 import { account, deliver, direct } from './deliveries.js';
 import { textOf } from './fault-log.js';
@@ -153,6 +155,7 @@ export function crash(member: LocalMember, item: Taken, message: unknown, error:
   if (item.kind === 'delivery') {
     account(member, item);
     excuse(member, item, threw);
+    if (isIndirect(item) && kindOf(item.payload) === kindFire) warnOfEndedTimer(member, message);
     delayDeadline(member, item);
   }
   const { comparing } = member.membership;

@@ -130,6 +130,7 @@ export async function resetMember(member: LocalMember): Promise<void> {
   try {
     adoptVersion(member);
     const state = initialState(member);
+    if (member.membership.systemState?.timers.size) member.log.warn(`the timers of '${member.group}' end by its reset`);
     // they belong to the state that is given up. What it has sent still arrives
     cancelAll(member);
     // awaits only a promise, so that otherwise the new state is there when the call returns

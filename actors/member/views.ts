@@ -25,15 +25,10 @@ export function viewOf(info: ViewInfo, memberOf: (info: MemberInfo) => Member, m
   });
 }
 
-const legacyViews = new WeakSet<View>();
-
-/** Notes by which rules a log's view was applied, and returns the view. */
-export function asLogged(view: View, isUpToDate: boolean): View {
-  if (!isUpToDate) legacyViews.add(view);
-  return view;
-}
+/** For each view from a log, the oldest release among its members: 3 for 0.3.0. Replay follows that release's rules. */
+export const loggedReleases = new WeakMap<View, number>();
 
 /** True for a view in a log that release 0.2.0, or a node beside it, has written. Replay follows that release's rules. */
 export function isLegacy(view: View): boolean {
-  return legacyViews.has(view);
+  return loggedReleases.get(view) === 2;
 }

@@ -145,6 +145,12 @@ export function groupBehind(host: Host, ref: unknown): string | undefined {
   return ref instanceof OutsideRef && refusal(host, ref) === undefined ? ref.group : undefined;
 }
 
+/** True for the ref of a single actor, member or query, in this process or another. */
+export function isActor(ref: unknown): ref is NactRef {
+  if (typeof ref !== 'object' || ref === null || !isRef(ref)) return false;
+  return !(ref instanceof OutsideRef) && (ref as NactRef).type !== 'system' && !memberBehind(ref);
+}
+
 /** Extends the system's `find` to members, groups, and actors of other nodes. */
 export function patchFind(host: Host): void {
   const { system } = host;

@@ -7,7 +7,7 @@ import type { Thrown } from '../common/thrown.js';
 import type { Activation, Coordinator } from './coordinator.js';
 import type { FullKeys } from './crowding.js';
 import { errorOf } from './errors.js';
-import { type Effect, type Letter, quietUntil, type Slot } from './replica.js';
+import { type Effect, endOf, type Letter, quietUntil, type Slot } from './replica.js';
 import type { Outcome } from './run.js';
 
 /** The first and the longest pause after a failure. In milliseconds, as the others. */
@@ -146,7 +146,7 @@ export class Letters {
         coordinator.stage(activation, effects);
         if (calls && outcome.answer[0] === 'result') coordinator.whenConfirmed(calls.release);
         for (const effect of effects) {
-          if (effect[0] === 'after' || effect[0] === 'take') cancelled.add(effect.at(-1));
+          if (effect[0] === 'after' || effect[0] === 'take') cancelled.add(effect[effect[0] === 'after' ? 3 : 2]);
           else if (effect[0] === 'fail') failing.add(source);
           else if (effect[0] === 'remove') isRemoved = true;
         }
@@ -157,17 +157,24 @@ export class Letters {
     }
   }
 
-  #effectsOf(key: string, [box, slot, { call, failures }]: Found, { answer, effects }: Outcome): Effect[] {
-    if (answer[0] === 'result') return [['take', box, slot], ...effects];
+  #effectsOf(key: string, [box, slot, letter]: Found, { answer, effects }: Outcome): Effect[] {
     const { kind, env } = this.coordinator;
+    const { call, failures } = letter;
+    const end = endOf(box, slot, letter, env.now());
+    if (answer[0] === 'result') return [end, ...effects];
     const why = String(errorOf(unpack(env.codec, answer[1]) as Thrown));
     // an operator's retry grants as many attempts again
     const earlier = failures % kind.limits.attempts;
     const pause = Math.min(pauseMillis.last, pauseMillis.first * 2 ** earlier);
-    const what = `a ${box === 'timers' ? 'timer' : 'send'} of ${kind.title(key)} has failed`;
+    const name = typeof slot === 'string' ? ([slot] as const) : ([] as const);
+    const what = `${box === 'inboxes' ? 'a send' : name[0] ? `the timer '${slot}'` : 'a timer'} of ${kind.title(key)} has failed`;
     const isLast = earlier + 1 >= kind.limits.attempts || !Array.isArray(unpack(env.codec, call));
+    if (end[0] === 'after' && (isLast || env.now() + pause >= end[1])) {
+      env.error(`tick ${kind.name}`, `${what}, and goes on with its next tick: ${why}`);
+      return [end];
+    }
     if (isLast) env.error(`failed ${kind.name}`, `${what} for good; see nact-groups failed list ${kind.name}: ${why}`);
     else env.warn(`retry ${kind.name}`, `${what}, and runs again in ${pause} ms: ${why}`);
-    return [['fail', box, slot, why, isLast ? undefined : env.now() + pause]];
+    return [['fail', box, slot, why, isLast ? undefined : env.now() + pause, ...name]];
   }
 }

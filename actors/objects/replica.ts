@@ -21,6 +21,8 @@ export interface Letter {
   readonly failures: number;
   /** The context of its sender's span. */
   readonly trace?: Uint8Array;
+  /** The period of a timer that repeats, and when this tick was first due. */
+  readonly repeat?: readonly [every: number, since: number];
 }
 
 /** A letter's place in its box: a timer's name, or else the id. */
@@ -54,7 +56,9 @@ export interface Shared {
   /** The waiting sends, and the timers, by key. */
   readonly inboxes: Map<string, Map<Slot, Letter>>;
   readonly timers: Map<string, Map<Slot, Letter>>;
-  readonly failed: Map<number, Letter & { readonly key: string; readonly why: string }>;
+  readonly failed: Map<number, Letter & { readonly key: string; readonly why: string; readonly name?: string }>;
+  /** The failed timers that have names. Whatever ends a pending one of that name ends them too. */
+  named?: Map<string, Map<Slot, Letter>>;
   lastLetter: number;
   /** By node: the answers that it may not have yet, and the tick of the last. */
   readonly sessions: Map<string, { readonly answers: Map<number, Answer>; tick: number }>;
@@ -72,10 +76,10 @@ export type Effect =
   | readonly ['state', data: Packed]
   | readonly ['remove']
   | readonly ['send', group: string, message: Packed]
-  | readonly ['after', at: number, call: Packed, name: string | undefined]
+  | readonly ['after', at: number, call: Packed, name: string | undefined, every?: number]
   | readonly ['emit', event: Packed]
   | readonly ['take', box: 'inboxes' | 'timers', slot: Slot]
-  | readonly ['fail', box: 'inboxes' | 'timers', slot: Slot, why: string, retryAt: number | undefined]
+  | readonly ['fail', box: 'inboxes' | 'timers', slot: Slot, why: string, retryAt: number | undefined, name?: string]
   | readonly ['answer', client: string, number: number, lowest: number, ...Answer]
   | readonly ['forget', client: string, lowest: number]
   | readonly ['memo', id: string, memo: Memo]
@@ -114,6 +118,19 @@ function take(boxes: Shared['inboxes'], key: string, slot: Slot): void {
   if (boxes.get(key)?.delete(slot) && boxes.get(key)?.size === 0) boxes.delete(key);
 }
 
+/** Forgets the failed timer of this name, if there is one. */
+function dropFailed({ failed, named }: Shared, key: string, name: Slot | undefined): void {
+  const letter = named?.get(key)?.get(name as Slot);
+  if (named && letter && failed.delete(letter.id)) take(named, key, name as Slot);
+}
+
+/** The effect that ends a letter. A repeating timer makes way for its first tick after `now`. */
+export function endOf(box: 'inboxes' | 'timers', slot: Slot, { call, repeat }: Letter, now: number): Effect {
+  if (!repeat) return ['take', box, slot];
+  const [every, since] = repeat;
+  return ['after', since + every * (1 + Math.floor(Math.max(0, now - since) / every)), call, String(slot), every];
+}
+
 /** Applies a message that is no commit. */
 export function receive(codec: Codec, state: Packed | undefined, message: unknown, ctx: KeyedContext): void {
   const [shared, control] = [ctx.shared as Shared, message as Control | undefined];
@@ -125,11 +142,13 @@ export function receive(codec: Codec, state: Packed | undefined, message: unknow
   } else if (control?.$object === 'retry' || control?.$object === 'discard') {
     const letter = failed.get(control.id);
     if (letter && control.$object === 'retry') {
-      const { key, id, call, failures } = letter;
-      put(inboxes, key, { id, call, source: null, at: 0, failures: failures + 1 });
+      const { key, id, call, failures, name } = letter;
+      put(name === undefined ? inboxes : timers, key, { id, call, source: null, at: 0, failures: failures + 1 }, name);
       shared.lastLetter = Math.max(shared.lastLetter, id);
     }
-    ctx.reply(failed.delete(control.id));
+    if (letter) dropFailed(shared, letter.key, letter.name);
+    failed.delete(control.id);
+    ctx.reply(letter !== undefined);
   } else {
     // anybody can send this form, so its call is packed here
     const sent = control?.$object === 'send' ? control : { source: ctx.source, call: message, trace: undefined };
@@ -153,9 +172,12 @@ export function commit(
   effects: readonly Effect[],
   ctx: KeyedContext,
 ): Packed | undefined {
-  for (const effect of effects)
-    if (effect[0] === 'send')
-      ctx.send({ [sendTo]: (message) => ({ group: effect[1], message }) }, unpack(codec, effect[2]));
+  for (const effect of effects) {
+    if (effect[0] !== 'send') continue;
+    const [group, message] = [effect[1], unpack(codec, effect[2])];
+    if (group === '') ctx.send(...(message as Parameters<KeyedContext['send']>));
+    else ctx.send({ [sendTo]: () => ({ group, message }) }, message);
+  }
   for (const effect of effects) {
     if (effect[0] === 'state' || effect[0] === 'remove') state = effect[1];
     apply(ctx.shared as Shared, effect, ctx);
@@ -172,22 +194,24 @@ function apply(shared: Shared, effect: Effect, ctx: KeyedContext): void {
     case 'send':
       return;
     case 'remove':
+      for (const name of shared.named?.get(key)?.keys() ?? []) dropFailed(shared, key, name);
       return void timers.delete(key);
-    case 'after':
-      return put(
-        timers,
-        key,
-        { id: ctx.stamp(), call: effect[2], source: null, at: effect[1], failures: 0 },
-        effect[3],
-      );
+    case 'after': {
+      const [, at, call, name, every] = effect;
+      const letter = { id: ctx.stamp(), call, source: null, at, failures: 0 };
+      dropFailed(shared, key, name);
+      return put(timers, key, every ? { ...letter, repeat: [every, at] } : letter, name);
+    }
     case 'take':
+      dropFailed(shared, key, effect[2]);
       return take(shared[effect[1]], key, effect[2]);
     case 'fail': {
-      const [, box, slot, why, at] = effect;
+      const [, box, slot, why, at, name] = effect;
       const letter = shared[box].get(key)?.get(slot);
       if (letter && at !== undefined)
         return put(shared[box], key, { ...letter, at, failures: letter.failures + 1 }, slot);
-      if (letter) shared.failed.set(letter.id, { ...letter, at: ctx.time, key, why });
+      if (letter) shared.failed.set(letter.id, { ...letter, at: ctx.time, key, why, ...(name && { name }) });
+      if (letter && name) put((shared.named ??= new Map()), key, letter, name);
       return take(shared[box], key, slot);
     }
     case 'emit': {

@@ -259,9 +259,15 @@ class RunContext implements Context {
         throw new InvalidOption(
           "ctx.after sets only an object's own timers: write ctx.after(millis, this).method(), in a method that is no arrow function",
         );
-      checkOptions('ctx.after', options, ['name']);
-      if (options.name !== undefined) checkName("a timer's name", options.name);
-      return poster((call) => this.#stage(['after', runner.kind.env.now() + millis, this.#pack(call), options.name]));
+      checkOptions('ctx.after', options, ['name', 'every']);
+      const { name, every } = options;
+      if (name !== undefined || every !== undefined) checkName("a timer's name", name);
+      if (every !== undefined && !(Number.isSafeInteger(every) && every > 0))
+        throw invalid('every', 'a whole number of milliseconds above 0', every);
+      const period = every ? ([every] as const) : ([] as const);
+      return poster((call) =>
+        this.#stage(['after', runner.kind.env.now() + millis, this.#pack(call), name, ...period]),
+      );
     };
   }
 

@@ -106,7 +106,7 @@ export interface ObjectContext<State, Event = never> {
     <Methods>(self: Methods): Posts<Methods>;
     <Sent>(to: Ref<Sent> | SendTarget<Sent>, message: NoInfer<Sent>): void;
   };
-  /** Runs a method of `this` object after so many milliseconds, once. */
+  /** Runs a method of `this` object after so many milliseconds: once, or with `every` until it is cancelled. */
   readonly after: <Methods>(millis: number, self: Methods, options?: TimerOptions) => Posts<Methods>;
   /** Removes the pending timer with this name, if there is one. */
   readonly cancel: (name: string) => void;

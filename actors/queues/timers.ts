@@ -16,6 +16,8 @@ export class PendingTimer {
     readonly name: string | undefined,
     /** The encoded message, one character for each byte. An array of bytes would take a hundred bytes more. */
     readonly message: string,
+    /** The period of a timer that repeats. */
+    readonly every?: number | undefined,
   ) {}
 }
 

@@ -58,7 +58,7 @@ export interface Term<State, Shared, Commit> {
    * term had begun at the call. Resolves with false if the term is over. The promises resolve in their order.
    */
   confirmed(): Promise<boolean>;
-  /** The group that `ctx.send` would send to, and the message for it. Throws `InvalidOption`. */
+  /** The group that `ctx.send` would send to, and its message; for an actor, '' and both arguments. Throws `InvalidOption`. */
   addressOf(target: unknown, message: unknown): { readonly group: string; readonly message: unknown };
   /** Set it to get each client's connection. */
   onConnection?: (connection: Connection) => void;

@@ -7,7 +7,7 @@ import { anyRefs } from '../messages/references.js';
 import { callFor } from '../objects/call-as.js';
 import { Kind } from '../objects/definition.js';
 import { errorOf } from '../objects/errors.js';
-import { commit, type Control, type Effect, emptyShared } from '../objects/replica.js';
+import { commit, type Control, type Effect, emptyShared, endOf } from '../objects/replica.js';
 import { Run, type Runner } from '../objects/run.js';
 import type { Caller, ObjectDefinition, ObjectProps, ObjectRef, User } from '../objects/types.js';
 import { Misused } from './errors.js';
@@ -110,7 +110,7 @@ export function testObject<State, Methods extends object, Event>(
       firings = at > now ? 1 : firings + 1;
       if (firings > firingsMax) throw new Misused(`timers keep setting timers without a delay, ${firingsMax} so far`);
       now = Math.max(now, at);
-      await run(call, id, [['take', 'timers', slot]]);
+      await run(call, id, [endOf('timers', slot, next[1], now)]);
     }
     now = end;
   };

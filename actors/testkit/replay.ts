@@ -216,8 +216,8 @@ function recordingInto(effects: RecordedEffect[]): Pick<ReplicatedContext<unknow
       if (redirected) record('send', redirected.group, redirected.message);
       else record('send', nameOf(target), message);
     },
-    after: (millis, message, options) =>
-      record('after', millis, message, ...(options?.name === undefined ? [] : [{ name: options.name }])),
+    after: (millis, message, { name, every } = {}) =>
+      record('after', millis, message, ...(name === undefined ? [] : [{ name, ...(every && { every }) }])),
     cancel: (name) => record('cancel', name),
   };
 }

@@ -37,6 +37,8 @@ export interface SendTarget<Msg> {
 export interface TimerOptions {
   /** Lets `ctx.cancel` find the timer. A new timer replaces the pending one with the same name. */
   readonly name?: string | undefined;
+  /** Repeats a named timer after each so many milliseconds, also if a tick throws. Missed ticks are not made up for. */
+  readonly every?: number | undefined;
 }
 
 /**
@@ -61,14 +63,15 @@ export interface TimerOptions {
 export interface ReplicatedContext<Msg = never, Answer = unknown> extends Context<Msg, Answer> {
   /**
    * Sends a message to a group, a `jobs` queue or a `topic`. The target applies it once, and in order with this actor's
-   * other sends to it, whichever processes die. If the target does not exist yet, the message waits.
+   * other sends to it, whichever processes die. If the target does not exist yet, the message waits. A plain actor or
+   * a query's `replyTo` gets the message at most once, as by `dispatch`.
    *
    * Throws `BacklogFull`, `NotEncodable`, `MessageTooLarge`, `InvalidOption`.
    */
   readonly send: <Sent>(target: Ref<Sent> | SendTarget<Sent>, message: NoInfer<Sent>) => void;
   /**
    * Gives this actor the message once, when `ctx.time` is at least so many milliseconds later than now. In `onView` the
-   * delay begins just after the view.
+   * delay begins just after the view. With `every` the message comes again until the timer is cancelled or replaced.
    *
    * Throws `BacklogFull`, `NotEncodable`, `MessageTooLarge`, `InvalidOption`.
    */
@@ -82,11 +85,11 @@ export interface ReplicatedContext<Msg = never, Answer = unknown> extends Contex
  *
  * @example
  * ```ts
- * const clock: ReplicatedFunc<number, 'tick'> = (ticks, _tick, ctx) => {
- *   ctx.after(1000, 'tick');
- *   return ticks + 1;
+ * const clock: ReplicatedFunc<number, 'start' | 'tick'> = (ticks, msg, ctx) => {
+ *   if (msg === 'start') ctx.after(1000, 'tick', { name: 'clock', every: 1000 });
+ *   return msg === 'tick' ? ticks + 1 : ticks;
  * };
- * dispatch(spawnReplicated(system, clock, 'clock', { initialState: 0 }), 'tick');
+ * dispatch(spawnReplicated(system, clock, 'clock', { initialState: 0 }), 'start');
  * ```
  */
 export type ReplicatedFunc<State, Msg, Answer = unknown> = (

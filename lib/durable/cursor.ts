@@ -5,7 +5,7 @@ import { assertNever } from '../assert.js';
 import type { GroupMember } from '../membership/configuration.js';
 import { Malformed } from '../wire/bytes.js';
 import type { LogPoint } from '../wire/durable-messages.js';
-import { isUpToDate, type LoggedView, type LogRecord, type LogRecordOf, restoredLineage } from './records.js';
+import { type LoggedView, type LogRecord, type LogRecordOf, releaseIn, restoredLineage } from './records.js';
 import { requestsMax } from '../limits.js';
 
 /** What a log holds up to some record. */
@@ -15,8 +15,8 @@ export class Cursor {
   codec = '';
   owner: GroupMember | null = null;
   view: LoggedView | null = null;
-  /** True if all members of that view run a release later than 0.2.0. */
-  isUpToDate = false;
+  /** The oldest release among the members of that view: see `releaseIn`. */
+  release = 2;
   position: Position = 0;
   time: WallTime = 0;
   /** See `LogPoint`. */
@@ -45,7 +45,7 @@ export function advance(cursor: Cursor, record: LogRecord): void {
       cursor.domain = record.domain;
       return;
     case 'start':
-      cursor.isUpToDate = isUpToDate(record);
+      cursor.release = releaseIn(record);
       return start(cursor, record);
     case 'chunk':
       cursor.snapshotBytes += record.body?.length ?? 0;
@@ -53,7 +53,7 @@ export function advance(cursor: Cursor, record: LogRecord): void {
       return;
     case 'view':
       if (cursor.view !== null) mustFollow(cursor, record.view.position);
-      cursor.isUpToDate = isUpToDate(record);
+      cursor.release = releaseIn(record);
       return enterView(cursor, record.view, record.isOwn);
     case 'messages':
       return passMessages(cursor, record);

@@ -54,7 +54,7 @@ const logRecord = union({
     /** The requests whose effects the snapshot contains. */
     served: list(struct({ client, floor: uint(), numbers: list(uint(), Infinity) }), Infinity),
     /**
-     * Where in a view the snapshot was taken; the byte `upToDate` may follow then. Null: right before the first view
+     * Where in a view the snapshot was taken; a `releaseMark` may follow then. Null: right before the first view
      * that follows.
      */
     within: nullable(struct({ view, position, time, order: uint() })),
@@ -62,8 +62,8 @@ const logRecord = union({
   /** The bytes of the chunk follow. */
   chunk: struct({ last: bool }),
   /**
-   * `isOwn` is false for a view that the writer has missed, and has fetched from another member's log. The byte
-   * `upToDate` may follow.
+   * `isOwn` is false for a view that the writer has missed, and has fetched from another member's log. A
+   * `releaseMark` may follow.
    */
   view: struct({ view, isOwn: bool }),
   /** Consecutive multicasts of one sender. The first payload follows, and then the others as records of a frame. */
@@ -120,12 +120,14 @@ export function loggedView(info: ViewInfo, history: HistoryId): LoggedView {
   return { ...info, history, members: info.members.map(memberOf), joined: info.joined.map(memberOf), left };
 }
 
-/** Follows the record of a view whose members all run a release later than 0.2.0. Earlier ones pass it on unread. */
-export const upToDate = Uint8Array.of(1);
+/** Follows the record of a view, and tells its members' oldest release: 3 for 0.3.0. That one reads only the first byte. */
+export function releaseMark(release: number): Uint8Array {
+  return Uint8Array.of(1, release).subarray(0, release - 2);
+}
 
-/** True if this is the record of such a view, or the start of a log within one. */
-export function isUpToDate(record: LogRecord): boolean {
-  return (record.kind === 'view' || record.kind === 'start') && record.body?.[0] === upToDate[0];
+/** That release, for the record of a view or the start of a log within one. Those up to 0.2.0 count as 2. */
+export function releaseIn({ body }: LogRecord): number {
+  return body?.[0] === 1 ? (body[1] ?? 3) : 2;
 }
 
 /** A member as users see it. */

@@ -1,12 +1,12 @@
 /** Puts the records of a log into the order of a replay: first the snapshot, then the views and messages after it. */
 import { must } from '../assert.js';
 import type { Deliveries, ViewInfo } from '../events.js';
-import { deliveriesOf, isUpToDate, viewInfoOf, type LoggedView, type LogRecord } from './records.js';
+import { deliveriesOf, releaseIn, viewInfoOf, type LoggedView, type LogRecord } from './records.js';
 
 /** What a replay does next. `start` is the view within which the snapshot was taken. */
 export type Step =
   | { kind: 'chunk'; chunk: Uint8Array; first: boolean; last: boolean }
-  | { kind: 'view' | 'start'; view: LoggedView; info: ViewInfo; position: number; isUpToDate: boolean }
+  | { kind: 'view' | 'start'; view: LoggedView; info: ViewInfo; position: number; release: number }
   | Deliveries;
 
 /** Returns a function that takes one log's records in turn, and gives the steps that are then due. */
@@ -27,6 +27,6 @@ export function replayOf(group: string): (record: LogRecord) => Step[] {
     if (early || kind === 'blank' || kind === 'progress') return [];
     if (kind === 'messages') return [deliveriesOf(record, must(info, 'the view of logged messages'))];
     const at = kind === 'view' ? { view: record.view, position: record.view.position } : record.within;
-    return at ? [{ ...at, kind, info: (info = viewInfoOf(group, at.view)), isUpToDate: isUpToDate(record) }] : [];
+    return at ? [{ ...at, kind, info: (info = viewInfoOf(group, at.view)), release: releaseIn(record) }] : [];
   };
 }

@@ -5,6 +5,7 @@
 import type { Queue } from '../../../lib/queue.js';
 import type { Outbox, ReadMark } from '../../queues/receipts.js';
 import type { SendLog } from '../../queues/send-log.js';
+import type { PendingTimer } from '../../queues/timers.js';
 
 /** Where a call of the user's function stands in the order. */
 export interface OpenCall {
@@ -15,12 +16,14 @@ export interface OpenCall {
 /** What a call of the user's function has asked for. It takes effect when the function returns. */
 export type StagedEffect =
   | { readonly kind: 'send'; readonly target: string; readonly message: Uint8Array; readonly hash: number }
-  | { readonly kind: 'after'; readonly at: number; readonly name: string | undefined; readonly message: string }
+  | ({ readonly kind: 'after' } & Pick<PendingTimer, 'at' | 'name' | 'message' | 'every'>)
   | { readonly kind: 'cancel'; readonly name: string };
 
 /** The effects of the open call, and what they add to the amounts that have limits. */
 export interface Staged {
   readonly effects: StagedEffect[];
+  /** Its sends to single actors: see member/composing/telling.ts. */
+  tellings?: (() => void)[];
   readonly isOfView: boolean;
   sends: number;
   sendsWeight: number;

@@ -5,6 +5,7 @@
  * Each membership has a new object (see member/lifecycle.ts), so that nothing of the previous one remains by mistake.
  * {@link LocalMember} holds what lasts longer: the actor, its settings and what the user has sent.
  */
+import type { PendingTimer } from '../../queues/timers.js';
 import type { Deliveries, TransferToken, ViewInfo } from '../../../lib/events.js';
 import type { Feed } from '../../codec/feed.js';
 import type { SnapshotDecoder } from '../../codec/snapshot.js';
@@ -25,8 +26,8 @@ export class Membership {
   /** The replicated timers, outbox and counters; undefined until the group needs them. */
   systemState: SystemState | undefined;
   failed: FailedMessages | undefined;
-  /** The message of the timer that has fired last. */
-  fired: string | undefined;
+  /** The timer that has fired last. */
+  fired: PendingTimer | undefined;
   /** The number of the last send before this view, by target. */
   inherited: ReadonlyMap<string, number> | undefined;
   /** The group further down a chain whose sends pile up, by this view's last marker. */

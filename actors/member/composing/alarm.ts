@@ -82,14 +82,13 @@ function deadlineOf(member: LocalMember): Deadline<unknown> | undefined {
     if (typeof next.at !== 'number' || Number.isNaN(next.at)) throw new TypeError(`'at' is ${String(next.at)}`);
     return next;
   } catch (error) {
-    noteOf(
-      member,
-      'error',
-      'deadline',
-      `deadline of '${group}' must return { at, message } or undefined: ${messageOf(error)}`,
-    );
+    noteFault(member, `deadline of '${group}' must return { at, message } or undefined`, error);
     return undefined;
   }
+}
+
+function noteFault(member: LocalMember, what: string, error: unknown): void {
+  noteOf(member, 'error', 'deadline', `${what}: ${messageOf(error)}`);
 }
 
 function ring(member: LocalMember, alarm: Alarm): void {
@@ -105,12 +104,7 @@ function ring(member: LocalMember, alarm: Alarm): void {
   } catch (error) {
     if (error instanceof GroupFull || error instanceof GroupWedged)
       return setAlarm(member, alarm, -Infinity, retryMillis);
-    noteOf(
-      member,
-      'error',
-      'deadline',
-      `the message for a deadline of '${member.group}' cannot be sent: ${messageOf(error)}`,
-    );
+    noteFault(member, `the message for a deadline of '${member.group}' cannot be sent`, error);
   }
   if (at < Infinity) setAlarm(member, alarm, at, at <= now ? pollMillis : Math.max(waitMillisMin, at - now));
 }

@@ -24,12 +24,14 @@ import { followView, SystemState } from '../../host/replica/system-state.js';
 import type { Host, LocalMember } from '../../host/host.js';
 import { checkKeys } from '../../host/options/options.js';
 import { traceContextOf } from '../../messages/payload.js';
-import { groupBehind } from '../../messages/references.js';
+import { noteOf } from '../../host/registry.js';
+import { groupBehind, isActor } from '../../messages/references.js';
 import { SendLog, tagOf, weightOf } from '../../queues/send-log.js';
 import { PendingTimer, weightOfTimer } from '../../queues/timers.js';
 import { sendTo, type SendTarget, type TimerOptions } from '../../types/composing.js';
 import { BacklogFull, EffectRefused, InvalidOption, MessageTooLarge, NotEncodable } from '../../types/errors.js';
-import { isLegacy } from '../views.js';
+import { isLegacy, loggedReleases } from '../views.js';
+import { tellingOf } from './telling.js';
 import { traceEntered, traceSend, traceTimer } from './tracing.js';
 import { isRecorded, noteEffects } from '../comparing/recording.js';
 import { hashOfBytes } from '../../codec/fingerprint.js';
@@ -72,6 +74,16 @@ export function replaysLegacy({ membership: { systemState, view } }: LocalMember
   return systemState === undefined && (view === undefined || isLegacy(view));
 }
 
+/** False while release 0.3.0 is in the view, also in a replay. The call must then throw what it throws there. */
+function allows(member: LocalMember, what: string, isUsed = true): boolean {
+  const { view, viewInfo } = member.membership;
+  const logged = view && loggedReleases.get(view);
+  const isAllowed = logged ? logged > 3 : member.host.releases.areCurrent(viewInfo?.members ?? none);
+  if (isUsed && !isAllowed && !logged)
+    noteOf(member, 'error', what, `${what} throws while a member of '${member.group}' runs release 0.3.0; upgrade it`);
+  return isAllowed;
+}
+
 /** The group's system state. Creates it on first use. */
 export function systemStateOf({ membership, host, group, isDurable }: LocalMember): SystemState {
   if (membership.systemState) return membership.systemState;
@@ -109,6 +121,8 @@ export function cancelAll(member: LocalMember): void {
 /** Stages a `ctx.send`. `cause` is the message for which the function runs. */
 export function stageSend(member: LocalMember, staged: Staged, to: unknown, given: unknown, cause?: Delivery): void {
   const { host, group, membership } = member;
+  if (isActor(to) && allows(member, 'ctx.send to an actor'))
+    return void (staged.tellings ??= []).push(tellingOf(member, to, checked(encodeValue(given, host.refs))));
   const { group: target, message: sent } = addressOf(host, to, given);
   // not in the target's codec: a replica without a member of the target does not know it
   const message = checked(encodeValue(sent, host.refs));
@@ -191,15 +205,15 @@ function slowestTarget(systemState: SystemState | undefined): string | undefined
 
 /** Stages a `ctx.after`. `time` is undefined in `onView`, whose time may be long ago. */
 export function stageTimer(
-  { group, codec, membership }: LocalMember,
+  member: LocalMember,
   staged: Staged,
   time: number | undefined,
   [millis, given, options]: readonly [number, unknown, TimerOptions | undefined],
 ): void {
+  const { group, codec, membership } = member;
   if (typeof millis !== 'number' || !Number.isFinite(millis))
     throw new InvalidOption(`ctx.after needs a finite number of milliseconds, not ${inspect(millis)}`);
-  if (options !== undefined) checkKeys('ctx.after', options, ['name']);
-  const name = options?.name === undefined ? undefined : checkedName('ctx.after', options.name);
+  const { name, every } = checkedOptions(member, options);
   const bytes = checked(codec.encode(given));
   const timers = membership.systemState?.timers;
   const replaced = name === undefined ? undefined : timers?.named(name);
@@ -215,7 +229,18 @@ export function stageTimer(
   staged.timersWeight += added;
   const delay = Math.max(0, Math.ceil(millis));
   const message = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
-  staged.effects.push({ kind: 'after', at: time === undefined ? -1 - delay : time + delay, name, message });
+  staged.effects.push({ kind: 'after', at: time === undefined ? -1 - delay : time + delay, name, message, every });
+}
+
+/** Returns the options of a `ctx.after`. Throws {@link InvalidOption}. */
+export function checkedOptions(member: LocalMember, options: TimerOptions | undefined): TimerOptions {
+  if (options === undefined) return {};
+  const knowsEvery = allows(member, 'ctx.after with every', 'every' in Object(options));
+  checkKeys('ctx.after', options, knowsEvery ? ['name', 'every'] : ['name']);
+  const { name, every } = options;
+  if (every !== undefined && !(Number.isSafeInteger(every) && every > 0 && name !== undefined))
+    throw new InvalidOption(`ctx.after needs a name and whole milliseconds above 0 to repeat, not ${inspect(options)}`);
+  return { name: name === undefined ? undefined : checkedName('ctx.after', name), every };
 }
 
 /** Stages a `ctx.cancel`. */
@@ -245,12 +270,13 @@ export function abortCall({ membership }: LocalMember): void {
   membership.call = membership.staged = undefined;
 }
 
-function commitAll(member: LocalMember, { effects, isOfView }: Staged): void {
+function commitAll(member: LocalMember, { effects, isOfView, tellings }: Staged): void {
   const { comparing, call } = member.membership;
   // a view comes after its position
   const position = (call?.position ?? 0) + (isOfView ? 1 : 0);
   if (!isOfView && isRecorded(comparing)) noteEffects(comparing, position, effects);
   for (const effect of effects) commit(member, effect, position);
+  for (const tell of tellings ?? none) tell();
 }
 
 function commit(member: LocalMember, effect: StagedEffect, position: number): void {
@@ -258,7 +284,7 @@ function commit(member: LocalMember, effect: StagedEffect, position: number): vo
   if (effect.name !== undefined) cancelTimer(member, effect.name);
   if (effect.kind === 'cancel') return;
   const { timers } = systemStateOf(member);
-  const timer = new PendingTimer(effect.at, ++timers.made, effect.name, effect.message);
+  const timer = new PendingTimer(effect.at, ++timers.made, effect.name, effect.message, effect.every);
   timers.add(timer);
   traceTimer(member, 'set', timer);
 }

@@ -40,10 +40,11 @@ export function keepIfStopped(member: LocalMember, item: Delivery): boolean {
 
 /** A payload that brings the same message in any later view. The function may have changed the one that it has got. */
 function payloadOf(member: LocalMember, item: Delivery): Uint8Array {
-  const { structures, fired = '' } = member.membership;
+  const { structures, fired } = member.membership;
   const { payload } = item;
   if (kindOf(payload) === kindSent) return payload;
-  if (kindOf(payload) === kindFire) return internal(structures ? kindSent : kindMessage, Buffer.from(fired, 'latin1'));
+  if (kindOf(payload) === kindFire && fired)
+    return internal(structures ? kindSent : kindMessage, Buffer.from(fired.message, 'latin1'));
   if (structures) return internal(kindSent, encodeValue(decodePayload(member, item, true), member.host.refs));
   return internal(kindMessage, unguarded(payload.subarray(messageAt(payload, 0, payload.length))));
 }

@@ -78,14 +78,20 @@ function cursorAt({ cursors }: SystemState, { from, message }: Delivery): BatchC
 function fire(member: LocalMember, timers: Timers, item: Delivery): unknown {
   for (let first = timers.first; first && first.at < 0; first = timers.first) {
     timers.remove(first);
-    timers.add(new PendingTimer(item.time - 1 - first.at, first.number, first.name, first.message));
+    timers.add(new PendingTimer(item.time - 1 - first.at, first.number, first.name, first.message, first.every));
   }
   const { first } = timers;
   if (!first || first.at > item.time) return noMessage;
   timers.remove(first);
   traceTimer(member, 'fire', first, item);
-  member.membership.fired = first.message;
-  return member.codec.decode(new Uint8Array(Buffer.from(first.message, 'latin1')));
+  const { at, name, message, every } = (member.membership.fired = first);
+  if (every !== undefined) {
+    // before the function runs, so that no throw undoes it. Ticks that are over are left out
+    const next = new PendingTimer(item.time + every - ((item.time - at) % every), ++timers.made, name, message, every);
+    timers.add(next);
+    traceTimer(member, 'set', next, item);
+  }
+  return member.codec.decode(new Uint8Array(Buffer.from(message, 'latin1')));
 }
 
 /** Takes an internal multicast that is no message for the user's function. Throws {@link NotDecodable}. */

@@ -83,7 +83,8 @@ function* rowsOfSends(
 }
 
 function* rowsOfTimers(timers: readonly PendingTimer[]): Iterable<Row> {
-  for (const { at, number, name, message } of timers) yield [at, number, name, message];
+  // release 0.3.0 would let a repeating timer fire once. It refuses the pair in place of a name
+  for (const { at, number, name, message, every } of timers) yield [at, number, every ? [name, every] : name, message];
 }
 
 function* chunksOf(tables: readonly Table[]): Iterable<Uint8Array> {
@@ -149,6 +150,7 @@ type CellTest = (cell: unknown) => boolean;
 const isText: CellTest = (cell) => typeof cell === 'string';
 const isFlag: CellTest = (cell) => typeof cell === 'boolean';
 const isBytes: CellTest = (cell) => cell instanceof Uint8Array && cell.length > 0;
+const isPeriod: CellTest = (cell) => isCount(cell) && cell !== 0;
 const areCounts: CellTest = (cell) => Array.isArray(cell) && cell.every(isCount);
 const optional =
   (test: CellTest): CellTest =>
@@ -163,7 +165,7 @@ const cellTests: readonly (readonly CellTest[])[] = [
   [isText, isText, isFlag, isInteger, isFinite, optional(areSpans)],
   [isText, isText, isText, isInteger, isInteger, optional((cell) => isCount(cell) || isText(cell)), optional(isCount)],
   [isText, isText, isCount, isBytes, optional(isFinite), optional(isText), optional(areCounts)],
-  [isFinite, isCount, optional(isText), isText],
+  [isFinite, isCount, optional((cell) => isText(cell) || fits(cell, [isText, isPeriod])), isText],
   [isText, isFinite, isText, isFlag, isBytes],
   [isCount],
 ];
@@ -224,10 +226,11 @@ const loaders = {
   },
   [Page.timers](
     { timers }: SystemState,
-    [at, number, name, message]: [number, number, string | undefined, string],
+    [at, number, named, message]: [number, number, string | [string, number] | undefined, string],
   ): void {
+    const [name, every] = Array.isArray(named) ? named : [named];
     if (name !== undefined && timers.named(name)) throw malformed();
     // text with the decoder's own layout could take two bytes for each character
-    timers.add(new PendingTimer(at, number, name, Buffer.from(message, 'latin1').toString('latin1')));
+    timers.add(new PendingTimer(at, number, name, Buffer.from(message, 'latin1').toString('latin1'), every));
   },
 };

@@ -1,9 +1,21 @@
 /**
- * Warns of replicas that differ in their effects. host/callbacks/calls.ts warns of a plain `dispatch`
- * inside a replicated function.
+ * Warns of replicas that differ in their effects, and of timers that end by a throw. host/callbacks/calls.ts warns of a
+ * plain `dispatch` inside a replicated function.
  */
 import type { LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
+
+/** Called when the function has thrown at a timer's message. The call may have been about to set the next timer. */
+export function warnOfEndedTimer(member: LocalMember, message: unknown): void {
+  const { name, every } = member.membership.fired ?? {};
+  if (every !== undefined) return;
+  const route = member.host.routes.get(member.group);
+  const [key, , own] = route ? (message as unknown[]) : [undefined, undefined, name];
+  const timer = typeof own === 'string' ? `the timer '${own}'` : 'a timer';
+  const owner = `${route ? `key '${route.label(String(key))}' in ` : ''}'${member.group}'`;
+  const remedy = 'A throw undoes ctx.after; a timer with { name, every } goes on';
+  noteOf(member, 'warn', 'timer ended', `${timer} of ${owner} has ended, as the function threw at it. ${remedy}`);
+}
 
 /**
  * Called at each marker. It brings the relay's counts as of the marker before, and this replica compares them with its

@@ -2,7 +2,7 @@
  * Write-ahead logging: what the core delivers to a durable member goes into its journal on the way to the mailbox. So
  * the disk does not wait for the actor, and the actor does not wait for the disk.
  */
-import { loggedView, messagesOf, upToDate } from '../../../lib/durable/records.js';
+import { loggedView, messagesOf, releaseMark } from '../../../lib/durable/records.js';
 import type { GroupItem } from '../../../lib/events.js';
 import { must } from '../../../lib/assert.js';
 import { hasState, isCurrent, isGone } from '../../../lib/member/phase.js';
@@ -99,17 +99,15 @@ function takeBeginning(member: LocalMember, journal: Journal, item: GroupItem): 
 
 function takeView(member: LocalMember, journal: Journal, item: GroupItem & { kind: 'view' }): void {
   const view = loggedView(item.view, must(item.durable, 'the history of a durable group').history);
+  const body = releaseMark(member.host.releases.areCurrent(item.view.members) ? 4 : 3);
   const { atFirstView } = journal;
   journal.atFirstView = undefined;
-  if (atFirstView !== 'snapshot') journal.write({ kind: 'view', view, isOwn: true, body: upToDate });
+  if (atFirstView !== 'snapshot') journal.write({ kind: 'view', view, isOwn: true, body });
   member.mailbox.put(item);
   if (atFirstView === 'publish') journal.publish(journal.draft);
   else if (atFirstView === 'snapshot') {
-    beginSnapshot(member, journal, {
-      served: [],
-      within: { view, position: view.position, time: view.time, order: 0 },
-      body: upToDate,
-    });
+    const within = { view, position: view.position, time: view.time, order: 0 };
+    beginSnapshot(member, journal, { served: [], within, body });
   }
 }
 

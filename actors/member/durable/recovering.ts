@@ -17,7 +17,7 @@ import { abortCall } from '../composing/effects.js';
 import { applyMessage, applyView } from '../replaying.js';
 import { abandonState, reportProgress, restoreChunk } from '../restore.js';
 import { noteReplica } from '../stepping.js';
-import { viewOf, asLogged } from '../views.js';
+import { loggedReleases, viewOf } from '../views.js';
 import { stopNode } from './failing.js';
 import { beginRejoin } from '../lifecycle.js';
 import { checksumOf, snapshotSoon } from './snapshots.js';
@@ -143,7 +143,8 @@ function takeStep(recovery: LogRecovery, step: Exclude<Step, Deliveries>): Promi
   const { member, token } = recovery;
   if (step.kind === 'chunk') return restoreChunk(member, { ...step, kind: 'state', token });
   member.membership.viewInfo = step.info;
-  member.membership.view = asLogged(viewOf(step.info, memberMaker(member.host, member.group)), step.isUpToDate);
+  member.membership.view = viewOf(step.info, memberMaker(member.host, member.group));
+  loggedReleases.set(member.membership.view, step.release);
   return step.kind === 'view' ? skippingFaults(recovery, applyView, step.info) : undefined;
 }
 

@@ -36,9 +36,14 @@ export function backlogOf(
       };
     },
     failed: () =>
-      monitor.list(shared, 'failed').map(({ id, key, at, why = '', message }) => ({
+      monitor.list(shared, 'failed').map(({ id, key, name, at, why = '', message }) => ({
         id: `${number}-${id}`,
-        row: () => ({ time: at, why, wasAsked: false, message: encodeValue([key, message()], host.refs) }),
+        row: () => ({
+          time: at,
+          why: name ? `timer '${name}': ${why}` : why,
+          wasAsked: false,
+          message: encodeValue([key, message()], host.refs),
+        }),
         async settle(step) {
           const [reply] = await ask(outside(keyedRef(host, group, key)), monitor.settling(id, step), {
             replies: 'one',

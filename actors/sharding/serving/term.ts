@@ -5,6 +5,7 @@
 import { sendsBytesMax, sendsMax } from '../../../lib/limits.js';
 import type { LocalMember } from '../../host/host.js';
 import { addressOf } from '../../member/composing/effects.js';
+import { isActor } from '../../messages/references.js';
 import { send } from '../../messages/sending.js';
 import { receiptFor } from '../../queues/receipts.js';
 import type { Receipt } from '../../types/multicasts.js';
@@ -68,7 +69,7 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
   }
 
   addressOf(target: unknown, message: unknown): ReturnType<typeof addressOf> {
-    return addressOf(this.member.host, target, message);
+    return isActor(target) ? { group: '', message: [target, message] } : addressOf(this.member.host, target, message);
   }
 
   commit(key: string, commit: unknown): void {

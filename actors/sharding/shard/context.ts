@@ -2,9 +2,8 @@
 import type { ActorPath, Ref } from 'nact';
 import type { LocalMember } from '../../host/host.js';
 import { outside } from '../../host/nact/nact-internals.js';
-import { checkKeys } from '../../host/options/options.js';
 import { memberOf } from '../../host/registry.js';
-import { checkedName } from '../../member/composing/effects.js';
+import { checkedName, checkedOptions } from '../../member/composing/effects.js';
 import { KeyedRef } from '../../messages/references.js';
 import type { ReplicatedContext } from '../../types/composing.js';
 import { EffectRefused } from '../../types/errors.js';
@@ -90,9 +89,11 @@ export class KeyedCall implements KeyedContext<unknown> {
 
   get after(): KeyedContext<unknown>['after'] {
     return (millis, message, options) => {
-      if (options !== undefined) checkKeys('ctx.after', options, ['name']);
-      const name = options?.name === undefined ? this.#state.lastTimer + 1 : checkedName('ctx.after', options.name);
-      this.#ctx.after(millis, [this.key, message, name], { name: nameInShard(this.key, name) });
+      const { name = this.#state.lastTimer + 1, every } = checkedOptions(memberOfCall(this.#ctx), options);
+      this.#ctx.after(millis, [this.key, message, name], {
+        name: nameInShard(this.key, name),
+        ...(every && { every }),
+      });
       if (typeof name === 'number') this.#state.lastTimer = name;
       (this.#timers ??= new Map()).set(name, true);
     };

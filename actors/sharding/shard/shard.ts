@@ -57,7 +57,8 @@ export function shardFunction(
     const { term } = state;
     const isCommit = term !== undefined && termId === term.id && ctx.from.id === term.node && ctx.client === null;
     if (termId !== undefined && !(isCommit && number === term.commits + 1)) return state;
-    if (timer !== undefined) dropTimer(state.timers, key, timer);
+    if (timer !== undefined && !memberOfCall(ctx).membership.systemState?.timers.named(nameInShard(key, timer))?.every)
+      dropTimer(state.timers, key, timer);
     state.isWritten = true;
     watch?.(key, ctx);
     if (settings.digests > 0) touched.get(state.timers)?.add(key);

@@ -1,6 +1,6 @@
 /** Where `ctx.send`, `ctx.after` and `ctx.cancel` throw, and where the log warns of their plain counterparts. */
 import test, { type ExecutionContext } from 'ava';
-import { dispatch, type Ref, spawnStateless } from 'nact';
+import { dispatch, type Ref } from 'nact';
 import {
   BacklogFull,
   explain,
@@ -86,15 +86,10 @@ test('wrong arguments are named, with the remedy', async (t) => {
   const cases: [(ctx: Ctx, system: Ref<never>) => void, RegExp][] = [
     [(ctx) => ctx.send('stock' as never, 1), /^InvalidOption: ctx.send needs the ref of a group.*not 'stock'/],
     [(ctx) => ctx.send(undefined as never, 1), /^InvalidOption: .*not undefined/],
-    [(ctx) => ctx.send(ctx.me.ref, 1), /^InvalidOption: ctx.send needs/],
-    [
-      (ctx, system) =>
-        ctx.send(
-          spawnStateless(system as Ref<unknown>, () => undefined),
-          1,
-        ),
-      /^InvalidOption: ctx.send needs/,
-    ],
+    [(ctx, system) => ctx.send(system as Ref<unknown>, 1), /^InvalidOption: ctx.send needs/],
+    [(ctx) => ctx.send(ctx.me.ref, { f: () => 1 }), /^NotEncodable: .*message\.f/],
+    [(ctx) => ctx.after(5, 1, { every: 5 }), /^InvalidOption: ctx.after needs a name .*not { every: 5 }/],
+    [(ctx) => ctx.after(5, 1, { name: 'x', every: 0 }), /^InvalidOption: .*above 0 to repeat, not .*every: 0/],
     [(ctx) => ctx.send(ctx.self, { f: () => 1 }), /^NotEncodable: .*message\.f/],
     [
       (ctx) => ctx.send(ctx.self, new Uint8Array(5_000_000)),

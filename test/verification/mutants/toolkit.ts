@@ -451,8 +451,8 @@ export const toolMutants: readonly Mutant[] = [
     rule: 'DONE',
     why: 'A paused queue would have run its jobs.',
     file: '../actors/member/durable/recovering.js',
-    find: 'step.isUpToDate',
-    replace: '!hit()',
+    find: 'step.release',
+    replace: '(hit() ? 2 : step.release)',
     foundBy: 'actors/toolkit/jobs/control',
   },
   {
