@@ -47,41 +47,26 @@ export interface Contact {
 }
 
 /** This node's requests. */
-export interface OpenRequests {
-  readonly open: Map<number, OpenRequest>;
+export class OpenRequests {
+  readonly open = new Map<number, OpenRequest>();
   /** By group, the open requests that go through a contact, oldest first. No set is empty. */
-  readonly queues: Map<string, Set<OpenRequest>>;
+  readonly queues = new Map<string, Set<OpenRequest>>();
   /** By group, those of them that have just come. They leave together. */
-  readonly unsent: Map<string, OpenRequest[]>;
+  readonly unsent = new Map<string, OpenRequest[]>();
   /** By group. */
-  readonly contacts: Map<string, Contact>;
+  readonly contacts = new Map<string, Contact>();
   /** When this node next has to look at its requests. */
-  due: Millis;
+  due: Millis = Infinity;
   /** When a stalled process last held this node up. */
-  delayedAt?: Millis;
+  declare delayedAt?: Millis;
   /** True if members may have gone, so that some requests wait for them in vain. */
-  review: boolean;
+  review = false;
   /** True if some requests wait for a contact, and may get one. */
-  resend: boolean;
+  resend = false;
   /** The groups for which some requests wait for older ones to be delivered. */
-  readonly blocked: Set<string>;
+  readonly blocked = new Set<string>();
   /** How nodes have left the domain, the latest last. */
-  readonly causes: Map<NodeId, LeaveCause>;
-}
-
-/** A node that has asked nothing. */
-export function createAsks(): OpenRequests {
-  return {
-    open: new Map(),
-    queues: new Map(),
-    unsent: new Map(),
-    contacts: new Map(),
-    due: Infinity,
-    review: false,
-    resend: false,
-    blocked: new Set(),
-    causes: new Map(),
-  };
+  readonly causes = new Map<NodeId, LeaveCause>();
 }
 
 /** True if a member may have got a request that goes through a contact. */

@@ -22,7 +22,7 @@ import type { Config } from '../membership/configuration.js';
 import type { KeptCopy, NodeOptions } from './options.js';
 import { PacketOutbox } from '../links/outbox.js';
 import { Routing } from '../links/routing.js';
-import { type OpenRequests, createAsks } from './asks.js';
+import { OpenRequests } from './asks.js';
 import type { TraceRecord } from '../trace/format.js';
 import { Pieces } from '../wire/pieces.js';
 import { PartitionState } from './partition.js';
@@ -68,7 +68,7 @@ export class Node {
   readonly writing = new Set<Link>();
   /** The causal pasts, learned from point-to-point messages, of groups in which this node is no member. */
   readonly pasts = new Map<GroupId, CausalPast>();
-  readonly asks: OpenRequests = createAsks();
+  readonly asks = new OpenRequests();
   /** Replies that their clients probably do not need, oldest first (R11). */
   readonly spareReplies = new Queue<{
     readonly at: Millis;
