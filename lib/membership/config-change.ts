@@ -147,7 +147,7 @@ function renew(draft: Draft, { group: name, node: id, view }: Change & { kind: '
 }
 
 /** The nodes that a configuration change removes, each with the cause. */
-export function departuresIn({ changes }: ConfigChange): ReadonlyMap<NodeId, LeaveCause> {
+export function departuresIn({ changes }: Pick<ConfigChange, 'changes'>): ReadonlyMap<NodeId, LeaveCause> {
   const causes = new Map<NodeId, LeaveCause>();
   for (const change of changes) {
     if ((change.kind === 'leave' || change.kind === 'exclude') && !causes.has(change.node))

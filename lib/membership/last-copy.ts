@@ -51,14 +51,11 @@ export function mayHaveSuccessor(m: Control, group: string, now: Millis): boolea
  * stays. It asks again once it has handed the state off to the joiners, or if nobody comes.
  */
 export function sparingSuccessors(config: Config, changes: readonly Change[]): readonly Change[] {
-  const leaves = changes.filter((change) => change.kind === 'group-leave');
-  if (leaves.length === 0) return changes;
-  const joins = listsBy(
-    changes.filter((change) => change.kind === 'group-join'),
-    ({ group }) => group,
-  );
+  const leaves = byGroupOf(changes, 'group-leave');
+  if (leaves.size === 0) return changes;
+  const joins = byGroupOf(changes, 'group-join');
   const spared = new Set<Change>();
-  for (const [name, gone] of listsBy(leaves, ({ group }) => group)) {
+  for (const [name, gone] of leaves) {
     const group = config.groups.get(name);
     if (group?.settings.kind !== 'replicated' || gone.length < group.members.length) continue;
     const joiners = (joins.get(name) ?? []).map(({ node }) => node);
@@ -69,6 +66,11 @@ export function sparingSuccessors(config: Config, changes: readonly Change[]): r
     if (leave !== undefined) spared.add(leave);
   }
   return spared.size === 0 ? changes : changes.filter((change) => !spared.has(change));
+}
+
+function byGroupOf(changes: readonly Change[], kind: 'group-join' | 'group-leave') {
+  const ofKind = changes.filter((change): change is Change & { kind: typeof kind } => change.kind === kind);
+  return listsBy(ofKind, ({ group }) => group);
 }
 
 /**
@@ -159,10 +161,7 @@ export function sparingLastMembers(
 ): readonly Exclusion[] {
   if (gone.length === 0) return gone;
   const leavers = new Set(requests.flatMap((change) => (change.kind === 'leave' ? [change.node] : [])));
-  const byGroup = listsBy(
-    requests.filter((change) => change.kind === 'group-leave'),
-    ({ group }) => group,
-  );
+  const byGroup = byGroupOf(requests, 'group-leave');
   const lastMembers = ({ name }: GroupState, going: readonly NodeId[], staying: readonly NodeId[]) => {
     const leaves = (id: NodeId) =>
       leavers.has(id) ||

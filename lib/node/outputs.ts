@@ -3,7 +3,7 @@
  * ends every group when this node's membership ends.
  */
 import { followNodes } from '../links/distances.js';
-import { type NodeId, incarnationOf } from '../ids.js';
+import { incarnationOf } from '../ids.js';
 import { endAllAsks, endAsksOf } from '../requests/answers.js';
 import { followAsks } from '../requests/asking.js';
 import { assertNever } from '../assert.js';
@@ -20,7 +20,7 @@ import {
   isQuorate,
   noteWritten,
 } from '../membership/membership.js';
-import { type ConfigChange, type Config, type LeaveCause, hasFolder } from '../membership/configuration.js';
+import { type ConfigChange, type Config, hasFolder, nodeOf } from '../membership/configuration.js';
 import { weightOf, isVoter, votersOf } from '../membership/quorum.js';
 import type { Group } from '../state/group.js';
 import { type Node, log, trace } from '../state/node.js';
@@ -28,7 +28,7 @@ import { addBesides, addSection, byMulticast, overStream, sectionBytesMax, speak
 import { Section } from '../wire/packet.js';
 import { isPartitionable, isFormerNode } from '../wire/capabilities.js';
 import { isComponent } from '../membership/domain-ids.js';
-import { groupsTouchedBy } from '../membership/config-change.js';
+import { departuresIn, groupsTouchedBy } from '../membership/config-change.js';
 import { isVolatile } from '../membership/roster.js';
 import { encode } from '../wire/schema.js';
 import { holdSends } from './resuming-sends.js';
@@ -205,16 +205,11 @@ function traceDomain(node: Node, before: Config | null, config: Config, configCh
   // the first configuration comes as a whole, and the log may already hold later configuration changes than the one
   // that made it
   const changes = (configChange ?? node.membership.log.find(({ number }) => number === config.number))?.changes ?? [];
-  const left = new Map<NodeId, LeaveCause>();
-  for (const change of changes) {
-    if (change.kind !== 'leave' && change.kind !== 'exclude') continue;
-    const isGone = before === null || before.nodes.some(({ id }) => id === change.node);
-    if (isGone && !left.has(change.node)) left.set(change.node, change.kind === 'leave' ? 'left' : change.cause);
-  }
+  const left = [...departuresIn({ changes })].filter(([id]) => before === null || nodeOf(before, id));
   const { rules } = config;
   // a later exclusion of the same node only releases it as a holder
   const exclusions = changes.filter((change) => change.kind === 'exclude');
-  const dead = [...left.keys()].filter((id) => exclusions.find((change) => change.node === id)?.dead);
+  const dead = left.map(([id]) => id).filter((id) => exclusions.find((change) => change.node === id)?.dead);
   const voters = votersOf(config);
   const folders = config.nodes.filter(hasFolder).map(({ id }) => id);
   trace(node, {
@@ -226,7 +221,7 @@ function traceDomain(node: Node, before: Config | null, config: Config, configCh
     primary: !isComponent(config.id),
     prev: before ? String(before.number) : null,
     joined: config.nodes.filter(({ joined }) => joined > (before?.number ?? config.number - 1)).map(({ id }) => id),
-    left: [...left],
+    left,
     ...(dead.length > 0 ? { dead } : {}),
     ...(folders.length > 0 ? { folders } : {}),
     ...(rules.minimumWeight > 0 ? { w: weightOf(config.nodes), wmin: rules.minimumWeight } : {}),
