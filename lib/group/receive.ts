@@ -121,10 +121,8 @@ function keepForLater(group: Group, source: NodeId, view: ViewId, r: Reader): vo
 
 /** Takes in the frames that came before their view was installed, and forgets frames of views that were passed over. */
 export function replayFuture(node: Node, group: Group, view: ViewId): void {
-  const { future } = group;
-  group.future = [];
   group.futureBytes = 0;
-  for (const frame of future) {
+  for (const frame of group.future.splice(0)) {
     if (frame.view < view) continue;
     try {
       receiveData(node, group, frame.source, frame.view, new Reader(frame.body));

@@ -89,12 +89,8 @@ export function fetchCut(node: Node, group: Group): void {
  * else has it.
  */
 function whoHas(node: Node, state: ViewState, sender: Rank, seqno: Seqno, tries: number): Rank | undefined {
-  const holders: Rank[] = [];
-  const add = (rank: Rank): void => {
-    if (rank !== state.rank && state.stability.received(rank, sender) >= seqno) holders.push(rank);
-  };
-  add(sender);
-  for (let rank = 0; rank < state.size; rank++) if (rank !== sender) add(rank);
+  const inTurn = [sender, ...[...state.streams.keys()].filter((rank) => rank !== sender)];
+  const holders = inTurn.filter((rank) => rank !== state.rank && state.stability.received(rank, sender) >= seqno);
   const heard = holders.filter((rank) => !node.membership.suspects.has(must(state.view.members[rank], 'member').node));
   const candidates = heard.length > 0 ? heard : holders;
   return candidates[tries % Math.max(1, candidates.length)];

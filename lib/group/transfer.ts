@@ -253,10 +253,8 @@ export function receiveState(
 
 /** After an install: takes in again what came early, since its view may be installed by now. */
 export function replayEarly(node: Node, group: Group): void {
-  const { early } = group;
-  group.early = [];
   group.earlyBytes = 0;
-  for (const { from, message, payload } of early) receiveState(node, group, from, message, payload);
+  for (const { from, message, payload } of group.early.splice(0)) receiveState(node, group, from, message, payload);
 }
 
 function completeTransfer(node: Node, group: Group, held: readonly HeldItem[]): void {

@@ -133,8 +133,7 @@ function takeSample(distances: Distances, distance: Distance, sample: Millis, no
 
 /** Every far node is among the open ones. */
 function findLongest(distances: Distances): void {
-  distances.longest = 0;
-  for (const { roundTrip } of distances.open) distances.longest = Math.max(distances.longest, roundTrip);
+  distances.longest = Math.max(0, ...Array.from(distances.open, ({ roundTrip }) => roundTrip));
 }
 
 function send(out: PacketOutbox, { peer, address }: Distance, isAnswer: boolean, askedAt: Millis): void {

@@ -350,7 +350,5 @@ export function finishAll(out: PacketOutbox): Effect[] {
   finishOpen(out);
   // `clear` allocates even if the map is empty
   if (out.packers.size > 0) out.packers.clear();
-  const packets = out.packets;
-  out.packets = [];
-  return packets;
+  return out.packets.splice(0);
 }

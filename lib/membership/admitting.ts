@@ -295,12 +295,8 @@ function isNew(m: Control, config: Config, { seen, incarnation }: Pick<JoinOffer
 
 /** The nodes outside its configuration that this node hears: those of the domain with this tag, or of none for 0. */
 export function strangersHeard(m: Control, tag: number, now: Millis): readonly Incarnation[] {
-  const heard: Incarnation[] = [];
-  for (const [incarnation, peer] of m.peers) {
-    if (peer.tag === tag && now - peer.heardToAllAt <= m.options.timeout && !memberOf(m, incarnation))
-      heard.push(incarnation);
-  }
-  return heard.slice(0, nodesMax);
+  const heard = [...m.peers].filter(([, peer]) => peer.tag === tag && now - peer.heardToAllAt <= m.options.timeout);
+  return heard.flatMap(([incarnation]) => (memberOf(m, incarnation) ? [] : [incarnation])).slice(0, nodesMax);
 }
 
 /**

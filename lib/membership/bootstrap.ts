@@ -95,11 +95,8 @@ export function discover(m: Control, phase: Discovering, now: Millis): void {
 
 /** Until when this node takes a discovering node with a smaller incarnation to be alive: for a few hellos. */
 function elderCandidateUntil(m: Control, phase: Discovering): Millis {
-  let until = -Infinity;
-  for (const [incarnation, heardAt] of phase.candidates) {
-    if (incarnation < m.options.incarnation) until = Math.max(until, heardAt + 5 * m.options.heartbeat);
-  }
-  return until;
+  const elders = [...phase.candidates].filter(([incarnation]) => incarnation < m.options.incarnation);
+  return Math.max(...elders.map(([, heardAt]) => heardAt + 5 * m.options.heartbeat));
 }
 
 /**

@@ -61,8 +61,7 @@ export function exclusions(m: Control, config: Config, now: Millis): readonly Ex
   const isDeafItself = !hearsMost(m, config, now);
   const dead = isDeafItself ? suspects.filter(({ id }) => isSurelyGone(m, id)) : suspects;
   const failed = dead.map(({ id }) => exclusionOf(id, 'failed', m.deaths.confirmed.has(id)));
-  const accused = new Set<NodeId>();
-  for (const report of m.suspicion.reports.values()) for (const id of report.keys()) accused.add(id);
+  const accused = new Set([...m.suspicion.reports.values()].flatMap((report) => [...report.keys()]));
   if (accused.size === 0 || isDeafItself) return failed;
   const outvoted = config.nodes.filter(
     (node) =>

@@ -156,8 +156,7 @@ export function departWhenKnown(m: Control, now: Millis): void {
  */
 function isKnown(m: Control, config: Config, now: Millis): boolean {
   const tag = domainTag(config.id);
-  const numbers = [...m.peers.values()].filter((peer) => peer.tag === tag).map((peer) => peer.number);
-  if (numbers.some((number) => number > config.number)) return true;
+  if ([...m.peers.values()].some((peer) => peer.tag === tag && peer.number > config.number)) return true;
   const knows = (id: NodeId): boolean => {
     const peer = m.peers.get(incarnationOf(id));
     return peer !== undefined && peer.tag === tag && peer.number >= config.number;

@@ -114,8 +114,7 @@ export function isQuorum(electorate: Electorate, among: (id: NodeId) => boolean)
 }
 
 function isHalfOrMore(nodes: readonly Seat[], among: (id: NodeId) => boolean, least: number): boolean {
-  let count = 0;
-  for (const node of nodes) if (among(node.id)) count += 1;
+  const count = nodes.filter(({ id }) => among(id)).length;
   if (count < least) return false;
   const oldest = nodes[0];
   return 2 * count > nodes.length || (2 * count === nodes.length && oldest !== undefined && among(oldest.id));

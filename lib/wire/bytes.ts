@@ -165,9 +165,7 @@ export function owned(bytes: Uint8Array): Uint8Array {
 
 /** One array of all these bytes. */
 export function concat(pieces: readonly Uint8Array[], last: Uint8Array = new Uint8Array(0)): Uint8Array {
-  let length = last.length;
-  for (const piece of pieces) length += piece.length;
-  const whole = new Uint8Array(length);
+  const whole = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, last.length));
   let at = 0;
   for (const piece of pieces) {
     whole.set(piece, at);
