@@ -48,7 +48,8 @@ export function installFromCopies(
   if (holders.length === 0 && !isReturning) return record;
   if (reports.size < target.members.length) return null;
   const copies = target.members.map((member) => reports.get(member.node)?.copy);
-  const best = copies.reduce((one, other) => (other && (!one || compare(domain, other, one) > 0) ? other : one));
+  const compare = (a: MemoryCopy, b: MemoryCopy) => compareConfigs(domain, a, b) || a.position - b.position;
+  const best = copies.reduce((one, other) => (other && (!one || compare(other, one) > 0) ? other : one));
   const isBack = (holder: Holder) => domain.nodes.some((one) => one.address === holder.address);
   if (holders.some((holder) => isBack(holder) || !best || !covers(domain, best, holder))) return null;
   if (best === undefined) return record;
@@ -65,10 +66,6 @@ type CopyPoint = Pick<MemoryCopy, 'bootstrapper' | 'last'>;
 function compareConfigs({ id }: Config, a: CopyPoint, b: CopyPoint): number {
   const isOurs = ({ bootstrapper }: CopyPoint) => Number(bootstrapper === bootstrapperOf(id));
   return isOurs(a) - isOurs(b) || a.bootstrapper - b.bootstrapper || a.last - b.last;
-}
-
-function compare(domain: Config, a: MemoryCopy, b: MemoryCopy): number {
-  return compareConfigs(domain, a, b) || a.position - b.position;
 }
 
 /** True if a copy has every confirmed write that the holder has. */

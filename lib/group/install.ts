@@ -122,6 +122,8 @@ function describe(
   const members = target.members.map(infoOf);
   // when a group resumes, all members of the log's last view have failed, and all members of this view are new
   const departed = record.durable?.resumed ? null : group.departed;
+  const causeOf = ({ node, joined }: GroupMember): LeaveCause =>
+    departed?.find(({ member }) => member.node === node && member.joined === joined)?.cause ?? 'failed';
   return {
     id: target.id,
     group: group.name,
@@ -132,14 +134,10 @@ function describe(
     joined: members.filter(({ joined }) => joined > record.base || departed === null),
     left: (record.durable?.resumed?.members ?? before?.view.members ?? [])
       .filter((member) => rankIn(target, member) === undefined)
-      .map((member) => ({ member: infoOf(member), cause: causeIn(departed ?? [], member) })),
+      .map((member) => ({ member: infoOf(member), cause: causeOf(member) })),
     primary: !isComponent(target.domain),
     previous: before ? before.view.id : null,
     position: group.position,
     time: group.time,
   };
-}
-
-function causeIn(departed: Group['departed'], { node, joined }: GroupMember): LeaveCause {
-  return departed.find(({ member }) => member.node === node && member.joined === joined)?.cause ?? 'failed';
 }

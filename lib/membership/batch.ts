@@ -252,7 +252,6 @@ function isAllowed(m: Control, node: NodeInfo, change: Change): boolean {
     m.options.authorize({ kind: 'group', id, name, address, metadata, group }) ??
     (isIn ? null : whyNoRoom(m, m.config, group, settings));
   if (denial === null) return true;
-  const refusal = { kind: 'group-refusal', domain: m.config.id, group, why: reasonOf(denial) } as const;
-  unicast(m, node, refusal);
+  unicast(m, node, { kind: 'group-refusal', domain: m.config.id, group, why: reasonOf(denial) });
   return false;
 }

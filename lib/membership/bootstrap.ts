@@ -147,6 +147,8 @@ function isMassStart({ peers }: Control): boolean {
 
 /** Of the domains whose proposer is known, the one with the highest precedence. */
 function bestDiscoveredDomain({ discoveredDomains, recovered }: Control): DiscoveredDomain | null {
+  const isBetter = (a: DiscoveredDomain, b: DiscoveredDomain) =>
+    a.precedence && b.precedence ? outranks(a.id, a.precedence, b.id, b.precedence) : isStronger(a, b);
   let best: DiscoveredDomain | null = null;
   for (const [id, other] of discoveredDomains) {
     if (other.contact === null || other.hasOutdatedNode || id !== (recovered?.config?.id ?? id)) continue;
@@ -155,10 +157,6 @@ function bestDiscoveredDomain({ discoveredDomains, recovered }: Control): Discov
     if (best === null || isBetter(other, best)) best = other;
   }
   return best;
-}
-
-function isBetter(a: DiscoveredDomain, b: DiscoveredDomain): boolean {
-  return a.precedence && b.precedence ? outranks(a.id, a.precedence, b.id, b.precedence) : isStronger(a, b);
 }
 
 /**

@@ -192,11 +192,6 @@ export function silentSince({ heardAt, watchedAt }: LivenessSignals): Millis {
   return Math.max(heardAt, watchedAt);
 }
 
-/** Since when the silence of a node counts. */
-function dueSince(signals: LivenessSignals): Millis {
-  return Math.max(silentSince(signals), signals.exemptUntil);
-}
-
 /** When a node becomes a suspect if it stays silent. */
 export function suspectAt(detector: Detector, signals: LivenessSignals): Millis {
   // a crash is evidence, not silence: it counts even if this process has just woken up
@@ -205,7 +200,8 @@ export function suspectAt(detector: Detector, signals: LivenessSignals): Millis 
   const { heartbeat, timeout } = patience;
   const span = signals.claimedAt !== null ? Math.min(timeout, 3 * heartbeat) : patienceWith(detector, signals);
   const expectedAt = signals.heardAt === -Infinity ? connectedBy(detector, signals) : -Infinity;
-  return Math.max(Math.min(dueSince(signals) + span, muteFrom(detector, signals)), detector.judgeFrom, expectedAt);
+  const silenceCountsFrom = Math.max(silentSince(signals), signals.exemptUntil);
+  return Math.max(Math.min(silenceCountsFrom + span, muteFrom(detector, signals)), detector.judgeFrom, expectedAt);
 }
 
 /** Since when no packet to all has arrived from a node. */

@@ -23,17 +23,15 @@ import { exclusionOf, ageRank, nodeOf, type Config, type Exclusion, type NodeInf
  * fault and to exclude this one. A death that the system has confirmed needs no other witness.
  */
 export function mayPropose(m: Control, config: Config, now: Millis): boolean {
-  if (config.nodes.find((node) => node.id === m.id || isFit(m, config, node))?.id !== m.id) return false;
+  const isFit = (node: NodeInfo) =>
+    !m.suspects.has(node.id) && !isDeaf(m, config, node) && !isStranded(m, config, node);
+  if (config.nodes.find((node) => node.id === m.id || isFit(node))?.id !== m.id) return false;
   return config.nodes.slice(0, ageRank(config, m.id)).every((older) => {
     if (m.deaths.confirmed.has(older.id) || isDeaf(m, config, older) || isStranded(m, config, older)) return true;
     const heard = heardBy(m, config, older.id);
     if (2 * (reportersOf(m, heard, older.id) + 1) > heard.length) return true;
     return now - silentSince(signalsOf(m, older)) >= 6 * m.options.timeout;
   });
-}
-
-function isFit(m: Control, config: Config, node: NodeInfo): boolean {
-  return !m.suspects.has(node.id) && !isDeaf(m, config, node) && !isStranded(m, config, node);
 }
 
 /**

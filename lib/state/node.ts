@@ -19,6 +19,7 @@ import type { CausalPast } from '../links/p2p-queues.js';
 import type { Link } from '../links/link.js';
 import { type Control, createMembership } from '../membership/membership.js';
 import type { Config } from '../membership/configuration.js';
+import type { LogFields, LogLevel } from '../membership/outputs.js';
 import type { KeptCopy, NodeOptions } from './options.js';
 import { PacketOutbox } from '../links/outbox.js';
 import { Routing } from '../links/routing.js';
@@ -171,11 +172,9 @@ export function trace({ options, effects }: Node, record: TraceRecord): void {
 }
 
 /** Adds a line to the log. */
-export function log({ effects }: Node, level: LogEffect['level'], message: string, fields: LogEffect['fields']): void {
+export function log({ effects }: Node, level: LogLevel, message: string, fields: LogFields): void {
   effects.push({ kind: 'log', level, message, fields });
 }
-
-type LogEffect = Effect & { kind: 'log' };
 
 /** The core that runs this node's member of a group: that of its component during a partition, otherwise its own. */
 export function coreOf(node: Node, group: string): Node {

@@ -1,8 +1,7 @@
 /** The messages by which a component begins and ends: see `partitions/`. Each goes to all in its own packet. */
 import type { ConfigNumber } from '../ids.js';
 import { nodesMax } from '../limits.js';
-import { bool, list, struct, uint, union } from './schema.js';
-import type { Of } from './schema.js';
+import { type Of, bool, list, struct, uint, union } from './schema.js';
 
 /** How far a node is with the end of its component. */
 export const Stage = {

@@ -1,6 +1,5 @@
 /** The messages by which nodes find out how a group's packets reach its members: see `links/routing.ts`. */
-import { struct, uint, union } from './schema.js';
-import type { Of } from './schema.js';
+import { type Of, struct, uint, union } from './schema.js';
 
 const nothing = struct({});
 const ofChannel = struct({ channel: uint(0xffff_ffff) });
