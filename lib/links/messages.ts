@@ -24,7 +24,6 @@ const servedPiece = struct({
   floor: uint(),
   requests: list(struct({ number: uint(), reply: nullable(blob(replyBytesMax)) }), servedPerMessageMax),
 });
-/** See {@link servedPiece}. */
 export type ServedPiece = Of<typeof servedPiece>;
 
 /** The payload of a `served` message, if it has one: who has left at the state's view. */
@@ -69,7 +68,6 @@ export const linkMessage = union({
   /** Nor this: the calls and answers of one turn, for all groups. */
   batches: struct({ batches: list(batch, batchesMax) }),
 });
-/** See {@link linkMessage}. */
 export type LinkMessage = Of<typeof linkMessage>;
 /** The link messages that are point-to-point messages: all but state transfer and pieces. */
 export type P2pMessage = Exclude<LinkMessage, { kind: 'state' | 'served' | 'taken' | 'out-of-band' | 'piece' }>;
@@ -88,5 +86,4 @@ export const linkContext = struct({
     groupsMax,
   ),
 });
-/** See {@link linkContext}. */
 export type CausalContext = Of<typeof linkContext>;

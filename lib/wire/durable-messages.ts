@@ -24,7 +24,6 @@ export const historyForm = struct({
   /** The position from which this generation went on. */
   resumedAt: uint<Position>(),
 });
-/** See {@link historyForm}. */
 export type HistoryId = Of<typeof historyForm>;
 
 /** A point in a log. Two logs with the same point hold the same state there. */
@@ -35,7 +34,6 @@ const point = struct({
   /** A digest of the order within the view. A member that dies may have delivered in another order than the rest. */
   order: uint(),
 });
-/** See {@link point}. */
 export type LogPoint = Of<typeof point>;
 
 /** A log that holds a whole state. */
@@ -52,7 +50,6 @@ const copy = struct({
   /** True if the log's holder has meanwhile offered it to another lineage of the domain. */
   hasTravelled: bool,
 });
-/** See {@link copy}. */
 export type StateCopy = Of<typeof copy>;
 
 /** What a member without the state has on disk. */
@@ -66,7 +63,6 @@ export const holdingsForm = struct({
   /** See `GroupRecord` in `membership/restart/ledger.ts`. */
   forcedAt: uint<ConfigNumber>(),
 });
-/** See {@link holdingsForm}. */
 export type Holdings = Of<typeof holdingsForm>;
 
 /** The fields that an install has only in a durable group. */
@@ -77,7 +73,6 @@ export const durableInstallForm = struct({
   /** The joiners that have an older state on disk, and where their logs end. */
   older: list(struct({ node, incarnation, end: point }), membersMax),
 });
-/** See {@link durableInstallForm}. */
 export type DurableInstall = Of<typeof durableInstallForm>;
 
 /** Why a group cannot resume yet. */
@@ -89,5 +84,4 @@ export const obstacleForm = struct({
   /** The incarnations whose damaged logs nobody can replace. */
   lost: incarnations,
 });
-/** See {@link obstacleForm}. */
 export type Obstacle = Of<typeof obstacleForm>;

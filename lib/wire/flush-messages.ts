@@ -36,7 +36,6 @@ const installFields = {
 };
 /** The install record of a group that is not durable. */
 export const installRecord = struct(installFields);
-/** See {@link installRecord}. */
 export type InstallRecord = Of<typeof installRecord> & { readonly durable?: DurableInstall };
 
 /** A state that a member has kept in memory from an earlier incarnation of its node: see `group/copies.ts`. */
@@ -47,7 +46,6 @@ const memoryCopy = struct({
   last: uint<ConfigNumber>(),
   position: uint<Position>(),
 });
-/** See {@link memoryCopy}. */
 export type MemoryCopy = Of<typeof memoryCopy>;
 
 /** What one member tells a target's coordinator. */
@@ -74,7 +72,6 @@ const report: WireCodec<Of<typeof bareReport> & { readonly copy?: MemoryCopy }> 
   },
   read: (r) => ({ ...bareReport.read(r), ...(r.left > 0 && { copy: memoryCopy.read(r) }) }),
 };
-/** See {@link report}. */
 export type FlushReport = Of<typeof report> & { readonly holdings?: Holdings | null };
 
 /** The messages between the members of a target. */
