@@ -34,18 +34,14 @@ async function printJob({ ask, say, flags }: CommandContext, group: string, row:
   const values = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
   if (flags.json) return print(`${jsonOf({ ...job, ...values })}\n`);
   const { id, state, attempt, addedAt, dueAt, error, stack } = job;
-  const due = state === 'delayed' ? `, due ${timeText(dueAt)}` : '';
+  const due = state === 'delayed' ? `, due ${new Date(dueAt).toJSON()}` : '';
   const value = (name: string): string[] =>
     name in values ? [`${name}: ${cutTo(jsonOf(values[name]).slice(0, 2 * width + 1), width)}`] : [];
   const reason = error === null || stack?.includes(error) ? (stack ?? '') : `${error}\n${stack ?? ''}`;
   const why = typeof values['cause'] === 'string' ? `cause: ${values['cause']}`.split('\n') : value('cause');
   const details = [...['data', 'progress', 'result'].flatMap(value), ...reason.split('\n').filter(Boolean), ...why];
-  const head = `${id}  ${state}, ${counted(attempt, 'attempt')}, added ${timeText(addedAt)}${due}`;
+  const head = `${id}  ${state}, ${counted(attempt, 'attempt')}, added ${new Date(addedAt).toJSON()}${due}`;
   await say([head, ...details.map((line) => `  ${line}`)], job);
-}
-
-function timeText(time: number): string {
-  return new Date(time).toJSON();
 }
 
 /** Prints jobs with their reasons and stacks. */

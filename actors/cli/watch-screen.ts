@@ -158,7 +158,8 @@ function withShards(name: string, shards: number | undefined): string {
 function groupLines({ groups, groupsOmitted }: DomainSnapshot, rates: Rates | null, width: number): ScreenLine[] {
   if (groups.length === 0) return [{ tone: 'soft', text: 'There is no group yet.' }];
   const rateOf = ({ name }: GroupSeen): number => Math.round(rates?.byGroup[name] ?? 0);
-  const busiest = [...groups].sort((a, b) => rateOf(b) - rateOf(a) || a.name.localeCompare(b.name, 'en', byNumber));
+  const byNumber = { numeric: true }; // group-10 after group-9
+  const busiest = groups.toSorted((a, b) => rateOf(b) - rateOf(a) || a.name.localeCompare(b.name, 'en', byNumber));
   const kind: Column<GroupSeen> = ['KIND', 'fixed', (group) => `${group.kind}, ${group.order}`];
   return tableOf(busiest, width, () => false, [
     ['GROUP', 'name', ({ name, shards }) => withShards(name, shards)],
@@ -215,8 +216,6 @@ function summaryLines(group: string, { title, columns: heads, rows, total }: Sho
 const sharedRowFrom = 4;
 /** A narrower screen omits the kind of a group, which never changes. */
 const kindWidthMin = 100;
-/** Sorts group-10 after group-9. */
-const byNumber = { numeric: true } as const;
 
 /** A head and its rows; `isBad` marks the rows with trouble. */
 function tableOf<T>(rows: readonly T[], width: number, isBad: (row: T) => boolean, columns: Column<T>[]): ScreenLine[] {

@@ -7,12 +7,11 @@
 import { depthMax } from '../../lib/limits.js';
 import { NotEncodable } from '../types/errors.js';
 import { Content, headBytes, refusalMark, snapshotVersion, refusalCharsMax } from './snapshot-format.js';
-import { SnapshotDecoder } from './snapshot-reader.js';
 import { SnapshotWriter } from './snapshot-writer.js';
 import { unsendable } from './unsendable.js';
 import type { RefCodec } from './wire-format.js';
 
-export { type SnapshotDecoder, StateRefused } from './snapshot-reader.js';
+export { SnapshotDecoder, StateRefused } from './snapshot-reader.js';
 
 /** Gives out a state chunk by chunk. */
 export interface SnapshotEncoder<Next = SnapshotChunk | Promise<SnapshotChunk>> {
@@ -131,9 +130,4 @@ export function sizeOf(value: unknown, most: number, depth = 0): number {
     return Infinity;
   }
   return size;
-}
-
-/** Starts to decode a snapshot. */
-export function snapshotDecoder(refs: RefCodec): SnapshotDecoder {
-  return new SnapshotDecoder(refs);
 }

@@ -12,7 +12,7 @@ import { isVolatile } from '../../lib/membership/roster.js';
 import { parseShardGroup } from '../../lib/shard-names.js';
 import { Feed } from '../codec/feed.js';
 import { isPage } from '../codec/page-mark.js';
-import { snapshotDecoder, StateRefused } from '../codec/snapshot.js';
+import { SnapshotDecoder, StateRefused } from '../codec/snapshot.js';
 import { type LocalMember, tell } from '../host/host.js';
 import { IncomingTransfer } from '../host/replica/membership.js';
 import { nameClash } from '../host/shard-route.js';
@@ -65,7 +65,7 @@ export function restoreChunk(member: LocalMember, item: StateItem): Promise<void
   traceLoaded(member, pages);
   const chunk = takeHead(member, item.chunk);
   if (member.settings.kind === 'plain') return undefined;
-  member.membership.incoming = new IncomingTransfer(token, snapshotDecoder(member.host.refs));
+  member.membership.incoming = new IncomingTransfer(token, new SnapshotDecoder(member.host.refs));
   // waits for an earlier call of `restore`, even one from a former incarnation: both may write to the same place
   const begin = () => takeChunk(member, chunk, last);
   return member.restoring ? member.restoring.then(begin) : begin();

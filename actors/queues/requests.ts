@@ -16,13 +16,10 @@ const windowRequests = 1024;
 /** The end of a request, as the core reports it. */
 export type RequestEnd = Omit<Extract<Effect, { kind: 'answered' }>, 'kind' | 'number' | 'got'>;
 
-/** A request from outside a group, as the core receives it. */
-export type RequestEvent = Extract<NodeEvent, { kind: 'request' }>;
-
 /** A request that has not ended. */
 export interface PendingRequest {
   /** Set if a new incarnation of the node may send it: a user's message from outside the group. */
-  event?: RequestEvent | undefined;
+  event?: Extract<NodeEvent, { kind: 'request' }> | undefined;
   /** The name of the codec that encoded its payload. */
   codec?: string;
   /** Set for a request to a shard, which counts those that have ended. */

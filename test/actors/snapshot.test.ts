@@ -7,7 +7,7 @@ import test from 'ava';
 import fc from 'fast-check';
 import { NotDecodable, NotEncodable } from '../../actors/types/errors.js';
 import { chunkBytes, shapeKeysMax, Tag, wholeBytesMax } from '../../actors/codec/snapshot-format.js';
-import { snapshotDecoder, snapshotEncoder } from '../../actors/codec/snapshot.js';
+import { SnapshotDecoder, snapshotEncoder } from '../../actors/codec/snapshot.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
 
 async function chunksOf(value: unknown): Promise<Uint8Array[]> {
@@ -22,7 +22,7 @@ async function chunksOf(value: unknown): Promise<Uint8Array[]> {
 
 /** What the far end makes of chunks. */
 function valuesOf(chunks: readonly Uint8Array[]): unknown[] {
-  const decoder = snapshotDecoder(noRefs);
+  const decoder = new SnapshotDecoder(noRefs);
   const values = chunks.flatMap((chunk) => decoder.push(chunk));
   decoder.finish();
   return values;
@@ -84,9 +84,9 @@ test('many objects of one kind arrive unchanged, whatever their keys and texts',
 
 test('objects arrive where code generation from strings is forbidden', async (t) => {
   const code = `
-    import { snapshotDecoder, snapshotEncoder } from ${JSON.stringify(new URL('../../actors/codec/snapshot.js', import.meta.url))};
+    import { SnapshotDecoder, snapshotEncoder } from ${JSON.stringify(new URL('../../actors/codec/snapshot.js', import.meta.url))};
     const encoder = snapshotEncoder(Array.from({ length: 500 }, (_, id) => ({ id, name: 'x' })), { isRef: () => false });
-    const decoder = snapshotDecoder({});
+    const decoder = new SnapshotDecoder({});
     const [state] = decoder.push(encoder.next().chunk);
     console.log(state.length, JSON.stringify(state[499]));`;
   const args = ['--disallow-code-generation-from-strings', '--input-type=module', '--eval', code];
@@ -260,7 +260,7 @@ test('the reader hands out each value of an iterable with the chunk that complet
     yield new Uint8Array(600_000);
     yield 'end';
   }
-  const decoder = snapshotDecoder(noRefs);
+  const decoder = new SnapshotDecoder(noRefs);
   const values = (await chunksOf(parts())).map((chunk) => decoder.push(chunk));
   t.true(decoder.iterable);
   t.deepEqual(values[0], [{ part: 1 }]);
@@ -329,7 +329,7 @@ test('keys in a received state are never more than names', (t) => {
 
 test('the reader refuses chunks that are truncated or made up', async (t) => {
   const chunks = await chunksOf({ a: text(300_000, 1), b: [1, 2] });
-  const cut = snapshotDecoder(noRefs);
+  const cut = new SnapshotDecoder(noRefs);
   cut.push(chunks[0] as Uint8Array);
   t.throws(() => cut.finish(), { instanceOf: NotDecodable });
   const made = (...values: number[]) => Uint8Array.from([0, 0, 0, 0, 0, 0, 0, 0, ...values]);

@@ -41,19 +41,15 @@ export type KeySource =
  * Finds the source of keys in the option `key`, or else in the environment; undefined if neither gives one. Throws {@link InvalidOption}.
  */
 export function keySource(option: KeyOption | undefined, environment: NodeJS.ProcessEnv): KeySource | undefined {
-  if (option !== undefined) return sourceOf(option);
+  if (typeof option === 'function') return { kind: 'function', give: option };
+  if (typeof option === 'object' && option !== null && 'file' in option) return fileSource('key.file', option.file);
+  if (option !== undefined) return { kind: 'keys', keys: keysFrom('key', option) };
   const { NACT_GROUPS_KEY: text, NACT_GROUPS_KEY_FILE: file } = environment;
   if (text !== undefined && file !== undefined) {
     throw new InvalidOption('NACT_GROUPS_KEY and NACT_GROUPS_KEY_FILE are both set: unset one of them');
   }
   if (text !== undefined) return { kind: 'keys', keys: keysFrom('NACT_GROUPS_KEY', text) };
   return file === undefined ? undefined : fileSource('NACT_GROUPS_KEY_FILE', file);
-}
-
-function sourceOf(option: unknown): KeySource {
-  if (typeof option === 'function') return { kind: 'function', give: option as () => unknown };
-  if (typeof option === 'object' && option !== null && 'file' in option) return fileSource('key.file', option.file);
-  return { kind: 'keys', keys: keysFrom('key', option) };
 }
 
 function fileSource(what: string, file: unknown): KeySource {

@@ -58,10 +58,7 @@ export interface Runtime {
 }
 
 /** All nodes of the process share this, so that their numbers differ. */
-const newIncarnation = createIncarnations(
-  () => Date.now(),
-  (limit) => randomInt(limit),
-);
+const newIncarnation = createIncarnations(() => Date.now(), randomInt);
 
 /** The clocks, timers and random numbers of the system. */
 export function systemRuntime(): Runtime {

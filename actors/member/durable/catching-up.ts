@@ -6,7 +6,7 @@ import { fieldsOf, readRecord } from '../../../lib/durable/records.js';
 import { seekSuffix, Suffix } from '../../../lib/durable/suffix.js';
 import type { GroupItem, TransferToken } from '../../../lib/events.js';
 import type { StateCopy } from '../../../lib/wire/durable-messages.js';
-import { sizeOf, snapshotDecoder, stateEncoder } from '../../codec/snapshot.js';
+import { sizeOf, SnapshotDecoder, stateEncoder } from '../../codec/snapshot.js';
 import { tell, type LocalMember } from '../../host/host.js';
 import { append, type Journal } from '../../host/journal/journal.js';
 import { clearOmissions } from '../../host/replica/membership.js';
@@ -89,7 +89,7 @@ export function takeMissed(member: LocalMember, journal: Journal, { token, chunk
   const { host, group } = member;
   if (first)
     journal.suffix = head.every((byte, i) => chunk[i] === byte)
-      ? { decoder: snapshotDecoder(host.refs), values: [] }
+      ? { decoder: new SnapshotDecoder(host.refs), values: [] }
       : undefined;
   if (!journal.suffix) return false;
   const { decoder, values } = journal.suffix;

@@ -4,7 +4,7 @@
 import { carriedBytesMax } from '../../../lib/limits.js';
 import { hasState, isGone } from '../../../lib/member/phase.js';
 import { bodyOf, internal, kindCarried } from '../../codec/internal.js';
-import { snapshotDecoder, snapshotEncoder, stateEncoder } from '../../codec/snapshot.js';
+import { SnapshotDecoder, snapshotEncoder, stateEncoder } from '../../codec/snapshot.js';
 import { type LocalMember, recordMerging } from '../../host/host.js';
 import { textOf } from '../../host/logging/logging.js';
 import type { CarriedState, Merging } from '../../host/replica/merging.js';
@@ -72,7 +72,7 @@ export async function stateOf(
   { behavior: { restore }, host, group }: LocalMember,
   { chunks }: CarriedState,
 ): Promise<unknown> {
-  const decoder = snapshotDecoder(host.refs);
+  const decoder = new SnapshotDecoder(host.refs);
   const batches: unknown[][] = [];
   for (const chunk of chunks) {
     if (batches.length > 0) await nextRound(host.runtime.scheduler);

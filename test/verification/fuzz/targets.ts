@@ -4,7 +4,7 @@ import { streamMessageBytesMax } from '../../../lib/limits.js';
 import { NotDecodable } from '../../../actors/types/errors.js';
 import { PacketTap, followedMax } from '../../../actors/inspector/packet-tap.js';
 import { Sampling } from '../../../actors/inspector/sampling.js';
-import { snapshotDecoder, stateEncoder, StateRefused } from '../../../actors/codec/snapshot.js';
+import { SnapshotDecoder, stateEncoder, StateRefused } from '../../../actors/codec/snapshot.js';
 import { bootstrapTable, define, definition, openTable, StructureTable } from '../../../actors/codec/structures.js';
 import { parseAsk, parseSend } from '../../../actors/cli/member-send.js';
 import { contextBytes, contextIfFits, messageAt } from '../../../actors/codec/trace-context.js';
@@ -461,7 +461,7 @@ const snapshots: Target = {
     return [stateEncoder(state, noRefs).next().chunk];
   },
   run(input) {
-    const decoder = snapshotDecoder(noRefs);
+    const decoder = new SnapshotDecoder(noRefs);
     try {
       decoder.push(input.slice());
       decoder.finish();
