@@ -16,6 +16,7 @@ import type { Codec } from './types/props.js';
 import type { View } from './types/views.js';
 import { entryOf } from '../lib/lists.js';
 import { nextRound } from './host/runtime/run-loop.js';
+import { delayMax } from './host/runtime/runtime.js';
 
 /**
  * The surroundings of an actor or a system. In the test kit, the clock and the timers are the simulated ones.
@@ -105,9 +106,6 @@ export interface Environment {
   /** True inside the function of a replicated actor. What throws there at one replica only makes the replicas differ. */
   readonly isApplying: () => boolean;
 }
-
-/** The longest delay of a timer in Node.js, in milliseconds. */
-const delayMax = 2 ** 31 - 1;
 
 const known = new WeakMap<object, Environment>();
 

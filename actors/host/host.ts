@@ -20,7 +20,7 @@ import type { Contents } from '../codec/contents.js';
 import type { SnapshotEncoder } from '../codec/snapshot.js';
 import type { RefCodec } from '../codec/wire-format.js';
 import { type Deferred, unwatched } from '../queues/deferred.js';
-import { Mailbox } from '../queues/mailbox.js';
+import { Mailbox, type Undelivered } from '../queues/mailbox.js';
 import type { Outbox } from '../queues/receipts.js';
 import type { Codec, Earlier, ReplicatedProps } from '../types/props.js';
 import type { Behavior, Versioning } from './replica/behavior.js';
@@ -187,19 +187,15 @@ export interface Host {
 }
 
 /** The state of a member before its node began a new incarnation. */
-export interface FormerState extends Earlier<unknown, unknown> {
+export interface FormerState extends Earlier<unknown, unknown>, Undelivered {
   readonly hadState: boolean;
   readonly version: number;
   readonly systemState: SystemState | undefined;
   readonly failed: FailedMessages | undefined;
-  readonly forced: boolean;
-  /** True if the state belongs to a history that has lost against another. */
-  readonly isDisplaced: boolean;
   /** The membership in which the member had the state, if it left multicasts undelivered. */
   readonly membership: Membership | undefined;
   /** True if the member was alone in its group, so that nobody else can have changed the state since. */
   readonly wasAlone: boolean;
-  readonly dispatched: readonly unknown[];
 }
 
 /** A read that waits until this member has applied its own earlier multicasts, and all earlier deliveries. */

@@ -19,7 +19,7 @@ import { readReply } from './replies.js';
 import { checkOptions, checkRoom, noGroup, payloadFor, sendRequest, type OutsideGroup } from './requesting.js';
 import { deferred } from '../queues/deferred.js';
 import { endRequest, openRequest, type RequestEnd, type PendingRequest } from '../queues/requests.js';
-import type { Timer } from '../host/runtime/runtime.js';
+import { delayMax, type Timer } from '../host/runtime/runtime.js';
 import { commit } from './sending.js';
 import type { AskOptions, Asked, Replies, Reply, Unanswered } from '../types/questions.js';
 import type { GroupRef } from '../types/group-ref.js';
@@ -28,8 +28,6 @@ import { entryOf } from '../../lib/lists.js';
 
 /** How long an `ask` waits if its caller does not say, in milliseconds. */
 const timeoutDefault = 5000;
-/** The longest delay of a timer in Node.js, in milliseconds. */
-const timeoutMax = 2 ** 31 - 1;
 
 /**
  * Sends a message to the group and waits for the replies of its members. Through a member's ref, that member multicasts the message.
@@ -199,7 +197,7 @@ class RunningAsk implements PendingRequest {
   }
 
   private watch(expire: () => void): void {
-    this.timer = this.target.host.runtime.after(Math.min(this.timeout, timeoutMax), expire);
+    this.timer = this.target.host.runtime.after(Math.min(this.timeout, delayMax), expire);
   }
 
   private viewMember(id: NodeId): ViewMember {

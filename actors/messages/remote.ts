@@ -26,6 +26,7 @@ import { remoteType } from '../host/registry.js';
 import { tell, type Host } from '../host/host.js';
 import type { RemoteEvent } from '../host/incarnation/incarnation-state.js';
 import { pathOf, refWith, type NactActor, type NactRef } from '../host/nact/nact-internals.js';
+import { delayMax } from '../host/runtime/runtime.js';
 import { decodeValue, encodeValue } from '../codec/values.js';
 import { finished } from './payload.js';
 import { entryOf } from '../../lib/lists.js';
@@ -66,8 +67,6 @@ type RemoteCall =
   | readonly [kind: 'dead', query: number, why: string];
 
 const version = 1;
-/** The longest timeout that nact allows. */
-const timeoutMax = 2 ** 31 - 1;
 /** The number of the last query. nact numbers its own temporary refs with 32 bits, so ours start above them. */
 let lastQuery = 2 ** 32;
 
@@ -147,7 +146,7 @@ function query(host: Host, ref: RemoteRef, message: unknown, timeout: number): P
       host.system.removeTempReference({ id });
       settle(value);
     };
-    const timer = host.runtime.after(Math.min(timeout, timeoutMax), () => end(reject, new Error('Query Timeout')));
+    const timer = host.runtime.after(Math.min(timeout, delayMax), () => end(reject, new Error('Query Timeout')));
     host.queries.set(id, { node: ref.node, target, reject: (error) => end(reject, error) });
     host.system.addTempReference(temporary as { id: number }, { resolve: (answer) => end(resolve, answer) });
   });

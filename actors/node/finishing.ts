@@ -4,7 +4,7 @@
  */
 import { isSource } from '../host/replica/system-state.js';
 import type { Host } from '../host/host.js';
-import type { Timer } from '../host/runtime/runtime.js';
+import { delayMax, type Timer } from '../host/runtime/runtime.js';
 import { untilConfirmed } from '../member/composing/draining.js';
 import { closeAdmission } from '../messages/admission.js';
 import type { Leftover } from '../types/domain.js';
@@ -57,7 +57,7 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
   for (let round = 0; round < sendRoundsMax; round++) {
     const work = [...(round < roundsMax ? askAll(host) : []), ...unconfirmedOf(host, handOvers)];
     if (work.length === 0) break;
-    late ??= new Promise((resolve) => (timer = runtime.after(Math.min(grace, 2 ** 31 - 1), () => resolve('late'))));
+    late ??= new Promise((resolve) => (timer = runtime.after(Math.min(grace, delayMax), () => resolve('late'))));
     if ((await Promise.race([Promise.allSettled(work), host.left.promise, late])) !== 'late') continue;
     host.log.warn(
       `the grace of leaveDomain is over: a leader, the holder of a lock or a job has not ended within ${grace} ms, ` +

@@ -9,6 +9,7 @@
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { dispatch } from 'nact';
+import { ifPossible } from '../../disk/failures.js';
 import { outside, type NactSystem } from './nact-internals.js';
 
 const remedy =
@@ -36,11 +37,7 @@ function isFound(system: NactSystem): boolean {
 }
 
 function ownNact(): string {
-  try {
-    return `at ${createRequire(import.meta.url).resolve('nact')}`;
-  } catch {
-    return 'which is part of a bundle';
-  }
+  return ifPossible(() => `at ${createRequire(import.meta.url).resolve('nact')}`) ?? 'which is part of a bundle';
 }
 
 /** The location of the copy that each system belongs to, by the system's name. */

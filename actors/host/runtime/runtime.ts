@@ -16,6 +16,9 @@ import { afterCallback, type Scheduler } from './run-loop.js';
 /** A timer; opaque. */
 export type Timer = object;
 
+/** The longest delay of a timer in Node.js, in milliseconds. nact has the same limit for timeouts. */
+export const delayMax = 2 ** 31 - 1;
+
 /**
  * What a timer is for, if it is no timeout. The test kit needs that to skip idle time.
  *
