@@ -74,13 +74,9 @@ export function leaveDomain(system: Ref<never>, options?: LeaveDomainOptions): P
   const given = typeof options === 'object' ? { ...options } : {};
   checkKeys('leaveDomain', given, ['grace', 'timeout', 'report']);
   const { grace = graceMillis, timeout = Infinity, report = false } = given;
+  const isMillis = (value: unknown): boolean => typeof value === 'number' && value >= 0;
   for (const [option, value] of Object.entries({ grace, timeout }))
-    optional(
-      option,
-      value,
-      (millis) => typeof millis === 'number' && millis >= 0,
-      'a number of milliseconds, 0 or more',
-    );
+    optional(option, value, isMillis, 'a number of milliseconds, 0 or more');
   checkedFlag('report', report);
   void finishAndLeave(host, Math.min(grace, timeout), timeout);
   return report ? host.left.promise.then(() => reportOfLeave(host)) : host.left.promise;

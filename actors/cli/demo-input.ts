@@ -43,10 +43,8 @@ function makeUpFlights(): unknown[] {
   return Array.from({ length: madeUpFlights }, (_, i) => {
     // a few airports are busy; few flights are early, most are a little late, some very late
     const origin = airports[Math.floor(between(random, 0, 1) ** 2 * airports.length)] as string;
-    const destination = pick(
-      random,
-      airports.filter((airport) => airport !== origin),
-    );
+    const others = airports.filter((airport) => airport !== origin);
+    const destination = pick(random, others);
     const date = new Date(Date.UTC(2001, 0, 1) + i * departureMillis).toISOString();
     const delay = Math.round(-20 * Math.log(1 - between(random, 0, 1))) - 15;
     return { date, delay, distance: integer(random, 150, 2700), origin, destination };

@@ -122,10 +122,8 @@ async function restartAll(demo: Demo, boards: Boards): Promise<string[]> {
   const before = boards[0]?.digest;
   const from = performance.now();
   demo.act = 'restarting';
-  say(`last act: all ${names.length} processes are killed with SIGKILL, and started again`, {
-    event: 'restart',
-    names,
-  });
+  const event = { event: 'restart', names };
+  say(`last act: all ${names.length} processes are killed with SIGKILL, and started again`, event);
   await Promise.all(demo.living.map((child) => child.kill()));
   await gather(demo, names);
   const back = await boardsOf(demo);

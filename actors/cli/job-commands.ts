@@ -87,11 +87,8 @@ export async function changeJobs(
   for (const rest = [...all]; rest.length > 0;)
     changed.push(...(await context.ask(group, `jobs.${step}`, { ids: rest.splice(0, batchMax), force })));
   const { done, hint } = steps[step];
-  await context.say(`Queue '${queue}' has ${done} ${counted(changed.length, 'job')}.`, {
-    event: done,
-    queue,
-    ids: changed,
-  });
+  const event = { event: done, queue, ids: changed };
+  await context.say(`Queue '${queue}' has ${done} ${counted(changed.length, 'job')}.`, event);
   for (const id of changed) all.delete(id);
   const [id] = all;
   if (id === undefined || typeof chosen === 'string') return;

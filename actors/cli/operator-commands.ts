@@ -202,11 +202,8 @@ function addGroup(command: Asking): void {
     .argument('<group>', 'name of the group, such as tools.map.carts')
     .option('--yes', 'do not ask')
     .addHelpText('after', deleteHelp);
-  command(
-    'run',
-    'ask for an action that your program offers with serveOperators, and print its result as JSON',
-    runAction,
-  )
+  const runs = 'ask for an action that your program offers with serveOperators, and print its result as JSON';
+  command('run', runs, runAction)
     .argument('<group>')
     .argument('<action>')
     .argument('[json]', 'what the action gets; a text that is not JSON is taken as a string');
@@ -228,11 +225,8 @@ function addActor(command: Asking): void {
 }
 
 function addShards(command: Asking): void {
-  command(
-    'list',
-    'count the shards of all sharded actors by status, or list where those of one name are',
-    listShards,
-  ).argument('[name]', 'name of the sharded actors');
+  const lists = 'count the shards of all sharded actors by status, or list where those of one name are';
+  command('list', lists, listShards).argument('[name]', 'name of the sharded actors');
   command('give-up', 'give up a lost shard with all its keys, so that it begins anew; asks first', giveUp)
     .argument('<name>', 'name of the sharded actors')
     .argument('<shard>', "number of the shard, or 'all' for all that are lost", (text) =>

@@ -200,11 +200,8 @@ function sendLines(groups: readonly GroupSeen[], width: number): ScreenLine[] {
 /** One table of a group's summary, below its title. */
 function summaryLines(group: string, { title, columns: heads, rows, total }: ShownTable, width: number): ScreenLine[] {
   const kindOf = (i: number) => (rows.some((row) => typeof row[i] === 'number') ? 'figure' : 'name');
-  const columns = heads.map((head, i): Column<(typeof rows)[0]> => [
-    head.toUpperCase(),
-    kindOf(i),
-    (row) => row[i] ?? '',
-  ]);
+  type Row = (typeof rows)[number];
+  const columns = heads.map((head, i): Column<Row> => [head.toUpperCase(), kindOf(i), (row) => row[i] ?? '']);
   return [
     { tone: 'strong', text: printable(`${title} · ${group}`) },
     ...tableOf(rows, width, () => false, columns),

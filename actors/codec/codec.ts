@@ -36,10 +36,8 @@ function asBytes({ name }: Codec, result: unknown): Uint8Array {
     const items = Array.prototype.slice.call(result) as unknown[];
     const at = items.findIndex((item) => !isByte(item));
     if (at < 0) return Uint8Array.from(items as number[]);
-    throw new NotEncodable(
-      'message',
-      `the codec '${name}' gave a list whose item ${at} is no byte: return a Uint8Array`,
-    );
+    const why = `the codec '${name}' gave a list whose item ${at} is no byte: return a Uint8Array`;
+    throw new NotEncodable('message', why);
   }
   const kind = Object.prototype.toString.call(result).slice('[object '.length, -1);
   const remedy = 'return a Uint8Array, such as Buffer.from(result)';

@@ -38,14 +38,10 @@ export function followClock(host: Host, attempts = 3): void {
   if (Math.abs(step) <= clockSkewMax) return;
   const by = `${(Math.abs(step) / 1000).toFixed(1)} s`;
   const fields = { stepMs: Math.round(step) };
-  if (step > 0)
-    notes.note(
-      'warn',
-      'clock ahead',
-      `the clock has jumped ahead by ${by}: the machine slept, or the clock was set`,
-      fields,
-    );
-  else notes.note('warn', 'clock back', `the clock was set back by ${by}: the time of the groups runs on`, fields);
+  const ahead = `the clock has jumped ahead by ${by}: the machine slept, or the clock was set`;
+  const back = `the clock was set back by ${by}: the time of the groups runs on`;
+  if (step > 0) notes.note('warn', 'clock ahead', ahead, fields);
+  else notes.note('warn', 'clock back', back, fields);
 }
 
 /**

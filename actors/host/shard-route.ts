@@ -61,12 +61,6 @@ export interface ShardRoute {
 }
 
 /** True if a member has a state of a shard that must not count: it lets no request in, fires no timer and sends nothing. */
-export function isFenced({
-  host,
-  group,
-}: {
-  host: { routes: ReadonlyMap<string, ShardRoute> };
-  group: string;
-}): boolean {
-  return host.routes.get(group)?.isOpen() === false;
+export function isFenced(member: { host: { routes: ReadonlyMap<string, ShardRoute> }; group: string }): boolean {
+  return member.host.routes.get(member.group)?.isOpen() === false;
 }

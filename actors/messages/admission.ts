@@ -121,11 +121,8 @@ function judge(member: LocalMember, { previous, request, payload, incarnation }:
 }
 
 function answerProbe(member: LocalMember, client: RequestItem['request']['client'], body: Uint8Array): string | Later {
-  const {
-    host,
-    group,
-    membership: { systemState },
-  } = member;
+  const { host, group } = member;
+  const { systemState } = member.membership;
   if (body.length === 0) return probeAnswers[isCongested(member) ? 'backlogged' : 'free'];
   if (body[0] === ProbeQuestion.stays) {
     if (isSettled(member) && !host.isFinishing) return probeAnswers.stays;

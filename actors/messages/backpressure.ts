@@ -130,13 +130,8 @@ export function holdMessage(
   const renewed = () => (member.membership.structures ? renewedRequest(host, bytes, node) : bytes);
   const run = () => go(codec.decode(renewed()));
   // the message stays in its caller's trace
-  hold(member, ownCaller, {
-    bytes: bytes.length,
-    run: host.tracing ? AsyncResource.bind(run) : run,
-    fail,
-    isDispatch,
-    expire,
-  });
+  const inTrace = host.tracing ? AsyncResource.bind(run) : run;
+  hold(member, ownCaller, { bytes: bytes.length, run: inTrace, fail, isDispatch, expire });
 }
 
 /** `multicast` for a caller that has to wait. Until it is sent, its receipt has a number that no multicast reaches. */

@@ -41,9 +41,7 @@ export function domainKeys(host: Host): DomainKeys {
     try {
       ring.replace(keys);
     } catch (error) {
-      throw new InvalidOption(`${messageOf(error)}: remove one first`, {
-        cause: error,
-      });
+      throw new InvalidOption(`${messageOf(error)}: remove one first`, { cause: error });
     }
   };
   return {

@@ -50,12 +50,9 @@ export function inheritVotes(host: Host): void {
         if (!told.has(message)) log.error(`the node goes on without some votes: ${message}. ${votesRemedy}`);
         told.add(message);
       }
+      const isDamaged = damaged.length > 0;
       // at once, because the next votes that the core writes replace these
-      step(
-        core,
-        { kind: 'inherited', taken: [...own, ...taken], others, isDamaged: damaged.length > 0 },
-        runtime.now(),
-      );
+      step(core, { kind: 'inherited', taken: [...own, ...taken], others, isDamaged }, runtime.now());
     } catch (error) {
       return stopForDisk(host, error as Error);
     }

@@ -70,9 +70,7 @@ function handlers(host: Host): TransportHandlers {
     datagram: (bytes, from) => receive('datagram', bytes, from),
     stream: (bytes, from) => receive('stream', bytes, from),
     streamDown: (to, why, wasUp) => streamDown(host, to, why, wasUp),
-    error(error) {
-      host.log.warn(`transport: ${error.message}`);
-    },
+    error: (error) => void host.log.warn(`transport: ${error.message}`),
     arriving: (from) => tell(host, { kind: 'arriving', from }),
     tooLarge: () => tell(host, { kind: 'datagram-too-large' }),
     moved: (why) => void move(host, why),

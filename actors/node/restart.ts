@@ -41,11 +41,9 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   const old = host.incarnation;
   const { core } = old;
   old.core = undefined;
+  const groups = [core, core?.partition.component?.core].flatMap((one) => [...(one?.groups.values() ?? [])]);
   // after a bug the core may have sent multicasts without having reported it
-  for (const { name, acceptedMessage } of [core, core?.partition.component?.core].flatMap((one) => [
-    ...(one?.groups.values() ?? []),
-  ]))
-    noteAccepted(outboxOf(host, name), acceptedMessage);
+  for (const { name, acceptedMessage } of groups) noteAccepted(outboxOf(host, name), acceptedMessage);
   old.rekeying?.close();
   const unsent = new Map<LocalMember, Undelivered>();
   for (const member of [...host.members.values()]) {

@@ -105,13 +105,8 @@ function decide(host: Host, request: AuthorizeRequest): string | null {
   try {
     verdict = authorize(request);
   } catch (error) {
-    const why = textOf(error);
-    host.notes.note(
-      'error',
-      'authorize',
-      `authorize threw for ${request.kind} of ${request.node.name}: ${why}`,
-      fields,
-    );
+    const text = `authorize threw for ${request.kind} of ${request.node.name}: ${textOf(error)}`;
+    host.notes.note('error', 'authorize', text, fields);
     return 'authorize threw an error';
   }
   if (verdict === true) return null;

@@ -7,10 +7,8 @@ import { foldedAt } from '../shards/shard-owners.js';
 /** One report for several. The node that has the reports also counts shards as one target. */
 export function sumOfReports(reports: readonly PendingReport[], host?: Host): PendingReport {
   const timers = reports.flatMap((each) => each.timers ?? []);
-  const byTarget = listsBy(
-    reports.flatMap((each) => each.sends),
-    ({ target }) => (host ? foldedAt(host, target) : target),
-  );
+  const allSends = reports.flatMap((each) => each.sends);
+  const byTarget = listsBy(allSends, ({ target }) => (host ? foldedAt(host, target) : target));
   const sends = Array.from(byTarget, ([target, all]) => {
     const { why } = all.find((each) => each.why !== undefined) ?? {};
     return { target, ...sumOf(all), ...(why !== undefined && { why }) };

@@ -86,16 +86,8 @@ function* reportsFor(
   }
   for (const [name, members] of listsBy(shards, ({ group }) => ownerOfGroup(group))) {
     if (!mayEnter(host, observerIdentity, name)) continue;
-    yield [
-      allShardsOf(name),
-      {
-        tables: [],
-        pending: sumOfReports(
-          members.flatMap((each) => reportOf(each) ?? []),
-          host,
-        ),
-      },
-    ];
+    const reports = members.flatMap((each) => reportOf(each) ?? []);
+    yield [allShardsOf(name), { tables: [], pending: sumOfReports(reports, host) }];
   }
 }
 
