@@ -2,8 +2,6 @@
  * A channel with backpressure from the chunks of a state transfer to the user's `restore`, as an async iterable. The
  * producer waits until the consumer has taken the values of a chunk and asks for more, so at most one chunk is buffered.
  */
-
-/** An async iterable that its source feeds. It ends or fails when the source says so. */
 export class Feed implements AsyncIterableIterator<unknown, undefined> {
   #values: Iterator<unknown, undefined> | undefined;
   #isOpen = true;

@@ -1,6 +1,4 @@
 /** A map whose keys are lists of property names. A lookup costs one `Map.get` for each name, and allocates nothing. */
-
-/** A trie, empty at first. */
 export class KeyTrie<T> {
   #value: T | undefined;
   #children: Map<string, KeyTrie<T>> | undefined;

@@ -27,10 +27,7 @@ import { warnOfSetup } from './setup-warnings.js';
 import { keepVotes } from './folder.js';
 import { isWritten } from '../host/logging/logging.js';
 
-/**
- * Carries out the effects. Stops early if one of them ends this incarnation of the node, because the rest belong to
- * that incarnation.
- */
+/** Stops early if an effect ends this incarnation of the node, because the rest belong to that incarnation. */
 export function perform(host: Host, effects: readonly Effect[]): void {
   const [first] = effects;
   if (first?.kind === 'votes' && host.disk && !keepVotes(host, host.disk, first.bytes, first.format)) return;

@@ -1,7 +1,4 @@
-/**
- * How members end when their node leaves: they first apply what was delivered to them. When the time is up, they end
- * without it.
- */
+/** How members end when their node leaves. */
 import { isGone } from '../../lib/member/phase.js';
 import { enqueueOver, takeLastWords } from '../member/group-actor.js';
 import type { Host, LocalMember } from '../host/host.js';

@@ -1,7 +1,4 @@
-/**
- * A node that was excluded goes on as a new incarnation. This file ends one incarnation and
- * begins the next, and passes on what was not sent.
- */
+/** A node that was excluded goes on as a new incarnation. */
 import type { NodeId } from '../../lib/ids.js';
 import { isLeaving } from '../../lib/member/phase.js';
 import type { Forced } from '../../lib/membership/outputs.js';

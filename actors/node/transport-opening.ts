@@ -1,7 +1,4 @@
-/**
- * Opens a transport with the options of the user. Refuses to send unencrypted messages beyond this machine unless the
- * user allows that.
- */
+/** Opens a transport with the options of the user. */
 import { ExposedError } from '../../transport/encryption/exposure.js';
 import type { Keyring } from '../../transport/keyring.js';
 import type { Transport, TransportHandlers } from '../../transport/transport.js';
@@ -10,7 +7,7 @@ import type { ResolvedOptions } from '../host/options/options.js';
 
 /**
  * Opens the transport with the node's keys. Throws {@link InvalidOption} if the transport would carry unencrypted
- * messages beyond this machine.
+ * messages beyond this machine, unless the user allows that.
  */
 export async function openTransport(
   { domain, insecure, transport: open }: Pick<ResolvedOptions, 'domain' | 'insecure' | 'transport'>,

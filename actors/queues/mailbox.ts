@@ -31,7 +31,6 @@ export interface Undelivered extends Pick<Earlier<unknown, unknown>, 'unsent' | 
 /** An item as an actor takes it: one multicast at a time. */
 export type Taken = Exclude<Item, Deliveries> | Delivery;
 
-/** The mailbox of a member: the items that its actor has not taken yet. */
 export class Mailbox {
   readonly #items = new Queue<Item>();
   /** Number of entries ever added, and of those that were taken completely. */

@@ -1,9 +1,7 @@
 /**
- * Items by number. Numbers count up, and items are removed roughly from the oldest on. So a ring buffer holds them at a
- * fraction of the cost of a Map.
+ * Items by number, such as the receipts of an outbox that are still in use. Numbers count up, and items are removed
+ * roughly from the oldest on. So a ring buffer holds them at a fraction of the cost of a Map.
  */
-
-/** Items by number, such as the receipts of an outbox that are still in use. */
 export class NumberRing<Item> {
   #places: (Item | undefined)[] = [];
   /** All items have numbers from `#first` to `#last`. Unless the ring is empty, `#first` has one. */

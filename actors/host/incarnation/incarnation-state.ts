@@ -10,7 +10,6 @@ import type { Requests } from '../../queues/requests.js';
 import type { Timer } from '../runtime/runtime.js';
 import type { TraceWriter } from './trace-writer.js';
 
-/** The state of one incarnation of the node. */
 export interface IncarnationState {
   /** `name#incarnation`. */
   readonly id: NodeId;

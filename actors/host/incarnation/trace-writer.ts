@@ -13,7 +13,6 @@ import { messageOf } from '../../../transport/errors.js';
 import type { ResolvedOptions } from '../options/options.js';
 import type { Runtime } from '../runtime/runtime.js';
 
-/** The trace of one incarnation of a node. */
 export class TraceWriter {
   /** The name of the file; undefined if the records go to a function. */
   readonly file: string | undefined;
