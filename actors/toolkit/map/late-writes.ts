@@ -10,12 +10,14 @@ import type { MapState, MapOp } from './state.js';
 type WriteTask = () => Promise<void> | undefined;
 
 /**
- * The calls of one process to a map that are not sent as a whole yet. Keeps the calls for each key in their order,
+ * The calls of one map object that are not sent as a whole yet. Keeps the calls for each key in their order,
  * although `update` and `setMany` take several steps.
  */
 export class Sequence {
   /** The end of the last write by key; under undefined, that of the last write to any keys. */
   readonly #tails = new Map<string | undefined, Promise<void>>();
+  /** What releases each read that waits. A function of `update` that returns a promise may await one of them. */
+  readonly reads = new Map<WriteTask, () => void>();
   /** The number of functions of `update` that run. Such a function may await a read, so reads do not wait then. */
   computing = 0;
 
@@ -29,13 +31,22 @@ export class Sequence {
     return this.isEmpty ? undefined : Promise.all(this.#tails.values());
   }
 
-  /** Runs a task in its turn: at once if it can. */
-  add(key: string | undefined, task: WriteTask): void {
-    const tail = this.before(key)?.then(task) ?? task();
+  /** Runs a task in its turn: at once if it can. With `isForAll` false, it follows only the tail of `key`. */
+  add(key: string | undefined, task: WriteTask, isForAll = key === undefined): void {
+    const tail = (isForAll || key !== undefined ? this.before(key) : this.#tails.get(key))?.then(task) ?? task();
     if (!tail) return;
-    if (key === undefined) this.#tails.clear();
+    if (isForAll) this.#tails.clear();
     this.#tails.set(key, tail);
     void tail.then(() => this.#tails.get(key) === tail && this.#tails.delete(key));
+  }
+
+  /** Sends a read in its turn, or once it is released. Later calls wait for that, but not for what the read waits for. */
+  addRead(key: string | undefined, task: WriteTask): void {
+    const before = this.computing === 0 && this.before(key);
+    if (!before) return void task();
+    const released = new Promise<void>((release) => this.reads.set(task, release));
+    const sent = Promise.race([before, released]).then(() => void (this.reads.delete(task) && task()));
+    for (const each of key === undefined ? [key, ...this.#tails.keys()] : [key]) this.add(each, () => sent, false);
   }
 }
 

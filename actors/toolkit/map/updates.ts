@@ -91,6 +91,7 @@ export class Updates {
       this.sequence.computing += 1;
       try {
         const result = update.f(data === undefined ? undefined : unpack(env.codec, data));
+        if (result instanceof Promise) for (const release of this.sequence.reads.values()) release();
         update.result = result instanceof Promise ? await unlessAbandoned(update, result) : result;
         data = this.#pack(key, update.result);
         ttl = update.ttl ?? ttl;

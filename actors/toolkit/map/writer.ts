@@ -11,7 +11,6 @@ import {
   onlyGiven,
 } from '../../common/checks.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
-import { onePer } from '../base/one-per.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, none, type Settler, waitNames } from '../base/waiting.js';
 import { claimantOf } from '../link/bounds.js';
@@ -29,7 +28,6 @@ const writeNames = [...waitNames, 'ttl'];
 /** The most that one step of `setMany` writes. */
 const stepEntries = 1000;
 const stepSize = 1024 * 1024;
-const sequenceOf = onePer(() => new Sequence());
 
 /** Null if there is no entry. Undefined if the group has to decide. */
 export type LeasedRow = EntryMessage | null | undefined;
@@ -37,7 +35,7 @@ export type LeasedRow = EntryMessage | null | undefined;
 /** What a map with a replica and one without have in common. */
 export class MapClient<Value> extends Handle<MapState> implements MapWriter<Value> {
   readonly #ttl: number | null;
-  readonly #sequence = sequenceOf(this.link);
+  readonly #sequence = new Sequence();
   readonly #updates: Updates = new Updates(this, this.#sequence);
   /** Set if the initial entries did not fit. */
   #unseeded: Full | undefined;
@@ -91,12 +89,13 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
 
   /** A call waits for the earlier updates of its key, and for an earlier `setMany`. */
   override send<T>(op: MapOp | null, options: WaitOptions, settler: Settler<T>, mode = this.mode): void {
-    if (this.#sequence.isEmpty || (this.#sequence.computing > 0 && (op?.[0] === 'get' || op?.[0] === 'count')))
-      return super.send(op, options, settler, mode);
+    if (this.#sequence.isEmpty) return super.send(op, options, settler, mode);
     this.admit(mode);
     const task = lateWrite(this, { op }, options, settler, mode);
+    const key = typeof op?.[1] === 'string' ? op[1] : undefined;
     if (op === null) void this.#sequence.before()?.then(task);
-    else this.#sequence.add(typeof op[1] === 'string' ? op[1] : undefined, task);
+    else if (op[0] === 'get' || op[0] === 'count') this.#sequence.addRead(key, task);
+    else this.#sequence.add(key, task);
   }
 
   async replace(key: string, value: Value, version: number, options: WriteOptions = none): Promise<boolean> {

@@ -1,6 +1,6 @@
 /** The calls of one process on one tool take effect in the order in which they were made, also if nobody awaits them. */
 import test from 'ava';
-import { jobs, rateLimit, sharedMap } from '../../../actors/toolkit/index.js';
+import { jobs, rateLimit, type RemoteMap, sharedMap } from '../../../actors/toolkit/index.js';
 import { times, trio } from './trio.js';
 
 for (const replica of [true, false]) {
@@ -31,23 +31,70 @@ test.serial('result waits for the job of the calls before it', async (t) => {
 });
 
 for (const options of [{}, { shards: 2 }]) {
-  test.serial(`all objects of a map keep one order of reads and writes: ${JSON.stringify(options)}`, async (t) => {
-    const { a, now } = await trio(t, (system) => {
-      const open = () => sharedMap<number>(system, 'm', options);
-      return [open(), open()] as const;
-    });
-    const [one, other] = a;
-    await now(one.ready());
-    const calls = [one.update('k', () => 1), one.latest('k'), other.set('k', 2), one.fetch('k'), other.delete('k')];
+  test.serial(`a map keeps the order of reads and writes: ${JSON.stringify(options)}`, async (t) => {
+    const { a: map, now } = await trio(t, (system) => sharedMap<number>(system, 'm', options));
+    await now(map.ready());
+    const calls = [map.update('k', () => 1), map.latest('k'), map.set('k', 2), map.fetch('k'), map.delete('k')];
     t.like(await now(Promise.all(calls)), [1, { value: 1 }, undefined, { value: 2 }, true]);
-    await now(one.set('t', 1, { ttl: 60_000 }));
-    t.like(await now(Promise.all([one.latest('t'), one.set('t', 2)])), [{ value: 1 }]);
-    const many = one.setMany(times(1001, (n) => [`${n}`, n] as const));
-    t.like(await now(Promise.all([many, other.fetch('1000')])), [undefined, { value: 1000 }]);
-    const reading = one.update('5', async () => ((await other.fetch('5'))?.value ?? 0) + 1);
+    await now(map.set('t', 1, { ttl: 60_000 }));
+    t.like(await now(Promise.all([map.latest('t'), map.set('t', 2)])), [{ value: 1 }]);
+    const many = map.setMany(times(1001, (n) => [`${n}`, n] as const));
+    t.like(await now(Promise.all([many, map.fetch('1000')])), [undefined, { value: 1000 }]);
+    const reading = map.update('5', async () => ((await map.fetch('5'))?.value ?? 0) + 1);
     t.is(await now(reading), 6, 'the function of an update may await a read');
   });
 }
+
+for (const options of [{}, { shards: 2 }]) {
+  test.serial(`the function of an update may await other objects of its map: ${JSON.stringify(options)}`, async (t) => {
+    const { a: open, now } = await trio(t, (system) => () => sharedMap<number>(system, 'm', options));
+    const map = open();
+    const uses: ((other: typeof map) => Promise<unknown>)[] = [
+      (other) => other.ready(),
+      (other) => other.close(),
+      (other) => other.set('k', 0),
+      (other) => other.update('k', () => 0),
+      (other) => other.setMany([['j', 0]]),
+      (other) => other.clear(),
+    ];
+    for (const use of uses) {
+      let used: Promise<unknown> | undefined;
+      t.is(await now(map.update('k', () => (used ??= use(open())).then(() => 1))), 1);
+    }
+  });
+}
+
+/** A map whose updates have to fetch before they run their functions. */
+async function remote(t: Parameters<typeof trio>[0]) {
+  const { a, c, now } = await trio(t, (system, name) =>
+    name === 'c' ? sharedMap<number>(system, 'm', { replica: false }) : sharedMap<number>(system, 'm'),
+  );
+  await now(a.set('k', 1));
+  return { map: c as RemoteMap<number>, now };
+}
+
+test.serial('the function of an update may await a read that was called before it ran', async (t) => {
+  const { map, now } = await remote(t);
+  for (const read of [() => map.count(), () => map.get('k'), () => map.latest('k')]) {
+    const updated = map.update('k', () => cached.then(() => 2));
+    const cached: Promise<unknown> = read();
+    t.is(await now(updated), 2);
+  }
+});
+
+test.serial('the function of an update may await a write to another key that follows a count', async (t) => {
+  const { map, now } = await remote(t);
+  const updated = map.update('k', () => written.then(() => 2));
+  const calls = Promise.all([updated, map.count()]);
+  const written: Promise<void> = map.set('j', 1);
+  t.deepEqual(await now(calls), [2, 1]);
+});
+
+test.serial('count keeps its place between an update and later writes', async (t) => {
+  const { map, now } = await remote(t);
+  const calls = [map.update('j', () => 1), map.count(), map.delete('j'), map.delete('k'), map.count()];
+  t.deepEqual(await now(Promise.all(calls)), [1, 2, true, true, 0]);
+});
 
 test.serial('a limit that estimates counts behind a reset, a refund and a clear', async (t) => {
   const { a, now } = await trio(t, (system) => rateLimit(system, 'api', { limit: 1, exact: false }));
