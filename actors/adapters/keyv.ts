@@ -107,10 +107,10 @@ export class KeyvStore extends EventEmitter {
 
   /** The values of several keys. */
   async getMany<Value>(keys: readonly string[]): Promise<(Value | undefined)[]> {
-    return this.#each(keys, async (key) => {
-      const inMap = this.#keyOf(key);
-      if (!this.#mayReadLocally()) return (await this.#store.read(inMap))?.value as Value | undefined;
-      const { value, expiresAt = Infinity } = this.#store.whole?.entry(inMap) ?? {};
+    if (!this.#mayReadLocally())
+      return this.#each(keys, async (key) => (await this.#store.read(this.#keyOf(key)))?.value as Value | undefined);
+    return keys.map((key) => {
+      const { value, expiresAt = Infinity } = this.#store.whole?.entry(this.#keyOf(key)) ?? {};
       // the group removes an entry a moment after its end, and not at all while this process is cut off
       return expiresAt > this.#store.now() ? (value as Value) : undefined;
     });
@@ -128,8 +128,7 @@ export class KeyvStore extends EventEmitter {
 
   /** Writes a value that ends after `ttl` milliseconds; never with 0 or none. */
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
-    await this.setMany([{ key, value, ttl: ttl ?? 0 }]);
-    return true;
+    return this.setMany([{ key, value, ttl: ttl ?? 0 }]).then(() => true);
   }
 
   /** Writes several values, and resolves with true for each. Keyv 5 declares no result, but passes it on. */

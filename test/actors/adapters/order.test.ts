@@ -6,6 +6,7 @@ import { SessionStore } from '../../../actors/adapters/express-session.js';
 import { KeyvStore } from '../../../actors/adapters/keyv.js';
 import { memoryHub } from '../../../actors/index.js';
 import { patient, system } from '../../harness/systems.js';
+import { trio } from '../toolkit/trio.js';
 
 const lasting = (millis: number): SessionData => ({
   visits: 1,
@@ -41,3 +42,13 @@ for (const options of [{}, { shards: 2 }]) {
     t.like(await get('s'), { cookie: { originalMaxAge: day } });
   });
 }
+
+test.serial('Keyv: reads from memory do not wait for a clear or a long list during an outage', async (t) => {
+  const { shop, a: store, now } = await trio(t, (node) => new KeyvStore(node, { linearizable: false }));
+  await now(store.set('k', 1));
+  shop.partition(['a'], ['b', 'c']);
+  const entries = Array.from({ length: 1001 }, (_, n) => ({ key: `${n}`, value: n }));
+  const writes = Promise.allSettled([store.setMany(entries), store.clear()]);
+  const reads = Promise.all([store.get('k'), store.has('k'), store.getMany(['k']), store.hasMany(['k'])]);
+  t.deepEqual(await now(Promise.race([reads, writes.then(() => 'the writes ended first')])), [1, true, [1], [true]]);
+});
