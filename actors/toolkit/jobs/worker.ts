@@ -30,8 +30,9 @@ export class Worker implements ToolListener {
   #session: string | undefined;
   #offered: number | undefined;
   #isRetired = false;
-  /** False until the module has loaded, and from a load that has failed until one succeeds. */
-  #isFit = true;
+  /** How many jobs may run. Until a load succeeds, and after one has failed: only as many as have the module. */
+  #places = 0;
+  #cancelLoad: (() => void) | undefined;
   /** Resolves after the first load, or when that is slow. Gives the error if no later load can succeed. */
   readonly loaded: Promise<Error | void> | undefined;
   readonly #awaitingIdle: (() => void)[] = [];
@@ -53,6 +54,7 @@ export class Worker implements ToolListener {
     });
     // a module that opens its own queue would start one process after the other
     if (typeof f !== 'function' && !mayBeJob) this.loaded = this.#load(f);
+    else this.#places = concurrency;
   }
 
   get isIdle(): boolean {
@@ -86,7 +88,7 @@ export class Worker implements ToolListener {
     if (notice[0] === 'paused') return this.#handBack();
     if (notice[0] !== 'run') return;
     const attempt = new Attempt(this.link, notice);
-    if (this.#isRetired || !this.#isFit) return this.#report(attempt, interrupted);
+    if (this.#isRetired || this.#places === 0) return this.#report(attempt, interrupted);
     this.#queued.add(attempt);
     this.#startSoon();
   }
@@ -141,29 +143,30 @@ export class Worker implements ToolListener {
     return idle;
   }
 
-  /** Takes no jobs until the module has loaded. */
+  /** Offers all places once the module has loaded. */
   #load(pool: JobPool): Promise<Error | void> {
     const { env, group } = this.link;
-    this.#isFit = false;
     return new Promise((resolve) => {
       if (this.#isRetired) return resolve();
-      const slow = `this process takes no jobs of '${group}' yet: its module is still loading`;
+      const slow = `this process takes no ${this.#places ? 'more ' : ''}jobs of '${group}' yet: its module is still loading`;
       const cancel = env.after(loadMillis, () => resolve(env.warn(`load ${group}`, slow)));
-      const fit = () => ((this.#isFit = true), this.#changed());
+      const fit = () => ((this.#places = this.concurrency), this.#changed());
       const unfit = (why: Error) => (this.#refuse(why), pool.isCopy ? why : undefined);
       void env.inRealTime(pool.load()).finally(cancel).then(fit, unfit).then(resolve);
     });
   }
 
-  /** Leaves all jobs to other workers, and loads the module again after a pause. */
+  /** Keeps only the places that have the module, and loads the module again after a pause. */
   #refuse(why: Error): void {
     const { env, group } = this.link;
-    this.#isFit = false;
+    this.#places = (this.f as JobPool).usable;
     this.#offer();
     this.#handBack();
     if (this.#isRetired) return;
-    env.error(`module ${group}`, `this process takes no jobs of '${group}': ${String(why)}`);
-    env.after(loadMillis, () => void this.#load(this.f as JobPool));
+    const share = this.#places ? `only ${this.#places} of ${this.concurrency}` : 'no';
+    env.error(`module ${group}`, `this process takes ${share} jobs of '${group}': ${String(why)}`);
+    this.#cancelLoad?.();
+    this.#cancelLoad = env.after(loadMillis, () => void this.#load(this.f as JobPool));
   }
 
   #handBack(): void {
@@ -182,14 +185,14 @@ export class Worker implements ToolListener {
 
   /** Offers the group this worker's concurrency slots, less those that strays occupy. */
   #offer(): void {
-    const places = this.#isRetired || !this.#isFit ? 0 : Math.max(0, this.concurrency - this.#strays.size);
+    const places = this.#isRetired ? 0 : Math.max(0, this.#places - this.#strays.size);
     if (this.#session === undefined || places === this.#offered) return;
     this.#offered = places;
     this.link.tell(['work', this.#number, places]);
   }
 
   #startSoon(): void {
-    if (this.#queued.size === 0 || this.#running.size >= this.concurrency) return;
+    if (this.#queued.size === 0 || this.#running.size >= this.#places) return;
     // the answer to a client's `add` has to leave before a job can block
     inOwnTurn(this.link.env, this.#startNext, this.link.hasPosted);
   }
@@ -197,13 +200,13 @@ export class Worker implements ToolListener {
   readonly #startNext = (): void => {
     const [attempt] = this.#queued;
     // after a stall the job may be another worker's by now
-    if (!attempt || this.#running.size >= this.concurrency || !this.link.isSurelyMember()) return;
+    if (!attempt || this.#running.size >= this.#places || !this.link.isSurelyMember()) return;
     this.#queued.delete(attempt);
     this.#running.add(attempt);
     attempt.run(this.f, this.timeLimit, (ending) => {
       this.#running.delete(attempt);
       this.#strays.delete(attempt);
-      if (attempt.unfit && this.#isFit) this.#refuse(attempt.unfit);
+      if (attempt.unfit) this.#refuse(attempt.unfit);
       this.#report(attempt, ending);
       this.#changed();
     });

@@ -10,9 +10,6 @@ type JobFunction = (data: unknown, context: object) => unknown;
 
 const remedy = 'write `export default async (data, job) => ...` or `module.exports = async (data, job) => ...` there';
 
-const task = unlessGone(() => realpathSync('/proc/thread-self'));
-// the `/proc` of another namespace has other numbers
-const lineage: Lineage = [crypto.randomUUID(), task?.startsWith(`/proc/${process.pid}/`) ? task : undefined];
 const ignore = (): void => undefined;
 const isFunction = (value: unknown): value is JobFunction => typeof value === 'function';
 const report = takeChannel();
@@ -38,15 +35,15 @@ function takeChannel(): (report: RunnerReport) => void {
   return (nactGroups) => send?.({ nactGroups }, ignore);
 }
 
-/** Lets the parent alone decide when this process ends, and tells the parent if it crashes. */
-function bindToParent(parent: number): void {
+/** Lets the parent alone decide when this process ends, and tells the parent if it crashes. Returns the watch. */
+function bindToParent(parent: number): Worker {
   // systemd and PM2 signal every process of a service, but the parent may still wait for the job
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, ignore);
-  // It also keeps this process alive. Without the flags of this process: a loader is meant for the user's module alone
-  new Worker(new URL('./parent-watch.js', import.meta.url), { workerData: [parent, lineage], execArgv: [], env: {} });
   process.on('uncaughtExceptionMonitor', (error) => {
     if (process.listenerCount('uncaughtException') === 0) report(['uncaught', thrownOf(error)]);
   });
+  // It also keeps this process alive. Without the flags of this process: a loader is meant for the user's module alone
+  return new Worker(new URL('./parent-watch.js', import.meta.url), { workerData: parent, execArgv: [], env: {} });
 }
 
 /** Imports a module. Some versions of Node.js ignore `--import tsx` in threads, so this falls back to tsx's API. */
@@ -87,7 +84,11 @@ function returned(result: unknown, hasReadSignal: boolean): RunOutcome {
   }
 }
 
-async function run({ id, attempt, data }: PoolTask): Promise<RunOutcome> {
+async function run({ id, attempt, data }: PoolTask, lineage: Lineage | undefined): Promise<RunOutcome> {
+  const endPrograms = (): void => void killPrograms(lineage);
+  process.on('exit', endPrograms);
+  watch?.postMessage(lineage);
+  process.env['NACT_GROUPS_JOB'] = lineage?.[0] ?? '';
   const { signal } = (running = new AbortController());
   let hasReadSignal = false;
   const context = {
@@ -107,6 +108,8 @@ async function run({ id, attempt, data }: PoolTask): Promise<RunOutcome> {
     return ['threw', thrownOf(error), typeof error === 'string'];
   } finally {
     running = undefined;
+    process.off('exit', endPrograms);
+    watch?.postMessage(undefined);
   }
 }
 
@@ -114,13 +117,13 @@ async function run({ id, attempt, data }: PoolTask): Promise<RunOutcome> {
 function obey(message: unknown): boolean {
   const order = (message as Envelope<RunnerOrder>)?.nactGroups;
   if (order?.[0] === 'load') void load(order[1]).then(report);
-  else if (order?.[0] === 'run') void run(order[1]).then(report);
+  else if (order?.[0] === 'run') void run(order[1], order[2]).then(report);
   else if (order?.[0] === 'abort') running?.abort(revive(order[1]));
   else if (order?.[0] === 'exit') process.exit(0);
   return order !== undefined;
 }
 
-process.env['NACT_GROUPS_JOB'] = lineage[0];
-process.on('exit', () => killPrograms(lineage));
-if (!parentPort) bindToParent(Number(process.argv.at(-1)));
-report(['ready', lineage]);
+const watch = parentPort ? undefined : bindToParent(Number(process.argv.at(-1)));
+const task = unlessGone(() => realpathSync('/proc/thread-self'));
+// the `/proc` of another namespace has other numbers
+report(task?.startsWith(`/proc/${process.pid}/`) ? ['ready', task] : ['ready']);

@@ -13,7 +13,7 @@ export interface PoolTask {
 }
 
 /** A message to a thread or process. */
-export type RunnerOrder = ['load', url: string] | ['run', task: PoolTask] | ['abort', why: Thrown] | ['exit'];
+export type RunnerOrder = ['load', url: string] | ['run', PoolTask, Lineage | undefined] | ['abort', Thrown] | ['exit'];
 
 /** How a load or a run has ended, if its thread or process is still there. A module that is `unfit` gives no function. */
 export type RunOutcome =
@@ -24,7 +24,7 @@ export type RunOutcome =
   | readonly ['unfit', why: string, cause?: Thrown];
 
 /** A message to the pool. */
-export type RunnerReport = RunOutcome | ['ready', Lineage] | ['progress', value: Uint8Array] | ['uncaught', Thrown];
+export type RunnerReport = RunOutcome | ['ready', task?: string] | ['progress', Uint8Array] | ['uncaught', Thrown];
 
 /** The key sets these messages apart from those of a loader on the same channel. */
 export type Envelope<Message> = { readonly nactGroups?: Message } | null | undefined;

@@ -70,6 +70,11 @@ export class JobPool {
     checkCount('concurrency', size);
   }
 
+  /** How many threads or processes have loaded the module, or still may. */
+  get usable(): number {
+    return [...this.#runners].filter((each) => each.isUsable).length;
+  }
+
   /** Loads the module in a new thread or process, which stays if there is room. Rejects with {@link UnfitModule}. */
   async load(): Promise<void> {
     const runner = this.#start();

@@ -6,15 +6,15 @@ import { deserialize } from 'node:v8';
 import type { Worker } from 'node:worker_threads';
 import { ignore, type Settler } from '../../base/waiting.js';
 import { revive, summaryOf, thrownOf } from '../../../common/thrown.js';
-import { killGroup, killPrograms, type Lineage, programsOf } from './kill.js';
+import { childrenOf, killGroup, killPrograms, type Lineage } from './kill.js';
 import type { Envelope, PoolTask, RunnerOrder, RunnerReport, RunOutcome } from './messages.js';
 
 /** How long a job has to end after its signal has aborted, and a process to exit after it was told to. */
 const graceMs = 1000;
 /** How long a thread has to collect its killed programs. They would stay as zombies. */
 const collectMs = 100;
-/** A thread gets no `exit` event when this process exits. */
-const living = new Set<Lineage>();
+/** The runs under way in threads, which get no `exit` event when this process exits. */
+const living = new Set<Lineage | undefined>();
 const killAll = (): void => living.forEach((lineage) => killPrograms(lineage));
 
 /** The thread or process of a job has ended before the job. After an uncaught exception, that is the `cause`. */
@@ -30,7 +30,9 @@ export class Runner {
   isUsable = true;
   /** The run that has not settled, and why it was aborted. */
   #job: (Settler<RunOutcome> & { readonly progress: (value: unknown) => void; why?: unknown }) | undefined;
-  #lineage: Lineage = ['', undefined];
+  /** Its folder in `/proc`, which only Linux has, and what tells the programs of the run that has not settled. */
+  #task: string | undefined;
+  #lineage: Lineage | undefined;
   #crash: JobCrashed | undefined;
   #killing: NodeJS.Timeout | undefined;
 
@@ -44,7 +46,6 @@ export class Runner {
     for (const event of ['error', 'exit']) events.on(event, () => (this.isUsable = false));
     this.ended = endOf(worker).then((how) => {
       killPrograms(this.#lineage);
-      living.delete(this.#lineage);
       this.#job?.reject(this.#job.why ?? this.#crash ?? this.#error(how));
     });
   }
@@ -55,15 +56,18 @@ export class Runner {
    */
   async run(task?: PoolTask, progress: (value: unknown) => void = ignore): Promise<RunOutcome> {
     this.#hold('ref');
-    if (task) this.#send(['run', task]);
+    if (task && this.#task) this.#lineage = [crypto.randomUUID(), this.#task, childrenOf(this.#task)];
+    if ('threadId' in this.worker) living.add(this.#lineage);
+    if (task) this.#send(['run', task, this.#lineage]);
     try {
       return await new Promise<RunOutcome>((resolve, reject) => (this.#job = { resolve, reject, progress }));
     } finally {
       // The module may share a program between jobs, so it ends with them. Only Linux tells whether there are any
-      const isSpent = this.#job?.why !== undefined && (!this.#lineage[1] || programsOf(this.#lineage).length > 0);
+      const isSpent = this.isUsable && this.#job?.why !== undefined && (!this.#task || killPrograms(this.#lineage));
       clearTimeout(this.#killing);
-      this.#job = this.#killing = undefined;
-      if (this.isUsable && isSpent) await this.end();
+      living.delete(this.#lineage);
+      this.#job = this.#killing = this.#lineage = undefined;
+      if (isSpent) await sleep(collectMs).then(() => this.end());
       if (this.isUsable) this.#hold('unref');
     }
   }
@@ -80,7 +84,6 @@ export class Runner {
   async end(): Promise<void> {
     this.#hold('ref');
     this.isUsable = false;
-    if ('threadId' in this.worker && killPrograms(this.#lineage)) await sleep(collectMs);
     this.#send(['exit']);
     const timer = setTimeout(() => void this.#kill(), graceMs);
     await this.ended;
@@ -92,8 +95,7 @@ export class Runner {
       if (report[0] === 'progress') this.#job?.progress(deserialize(report[1]));
       else if (report[0] === 'uncaught') this.#crashed(revive(report[1]));
       else if (report[0] === 'ready') {
-        this.#lineage = report[1];
-        if ('threadId' in this.worker) living.add(this.#lineage);
+        this.#task = report[1];
         process.off('exit', killAll).on('exit', killAll);
         // not earlier: a module that Node.js preloads could take the order away
         this.#send(this.isUsable ? ['load', this.module] : ['exit']);
@@ -128,11 +130,11 @@ export class Runner {
 
   async #kill(): Promise<void> {
     this.isUsable = false;
-    if (killPrograms(this.#lineage)) {
-      // the job may take the end of its program for success
-      this.#job &&= { ...this.#job, resolve: ignore };
-      if ('threadId' in this.worker) await sleep(collectMs);
-    }
+    // halted, it starts no more programs, and stays the parent of those that it has
+    if (this.#lineage && 'kill' in this.worker) this.worker.kill('SIGSTOP');
+    // the job may take the end of its program for success
+    this.#job &&= { ...this.#job, resolve: ignore };
+    if (killPrograms(this.#lineage) && 'threadId' in this.worker) await sleep(collectMs);
     if ('threadId' in this.worker) void this.worker.terminate();
     else this.worker.kill('SIGKILL');
     // a thread may wait for its next program by now

@@ -1,5 +1,5 @@
 /** The module of the pool's tests. A job's data names what it does. */
-import { execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { parentPort, threadId } from 'node:worker_threads';
 import type { JobContext } from '../../../../actors/toolkit/index.js';
@@ -12,13 +12,18 @@ function spin(job: JobContext, note: unknown = process.pid): never {
   for (;;);
 }
 
-/** Starts programs that hide from their parent in each way, and returns their pids. */
-function startPrograms(): number[] {
-  const orphan = (line: string) => Number(execFileSync('sh', ['-c', `${line} 120 >/dev/null 2>&1 & echo $!`]));
-  const children = [{}, { detached: true }, { detached: true, env: {} }].map((options) =>
-    Number(spawn('/bin/sleep', ['120'], { stdio: 'ignore', ...options }).pid),
+function unref(this: ChildProcess): void {
+  this.unref();
+}
+
+/** Starts programs that hide from their parent in each way, and returns their pids. A daemon leaves its process group. */
+function startPrograms(areDaemons = false): number[] {
+  const orphan = (line: string) =>
+    Number(execFileSync('sh', ['-c', `${line} sh -c 'echo $$; exec sleep 120 >/dev/null 2>&1' &`]));
+  const children = [{ detached: areDaemons }, { detached: true }, { detached: true, env: {} }].map((options) =>
+    Number(spawn('/bin/sleep', ['120'], { stdio: 'ignore', ...options }).on('spawn', unref).pid),
   );
-  return [...children, orphan('sleep'), orphan('setsid sleep')];
+  return [...children, ...(areDaemons ? [] : [orphan('')]), orphan('setsid')];
 }
 
 /** What the module's own listeners have heard. */
@@ -67,7 +72,13 @@ const acts = {
     else process.disconnect();
     return where();
   },
-  leavePrograms: startPrograms,
+  leaveDaemons: () => startPrograms(true),
+  loopOverPrograms(job: JobContext) {
+    for (;;) {
+      job.progress('next');
+      spawnSync('sleep', ['120']);
+    }
+  },
   async obeyWithPrograms(job: JobContext) {
     job.progress(startPrograms());
     await once(job.signal, 'abort');

@@ -1,5 +1,6 @@
 /** The pool of a job's module, with real threads and processes. */
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -48,6 +49,15 @@ function isGone(pid: unknown): boolean {
   } catch {
     return isCollected(pid);
   }
+}
+
+/** Also true if SIGKILL is on its way. */
+const isDoomed = (pid: unknown): boolean =>
+  isGone(pid) || /^ShdPnd:\s*0*100$/m.test(readFileSync(`/proc/${String(pid)}/status`, 'utf8'));
+
+function keptUntilEnd(t: ExecutionContext, pids: unknown): number[] {
+  t.teardown(() => (pids as number[]).forEach((pid) => isGone(pid) || process.kill(pid)));
+  return pids as number[];
 }
 
 const allGone = (pids: unknown): Promise<unknown> =>
@@ -148,21 +158,39 @@ for (const isolation of ['thread', 'process'] as const) {
       const pool = poolOf(t, isolation, 2);
       const own = spawn('sleep', ['120']);
       t.teardown(() => own.kill());
+      const daemons = keptUntilEnd(t, await begin(pool, 'leaveDaemons').result);
       const [job, neighbour] = [begin(pool, act), begin(pool, 'obeyWithPrograms')];
       const [pids, others] = [await job.started(), (await neighbour.started()) as number[]];
       job.abort();
       t.not(await job.result.catch(String), 'taken for success');
       await allGone(pids);
-      t.deepEqual([own.pid, ...others].filter(isGone), []);
+      t.deepEqual([own.pid, ...others, ...daemons].filter(isDoomed), []);
     });
   }
 
-  onLinux(`${isolation}: close() ends the programs that earlier jobs have left`, async (t) => {
+  onLinux(`${isolation}: the daemons of a finished job outlive close()`, async (t) => {
     const pool = poolOf(t, isolation);
-    const pids = (await begin(pool, 'leavePrograms').result) as number[];
-    t.deepEqual(pids.filter(isGone), []);
+    const daemons = keptUntilEnd(t, await begin(pool, 'leaveDaemons').result);
     await pool.close();
-    await allGone(pids);
+    t.deepEqual(daemons.filter(isDoomed), []);
+  });
+
+  onLinux(`${isolation}: the daemons of a finished job outlive the queue's process`, async (t) => {
+    const ending = program(t, parent, isolation, 'leaveDaemons');
+    // the job's process shares the pipes
+    const closed = once(ending.child, 'close');
+    const daemons = keptUntilEnd(t, await told(ending, 'result'));
+    await closed;
+    t.deepEqual(daemons.filter(isDoomed), []);
+  });
+
+  onLinux(`${isolation}: a job that is ended by force does not go from program to program`, async (t) => {
+    const job = begin(poolOf(t, isolation), 'loopOverPrograms');
+    await job.started();
+    job.abort();
+    await t.throwsAsync(job.result, { message: 'enough' });
+    // a thread cannot be halted, so it may begin one for each search
+    t.true(job.notes.length <= (isolation === 'process' ? 1 : 7), `${job.notes.length} programs`);
   });
 
   onLinux(`${isolation}: the programs of a job do not outlive the queue's process`, async (t) => {

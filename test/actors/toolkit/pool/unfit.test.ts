@@ -56,6 +56,25 @@ for (const isolation of ['process', 'thread'] as const) {
     await t.notThrowsAsync(done);
   });
 
+  test(`${isolation}: a module that loads only once does all jobs, one at a time`, async (t) => {
+    const source = `
+      import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
+      import { setTimeout as sleep } from 'node:timers/promises';
+      const loads = import.meta.filename + '.loads';
+      appendFileSync(loads, 'x');
+      mkdirSync(import.meta.filename + '.lock');
+      export default async () => {
+        while (readFileSync(loads).length < 2) await sleep(5);
+        return 'done';
+      };`;
+    const { queue, said } = queueWith(t, source, { isolation, concurrency: 3 });
+    await queue.ready();
+    const results = times(6, () => queue.add(false).done);
+    await said(/takes only \d of 3 jobs .*EEXIST/);
+    t.deepEqual(new Set(await Promise.all(results)), new Set(['done']));
+    t.is(await queue.add(false).done, 'done');
+  });
+
   test(`${isolation}: a module that never finishes loading takes no jobs, and holds nothing up`, async (t) => {
     const { queue, said } = queueWith(t, `await new Promise(() => {}); ${healthy}`, { isolation, timeLimit: 1 });
     await Promise.all([queue.add(false), queue.ready(), said(/takes no jobs .*still loading/)]);
