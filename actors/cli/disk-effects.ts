@@ -24,10 +24,12 @@ export function standIn(...packed: readonly string[]): Nobody {
 /** Stands for a target that only a running program knows. No group has this name. */
 const unknownTarget = '\0';
 
-function targetOf(to: unknown): SendTarget<unknown> {
+function targetOf(to: unknown): SendTarget<unknown> | Nobody {
   if (typeof to === 'object' && to !== null && sendTo in to) return to as SendTarget<unknown>;
   const packed = typeof to === 'object' && to !== null && shownRefs.isRef(to) ? shownRefs.pack(to) : undefined;
   const [kind, name, key] = Array.isArray(packed) ? (packed as unknown[]) : [];
+  // no state keeps a send to a single actor, but the log's release may refuse it
+  if (kind === 'actor' || kind === 'temp' || kind === 'member' || kind === 'nobody') return new Nobody();
   const group = (kind === 'group' || kind === 'keyed') && typeof name === 'string' ? name : unknownTarget;
   return { [sendTo]: (message) => ({ group, message: kind === 'keyed' ? [key, message] : message }) };
 }

@@ -34,6 +34,7 @@ import { abortCall } from './composing/effects.js';
 import { keepIfStopped } from './composing/failed.js';
 import { answerBatch, isIndirect, noMessage } from './composing/receiving.js';
 import { markerApplied, noteSynced } from './composing/relay.js';
+import { tellUpTo } from './composing/telling.js';
 import { warnOfEndedTimer } from './composing/warnings.js';
 import { applyInternal, messageIn } from './replaying.js';
 import { account, deliver, direct } from './deliveries.js';
@@ -283,6 +284,7 @@ export function apply(
     case 'durable':
       noteDurable(member.outbox, item.position);
       noteSynced(member, item.position);
+      tellUpTo(member, item.position);
       return undefined;
     case 'survey':
     case 'irreplaceable':

@@ -32,7 +32,7 @@ export class Timers {
   made = 0;
   /** The sum of {@link weightOfTimer}. */
   weight = 0;
-  /** A sum over deadlines and numbers, for digests. */
+  /** A sum over deadlines, numbers and periods, for digests. Without a period it is that of release 0.3.0. */
   checksum = 0;
   readonly #heap: PendingTimer[] = [];
   readonly #named = new Map<string, PendingTimer>();
@@ -81,8 +81,8 @@ export class Timers {
     return count;
   }
 
-  #count({ at, number, name, message }: PendingTimer, sign: 1 | -1): void {
+  #count({ at, number, name, message, every }: PendingTimer, sign: 1 | -1): void {
     this.weight += sign * weightOfTimer(name, message.length);
-    this.checksum ^= Math.imul(at ^ message.length, 2 * number + 1);
+    this.checksum ^= Math.imul(at ^ message.length ^ (every ? 1 + (every % 2 ** 30) : 0), 2 * number + 1);
   }
 }

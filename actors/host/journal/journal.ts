@@ -15,7 +15,7 @@ import type { LogFile } from '../../disk/log-file.js';
 import type { LogWriter } from '../../disk/log-writer.js';
 import type { DiskWatch } from './disk-watch.js';
 import type { IncarnationState } from '../incarnation/incarnation-state.js';
-import { formatFor, systemStateFormat, versionAt } from './log-format.js';
+import { formatFor, versionAt } from './log-format.js';
 
 /** The open folder and journals of a node with the option `directory`. */
 export interface Disk {
@@ -192,13 +192,11 @@ export class Journal {
     this.#syncSoon();
   }
 
-  /**
-   * The group has got a system state. Its logs may show that in no record yet, but an earlier release would lose the
-   * timers and sends of the logged messages.
-   */
-  noteSystemState(): void {
-    if (this.isOver) return;
-    for (const log of [this.current, this.draft]) log?.writer.raiseFormat(systemStateFormat);
+  /** The function has made a call that no record may show, and that a release without this format would misread. */
+  raiseFormat(format: number): void {
+    const logs = [this.current, this.draft];
+    if (this.isOver || logs.every((log) => !log || log.writer.format >= format)) return;
+    for (const log of logs) log?.writer.raiseFormat(format);
     this.#syncSoon();
   }
 

@@ -10,7 +10,7 @@ import { Marker } from '../../codec/wire-format.js';
 
 /** The format of a log with timers or sends. */
 export const systemStateFormat = 3;
-/** The format of a log with a version above 0. */
+/** The format of a log with a version above 0, or with a call that release 0.3.0 would replay as refused. */
 export const versionedFormat = 4;
 
 /** The version of a snapshot, if the record that follows the cursor is its first chunk. */

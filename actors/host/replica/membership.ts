@@ -26,6 +26,8 @@ export class Membership {
   /** The replicated timers, outbox and counters; undefined until the group needs them. */
   systemState: SystemState | undefined;
   failed: FailedMessages | undefined;
+  /** The dispatches of `ctx.send` that wait until their cause is durable. */
+  tellings: [position: number, tell: () => void][] | undefined;
   /** The timer that has fired last. */
   fired: PendingTimer | undefined;
   /** The number of the last send before this view, by target. */

@@ -31,6 +31,7 @@ export function noteEffects({ forPeers, forLog }: Comparing, position: number, e
     if (effect.kind === 'send') hash = mixed(hashOfText(effect.target, hash), effect.hash);
     else if (effect.kind === 'cancel') hash = hashOfText(effect.name, hash);
     else hash = mixed(hashOfText(effect.message, hashOfText(effect.name ?? '', hash)), effect.at);
+    if (effect.kind === 'after' && effect.every) hash = mixed(hash, effect.every);
   }
   forPeers?.add(position, 'effects', hash);
   forLog?.add(position, 'effects', hash);

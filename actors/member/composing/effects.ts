@@ -5,6 +5,7 @@
  * Invariant: whether a call throws depends only on the replicated state and the call's arguments.
  */
 import { inspect } from 'node:util';
+import { Nobody } from 'nact';
 import { none } from '../../../lib/lists.js';
 import { must } from '../../../lib/assert.js';
 import type { Delivery, ViewInfo } from '../../../lib/events.js';
@@ -22,6 +23,7 @@ import { isWellFormed } from '../../codec/wire-format.js';
 import type { Staged, StagedEffect } from '../../host/replica/effect-state.js';
 import { followView, SystemState } from '../../host/replica/system-state.js';
 import type { Host, LocalMember } from '../../host/host.js';
+import { systemStateFormat, versionedFormat } from '../../host/journal/log-format.js';
 import { checkKeys } from '../../host/options/options.js';
 import { traceContextOf } from '../../messages/payload.js';
 import { noteOf } from '../../host/registry.js';
@@ -31,7 +33,7 @@ import { PendingTimer, weightOfTimer } from '../../queues/timers.js';
 import { sendTo, type SendTarget, type TimerOptions } from '../../types/composing.js';
 import { BacklogFull, EffectRefused, InvalidOption, MessageTooLarge, NotEncodable } from '../../types/errors.js';
 import { isLegacy, loggedReleases } from '../views.js';
-import { tellingOf } from './telling.js';
+import { senders, tellingOf } from './telling.js';
 import { traceEntered, traceSend, traceTimer } from './tracing.js';
 import { isRecorded, noteEffects } from '../comparing/recording.js';
 import { hashOfBytes } from '../../codec/fingerprint.js';
@@ -76,18 +78,19 @@ export function replaysLegacy({ membership: { systemState, view } }: LocalMember
 
 /** False while release 0.3.0 is in the view, also in a replay. The call must then throw what it throws there. */
 function allows(member: LocalMember, what: string, isUsed = true): boolean {
-  const { view, viewInfo } = member.membership;
-  const logged = view && loggedReleases.get(view);
-  const isAllowed = logged ? logged > 3 : member.host.releases.areCurrent(viewInfo?.members ?? none);
+  const { host, group, isDurable, membership } = member;
+  const logged = membership.view && loggedReleases.get(membership.view);
+  const isAllowed = logged ? logged > 3 : host.releases.areCurrent(membership.viewInfo?.members ?? none);
   if (isUsed && !isAllowed && !logged)
-    noteOf(member, 'error', what, `${what} throws while a member of '${member.group}' runs release 0.3.0; upgrade it`);
+    noteOf(member, 'error', what, `${what} throws while a member of '${group}' runs release 0.3.0; upgrade it`);
+  if (isUsed && isAllowed && isDurable) host.disk?.journals.get(group)?.raiseFormat(versionedFormat);
   return isAllowed;
 }
 
 /** The group's system state. Creates it on first use. */
 export function systemStateOf({ membership, host, group, isDurable }: LocalMember): SystemState {
   if (membership.systemState) return membership.systemState;
-  if (isDurable) host.disk?.journals.get(group)?.noteSystemState();
+  if (isDurable) host.disk?.journals.get(group)?.raiseFormat(systemStateFormat);
   return (membership.systemState = new SystemState(must(membership.viewInfo, 'the view of a call')));
 }
 
@@ -121,9 +124,10 @@ export function cancelAll(member: LocalMember): void {
 /** Stages a `ctx.send`. `cause` is the message for which the function runs. */
 export function stageSend(member: LocalMember, staged: Staged, to: unknown, given: unknown, cause?: Delivery): void {
   const { host, group, membership } = member;
-  if (isActor(to) && allows(member, 'ctx.send to an actor'))
-    return void (staged.tellings ??= []).push(tellingOf(member, to, checked(encodeValue(given, host.refs))));
-  const { group: target, message: sent } = addressOf(host, to, given);
+  const shared = senders.has(to as object) ? new Nobody() : to;
+  if (isActor(shared) && allows(member, 'ctx.send to an actor'))
+    return void (staged.tellings ??= []).push(tellingOf(member, to as never, checked(encodeValue(given, host.refs))));
+  const { group: target, message: sent } = addressOf(host, shared, given);
   // not in the target's codec: a replica without a member of the target does not know it
   const message = checked(encodeValue(sent, host.refs));
   const count = (membership.systemState?.unconfirmed ?? 0) + staged.sends;

@@ -20,6 +20,10 @@ export function keepIfStopped(member: LocalMember, item: Delivery): boolean {
   const { membership, group } = member;
   const why = membership.staged?.overflow;
   if (why === undefined) return false;
+  if (kindOf(item.payload) === kindFire && membership.fired?.every) {
+    if (!membership.isRecovering) noteOf(member, 'error', 'tick', `'${group}' leaves out a tick that met ${why}`);
+    return false;
+  }
   const failed = (membership.failed ??= new FailedMessages());
   const payload = new Uint8Array(payloadOf(member, item));
   if (failed.messages.size >= failedMax || failed.bytes + payload.length > failedBytesMax) {

@@ -1,7 +1,9 @@
 /** A timer with `every` goes on whatever its ticks do, and no other timer ends by a throw in silence. */
 import test from 'ava';
 import { dispatch } from 'nact';
-import { explain, read, type ReplicatedProps, type TimerOptions } from '../../../actors/index.js';
+import { memberOf } from '../../../actors/host/registry.js';
+import { outlineOf } from '../../../actors/host/replica/system-state.js';
+import { explain, groupRef, read, type ReplicatedProps, type TimerOptions } from '../../../actors/index.js';
 import { type KeyedContext, spawnSharded } from '../../../actors/sharding/index.js';
 import { type Ctx, type Got, gotBy, recorder, started } from './kit.js';
 
@@ -101,4 +103,36 @@ test("a keyed actor's timer outlives a throw, and ends with the actor", async (t
   await tell('rum', 'break', 10);
   await tell('rum', { name: 'once' }, 2000);
   t.regex(ended(domain.log).join(), /the timer 'once' of key 'rum' in 'quotes/);
+});
+
+test('replicas whose timers differ only in their period are told apart', async (t) => {
+  const domain = await started(t, {
+    spawn: (system, node) =>
+      recorder(system, 'clock', (_, ctx) => ctx.after(1e6, 'tick', node === 'c' ? { name: 'beat' } : beat)),
+  });
+  dispatch(domain.node('a').actors, 'start');
+  await domain.advance(10_000);
+  const outlineAt = (node: string) => outlineOf(memberOf(domain.node(node).actors).membership.systemState!);
+  t.deepEqual(outlineAt('a'), outlineAt('b'));
+  t.notDeepEqual(outlineAt('a'), outlineAt('c'));
+  t.regex(domain.log.join('\n'), /differ/);
+});
+
+test('ticks that BacklogFull stops are logged, and not kept as failed', async (t) => {
+  const large = new Uint8Array(4_000_000);
+  const domain = await started(t, {
+    nodes: ['a'],
+    spawn: (system) =>
+      recorder(system, 'clock', (message: string, ctx) => {
+        if (message === 'start') return ctx.after(1000, 'tick', beat);
+        for (;;) ctx.send(groupRef(system, 'absent'), large);
+      }),
+  });
+  dispatch(domain.node('a').actors, 'start');
+  await domain.advance(2500);
+  t.is(explain(domain.node('a').actors).failed, undefined);
+  t.regex(domain.log.join('\n'), /'clock' leaves out a tick .*too many sends to 'absent'/);
+  dispatch(domain.node('a').actors, 'other');
+  await domain.advance(100);
+  t.truthy(explain(domain.node('a').actors).failed);
 });

@@ -1,7 +1,8 @@
 /** `ctx.send` to an actor that is no group reaches it once, wherever it lives. */
 import test from 'ava';
 import { dispatch, query, type Ref, spawnStateless } from 'nact';
-import { groupRef } from '../../../actors/index.js';
+import { decodeHead } from '../../../actors/disk/format.js';
+import { groupRef, multicast } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import { type Ctx, messagesOf, recorder, type Recorder, started } from './kit.js';
@@ -69,4 +70,80 @@ test('the last actor of a chain answers a query, and so does a send to ctx.sende
   await domain.expectConverged();
   t.deepEqual(direct, ['b echo']);
   t.is((await messagesOf(domain, domain.node('c').actors)).length, 2);
+});
+
+test('whatever ref a dispatch names as its sender, the replicas stay equal and it gets one answer', async (t) => {
+  const domain = await started(t, {
+    nodes: ['a', 'b', 'c', 'z'],
+    groups: { directory: 'data' },
+    spawn(system, node) {
+      const target = recorder(system, 'target');
+      const answer = ({ to, say }: Partial<Order> & { say: string }, ctx: Ctx): void => {
+        ctx.send(to ?? ctx.sender, say);
+        if (say === 'member') ctx.reply('reply');
+      };
+      return { target, source: node === 'z' ? target : recorder(system, 'source', answer, { durable: true }) };
+    },
+  });
+  const { system, actors } = domain.node('b');
+  const got: string[] = [];
+  const far = spawnStateless(domain.node('z').system, (message: string) => void got.push(message), 'far');
+  dispatch(domain.node('z').actors.target, far);
+  await domain.advance(100);
+  const [remote] = await messagesOf(domain, actors.target);
+  const senders = { member: actors.target, group: groupRef(system, 'target'), system, remote };
+  const dispatchAs = dispatch as (to: unknown, message: unknown, sender: unknown) => void;
+  for (const [say, sender] of Object.entries(senders)) dispatchAs(actors.source, { say }, sender);
+  // all replicas see this ref, so it is an ordinary send
+  dispatchAs(actors.source, { say: 'named', to: actors.target }, actors.target);
+  await domain.advance(3000);
+  await domain.expectConverged();
+  for (const node of 'abc') t.is((await messagesOf(domain, domain.node(node).actors.source)).length, 5);
+  t.deepEqual((await messagesOf(domain, actors.target)).slice(1).sort(), ['group', 'member', 'named', 'reply']);
+  t.deepEqual(got, ['remote']);
+  t.notRegex(domain.log.join('\n'), /differ/);
+});
+
+test('a durable group tells only when it cannot lose the cause', async (t) => {
+  const got: string[] = [];
+  const domain = await started(t, {
+    nodes: ['a'],
+    groups: { directory: 'data' },
+    spawn(system) {
+      const to = spawnStateless(system, (message: string) => void got.push(message), 'listener');
+      const act = (say: string, ctx: Ctx) => (say === 'start' ? ctx.after(1000, 'due') : ctx.send(to, say));
+      return recorder(system, 'group', act, { durable: true, onView: (_got, _view, ctx) => ctx.send(to, 'view') });
+    },
+  });
+  dispatch(domain.node('a').actors, 'start');
+  await domain.advance(500);
+  const release = domain.disk('a').holdSyncs();
+  await domain.advance(1000);
+  domain.losePower();
+  release();
+  domain.start('a');
+  await domain.advance(5000);
+  t.deepEqual(got, ['view', 'view', 'due']);
+});
+
+test('a log in which a new call has worked gets a format that release 0.3.0 refuses', async (t) => {
+  const calls: Record<string, (ctx: Ctx) => void> = {
+    once: (ctx) => ctx.after(1e6, 'tick', { name: 'beat' }),
+    every: (ctx) => ctx.after(1e6, 'tick', { name: 'beat', every: 1000 }),
+    send: (ctx) => ctx.send(ctx.sender, 1),
+  };
+  const domain = await started(t, {
+    groups: { directory: 'data' },
+    spawn: (system) =>
+      Object.entries(calls).map(([name, call]) => recorder(system, name, (_, ctx) => call(ctx), { durable: true })),
+  });
+  for (const group of domain.node('a').actors) await domain.until(multicast(group, 'go').durable);
+  await domain.advance(100);
+  domain.losePower();
+  for (const node of 'abc') {
+    const disk = domain.disk(node);
+    const heads = disk.files().flatMap((file) => decodeHead(file, Buffer.from(disk.read(file))) ?? []);
+    const formats = heads.filter(({ kind }) => kind === 'log').map(({ group, format }) => `${group} ${format}`);
+    t.deepEqual(formats.sort(), ['every 4', 'once 3', 'send 4']);
+  }
 });

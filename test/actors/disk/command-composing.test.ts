@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
+import { Nobody, spawnStateless } from 'nact';
 import { groupRef, memoryHub, multicast } from '../../../actors/index.js';
 import { run } from '../../harness/commands.js';
 import { cli, openStage, stageOf } from '../../harness/stage.js';
@@ -110,4 +111,15 @@ test('a send that a marker lists and the module cannot make is not shown', async
   writeFileSync(module, 'export default (texts, note, ctx) => (ctx.after(1e9, note), texts);');
   const { lines } = await printed(folder, '--group', 'desk', '--module', module);
   t.deepEqual(pendingIn(lines), ['null: one', 'null: two']);
+});
+
+test('a send to a single actor is neither pending nor unknown', async (t) => {
+  const { folder } = stageOf(t);
+  const node = system(t, memoryHub(), 'a', { directory: folder });
+  const desk = spawnDesk(node, 'desk');
+  for (const to of [spawnStateless(node, () => {}, 'clerk'), new Nobody()])
+    await multicast(desk, { text: 'told', to }).durable;
+  const { lines } = await printed(folder, '--group', 'desk', ...withFunction);
+  t.like(lines, [{ event: 'state', value: ['told', 'told'] }]);
+  t.is(lines.length, 1);
 });
