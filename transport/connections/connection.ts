@@ -200,10 +200,7 @@ export class Connection {
   finish(): void {
     const { socket } = this;
     this.#stop();
-    if (this.events.message === undefined) {
-      socket.end(() => socket.destroy());
-      return;
-    }
+    if (this.events.message === undefined) return void socket.end(() => socket.destroy());
     // what still comes is read and dropped
     socket.end();
     const linger = afterAwake(lingerMillisMax, () => socket.destroy());

@@ -87,9 +87,7 @@ export class HandshakeReader implements Handshake {
   push(chunk: Uint8Array): HandshakeMessage {
     this.#bytes = Buffer.concat([this.#bytes, chunk]);
     const bytes = this.#bytes;
-    for (let i = 0; i < Math.min(magicBytes, bytes.length); i++) {
-      if (bytes[i] !== this.magic[i]) return bad('it does not speak this protocol', true);
-    }
+    if (this.magic.some((byte, i) => (bytes[i] ?? byte) !== byte)) return bad('it does not speak this protocol', true);
     if (bytes.length < handshakeFixedBytes) return { kind: 'more' };
     const theirs = bytes.readUInt8(magicBytes);
     if (theirs === encryptedVersion) return bad('it has a key, and this node has none');

@@ -84,7 +84,6 @@ export class KeyPair implements Cipher {
     this.publicKey = told.toString('base64url');
   }
 
-  /** Encrypts a group key for the node with this public key. Two keys need two contexts. Null if the public key is not valid. */
   give(to: string, context: string, key: Uint8Array): Uint8Array | null {
     const shared = this.#keyFor(to, context);
     if (shared === null) return null;
@@ -93,10 +92,6 @@ export class KeyPair implements Cipher {
     return given;
   }
 
-  /**
-   * Decrypts what {@link give} has encrypted. Null if another node encrypted it, or if it was encrypted for another
-   * context.
-   */
   take(from: string, context: string, given: Uint8Array): Uint8Array | null {
     const shared = this.#keyFor(from, context);
     if (shared === null || given.length !== givenBytes) return null;
@@ -108,7 +103,6 @@ export class KeyPair implements Cipher {
     return domainKey(groupKey).derive(renewals === 0 ? 'payload' : `payload ${renewals}`, Buffer.from(publicKey));
   }
 
-  /** Forgets the secrets that it shares with all nodes but these. */
   keepOnly(publicKeys: ReadonlySet<string>): void {
     for (const each of this.#shared.keys()) if (!publicKeys.has(each)) this.#shared.delete(each);
   }

@@ -148,8 +148,7 @@ export class Mesh {
     const { peer, connection, target } = attempt;
     if (peer.link !== null) {
       this.targets.noteSuccess(target);
-      this.abandon(attempt);
-      return;
+      return this.abandon(attempt);
     }
     attempt.isHeld = peer.arriving.size > 0 && (attempt.peerHas || this.self > peer.address);
     if (attempt.isHeld) return;

@@ -29,8 +29,7 @@ export function nextTime(agenda: EventQueue): number {
 }
 
 /** Removes the next event from the queue, and returns it. */
-export function takeNext(agenda: EventQueue): ScheduledEvent | undefined {
-  const { heap } = agenda;
+export function takeNext({ heap }: EventQueue): ScheduledEvent | undefined {
   const first = heap[0];
   if (first !== undefined) removeFromHeap(heap, first);
   return first;
