@@ -2,8 +2,7 @@
 import { addSection, finish } from '../links/outbox.js';
 import type { Node } from '../state/node.js';
 import { Section } from '../wire/packet.js';
-import { componentMessage } from '../wire/component-messages.js';
-import type { ComponentMessage } from '../wire/component-messages.js';
+import { componentMessage, type ComponentMessage } from '../wire/component-messages.js';
 import { encode } from '../wire/schema.js';
 
 /** Sends a message to all, in a packet of its own: nodes without a core in this component have to read it. */

@@ -8,14 +8,12 @@
 import type { Effect } from '../events.js';
 import { deliverRest } from '../group/delivery.js';
 import { endGroup } from '../group/leaving.js';
-import type { Incarnation } from '../ids.js';
-import { incarnationOf } from '../ids.js';
+import { type Incarnation, incarnationOf } from '../ids.js';
 import { leaveGroup } from '../membership/membership.js';
 import { endAllAsks } from '../requests/answers.js';
 import type { Closing, Component } from '../state/partition.js';
 import type { Group } from '../state/group.js';
-import { log } from '../state/node.js';
-import type { Node } from '../state/node.js';
+import { log, type Node } from '../state/node.js';
 import { Stage } from '../wire/component-messages.js';
 import { partitionableGroups, moveAsks, noteSplitOff } from './moving.js';
 import { tellComponent } from './announcements.js';

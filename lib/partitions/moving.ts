@@ -7,8 +7,7 @@ import { carryOut } from '../node/outputs.js';
 import { retire } from '../node/serving.js';
 import { addRequest, type OpenRequest, removeRequest, takeBack } from '../state/asks.js';
 import type { Group } from '../state/group.js';
-import { trace } from '../state/node.js';
-import type { Node } from '../state/node.js';
+import { type Node, trace } from '../state/node.js';
 import { must } from '../assert.js';
 import type { Component } from '../state/partition.js';
 

@@ -9,9 +9,7 @@ import type { NodeEvent } from '../events.js';
 import type { Millis } from '../ids.js';
 import { noteDomain } from '../membership/meeting.js';
 import { controlMessage } from '../membership/membership.js';
-
 import { isInGroup, nodeByIncarnation } from '../membership/configuration.js';
-
 import { step } from '../node/node.js';
 import type { Component } from '../state/partition.js';
 import type { Node } from '../state/node.js';
