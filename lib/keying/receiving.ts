@@ -26,10 +26,8 @@ export function unlessMalformed({ counts }: Keying, take: () => void): void {
 export function receive(keying: Keying, { by, bytes, from }: ReceivedPacket, now: Millis): void {
   const whole = takeApart(bytes);
   const { header, head, parts } = whole;
-  if (parts.every(({ purpose }) => purpose === 'plain')) {
-    keying.effects.push({ kind: 'take', by, bytes, from });
-    return;
-  }
+  if (parts.every(({ purpose }) => purpose === 'plain'))
+    return void keying.effects.push({ kind: 'take', by, bytes, from });
   hearAll(keying, whole, now);
   const opened: Uint8Array[] = [];
   for (const { purpose, bytes: part } of parts) {

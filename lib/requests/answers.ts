@@ -105,8 +105,7 @@ function receiveRefusal(
   if (!again) {
     ask.contact = null;
     // the group may have the request from an earlier contact
-    endAsk(node, ask, ask.mayBeIn ? 'failed' : 'refused', why);
-    return;
+    return endAsk(node, ask, ask.mayBeIn ? 'failed' : 'refused', why);
   }
   // the contact refuses the later requests, too
   for (const each of node.asks.queues.get(ask.group) ?? []) {

@@ -26,15 +26,8 @@ export function postBatch(
     const number = message.number + start;
     const first = start === 0 ? message : { ...message, number, previous: number - 1 };
     const payload = lengths.length === 1 ? last : concat(payloads.slice(start, end - 1), last);
-    if (
-      !postP2pMessage(
-        node,
-        to,
-        isFormer ? first : { kind: 'batches', batches: [{ first, wantsOne, lengths }] },
-        payload,
-      )
-    )
-      return false;
+    const posted: LinkMessage = isFormer ? first : { kind: 'batches', batches: [{ first, wantsOne, lengths }] };
+    if (!postP2pMessage(node, to, posted, payload)) return false;
   }
   return true;
 }

@@ -35,12 +35,8 @@ export function takeBatch(node: Node, from: NodeId, first: CallMessage, payloads
   if (!group?.current || group.ended || group.leaving !== 'no' || group.replica.kind !== 'present') {
     // a member that waits for its state sends nothing before it has the state
     const why = 'its contact is no member, or not yet';
-    return void sendBatch(
-      node,
-      from,
-      { kind: 'refused', number, why, again: true },
-      payloads.map(() => nothing),
-    );
+    const empty = payloads.map(() => nothing);
+    return void sendBatch(node, from, { kind: 'refused', number, why, again: true }, empty);
   }
   const head = {
     number,
@@ -54,12 +50,7 @@ export function takeBatch(node: Node, from: NodeId, first: CallMessage, payloads
   };
   payloads.forEach((payload, i) => {
     const request = headAfter(head, i);
-    group.items.push({
-      kind: 'request',
-      request,
-      previous: i > 0 ? number + i - 1 : previous,
-      payload,
-    });
+    group.items.push({ kind: 'request', request, previous: i > 0 ? number + i - 1 : previous, payload });
   });
   node.dirty.add(group);
 }
@@ -111,17 +102,16 @@ export function serve(node: Node, group: Group, item: Deliveries): void {
 
 /** The actor replies to delivered requests. Only its first reply to each counts. */
 export function takeReplies(node: Node, group: Group, event: NodeEvent & { kind: 'reply' }): void {
-  const { request, isSpare } = event;
+  const { request, isSpare, payloads } = event;
   const { client, number } = request;
   const served = group.served.get(client);
-  const answered = event.payloads.findIndex((_, i) => (replyIn(served, number + i) ?? 'open') !== 'open');
+  const answered = payloads.findIndex((_, i) => (replyIn(served, number + i) ?? 'open') !== 'open');
   if (answered >= 0) {
-    if (event.payloads.length === 1) return;
-    for (const [i, payload] of event.payloads.entries())
+    if (payloads.length === 1) return;
+    for (const [i, payload] of payloads.entries())
       takeReplies(node, group, { ...event, request: { client, number: number + i }, payloads: [payload] });
     return;
   }
-  const { payloads } = event;
   payloads.forEach((reply, i) => {
     if (served && replyIn(served, number + i) === 'open') keepReply(group, served, number + i, reply);
     if (node.options.trace) trace(node, { e: 'answered', g: group.name, r: `${client}:${number + i}` });

@@ -35,13 +35,10 @@ function formatProperty(report: Report, property: (typeof properties)[number]): 
   return `${property.padEnd(14)}${String(held).padStart(10)}  ${verdict}`;
 }
 
-function formatContaminations(report: Report): string[] {
-  const { contaminated } = report;
+function formatContaminations({ contaminated }: Report): string[] {
   if (contaminated.length === 0) return [];
-  const lines = [
-    '',
-    `${contaminated.length} deliveries in another place, by processes that did not go on (no violation):`,
-  ];
+  const title = `${contaminated.length} deliveries in another place, by processes that did not go on (no violation):`;
+  const lines = ['', title];
   for (const { process, group, view, id, position, instead } of contaminated.slice(0, contaminationsMax)) {
     const others = instead === null ? 'which has another place' : `where others have ${instead}`;
     lines.push(`  ${process} in view ${view} of ${group}: ${id} at position ${position}, ${others}`);

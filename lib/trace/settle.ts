@@ -6,7 +6,7 @@
  * - where positions start anew
  * - the places of multicasts in their senders' streams
  */
-import { listsBy } from '../lists.js';
+import { listsBy, zeros } from '../lists.js';
 import type { History, TracedMembership, GroupLineage, Of, Stay, TracedView } from './history.js';
 import { classesMax, classOf, domainGroup, isCausal, only } from './history.js';
 import { afterEnd } from './properties/leaving.js';
@@ -106,11 +106,10 @@ function untilOf(stay: Stay): Stay['until'] {
 /**
  * Puts the multicasts that a stay transmitted into the order of sending, and numbers them by class and by causality.
  */
-function numberTransmitted(stay: Stay): void {
-  const { transmitted } = stay;
+function numberTransmitted({ transmitted }: Stay): void {
   if (transmitted.length === 0) return;
   transmitted.sort((a, b) => a.sendAt - b.sendAt);
-  const places = new Array<number>(classesMax).fill(0);
+  const places = zeros(classesMax);
   let cause = 0;
   for (const multicast of transmitted) {
     const kind = classOf(multicast);

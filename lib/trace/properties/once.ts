@@ -13,6 +13,8 @@ import { holds, originsOf } from '../origins.js';
 import { entryOf } from '../../lists.js';
 import { nameOf } from '../../ids.js';
 
+type Servings = readonly TracedDelivery[];
+
 /**
  * ONCE: a member applies a request at most once, counting the members from which it has its state. All members agree
  * which delivery is a repetition. A request that ended well was applied. If it was uniform, as all requests through a
@@ -33,7 +35,7 @@ export function once(found: Finding, history: History): void {
   }
 }
 
-function checkAgreement(found: Finding, servings: readonly TracedDelivery[]): void {
+function checkAgreement(found: Finding, servings: Servings): void {
   const first = new Map<string, TracedDelivery>();
   for (const serving of servings) {
     const { record } = serving;
@@ -49,12 +51,7 @@ function isApplied({ record }: TracedDelivery): boolean {
   return record.repeated !== true;
 }
 
-function checkApplications(
-  found: Finding,
-  history: History,
-  request: string,
-  servings: readonly TracedDelivery[],
-): void {
+function checkApplications(found: Finding, history: History, request: string, servings: Servings): void {
   const applied = new Map<TracedMembership, TracedDelivery>();
   for (const serving of servings) {
     const { membership } = serving.stay;
@@ -102,7 +99,7 @@ function isFromCopy(history: History, group: TracedGroup, request: string): bool
 }
 
 /** True if a member has applied the request, or has a state that contains it. Also true if the traces do not tell. */
-function has(history: History, membership: TracedMembership, applied: readonly TracedDelivery[]): boolean {
+function has(history: History, membership: TracedMembership, applied: Servings): boolean {
   const origins = originsOf(history, membership);
   if (applied.some((one) => one.stay.membership === membership || origins.some((origin) => holds(origin, one))))
     return true;

@@ -38,10 +38,8 @@ function checkOrderOfTransmission(found: Finding, transmitted: readonly Multicas
 
 function tellDisorder(found: Finding, stay: Stay, delivery: Of<'deliver'>, late: Multicast, expected: number): void {
   if (omits(found)) return;
-  if (late.place < expected) {
-    violate(found, `${delivery.p} delivers ${late.id} after a later one of its sender and class`, delivery);
-    return;
-  }
+  if (late.place < expected)
+    return violate(found, `${delivery.p} delivers ${late.id} after a later one of its sender and class`, delivery);
   const kind = classOf(late);
   const gap = late.stay?.transmitted.find((other) => other.place === expected && classOf(other) === kind);
   const sentence = `${delivery.p} delivers ${late.id} in view ${stay.view.id} without ${gap?.id ?? 'the one'} before it`;
