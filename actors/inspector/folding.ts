@@ -23,10 +23,8 @@ export function foldWaits(waits: readonly MemberWaits[], looked: string | null, 
   return [...alike.values()].flatMap((all) => {
     const [first] = all;
     if (!first || all.length === 1) return all;
-    const causes = listsBy(
-      all.flatMap(({ waiting }) => waiting),
-      ({ what }) => what,
-    );
+    const seen = all.flatMap(({ waiting }) => waiting);
+    const causes = listsBy(seen, ({ what }) => what);
     const waiting = Array.from(causes, ([what, same]): WaitSeen => {
       const millis = same.reduce((most, each) => Math.max(most, each.millis), 0);
       return { what, who: [...new Set(same.flatMap(({ who }) => who))].sort(), millis };

@@ -102,10 +102,8 @@ export class Readings {
       refusedConnections: risen('connectionsRefused'),
       deadLetters: risen('deadLetters'),
     });
-    this.#put(
-      { ...domain, 'network.io.direction': 'transmit' },
-      { packets: risen('packetsOut'), io: risen('bytesOut') },
-    );
+    const sent = { packets: risen('packetsOut'), io: risen('bytesOut') };
+    this.#put({ ...domain, 'network.io.direction': 'transmit' }, sent);
     this.#put({ ...domain, 'network.io.direction': 'receive' }, { packets: risen('packetsIn') });
     this.#put({ ...domain, 'nact_groups.reason': 'malformed' }, { droppedPackets: risen('droppedMalformed') });
     this.#put({ ...domain, 'nact_groups.reason': 'foreign' }, { droppedPackets: risen('droppedForeign') });

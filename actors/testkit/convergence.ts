@@ -160,10 +160,8 @@ export function stopped(hosts: readonly Host[]): { group: string; node: string; 
 /** The members of each group, apart from lost shards. */
 export function membersByGroup(hosts: readonly Host[]): Map<string, LocalMember[]> {
   const all = hosts.flatMap(({ members }) => [...members.values()]);
-  return listsBy(
-    all.filter(({ host, group }) => !lossOf(host, group)),
-    ({ group }) => group,
-  );
+  const kept = all.filter(({ host, group }) => !lossOf(host, group));
+  return listsBy(kept, ({ group }) => group);
 }
 
 /** What the replicas of a group at rest hold, by node, if that differs: their states, or their timers, sends and counters. */

@@ -78,10 +78,8 @@ export class SimulatedDisk implements TestDisk {
   }
 
   get usedBytes(): number {
-    return [...this.tree.entries.values()].reduce(
-      (sum, entry) => sum + (entry === 'directory' ? 0 : entry.usedBytes),
-      0,
-    );
+    const entries = [...this.tree.entries.values()];
+    return entries.reduce((sum, entry) => sum + (entry === 'directory' ? 0 : entry.usedBytes), 0);
   }
 
   holdSyncs(): () => void {

@@ -85,15 +85,8 @@ let systems = 0;
  * await domain.expectConverged();
  */
 export async function testDomain<Actors>(options: TestDomainOptions<Actors>): Promise<TestDomain<Actors>> {
-  const fault = optionsFault('testDomain', options, [
-    'nodes',
-    'spawn',
-    'seed',
-    'network',
-    'groups',
-    'machine',
-    'metadata',
-  ]);
+  const known = ['nodes', 'spawn', 'seed', 'network', 'groups', 'machine', 'metadata'];
+  const fault = optionsFault('testDomain', options, known);
   if (fault !== null) throw new Misused(fault);
   if (typeof options.spawn !== 'function') {
     throw new Misused(`spawn must be a function that spawns a node's actors, not ${typeof options.spawn}`);
@@ -224,11 +217,8 @@ export class TestDomain<Actors> {
   #find(node: string | TestNode<Actors>): LivingNode<Actors> {
     const name = nameOf(node);
     const found = this.#living.get(name);
-    if (!found)
-      throw new Misused(
-        `there is no running node '${name}'; there are ${[...this.#living.keys()].join(', ') || 'none'}`,
-      );
-    return found;
+    if (found) return found;
+    throw new Misused(`there is no running node '${name}'; there are ${[...this.#living.keys()].join(', ') || 'none'}`);
   }
 
   /** Starts a node: a new one, or one that crashed or left. Resolves when it is in the domain. */
@@ -464,10 +454,8 @@ export class TestDomain<Actors> {
     for (const { name, process } of this.#living.values()) if (process.paused) return `${name} is paused`;
     const what = missing(this.#hosts);
     const { sides } = this.#simulation;
-    return (
-      what ??
-      (sides.length > 0 ? `the network is partitioned: ${sides.map((side) => side.join(' ')).join(' | ')}` : undefined)
-    );
+    if (what !== undefined || sides.length === 0) return what;
+    return `the network is partitioned: ${sides.map((side) => side.join(' ')).join(' | ')}`;
   }
 
   /**

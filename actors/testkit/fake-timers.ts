@@ -12,10 +12,8 @@ export function checkFakeTimers(): Promise<void> | undefined {
   return new Promise((resolve, reject) => {
     const remedy =
       "use real timers, or jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick', 'queueMicrotask'] })";
-    const timer = setTimeout(
-      () => reject(new Misused(`fake timers keep all actors from running: ${remedy}`)),
-      patienceMs,
-    );
+    const giveUp = (): void => reject(new Misused(`fake timers keep all actors from running: ${remedy}`));
+    const timer = setTimeout(giveUp, patienceMs);
     globalThis.setImmediate(() => {
       clearTimeout(timer);
       resolve();

@@ -59,12 +59,10 @@ export function testObject<State, Methods extends object, Event>(
 ): TestObject<State, Methods, Event> {
   checkOptions('testObject', options, ['key', 'initialState', 'timeLimit', 'stateBytesMax']);
   const { key = 'test' } = options;
-  const [ref, refs, sends, events] = [
-    new TestRef(key),
-    [] as unknown[],
-    [] as { to: unknown; message: unknown }[],
-    [] as Event[],
-  ];
+  const ref = new TestRef(key);
+  const refs: unknown[] = [];
+  const sends: { to: unknown; message: unknown }[] = [];
+  const events: Event[] = [];
   let [now, ids, queue] = [0, 0, Promise.resolve<unknown>(undefined)];
   // a ref or a target is stored as its place in `refs`
   const placeOf = (each: unknown): number => (refs.includes(each) ? refs.indexOf(each) : refs.push(each) - 1);
@@ -73,10 +71,8 @@ export function testObject<State, Methods extends object, Event>(
   // the time limit goes by the real clock
   const after = (millis: number, run: () => void) =>
     clearTimeout.bind(undefined, setTimeout(run, Math.min(millis, 2 ** 31 - 1)));
-  const kind = new Kind(
-    { codec, messageBytesMax: Infinity, now: () => now, elapsed: () => now, after },
-    'objects',
-  ).load(definition, options);
+  const site = { codec, messageBytesMax: Infinity, now: () => now, elapsed: () => now, after };
+  const kind = new Kind(site, 'objects').load(definition, options);
   const runner: Runner = {
     kind,
     version: definition.version ?? 0,

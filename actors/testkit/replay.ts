@@ -238,12 +238,8 @@ function viewOf(names: readonly string[], rank: number): View {
   });
 }
 
-const silent = Object.fromEntries(
-  ['trace', 'debug', 'info', 'warn', 'error', 'critical', 'event', 'exception', 'metric'].map((name) => [
-    name,
-    () => undefined,
-  ]),
-) as unknown as Logger;
+const logMethods = ['trace', 'debug', 'info', 'warn', 'error', 'critical', 'event', 'exception', 'metric'];
+const silent = Object.fromEntries(logMethods.map((name) => [name, () => undefined])) as unknown as Logger;
 
 function contextOf(view: View, from: string, index: number, position: number, time: number): Context<unknown> {
   const nobody = new Nobody() as Ref<unknown>;

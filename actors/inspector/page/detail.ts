@@ -10,17 +10,14 @@ import { spellTime } from './layout.js';
 export function detailOf(history: PageHistory, multicast: DrawnMulticast, isTrace: boolean): HTMLElement {
   const { id, strength, view, failed } = multicast;
   const where = view === null ? 'not sent in a view yet' : `sent in view ${view}`;
+  const region = { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': 'Members that have it' };
   return el(
     'div',
     { class: 'card' },
     el('h3', {}, id),
     el('p', {}, `${strength}, by ${nameOf(multicast.sender)}, ${where}. ${placeOf(multicast)}`),
     el('p', { class: failed === null ? '' : 'bad' }, stateOf(history, multicast)),
-    el(
-      'div',
-      { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': 'Members that have it' },
-      tableOf(history, multicast, isTrace),
-    ),
+    el('div', region, tableOf(history, multicast, isTrace)),
   );
 }
 
@@ -43,11 +40,10 @@ function stateOf(history: PageHistory, multicast: DrawnMulticast): string {
 }
 
 function tableOf(history: PageHistory, multicast: DrawnMulticast, isTrace: boolean): HTMLElement {
-  const { sender, delivered, received } = multicast;
+  const { sender, delivered, received, began } = multicast;
   const view = history.viewOf(multicast);
   const ids = [...new Set([...(view?.members ?? [sender]), ...delivered.keys(), ...received.keys()])];
-  const from = multicast.began;
-  const after = (t: number | undefined): string => (t === undefined ? '' : `+${spellTime(t - from)}`);
+  const after = (t: number | undefined): string => (t === undefined ? '' : `+${spellTime(t - began)}`);
   const head = ['Member', 'Has it', 'Delivered', 'Position'].map((text) => el('th', { scope: 'col' }, text));
   const rows = ids.map((id) => {
     const delivery = delivered.get(id);

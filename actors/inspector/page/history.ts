@@ -146,8 +146,7 @@ export class PageHistory {
 
   /** The groups with any events, those with the most multicasts first. */
   groups(): string[] {
-    const counts = new Map<string, number>();
-    for (const name of this.views.keys()) counts.set(name, 0);
+    const counts = new Map(Array.from(this.views.keys(), (name) => [name, 0]));
     for (const { group } of this.multicasts.values()) counts.set(group, (counts.get(group) ?? 0) + 1);
     counts.delete(domainGroup);
     return [...counts].sort(([a, n], [b, m]) => m - n || (a < b ? -1 : 1)).map(([name]) => name);

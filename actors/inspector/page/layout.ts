@@ -180,8 +180,7 @@ export class Diagram<Size extends Pick<Canvas, 'length' | 'breadth'> = Canvas> {
     const { history, frame } = this;
     const within: (DrawCandidate & { readonly multicast: DrawnMulticast })[] = [];
     for (const multicast of history.multicasts.values()) {
-      const { id, group, sender } = multicast;
-      const began = multicast.began;
+      const { id, group, sender, began } = multicast;
       if (group !== frame.group || !this.#places.has(sender) || began > frame.to) continue;
       if (began < frame.from && multicast.lastArrival < frame.from) continue;
       within.push({ id, sender, u: this.#scale(began), multicast });

@@ -137,13 +137,8 @@ function viewRows(group: GroupSeen | undefined): HTMLElement[] {
 
 function viewRow(when: string, name: Node, view: Pick<DrawnView, 'members' | 'cause' | 'isPrimary'>): HTMLElement {
   const side = view.isPrimary ? [] : [el('span', { class: 'warn' }, ' (side without a quorum)')];
-  return item(
-    when,
-    name,
-    ` ${view.members.map(nameOf).join(' ')} `,
-    el('span', { class: 'soft' }, view.cause),
-    ...side,
-  );
+  const cause = el('span', { class: 'soft' }, view.cause);
+  return item(when, name, ` ${view.members.map(nameOf).join(' ')} `, cause, ...side);
 }
 
 /** An item of a list, with a label in its margin. */
