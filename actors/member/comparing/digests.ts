@@ -85,12 +85,8 @@ function submit(member: LocalMember, view: ViewInfo, position: number, digest: s
     sendInternal(member, kindDigest, encode([position, digest], noRefs), false);
   } catch (error) {
     if (!(error instanceof GroupFull)) throw error;
-    noteOf(
-      member,
-      'warn',
-      'digests',
-      `the digest of '${member.group}' at position ${position} is not sent: ${error.message}`,
-    );
+    const what = `the digest of '${member.group}' at position ${position} is not sent: ${error.message}`;
+    noteOf(member, 'warn', 'digests', what);
   }
 }
 
@@ -121,15 +117,10 @@ function digestOfState(member: LocalMember, digests: Digests): string {
 /** Writes a digest to the trace, so that a reader of the traces can compare the replicas. */
 export function traceDigest(member: LocalMember, view: ViewInfo, position: number, h: string): void {
   const { trace } = member.host.incarnation;
-  trace?.record({
-    e: 'hash',
-    g: member.group,
-    ...(member.merging && { dom: view.domain }),
-    v: String(view.id),
-    pos: position,
-    h,
-  });
-  trace?.flush();
+  if (!trace) return;
+  const component = member.merging && { dom: view.domain };
+  trace.record({ e: 'hash', g: member.group, ...component, v: String(view.id), pos: position, h });
+  trace.flush();
 }
 
 /**

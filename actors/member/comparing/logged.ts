@@ -56,12 +56,8 @@ function sampleOf(member: LocalMember): Print[] {
   // `onView` may have changed the state since that position
   if (position === comparing.sampledAt || position === viewInfo?.position || isOpaque(member)) return prints;
   try {
-    allowance.draw(
-      member.host,
-      printsOf(comparedIn(member), hintsOf(member, comparing.sampledAt)),
-      prints,
-      [300, 2000],
-    );
+    const changed = printsOf(comparedIn(member), hintsOf(member, comparing.sampledAt));
+    allowance.draw(member.host, changed, prints, [300, 2000]);
   } catch {
     // a getter or the user's digest has thrown, which other checks report
   }

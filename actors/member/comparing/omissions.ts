@@ -121,12 +121,8 @@ export function tellVerdicts(member: LocalMember): void {
   } catch (error) {
     if (!(error instanceof GroupFull)) throw error;
     // the next delivery makes another attempt
-    noteOf(
-      member,
-      'warn',
-      'verdicts',
-      `'${group}' cannot tell the other members yet what it left out: ${error.message}`,
-    );
+    const what = `'${group}' cannot tell the other members yet what it left out: ${error.message}`;
+    noteOf(member, 'warn', 'verdicts', what);
     return;
   }
   omissions.isTelling = true;
@@ -204,17 +200,10 @@ function isYetToCome({ membership }: LocalMember, id: string, view: number): boo
  */
 export function endVerdictsOf(member: LocalMember, view: ViewInfo): void {
   const { viewInfo, comparing } = member.membership;
+  const { since } = comparing;
   // a joiner whose transfer began anew has missed the polls that wait for it, and they would hold up the sends for ever
-  if (
-    !viewInfo &&
-    member.settings.kind === 'replicated' &&
-    (view.members[view.rank]?.joined ?? view.id) < comparing.since
-  )
-    omissionsOf(member.membership).toTell.set(allEarlier, {
-      view: comparing.since,
-      verdict: 'not there',
-      isFifo: false,
-    });
+  if (!viewInfo && member.settings.kind === 'replicated' && (view.members[view.rank]?.joined ?? view.id) < since)
+    omissionsOf(member.membership).toTell.set(allEarlier, { view: since, verdict: 'not there', isFifo: false });
   const { omissions } = comparing;
   if (!omissions) return;
   const { polls, awaited, toTell } = omissions;

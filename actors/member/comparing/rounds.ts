@@ -180,10 +180,8 @@ class Leader {
     for (let step = 0; this.#reports.size < peers.length && step < stepsMax && !this.#isOver; yield)
       if (this.#reports.has(host.incarnation.id)) step++;
     if (this.#isOver) return;
-    const isDone = !peers
-      .slice(1)
-      .map((peer) => this.#compare(peer, plan))
-      .includes(false);
+    const compared = peers.slice(1).map((peer) => this.#compare(peer, plan));
+    const isDone = !compared.includes(false);
     const now = host.runtime.now();
     if (isWhole) this.#restUntil = now + Math.max(snapshotRest.millis, snapshotRest.factor * (now - began));
     if (isDone && isWhole) this.#suspect = undefined;
