@@ -146,13 +146,8 @@ function neverSent(
   const events: CarriedMulticast[] = [];
   for (const { number, payload, kind } of former.waiting.between(from, to)) {
     try {
-      events.push({
-        kind: 'multicast',
-        group,
-        message: number,
-        payload: renewed(member, payload, node),
-        ...ofClass(kind),
-      });
+      const bytes = renewed(member, payload, node);
+      events.push({ kind: 'multicast', group, message: number, payload: bytes, ...ofClass(kind) });
     } catch (error) {
       const why = `it cannot be sent in another life: ${String(error)}`;
       log.error(`multicast ${number} of '${group}' is dropped: ${why}`);
@@ -174,14 +169,8 @@ function behindPlaceholder(
   events: readonly NodeEvent[],
 ): NodeEvent[] {
   const { group } = member;
-  const place: CarriedMulticast = {
-    kind: 'multicast',
-    group,
-    message: 0,
-    payload: new Uint8Array(0),
-    order: 'total',
-    uniform: false,
-  };
+  const payload = new Uint8Array(0);
+  const place: CarriedMulticast = { kind: 'multicast', group, message: 0, payload, order: 'total', uniform: false };
   const flushes = [...member.flushes.keys()].map((token) => ({ kind: 'flush', group, token }) as const);
   stopWaiting(member, merging);
   return moveAll(member, former, [place, ...events, ...flushes]);

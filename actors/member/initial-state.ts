@@ -15,11 +15,8 @@ const copiedBytesMax = 1024 * 1024;
  * Returns the state with which a bootstrapper or a plain member begins, or a promise of it. A replicated actor gets a
  * copy, because its function may change the state in place, and the user may pass the same object to another actor.
  */
-export function initialState({
-  behavior,
-  settings,
-  actor,
-}: Pick<LocalMember, 'behavior' | 'settings' | 'actor'>): unknown {
+export function initialState(member: Pick<LocalMember, 'behavior' | 'settings' | 'actor'>): unknown {
+  const { behavior, settings, actor } = member;
   const { initialStateFunc, initialState, immutable, snapshot } = behavior;
   const given = initialStateFunc ? initialStateFunc(actor.createContext(undefined)) : initialState;
   if (settings.kind === 'plain' || immutable === true) return given;

@@ -210,14 +210,10 @@ function closeJournal({ host: { disk }, group }: LocalMember): void {
 
 /** Ends the receipts of a group that has no member here any more, and keeps only their highest number. */
 function forgetOutbox({ host: { incarnation }, group, outbox }: LocalMember, why: string): void {
+  const { core, outboxes } = incarnation;
   // a core that still has the group still counts its multicasts
-  if (
-    !incarnation.core ||
-    coreOf(incarnation.core, group).groups.has(group) ||
-    incarnation.outboxes.get(group) !== outbox
-  )
-    return;
+  if (!core || coreOf(core, group).groups.has(group) || outboxes.get(group) !== outbox) return;
   failRest(outbox, why);
-  incarnation.outboxes.delete(group);
+  outboxes.delete(group);
   incarnation.lastLeft = Math.max(incarnation.lastLeft, outbox.last);
 }

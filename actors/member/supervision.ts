@@ -123,10 +123,7 @@ export async function resetMember(member: LocalMember): Promise<void> {
   const { view } = member.membership;
   const alone = member.settings.kind === 'plain' || (view ? view.members.length === 1 : member.membership.bootstrapper);
   // a durable actor that is alone gets the state from its log
-  if (!alone || member.isDurable) {
-    beginRejoin(member);
-    return;
-  }
+  if (!alone || member.isDurable) return beginRejoin(member);
   try {
     adoptVersion(member);
     const state = initialState(member);

@@ -15,13 +15,8 @@ const isMark = (key: string): boolean => key.startsWith('~');
 
 /** A mark that stands for all entries but the marks. The members of a component have the same. */
 function markOfAll(contents: MergedContents): string {
-  return `~${keyOf(
-    [...contents]
-      .filter(([key]) => !isMark(key))
-      .map(String)
-      .sort()
-      .join(),
-  )}`;
+  const entries = [...contents].filter(([key]) => !isMark(key));
+  return `~${keyOf(entries.map(String).sort().join())}`;
 }
 
 /** Raises an entry, and makes it the youngest. */

@@ -41,10 +41,7 @@ export function abandonComponent(member: LocalMember, merging: Merging): void {
   }
   if (!hasState || !me || view?.primary !== false) return;
   // the others may end at the same moment, and then none of them is the last
-  const others = view.members
-    .filter((one) => one !== me)
-    .map(({ name }) => name)
-    .join(', ');
+  const others = view.members.flatMap((one) => (one === me ? [] : [one.name])).join(', ');
   if (others !== '')
     return member.log.warn(
       `'${member.group}' ends here during a cut: this side's state is lost unless one of ${others} lives to merge it`,

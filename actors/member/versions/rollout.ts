@@ -125,27 +125,21 @@ export class Rollout {
       if (!viewInfo.members.every(({ id }) => this.#heard.get(id)?.rehearsed === target)) continue;
       if (trySending(replica, kindSwitch, [target, viewInfo.id])) this.#sent.set(viewInfo, attempt);
     }
-    return (
-      (isRehearsed || own.runs.length === 1) &&
-      [...own.uses, ...own.logs].every((version) => version === own.runs.at(-1))
-    );
+    const hasOnlyNewest = [...own.uses, ...own.logs].every((version) => version === own.runs.at(-1));
+    return (isRehearsed || own.runs.length === 1) && hasOnlyNewest;
   }
 
   #own(): Announcement {
     const { runs, waitsForWord = false } = this.subject;
     const replicas = this.subject.replicas().filter(isSettled);
+    const durable = this.subject.replicas().filter(({ isDurable }) => isDurable);
     // until its first log is whole, a restart would read an older one
     const logOf = ({ host, group }: LocalMember) =>
       host.disk?.journals.get(group)?.current?.version ?? runs.slice(0, 1);
     return {
       ...{ runs, waitsForWord, told: this.#told },
       uses: distinct(replicas.map(({ membership }) => membership.version)),
-      logs: distinct(
-        this.subject
-          .replicas()
-          .filter(({ isDurable }) => isDurable)
-          .flatMap(logOf),
-      ),
+      logs: distinct(durable.flatMap(logOf)),
       failure: replicas.flatMap(({ membership }) => membership.rehearsal?.failure ?? [])[0],
     };
   }
