@@ -96,10 +96,8 @@ export async function* readBatches(
     const usual = needed > batchBytes / 4 ? 0 : Math.min(batchBytes, Math.abs(synced - offset) + tailBytes);
     const wanted = Math.max(usual, needed + frameBytes);
     const room = guarded(path, () => Buffer.allocUnsafeSlow(Math.min(wanted, to - offset)));
-    const bytes = room.subarray(
-      0,
-      await file.read(room, offset).catch((error) => Promise.reject(failure(path, error))),
-    );
+    const length = await file.read(room, offset).catch((error) => Promise.reject(failure(path, error)));
+    const bytes = room.subarray(0, length);
     const batch = wholeRecords(bytes, salt, offset);
     const next = lengthAt(bytes, batch.bytes.length);
     if (batch.records.length > 0) yield batch;

@@ -134,10 +134,8 @@ export class Operator {
     const bytes = await session.call(encodeShown(request), wait).catch((error: unknown) => {
       if (!(error instanceof RequestFailed) || error.code !== 'uncertain') throw error;
       if (reads.has(request.action)) throw new RequestFailed('silent', error.message);
-      throw new RequestFailed(
-        'uncertain',
-        `${error.message}; it may have made the change, so look before you repeat it`,
-      );
+      const advice = 'it may have made the change, so look before you repeat it';
+      throw new RequestFailed('uncertain', `${error.message}; ${advice}`);
     });
     const answer = decodeShown(bytes) as AdminAnswer | null;
     // a later release may know more codes

@@ -163,9 +163,8 @@ function admit(sharding: Sharding, message: unknown): true {
   const { member, group } = shardFor(sharding, key);
   const shared = (member?.membership.state as ShardState | undefined)?.shared;
   if (shared === undefined || !sharding.settings.layer?.isFull?.(shared, key, given)) return true;
-  throw Object.assign(new GroupFull(group, 0, 0), {
-    message: `key '${labelOf(sharding, key)}' is full: try again later`,
-  });
+  const why = `key '${labelOf(sharding, key)}' is full: try again later`;
+  throw Object.assign(new GroupFull(group, 0, 0), { message: why });
 }
 
 function handleOf(sharding: Sharding): Omit<Sharded<unknown>, keyof GroupRef<never>> {

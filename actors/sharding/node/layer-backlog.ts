@@ -45,9 +45,8 @@ export function backlogOf(
           message: encodeValue([key, message()], host.refs),
         }),
         async settle(step) {
-          const [reply] = await ask(outside(keyedRef(host, group, key)), monitor.settling(id, step), {
-            replies: 'one',
-          });
+          const ref = keyedRef(host, group, key);
+          const [reply] = await ask(outside(ref), monitor.settling(id, step), { replies: 'one' });
           if (member.isDurable) await flush(outside(member.ref));
           return reply?.value === true ? 'done' : 'unknown';
         },

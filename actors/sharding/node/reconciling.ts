@@ -40,7 +40,8 @@ export class Reconciler {
 
   constructor(private readonly sharding: Sharding) {
     this.#logs = new ShardLogs(sharding);
-    const { stream, group } = sharding.placement;
+    const { placement } = sharding;
+    const { stream, group } = placement;
     eventsOf<Partial<Report> | undefined>(stream).subscribe({
       next: (event) => {
         const small = event.kind === 'delivery' ? event.message?.small : undefined;
@@ -48,9 +49,7 @@ export class Reconciler {
         this.wake();
       },
       complete: () =>
-        this.#end(
-          sharding.placement.phase.kind === 'gone' ? sharding.placement.phase.error : new NotAMember(group, stream.why),
-        ),
+        this.#end(placement.phase.kind === 'gone' ? placement.phase.error : new NotAMember(group, stream.why)),
     });
   }
 

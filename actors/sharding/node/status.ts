@@ -49,12 +49,9 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
 
 /** A lost shard keeps no process from being ready: its disk may belong to one that starts only after that. */
 function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']> {
-  const {
-    host,
-    settings: { name, isHost },
-  } = sharding;
+  const { name, isHost } = sharding.settings;
   const state = currentPlacement(sharding);
-  if (!state || (isHost && !state.hosts.has(host.incarnation.id)))
+  if (!state || (isHost && !state.hosts.has(sharding.host.incarnation.id)))
     return { awaited: [`'${name}': the placement does not know this node yet`], others: [] };
   const active = new Set(activeHosts(state));
   const wanted = Math.min(state.terms?.replicas ?? 0, active.size);

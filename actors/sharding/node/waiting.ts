@@ -51,9 +51,8 @@ function hasBegun(state: PlacementState | undefined): boolean {
  */
 export function handOver(sharding: Sharding): Promise<void> | undefined {
   const { host, shards } = sharding;
-  const calls = shards
-    .flatMap(({ group }) => host.routes.get(group) ?? [])
-    .map((route) => [route, route.begun] as const);
+  const routes = shards.flatMap(({ group }) => host.routes.get(group) ?? []);
+  const calls = routes.map((route) => [route, route.begun] as const);
   const since = (sharding.leavingSince ??= host.runtime.now());
   const isDone = (): boolean => {
     if (sharding.end || host.phase === 'leaving' || host.incarnation.core?.quorate === false) return true;
@@ -128,10 +127,8 @@ export async function giveUp(sharding: Sharding, number: number): Promise<void> 
   });
   const { status = 'starting', holders = [] } = shards[number] ?? {};
   const what = `shard ${number} of '${settings.name}'`;
-  if (status !== 'lost')
-    throw new InvalidOption(
-      `${what} is not lost: ${holders.length > 0 ? `it is on ${holders.join(', ')}` : 'it is starting'}`,
-    );
+  const where = holders.length > 0 ? `it is on ${holders.join(', ')}` : 'it is starting';
+  if (status !== 'lost') throw new InvalidOption(`${what} is not lost: ${where}`);
   if (nodes.length === 0) throw new InvalidOption(`no process could hold ${what}: start one first`);
   sharding.placement.log.error(`an operator gives up ${what}, with all its keys`);
   if (storedGroups(host).includes(shard.group)) await deleteGroup(host, shard.group);

@@ -56,6 +56,7 @@ export function tablesOf(state: PlacementState): SummaryTable[] {
   const all = shardsByStatus(state);
   const restless = shardStatuses.flatMap((status) => (status === 'ok' ? [] : all[status]));
   const statuses = shardStatuses.toReversed();
+  const holdersOf = (shard: number): string => spelled(state.slots[shard]?.holders);
   return [
     {
       title: 'Shards',
@@ -71,12 +72,7 @@ export function tablesOf(state: PlacementState): SummaryTable[] {
     {
       title: 'Busiest keys',
       columns: ['key', 'messages/s', 'shard', 'holders'],
-      rows: busyKeysOf(state).map(({ label, rate, shard }) => [
-        label,
-        rate,
-        shard,
-        spelled(state.slots[shard]?.holders),
-      ]),
+      rows: busyKeysOf(state).map(({ label, rate, shard }) => [label, rate, shard, holdersOf(shard)]),
     },
     hostTable(state),
   ];

@@ -90,10 +90,8 @@ export class KeyedCall implements KeyedContext<unknown> {
   get after(): KeyedContext<unknown>['after'] {
     return (millis, message, options) => {
       const { name = this.#state.lastTimer + 1, every } = checkedOptions(memberOfCall(this.#ctx), options);
-      this.#ctx.after(millis, [this.key, message, name], {
-        name: nameInShard(this.key, name),
-        ...(every && { every }),
-      });
+      const inShard = { name: nameInShard(this.key, name), ...(every && { every }) };
+      this.#ctx.after(millis, [this.key, message, name], inShard);
       if (typeof name === 'number') this.#state.lastTimer = name;
       (this.#timers ??= new Map()).set(name, true);
     };
