@@ -1,22 +1,17 @@
 /** This release opens each form in which release 0.4.0 stores objects, from a log and from a snapshot. */
-import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { survey } from '../../../../actors/cli/disk-survey.js';
-import { withFile } from '../../../../actors/disk/file-system.js';
 import { hostOf } from '../../../../actors/host/registry.js';
 import { explain, read } from '../../../../actors/index.js';
 import { callAs } from '../../../../actors/objects/index.js';
 import type { Shared } from '../../../../actors/objects/replica.js';
 import type { ShardState } from '../../../../actors/sharding/shard/state.js';
-import type { SimulatedDisk } from '../../../../actors/testkit/disk.js';
 import { type TestDomain, testDomain } from '../../../../actors/testkit/index.js';
-import { root, stageOf } from '../../../harness/stage.js';
 import { leftoversAt } from '../../../verification/objects/leftovers.js';
 import { askingAt } from '../../operating/asking.js';
-import { processOn } from '../folders.js';
 import { ann, dueMillis, type Files, packings, places, spawnForms } from './forms.js';
+import { startFrom, unpack } from './unpacking.js';
 
 /** The nodes start again at this time of the test kit's clock: after they were killed, and before the timers are due. */
 const restartMillis = 600_000;
@@ -32,28 +27,12 @@ interface Opened {
   readonly shared: () => Shared;
 }
 
-function unpack(t: ExecutionContext): string {
-  const { folder } = stageOf(t);
-  execFileSync('tar', ['-xzf', join(root, 'test/actors/disk/kept/forms-3.tar.gz')], { cwd: folder });
-  return folder;
-}
-
 async function open(t: ExecutionContext, place: (typeof places)[number]): Promise<Opened> {
-  const [folder, groups] = [unpack(t), { directory: 'forms' }];
+  const [folder, groups] = [unpack(t, 'forms-3'), { directory: 'forms' }];
   const domain = await testDomain({ nodes: [], groups, spawn: (system) => spawnForms(system, true) });
   t.teardown(() => domain.stop());
   await domain.advance(restartMillis);
-  // each test domain counts from 1, and no node may have the id of one that wrote the files
-  domain.simulation.incarnations = 100;
-  for (const node of ['a', 'b', 'c']) {
-    const disk = processOn(domain.disk(node) as SimulatedDisk);
-    for (const path of ['forms', `forms/${node}`]) disk.makeDirectory(disk.resolve(path));
-    for (const name of readdirSync(join(folder, 'forms', node))) {
-      const path = `forms/${node}/${name}`;
-      withFile(disk, disk.resolve(path), 'create', (file) => file.writeNow(readFileSync(join(folder, path)), 0));
-    }
-    domain.start(node);
-  }
+  startFrom(domain, folder, 'forms');
   await domain.expectConverged();
   const { system, actors } = domain.node('b');
   const files = actors[place];
@@ -68,7 +47,7 @@ async function open(t: ExecutionContext, place: (typeof places)[number]): Promis
 }
 
 test('one kind has its history in its logs, and the other in its snapshots', async (t) => {
-  const { logs, faults } = await survey(join(unpack(t), 'forms'));
+  const { logs, faults } = await survey(join(unpack(t, 'forms-3'), 'forms'));
   t.deepEqual(faults, []);
   // the snapshot of a joiner may hold the shard's first message
   const placeOf = ({ messages, position }: { messages: number; position: number }): string =>
