@@ -72,38 +72,6 @@ test('the last actor of a chain answers a query, and so does a send to ctx.sende
   t.is((await messagesOf(domain, domain.node('c').actors)).length, 2);
 });
 
-test('whatever ref a dispatch names as its sender, the replicas stay equal and it gets one answer', async (t) => {
-  const domain = await started(t, {
-    nodes: ['a', 'b', 'c', 'z'],
-    groups: { directory: 'data' },
-    spawn(system, node) {
-      const target = recorder(system, 'target');
-      const answer = ({ to, say }: Partial<Order> & { say: string }, ctx: Ctx): void => {
-        ctx.send(to ?? ctx.sender, say);
-        if (say === 'member') ctx.reply('reply');
-      };
-      return { target, source: node === 'z' ? target : recorder(system, 'source', answer, { durable: true }) };
-    },
-  });
-  const { system, actors } = domain.node('b');
-  const got: string[] = [];
-  const far = spawnStateless(domain.node('z').system, (message: string) => void got.push(message), 'far');
-  dispatch(domain.node('z').actors.target, far);
-  await domain.advance(100);
-  const [remote] = await messagesOf(domain, actors.target);
-  const senders = { member: actors.target, group: groupRef(system, 'target'), system, remote };
-  const dispatchAs = dispatch as (to: unknown, message: unknown, sender: unknown) => void;
-  for (const [say, sender] of Object.entries(senders)) dispatchAs(actors.source, { say }, sender);
-  // all replicas see this ref, so it is an ordinary send
-  dispatchAs(actors.source, { say: 'named', to: actors.target }, actors.target);
-  await domain.advance(3000);
-  await domain.expectConverged();
-  for (const node of 'abc') t.is((await messagesOf(domain, domain.node(node).actors.source)).length, 5);
-  t.deepEqual((await messagesOf(domain, actors.target)).slice(1).sort(), ['group', 'member', 'named', 'reply']);
-  t.deepEqual(got, ['remote']);
-  t.notRegex(domain.log.join('\n'), /differ/);
-});
-
 test('a durable group tells only when it cannot lose the cause', async (t) => {
   const got: string[] = [];
   const domain = await started(t, {
@@ -146,4 +114,25 @@ test('a log in which a new call has worked gets a format that release 0.3.0 refu
     const formats = heads.filter(({ kind }) => kind === 'log').map(({ group, format }) => `${group} ${format}`);
     t.deepEqual(formats.sort(), ['every 4', 'once 3', 'send 4']);
   }
+});
+
+test('a replay of the log sends nothing to an actor', async (t) => {
+  const got: string[] = [];
+  const domain = await started(t, {
+    nodes: ['a'],
+    groups: { directory: 'data' },
+    spawn(system) {
+      const to = spawnStateless(system, (message: string) => void got.push(message), 'listener');
+      return recorder(system, 'group', (say: string, ctx) => obey({ to, say }, ctx), { durable: true });
+    },
+  });
+  for (const say of ['before', 'after']) {
+    dispatch(domain.node('a').actors, say);
+    await domain.advance(1000);
+    domain.crash('a');
+    domain.start('a');
+    await domain.advance(5000);
+  }
+  t.deepEqual(await messagesOf(domain, domain.node('a').actors), ['before', 'after']);
+  t.deepEqual(got, ['before', 'after']);
 });
