@@ -78,7 +78,8 @@ export function prepare(mutant: Mutant | undefined): string {
   for (const part of ['lib', 'transport', 'actors', ...tests.map((name) => `test/${name}`)]) {
     cpSync(compiled(part), path.join(folder, part), { recursive: true, filter: isCode });
   }
-  writeFileSync(path.join(folder, 'package.json'), '{"type":"module"}\n');
+  // as in the repository: in a thread, a queue would not load its module ahead of the jobs
+  writeFileSync(path.join(folder, 'package.json'), '{"type":"module","ava":{"workerThreads":false}}\n');
   symlinkSync(path.join(dist, '../node_modules'), path.join(folder, 'node_modules'));
   try {
     if (mutant !== undefined) mutate(folder, mutant);
