@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 
 /** Lines of TypeScript. A folder may get lines from another, but the sum stays at most 105,000. */
-const budgets = { lib: 29_500, transport: 8_150, actors: 67_350 };
+const budgets = { lib: 29_370, transport: 8_090, actors: 67_540 };
 
 for (const [folder, budget] of Object.entries(budgets)) {
   const files = readdirSync(folder, { recursive: true }).filter((file) => /\.[cm]?ts$/.test(file));

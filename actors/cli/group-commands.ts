@@ -46,8 +46,10 @@ export async function listTools(context: CommandContext): Promise<void> {
   });
 }
 
+type Contents = { readonly holds: string; readonly [figure: string]: unknown };
+
 /** What a tool holds, as figures and in words. One tool that does not answer must not hide the others. */
-async function contentsOf({ ask }: CommandContext, kind: string, group: string) {
+async function contentsOf({ ask }: CommandContext, kind: string, group: string): Promise<Contents> {
   try {
     if (kind === 'map') {
       const { name, entries, bytes } = await ask(group, 'map.describe', null);

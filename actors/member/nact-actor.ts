@@ -5,12 +5,11 @@
 import { Nobody } from 'nact';
 import { isRepeating, warnIfRepeated } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
-import type { NactActor, NactParent, NactRef } from '../host/nact/nact-internals.js';
+import type { NactActor, NactParent } from '../host/nact/nact-internals.js';
 import { memberOf } from '../host/registry.js';
 import { holdMessage, mustWait } from '../messages/backpressure.js';
 import { send } from '../messages/sending.js';
 import { GroupFull, GroupWedged } from '../types/errors.js';
-import { asSender } from './composing/telling.js';
 import { noteDrop } from './flushes.js';
 import { beginLeave, requestLeave } from './lifecycle.js';
 import { resetMember } from './supervision.js';
@@ -71,8 +70,7 @@ function dispatch(this: NactActor, message: unknown, sender: unknown): void {
 
 function sendDispatch(member: LocalMember, message: unknown, sender: unknown): void {
   const number = send(member, message, member.order, false, true);
-  if (sender !== undefined && !(sender instanceof Nobody))
-    member.outbox.senders.set(number, asSender(member, sender as NactRef));
+  if (sender !== undefined && !(sender instanceof Nobody)) member.outbox.senders.set(number, sender);
 }
 
 function holdDispatch(member: LocalMember, message: unknown, sender: unknown): void {

@@ -45,7 +45,10 @@ export interface Context<Msg = never, Answer = unknown> {
   readonly self: Ref<Msg>;
   readonly name: string;
   readonly children: Map<string, Ref<unknown>>;
-  /** The actor to answer, if this node's own `query` or `dispatch` named one; else nact's `Nobody`. */
+  /**
+   * The actor to answer, if this node's own `query` or `dispatch` named one; else nact's `Nobody`. Only one replica has it,
+   * so answer it with `dispatch`.
+   */
   readonly sender: Ref<unknown>;
   /** nact's logger if the system has one, else the library's. */
   readonly log: ActorLogger;

@@ -5,7 +5,6 @@
  * Invariant: whether a call throws depends only on the replicated state and the call's arguments.
  */
 import { inspect } from 'node:util';
-import { Nobody } from 'nact';
 import { none } from '../../../lib/lists.js';
 import { must } from '../../../lib/assert.js';
 import type { Delivery, ViewInfo } from '../../../lib/events.js';
@@ -33,7 +32,7 @@ import { PendingTimer, weightOfTimer } from '../../queues/timers.js';
 import { sendTo, type SendTarget, type TimerOptions } from '../../types/composing.js';
 import { BacklogFull, EffectRefused, InvalidOption, MessageTooLarge, NotEncodable } from '../../types/errors.js';
 import { isLegacy, loggedReleases } from '../views.js';
-import { senders, tellingOf } from './telling.js';
+import { tellingOf } from './telling.js';
 import { traceEntered, traceSend, traceTimer } from './tracing.js';
 import { isRecorded, noteEffects } from '../comparing/recording.js';
 import { hashOfBytes } from '../../codec/fingerprint.js';
@@ -124,10 +123,9 @@ export function cancelAll(member: LocalMember): void {
 /** Stages a `ctx.send`. `cause` is the message for which the function runs. */
 export function stageSend(member: LocalMember, staged: Staged, to: unknown, given: unknown, cause?: Delivery): void {
   const { host, group, membership } = member;
-  const shared = senders.has(to as object) ? new Nobody() : to;
-  if (isActor(shared) && allows(member, 'ctx.send to an actor'))
-    return void (staged.tellings ??= []).push(tellingOf(member, to as never, checked(encodeValue(given, host.refs))));
-  const { group: target, message: sent } = addressOf(host, shared, given);
+  if (isActor(to) && allows(member, 'ctx.send to an actor'))
+    return void (staged.tellings ??= []).push(tellingOf(member, to, checked(encodeValue(given, host.refs))));
+  const { group: target, message: sent } = addressOf(host, to, given);
   // not in the target's codec: a replica without a member of the target does not know it
   const message = checked(encodeValue(sent, host.refs));
   const count = (membership.systemState?.unconfirmed ?? 0) + staged.sends;

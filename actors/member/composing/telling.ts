@@ -3,27 +3,14 @@ import { dispatch } from 'nact';
 import { decodeValue } from '../../codec/values.js';
 import type { LocalMember } from '../../host/host.js';
 import { type NactRef, outside } from '../../host/nact/nact-internals.js';
-import { isActor } from '../../messages/references.js';
 import { deadLetter } from '../../messages/remote.js';
-
-/** The proxies of {@link asSender}. The other replicas have `Nobody` in their place. */
-export const senders = new WeakSet<object>();
-
-/** A dispatch's `ctx.sender`, told from the same ref in a message. To a local actor this replica dispatches either way. */
-export function asSender({ host, settings }: LocalMember, ref: NactRef): NactRef {
-  if (settings.kind === 'plain' || !host.refs.isRef(Object(ref) as object)) return ref;
-  if (ref.type === 'temp' || (ref.type === 'actor' && isActor(ref))) return ref;
-  const proxy = new Proxy(ref, {});
-  senders.add(proxy);
-  return proxy;
-}
 
 /** What to do when the function has returned. The replica on the actor's node dispatches, or else the oldest. */
 export function tellingOf({ host, membership, isDurable }: LocalMember, to: NactRef, message: Uint8Array): () => void {
   const { view, me, isRecovering, call } = membership;
   const [kind, first, second] = host.refs.pack(to) as unknown[];
   // an actor of a system outside the domain can only be one of this process
-  const node = senders.has(to) ? me?.id : kind === 'member' ? second : (first ?? me?.id);
+  const node = kind === 'member' ? second : (first ?? me?.id);
   if (isRecovering || me !== (view?.members.find(({ id }) => id === node) ?? view?.coordinator)) return () => {};
   const tell = (): void => {
     try {

@@ -3,7 +3,7 @@ import { type Environment, NotAMember } from '../../index.js';
 import { nextNumber } from '../base/one-per.js';
 import type { ToolLink, ToolListener } from '../link/link.js';
 import { Attempt, type AttemptOutcome, interrupted, type JobWork } from './attempt.js';
-import { mayBeJob } from './pool/options.js';
+import { isJob } from './pool/options.js';
 import type { JobPool } from './pool/pool.js';
 import type { AttemptId, JobNotice } from './records.js';
 import type { JobState } from './state.js';
@@ -53,7 +53,7 @@ export class Worker implements ToolListener {
       return this.#isSettled ? undefined : idle;
     });
     // a module that opens its own queue would start one process after the other
-    if (typeof f !== 'function' && !mayBeJob) this.loaded = this.#load(f);
+    if (typeof f !== 'function' && !isJob) this.loaded = this.#load(f);
     else this.#places = concurrency;
   }
 

@@ -123,6 +123,7 @@ function obey(message: unknown): boolean {
   return order !== undefined;
 }
 
+Reflect.set(globalThis, Symbol.for('nact-groups.job'), true);
 const watch = parentPort ? undefined : bindToParent(Number(process.argv.at(-1)));
 const task = unlessGone(() => realpathSync('/proc/thread-self'));
 // the `/proc` of another namespace has other numbers

@@ -1,7 +1,7 @@
 /** How a job's thread or process starts: with the flags of this program, except those that fit only one process. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { isMainThread, Worker } from 'node:worker_threads';
+import { Worker } from 'node:worker_threads';
 import { hasGroups } from './kill.js';
 
 /** Where a job's module runs. */
@@ -16,8 +16,8 @@ function fitting(flags: readonly string[]): string[] {
   return flags.filter((word) => (isFit = word.startsWith('-') ? !unfit.test(word) : isFit));
 }
 
-/** True if this may be a job's thread or process itself. */
-export const mayBeJob = !isMainThread || /pool.entry\.js$/.test(process.argv[1] ?? '');
+/** True if this is a job's thread or process itself: entry.ts sets that symbol. */
+export const isJob = Symbol.for('nact-groups.job') in globalThis;
 
 /** Starts a thread or process that runs entry.ts. */
 export function startWorker(isolation: Isolation): ChildProcess | Worker {
