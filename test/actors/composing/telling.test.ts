@@ -1,8 +1,9 @@
 /** `ctx.send` to an actor that is no group reaches it once, wherever it lives. */
 import test from 'ava';
 import { dispatch, query, type Ref, spawnStateless } from 'nact';
+import { firstValueFrom } from 'rxjs';
 import { decodeHead } from '../../../actors/disk/format.js';
-import { groupRef, multicast } from '../../../actors/index.js';
+import { groupRef, leave, multicast, views } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import { type Ctx, messagesOf, recorder, type Recorder, started } from './kit.js';
@@ -135,4 +136,34 @@ test('a replay of the log sends nothing to an actor', async (t) => {
   }
   t.deepEqual(await messagesOf(domain, domain.node('a').actors), ['before', 'after']);
   t.deepEqual(got, ['before', 'after']);
+});
+
+test('a durable replica that leaves under traffic loses no send to an actor', async (t) => {
+  const domain = await started(t, {
+    nodes: ['a', 'b', 'c', 'z'],
+    groups: { directory: 'data' },
+    spawn(system, node) {
+      const target = recorder(system, 'target');
+      const tell = ({ to, say }: Order, ctx: Ctx): void => ctx.send(to, say);
+      return { target, source: node === 'z' ? target : recorder(system, 'source', tell, { durable: true }) };
+    },
+  });
+  const got: string[] = [];
+  const { system, actors } = domain.node('z');
+  dispatch(
+    actors.target,
+    spawnStateless(system, (message: string) => void got.push(message), 'far'),
+  );
+  await domain.advance(100);
+  const [oldest, , youngest] = (await domain.until(firstValueFrom(views(domain.node('a').actors.source)))).members;
+  const sender = domain.node(youngest?.name ?? '').actors;
+  const [to] = await messagesOf(domain, sender.target);
+  const said = Array.from({ length: 100 }, (_, i) => String(i));
+  for (const say of said) {
+    if (say === '20') void leave(domain.node(oldest?.name ?? '').actors.source);
+    dispatch(sender.source, { to, say });
+    await domain.advance(1);
+  }
+  await domain.advance(3000);
+  t.deepEqual(got.toSorted(), said.toSorted());
 });

@@ -16,8 +16,9 @@ function fitting(flags: readonly string[]): string[] {
   return flags.filter((word) => (isFit = word.startsWith('-') ? !unfit.test(word) : isFit));
 }
 
-/** True if this is a job's thread or process itself: entry.ts sets that symbol. */
-export const isJob = Symbol.for('nact-groups.job') in globalThis;
+/** True if this is a job's thread or process itself. A preloaded module runs before entry.ts sets that symbol. */
+export const isJob =
+  Symbol.for('nact-groups.job') in globalThis || process.argv.some((word) => /pool.entry\.js$/.test(word));
 
 /** Starts a thread or process that runs entry.ts. */
 export function startWorker(isolation: Isolation): ChildProcess | Worker {
@@ -25,8 +26,8 @@ export function startWorker(isolation: Isolation): ChildProcess | Worker {
   const execArgv = fitting(process.execArgv);
   if (isolation === 'thread') {
     // A thread inherits all flags, and refuses those of V8 in a list. Only `--input-type` keeps it from loading a file
-    if (!process.execArgv.some((flag) => flag.startsWith('--input-type'))) return new Worker(entry);
-    return new Worker(entry, { execArgv: execArgv.filter((flag) => !/^--(max|expose)/.test(flag)) });
+    if (!process.execArgv.some((flag) => flag.startsWith('--input-type'))) return new Worker(entry, { argv: [entry] });
+    return new Worker(entry, { argv: [entry], execArgv: execArgv.filter((flag) => !/^--(max|expose)/.test(flag)) });
   }
   const NODE_OPTIONS = process.env['NODE_OPTIONS']?.replace(/(^|\s)--inspect(-brk|-wait)?(=\S*)?(?=\s|$)/g, '');
   const env = { ...process.env, NODE_OPTIONS };
