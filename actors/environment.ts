@@ -11,6 +11,7 @@ import { inside, type NactParent, outside } from './host/nact/nact-internals.js'
 import { hostOf } from './host/registry.js';
 import { stopListenersOf } from './host/nact/stop-listeners.js';
 import { onLeave } from './node/finishing.js';
+import { probes } from './writable.js';
 import { isLegacy } from './member/views.js';
 import type { Codec } from './types/props.js';
 import type { View } from './types/views.js';
@@ -101,6 +102,8 @@ export interface Environment {
    * three times in all, until none returns a promise or the time is up. The result cancels the calls.
    */
   readonly onLeave: (finish: () => Promise<unknown> | undefined) => () => void;
+  /** Lets {@link readiness} ask for a reason why a rolling deploy must not go on. The result cancels that. */
+  readonly onReadiness: (why: () => string | undefined) => () => void;
   /** True from the call of {@link leaveDomain} on. Begin no new work then. */
   readonly isLeaving: () => boolean;
   /** True inside the function of a replicated actor. What throws there at one replica only makes the replicas differ. */
@@ -152,6 +155,10 @@ function create(host: Host, ref: Ref<never>): Environment {
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),
     onStop: (run) => onStop(host, line, run),
     onLeave: (finish) => onLeave(host, finish),
+    onReadiness(why) {
+      const all = entryOf(probes, host, () => new Set<typeof why>()).add(why);
+      return () => void all.delete(why);
+    },
     isApplying: () => applyingMember()?.settings.kind === 'replicated',
     isLeaving: () => host.isFinishing === true,
   };

@@ -62,6 +62,9 @@ export interface Readiness {
   readonly reasons: readonly string[];
 }
 
+/** What tools have added with `Environment.onReadiness`. */
+export const probes = new WeakMap<Host, Set<() => string | undefined>>();
+
 /** The members at which a call has found all copies, and the nodes that have been ready. */
 const supplied = new WeakSet<LocalMember | Host>();
 
@@ -91,6 +94,8 @@ export function readiness(system: Ref<never>): Readiness {
     if (fault === undefined || host.routes.has(group) || host.refusals.has(group)) continue;
     (supplied.has(host) ? risks : obstacles).push(`the member of '${group}' has stopped: ${fault}`);
   }
+  const said = [...(probes.get(host) ?? [])].flatMap((probe) => probe() ?? []);
+  (supplied.has(host) ? risks : obstacles).push(...said);
   for (const member of members) {
     const { awaited = [], others = [] } = shardedStatuses.get(member)?.shortages() ?? {};
     (supplied.has(member) ? risks : obstacles).push(...awaited);

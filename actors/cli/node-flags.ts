@@ -2,6 +2,7 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { votersMax } from '../../lib/limits.js';
 import { defaults } from '../../lib/state/options.js';
+import { usableInterfaces } from '../../transport/addresses.js';
 import { keySource } from '../host/options/keys.js';
 import type { GroupsOptions } from '../index.js';
 import { endpoint, weight, wholeNumber } from './arguments.js';
@@ -37,7 +38,10 @@ export function addNodeFlags(
     .option('--insecure', 'run without a key on an interface other than loopback: trust everybody on the network')
     .option('--interface <IP>', 'udp: address or name of the network interface (default: loopback)')
     .option('--multicast <ADDR:PORT>', "udp: multicast address (default: derived from the domain's name)", endpoint)
-    .option('--listen <HOST:PORT>', 'tcp: address to listen on (default: a free port of 127.0.0.1)')
+    .option(
+      '--listen <HOST:PORT>',
+      'tcp: address to listen on (default: a free port of 127.0.0.1; with a key, a command that joins no domain listens on all interfaces)',
+    )
     .option(
       '--advertise <HOST:PORT>',
       'tcp: address at which other nodes reach this one (default: the address of --listen)',
@@ -113,11 +117,12 @@ export function nodeOptions(flags: NodeFlags): GroupsOptions {
 
 /**
  * The options of a command that reaches a domain without joining it. Over TCP no node knows an address of this process.
- * So by default it listens on all interfaces, to reach nodes on other machines. Without a key there are no such nodes.
+ * So by default it listens on all interfaces, to reach nodes on other machines. Without a key or a network there are none.
  */
 export function outsideOptions(flags: NodeFlags): GroupsOptions {
   const { transport, listen, keyFile, insecure = false } = flags;
   const isProtected = keyFile !== undefined || insecure || keySource(undefined, process.env) !== undefined;
-  const isEverywhere = transport === 'tcp' && listen === undefined && isProtected;
+  const hasNetwork = (): boolean => usableInterfaces().some(({ loopback }) => !loopback);
+  const isEverywhere = transport === 'tcp' && listen === undefined && isProtected && hasNetwork();
   return nodeOptions(isEverywhere ? { ...flags, listen: '0.0.0.0:0' } : flags);
 }

@@ -84,7 +84,7 @@ test.serial(
   'Prometheus can read the metrics of the guide, and its connection does not keep the process alive',
   async (t) => {
     const port = await freePort();
-    const program = runGuide(t, 'metrics', /```ts\n([^`]*registerMetrics[^]*?)```/, (code) => {
+    const program = runGuide(t, 'monitoring', /```ts\n([^`]*registerMetrics[^]*?)```/, (code) => {
       t.true(code.includes('listen(9464)'));
       return `${code.replace('9464', String(port))}process.once('SIGTERM', () => void leaveDomain(system));`;
     });

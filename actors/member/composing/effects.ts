@@ -124,7 +124,7 @@ export function cancelAll(member: LocalMember): void {
 export function stageSend(member: LocalMember, staged: Staged, to: unknown, given: unknown, cause?: Delivery): void {
   const { host, group, membership } = member;
   if (isActor(to) && allows(member, 'ctx.send to an actor'))
-    return void (staged.tellings ??= []).push(tellingOf(member, to, checked(encodeValue(given, host.refs))));
+    return void (staged.tellings ??= []).push(tellingOf(member, to, checked(encodeValue(given, host.refs)), cause));
   const { group: target, message: sent } = addressOf(host, to, given);
   // not in the target's codec: a replica without a member of the target does not know it
   const message = checked(encodeValue(sent, host.refs));

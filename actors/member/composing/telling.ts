@@ -1,17 +1,27 @@
 /** `ctx.send` to an actor that is no group. It lives in one process, so one replica dispatches, and no state keeps that. */
 import { dispatch } from 'nact';
+import type { Delivery } from '../../../lib/events.js';
 import { decodeValue } from '../../codec/values.js';
 import type { LocalMember } from '../../host/host.js';
 import { type NactRef, outside } from '../../host/nact/nact-internals.js';
 import { deadLetter } from '../../messages/remote.js';
 
-/** What to do when the function has returned. The replica on the actor's node dispatches, or else the oldest. */
-export function tellingOf({ host, membership, isDurable }: LocalMember, to: NactRef, message: Uint8Array): () => void {
+/**
+ * What to do when the function has returned. The replica on the actor's node dispatches, or else the one that has sent the
+ * cause: a member that leaves still applies its own multicasts. For a view it is the oldest.
+ */
+export function tellingOf(
+  { host, membership, isDurable }: LocalMember,
+  to: NactRef,
+  message: Uint8Array,
+  cause?: Delivery,
+): () => void {
   const { view, me, isRecovering, call } = membership;
   const [kind, first, second] = host.refs.pack(to) as unknown[];
   // an actor of a system outside the domain can only be one of this process
   const node = kind === 'member' ? second : (first ?? me?.id);
-  if (isRecovering || me !== (view?.members.find(({ id }) => id === node) ?? view?.coordinator)) return () => {};
+  const teller = view?.members.find(({ id }) => id === node) ?? view?.members[cause?.fromRank ?? 0];
+  if (isRecovering || me !== teller) return () => {};
   const tell = (): void => {
     try {
       dispatch(outside(to), decodeValue(message, host.refs));

@@ -47,11 +47,14 @@ export class Worker implements ToolListener {
   ) {
     this.#number = nextNumber(link.env);
     this.#isRetired = link.env.isLeaving();
-    this.unwatch = link.env.onLeave(() => {
+    const unfit = `the module of '${link.group}' has not loaded`;
+    const unprobe = link.env.onReadiness(() => (this.#places === 0 && !this.#isRetired ? unfit : undefined));
+    const unleave = link.env.onLeave(() => {
       const idle = this.retire();
       this.abort(new NotAMember(link.group, 'the system leaves its domain'));
       return this.#isSettled ? undefined : idle;
     });
+    this.unwatch = () => (unprobe(), unleave());
     // a module that opens its own queue would start one process after the other
     if (typeof f !== 'function' && !isJob) this.loaded = this.#load(f);
     else this.#places = concurrency;

@@ -165,5 +165,5 @@ test('a durable replica that leaves under traffic loses no send to an actor', as
     await domain.advance(1);
   }
   await domain.advance(3000);
-  t.deepEqual(got.toSorted(), said.toSorted());
+  t.deepEqual([said.filter((say) => !got.includes(say)), got.length], [[], said.length]);
 });

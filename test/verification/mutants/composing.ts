@@ -560,7 +560,7 @@ export const composingMutants: readonly Mutant[] = [
     rule: 'M2',
     why: 'It gets the message once from each.',
     file: '../actors/member/composing/telling.js',
-    find: 'me !== (view?.members.find(({ id }) => id === node) ?? view?.coordinator)',
+    find: 'me !== teller',
     replace: '!hit()',
     foundBy: 'actors/composing/telling',
   },

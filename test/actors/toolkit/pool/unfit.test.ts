@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { start } from 'nact';
-import { groups, leaveDomain, memory, memoryHub } from '../../../../actors/index.js';
+import { groups, leaveDomain, memory, memoryHub, readiness } from '../../../../actors/index.js';
 import { jobs, type JobsOptions } from '../../../../actors/toolkit/index.js';
 import { stageOf } from '../../../harness/stage.js';
 import { rememberingLogger } from '../../../harness/systems.js';
@@ -43,6 +43,15 @@ for (const isolation of ['process', 'thread'] as const) {
       t.deepEqual(await Promise.all(results), [1, 1, 1, 1]);
     });
   }
+
+  test(`${isolation}: a process is not ready until its module has loaded, which halts a rolling deploy`, async (t) => {
+    const { system, queue, file } = queueWith(t, 'export default (', { isolation });
+    await queue.ready();
+    t.like(readiness(system), { isReady: false, isSafe: false });
+    t.regex(readiness(system).reasons.join(), /module of .*work.* has not loaded/);
+    writeFileSync(file, healthy);
+    await eventually(() => readiness(system).isSafe, 'the mended module has loaded');
+  });
 
   test(`${isolation}: a module that breaks later fails no job, and works again when it is mended`, async (t) => {
     const { queue, file, said } = queueWith(t, healthy, { isolation });
