@@ -45,6 +45,8 @@ export class Runner {
     events.on('error', (cause) => this.#crashed(cause));
     for (const event of ['error', 'exit']) events.on(event, () => (this.isUsable = false));
     this.ended = endOf(worker).then((how) => {
+      // Deno keeps a channel open whose other end has left an order unread
+      if ('connected' in worker && worker.connected) worker.disconnect();
       killPrograms(this.#lineage);
       this.#job?.reject(this.#job.why ?? this.#crash ?? this.#error(how));
     });
