@@ -23,7 +23,7 @@ const staticChecks = [
   ['lint', script('lint')],
   ['format', script('format:check')],
   ['import rules', script('imports')],
-  ['API reference without warnings', [...script('docs'), '--', '--emit', 'none']],
+  ['site without warnings', [...script('docs'), '--', '--out', 'dist/site']],
   ['API as in its report', script('surface')],
   ['nothing unused', script('unused')],
   ['lines within their budgets', ['node', '.ci/lines.mjs'], { isShown: true }],
