@@ -8,10 +8,11 @@ import { deadLetter } from '../../messages/remote.js';
 
 /**
  * What to do when the function has returned. The replica on the actor's node dispatches, or else the one that has sent the
- * cause: a member that leaves still applies its own multicasts. For a view it is the oldest.
+ * cause; for a view that is the oldest. A member that leaves applies its own multicasts, but may miss the last of others.
+ * A shard's members leave whenever it moves, so there the sender of the cause always dispatches.
  */
 export function tellingOf(
-  { host, membership, isDurable }: LocalMember,
+  { host, group, membership, isDurable }: LocalMember,
   to: NactRef,
   message: Uint8Array,
   cause?: Delivery,
@@ -20,7 +21,8 @@ export function tellingOf(
   const [kind, first, second] = host.refs.pack(to) as unknown[];
   // an actor of a system outside the domain can only be one of this process
   const node = kind === 'member' ? second : (first ?? me?.id);
-  const teller = view?.members.find(({ id }) => id === node) ?? view?.members[cause?.fromRank ?? 0];
+  const near = host.routes.has(group) ? undefined : view?.members.find(({ id }) => id === node);
+  const teller = near ?? view?.members[cause?.fromRank ?? 0];
   if (isRecovering || me !== teller) return () => {};
   const tell = (): void => {
     try {

@@ -1,7 +1,7 @@
 /** `ctx.send` to an actor that is no group reaches it once, wherever it lives. */
 import test from 'ava';
 import { dispatch, query, type Ref, spawnStateless } from 'nact';
-import { firstValueFrom } from 'rxjs';
+import { filter, firstValueFrom } from 'rxjs';
 import { decodeHead } from '../../../actors/disk/format.js';
 import { groupRef, leave, multicast, views } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
@@ -167,3 +167,48 @@ test('a durable replica that leaves under traffic loses no send to an actor', as
   await domain.advance(3000);
   t.deepEqual([said.filter((say) => !got.includes(say)), got.length], [[], said.length]);
 });
+
+for (const [kind, durable] of [
+  ['keyed actors', false],
+  ['durable keyed actors', true],
+  ['objects', true],
+] as const) {
+  test(`an actor gets each send of ${kind} once while shards move`, async (t) => {
+    const domain = await started(t, {
+      groups: { directory: 'data' },
+      spawn(system) {
+        const [target, props] = [recorder(system, 'target'), { shards: 4, durable }];
+        if (kind === 'objects') {
+          const objects = spawnObjects(system, teller, 'objects', props);
+          const give = (key: string, order: Order): void => void objects.of(key).obey(order);
+          return { target, give, placement: objects.placement };
+        }
+        const keyed = spawnSharded(system, (_: unknown, order: Order, ctx) => obey(order, ctx), 'keyed', props);
+        const give = (key: string, order: Order): void => dispatch(keyed.of(key), order);
+        return { target, give, placement: keyed.placement };
+      },
+    });
+    const [said, got]: [string[], string[]] = [[], []];
+    for (const { system, actors } of domain.nodes) {
+      const listener = spawnStateless(system, (message: string) => void got.push(message), 'listener');
+      dispatch(actors.target, listener);
+    }
+    await domain.advance(100);
+    const { target, give, placement } = domain.node('c').actors;
+    const listeners = (await messagesOf(domain, target)) as Ref<string>[];
+    const moving = placement.pipe(filter(({ shards }) => shards.some(({ incoming }) => incoming.length > 0)));
+    for (const node of 'de') domain.start(node);
+    await domain.until(firstValueFrom(moving));
+    for (let step = 0; step < 200; step++) {
+      for (const [index, to] of listeners.entries()) {
+        said.push(`${step} ${index}`);
+        give(String(step % 7), { to, say: `${step} ${index}` });
+      }
+      await domain.advance(0.5);
+    }
+    const { isSettled, nodes } = await domain.until(firstValueFrom(placement));
+    t.deepEqual([isSettled, nodes.length], [true, 5], 'the shards have moved under the load');
+    await domain.advance(3000);
+    t.deepEqual([said.filter((say) => !got.includes(say)), got.length], [[], said.length]);
+  });
+}

@@ -565,6 +565,16 @@ export const composingMutants: readonly Mutant[] = [
     foundBy: 'actors/composing/telling',
   },
   {
+    name: 'a shard lets the replica beside a plain actor tell it',
+    rule: 'M2',
+    why: 'The actor misses the last messages when the shard moves away.',
+    file: '../actors/member/composing/telling.js',
+    find: 'host.routes.has(group) ?',
+    replace: '!hit() ?',
+    foundBy: 'actors/composing/telling',
+    title: 'an actor gets each send of keyed actors',
+  },
+  {
     name: 'a replay tells a plain actor again',
     rule: 'M2',
     why: 'It gets old messages at each restart.',
