@@ -91,7 +91,7 @@ function decodeCall(host: Host, payload: Uint8Array): RemoteCall {
 }
 
 /** Returns what `find` gives nact for a remote ref: an object with the functions that nact calls on an actor. */
-export function reach(host: Host, ref: RemoteRef): object {
+export function reach(host: Host, ref: RemoteRef): { dispatch(message: unknown): void; [other: string]: unknown } {
   const refuse = (): never => {
     throw new NotLocal(String(ref.path));
   };

@@ -26,7 +26,7 @@ export class Membership {
   /** The replicated timers, outbox and counters; undefined until the group needs them. */
   systemState: SystemState | undefined;
   failed: FailedMessages | undefined;
-  /** The dispatches of `ctx.send` that wait until their cause is durable. */
+  /** The dispatches of `ctx.send` that wait until their cause is durable; undefined before the first send to an actor. */
   tellings: [position: number, tell: () => void][] | undefined;
   /** The timer that has fired last. */
   fired: PendingTimer | undefined;

@@ -1,9 +1,9 @@
 /** Lets a node that leaves its domain wait for the sends of its groups: it may have their last replica. */
 import { waitsForAbsent } from '../../../lib/group/leaving.js';
-import { isJoined, isSettled } from '../../../lib/member/phase.js';
+import { isJoined, isLeaving, isSettled } from '../../../lib/member/phase.js';
 import { internal, kindProbe } from '../../codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../../codec/send-batch.js';
-import { hasPending } from '../../host/replica/system-state.js';
+import { hasPending, isSource } from '../../host/replica/system-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { hold, ownCaller, ownHeld } from '../../messages/backpressure.js';
 import { markSent, sentBefore } from '../../queues/receipts.js';
@@ -19,6 +19,16 @@ const probeMillis = 1000;
 const probes = new WeakMap<SendLog, { applied: number; at: number }>();
 /** By view: true once another replica has said that it stays. */
 const stayers = new WeakMap<object, boolean>();
+
+/** True if the group sends, to other groups or to single actors. */
+export function isSender({ membership }: LocalMember): boolean {
+  return isSource(membership.systemState) || membership.tellings !== undefined;
+}
+
+/** True if the member leaves, and may yet send to a single actor. No other replica would do that for it. */
+function mayStillTell(member: LocalMember): boolean {
+  return isLeaving(member) && member.membership.tellings !== undefined;
+}
 
 /** True once a replica has answered whose node had not begun to leave. So two nodes never count on each other. */
 export function hasStayer(member: LocalMember): boolean {
@@ -53,7 +63,8 @@ export function untilConfirmed(member: LocalMember, stepped: () => void): Promis
   const stages = remaining(member);
   let last: number | undefined;
   const isDone = (): boolean => {
-    if (member.membership !== membership || !isJoined(member) || host.phase !== 'running') return true;
+    if (member.membership !== membership || host.phase !== 'running') return true;
+    if (!isJoined(member) && !mayStillTell(member)) return true;
     const { core } = host.incarnation;
     const group = core?.groups.get(member.group);
     if (core?.quorate !== true || (group && waitsForAbsent(core, group))) return true;
@@ -86,6 +97,7 @@ function* remaining(member: LocalMember): Generator<number, undefined> {
     if (open.length === 0) return;
     yield unapplied(member, open);
   }
+  while (mayStillTell(member)) yield -membership.position;
 }
 
 function endsOf({ membership: { systemState } }: LocalMember): { target: string; log: SendLog; last: number }[] {

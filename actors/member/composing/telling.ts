@@ -4,7 +4,7 @@ import type { Delivery } from '../../../lib/events.js';
 import { decodeValue } from '../../codec/values.js';
 import type { LocalMember } from '../../host/host.js';
 import { type NactRef, outside } from '../../host/nact/nact-internals.js';
-import { deadLetter } from '../../messages/remote.js';
+import { deadLetter, reach, RemoteRef } from '../../messages/remote.js';
 
 /**
  * What to do when the function has returned. The replica on the actor's node dispatches, or else the one that has sent the
@@ -23,16 +23,20 @@ export function tellingOf(
   const node = kind === 'member' ? second : (first ?? me?.id);
   const near = host.routes.has(group) ? undefined : view?.members.find(({ id }) => id === node);
   const teller = near ?? view?.members[cause?.fromRank ?? 0];
+  const tellings = (membership.tellings ??= []);
   if (isRecovering || me !== teller) return () => {};
   const tell = (): void => {
     try {
-      dispatch(outside(to), decodeValue(message, host.refs));
+      const value = decodeValue(message, host.refs);
+      // nact drops a dispatch once the system has been stopped, but its members still apply their last messages
+      if (to instanceof RemoteRef) reach(host, to).dispatch(value);
+      else dispatch(outside(to), value);
     } catch (error) {
       deadLetter(host, 'ctx.send', String(to.path), String(error));
     }
   };
   // if a crash lost the cause, it could come again, as a timer does
-  return isDurable ? () => (membership.tellings ??= []).push([call?.position ?? 0, tell]) : tell;
+  return isDurable ? () => tellings.push([call?.position ?? 0, tell]) : tell;
 }
 
 /** Called when all members have everything up to this position on disk. */

@@ -1,9 +1,9 @@
 /** `ctx.send` to an actor that is no group reaches it once, wherever it lives. */
 import test from 'ava';
-import { dispatch, query, type Ref, spawnStateless } from 'nact';
+import { dispatch, query, type Ref, spawnStateless, stop } from 'nact';
 import { filter, firstValueFrom } from 'rxjs';
 import { decodeHead } from '../../../actors/disk/format.js';
-import { groupRef, leave, multicast, views } from '../../../actors/index.js';
+import { environment, groupRef, leave, leaveDomain, multicast, views } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import { type Ctx, messagesOf, recorder, type Recorder, started } from './kit.js';
@@ -211,4 +211,38 @@ for (const [kind, durable] of [
     await domain.advance(3000);
     t.deepEqual([said.filter((say) => !got.includes(say)), got.length], [[], said.length]);
   });
+}
+
+for (const [how, millis] of [
+  ['leaveDomain', 3],
+  ['stop', 0],
+] as const) {
+  for (const durable of [false, true]) {
+    test(`a busy holder that ends by ${how} loses no send to an actor (durable: ${durable})`, async (t) => {
+      const domain = await started(t, {
+        nodes: ['a', 'b', 'c', 'd', 'z'],
+        groups: { directory: 'data' },
+        spawn(system, node) {
+          const env = environment(system);
+          const work = async (_: unknown, order: Order, ctx: Pick<Ctx, 'send'>): Promise<void> => {
+            if (node === 'b' && millis > 0) await new Promise<void>((resolve) => void env.after(millis, resolve));
+            obey(order, ctx);
+          };
+          return spawnSharded(system, work, 'keyed', { shards: 4, durable, replica: node !== 'z' });
+        },
+      });
+      await domain.advance(3000);
+      const [said, got]: [string[], string[]] = [[], []];
+      const { system, actors } = domain.node('z');
+      const to = spawnStateless(system, (message: string) => void got.push(message), 'listener');
+      for (let step = 0; step < 600; step++) {
+        if (step === 40) void (how === 'stop' ? stop : leaveDomain)(domain.node('b').system);
+        said.push(String(step));
+        dispatch(actors.of(String(step % 7)), { to, say: String(step) });
+        await domain.advance(0.5);
+      }
+      await domain.advance(10_000);
+      t.deepEqual([said.filter((say) => !got.includes(say)), got.length], [[], said.length]);
+    });
+  }
 }
