@@ -2,9 +2,10 @@
  * The grace period of `leaveDomain`: the node works as usual while the toolkit's leaders, lock holders and jobs end,
  * and while targets confirm what its groups have sent. Beyond it, the node stays only to hand over a last copy.
  */
+import { isSource } from '../host/replica/system-state.js';
 import type { Host } from '../host/host.js';
 import { delayMax, type Timer } from '../host/runtime/runtime.js';
-import { isSender, untilConfirmed } from '../member/composing/draining.js';
+import { untilConfirmed } from '../member/composing/draining.js';
 import { closeAdmission } from '../messages/admission.js';
 import type { Leftover } from '../types/domain.js';
 import { HandOvers, leftoversOf, logLeftovers } from './last-copies.js';
@@ -71,7 +72,7 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
   for (let round = 0; round <= sendRoundsMax; round++) {
     if (round > 0 && unconfirmedOf(host, handOvers).length === 0) break;
     const busy = [...handOvers.sending.keys()];
-    const sources = busy.filter(isSender);
+    const sources = busy.filter(({ membership }) => isSource(membership.systemState));
     // any group may yet send, but hand-overs and targets may need the others until now
     for (const member of round > 0 && sources.length === 0 ? busy : sources) closeAdmission(member);
     for (let groups; (groups = handOvers.awaited()).length > 0;) {

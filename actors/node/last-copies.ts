@@ -4,10 +4,10 @@ import { hasState, isSettled } from '../../lib/member/phase.js';
 import { isVolatile } from '../../lib/membership/roster.js';
 import type { DonorTransfer, Group } from '../../lib/state/group.js';
 import { coreOf, type Node } from '../../lib/state/node.js';
-import { hasPending } from '../host/replica/system-state.js';
+import { hasPending, isSource } from '../host/replica/system-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { shardedStatuses } from '../host/shards/sharded-status.js';
-import { hasStayer, isSender } from '../member/composing/draining.js';
+import { hasStayer } from '../member/composing/draining.js';
 import { isEmpty } from '../member/written.js';
 import type { Leftover } from '../types/domain.js';
 
@@ -54,7 +54,7 @@ export class HandOvers {
       return isOnlyReplica(group) || (!isRunning && now < this.#steppedAt + movingMillis);
     });
     const senders = [...this.sending].filter(([member, steppedAt]) => {
-      const hasSent = isSender(member);
+      const hasSent = isSource(member.membership.systemState);
       // a group that has never sent may yet do so, but only while its function returns
       if (!isRunning || (!hasSent && now >= steppedAt + hungMillis)) return false;
       return isAlone(member) || (now < this.graceEnd && hasSent) || !hasStayer(member);

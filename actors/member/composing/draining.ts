@@ -3,7 +3,7 @@ import { waitsForAbsent } from '../../../lib/group/leaving.js';
 import { isJoined, isLeaving, isSettled } from '../../../lib/member/phase.js';
 import { internal, kindProbe } from '../../codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../../codec/send-batch.js';
-import { hasPending, isSource } from '../../host/replica/system-state.js';
+import { hasPending } from '../../host/replica/system-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { hold, ownCaller, ownHeld } from '../../messages/backpressure.js';
 import { markSent, sentBefore } from '../../queues/receipts.js';
@@ -20,14 +20,13 @@ const probes = new WeakMap<SendLog, { applied: number; at: number }>();
 /** By view: true once another replica has said that it stays. */
 const stayers = new WeakMap<object, boolean>();
 
-/** True if the group sends, to other groups or to single actors. */
-export function isSender({ membership }: LocalMember): boolean {
-  return isSource(membership.systemState) || membership.tellings !== undefined;
-}
-
-/** True if the member leaves, and may yet send to a single actor. No other replica would do that for it. */
+/**
+ * True if the member leaves, and may yet send to a single actor. No other replica would do that for it. The last member
+ * does not count: it has to be there when the node lists the states that it takes along.
+ */
 function mayStillTell(member: LocalMember): boolean {
-  return isLeaving(member) && member.membership.tellings !== undefined;
+  const { tellings, view } = member.membership;
+  return isLeaving(member) && tellings !== undefined && view?.members.length !== 1;
 }
 
 /** True once a replica has answered whose node had not begun to leave. So two nodes never count on each other. */

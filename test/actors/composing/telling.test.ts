@@ -246,3 +246,19 @@ for (const [how, millis] of [
     });
   }
 }
+
+test('a node reports the last copy of a group that has sent to an actor, also if its member is leaving', async (t) => {
+  const domain = await started(t, {
+    nodes: ['a', 'z'],
+    spawn: (system, node) => recorder(system, `of-${node}`, obey),
+  });
+  const { system, actors } = domain.node('a');
+  dispatch(actors, { to: spawnStateless(system, () => {}, 'listener'), say: 'hello' });
+  await domain.advance(1000);
+  void leave(actors);
+  const leftovers = await domain.until(leaveDomain(system, { report: true }));
+  t.deepEqual(
+    leftovers.map(({ why }) => why),
+    ['no-taker'],
+  );
+});

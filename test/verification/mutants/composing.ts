@@ -585,6 +585,16 @@ export const composingMutants: readonly Mutant[] = [
     title: 'a busy holder that ends by leaveDomain',
   },
   {
+    name: 'a node waits for the last member that tells a plain actor',
+    rule: 'M2',
+    why: 'The report of the leave lacks its state.',
+    file: '../actors/member/composing/draining.js',
+    find: 'tellings !== undefined && view?.members.length !== 1',
+    replace: 'tellings !== undefined && hit()',
+    foundBy: 'actors/composing/telling',
+    title: 'a node reports the last copy',
+  },
+  {
     name: 'a stopped system tells a plain actor through nact',
     rule: 'M2',
     why: 'nact drops the message.',
