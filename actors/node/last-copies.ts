@@ -1,6 +1,6 @@
 /** What a node that leaves has and no other process does: it waits while that moves, and reports the rest (rule T9). */
 import { joinersOf } from '../../lib/group/transfer.js';
-import { hasState, isSettled } from '../../lib/member/phase.js';
+import { hasState, isLeaving, isSettled } from '../../lib/member/phase.js';
 import { isVolatile } from '../../lib/membership/roster.js';
 import type { DonorTransfer, Group } from '../../lib/state/group.js';
 import { coreOf, type Node } from '../../lib/state/node.js';
@@ -56,7 +56,7 @@ export class HandOvers {
     const senders = [...this.sending].filter(([member, steppedAt]) => {
       const hasSent = isSource(member.membership.systemState);
       // a group that has never sent may yet do so, but only while its function returns
-      if (!isRunning || (!hasSent && now >= steppedAt + hungMillis)) return false;
+      if (!isRunning || isLeaving(member) || (!hasSent && now >= steppedAt + hungMillis)) return false;
       return isAlone(member) || (now < this.graceEnd && hasSent) || !hasStayer(member);
     });
     const shards = isRunning ? members.flatMap((member) => shardedStatuses.get(member)?.lastCopies() ?? []) : [];

@@ -1,7 +1,14 @@
 /** A node that leaves stays for the sends that would end with it, and for no others (rule T9). */
 import test, { type ExecutionContext } from 'ava';
 import { dispatch, type Ref } from 'nact';
-import { environment, groupRef, leaveDomain, multicast, spawnReplicated } from '../../../actors/index.js';
+import {
+  environment,
+  groupRef,
+  leave as leaveGroup,
+  leaveDomain,
+  multicast,
+  spawnReplicated,
+} from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 
 const props = { initialState: 0 };
@@ -126,4 +133,23 @@ test('the probes of leavers do not hold up their requests', async (t) => {
     await t.notThrowsAsync(domain.until(multicast(ref, 0).delivered, 1000));
   }
   await domain.until(left);
+});
+
+test('a node reports a last copy whose member has ended while the node waited for other work', async (t) => {
+  const domain = await testDomain({
+    nodes: ['a', 'z'],
+    spawn: (system, node) => spawnReplicated(system, (n: number) => n + 1, `of-${node}`, props),
+  });
+  t.teardown(() => domain.stop());
+  const { system, actors } = domain.node('a');
+  await domain.until(multicast(actors, 'hello').stable);
+  const env = environment(system);
+  const work = new Promise<void>((resolve) => void env.after(2000, resolve));
+  env.onLeave(() => work);
+  void leaveGroup(actors);
+  const leftovers = await domain.until(leaveDomain(system, { report: true }));
+  t.deepEqual(
+    leftovers.map(({ why }) => why),
+    ['no-taker'],
+  );
 });
