@@ -62,6 +62,7 @@ function memberWithoutNode({ group, cursor }: WholeLog, { restore, codec }: Func
       runtime: { scheduler: { defer: setImmediate } },
       refs: shownRefs,
       beingSent: new Set(),
+      routes: new Map(),
       incarnation: {},
       system: { reference: nobody },
     },
