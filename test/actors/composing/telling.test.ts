@@ -247,13 +247,22 @@ for (const [how, millis] of [
   }
 }
 
-test('a node reports the last copy of a group that has sent to an actor, also if its member is leaving', async (t) => {
+test('a node reports the last copy of a shard that has sent to an actor, also if its member is leaving', async (t) => {
   const domain = await started(t, {
     nodes: ['a', 'z'],
-    spawn: (system, node) => recorder(system, `of-${node}`, obey),
+    spawn: (system, node) =>
+      spawnSharded(
+        system,
+        (_: unknown, order: Order, ctx) => {
+          obey(order, ctx);
+          return order.say;
+        },
+        'keyed',
+        { shards: 1, replica: node === 'a' },
+      ),
   });
   const { system, actors } = domain.node('a');
-  dispatch(actors, { to: spawnStateless(system, () => {}, 'listener'), say: 'hello' });
+  dispatch(actors.of('k'), { to: spawnStateless(system, () => {}, 'listener'), say: 'hello' });
   await domain.advance(1000);
   void leave(actors);
   const leftovers = await domain.until(leaveDomain(system, { report: true }));
