@@ -34,6 +34,16 @@ const failedOnce: Readonly<Record<string, Program>> = {
     { when: 'offered', who: 'newcomers', do: 'stall', millis: 2000, says: true },
     { when: 2560, do: 'start', count: 1 },
   ]),
+  'both holders end, and a node that they have excluded still shows its old view': program(
+    3,
+    [
+      { when: 'offered', who: 'newcomers', do: 'cut', way: 'in' },
+      { when: 0, who: 'oldest', do: 'say', how: 'stable' },
+      { when: 'receiving', who: 'oldest', do: 'leave' },
+      { when: 3506, who: 'youngest', do: 'crash' },
+    ],
+    { voters: 3 },
+  ),
   'newcomers that die right after their offer': program(1, [
     { when: 0, do: 'start', count: 2 },
     { when: 'offered', who: 'newcomers', do: 'crash' },

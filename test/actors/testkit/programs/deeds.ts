@@ -1,10 +1,10 @@
 /** Applies the steps of a program to its processes, and tells the ledger. */
 import { dispatch } from 'nact';
-import { ask, flush, groupRef, leave, leaveDomain, multicast, read, views } from 'nact-groups';
+import { ask, flush, groupRef, leave, leaveDomain, multicast, read, type View, views } from 'nact-groups';
 import { cutOnly } from '../../../harness/simulated-faults.js';
 import { mayDie, mayLeave, mayStandStill } from './guard.js';
 import type { Said } from './ledger.js';
-import { areApart, isInDomain, isInView, type Incarnation, type Log, hasOffered } from './incarnation.js';
+import { areApart, isInDomain, isInView, isLeftBehind, type Incarnation, type Log, hasOffered } from './incarnation.js';
 import type { Deed, Part, Saying, Step } from './program.js';
 import { machinesOf, reach, reachMoment, spawnLog, startAgain, startNew, type Stage } from './stage.js';
 
@@ -184,13 +184,16 @@ function successorsOf({ incarnations }: Stage, incarnation: Incarnation): () => 
   // a member of another history counts once it has come over into the leaver's view
   const apart = new Set(members.filter((member) => areApart(member, incarnation)));
   const { id } = incarnation.node;
-  if (incarnation.log && apart.size > 0)
+  let last: View | undefined;
+  if (incarnation.log)
     views(incarnation.log).subscribe((view) => {
+      last = view;
       const ids = new Set(view.members.map((member) => member.id));
       for (const member of apart) if (ids.has(id) && ids.has(member.node.id)) apart.delete(member);
     });
   const logs = new Map(members.map((member) => [member, member.log]));
-  return () => members.filter((member) => member.log === logs.get(member) && !apart.has(member));
+  return () =>
+    members.filter((member) => member.log === logs.get(member) && !apart.has(member) && !isLeftBehind(member, last));
 }
 
 function say(stage: Stage, incarnation: Incarnation, how: Saying): void {

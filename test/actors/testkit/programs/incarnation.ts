@@ -1,5 +1,5 @@
 /** One incarnation of a process in a program: a node of the test kit with its condition. */
-import type { GroupRef } from 'nact-groups';
+import type { GroupRef, View } from 'nact-groups';
 import type { TestNode } from 'nact-groups/testkit';
 import { hostOf } from '../../../../actors/host/registry.js';
 import { knownConfig } from '../../../../lib/membership/restart/votes.js';
@@ -62,6 +62,13 @@ export function hasSetAside({ node }: Incarnation, id: string): boolean {
 /** True if it is in a view of the group, with or without a state. */
 export function isInView({ node }: Incarnation): boolean {
   return hostOf(node.system).members.get('log')?.stream.view !== undefined;
+}
+
+/** True if the group has gone on to this view without it, and it still shows the view from before its exclusion. */
+export function isLeftBehind({ node }: Incarnation, view: View | undefined): boolean {
+  const own = hostOf(node.system).members.get('log')?.stream.view;
+  if (!own || !view) return false;
+  return own.id < view.id && view.members.every(({ id }) => id !== node.id);
 }
 
 export function isInDomain({ node }: Incarnation): boolean {
