@@ -68,7 +68,7 @@ export function isInView({ node }: Incarnation): boolean {
 export function isLeftBehind({ node }: Incarnation, view: View | undefined): boolean {
   const own = hostOf(node.system).members.get('log')?.stream.view;
   if (!own || !view) return false;
-  return own.id < view.id && view.members.every(({ id }) => id !== node.id);
+  return Number(own.id) < Number(view.id) && view.members.every(({ id }) => id !== node.id);
 }
 
 export function isInDomain({ node }: Incarnation): boolean {
