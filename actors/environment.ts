@@ -2,6 +2,7 @@
 import type { Ref } from 'nact';
 import { isOnlyDelayed } from '../lib/membership/sole-survivor.js';
 import { restoreClockOffset } from '../lib/group/clock.js';
+import { isFormerNode } from '../lib/wire/capabilities.js';
 import { defaultCodec } from './codec/codec.js';
 import { applyingMember } from './host/callbacks/calls.js';
 import { followClock, clockOffsetIn, withGroup } from './host/clock.js';
@@ -92,6 +93,8 @@ export interface Environment {
    * view.
    */
   readonly isMixed: (view: View) => boolean;
+  /** True once the domain has switched to the forms that release 0.4.0 cannot follow. It then stays true. */
+  readonly hasSwitched: () => boolean;
   /** True if the actor or one above it has stopped, or if the node leaves its domain or has left it. */
   readonly isStopped: () => boolean;
   /** Calls `run` just before `isStopped` becomes true, while members can still send. The result cancels the call. */
@@ -151,6 +154,7 @@ function create(host: Host, ref: Ref<never>): Environment {
     standstill: () => stallOf(host),
     hasLease: (group) => (group === undefined ? hasLease(host) : readIndexFor(host, group) !== null),
     isMixed: isLegacy,
+    hasSwitched: () => host.domain.value?.nodes.some(isFormerNode) === false,
     isStopped: () =>
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),
     onStop: (run) => onStop(host, line, run),

@@ -9,13 +9,13 @@ import { buildSync } from 'esbuild';
 import { root } from '../../harness/stage.js';
 
 /** The commit of each release, the newest first. A test compares this with the table in CONTRIBUTING.md. */
-export const commits = { '0.3.0': '4e5ceaaa', '0.2.0': '7bb6885', '0.1.0': 'a16781b' } as const;
+export const commits = { '0.4.0': '8dd480fc', '0.3.0': '4e5ceaaa', '0.2.0': '7bb6885', '0.1.0': 'a16781b' } as const;
 
 /** The number of a release. */
 export type Release = keyof typeof commits;
 
 /** The one release whose nodes share a domain with those of this tree. */
-export const lastRelease = Object.keys(commits)[0] as Release;
+export const lastRelease = Object.keys(commits)[1] as Release;
 
 /** The folder of this tree's programs. */
 export const thisTree = path.join(root, 'dist');
