@@ -6,6 +6,7 @@ import type { Logger as ActorLogger } from 'nact';
 import type winston from 'winston';
 import type { Logger } from 'winston';
 import type { NactRef } from '../nact/nact-internals.js';
+import { escaped } from './escaping.js';
 import loadWinston from './winston.cjs';
 
 /**
@@ -41,16 +42,17 @@ export function logFormat(): winston.Logform.Format {
 }
 
 /**
- * Returns the same logger, but one that writes each message as it is, even with a `%`. All log lines of the library go through here.
+ * Returns the same logger, but one that writes each message as it is, even with a `%`, and {@link escaped}. All log lines of the
+ * library go through here.
  *
  * Log lines contain text from other nodes and from users. If such text has a `%d` in it, winston takes the fields of the line for an
  * argument of the message, and drops them.
  *
- * If the logger is not winston's, this returns it unchanged: only its author knows what a `%` means there.
+ * If the logger is not winston's, this only escapes: only its author knows what a `%` means there.
  */
 export function literalLogger(logger: Logger): Logger {
   const { levels, write } = logger as Partial<Logger>;
-  if (levels === undefined || typeof write !== 'function') return logger;
+  if (levels === undefined || typeof write !== 'function') return escapingLogger(logger);
   const log = logger.log as (...entry: unknown[]) => Logger;
   return Object.create(logger, {
     // winston's `info`, `warn` and so on, and those of child loggers, call this method for every entry with fields
@@ -62,7 +64,35 @@ export function literalLogger(logger: Logger): Logger {
         return this;
       },
     },
+    // every entry ends here, also one without fields and one of a child logger
+    write: {
+      value: (entry: object): boolean => logger.write(escapedFields(entry)),
+    },
   }) as Logger;
+}
+
+/** A format may print any field as it is, such as `stack`. */
+function escapedFields(fields: object): object {
+  const copy: Record<string, unknown> = { ...fields };
+  for (const [name, value] of Object.entries(copy)) if (typeof value === 'string') copy[name] = escaped(value);
+  return copy;
+}
+
+/** Has those methods of a logger that the library calls. */
+function escapingLogger(logger: Logger): Logger {
+  const escapedPart = (part: unknown): unknown => {
+    if (typeof part === 'string') return escaped(part);
+    return typeof part === 'object' && part !== null ? escapedFields(part) : part;
+  };
+  const methods = (['log', 'error', 'warn', 'info', 'debug'] as const).map((name) => [
+    name,
+    (...entry: unknown[]): unknown => Reflect.apply(logger[name], logger, entry.map(escapedPart)),
+  ]);
+  return {
+    ...Object.fromEntries(methods),
+    isLevelEnabled: (level: string) => isWritten(logger, level),
+    child: (fields: object) => escapingLogger(withFields(logger, fields)),
+  } as Logger;
 }
 
 /** Returns a logger that adds these fields to each line. It reads getters among them anew for each line. */
@@ -83,7 +113,7 @@ function line(info: winston.Logform.TransformableInfo): string {
     .filter(([, value]) => value !== undefined && value !== '')
     .map(([key, value]) => ` ${key}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
     .join('');
-  return `${String(timestamp)} ${level} ${String(message)}${rest}`;
+  return escaped(`${String(timestamp)} ${level} ${String(message)}${rest}`);
 }
 
 /** Creates a nact logger that writes to a winston logger. `fieldsOf` returns the fields of each line. */

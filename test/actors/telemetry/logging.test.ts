@@ -8,6 +8,7 @@ import { dispatch, spawn, start, type Ref } from 'nact';
 import winston from 'winston';
 import {
   domain,
+  environment,
   groups,
   leaveDomain,
   logFormat,
@@ -156,6 +157,36 @@ for (const [what, make] of Object.entries({
       t.is(line['received'], `'${text}'`);
       t.regex(String(line['stack']), /thrower .*logging\.test/);
     }
+  });
+}
+
+const raw = ({ message, stack = '' }: Record<string, unknown>): string => `${String(message)} ${String(stack)}`;
+
+for (const [what, make] of Object.entries({
+  "the library's format": () => remembering(logFormat()),
+  'a format that prints texts as they are': () => remembering(winston.format.printf(raw)),
+  "a logger that is not winston's": () => {
+    const lines: string[] = [];
+    const keep = (message: string, fields?: object) => lines.push(raw({ message, ...fields }));
+    const log = (_: string, message: string, fields?: object) => keep(message, fields);
+    return { lines, logger: { log, error: keep, warn: keep, info: keep, debug: keep } as unknown as winston.Logger };
+  },
+})) {
+  test(`quoted text begins no line and steers no terminal, with ${what}`, async (t) => {
+    const { lines, logger } = make();
+    const system = start(groups({ domain: 'd', name: 'a', transport: memory(memoryHub()), logger }));
+    t.teardown(() => leaveDomain(system));
+    const text = 'tea\nforged\rforged\u2028forged\x85forged\x1b[31m\x9b\u202e';
+    environment(system).warn('one', text);
+    environment(system).error('other', `%d ${text}`);
+    dispatch(spawn(system, thrower), text);
+    dispatch(
+      spawn(system, (_: undefined, said: string, ctx) => void ctx.log.warn(said)),
+      text,
+    );
+    await eventually(() => lines.filter((line) => line.includes('tea')).length >= 4, 'all entries');
+    t.notRegex(lines.join('\n'), /^\s*forged|(?!\n)\p{C}/mu);
+    t.regex(lines.join('\n'), /tea\n {4}\| forged\\u000dforged.*\n {4}at .*thrower/);
   });
 }
 

@@ -1,0 +1,13 @@
+/** Log entries quote keys, arguments and errors, which clients choose. Such text must not pass for an entry of its own. */
+
+/** What ends a line, steers a terminal or reorders text; but for the tab and the line feed. */
+const controls = /(?![\t\n])[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
+/** A line feed, unless a frame of a stack or the mark follows. */
+const unmarked = /\n(?! {4}(?:at|\|) )/g;
+
+/** Spells control characters out, and marks each further line as part of its entry. Escaping twice changes no more. */
+export function escaped(text: string): string {
+  return text
+    .replace(controls, (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`)
+    .replace(unmarked, '\n    | ');
+}
