@@ -31,6 +31,8 @@ export function thrownOf(error: unknown, room = { errors: errorsMax }, outer: re
     const { name, message, stack = '', cause, code, errors } = error as Error & Record<string, unknown>;
     const fields = Object.entries<unknown>({ ...error, code, errors: undefined })
       .filter(([, value]) => ['number', 'boolean', 'string'].includes(typeof value))
+      // a text in place of `toString` would make the revived error throw
+      .filter(([key]) => !(key in Object.prototype))
       .slice(0, fieldsMax)
       .map(([key, value]) => [short(key, 50), typeof value === 'string' ? short(value, 200) : value] as const);
     const path = [...outer, error];
@@ -41,7 +43,10 @@ export function thrownOf(error: unknown, room = { errors: errorsMax }, outer: re
       message: short(message),
       stack: short(stack, stackMax),
       ...(cause !== undefined && { cause: inner([cause])[0] ?? '...' }),
-      ...(Array.isArray(errors) && { errors: inner(errors) }),
+      // `slice` and `flatMap` would keep the class of an array, which no codec knows
+      ...(Array.isArray(errors) && {
+        errors: inner(Array.from({ length: Math.min(errors.length, errorsMax) }, (_, at): unknown => errors[at])),
+      }),
     };
   } catch {
     return 'something that cannot be read';

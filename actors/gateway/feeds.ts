@@ -2,11 +2,14 @@
  * Brings a key's states to all its watchers at this gateway, from one subscription.
  *
  * Invariant: a watcher's first state is read after it has come. So it is no older than any that another gateway has shown.
+ * A feed serves many requests, so it runs in the async context of none. Each view is made in that of its watcher's.
  */
+import type { AsyncResource } from 'node:async_hooks';
 import { createHash } from 'node:crypto';
 import type { Observer, Subscription } from 'rxjs';
 import { ShardLost } from '../index.js';
 import type { User } from '../objects/index.js';
+import { inEmptyContext } from '../common/async-context.js';
 import type { Exposure } from './exposing.js';
 import { jsonOf } from './output.js';
 import { unavailable } from './problem.js';
@@ -23,6 +26,8 @@ export interface Frame {
 /** One subscription of a client. */
 export interface Watcher {
   readonly user: User;
+  /** The async context of its request. */
+  readonly context: AsyncResource;
   /** False while its client does not read. It must then {@link Feed.join} again. */
   wants(): boolean;
   show(frame: Frame): void;
@@ -35,7 +40,7 @@ export class Feed implements Observer<unknown> {
   /** Those that have had a state, and those that wait for a read. */
   readonly #live = new Set<Watcher>();
   readonly #joining = new Set<Watcher>();
-  #following: Subscription;
+  #following: Subscription | undefined;
   #isReading = false;
   #isStale = false;
 
@@ -45,8 +50,16 @@ export class Feed implements Observer<unknown> {
     private readonly key: string,
     private readonly onEmpty: () => void,
   ) {
-    // operators would take more memory than all else that an idle key has
-    this.#following = exposure.source.changes(key).subscribe(this);
+    this.#follow();
+  }
+
+  #follow(): void {
+    try {
+      // operators would take more memory than all else that an idle key has
+      this.#following = inEmptyContext(() => this.exposure.source.changes(this.key).subscribe(this));
+    } catch (error) {
+      this.error(error);
+    }
   }
 
   /** Takes a state, or the news of one. */
@@ -59,7 +72,7 @@ export class Feed implements Observer<unknown> {
   error(error: unknown): void {
     setTimeout(() => {
       if (!(error instanceof ShardLost)) for (const watcher of [...this.#live, ...this.#joining]) watcher.fail(error);
-      if (this.#isWatched) this.#following = this.exposure.source.changes(this.key).subscribe(this);
+      if (this.#isWatched) this.#follow();
     }, retryMillis).unref();
   }
 
@@ -82,13 +95,13 @@ export class Feed implements Observer<unknown> {
   leave(watcher: Watcher): void {
     const was = this.#live.delete(watcher) || this.#joining.delete(watcher);
     if (!was || this.#isWatched) return;
-    this.#following.unsubscribe();
+    this.#following?.unsubscribe();
     this.onEmpty();
   }
 
   #refresh(): void {
     this.#isStale = true;
-    if (!this.#isReading) void this.#read();
+    if (!this.#isReading) void inEmptyContext(() => this.#read());
   }
 
   async #read(): Promise<void> {
@@ -114,11 +127,13 @@ export class Feed implements Observer<unknown> {
 
   /** Makes each watcher's frame. The result shows them. Watchers with equal views share one. */
   #prepare(state: unknown, watchers: Iterable<Watcher>): () => void {
-    const [frames, shown] = [new Map<string, Frame>(), [] as [Watcher, Frame][]];
+    const frames = new Map<string, Frame>();
+    const shown: [Watcher, Frame][] = [];
+    const viewFor = (user: User): string => jsonOf(this.exposure.rules.watch?.(state, user, this.key));
     for (const watcher of watchers) {
       if (!watcher.wants()) continue;
       try {
-        const json = jsonOf(this.exposure.rules.watch?.(state, watcher.user, this.key));
+        const json = watcher.context.runInAsyncScope(viewFor, undefined, watcher.user);
         const frame = frames.get(json) ?? this.#frameOf(json);
         frames.set(json, frame);
         shown.push([watcher, frame]);

@@ -57,9 +57,10 @@ export function gateway<Api extends Record<string, Exposed>, Request = IncomingM
     const prefix = (request as { baseUrl?: string }).baseUrl ? '/' : `${base}/`;
     const path = whole.startsWith(prefix) ? whole.slice(prefix.length) : '';
     if (path === 'watch' || settings.exposures.has(split(path)[0]))
-      return void server.serve(request, response, path, query, request);
+      return server.serve(request, response, path, query, request);
     if (next) next();
-    else answer(response, new Problem('not-found', `nothing is exposed at ${quoted(whole)}`));
+    else if (!response.headersSent)
+      answer(response, new Problem('not-found', `nothing is exposed at ${quoted(whole)}`));
   };
   const fastify = async (given: unknown): Promise<void> => {
     const app = given as Fastify;
@@ -79,7 +80,7 @@ export function gateway<Api extends Record<string, Exposed>, Request = IncomingM
         const { raw, params } = request;
         for (const [header, value] of Object.entries(reply.getHeaders())) reply.raw.setHeader(header, value ?? '');
         reply.hijack();
-        void server.serve(raw, reply.raw, rest ? `${name}/${params.method ?? ''}` : name, partsOf(raw)[1], request);
+        server.serve(raw, reply.raw, rest ? `${name}/${params.method ?? ''}` : name, partsOf(raw)[1], request);
       });
     mount('watch');
     for (const name of settings.exposures.keys()) for (const rest of ['', '/:method']) mount(name, rest);

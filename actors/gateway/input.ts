@@ -1,5 +1,6 @@
 /** Reads and checks what a client sends. Each function throws a {@link Problem}. */
 import type { IncomingMessage } from 'node:http';
+import { inspect } from 'node:util';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { isWellFormed } from '../common/checks.js';
 import type { Limits, Share } from './budget.js';
@@ -10,26 +11,51 @@ const issuesShownMax = 10;
 
 /** The array in a request's body. An empty body stands for an empty one. */
 export async function arrayIn(request: IncomingMessage, limits: Limits, share: Share): Promise<unknown[]> {
-  const { 'content-length': length, 'transfer-encoding': coding, 'content-type': type = '' } = request.headers;
-  if (coding === undefined && Number(length ?? 0) === 0) return [];
-  if (!/^application\/json\s*(;|$)/i.test(type) || (request.headers['content-encoding'] ?? 'identity') !== 'identity')
+  const { 'content-length': length, 'transfer-encoding': coding } = request.headers;
+  if (coding === undefined && Number(length) === 0) return [];
+  const admit = (): void => admitBody(request, limits, share);
+  // in HTTP/2 no header need announce a body
+  const isAnnounced = (length ?? coding) !== undefined;
+  if (isAnnounced || request.readableDidRead) admit();
+  if (!request.readableEnded)
+    return checkedArray(parsed(await bytesOf(request, limits, isAnnounced ? undefined : admit)), limits.depthMax);
+  if (request.aborted) throw tooSlow(limits);
+  // a middleware has read it
+  const { body } = request as { body?: unknown };
+  if (!isAnnounced && !request.readableDidRead && !Array.isArray(body)) return [];
+  return checkedArray(body instanceof Uint8Array ? parsed(body) : body, limits.depthMax);
+}
+
+function admitBody({ headers }: IncomingMessage, limits: Limits, share: Share): void {
+  const { 'content-length': length, 'content-type': type = '', 'content-encoding': coding = 'identity' } = headers;
+  if (!/^application\/json\s*(;|$)/i.test(type) || coding !== 'identity')
     throw new Problem('not-json', `send plain JSON with 'Content-Type: application/json', not ${quoted(type)}`);
   if (Number(length) > limits.bodyBytesMax) throw tooLarge(limits);
   share.take('bytes', Number(length ?? Math.min(limits.bodyBytesMax, limits.bytesMax / 4)));
-  // a middleware may have read it
-  const body = request.readableEnded ? (request as { body?: unknown }).body : await bytesOf(request, limits);
-  return checkedArray(body instanceof Uint8Array ? parsed(body) : body, limits.depthMax);
+}
+
+function tooSlow({ bodyMillis }: Limits): Problem {
+  return new Problem('too-slow', `a body must arrive within ${bodyMillis} ms`);
 }
 
 function tooLarge({ bodyBytesMax }: Limits): Problem {
   return new Problem('too-large', `a body may have ${bodyBytesMax} bytes`);
 }
 
-function bytesOf(request: IncomingMessage, limits: Limits): Promise<Uint8Array> {
+/** `admit` is called before the first byte is kept. */
+function bytesOf(request: IncomingMessage, limits: Limits, admit: (() => void) | undefined): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     // one buffer, since a list would grow with the number of packets
-    let [bytes, length] = [Buffer.alloc(0), 0];
-    const take = (chunk: Buffer): void => {
+    let bytes = Buffer.alloc(0);
+    let length = 0;
+    const take = (given: Buffer | string): void => {
+      // a middleware may have set an encoding
+      const chunk = typeof given === 'string' ? Buffer.from(given, request.readableEncoding ?? 'utf8') : given;
+      try {
+        if (length === 0 && chunk.length > 0) admit?.();
+      } catch (problem) {
+        return end(problem as Problem);
+      }
       if (length + chunk.length > limits.bodyBytesMax) return end(tooLarge(limits));
       if (length + chunk.length > bytes.length)
         bytes = Buffer.concat([bytes], Math.max(2 * length, length + chunk.length));
@@ -39,9 +65,11 @@ function bytesOf(request: IncomingMessage, limits: Limits): Promise<Uint8Array> 
       clearTimeout(timer);
       request.off('data', take);
       if (problem) reject(problem);
+      // HTTP/2 ends the body of a cancelled request as if it were whole
+      else if (request.aborted) reject(tooSlow(limits));
       else resolve(bytes.subarray(0, length));
     };
-    const late = (): void => end(new Problem('too-slow', `a body must arrive within ${limits.bodyMillis} ms`));
+    const late = (): void => end(tooSlow(limits));
     const timer = setTimeout(late, request.destroyed ? 0 : Math.min(limits.bodyMillis, 2 ** 31 - 1));
     request.on('data', take).once('end', end).once('error', late);
   });
@@ -82,10 +110,13 @@ export async function validated(schemas: readonly StandardSchemaV1[], args: read
   for (const [index, schema] of schemas.entries()) {
     const result = await schema['~standard'].validate(args[index]);
     if (result.issues) {
-      const issues = result.issues.slice(0, issuesShownMax).map(({ message, path = [] }) => ({
-        path: [index, ...path.map((step) => (typeof step === 'object' ? step.key : step))],
-        message: message.slice(0, 200),
-      }));
+      // the array may be of a class with a `map` and a `toJSON` of its own
+      const issues = Array.from(result.issues)
+        .slice(0, issuesShownMax)
+        .map(({ message, path }) => ({
+          path: [index, ...Array.from(path ?? [], stepOf)],
+          message: textOf(message).slice(0, 200),
+        }));
       throw new Problem('invalid', `argument ${issues[0]?.path.join('.') ?? index}: ${issues[0]?.message ?? ''}`, {
         issues,
       });
@@ -93,6 +124,17 @@ export async function validated(schemas: readonly StandardSchemaV1[], args: read
     values.push(result.value);
   }
   return values;
+}
+
+/** A step of an issue's path, in a form that JSON has. The key of a map may be any value. */
+function stepOf(step: unknown): string | number {
+  const key = typeof step === 'object' && step !== null && 'key' in step ? step.key : step;
+  return typeof key === 'number' ? key : textOf(key);
+}
+
+function textOf(value: unknown): string {
+  if (typeof value === 'bigint') return String(value);
+  return typeof value === 'string' ? value : inspect(value, { depth: -1 });
 }
 
 /** The values of a query's parameter. Unlike `URLSearchParams`, this takes no bad byte for another character. */

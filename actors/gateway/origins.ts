@@ -22,7 +22,7 @@ export function checkSite(
   response: ServerResponse,
   origins: readonly string[],
 ): void {
-  const { origin, host, 'sec-fetch-site': site } = headers;
+  const { origin, host = headers[':authority'], 'sec-fetch-site': site } = headers;
   if (origin !== undefined && origins.includes(origin)) {
     response.setHeader('access-control-allow-origin', origin).setHeader('access-control-allow-credentials', 'true');
     if (method !== 'OPTIONS') return;

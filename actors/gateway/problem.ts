@@ -8,6 +8,7 @@ const statuses = {
   unauthenticated: 401,
   forbidden: 403,
   'other-site': 403,
+  'other-user': 403,
   'not-found': 404,
   'wrong-verb': 405,
   'too-slow': 408,
@@ -23,25 +24,37 @@ const statuses = {
 /** A refusal or failure that its client may see. */
 export class Problem extends Error {
   readonly status: number;
+  readonly #more: object;
 
   constructor(
     readonly code: keyof typeof statuses,
     detail: string,
-    private readonly more: object = {},
+    more: object = {},
   ) {
     super(detail);
     this.status = statuses[code];
+    this.#more = more;
+  }
+
+  /** Unlike `instanceof`, this throws for no value. */
+  static is(value: unknown): value is Problem {
+    return typeof value === 'object' && value !== null && #more in value;
   }
 
   toJSON(): object {
-    const { status, code, message, more } = this;
-    return { title: STATUS_CODES[status], status, code, detail: message, mayHaveTakenEffect: false, ...more };
+    const { status, code, message } = this;
+    return { title: STATUS_CODES[status], status, code, detail: message, mayHaveTakenEffect: false, ...this.#more };
   }
 }
 
 /** Another gateway, or this one a little later, may serve the request. */
 export function unavailable(mayHaveTakenEffect = false): Problem {
   return new Problem('unavailable', 'repeat the request, with the same Idempotency-Key', { mayHaveTakenEffect });
+}
+
+/** The answer to a repetition that has come with the credentials of somebody else. */
+export function otherUser(): Problem {
+  return new Problem('other-user', 'another user may have made this call, so it is not repeated as the present one');
 }
 
 /** What a client may know of the error of a call. Undefined if that is nothing. */

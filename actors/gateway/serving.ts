@@ -1,4 +1,5 @@
 /** Serves a request, whichever framework has passed it on. See docs/wire.md. */
+import { AsyncResource } from 'node:async_hooks';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Environment } from '../index.js';
 import { CallFailed, type User } from '../objects/index.js';
@@ -10,9 +11,10 @@ import { Feed } from './feeds.js';
 import { arrayIn, idempotencyKeyIn, validated, valuesIn } from './input.js';
 import { checkSite } from './origins.js';
 import { answer, jsonOf } from './output.js';
-import { Problem, problemOfCall, quoted, unavailable } from './problem.js';
+import { otherUser, Problem, problemOfCall, quoted, unavailable } from './problem.js';
 import { Stream } from './stream.js';
 import type { GatewayOptions } from './types.js';
+import { tagOf, tellTag } from './user-tag.js';
 
 /** What a request and a subscription count towards `limits.bytesMax`. */
 const weights = { request: 12 * 1024, subscription: 1024 };
@@ -32,6 +34,7 @@ interface Visit {
   readonly response: ServerResponse;
   readonly query: string;
   readonly user: User;
+  readonly tag: string;
   readonly share: Share;
 }
 
@@ -50,8 +53,18 @@ export class Server {
     this.#budget = new Budget(settings.limits);
   }
 
-  /** `path` lies below the gateway's base, and `given` is the framework's request. Never rejects. */
-  async serve(request: IncomingMessage, response: ServerResponse, path: string, query: string, given: unknown) {
+  /** `path` lies below the gateway's base, and `given` is the framework's request. Never throws. */
+  serve(request: IncomingMessage, response: ServerResponse, path: string, query: string, given: unknown): void {
+    // what `authenticate` stores with `enterWith` must not stay with the connection, which a proxy shares among users
+    new AsyncResource('nact-groups')
+      .runInAsyncScope(() => this.#serve(request, response, path, query, given))
+      .catch((error: unknown) => {
+        this.#problemOf(error, 'an answer');
+        response.destroy();
+      });
+  }
+
+  async #serve(request: IncomingMessage, response: ServerResponse, path: string, query: string, given: unknown) {
     let share: Share | undefined;
     try {
       checkSite(request, response, this.settings.origins);
@@ -59,9 +72,12 @@ export class Server {
       // the response of a pipelined request would never close if its connection ended before its turn
       if (!this.#isAble || !response.socket) throw unavailable();
       const user = await this.#userOf(given);
+      const tag = tagOf(user);
+      tellTag(response, tag);
+      if (path === 'watch' && query === 'user') return answer(response, undefined);
       share = new Share(this.#budget, user === everybody ? request.socket : user.id);
       share.take('bytes', weights.request);
-      await this.#route({ request, response, query, user, share }, path);
+      await this.#route({ request, response, query, user, tag, share }, path);
     } catch (error) {
       const problem = this.#problemOf(error);
       if (response.headersSent) response.destroy();
@@ -135,7 +151,7 @@ export class Server {
         }
       };
       const end = (text: string | Problem): void => (cancel(), text instanceof Problem ? reject(text) : resolve(text));
-      void exposure.source.read(key, view).then(end, (error: unknown) => {
+      void exposure.source.read(key, AsyncResource.bind(view)).then(end, (error: unknown) => {
         this.env.warn('gateway read', `a read of ${name} has failed at the gateway: ${stackOf(thrownOf(error))}`);
         end(unavailable());
       });
@@ -148,6 +164,8 @@ export class Server {
     const rules = exposure?.methods.get(method);
     if (!exposure || !rules) throw new Problem('not-found', `${quoted(name)} has no method ${quoted(method)}`);
     const idempotencyKey = idempotencyKeyIn(request.headers['idempotency-key']);
+    const [author = visit.tag] = valuesIn(visit.query, 'call-by');
+    if (author !== visit.tag && user !== everybody) throw otherUser();
     const key = await exposure.admit(user, given, rules);
     const sent = await arrayIn(request, this.settings.limits, share);
     // a schema may add a time or a random id
@@ -221,7 +239,7 @@ export class Server {
 
   /** An error that the program has not listed goes to the log alone. */
   readonly #problemOf = (error: unknown, where = 'a request', mayHaveTakenEffect = false): Problem => {
-    if (error instanceof Problem) return error;
+    if (Problem.is(error)) return error;
     this.env.error('gateway', `${where} has failed at the gateway: ${stackOf(thrownOf(error))}`);
     return new Problem('failed', "the server's log has the cause", { mayHaveTakenEffect });
   };

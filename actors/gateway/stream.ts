@@ -2,6 +2,7 @@
  * One client's subscriptions, as server-sent events. A stream lasts only a while. Its client then asks again, so that the
  * program's own middleware and `authenticate` judge its rights anew.
  */
+import { AsyncResource } from 'node:async_hooks';
 import type { ServerResponse } from 'node:http';
 import type { User } from '../objects/index.js';
 import type { Share } from './budget.js';
@@ -26,6 +27,10 @@ class Subscription implements Watcher {
     readonly user: User,
   ) {}
 
+  get context(): AsyncResource {
+    return this.stream.context;
+  }
+
   wants(): boolean {
     return !(this.isBehind ||= this.stream.isBlocked);
   }
@@ -38,9 +43,9 @@ class Subscription implements Watcher {
   }
 
   fail(error: unknown): void {
-    if (error instanceof Problem && error.code === 'unavailable') return this.stream.end();
+    if (Problem.is(error) && error.code === 'unavailable') return this.stream.end();
     this.feed.leave(this);
-    this.stream.refuse(this.feed.path, error);
+    this.context.runInAsyncScope(() => this.stream.refuse(this.feed.path, error));
   }
 }
 
@@ -48,6 +53,7 @@ class Subscription implements Watcher {
 export class Stream {
   /** The ids in `Last-Event-ID`: the views that the client has already. */
   readonly known: string | undefined;
+  readonly context = new AsyncResource('nact-groups');
   readonly #subscriptions: Subscription[] = [];
   #beatAt = performance.now() + heartbeatMillis;
   #buffered = 0;
@@ -61,6 +67,8 @@ export class Stream {
     server: string | undefined,
   ) {
     this.known = response.req.headers['last-event-id']?.toString();
+    // a write fails so after a middleware has ended the response
+    response.on('error', () => this.end());
     // without chunks a frame is one write
     response.useChunkedEncodingByDefault = false;
     response.writeHead(200, { ...privateHeaders, 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' });
@@ -107,7 +115,8 @@ export class Stream {
   /** Ends the subscriptions and the response. It waits only a moment for a client that does not read. */
   end(last = ''): void {
     if (this.#isOver) return;
-    [this.#isOver, this.#beatAt] = [true, performance.now() + heartbeatMillis];
+    this.#isOver = true;
+    this.#beatAt = performance.now() + heartbeatMillis;
     for (const each of this.#subscriptions) each.feed.leave(each);
     if (this.response.writableNeedDrain) this.response.destroy();
     else this.response.end(last);
