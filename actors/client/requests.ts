@@ -1,5 +1,7 @@
 /** Sends requests to some gateway, and repeats a call with its idempotency key until one answers. */
 import { GatewayError, isPassing, type Problem, problemIn } from './errors.js';
+import { Author, type Credentials, type Identity, identityIn } from './identity.js';
+import { Tickets } from './tickets.js';
 import type { CallOptions, ClientOptions } from './types.js';
 
 /** A try ends after so many milliseconds of silence. */
@@ -47,10 +49,25 @@ function untilAbort(signal: AbortSignal): Promise<undefined> {
   return new Promise((resolve) => signal.addEventListener('abort', () => resolve(undefined)));
 }
 
+/** What all tries of a call or a read share. */
+interface Question {
+  readonly path: string;
+  readonly headers: Record<string, string>;
+  /** A read has neither of these. */
+  readonly body?: string;
+  readonly author?: Author;
+}
+
 /** The gateways of one client. It keeps to one until that fails. */
 export class Gateways {
   /** One for each open call. */
   readonly #open = new Set<AbortController>();
+  readonly #tickets = new Tickets();
+  /** The user of the latest request that was answered, and the number of that request. */
+  #identity: Identity | undefined;
+  #identified = 0;
+  #requests = 0;
+  #hasAsyncHeaders = false;
   isClosed = false;
   current: number;
 
@@ -61,25 +78,59 @@ export class Gateways {
     this.current = Math.floor(Math.random() * urls.length);
   }
 
-  /** Sends one request. With a body it is a POST. */
-  async fetch(
-    path: string,
-    body: string | undefined,
-    more: Record<string, string>,
-    signal: AbortSignal,
-  ): Promise<Response> {
-    const { headers: given, credentials = 'same-origin' } = this.options;
+  /** Asks the program for its headers. */
+  async credentials(signal: AbortSignal): Promise<Credentials> {
+    const own = await Promise.race([this.#headers(), untilAbort(signal)]);
+    signal.throwIfAborted();
+    return { ...own };
+  }
+
+  /** The program's headers, if it gives them at once. */
+  credentialsNow(): Credentials | undefined {
+    try {
+      const own = this.#hasAsyncHeaders ? undefined : this.#headers();
+      return own instanceof Promise ? void own.catch(() => undefined) : own;
+    } catch {
+      // the request that follows meets the error again
+      return undefined;
+    }
+  }
+
+  #headers(): Credentials | Promise<Credentials> | undefined {
+    const { headers } = this.options;
+    const own = typeof headers === 'function' ? headers() : headers;
+    this.#hasAsyncHeaders = own instanceof Promise;
+    return own;
+  }
+
+  /** Sends one request, and notes its user. With a body it is a POST. */
+  async fetch(question: Question, own: Credentials, signal: AbortSignal): Promise<Response> {
+    this.#requests += 1;
+    const number = this.#requests;
+    const response = await this.#send(question, own, signal);
+    const identity = identityIn(response, own);
+    if (number > this.#identified && (identity || response.ok)) {
+      this.#identified = number;
+      this.#identity = identity;
+    }
+    return response;
+  }
+
+  #send({ path, body, headers: more }: Question, own: Credentials, signal: AbortSignal): Promise<Response> {
+    const { credentials = 'same-origin' } = this.options;
     const url = `${this.urls[this.current] ?? ''}/${path}`;
-    const own = typeof given === 'function' ? await Promise.race([given(), untilAbort(signal)]) : given;
     const headers = { ...own, ...more };
     if (body === undefined) return fetch(url, { headers, credentials, signal });
-    return fetch(url, {
-      method: 'POST',
-      body,
-      headers: { ...headers, 'content-type': 'application/json' },
-      credentials,
-      signal,
-    });
+    headers['content-type'] = 'application/json';
+    return fetch(url, { method: 'POST', body, headers, credentials, signal });
+  }
+
+  /** The tag of the user with these credentials. Undefined if they are refused, or the gateway gives no tags. */
+  async #identify(old: Credentials, signal: AbortSignal): Promise<string | undefined> {
+    const response = await this.#send({ path: 'watch?user', headers: {} }, old, signal);
+    const problem = await problemIn(response);
+    if (isPassing(problem)) throw new GatewayError(problem);
+    return identityIn(response, old)?.tag;
   }
 
   /** Takes another gateway, unless an earlier failure of this one has done so. */
@@ -90,14 +141,38 @@ export class Gateways {
 
   /** Makes a call, or without arguments a read. */
   async ask(path: string, args: unknown[] | undefined, { signal, idempotencyKey }: CallOptions): Promise<unknown> {
+    if (!args) return this.#repeat({ path, headers: {} }, signal);
+    const body = bodyOf(args);
+    const chosen = idempotencyKey ?? undefined;
+    const ticket = this.#tickets.open();
+    try {
+      const headers = { 'idempotency-key': chosen === undefined ? ticket.text : encodeURIComponent(chosen) };
+      // while the user is not known, only the ticket tells the servers that two users' requests are one call
+      const query = chosen === undefined || this.#identity ? '' : `&ticket=${ticket.text}`;
+      return await this.#repeat({ path: path + query, headers, body, author: new Author(this.#identity) }, signal);
+    } finally {
+      this.#tickets.close(ticket.number);
+    }
+  }
+
+  async #try(question: Question, isFirst: boolean, signal: AbortSignal): Promise<Response> {
+    const { path, author } = question;
+    const own = await this.credentials(signal);
+    if (isFirst) author?.begin(own);
+    const tag = isFirst ? undefined : await author?.tagFor(own, (old) => this.#identify(old, signal));
+    const response = await this.fetch(tag ? { ...question, path: `${path}&call-by=${tag}` } : question, own, signal);
+    author?.learn(identityIn(response, own), isFirst);
+    return response;
+  }
+
+  async #repeat(question: Question, signal: AbortSignal | undefined): Promise<unknown> {
     const { timeout = 60_000 } = this.options;
-    const body = args && bodyOf(args);
-    const headers: Record<string, string> = args
-      ? { 'idempotency-key': encodeURIComponent(idempotencyKey ?? randomKey()) }
-      : {};
+    const { path, headers, body } = question;
     // the wall clock also counts a sleep of the device, after which the gateways may have forgotten the key
-    const [until, closing] = [Date.now() + timeout, new AbortController()];
-    let [mayHaveTakenEffect, cause] = [false, undefined as unknown];
+    const until = Date.now() + timeout;
+    const closing = new AbortController();
+    let mayHaveTakenEffect = false;
+    let cause: unknown;
     this.#open.add(closing);
     try {
       for (let failures = 0; ; failures++) {
@@ -106,11 +181,12 @@ export class Gateways {
           throw new GatewayError({ code: 'closed', detail: 'the client is closed', mayHaveTakenEffect });
         const detail = `no gateway has served ${path} within ${timeout} ms`;
         if (Date.now() >= until) throw new GatewayError({ code: 'timeout', detail, mayHaveTakenEffect }, { cause });
-        const [attempt, used] = [new Attempt([signal, closing.signal]), this.current];
+        const attempt = new Attempt([signal, closing.signal]);
+        const used = this.current;
         attempt.endIn(Math.min(patienceMillis * (1 + failures), until - Date.now()));
         let problem: Problem | undefined;
         try {
-          const response = await this.fetch(path, body, headers, attempt.signal);
+          const response = await this.#try(question, failures === 0, attempt.signal);
           if (response.status === 204) return undefined;
           if (response.ok && response.headers.get('content-type')?.startsWith('application/json'))
             return await response.json();
@@ -120,7 +196,7 @@ export class Gateways {
         } finally {
           attempt.end();
         }
-        mayHaveTakenEffect ||= args !== undefined && (problem?.mayHaveTakenEffect ?? true);
+        mayHaveTakenEffect ||= body !== undefined && (problem?.mayHaveTakenEffect ?? true);
         if (problem) cause = new GatewayError({ ...problem, mayHaveTakenEffect });
         if (problem && !isPassing(problem)) throw cause;
         if (mayHaveTakenEffect) headers['idempotency-repeated'] = 'true';
@@ -155,9 +231,4 @@ function plain(this: Record<string, unknown>, name: string, part: unknown): unkn
   if (original instanceof Uint8Array) return btoa(Array.from(original, (byte) => String.fromCharCode(byte)).join(''));
   if (part instanceof Map || part instanceof Set || ArrayBuffer.isView(part)) return [...(part as Iterable<unknown>)];
   return typeof part === 'bigint' ? String(part) : part;
-}
-
-/** `randomUUID` would need HTTPS. */
-function randomKey(): string {
-  return Array.from(crypto.getRandomValues(new Uint32Array(4)), (part) => part.toString(36)).join('-');
 }

@@ -1,7 +1,13 @@
-/** A value that changes, in the forms that React, RxJS and plain callbacks take. */
+/**
+ * A value that changes, in the forms that React, RxJS and plain callbacks take.
+ *
+ * Invariant: a listener gets no value from a stream that may belong to an earlier user. Streams are numbered for this.
+ */
 import type { Live } from './types.js';
 
 type Observer<Value> = { next?(value: Value): void; error?(error: unknown): void; complete?(): void };
+
+type Listener<Value> = (value: Value | undefined) => void;
 
 /** A refused subscription stays so for this long, or a component would ask again as it shows the error. In milliseconds. */
 const refusalMillis = 1000;
@@ -24,10 +30,18 @@ export class Store<Value> {
   id: string | undefined;
   /** Why it has ended, and when; no error if the client was closed. */
   end: { readonly error: unknown; readonly at: number } | undefined;
-  readonly #listeners = new Set<() => void>();
+  /** Each listener, and the first stream whose values it may see. */
+  readonly #listeners = new Map<Listener<Value>, number>();
+  /** The stream that has brought the value. */
+  stream = 0;
+  /** True during the task in which a new stream has brought the same value again. */
+  #isJustConfirmed = false;
 
-  /** `onUse` learns of the first listener, and of the end of the last. */
-  constructor(private readonly onUse: (isUsed: boolean) => void = () => undefined) {
+  /** `onUse` learns of the first listener, and of the end of the last. `firstStream` is asked for each new listener of a view. */
+  constructor(
+    private readonly onUse: (isUsed: boolean) => void = () => undefined,
+    private readonly firstStream?: () => number,
+  ) {
     const key = (Symbol.observable as symbol | undefined) ?? '@@observable';
     Reflect.set(this, key, () => ({
       subscribe: (observer: Observer<Value>) => ({ unsubscribe: this.observe(observer) }),
@@ -40,15 +54,21 @@ export class Store<Value> {
 
   readonly get = (): Value | undefined => {
     if (this.end?.error) throw this.end.error as Error;
-    return this.value;
+    for (const first of this.#listeners.values()) if (first <= this.stream) return this.value;
+    return this.firstStream && !this.end ? undefined : this.value;
   };
+
+  /** True if a listener waits for the value of a newer stream. */
+  get isAwaited(): boolean {
+    return [...this.#listeners.values()].some((first) => first > this.stream);
+  }
 
   subscribe = this.#subscriber();
 
   /** Gives an observer each value, and the end. An error that it does not take is thrown apart. */
   observe(observer: Observer<Value>): () => void {
-    return this.#listen(() => {
-      const { end, value } = this;
+    return this.#listen((value) => {
+      const { end } = this;
       if (!end) return void (value !== undefined && observer.next?.(value));
       if (!end.error) return observer.complete?.();
       if (!observer.error) throw end.error as Error;
@@ -57,14 +77,39 @@ export class Store<Value> {
   }
 
   set(value: Value | undefined, id?: string): void {
-    [this.value, this.id] = [value, id];
-    for (const listener of [...this.#listeners]) if (this.#listeners.has(listener)) guarded(listener);
+    this.value = value;
+    this.id = id;
+    this.#tell(-1);
+  }
+
+  /** Takes an event of a stream. A known value goes only to those who have waited for that stream. */
+  receive(value: Value, id: string | undefined, stream: number): void {
+    const last = this.stream;
+    const wasHidden = this.get() === undefined;
+    this.stream = stream;
+    if (id !== this.id) return this.set(value, id);
+    this.#isJustConfirmed = wasHidden;
+    if (wasHidden) setTimeout(() => (this.#isJustConfirmed = false));
+    this.#tell(last);
+  }
+
+  /** Calls the listeners whose first stream lies after this one. */
+  #tell(after: number): void {
+    for (const [listener, first] of [...this.#listeners]) {
+      const isDue = this.end !== undefined || (first > after && first <= this.stream);
+      if (isDue && this.#listeners.has(listener)) this.#call(listener, first);
+    }
+  }
+
+  #call(listener: Listener<Value>, first: number): void {
+    guarded(() => listener(first <= this.stream ? this.value : undefined));
   }
 
   /** Ends all subscriptions. After an error the value is gone, since its user may no longer see it. */
   finish(error?: unknown): void {
+    const last = error || this.end?.error ? undefined : this.get();
     this.end = { error, at: Date.now() };
-    this.set(error ? undefined : this.value);
+    this.set(last);
     this.onUse(false);
     this.#listeners.clear();
   }
@@ -73,15 +118,17 @@ export class Store<Value> {
   revived(): this {
     if (!this.end?.error || Date.now() < this.end.at + refusalMillis) return this;
     // React subscribes again only to another function
-    [this.end, this.subscribe] = [undefined, this.#subscriber()];
+    this.end = undefined;
+    this.subscribe = this.#subscriber();
     return this;
   }
 
   #subscriber(): Live<Value>['subscribe'] {
-    return (listener) => this.#listen(() => listener(this.value));
+    // a component that subscribes anew whenever it renders would otherwise ask for streams without end
+    return (listener) => this.#listen((value) => listener(value), this.#isJustConfirmed);
   }
 
-  #listen(listener: () => void): () => void {
+  #listen(listener: Listener<Value>, isConfirmed = false): () => void {
     const { end } = this.revived();
     if (end?.error) {
       // it asks anew when the refusal is old enough, so that a listener which subscribes again does not spin
@@ -89,8 +136,9 @@ export class Store<Value> {
       let stop = (): void => clearTimeout(timer);
       return () => stop();
     }
-    if (!end && this.#listeners.add(listener).size === 1) this.onUse(true);
-    guarded(listener);
+    const first = isConfirmed ? this.stream : (this.firstStream?.() ?? 0);
+    if (!end && this.#listeners.set(listener, first).size === 1) this.onUse(true);
+    this.#call(listener, first);
     return () => void (this.#listeners.delete(listener) && this.#listeners.size === 0 && this.onUse(false));
   }
 }

@@ -5,6 +5,7 @@
  */
 import { GatewayError, isPassing, type Problem, problemIn } from './errors.js';
 import { eventReader, type ServerEvent } from './events.js';
+import { areSame, type Identity, identityIn, surelyHolds } from './identity.js';
 import { Attempt, type Gateways, patienceMillis, pause } from './requests.js';
 import { Store } from './store.js';
 import type { ClientStatus } from './types.js';
@@ -37,8 +38,14 @@ export class Stream {
    */
   #keptUntil = 0;
   #graceMillis = 0;
-  /** True once a subscription of the present stream was refused. */
+  /** True once a subscription of the present stream was refused, or cannot trust it. */
   #isBroken = false;
+  /** The number of the last stream that was requested. */
+  #number = 0;
+  /** The user of the present stream, if a gateway has named one. */
+  #identity: Identity | undefined;
+  /** The first stream of that user. */
+  #userSince = 0;
 
   constructor(private readonly gateways: Gateways) {
     this.status.set({ state: 'idle' });
@@ -48,13 +55,13 @@ export class Stream {
   storeOf(path: string): Store<unknown> {
     const known = this.#known.get(path)?.deref();
     if (known) return known.revived();
-    const store: Store<unknown> = new Store((isUsed) => {
+    const onUse = (isUsed: boolean): void => {
       if (isUsed) this.#used.set(path, store);
       else if (this.#used.get(path) === store) this.#used.delete(path);
       this.#isBroken ||= store.end !== undefined;
-      if (!this.#isDue) setTimeout(() => this.#follow(), Math.max(0, this.#keptUntil - performance.now()));
-      this.#isDue = true;
-    });
+      this.#followSoon();
+    };
+    const store: Store<unknown> = new Store(onUse, () => this.#firstStreamFor(path, store));
     this.#known.set(path, new WeakRef(store));
     this.#forgetting.register(store, path);
     return store;
@@ -68,9 +75,26 @@ export class Stream {
     this.status.finish();
   }
 
+  /** Another user may have signed in since the present stream began. Then a new listener needs a new stream. */
+  #firstStreamFor(path: string, store: Store<unknown>): number {
+    if (this.#streamed.get(path) !== store) return this.#number + 1;
+    if (this.#identity && surelyHolds(this.#identity, this.gateways.credentialsNow())) {
+      if (store.id === undefined || store.stream >= this.#userSince) return this.#userSince;
+    }
+    this.#isBroken = true;
+    this.#followSoon();
+    return this.#number + 1;
+  }
+
+  #followSoon(): void {
+    if (!this.#isDue) setTimeout(() => this.#follow(), Math.max(0, this.#keptUntil - performance.now()));
+    this.#isDue = true;
+  }
+
   /** Begins a new stream if the subscriptions have changed. */
   #follow(): void {
-    const [used, streamed] = [this.#used, this.#streamed];
+    const used = this.#used;
+    const streamed = this.#streamed;
     this.#isDue = false;
     if (this.gateways.isClosed) return this.close();
     const isSame = used.size === streamed.size && [...used].every(([path, store]) => streamed.get(path) === store);
@@ -88,7 +112,9 @@ export class Stream {
 
   async #run(signal: AbortSignal): Promise<void> {
     for (let failures = 0; !signal.aborted;) {
-      const [attempt, used, since] = [new Attempt([signal]), this.gateways.current, Date.now()];
+      const attempt = new Attempt([signal]);
+      const used = this.gateways.current;
+      const since = Date.now();
       const end = await this.#read(attempt).catch(() => undefined);
       attempt.end();
       if (signal.aborted) return;
@@ -103,22 +129,33 @@ export class Stream {
     }
   }
 
+  /** Asks for the next stream, and notes its user. */
+  async #request(signal: AbortSignal): Promise<Response> {
+    const ids = [...this.#streamed.values()].flatMap(({ id, isAwaited }) => (isAwaited ? [] : (id ?? [])));
+    const body = JSON.stringify([...this.#streamed.keys()]);
+    const headers = {
+      accept: 'text/event-stream',
+      ...(ids.length > 0 && { 'last-event-id': ids.slice(0, idsMax).join() }),
+    };
+    this.#number += 1;
+    const last = this.#identity;
+    const own = await this.gateways.credentials(signal);
+    if (!areSame(own, last?.credentials)) this.#identity = undefined;
+    const response = await this.gateways.fetch({ path: 'watch', body, headers }, own, signal);
+    signal.throwIfAborted();
+    if (!response.ok) return response;
+    this.#identity = identityIn(response, own);
+    if (this.#identity?.tag !== last?.tag) this.#userSince = this.#number;
+    return response;
+  }
+
   /** Reads one stream to its end. */
   async #read(attempt: Attempt): Promise<Problem | 'renew' | undefined> {
-    const ids = [...this.#streamed.values()].flatMap(({ id }) => id ?? []).slice(0, idsMax);
-    const [body, headers] = [
-      JSON.stringify([...this.#streamed.keys()]),
-      ids.length > 0 && { 'last-event-id': ids.join() },
-    ];
     attempt.endIn(patienceMillis);
-    const response = await this.gateways.fetch(
-      'watch',
-      body,
-      { accept: 'text/event-stream', ...headers },
-      attempt.signal,
-    );
+    const response = await this.#request(attempt.signal);
     if (!response.headers.get('content-type')?.startsWith('text/event-stream')) return problemIn(response);
-    const [reader, eventsIn] = [(response.body as ReadableStream<Uint8Array>).getReader(), eventReader()];
+    const reader = (response.body as ReadableStream<Uint8Array>).getReader();
+    const eventsIn = eventReader();
     let end: 'renew' | undefined;
     for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
       attempt.endIn(patienceMillis);
@@ -138,7 +175,7 @@ export class Stream {
     if (event !== 'hello') this.#graceMillis = 0;
     if (event === 'hello') this.#tell({ state: 'live', server: said.server });
     else if (event === 'problem') store?.finish(new GatewayError(said));
-    else if (event === undefined && store && !store.end && store.id !== id) store.set(said.value, id);
+    else if (event === undefined && store && !store.end) store.receive(said.value, id, this.#number);
   }
 
   #tell(status: ClientStatus): void {

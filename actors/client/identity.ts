@@ -1,0 +1,78 @@
+/**
+ * Who is signed in. A client cannot see cookies, and cannot tell a renewed token from another user's. So a gateway names
+ * the user of each request by a *tag*, and the client compares those.
+ */
+
+/** The program's headers for one request. */
+export type Credentials = Readonly<Record<string, string>>;
+
+/** What a gateway has said of a request. */
+export interface Identity {
+  readonly tag: string;
+  readonly credentials: Credentials;
+  /** True if the request had a cookie that is not among its credentials. */
+  readonly hasHiddenCookie: boolean;
+}
+
+/** Undefined if the answer names no user, as those of release 0.4.0 and of proxies do not. */
+export function identityIn(response: Response, credentials: Credentials): Identity | undefined {
+  const [tag, ...marks] = response.headers.get('gateway-user')?.split('; ') ?? [];
+  if (!tag) return undefined;
+  return { tag, credentials, hasHiddenCookie: marks.includes('cookie') && !has(credentials, 'cookie') };
+}
+
+/** True if both have the same headers. */
+export function areSame(one: Credentials, other: Credentials | undefined): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
+}
+
+/** True unless these credentials suggest another user. Beside a cookie, most headers say nothing about that. */
+export function mayStillHold(known: Identity, now: Credentials): boolean {
+  return areSame(known.credentials, now) || (known.hasHiddenCookie && !has(now, 'authorization'));
+}
+
+/** True if a request with these credentials would have the same user. */
+export function surelyHolds(known: Identity, now: Credentials | undefined): boolean {
+  if (known.tag === 'public') return true;
+  if (known.hasHiddenCookie || !now || !areSame(known.credentials, now)) return false;
+  // a page may have got its first cookie since
+  return 'document' in globalThis ? has(now, 'authorization') : Object.keys(now).length > 0;
+}
+
+function has(credentials: Credentials, header: string): boolean {
+  return Object.keys(credentials).some((name) => name.toLowerCase() === header);
+}
+
+/** The user who has made a call. Its repetitions name that user, and a gateway runs them for no other. */
+export class Author {
+  #tag: string | undefined;
+  /** Those of the first request. */
+  #credentials: Credentials | undefined;
+
+  /** `last` is what the client knew when the call was made. */
+  constructor(private readonly last: Identity | undefined) {
+    this.#tag = last?.tag;
+  }
+
+  /** Notes the credentials of the first try. */
+  begin(credentials: Credentials): void {
+    this.#credentials = credentials;
+    if (this.last && !mayStillHold(this.last, credentials)) this.#tag = undefined;
+  }
+
+  /** Notes whom a gateway has seen. Only the first try can correct what the client has assumed. */
+  learn(seen: Identity | undefined, isFirst: boolean): void {
+    if (seen && (isFirst || (areSame(seen.credentials, this.#credentials) && !this.#tag))) this.#tag = seen.tag;
+  }
+
+  /** The tag for a repetition. Undefined if no user is known, and nothing suggests a change. */
+  async tagFor(
+    now: Credentials,
+    identify: (old: Credentials) => Promise<string | undefined>,
+  ): Promise<string | undefined> {
+    this.#credentials ??= now;
+    if (this.#tag || areSame(now, this.#credentials)) return this.#tag;
+    this.#tag = await identify(this.#credentials);
+    return this.#tag ?? 'unknown';
+  }
+}
