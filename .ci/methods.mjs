@@ -176,6 +176,16 @@ export const methods = {
       ...batches(night, { count: 200, size: 100 }, '--voters'),
     ],
   },
+  methods: {
+    what: 'generates methods that call objects, and interrupts, repeats and retries them at each point',
+    program: 'dist/test/verification/methods/main.js',
+    // 38 seeds in a row try each course of faults
+    steps: (night) => [
+      ...batches(night, { count: 38, size: 4 }, '--family classics'),
+      ...batches(night, { count: 38, size: 10 }, '--family smallest'),
+      ...batches(night, { count: 76, size: 19 }, '--points 1000'),
+    ],
+  },
   programs: {
     what: 'runs random programs over the public API',
     program: 'dist/test/actors/testkit/programs/main.js',
