@@ -41,7 +41,7 @@ export interface JobTerms {
 export interface JobsOptions extends ToolOptions, JobTerms {
   /** How many jobs this process does at once. Default 1. */
   readonly concurrency?: number | undefined;
-  /** Where a module runs its jobs: each in a child process (the default) or in a worker thread. */
+  /** Where a module runs its jobs: each in a child process (the default) or, except under Deno, in a worker thread. */
   readonly isolation?: 'process' | 'thread' | undefined;
   /** How many jobs may be unfinished. Beyond it `add` fails with {@link ToolFull}. Default 100,000. */
   readonly maxBacklog?: number | undefined;

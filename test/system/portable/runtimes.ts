@@ -18,7 +18,12 @@ function installed(scope: string, file: string): string | undefined {
 }
 
 export const [bun, deno] = [installed('@oven', 'bin/bun'), installed('@deno', 'deno')];
-const runtimes = { node: [process.execPath], bun: [bun ?? ''], deno: [deno ?? '', 'run', '--allow-all'] } as const;
+/** The command and flags that run a script. */
+export const runtimes = {
+  node: [process.execPath],
+  bun: [bun ?? ''],
+  deno: [deno ?? '', 'run', '--allow-all'],
+} as const;
 type Runtime = keyof typeof runtimes;
 const names = ['node', 'bun', 'deno'] as const;
 

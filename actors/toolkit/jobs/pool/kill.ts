@@ -1,4 +1,5 @@
 /** Finds the programs that one run of a job has started, and ends them by force. */
+import type { ChildProcess } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 
 /** True where a job's process leads a process group of its own. Windows has none. */
@@ -6,6 +7,14 @@ export const hasGroups = process.platform !== 'win32';
 
 /** A text in the environment of a run's programs, the folder of their parent in `/proc`, and its earlier children. */
 export type Lineage = readonly [mark: string, task: string, earlier: readonly string[]];
+
+/**
+ * Sends a signal to a child process, unless it has ended. Under Deno, `child.kill` sends only the first signal, so a
+ * halted process would never be killed.
+ */
+export function signalChild({ pid, exitCode, signalCode }: ChildProcess, signal: NodeJS.Signals): void {
+  if (pid !== undefined && exitCode === null && signalCode === null) unlessGone(() => process.kill(pid, signal));
+}
 
 /** Does nothing if all of them have ended. */
 export function killGroup(leader: number): void {

@@ -10,6 +10,9 @@ export type Isolation = 'thread' | 'process';
 /** Flags that take the debugger's port, or make Node.js run something other than its script. */
 const unfit = /^(-e|-p|-pe|--eval|--print|--input-type|--(inspect|debug|test|watch)(-[a-z-]+)?)(=|$)/;
 
+/** Deno reports the end of a terminated thread, but lets its code run on. So there every job gets a process. */
+const canEndThreads = !('deno' in process.versions);
+
 /** Leaves out the unfit flags, and the values that follow them. */
 function fitting(flags: readonly string[]): string[] {
   let isFit = true;
@@ -24,7 +27,7 @@ export const isJob =
 export function startWorker(isolation: Isolation): ChildProcess | Worker {
   const entry = fileURLToPath(new URL('./entry.js', import.meta.url));
   const execArgv = fitting(process.execArgv);
-  if (isolation === 'thread') {
+  if (isolation === 'thread' && canEndThreads) {
     // A thread inherits all flags, and refuses those of V8 in a list. Only `--input-type` keeps it from loading a file
     if (!process.execArgv.some((flag) => flag.startsWith('--input-type'))) return new Worker(entry, { argv: [entry] });
     return new Worker(entry, { argv: [entry], execArgv: execArgv.filter((flag) => !/^--(max|expose)/.test(flag)) });

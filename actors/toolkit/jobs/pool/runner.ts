@@ -6,7 +6,7 @@ import { deserialize } from 'node:v8';
 import type { Worker } from 'node:worker_threads';
 import { ignore, type Settler } from '../../base/waiting.js';
 import { revive, summaryOf, thrownOf } from '../../../common/thrown.js';
-import { childrenOf, killGroup, killPrograms, type Lineage } from './kill.js';
+import { childrenOf, killGroup, killPrograms, type Lineage, signalChild } from './kill.js';
 import type { Envelope, PoolTask, RunnerOrder, RunnerReport, RunOutcome } from './messages.js';
 
 /** How long a job has to end after its signal has aborted, and a process to exit after it was told to. */
@@ -133,12 +133,12 @@ export class Runner {
   async #kill(): Promise<void> {
     this.isUsable = false;
     // halted, it starts no more programs, and stays the parent of those that it has
-    if (this.#lineage && 'kill' in this.worker) this.worker.kill('SIGSTOP');
+    if (this.#lineage && 'kill' in this.worker) signalChild(this.worker, 'SIGSTOP');
     // the job may take the end of its program for success
     this.#job &&= { ...this.#job, resolve: ignore };
     if (killPrograms(this.#lineage) && 'threadId' in this.worker) await sleep(collectMs);
     if ('threadId' in this.worker) void this.worker.terminate();
-    else this.worker.kill('SIGKILL');
+    else signalChild(this.worker, 'SIGKILL');
     // a thread may wait for its next program by now
     killPrograms(this.#lineage);
   }
