@@ -23,7 +23,9 @@ export async function runBackup({ operator, flags, say }: CommandContext, to: st
 /** Restores a backup into one machine's directory. */
 export async function runRestore(from: string, to: string, json: boolean | undefined): Promise<void> {
   const made = await watched((options) => restoreBackup(from, to, options));
-  const text = `'${to}' holds ${contentsOf(made)}. Restore it on each machine, and then start the nodes.`;
+  const text =
+    `'${to}' holds ${contentsOf(made)}. If other machines still have their directories, start those first: they ` +
+    'have newer writes. Otherwise restore it on each machine, and then start the nodes.';
   printEvent(json, printable(text), { event: 'restored', ...made });
 }
 

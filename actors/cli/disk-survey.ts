@@ -16,7 +16,7 @@ import { must } from '../../lib/assert.js';
 import { storedShard } from '../../lib/membership/shards.js';
 import { parseShardGroup } from '../../lib/shard-names.js';
 import { dataIn, headOf, isNodeFolder, nestedCopies, nodeFolders, votesIn, type Listing } from '../disk/directory.js';
-import { damage, failure, guarded, ifPossible } from '../disk/failures.js';
+import { damage, failure, guarded, ifPossible, lossRemedy } from '../disk/failures.js';
 import { checkDomain, frameBytes, recordsOffset } from '../disk/format.js';
 import { readLog, type SharedTail } from '../disk/log-reader.js';
 import { asideEnd, backupLogs, escapeName, logName, logNameOf, parseLogName } from '../disk/names.js';
@@ -152,7 +152,7 @@ async function checkLog(found: Survey, path: string, tails: Map<string, SharedTa
 
 /** Finds files that a copy has missed. A node writes votes before any log, and a log before it joins a group. */
 function checkComplete({ path, folders, votes, faults }: Survey, paths: readonly string[]): void {
-  const remedy = 'if this is a copy, copy the whole directory again; otherwise restore it from a backup';
+  const remedy = `if this is a copy, copy the whole directory again; otherwise ${lossRemedy}`;
   if (votesIn(folders).length === 0) faults.push(new DiskFailed(path, `it has logs, but no votes; ${remedy}`));
   const logged = new Set(paths.map((file) => parseLogName(basename(file))?.escaped));
   for (const { path: file, ...own } of votes) {

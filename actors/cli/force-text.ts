@@ -62,6 +62,6 @@ export function planText(target: Situation): string {
     situationText(target),
     `These nodes go on: ${target.nodes.join(', ')}`,
     ...listed('You give up:', lossesIn(target)),
-    'Be certain that what is missing is gone for good. If a directory of it turns up, move it away before a node starts there.',
+    'Be certain that what is missing is gone for good. If a directory of it turns up, keep it, but start no node there.',
   ].join('\n');
 }

@@ -12,7 +12,7 @@ const explanations = new Map([
   ['EROFS', 'the file system is read-only; mount it for writing, or choose another directory'],
   ['ENOTDIR', 'it is not a directory, or lies below a file; move that file away, or choose another directory'],
   ['EISDIR', 'it is a directory where a file belongs; move it away'],
-  ['ENOENT', 'it does not exist; correct the path, or restore it from a backup'],
+  ['ENOENT', 'it does not exist; correct the path, or mount its volume'],
   ['ENAMETOOLONG', 'the path is too long; choose another directory'],
   ['EMFILE', 'this process has too many open files; raise its limit (ulimit -n)'],
   ['EFBIG', 'the file may not grow any more; raise the limit (ulimit -f), or choose another file system'],
@@ -51,10 +51,14 @@ export function ifPossible<T>(run: () => T): T | undefined {
   }
 }
 
+/** What to do about a file that is damaged or lost. A backup comes last, since other nodes have newer writes. */
+export const lossRemedy =
+  'start the other nodes, which may have a whole copy of the state. Only if none has, restore a backup on all ' +
+  'machines, which loses the writes since then';
+
 /** The error for bytes that are not as they were written. */
 export function damage(path: string, offset: number, what: string): DiskFailed {
-  const remedy = 'start a node that has a whole copy of the state, or restore the directory from a backup';
-  return new DiskFailed(path, `the file is damaged: ${what}; ${remedy}`, offset);
+  return new DiskFailed(path, `the file is damaged: ${what}; ${lossRemedy}`, offset);
 }
 
 /** The error for a file or folder that vanished under a running node. */

@@ -148,10 +148,14 @@ export function noteObstacle(node: Node, group: Group, obstacle: Obstacle | null
   if (obstacle.lost.length > 0) group.items.push({ kind: 'irreplaceable', incarnations: obstacle.lost });
   if (node.now < durability.warnAt) return;
   durability.warnAt = node.now + restartToldEvery;
+  const withoutLogs =
+    obstacle.position === null
+      ? 'restore a backup on all machines, which takes every group back to its time'
+      : 'force goes on from the best log here, which may be newer than any backup';
   const remedy =
     obstacle.missing.length > 0
-      ? `${startThem}. If one runs already, let it spawn the group. If their logs are lost, restore a backup`
-      : 'Start a node that has one, or restore a backup';
+      ? `${startThem}. If one runs already, let it spawn the group. If their logs are lost, ${withoutLogs}`
+      : `Start a node that has one. If none is left, ${withoutLogs}`;
   log(node, 'warn', `'${group.name}' waits for ${spellWait(resumeWait(node, obstacle))}. ${remedy}`, {
     group: group.name,
   });

@@ -8,6 +8,7 @@ import type { DomainId } from '../../../lib/ids.js';
 import { must } from '../../../lib/assert.js';
 import { Malformed } from '../../../lib/wire/bytes.js';
 import type { StateCopy, HistoryId } from '../../../lib/wire/durable-messages.js';
+import { lossRemedy } from '../../disk/failures.js';
 import type { LogFile } from '../../disk/log-file.js';
 import { tell, type LocalMember } from '../../host/host.js';
 import type { Journal, OldLog } from '../../host/journal/journal.js';
@@ -22,6 +23,12 @@ import { runnable } from '../versions/switching.js';
 
 /** A log that is more generations behind has missed a restore, which raises the generation to the clock (P13). */
 const generationsBehindMax = 100;
+
+/** Each side may have writes that the other lacks, so the operator is told the price of both ways. */
+const olderCopyRemedy =
+  'To keep these writes, stop the running members, set their directories aside, start this node and run nact-groups ' +
+  'force: that gives up what only they have confirmed. To give up these writes instead, start this node with a new ' +
+  'directory, and keep this one';
 
 /** Takes over the logs of dead nodes, reads those that are new, and tells the core what the folder holds. */
 export function survey(member: LocalMember, journal: Journal, domain: DomainId): void {
@@ -70,7 +77,7 @@ async function readOld({ host, log, group }: LocalMember, file: LogFile): Promis
     const valid = versions.filter(([position]) => !cursor.thrown.has(failedSwitchAt(position)));
     return { file, cursor, found, results, versions: valid.map(([, version]) => version) };
   } catch (error) {
-    const why = `record ${cursor.records} is wrong: ${(error as Error).message}; restore the directory from a backup`;
+    const why = `record ${cursor.records} is wrong: ${(error as Error).message}; ${lossRemedy}`;
     const damage = error instanceof Malformed ? new DiskFailed(file.path, why) : (error as Error);
     log.error(`a log of '${group}' cannot be used, so the state has to come from another: ${damage.message}`);
     return { ...stateless(cursor.domain, true), damage };
@@ -105,7 +112,8 @@ export function refuseOtherHistory(member: LocalMember, { old }: Journal, histor
   if (!older || history.forced > 0) return false;
   const why =
     `the running members have begun '${member.group}' anew, without the state in this file. To keep this state, stop ` +
-    'them, empty their directories, start this node and run nact-groups force. To keep theirs, move this file away';
+    'them, set their directories aside, start this node and run nact-groups force: that gives up what they have ' +
+    'confirmed since. To give up this state instead, move this file out of the directory, and keep it';
   stopNode(member, new DiskFailed(older.file.path, why));
   return true;
 }
@@ -128,11 +136,9 @@ export function refuseOlderCopy(
     if (!wasGivenUp && cursor.durable <= shared) continue;
     const why = wasGivenUp
       ? `the running members went on with '${member.group}' from a log that forceOn has given up. They lack what was ` +
-        'confirmed since. To keep that, stop them, move their directories away, start this node and run nact-groups force. To keep ' +
-        "the running state, move this node's directory away"
+        `confirmed since. ${olderCopyRemedy}`
       : `the running members went on with '${member.group}' from an older copy of the disks, such as a backup. They lack ` +
-        `positions ${shared + 1} to ${cursor.durable}, which were durable. To keep these, stop the running members, start ` +
-        "this node and run nact-groups force. To keep the running state, move this node's directory away";
+        `positions ${shared + 1} to ${cursor.durable}, which were durable. ${olderCopyRemedy}`;
     stopNode(member, new DiskFailed(file.path, why));
     return true;
   }

@@ -51,7 +51,7 @@ test.serial('damage to the only log stops the node with file, offset and remedy,
   const tries = damagesOf(readFileSync(log), 8).map(async (bytes, i) => {
     const error = await t.throwsAsync(stateIn(copyWith(log, bytes), i % 2 === 0 ? 'a' : 'z'), {
       instanceOf: DiskFailed,
-      message: /\.log' at offset \d+: .*restore the directory from a backup/,
+      message: /\.log' at offset \d+: .*start the other nodes.* Only if none has, restore a backup/,
     });
     t.true(readFileSync(error.file).equals(bytes));
   });

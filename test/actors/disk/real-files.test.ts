@@ -43,7 +43,10 @@ async function killedLog(t: ExecutionContext) {
   async function outcome(bytes: Uint8Array): Promise<unknown> {
     replace(writer.path, bytes);
     const result = await recordsOf(log).catch((error: DiskFailed) => {
-      t.regex(error.message, /stock\.1\.log' at offset \d+: .*restore the directory from a backup/);
+      t.regex(
+        error.message,
+        /stock\.1\.log' at offset \d+: .*start the other nodes.* Only if none has, restore a backup/,
+      );
       return error.offset;
     });
     t.true(readFileSync(writer.path).equals(bytes));
