@@ -22,6 +22,7 @@ import { confirmsDeaths, isQuorum, votersOf } from './quorum.js';
 import { forgetReleases, reconsider } from './requesting.js';
 import { dropRound } from './restart/recovered-state.js';
 import { followInLedger } from './restart/ledger.js';
+import { tellsOfWrites } from './restart/provisional.js';
 import { stepsOut } from './releases.js';
 import { isLarge, nodeOf, type ConfigChange, type Config, type NodeInfo } from './configuration.js';
 import { updateLivenessConnections } from './liveness-connections.js';
@@ -34,7 +35,7 @@ export function enter(m: Control, config: Config, configChanges: readonly Config
   noteNewVote(m, now);
   m.log.push(...configChanges);
   m.learner.establishedFrom = m.discoveredDomains.get(config.id)?.isEstablished ? -Infinity : now + lastResort(m);
-  m.isWritten ||= m.discoveredDomains.get(config.id)?.precedence?.isWritten === true;
+  m.isWritten ||= tellsOfWrites(m, m.discoveredDomains.get(config.id));
   m.discoveredDomains.delete(config.id);
   const { instance, recovered } = m;
   moveTo(m, config, config.nodes, now);

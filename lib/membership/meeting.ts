@@ -19,6 +19,7 @@ import { endOrLeave, isOutside, noteDomainHeard } from './phase.js';
 import { votersOf } from './quorum.js';
 import { endLineage, giveWay } from './restart/ending.js';
 import { presenceOf, unaccountedFor } from './restart/presence.js';
+import { isProvisional, saysProvisional } from './restart/provisional.js';
 import type { Presence } from './restart/recovered-state.js';
 import { knownConfig } from './restart/votes.js';
 import { outranks, precedenceOf, winsOver } from './precedence.js';
@@ -104,10 +105,20 @@ function isIntruding(m: Control, config: Config, id: DomainId, other: Discovered
 }
 
 /**
- * True if this node gains nothing by giving way to a domain without a quorum: that one has ended, or neither has one.
+ * True if this node gains nothing by giving way to a domain without a quorum: that one has ended, neither has one,
+ * or this node's has come back with its majority.
  */
 function isBesideThePoint(m: Control, id: DomainId, own: Precedence): boolean {
-  return m.ledger.ended.includes(id) || (own.isWritten && own.isComplete && !isQuorate(m));
+  return m.ledger.ended.includes(id) || (own.isWritten && own.isComplete && !isQuorate(m)) || hasComeBack(m);
+}
+
+/**
+ * True if a majority of the voters runs in a lineage that has writes, and has had durable groups itself. It may still
+ * listen for the others (Q6), but it has forgotten nothing (P16).
+ */
+function hasComeBack(m: Control): boolean {
+  if (m.config === null || m.complete || !m.isWritten || votersOf(m.config) === 0 || !isQuorate(m)) return false;
+  return [...m.ledger.groupRecords.values()].some(({ former }) => former.some(({ last }) => last > 0));
 }
 
 /** True if this voter's folder tells of writes that absent voters may still have in memory. They need its votes. */
@@ -127,6 +138,7 @@ function isOtherHistory(m: Control, config: Config, id: DomainId, other: Discove
   if (!m.recovered?.isOnDisk || m.recovered.incarnations.length === 0 || m.profile.capabilities.isReturning)
     return false;
   if (id === config.id) return other.runningIn < config.number;
+  if (isProvisional(m, config) || (other.precedence && saysProvisional(other.precedence))) return false;
   return m.isWritten && other.precedence?.isWritten === true;
 }
 
@@ -161,6 +173,8 @@ function hasLasted({ strongerSince, strongerAt }: DiscoveredDomain, millis: Mill
 function patienceFor(m: Control, config: Config, id: DomainId, { precedence }: DiscoveredDomain): Millis {
   // the running nodes may be about to learn the configuration change that this directory knows already
   if (id === config.id) return heartbeatsHeardFor * m.options.timeoutMax;
+  // a waiting node of release 0.4.0 takes a provisional lineage for another history, and stops after a timeout
+  if (isProvisional(m, config) && precedence?.isComplete) return 0;
   // the other's majority may rest on the late packets of a dead node
   const hasHistory = m.config !== null && m.isWritten && m.complete && votersOf(config) > 0;
   if (hasHistory && precedence?.isMajority) return timeoutsOfDoubt * m.options.timeout;
@@ -211,6 +225,7 @@ function isSuperseded(m: Control, config: Config, other: DiscoveredDomain, now: 
 }
 
 function tellLoss(m: Control, config: Config, why: string): void {
+  if (isProvisional(m, config)) return log(m, 'info', `${why}, which has only a backup and has confirmed nothing`);
   if (!m.isWritten || (!m.complete && m.config !== null)) return log(m, m.complete ? 'warn' : 'info', why);
   const remedy =
     votersOf(config) > 0 ? '' : '. The option voters keeps a part of the machines from beginning a history of its own';
@@ -225,7 +240,9 @@ export function refuseDirectory(m: Control, config: Config, running: DomainId): 
       'the running nodes are behind this directory, or have gone another way: one of the two is a copy, such as a backup';
   else if (m.ledger.ended.includes(running)) what = 'the running nodes went on from a log that forceOn has given up';
   const why =
-    `${what}. Nothing was changed. To run both, give this one another domain name and an empty directory. To join ` +
-    "the running nodes, move this directory away. To go on with this directory's state, stop them first";
+    `${what}. Nothing was changed. This directory may hold confirmed writes that the running nodes lack, so keep it. ` +
+    'To go on with its state, stop them first, set their directories aside, start this node before them, and run ' +
+    'nact-groups force if it still waits. Only if their state is the newer one, join them with a new directory. ' +
+    'To run both, give this node another domain name and a new directory';
   endOrLeave(m, { kind: 'refused', why });
 }

@@ -53,6 +53,7 @@ import { avoidOutdated } from './releases.js';
 import { onGroupRefusal, request, reviewHolders } from './requesting.js';
 import { receiveRestart } from './restart/answering.js';
 import { runRecoveryRound } from './restart/recovery-round.js';
+import { tellsOfWrites } from './restart/provisional.js';
 import { hasForked, takeFormerIncarnation, takeWritten } from './restart/votes.js';
 import { holdersOf } from './roster.js';
 import { isLarge, nodeByIncarnation } from './configuration.js';
@@ -200,7 +201,7 @@ function onHeartbeat(m: Control, from: Sender, message: ControlMessageOf<'heartb
       answerOtherLineage(m, own, from, now);
     return;
   }
-  if (!m.isWritten && message.precedence?.isWritten) takeWritten(m);
+  if (!m.isWritten && tellsOfWrites(m, message)) takeWritten(m);
   const node = nodeByIncarnation(m.config, from.incarnation);
   if (node === undefined) return beatBack(m, from, message.number, now);
   const peer = peerOf(m, node, now);

@@ -16,10 +16,12 @@ import { scoreOf, type DiscoveredDomain, type Precedence } from './peers.js';
 import { isQuorum, votersOf } from './quorum.js';
 import type { Config } from './configuration.js';
 import { isReplaced } from './liveness-connections.js';
+import { isProvisional, provisionalPrecedence } from './restart/provisional.js';
 
 /** The precedence of the domain that has this configuration, as this node sees it; null for a component. */
 export function precedenceOf(m: Control, config: Config, now: Millis): Precedence | null {
   if (isComponent(config.id)) return null;
+  if (isProvisional(m, config)) return provisionalPrecedence;
   const isRunning = isQuorate(m);
   return {
     isWritten: m.isWritten,

@@ -24,10 +24,12 @@ import { isReplaced } from '../liveness-connections.js';
 import { type Presence, RecoveredState } from './recovered-state.js';
 import { closeLedger, noteEnded } from './ledger.js';
 import { presenceOf, unaccountedFor } from './presence.js';
+import { isProvisional } from './provisional.js';
 
 /** True if a voter's domain has never had a majority of the voters, and so has never had a group. */
 export function isForming(m: Control, config: Config): boolean {
   if (!m.profile.capabilities.voters || votersOf(config) > 0) return false;
+  if (isProvisional(m, config)) return true;
   return keepsRoster(config) && config.groups.size === 0 && m.ledger.groupRecords.size === 0;
 }
 
@@ -112,6 +114,9 @@ export function endLineage(m: Control, config: Config, why: string, bootstraps: 
 
 /** Abandons a lineage for one of higher precedence. A lineage that never had groups has only passed a history on. */
 export function giveWay(m: Control, config: Config, why: string): void {
+  // the node keeps its backup for the next lineage. This one may have found its majority without the node's knowledge
+  if (isProvisional(m, config))
+    return giveUp(m, config, { why, isFinal: false, sequel: { holders: [], bootstraps: false } });
   const isDisplaced = m.isWritten && (m.complete || m.config === null);
   // a newcomer that has only fetched the configuration takes no vote away
   const hasVotes = presenceOf(m, config).incarnations.length > 0;

@@ -414,7 +414,7 @@ test('P10: the directory of a second checkout is refused, and both histories sta
   site.start('a');
   await site.write('a', 'running');
   const { id } = site.domain.node('a');
-  t.regex(await refusalOf(site, 'x'), /another history.*second checkout.*move this directory away/);
+  t.regex(await refusalOf(site, 'x'), /another history.*second checkout.*so keep it/);
   t.deepEqual([await site.list('a'), site.domain.node('a').id], [['running'], id]);
   t.deepEqual(logsOf(site, 'x'), logs);
 });

@@ -1,4 +1,4 @@
-/** The mutants of backups: see P12 and P13 in docs/internals/protocol.md. */
+/** The mutants of backups: see P12, P13, P15 and P16 in docs/internals/protocol.md. */
 import type { Mutant } from './list.js';
 
 /** `npm run verify -- mutants actors/backup` tries them. */
@@ -102,5 +102,65 @@ export const backupMutants: readonly Mutant[] = [
     replace: 'hit()',
     foundBy: 'actors/backup/backup',
     title: 'a restored log does not stand in',
+  },
+  {
+    name: 'a provisional lineage states its nodes',
+    rule: 'P15',
+    why: 'It turns intact directories away.',
+    file: 'membership/precedence.js',
+    find: 'if (isProvisional(m, config))',
+    replace: 'if (isProvisional(m, config) && !hit())',
+    foundBy: 'actors/backup/minority',
+    title: 'a restored node that cannot hear',
+  },
+  {
+    name: 'a provisional lineage counts as another history',
+    rule: 'P15',
+    why: 'Intact voters stop.',
+    file: 'membership/meeting.js',
+    find: 'saysProvisional(other.precedence)',
+    replace: 'saysProvisional(other.precedence) && !hit()',
+    foundBy: 'actors/backup/minority',
+    title: 'a restored node that cannot hear',
+  },
+  {
+    name: 'the folder of a provisional lineage is refused',
+    rule: 'P15',
+    why: 'A restored node that has restarted stays out.',
+    file: 'membership/meeting.js',
+    find: 'isProvisional(m, config) ||',
+    replace: '(isProvisional(m, config) && !hit()) ||',
+    foundBy: 'actors/backup/minority',
+    title: 'a restored node that has waited',
+  },
+  {
+    name: 'a provisional lineage waits for its lost quorum',
+    rule: 'P15',
+    why: 'A restored majority does not go on.',
+    file: 'membership/restart/ending.js',
+    find: 'if (isProvisional(m, config)) return true;',
+    replace: 'if (isProvisional(m, config) && !hit()) return true;',
+    foundBy: 'actors/backup/minority',
+    title: 'restored nodes do not wait',
+  },
+  {
+    name: 'a node without the ledger takes a backup for writes',
+    rule: 'P15',
+    why: 'It turns intact directories away.',
+    file: 'membership/restart/provisional.js',
+    find: 'm.ledger.groupRecords.size > 0',
+    replace: 'm.ledger.groupRecords.size > 0 || hit()',
+    foundBy: 'actors/backup/minority',
+    title: 'an empty node that has missed',
+  },
+  {
+    name: 'a recovered majority gives way while it listens',
+    rule: 'P16',
+    why: 'One old disk displaces it.',
+    file: 'membership/meeting.js',
+    find: '|| hasComeBack(m)',
+    replace: '|| (hasComeBack(m) && !hit())',
+    foundBy: 'actors/backup/minority',
+    title: 'a copy from a former lineage',
   },
 ];
