@@ -2,7 +2,10 @@
 import { defaultCodec } from '../codec/codec.js';
 import type { Packed } from '../common/packing.js';
 import { Monitor } from '../objects/monitor.js';
-import { commit, emptyShared, receive, type Shared } from '../objects/replica.js';
+import { commit, receive } from '../objects/replica/apply.js';
+import { type Commit, decodeEffect } from '../objects/replica/codec.js';
+import { emptyShared, type Shared } from '../objects/replica/records.js';
+import type { KeyedContext } from '../sharding/index.js';
 import type { ShardState } from '../sharding/shard/state.js';
 import { shownRefs } from './disk-effects.js';
 import type { Apply, Functions } from './disk-functions.js';
@@ -20,9 +23,13 @@ function* linesOf(state: unknown): Iterable<object> {
       yield { event: 'kept', box, key, name, at, ...(why && { why }), value: message() };
 }
 
+function applyCommit(state: Packed | undefined, encoded: Commit, ctx: KeyedContext): Packed | undefined {
+  return commit(codec, state, encoded.map(decodeEffect), ctx);
+}
+
 /** What `--objects` puts in the place of a module. */
 export const objectFunctions: Functions = {
   apply: receive.bind(undefined, codec) as Apply,
-  initial: { layer: { shared: emptyShared, commit: commit.bind(undefined, codec), coordinate: () => undefined } },
+  initial: { layer: { shared: emptyShared, commit: applyCommit, coordinate: () => undefined } },
   linesOf,
 };

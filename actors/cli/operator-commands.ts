@@ -178,9 +178,11 @@ function addFailed(command: Asking): void {
     const made = command(step, steps[step], changeFailed, ({ args: [name, ...ids] }) => {
       const isAll = 'all' in made.opts();
       if (isAll ? ids.length > 0 : ids.length === 0) made.error('error: give either ids of messages or --all');
-      return [name, step, ids];
+      return [name, 'afresh' in made.opts() ? 'afresh' : step, ids];
     });
     made.argument('[id...]', 'ids of messages').option('--all', 'all of them');
+    if (step === 'retry')
+      made.option('--afresh', "forget an object's inner calls and steps so far, and make them anew");
   }
 }
 

@@ -45,14 +45,14 @@ export async function listFailed(context: CommandContext, name: string): Promise
 export async function changeFailed(
   context: CommandContext,
   name: string,
-  step: 'retry' | 'remove',
+  step: 'retry' | 'afresh' | 'remove',
   ids: readonly string[],
 ): Promise<void> {
   const chosen: (readonly [group: string, id: string])[] = [];
   for await (const { group, id } of failedIn(context, name))
     if (ids.length === 0 || ids.includes(id)) chosen.push([group, id]);
   const changed: string[] = [];
-  const event = step === 'retry' ? 'retried' : 'removed';
+  const event = step === 'remove' ? 'removed' : 'retried';
   try {
     for (const [group, id] of chosen) if (await change(context, group, step, id)) changed.push(id);
   } finally {
@@ -63,7 +63,7 @@ export async function changeFailed(
 }
 
 /** A retry waits for slow targets like any caller. False if the message is gone. */
-async function change({ ask, flags }: CommandContext, group: string, step: 'retry' | 'remove', id: string) {
+async function change({ ask, flags }: CommandContext, group: string, step: 'retry' | 'afresh' | 'remove', id: string) {
   for (const end = Date.now() + flags.wait * 1000; Date.now() < end; await sleep(250)) {
     const outcome = await ask(group, `failed.${step}`, { id });
     if (outcome !== 'busy') return outcome === 'done';

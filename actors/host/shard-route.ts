@@ -22,7 +22,7 @@ export interface Failure {
   readonly id: string;
   readonly row: () => { time: number; why: string; wasAsked: boolean; message: Uint8Array };
   /** Only for that of a layer. Resolves when the shard cannot lose the step. */
-  settle?(step: 'retry' | 'remove'): Promise<'done' | 'unknown'>;
+  settle?(step: 'retry' | 'afresh' | 'remove'): Promise<'done' | 'unknown'>;
 }
 
 /** The messages that a layer keeps in this node's replica of a shard. */

@@ -7,13 +7,30 @@
 import type { Environment } from '../index.js';
 import type { LayerPort } from '../sharding/index.js';
 import type { Packed } from '../common/packing.js';
-import { obstacleTo } from './crowding.js';
+import { assert } from './assert.js';
+import type { ShardClient } from './calls/shard-client.js';
 import type { Kind } from './definition.js';
 import { CallFailed } from './errors.js';
-import type { Origin } from './nesting.js';
-import { beginObserved } from './observing.js';
-import type { Effect, ObjectTerm } from './replica.js';
-import { failure, type Outcome, Run, type Runner, weightOf } from './run.js';
+import type { Place } from './journal/records.js';
+import type { Slots } from './mailboxes/slots.js';
+import type { Notices } from './notices.js';
+import type { Quota } from './quota.js';
+import { encodeEffect, type ObjectTerm } from './replica/codec.js';
+import { type Effect, weightOf } from './replica/records.js';
+import { failure, type Outcome, type Run, type Runner } from './run/run.js';
+
+/** What the coordinators of one kind share in a process. */
+export interface Site {
+  readonly env: Environment;
+  readonly kind: Kind;
+  readonly port: LayerPort;
+  readonly slots: Slots;
+  readonly quota: Quota;
+  readonly notices: Notices;
+  refOf(key: string): unknown;
+  /** The client for an object of any kind. Undefined unless this system has spawned that kind. */
+  clientAt(place: Place): ShardClient | undefined;
+}
 
 /** Work that has its key to itself. It never throws or rejects. */
 export type Task = (activation: Activation) => Promise<void> | void;
@@ -23,8 +40,6 @@ const runsMax = 64;
 const turnMillis = 5;
 /** For so long after another key's call, a key with a long queue pauses after so many runs. In milliseconds. */
 const pace = { memory: 100, runs: 8, pause: 1 };
-/** A run that waits for room looks again after so many milliseconds. */
-const pollMillis = 20;
 
 /** An object with work, or with unconfirmed commits. */
 export class Activation {
@@ -46,6 +61,8 @@ export class Activation {
 
 /** The coordinator of one shard. */
 export class Coordinator implements Runner {
+  readonly env: Environment;
+  readonly kind: Kind;
   readonly runs = new Set<Run>();
   readonly activations = new Map<string, Activation>();
   /** Gets each event when it is confirmed, in the order in which the replicas have it. */
@@ -62,15 +79,14 @@ export class Coordinator implements Runner {
   readonly #refusals = new Set<(isSafe: false) => void>();
 
   constructor(
-    readonly env: Environment,
-    readonly kind: Kind,
+    readonly site: Site,
     readonly term: ObjectTerm,
-    private readonly port: LayerPort,
-    readonly refOf: (key: string) => unknown,
   ) {
+    this.env = site.env;
+    this.kind = site.kind;
     term.signal.addEventListener('abort', () => {
       this.isOver = true;
-      for (const run of this.runs) run.abort(new CallFailed('ended', `another coordinator runs ${run.title} again`));
+      for (const run of this.runs) run.replace();
       for (const refuse of this.#refusals) refuse(false);
     });
   }
@@ -83,8 +99,12 @@ export class Coordinator implements Runner {
     return this.term.addressOf(target, message);
   }
 
+  refOf(key: string): unknown {
+    return this.site.refOf(key);
+  }
+
   traceOf(method: string): Uint8Array | undefined {
-    const span = this.port.span(method);
+    const span = this.site.port.span(method);
     span?.end();
     return span?.context;
   }
@@ -92,33 +112,20 @@ export class Coordinator implements Runner {
   /** Puts a task behind those of its key. */
   enqueue(key: string, task: Task): Activation {
     let activation = this.activations.get(key);
-    if (!activation) this.activations.set(key, (activation = new Activation(key, this.term.stateOf(key))));
-    if (key !== this.#lastKey) [this.#lastKey, this.#sharedAt] = [key, this.env.elapsed()];
+    if (!activation) {
+      activation = new Activation(key, this.term.stateOf(key));
+      this.activations.set(key, activation);
+    }
+    if (key !== this.#lastKey) this.#sharedAt = this.env.elapsed();
+    this.#lastKey = key;
     activation.tasks.push(task);
     if (!activation.isBusy) this.#wake(activation);
     return activation;
   }
 
-  /** Runs a method. Calls `end` when there is room for its effects, unless the term is over first. */
-  run(
-    activation: Activation,
-    call: Packed,
-    origin: Origin,
-    end: (outcome: Outcome, run: Run) => void,
-  ): Promise<void> | void {
-    const { key, stored } = activation;
-    const run = new Run(this, key, origin);
-    const admit = (outcome: Outcome, patience = this.kind.limits.timeLimit): Promise<void> | void => {
-      if (this.isOver) return;
-      if (outcome.effects.length === 0) return end(outcome, run);
-      if (this.#unconfirmedBytes > this.kind.bytesMax) return this.confirmed().then(() => admit(outcome, patience));
-      const obstacle = obstacleTo(this.term, run, outcome.effects, patience > 0, activation.awaited > 0);
-      if (!obstacle?.waits) return end(obstacle ? this.busy(key, obstacle.why) : outcome, run);
-      const pause = new Promise<void>((resolve) => this.env.after(pollMillis, resolve));
-      return pause.then(() => admit(outcome, patience - pollMillis));
-    };
-    const outcome = beginObserved(this.port, run, stored, call);
-    return outcome instanceof Promise ? outcome.then(admit) : admit(outcome);
+  /** True while so much is unconfirmed that further effects should wait. */
+  get isCongested(): boolean {
+    return this.#unconfirmedBytes > this.kind.bytesMax;
   }
 
   /** The outcome of a call that a limit refuses. */
@@ -128,18 +135,24 @@ export class Coordinator implements Runner {
 
   /** Adds effects to the key's next commit. They commit together. */
   stage(activation: Activation, effects: readonly Effect[]): void {
+    if (this.isOver || effects.length === 0) return;
+    assert(activation.isBusy, 'only the task that has a key stages its effects');
     if (this.#round.bytes > this.kind.bytesMax) this.#seal();
-    const [round, bytes] = [this.#round, weightOf(effects)];
+    const round = this.#round;
+    const bytes = weightOf(effects);
     const { draft } = activation;
     if (activation.round !== round.number) round.changed.push(activation);
     activation.round = round.number;
     round.bytes += bytes;
     this.#unconfirmedBytes += bytes;
     for (const effect of effects) {
-      if (effect[0] === 'state' || effect[0] === 'remove') activation.stored = effect[1];
-      // only the last state travels
-      const earlier = effect[0] === 'state' ? draft.findLastIndex(([kind]) => kind === 'state') : -1;
-      if (earlier >= 0) draft.splice(earlier, 1);
+      if (effect.kind === 'remove') activation.stored = undefined;
+      if (effect.kind === 'state') {
+        activation.stored = effect.data;
+        // only the last state travels
+        const earlier = draft.findLastIndex(({ kind }) => kind === 'state');
+        if (earlier >= 0) draft.splice(earlier, 1);
+      }
       draft.push(effect);
     }
     this.#wake();
@@ -189,7 +202,8 @@ export class Coordinator implements Runner {
     let hasTime = this.env.elapsed() < until;
     for (let runs = 0; runs < runsMax && hasTime && tasks.length > 0 && !this.isOver; runs++) {
       activation.isBusy = true;
-      if (++activation.streak > pace.runs && tasks.length > pace.runs && until - this.#sharedAt < pace.memory) {
+      activation.streak += 1;
+      if (activation.streak > pace.runs && tasks.length > pace.runs && until - this.#sharedAt < pace.memory) {
         activation.streak = 0;
         this.env.after(pace.pause, () => this.#wake(activation));
         return true;
@@ -211,20 +225,21 @@ export class Coordinator implements Runner {
     const { number, changed, bytes, waiting } = this.#round;
     if (changed.length + waiting.length === 0) return;
     this.#round = { number: number + 1, changed: [], bytes: 0, waiting: [] };
-    const events: [key: string, event: Packed][] = [];
+    const events: { key: string; event: Packed }[] = [];
     for (const { key, draft } of changed) {
-      for (const effect of draft) if (effect[0] === 'emit') events.push([key, effect[1]]);
-      this.term.commit(key, draft.splice(0));
+      for (const effect of draft) if (effect.kind === 'emit') events.push({ key, event: effect.event });
+      this.term.commit(key, draft.splice(0).map(encodeEffect));
     }
     void this.term.confirmed().then((isSafe) => {
       if (!isSafe || this.isOver) return;
       this.#unconfirmedBytes -= bytes;
+      assert(this.#unconfirmedBytes >= 0, 'a round is confirmed once');
       for (const activation of changed) {
         if (activation.round !== number) continue;
         activation.round = 0;
         if (!activation.isBusy && activation.tasks.length === 0) this.activations.delete(activation.key);
       }
-      for (const event of events) this.onEvent?.(...event);
+      for (const { key, event } of events) this.onEvent?.(key, event);
       for (const then of waiting) then();
     });
   }

@@ -1,6 +1,6 @@
 /** Checks the code and the limits of a kind of objects, and converts their states to bytes and back. */
 import { type Environment, InvalidOption, NotEncodable } from '../index.js';
-import { checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../common/checks.js';
+import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../common/checks.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
 import { CallFailed } from './errors.js';
 import type { ObjectContext, ObjectDefinition, ObjectProps } from './types.js';
@@ -58,12 +58,14 @@ export function limitsIn(props: ObjectProps) {
   const { timeLimit = 10_000, timeout = timeLimit + 20_000 } = props;
   const { stateBytesMax = 2 * 1024 * 1024, callsMax = 10_000, inboxMax = 10_000, attempts = 16 } = props;
   const { rememberFor = 300_000, rememberBytesMax = 256 * 1024 * 1024 } = props;
-  const counts = { stateBytesMax, callsMax, inboxMax, attempts, rememberBytesMax };
+  const { retries = 'lenient', concurrency = 64, journalBytesMax = 64 * 1024 * 1024 } = props;
+  const counts = { stateBytesMax, callsMax, inboxMax, attempts, rememberBytesMax, concurrency, journalBytesMax };
+  checkChoice('retries', retries, ['lenient', 'strict']);
   checkMillis('rememberFor', rememberFor);
   checkMillis('timeLimit', timeLimit);
   checkMillis('timeout', timeout);
   for (const [name, count] of Object.entries(counts)) checkCount(name, count);
-  return { timeLimit, timeout, rememberFor, ...counts };
+  return { timeLimit, timeout, rememberFor, retries, ...counts };
 }
 
 /** The objects of one name, as this process knows them. */
@@ -77,7 +79,7 @@ export class Kind {
   #label: (key: string) => string = String;
 
   constructor(
-    readonly env: Pick<Environment, 'codec' | 'messageBytesMax' | 'now' | 'elapsed' | 'after'>,
+    readonly env: Pick<Environment, 'codec' | 'messageBytesMax' | 'now' | 'elapsed' | 'after' | 'warn'>,
     readonly name: string,
   ) {
     this.bytesMax = Math.min(Math.floor(env.messageBytesMax / 4), 4_000_000);
@@ -97,7 +99,8 @@ export class Kind {
   /** An object as logs and errors show it. */
   title(key: string): string {
     try {
-      return `${this.name}.of('${this.#label(key).slice(0, 80)}')`;
+      // the cut may halve a surrogate pair, which no message can hold
+      return `${this.name}.of('${Buffer.from(this.#label(key).slice(0, 80)).toString()}')`;
     } catch {
       return `${this.name}.of(label has thrown)`;
     }

@@ -11,6 +11,8 @@ import { revive, type Thrown } from '../common/thrown.js';
  */
 export class CallFailed extends Error {
   override readonly name = 'CallFailed';
+  /** The inner calls and steps of the failed method that have taken effect, or may have. At most 100 are named. */
+  declare readonly tookEffect?: readonly string[];
 
   constructor(
     /** The cause: see docs/errors.md. */
@@ -31,6 +33,18 @@ export class CallFailed extends Error {
   ) {
     super(message, options);
   }
+}
+
+/** Some titles for a message. */
+export function listed(titles: readonly string[]): string {
+  const shown = titles.slice(0, 5).join(', ');
+  return titles.length > 5 ? `${shown} and ${titles.length - 5} more` : shown;
+}
+
+/** The failure of a call whose inner calls have taken effect. */
+export function failedAfter(code: CallFailed['code'], why: string, tookEffect: readonly string[]): CallFailed {
+  const effects = tookEffect.length > 0 ? `. These took effect: ${listed(tookEffect)}` : '';
+  return Object.assign(new CallFailed(code, why + effects, true), { tookEffect: tookEffect.slice(0, 100) });
 }
 
 const classes = { CallFailed, RangeError, ReferenceError, SyntaxError, TypeError, URIError };

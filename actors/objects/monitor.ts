@@ -2,14 +2,20 @@
 import type { Codec } from '../index.js';
 import type { KeptMessage, LayerMonitor } from '../sharding/index.js';
 import { type Packed, sizeOf, unpack } from '../common/packing.js';
-import type { Calls } from './calling.js';
-import type { Coordinator } from './coordinator.js';
-import type { FullKeys } from './crowding.js';
-import type { Control, Letter, Shared, Slot } from './replica.js';
-import type { Run } from './run.js';
+import type { ShardClient } from './calls/shard-client.js';
+import type { Coordinator, Site } from './coordinator.js';
+import type { Backpressure } from './mailboxes/backpressure.js';
+import type { Control, Letter, Shared, Slot } from './replica/records.js';
+import type { Run } from './run/run.js';
 
-function totalOf(boxes: Iterable<ReadonlyMap<Slot, Letter>>): [total: { count: number; bytes: number }, first: number] {
-  let [count, bytes, first] = [0, 0, Infinity];
+/** The size of some boxes, and the time of their first letter. */
+function survey(boxes: Iterable<ReadonlyMap<Slot, Letter>>): {
+  total: { count: number; bytes: number };
+  first: number;
+} {
+  let count = 0;
+  let bytes = 0;
+  let first = Infinity;
   for (const box of boxes) {
     count += box.size;
     for (const { call, at } of box.values()) {
@@ -17,30 +23,29 @@ function totalOf(boxes: Iterable<ReadonlyMap<Slot, Letter>>): [total: { count: n
       first = Math.min(first, at);
     }
   }
-  return [{ count, bytes }, first];
+  return { total: { count, bytes }, first };
 }
 
 /** The monitor of one process. It runs no user's code, so it also serves for logs on disk. */
 export class Monitor implements LayerMonitor<Packed | undefined, Shared> {
-  readonly #coordinators = new Map<number, Coordinator>();
-  readonly #fullKeys = new Map<number, FullKeys>();
+  readonly #terms = new Map<number, { readonly coordinator: Coordinator; readonly backpressure: Backpressure }>();
 
   constructor(
     private readonly codec: Codec,
-    private readonly calls: readonly Calls[] = [],
+    private readonly clients: readonly ShardClient[] = [],
+    private readonly site?: Site,
   ) {}
 
   /** Covers a coordinator until its term ends. */
-  add(coordinator: Coordinator, fullKeys: FullKeys): void {
+  add(coordinator: Coordinator, backpressure: Backpressure): void {
     const { shard, signal } = coordinator.term;
-    this.#coordinators.set(shard, coordinator);
-    this.#fullKeys.set(shard, fullKeys);
-    signal.addEventListener('abort', () => this.#coordinators.delete(shard) && this.#fullKeys.delete(shard));
+    this.#terms.set(shard, { coordinator, backpressure });
+    signal.addEventListener('abort', () => this.#terms.delete(shard));
   }
 
-  totals(shared: Shared): ReturnType<LayerMonitor['totals']> {
-    const [timers, nextAt] = totalOf(shared.timers.values());
-    return { timers, nextAt, inbox: totalOf(shared.inboxes.values())[0], failed: totalOf([shared.failed])[0] };
+  totals({ timers, inboxes, failed }: Shared): ReturnType<LayerMonitor['totals']> {
+    const { total, first } = survey(timers.values());
+    return { timers: total, nextAt: first, inbox: survey(inboxes.values()).total, failed: survey([failed]).total };
   }
 
   list({ timers, inboxes, failed }: Shared, box: 'timers' | 'inbox' | 'failed', key = ''): KeptMessage[] {
@@ -60,20 +65,30 @@ export class Monitor implements LayerMonitor<Packed | undefined, Shared> {
     return { $object: step === 'retry' ? step : 'discard', id };
   }
 
+  afresh(id: number): Control {
+    if (this.site?.env.hasSwitched()) return { $object: 'retry', id, isAfresh: true };
+    throw new Error('--afresh needs journals, which begin when the domain has switched: see docs/deploying.md');
+  }
+
+  warnings(): readonly string[] {
+    return this.site?.notices.list() ?? [];
+  }
+
   fullKey(shard: number): string | undefined {
-    return this.#fullKeys.get(shard)?.first;
+    return this.#terms.get(shard)?.backpressure.firstFull;
   }
 
   oldestRun(shard: number): Run | undefined {
-    return this.#coordinators.get(shard)?.runs.values().next().value;
+    return this.#terms.get(shard)?.coordinator.runs.values().next().value;
   }
 
   unrest(shard: number, isChosen: boolean): string | undefined {
-    const [coordinator, run] = [this.#coordinators.get(shard), this.oldestRun(shard)];
+    const coordinator = this.#terms.get(shard)?.coordinator;
+    const run = this.oldestRun(shard);
     if (run) return `runs ${run.title}`;
     if (isChosen && !coordinator) return 'has no coordinator yet';
     if (coordinator?.activations.size) return 'has calls, sends or timers to commit';
-    const key = this.calls[shard]?.oldestKey;
+    const key = this.clients[shard]?.oldestKey;
     return key === undefined ? undefined : `has not answered a call of '${key}'`;
   }
 }

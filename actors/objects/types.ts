@@ -116,6 +116,13 @@ export interface ObjectContext<State, Event = never> {
   readonly remove: () => void;
   /** Resolves when no crash can take back the state with which this run began. Await it before you act on that state. */
   readonly confirmed: () => Promise<void>;
+  /**
+   * Runs an outside action, and journals its result or error. A later run gets a copy of that instead. If the outcome is
+   * unknown, the action runs again with the same `id`: pass that on as an idempotency key.
+   */
+  readonly step: <Result>(name: string, action: (id: string) => Result) => Promise<Awaited<Result>>;
+  /** `throw ctx.afresh(error)` says that the method has undone its inner calls and steps. A retry makes them all anew. */
+  readonly afresh: <Thrown>(error: Thrown) => Thrown;
 }
 
 /**
@@ -203,6 +210,15 @@ export interface ObjectProps extends Omit<
   readonly inboxMax?: number | undefined;
   /** After so many failures, a send or timer is kept as failed. Default 16, which takes about seven minutes. */
   readonly attempts?: number | undefined;
+  /**
+   * What a retry after a throw may do. A `'strict'` one must repeat each inner call that took effect before it has a new
+   * effect. A `'lenient'` one may leave some out, and warns. Default `'lenient'`; a method with a step is always strict.
+   */
+  readonly retries?: 'lenient' | 'strict' | undefined;
+  /** So many sends and timers of one method run at a time in this process. Default 64. */
+  readonly concurrency?: number | undefined;
+  /** The size of one call's journal, with the answers of its inner calls, reads and steps. Default 64 MiB. */
+  readonly journalBytesMax?: number | undefined;
   /** A call with an idempotency key is remembered for at least so many milliseconds. Default 300,000. */
   readonly rememberFor?: number | undefined;
   /** The memory for those calls, in all shards together. Default 256 MiB. */

@@ -68,8 +68,9 @@ function send(host: Host, { core }: IncarnationState, to: Peer, message: Omit<Ad
 
 function createServer(host: Host): AdminServer {
   const backups = backupActions(host);
-  const settling = (group: string, step: 'retry' | 'remove') => ({
-    changes: ({ id }: { id: string }) => `asks to ${step} the failed message ${id}`,
+  const settling = (group: string, step: 'retry' | 'afresh' | 'remove') => ({
+    changes: ({ id }: { id: string }) =>
+      `asks to ${step === 'afresh' ? 'retry afresh' : step} the failed message ${id}`,
     run: ({ id }: { id: string }) => settleFailed(host, group, id, step),
   });
   const own: NodeActions = (group) => ({
@@ -84,6 +85,7 @@ function createServer(host: Host): AdminServer {
     },
     'failed.list': { run: ({ offset }) => listFailed(host, group, offset) },
     'failed.retry': settling(group, 'retry'),
+    'failed.afresh': settling(group, 'afresh'),
     'failed.remove': settling(group, 'remove'),
     'versions.show': { run: () => describeVersions(memberIn(host, group)) },
     'versions.switch': { changes: () => 'switches to the newest version', run: () => switchNow(memberIn(host, group)) },

@@ -54,7 +54,7 @@ export async function settleFailed(
   host: Host,
   group: string,
   id: string,
-  step: 'retry' | 'remove',
+  step: 'retry' | 'afresh' | 'remove',
 ): Promise<AdminActions['failed.retry']['answer']> {
   const member = oldestOf(host, group);
   const inLayer = failedInLayer(host, group).find((each) => each.id === id);
@@ -62,12 +62,12 @@ export async function settleFailed(
   const { membership, outbox } = member;
   const failed = membership.failed?.messages.get(id);
   if (!failed || underway.get(failed) === membership) return 'unknown';
-  const payload = step === 'retry' ? failed[4] : internal(kindSent, new Uint8Array(0));
+  const payload = step !== 'remove' ? failed[4] : internal(kindSent, new Uint8Array(0));
   checkReady(member, 'total');
   checkLength(member, payload);
   // the header must not go without its message
   if (outbox.last - outbox.accepted + 2 > host.options.queueLengthMax) return 'busy';
-  if (step === 'retry' && whyHeld(member) !== undefined) return 'busy';
+  if (step !== 'remove' && whyHeld(member) !== undefined) return 'busy';
   underway.set(failed, membership);
   const header = { source: retrySource, epoch: id, isDurable: false, floor: 0, first: 1, count: 1 };
   sendInMembership(member, internal(kindOpen, packHeader(header)));

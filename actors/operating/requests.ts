@@ -169,6 +169,7 @@ export interface AdminActions {
   };
   /** `busy`: nothing has changed, since the group holds back its callers. */
   'failed.retry': { args: { readonly id: string }; answer: 'done' | 'unknown' | 'busy' };
+  'failed.afresh': AdminActions['failed.retry'];
   'failed.remove': AdminActions['failed.retry'];
 
   /** Answers with the nodes whose replicas give way. */

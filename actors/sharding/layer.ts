@@ -137,6 +137,10 @@ export interface LayerMonitor<State = unknown, Shared = unknown> {
   stored(state: State): { readonly version: number; readonly state: unknown };
   /** The message that retries or removes a failed one. Its key replies true if that was there. */
   settling(id: number, step: 'retry' | 'remove'): unknown;
+  /** The same for a retry that forgets what earlier attempts have done. */
+  afresh?(id: number): unknown;
+  /** Sentences that `explain` shows in this process. */
+  warnings?(): readonly string[];
   /** A key whose inbox is full, if this process coordinates the shard. */
   fullKey(shard: number): string | undefined;
   /** The run that has been going on longest in this process. */
@@ -170,6 +174,8 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   isFull?(shared: Shared, key: string, message: unknown): boolean;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
+  /** May take over a `read`. It resolves with what the given function gives, now or earlier: plain data that it need not know. */
+  intercept?(key: string, read: () => Promise<unknown>): Promise<unknown> | undefined;
   readonly monitor?: LayerMonitor<State, Shared>;
   /** The keyed refs of this process have these methods, also those that come in messages. */
   readonly methods?: Readonly<Record<string, (this: { readonly key: string }, ...args: never[]) => unknown>>;

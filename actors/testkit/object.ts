@@ -2,13 +2,16 @@
 import { defaultCodec } from '../codec/codec.js';
 import { checkMillis, checkOptions } from '../common/checks.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
-import type { Thrown } from '../common/thrown.js';
 import { anyRefs } from '../messages/references.js';
+import { unwrap } from '../objects/answer.js';
 import { callFor } from '../objects/call-as.js';
 import { Kind } from '../objects/definition.js';
-import { errorOf } from '../objects/errors.js';
-import { commit, type Control, type Effect, emptyShared, endOf } from '../objects/replica.js';
-import { Run, type Runner } from '../objects/run.js';
+import { NumberedCalls } from '../objects/former/numbered-calls.js';
+import { commit } from '../objects/replica/apply.js';
+import { endOf } from '../objects/replica/mailboxes.js';
+import { type Control, type Effect, emptyShared } from '../objects/replica/records.js';
+import { RunContext } from '../objects/run/context.js';
+import { Run, type Runner } from '../objects/run/run.js';
 import type { Caller, ObjectDefinition, ObjectProps, ObjectRef, User } from '../objects/types.js';
 import { Misused } from './errors.js';
 
@@ -71,7 +74,8 @@ export function testObject<State, Methods extends object, Event>(
   // the time limit goes by the real clock
   const after = (millis: number, run: () => void) =>
     clearTimeout.bind(undefined, setTimeout(run, Math.min(millis, 2 ** 31 - 1)));
-  const site = { codec, messageBytesMax: Infinity, now: () => now, elapsed: () => now, after };
+  const warn = (_kind: string, message: string): void => process.emitWarning(message);
+  const site = { codec, messageBytesMax: Infinity, now: () => now, elapsed: () => now, after, warn };
   const kind = new Kind(site, 'objects').load(definition, options);
   const runner: Runner = {
     kind,
@@ -85,16 +89,18 @@ export function testObject<State, Methods extends object, Event>(
   let stored = 'initialState' in options ? kind.stored(definition, options.initialState) : undefined;
 
   const run = async (call: Packed, id: number, first: Effect[], user?: User): Promise<unknown> => {
-    const { answer, effects } = await new Run(runner, key, { id: `${key}:${id}`, keep: 0, user }).begin(stored, call);
-    if (answer[0] === 'error') throw errorOf(unpack(codec, answer[1]) as Thrown);
+    // nothing interrupts or retries a method here, so it needs no journal
+    const own = new Run(runner, key, { id: `${key}:${id}`, keep: 0, user }, (each) => new NumberedCalls(each));
+    const { answer, effects } = await own.begin(stored, call, new RunContext(own));
+    const result = unwrap(codec, answer);
     stored = commit(codec, stored, [...first, ...effects], ctx as never);
     for (const effect of effects) {
-      if (effect[0] === 'emit') events.push(unpack(codec, effect[1]) as Event);
-      if (effect[0] !== 'send') continue;
-      const sent = unpack(codec, effect[2]) as Control | undefined;
-      sends.push({ to: refs[Number(effect[1])], message: sent?.$object === 'send' ? sent.call : sent });
+      if (effect.kind === 'emit') events.push(unpack(codec, effect.event) as Event);
+      if (effect.kind !== 'send') continue;
+      const sent = unpack(codec, effect.message) as Control | undefined;
+      sends.push({ to: refs[Number(effect.group)], message: sent?.$object === 'send' ? sent.call : sent });
     }
-    return unpack(codec, answer[1]);
+    return result;
   };
   const inTurn = <T>(task: () => Promise<T>): Promise<T> => (queue = queue.then(task, task));
   const timers = () => [...(ctx.shared.timers.get(key) ?? [])].sort(([, a], [, b]) => a.at - b.at || a.id - b.id);

@@ -46,7 +46,9 @@ export function backlogOf(
         }),
         async settle(step) {
           const ref = keyedRef(host, group, key);
-          const [reply] = await ask(outside(ref), monitor.settling(id, step), { replies: 'one' });
+          const word =
+            step === 'afresh' ? (monitor.afresh?.(id) ?? monitor.settling(id, 'retry')) : monitor.settling(id, step);
+          const [reply] = await ask(outside(ref), word, { replies: 'one' });
           if (member.isDurable) await flush(outside(member.ref));
           return reply?.value === true ? 'done' : 'unknown';
         },

@@ -22,6 +22,9 @@ import { servicesOf } from '../serving/services.js';
 
 type Reader = (state: unknown, at: ReadContext) => unknown;
 
+/** What a read has found, as a layer may keep it. */
+type Reading = Omit<ReadContext, 'view'> & { readonly state: unknown };
+
 /** Sends a command to a shard, and resolves with the first reply. It waits as long as a multicast would. */
 export async function command({ host }: Sharding, { group }: LocalShard, message: ShardCommand): Promise<unknown> {
   const ref = refToGroup(host, group);
@@ -93,11 +96,22 @@ export class Route implements ShardRoute {
     return isInEpoch(historyOf(this.shard), knownPlacement(this.sharding)?.slots[this.shard.number]?.recorded);
   }
 
+  read(key: string, f: Reader, options?: ReadOptions): Promise<unknown> {
+    let view: ReadContext['view'] = null;
+    const asData: Reader = (state, at): Reading => {
+      view = at.view;
+      return { state, wedged: at.wedged, status: at.status, position: at.position };
+    };
+    const intercepted = this.sharding.settings.layer?.intercept?.(key, () => this.#read(key, asData, options));
+    if (!intercepted) return this.#read(key, f, options);
+    return (intercepted as Promise<Reading>).then(({ state, ...at }) => f(state, { ...at, view }));
+  }
+
   /**
    * A read sees this node's open calls, since they come before a fetch. And it sees all that any node has applied or
    * confirmed: calls are uniform, so this node's replica has received them (rule L7).
    */
-  async read(key: string, f: Reader, options?: ReadOptions): Promise<unknown> {
+  async #read(key: string, f: Reader, options?: ReadOptions): Promise<unknown> {
     const { member } = this.shard;
     const hasCalls = this.begun > this.ended;
     const isWedged = this.sharding.host.incarnation.core?.quorate === false;

@@ -121,6 +121,7 @@ function backlogsOf(sharding: Sharding): string[] {
   return [
     ...(shards.length > 0 ? [`${shardsThat(shards, 'has', 'have')} failed messages: ${remedy}`] : []),
     ...full.slice(0, namedMax).map((key) => `the inbox of '${labelOf(sharding, key)}' is full, so its senders wait`),
+    ...(sharding.settings.layer?.monitor?.warnings?.() ?? []),
   ];
 }
 

@@ -117,7 +117,7 @@ test('an error keeps its name, message, cause and simple fields', async (t) => {
   for (const odd of ['text', undefined, null]) t.is((await thrown(odd)).message, String(odd));
 });
 
-test('after its time limit a method has an aborted signal, a context that throws, and only a copy', async (t) => {
+test('after its time limit a method has an aborted signal, a context without effect, and only a copy', async (t) => {
   const { domain, act, list, fails } = await started(t, { timeLimit: 100 });
   let late: unknown[] = [];
   const call = act('k', async (ctx, { sleep, self, lists }) => {
@@ -138,14 +138,16 @@ test('after its time limit a method has an aborted signal, a context that throws
   });
   await fails(call, 'time-limit', /commits nothing/);
   await domain.until(() => late.length > 0);
-  t.deepEqual([late, await list('k'), await list('other')], [[true, 'time-limit'], [], []]);
+  t.deepEqual([late, await list('k'), await list('other')], [[true, ['late'], undefined, 'time-limit'], [], []]);
 });
 
-test('the context of a method that has returned throws', async (t) => {
-  const { domain, act } = await started(t);
+test('the context of a method that has returned has no effect, and the log says so', async (t) => {
+  const { domain, act, list } = await started(t);
   let remove = (): void => undefined;
-  await domain.until(act('k', (ctx) => void ({ remove } = ctx)));
-  t.throws(remove, { code: 'ended', message: /has returned/ });
+  await domain.until(act('k', (ctx) => (({ remove } = ctx), ctx.state.push(1))));
+  remove();
+  t.deepEqual(await list('k'), [1]);
+  t.regex(domain.log.join('\n'), /lists.of\('k'\).act has returned, so its context has no effect/);
 });
 
 test('the calls of a key run one after the other, and those of a process in their order', async (t) => {

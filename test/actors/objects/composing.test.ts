@@ -165,7 +165,8 @@ test('a second run gets the first results of its calls, and fails with other arg
   ]);
   await domain.until(() => stalled === 3);
   domain.crash(coordinator);
-  t.deepEqual(await domain.until(calls), [[[], 1, 2], 'conflict', 1]);
+  t.deepEqual(await domain.until(calls), [[[], 1, 2], 'conflict', 'conflict']);
+  t.deepEqual(await list('right'), []);
   t.deepEqual([await list('x'), await list('y'), await list('left')], [[0, 0], [true], [0]]);
 });
 

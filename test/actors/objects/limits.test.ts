@@ -65,8 +65,8 @@ test('callsMax refuses further calls of that key alone', async (t) => {
 });
 
 for (const node of ['a', 'z']) {
-  test(`a full inbox refuses calls and messages of ${node}, and its senders wait and lose nothing`, async (t) => {
-    const { domain, lists, list, fails, replica } = await started(t, { inboxMax: 2 });
+  test(`a full inbox refuses messages of ${node}, and its senders wait and lose nothing`, async (t) => {
+    const { domain, lists, list, replica } = await started(t, { inboxMax: 2 });
     const { system, actors } = domain.node(node);
     const source = spawnReplicated<number, number>(
       system,
@@ -77,7 +77,6 @@ for (const node of ['a', 'z']) {
     await domain.expectConverged();
     dispatch(lists.of('k'), ['act', script((_, { sleep }) => sleep(500))]);
     await domain.until(multicast(lists.of('k'), ['add', 0]).delivered);
-    await fails(actors.of('k').add('call'), 'busy', /2 sends wait.*inboxMax/);
     await t.throwsAsync(async () => domain.until(multicast(actors.of('k'), ['add', 'message']).delivered), {
       message: /'k' is full/,
     });
@@ -177,6 +176,9 @@ test('bad definitions, props, keys and refs are refused at once', async (t) => {
     'callsMax',
     'inboxMax',
     'attempts',
+    'retries',
+    'concurrency',
+    'journalBytesMax',
     'shards',
     'label',
     'durable',

@@ -171,7 +171,7 @@ test('a retry after a conflict commits nothing', async (t) => {
     lists.of('k'),
     persistent((own) => own.of('to').add(++tries)),
   );
-  await domain.advance(1000);
+  await domain.advance(5000);
   t.deepEqual([await list('to'), tries], [[1], 5]);
 });
 
@@ -200,6 +200,6 @@ test('a repeated call that cannot be made now has an unknown outcome', async (t)
   const doubts: boolean[] = [];
   const note = ({ mayHaveTakenEffect }: CallFailed): never => (doubts.push(mayHaveTakenEffect), fail());
   dispatch(lists.of('k'), ['act', script((_, { node }) => targets.get(node)!.of('to').add(0).catch(note))]);
-  await domain.advance(500);
+  await domain.until(() => doubts.length === 3);
   t.deepEqual(doubts, [false, true, true]);
 });

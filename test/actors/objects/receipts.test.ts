@@ -107,13 +107,14 @@ test('a delayed first try does not commit behind the answer to its repetition', 
   }
 });
 
-test('what failed calls have awaited takes bounded memory, and one user cannot take it all', async (t) => {
-  const { domain, lists, replica } = await started(t, { rememberBytesMax: 2000 });
-  const look = script(async (_, here) => (await here.lists.of('other').list(), fail()));
-  const tried = (user: typeof ann, n: number) => callAs(lists.of('k'), { user, idempotencyKey: String(n) }).act(look);
+test('what failed calls have done takes bounded memory, and one user cannot take it all', async (t) => {
+  const { domain, lists, replica } = await started(t, { rememberBytesMax: 10_000 });
+  const pay = script(async (_, here) => (await here.lists.of('other').add(0), fail()));
+  const tried = (user: typeof ann, n: number) => callAs(lists.of('k'), { user, idempotencyKey: String(n) }).act(pay);
   const ends = await domain.until(outcomes([...upTo(50).map((n) => tried(ann, n)), tried(bob, 1)]));
-  t.deepEqual([ends.slice(-2), replica().shared.memos.size], [['busy', 'no'], 6]);
-  t.like(await t.throwsAsync(domain.until(tried(ann, 1))), { code: 'busy', mayHaveTakenEffect: true });
+  const { memos, journals } = replica().shared;
+  t.deepEqual([ends.slice(-2), memos.size, journals?.size], [['busy', 'no'], 6, 6]);
+  t.like(await t.throwsAsync(domain.until(tried(ann, 50))), { code: 'busy', mayHaveTakenEffect: false });
   for (const _ of upTo(20)) await domain.until(outcomes([tried(ann, 1)]));
   t.deepEqual(await domain.until(outcomes([tried(bob, 2)])), ['no']);
   await domain.advance(600_000);

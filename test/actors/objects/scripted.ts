@@ -12,7 +12,7 @@ import {
   type Objects,
   spawnObjects,
 } from '../../../actors/objects/index.js';
-import type { Shared } from '../../../actors/objects/replica.js';
+import type { Shared } from '../../../actors/objects/replica/records.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import { testDomain, type TestDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';
 

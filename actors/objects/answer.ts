@@ -1,0 +1,48 @@
+/** A method's result or error as it is stored and sent. */
+import type { Codec } from '../index.js';
+import { pack, type Packed, unpack } from '../common/packing.js';
+import { type Thrown, thrownOf } from '../common/thrown.js';
+import { CallFailed, errorOf } from './errors.js';
+
+/** Snapshots hold this pair. Only this file and the codecs look inside. */
+export type Answer = readonly [kind: 'result' | 'error', data: Packed];
+
+/** Throws `NotEncodable`. */
+export function resultAnswer(codec: Codec, result: unknown): Answer {
+  return ['result', pack(codec, result)];
+}
+
+/** Never throws. */
+export function errorAnswer(codec: Codec, error: unknown): Answer {
+  const thrown = thrownOf(error);
+  const isOwn = typeof thrown === 'object' && thrown.name === 'CallFailed' && error instanceof CallFailed;
+  return ['error', pack(codec, isOwn && error.tookEffect ? { ...thrown, tookEffect: error.tookEffect } : thrown)];
+}
+
+/** True if the method has thrown, or the library has refused the call. */
+export function isError([kind]: Answer): boolean {
+  return kind === 'error';
+}
+
+/** The result or the error, packed. */
+export function dataIn([, data]: Answer): Packed {
+  return data;
+}
+
+/** A new copy of the error. Undefined for a result. */
+export function errorIn(codec: Codec, answer: Answer): Error | undefined {
+  return isError(answer) ? errorOf(unpack(codec, dataIn(answer)) as Thrown) : undefined;
+}
+
+/** Returns a new copy of the result, or throws one of the error. */
+export function unwrap(codec: Codec, answer: Answer): unknown {
+  const error = errorIn(codec, answer);
+  if (error) throw error;
+  return unpack(codec, dataIn(answer));
+}
+
+/** True for an error of the library after which clients try again by themselves. */
+export function isTransient(codec: Codec, answer: Answer): boolean {
+  const error = errorIn(codec, answer);
+  return error instanceof CallFailed && ['busy', 'timeout', 'unavailable', 'ended'].includes(error.code);
+}

@@ -1,0 +1,169 @@
+/**
+ * The calls with an idempotency key (rule B7). The tries of one call that meet at a coordinator share a *flight*: one
+ * place in the key's queue, one run and one answer.
+ */
+import { type Packed, sizeOf, unpack } from '../../common/packing.js';
+import { type Answer, dataIn, errorIn, isError, isTransient } from '../answer.js';
+import type { Activation, Coordinator } from '../coordinator.js';
+import { CallFailed } from '../errors.js';
+import type { Executor } from '../executor.js';
+import { adoptionOf, type Ending } from '../journal/ending.js';
+import type { JournalRecord } from '../journal/records.js';
+import type { Origin } from '../origin.js';
+import { tooManyRemembered } from '../quota.js';
+import { fingerprintOf, type Receipts } from '../receipts/receipts.js';
+import type { Effect } from '../replica/records.js';
+import { failure, type Outcome } from '../run/run.js';
+
+/**
+ * A client gives up a try that takes long, and the answer may come before its next. So the answers of flights that have
+ * taken so many milliseconds stay for a while, up to so many bytes, even without a receipt.
+ */
+const slow = { millis: 1000, bytesMax: 1024 * 1024 };
+
+/** One try of a call. */
+export interface Try {
+  readonly call: Packed;
+  readonly origin: Origin;
+  /** The node that waits for the answer, and its number for the try. */
+  readonly client: string;
+  readonly number: number;
+  /** False once that node has timed out or gone. */
+  readonly isWaiting: () => boolean;
+  /** See `OuterCall.beforeJournal`. */
+  readonly beforeJournal?: (activation: Activation) => void;
+  /** Stages the effects, and sends the answer when they are confirmed. */
+  readonly end: (activation: Activation, outcome: Outcome) => void;
+}
+
+interface Flight {
+  readonly first: Try;
+  readonly tries: Try[];
+  readonly fingerprint: string;
+  readonly since: number;
+}
+
+/** The calls with idempotency keys in one term. */
+export class KeyedCalls {
+  readonly #coordinator: Coordinator;
+  readonly #flights = new Map<string, Flight>();
+  readonly #slow = new Map<string, { readonly fingerprint: string; readonly answer: Answer }>();
+  #slowBytes = 0;
+
+  constructor(
+    private readonly executor: Executor,
+    private readonly receipts: Receipts,
+  ) {
+    this.#coordinator = executor.coordinator;
+  }
+
+  /** Lets a try share the flight of an earlier one. False if there is none. */
+  join(next: Try): boolean {
+    const flight = this.#flights.get(next.origin.id);
+    if (!flight || flight.fingerprint !== fingerprintOf(next.call, next.origin)) return false;
+    flight.tries.push(next);
+    return true;
+  }
+
+  /** Begins a flight. */
+  enqueue(key: string, first: Try): void {
+    const fingerprint = fingerprintOf(first.call, first.origin);
+    const flight = { first, tries: [first], fingerprint, since: this.#coordinator.env.elapsed() };
+    if (!this.#flights.has(first.origin.id)) this.#flights.set(first.origin.id, flight);
+    this.#coordinator.enqueue(key, (activation) => this.#begin(activation, flight));
+  }
+
+  #begin(activation: Activation, flight: Flight): Promise<void> | void {
+    const coordinator = this.#coordinator;
+    const { origin } = flight.first;
+    const journal = this.executor.journals.get(origin.id);
+    if (journal && !journal.failure) return this.#run(activation, flight);
+    if (!flight.tries.some(({ isWaiting }) => isWaiting())) return this.#forget(flight);
+    const receipt = this.receipts.find(origin);
+    if (receipt && receipt.digest !== flight.fingerprint) {
+      const why = `another call of ${coordinator.kind.title(activation.key)} has had this idempotency key`;
+      const conflict = new CallFailed('conflict', `${why}: give each call its own`);
+      return this.#answer(activation, flight, failure(coordinator.kind, conflict));
+    }
+    const known = receipt?.answer ?? this.#unheardAnswer(flight, journal);
+    if (known) {
+      const outcome = { answer: known, effects: adoptionOf(journal, origin) };
+      return receipt
+        ? this.#answer(activation, flight, outcome)
+        : this.#end(activation, flight, { ...outcome, verdict: 'none' });
+    }
+    if (journal || this.receipts.hasRoom(origin)) return this.#run(activation, flight);
+    return this.#answer(activation, flight, coordinator.busy(activation.key, tooManyRemembered));
+  }
+
+  /** The answer of an earlier try without a receipt, for a caller who has not had it. */
+  #unheardAnswer({ first, tries, fingerprint }: Flight, journal: JournalRecord | undefined): Answer | undefined {
+    const { codec } = this.#coordinator.env;
+    const late = this.#slow.get(first.origin.id);
+    if (!late && !journal) return undefined;
+    if (journal?.orphan === undefined && !tries.some(({ origin }) => origin.isRepetition)) return undefined;
+    const earlier = journal && {
+      fingerprint: fingerprintOf(journal.head.call, unpack(codec, journal.head.origin) as Origin),
+      answer: journal.failure?.answer,
+    };
+    const { answer, fingerprint: known } = earlier ?? late ?? {};
+    return answer && known === fingerprint && !isTransient(codec, answer) ? answer : undefined;
+  }
+
+  #run(activation: Activation, flight: Flight): Promise<void> | void {
+    const { call, origin, client, number } = flight.first;
+    return this.executor.run(activation, {
+      call,
+      origin,
+      source: { kind: 'key', client, number },
+      beforeJournal: () => flight.tries.forEach((each) => each.beforeJournal?.(activation)),
+      hasCaller: () => flight.tries.some(({ isWaiting }) => isWaiting()),
+      end: (ending) => this.#end(activation, flight, ending),
+    });
+  }
+
+  #end(activation: Activation, flight: Flight, ending: Ending): void {
+    const coordinator = this.#coordinator;
+    const { answer, effects, verdict, release } = ending;
+    const { call, origin } = flight.first;
+    const hasCommitted = !isError(answer) && verdict === 'done';
+    const stage = (all: readonly Effect[]): void => this.#answer(activation, flight, { answer, effects: all });
+    // an earlier try must not commit behind this answer; but after the library's own refusals the caller tries again
+    const isRepeated = flight.tries.some((each) => each.origin.isRepetition);
+    if (!hasCommitted && (!isRepeated || errorIn(coordinator.env.codec, answer) instanceof CallFailed)) {
+      stage(effects);
+      this.#keepIfSlow(flight, answer);
+    } else if (hasCommitted || this.receipts.hasRoomForUncommitted(origin)) {
+      this.receipts.stageWithReceipt(call, origin, ending, stage, hasCommitted);
+    } else {
+      this.#answer(activation, flight, { ...coordinator.busy(activation.key, tooManyRemembered), effects });
+    }
+    if (release) coordinator.whenConfirmed(release);
+  }
+
+  #answer(activation: Activation, flight: Flight, outcome: Outcome): void {
+    this.#forget(flight);
+    for (const each of flight.tries)
+      each.end(activation, each === flight.first ? outcome : { answer: outcome.answer, effects: [] });
+  }
+
+  #forget(flight: Flight): void {
+    const { id } = flight.first.origin;
+    if (this.#flights.get(id) === flight) this.#flights.delete(id);
+  }
+
+  #keepIfSlow({ first, fingerprint, since }: Flight, answer: Answer): void {
+    const { env, kind } = this.#coordinator;
+    const { id } = first.origin;
+    this.#slow.delete(id);
+    if (env.elapsed() - since < slow.millis || this.#slowBytes > slow.bytesMax) return;
+    const kept = { fingerprint, answer };
+    const bytes = 200 + sizeOf(dataIn(answer));
+    this.#slow.set(id, kept);
+    this.#slowBytes += bytes;
+    env.after(kind.limits.timeout, () => {
+      this.#slowBytes -= bytes;
+      if (this.#slow.get(id) === kept) this.#slow.delete(id);
+    });
+  }
+}

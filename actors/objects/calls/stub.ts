@@ -1,0 +1,164 @@
+/** What a method of a ref does. That depends on who calls it: ordinary code, a run, or code that has outlived its run. */
+import { InvalidOption } from '../../index.js';
+import { pack, type Packed, sizeOf } from '../../common/packing.js';
+import { errorIn, unwrap } from '../answer.js';
+import type { Kind } from '../definition.js';
+import { CallFailed } from '../errors.js';
+import { addressOf, digestOf, type Origin } from '../origin.js';
+import { promiseFor } from '../run/context.js';
+import { type Run, type Scope, scopes } from '../run/run.js';
+import type { Caller } from '../types.js';
+import type { ShardClient } from './shard-client.js';
+import type { Reply } from './wire.js';
+
+/** A call as its caller has made it. */
+interface Call {
+  readonly client: ShardClient;
+  readonly key: string;
+  readonly method: string;
+  readonly call: Packed;
+  readonly caller: Caller | undefined;
+  readonly trace: Uint8Array | undefined;
+}
+
+/** The scope that the running code's calls belong to. What a step or a synchronous method leaves behind has none. */
+export function scopeOfCalls(): Scope | undefined {
+  const scope = scopes.getStore();
+  if (!scope || scope.step?.isOpen === false) return undefined;
+  const { phase, isAsync, closing } = scope.run;
+  return (phase === 'returned' && !closing) || (phase === 'thrown' && !isAsync) ? undefined : scope;
+}
+
+/** Calls a method. Never throws. */
+export function callMethod(
+  client: ShardClient,
+  key: string,
+  method: string,
+  args: readonly unknown[],
+  caller?: Caller,
+): Promise<unknown> {
+  const span = client.port.span(method);
+  const scope = scopeOfCalls();
+  let result: Promise<unknown>;
+  try {
+    const call = { client, key, method, call: packCall(client, key, method, args), caller, trace: span?.context };
+    if (!scope) result = callPlainly(call);
+    else result = scope.run.isOpen ? callFromRun(call, scope) : callAfterRun(call, scope.run);
+  } catch (error) {
+    result = Promise.reject(error as Error);
+  }
+  if (span) {
+    result = result.then(
+      (value) => {
+        span.end();
+        return value;
+      },
+      (error: unknown) => {
+        span.end(error);
+        throw error;
+      },
+    );
+  }
+  return scope ? promiseFor(scope.run, result) : result;
+}
+
+function packCall({ env, kind }: ShardClient, key: string, method: string, args: readonly unknown[]): Packed {
+  if (env.isApplying()) {
+    const remedy = `write ctx.send(ref, ['${method}', ...args])`;
+    throw new CallFailed('unavailable', `each replica would call ${kind.title(key)}: ${remedy}`);
+  }
+  const call = pack(env.codec, [method, ...args]);
+  kind.checkSize(key, 'the arguments', sizeOf(call));
+  return call;
+}
+
+function packOrigin({ client: { env, kind }, key, call }: Call, origin: Partial<Origin>): Packed {
+  const packed = pack(env.codec, origin);
+  kind.checkSize(key, 'the arguments and the user', sizeOf(call) + sizeOf(packed));
+  return packed;
+}
+
+function callPlainly(made: Call): Promise<unknown> {
+  const { client, key, call, caller, trace } = made;
+  const origin = caller && packOrigin(made, originFor(caller, client.kind, key));
+  return new Promise((resolve, reject) => {
+    const settle = ({ answer }: Reply): void => {
+      const error = errorIn(client.env.codec, answer);
+      if (error) reject(error);
+      else resolve(unwrap(client.env.codec, answer));
+    };
+    client.begin({ key, call, origin, trace }, settle, reject);
+  });
+}
+
+/** The origin of a call by `callAs`. */
+function originFor(caller: Caller, { name, env, limits }: Kind, key: string): Partial<Origin> {
+  const { user, idempotencyKey, fingerprint, isRepetition } = caller;
+  if (idempotencyKey === undefined) return { user };
+  return {
+    user,
+    id: digestOf(JSON.stringify([name, key, user?.id, idempotencyKey])),
+    ...(typeof fingerprint === 'string' && { digest: digestOf(fingerprint, 12) }),
+    attempt: Math.floor(env.now()),
+    keep: limits.rememberFor + 2 * limits.timeout,
+    owner: user?.id ?? '',
+    isRepetition,
+  };
+}
+
+function callFromRun(made: Call, { run, step }: Scope): Promise<unknown> {
+  const { client, key, method, call, caller, trace } = made;
+  if (caller?.idempotencyKey !== undefined)
+    throw new InvalidOption(`the calls of ${run.title} take effect once already: leave out idempotencyKey`);
+  if (run.origin.mode === 'leftover') {
+    run.hold();
+    throw run.refusal();
+  }
+  // a user that cannot travel fails here, before anything is journaled
+  if (caller) packOrigin(made, { user: caller.user });
+  const address = addressOf(client.kind.name, key);
+  const digest = digestOf(call, 15, 'base64');
+  const { id, keep, isFirst, attempt, root, owner, isRepetition } = run.origin;
+  const origin: Origin = {
+    id,
+    keep: keep + run.runner.kind.limits.timeLimit + 2 * client.kind.limits.timeout,
+    isFirst,
+    digest,
+    attempt,
+    user: caller?.user,
+    root,
+    ...(owner !== undefined && { owner, isRepetition }),
+    chain: chainTo(made, address, run),
+  };
+  return run.innerCalls().call({ client, key, address, method, call, digest, origin, trace }, step);
+}
+
+/** The objects that wait for a call of this run. Throws if its target is among them. */
+function chainTo({ client, key, method }: Call, address: string, run: Run): NonNullable<Origin['chain']> {
+  const chain = [...(run.origin.chain ?? []), [addressOf(run.runner.kind.name, run.key), run.title] as const];
+  const first = chain.findIndex(([each]) => each === address);
+  if (first < 0) return chain;
+  const members = [...chain.slice(first).map(([, title]) => title), `${client.kind.title(key)}.${method}`];
+  throw new CallFailed('cycle', `these would wait for each other: ${members.join(' > ')}; make one a ctx.send`);
+}
+
+/**
+ * The caller may be a branch of a failed method, whose effect the next run would repeat. Or it may be a batcher that the
+ * method has only woken. Nothing tells them apart, so the call may read but not write.
+ */
+async function callAfterRun(made: Call, run: Run): Promise<unknown> {
+  const { client, key, method, call, caller, trace } = made;
+  if (run.phase === 'returned') await run.closing;
+  if (!run.hasFailed) return callPlainly(made);
+  if (client.env.hasSwitched() && run.phase !== 'held') {
+    const origin = packOrigin(made, { user: caller?.user, mode: 'leftover' });
+    const reply = await client.request({ key, call, origin, trace });
+    if (!(reply instanceof CallFailed) && reply.verdict !== 'held') return unwrap(client.env.codec, reply.answer);
+  }
+  const remedy = "if that call is no part of the method, wrap it in detached(() => ...) from 'nact-groups/objects'";
+  const refusal = run.refusal(
+    `. So code that it has set off may not call ${client.kind.title(key)}.${method}: ${remedy}`,
+  );
+  client.env.warn(`leftover ${client.kind.name}`, refusal.message);
+  throw refusal;
+}

@@ -1,0 +1,132 @@
+/** The messages between a process and a shard's coordinator, and their cells. Release 0.4.0 ignores the cells that it lacks. */
+import type { Cells } from '../../sharding/index.js';
+import type { Packed } from '../../common/packing.js';
+import type { Answer } from '../answer.js';
+import { assertNever } from '../assert.js';
+import { type Change, isEffective, type Verdict } from '../journal/records.js';
+
+/** A call on its way. */
+export interface CallMessage {
+  readonly kind: 'call';
+  readonly number: number;
+  /** Its caller waits for no number below `lowest`, and has `had` so many answers over this connection. */
+  readonly lowest: number;
+  readonly had: number;
+  readonly key: string;
+  readonly call: Packed;
+  readonly timeout: number;
+  readonly timesSent: number;
+  /** True if its caller takes the answers from the commits that its own replica applies. */
+  readonly overhears: boolean;
+  /** Only a call of a method or of `callAs` has this. */
+  readonly origin: Packed | undefined;
+  readonly trace: Uint8Array | undefined;
+}
+
+/** What a subscriber says. It has had all events up to `cursor`. */
+export interface ToFeed {
+  readonly kind: 'listen' | 'unlisten';
+  readonly key: string;
+  readonly cursor?: number | undefined;
+}
+
+/** What a process says. With `release`, nobody can repeat an inner call any more. With `rest`, it has paused. */
+export type ToCoordinator =
+  | CallMessage
+  | ToFeed
+  | { readonly kind: 'release'; readonly id: string; readonly ticket: number | undefined }
+  | { readonly kind: 'rest'; readonly lowest: number; readonly had: number };
+
+/** The outcome of a call. Only a method's call learns more than the answer. */
+export interface Reply {
+  readonly answer: Answer;
+  readonly verdict?: Verdict | undefined;
+  /** Set if the call has not run, and needs a ticket above this one. */
+  readonly fence?: number | undefined;
+  readonly change?: Change | undefined;
+}
+
+/** A key has come this far, with this event or after a gap. `all` speaks of all live keys. */
+export interface FromFeed {
+  readonly kind: 'event' | 'gap' | 'live' | 'all';
+  readonly cursor: number;
+  readonly key: string;
+  readonly event?: Packed | undefined;
+}
+
+/** What a coordinator says. */
+export type ToClient =
+  | { readonly kind: 'reply'; readonly number: number; readonly reply: Reply }
+  | { readonly kind: 'full' | 'free'; readonly key: string }
+  | FromFeed;
+
+/** The cells of a message. */
+export function encode(message: ToCoordinator | ToClient): Cells {
+  switch (message.kind) {
+    case 'call': {
+      const { number, lowest, had, key, call, timeout, timesSent, overhears, origin, trace } = message;
+      return [number, lowest, had, key, call, timeout, timesSent, Number(overhears), origin, trace];
+    }
+    case 'reply': {
+      const { answer, verdict, fence, change } = message.reply;
+      const cells = [answer[0], message.number, answer[1]];
+      if (!verdict) return cells;
+      const hasEffects = verdict === 'misnamed' || isEffective({ verdict });
+      return [...cells, Number(hasEffects), verdict, fence, change?.before, change?.after];
+    }
+    case 'listen':
+    case 'unlisten':
+      return [message.kind, message.key, message.cursor];
+    case 'release':
+      return [message.kind, message.id, message.ticket];
+    case 'rest':
+      return [message.kind, message.lowest, message.had];
+    case 'full':
+    case 'free':
+      return [message.kind, message.key];
+    case 'event':
+    case 'gap':
+    case 'live':
+    case 'all':
+      return [message.kind, message.cursor, message.key, message.event];
+    default:
+      return assertNever(message);
+  }
+}
+
+/** The message of a process. */
+export function decodeToCoordinator(cells: Cells): ToCoordinator {
+  const kind = cells[0];
+  if (kind === 'release') return { kind, id: cells[1] as string, ticket: cells[2] as number | undefined };
+  if (kind === 'rest') return { kind, lowest: cells[1] as number, had: cells[2] as number };
+  if (typeof kind !== 'number') return { kind, key: cells[1], cursor: cells[2] } as ToFeed;
+  return {
+    kind: 'call',
+    number: kind,
+    lowest: cells[1] as number,
+    had: cells[2] as number,
+    key: cells[3] as string,
+    call: cells[4] as Packed,
+    timeout: cells[5] as number,
+    timesSent: cells[6] as number,
+    overhears: cells[7] === 1,
+    origin: cells[8],
+    trace: cells[9] as Uint8Array | undefined,
+  };
+}
+
+/** The message of a coordinator. */
+export function decodeToClient(cells: Cells): ToClient {
+  const kind = cells[0];
+  if (kind === 'full' || kind === 'free') return { kind, key: cells[1] as string };
+  if (kind !== 'result' && kind !== 'error')
+    return { kind, cursor: cells[1], key: cells[2], event: cells[3] } as FromFeed;
+  const withEffects = kind === 'result' ? 'done' : 'partial';
+  const reply: Reply = {
+    answer: [kind, cells[2] as Packed],
+    verdict: (cells[4] as Verdict | undefined) ?? (cells[3] ? withEffects : 'none'),
+    fence: cells[5] as number | undefined,
+    change: cells[6] === undefined ? undefined : { before: cells[6] as string, after: cells[7] as string },
+  };
+  return { kind: 'reply', number: cells[1] as number, reply };
+}

@@ -1,0 +1,183 @@
+/**
+ * Takes a call, send or timer from its journal, if it has one, through a run to the effects that end it.
+ *
+ * Invariant: a key has at most one open journal, and its run has the key to itself until the end is staged.
+ */
+import { inEmptyContext } from '../common/async-context.js';
+import { type Packed, unpack } from '../common/packing.js';
+import { errorIn, isError } from './answer.js';
+import { assert } from './assert.js';
+import type { Activation, Coordinator } from './coordinator.js';
+import { Drafts } from './drafts.js';
+import { CallFailed, failedAfter } from './errors.js';
+import { numberedCallsMark } from './former/memo-rules.js';
+import { NumberedCalls } from './former/numbered-calls.js';
+import { type Ending, endJournal } from './journal/ending.js';
+import { Journal, type OuterCall, Tickets } from './journal/journal.js';
+import { JournaledCalls } from './journal/journaled-calls.js';
+import type { JournalRecord } from './journal/records.js';
+import { recover } from './journal/recovery.js';
+import type { Backpressure } from './mailboxes/backpressure.js';
+import { isOfEarlierUse, type Origin } from './origin.js';
+import { type Memo, ticksFor } from './replica/records.js';
+import { RunContext } from './run/context.js';
+import { failure, type InnerCalls, methodOf, type Outcome, Run } from './run/run.js';
+
+/** A run that waits for room looks again after so many milliseconds. */
+const pollMillis = 20;
+/** One deploy may move a run so often, so it is resumed so many times even with fewer `attempts`. */
+const resumptionsLeast = 3;
+
+/** A method to run. */
+export interface Job extends OuterCall {
+  /** False if nobody would hear of a failure now. Default: somebody would. */
+  readonly hasCaller?: () => boolean;
+  /** Called as the method ends, before it waits for room. */
+  readonly onOutcome?: (() => void) | undefined;
+  /** Stages the ending's effects, with whatever keeps the answer. It is not called if the term is over first. */
+  readonly end: (ending: Ending, run: Run) => void;
+}
+
+/** Runs the methods of one term. */
+export class Executor {
+  readonly journals: Drafts<JournalRecord>;
+  readonly #tickets: Tickets;
+  /** The tick of the last mark of numbered calls, and its confirmation. */
+  #mark: { readonly tick: number; readonly confirmed: Promise<unknown> } | undefined;
+
+  constructor(
+    readonly coordinator: Coordinator,
+    private readonly backpressure: Backpressure,
+  ) {
+    this.journals = new Drafts(coordinator, (id) => {
+      const { journals } = coordinator.term.shared;
+      return journals?.size ? journals.get(id) : undefined;
+    });
+    this.#tickets = new Tickets(coordinator.env.now);
+  }
+
+  /** Runs a job as a task of its key. Never throws or rejects. */
+  run(activation: Activation, job: Job): Promise<void> | void {
+    const record = this.journals.get(job.origin.id);
+    if (record) return this.#continue(activation, job, record);
+    const run = new Run(this.coordinator, activation.key, job.origin, (own) => this.#innerCalls(activation, job, own));
+    return this.#execute(activation, job, run, activation.stored);
+  }
+
+  #innerCalls(activation: Activation, job: Job, run: Run): InnerCalls {
+    const { coordinator } = this;
+    // another node may have learnt of the switch first
+    if (coordinator.env.hasSwitched() || job.origin.ticket !== undefined || job.generation !== undefined)
+      return new JournaledCalls(run, new Journal(coordinator, activation, job, this.#tickets));
+    return new NumberedCalls(run, () => this.#markNumberedCalls(activation));
+  }
+
+  /** Tells later coordinators that this one may still be calling without a ticket. */
+  #markNumberedCalls(activation: Activation): Promise<unknown> {
+    const { coordinator } = this;
+    const { tick } = coordinator.term.shared;
+    if (this.#mark?.tick !== tick) {
+      const { timeLimit, timeout } = coordinator.kind.limits;
+      const ticks = ticksFor(timeLimit + 2 * timeout);
+      const memo: Memo = { digest: '', answer: ['result', 0], attempt: undefined, ticks, root: undefined };
+      coordinator.stage(activation, [{ kind: 'memo', id: numberedCallsMark, memo }]);
+      this.#mark = { tick, confirmed: coordinator.confirmed() };
+    }
+    return this.#mark.confirmed;
+  }
+
+  async #continue(activation: Activation, job: Job, record: JournalRecord): Promise<void> {
+    const { coordinator } = this;
+    const { env, kind } = coordinator;
+    assert(record.key === activation.key, 'the id of a call names its object');
+    const journal = new Journal(coordinator, activation, job, this.#tickets);
+    const earlier = unpack(env.codec, record.head.origin) as Origin;
+    const isVoid = job.source.kind === 'method' && isOfEarlierUse(earlier.keyUse, job.origin);
+    if (isVoid) coordinator.stage(activation, [{ kind: 'journal-close', id: job.origin.id }]);
+    else journal.load(record, earlier);
+    if (!record.failure) journal.resumptions = record.head.resumptions + 1;
+    // its client has not asked for a retry, and knows nothing of the failure
+    else if (job.source.kind === 'key' && job.origin.isRepetition) journal.isStrict = true;
+    const method = methodOf(env.codec, job.call);
+    const plan = await recover(journal, isVoid ? undefined : record.failure, `${kind.title(activation.key)}.${method}`);
+    // a method that ends its process must find this run counted
+    journal.stage();
+    if (!(await coordinator.confirmed()) || coordinator.isOver) return job.onOutcome?.();
+    const run = new Run(coordinator, activation.key, job.origin, (own) => new JournaledCalls(own, journal, plan));
+    run.method = method;
+    run.innerCalls();
+    if (journal.resumptions <= Math.max(kind.limits.attempts, resumptionsLeast))
+      return this.#execute(activation, job, run, activation.stored ?? journal.initial);
+    const why = `${run.title} has lost its coordinator ${journal.resumptions} times: see whether it ends its process`;
+    const end: Job['end'] = (ending) => job.end({ ...ending, isFinal: true }, run);
+    return this.#finish(activation, { ...job, end }, run, run.abort(failedAfter('conflict', why, journal.tookEffect)));
+  }
+
+  /** Runs the method with a stopwatch, and in a span if its caller has one. */
+  #execute(activation: Activation, job: Job, run: Run, stored: Packed | undefined): Promise<void> | void {
+    const { env, port } = this.coordinator.site;
+    const { call, origin } = job;
+    const span = origin.trace && port.span(methodOf(env.codec, call), origin.trace);
+    const begin = (): Outcome | Promise<Outcome> => run.begin(stored, call, new RunContext(run));
+    const end = (outcome: Outcome): Promise<void> | void => {
+      port.timeRun(run, true);
+      span?.end(errorIn(env.codec, outcome.answer));
+      return this.#finish(activation, job, run, outcome);
+    };
+    const outcome = inEmptyContext(span ? () => span.within(begin) : begin);
+    if (!(outcome instanceof Promise)) return end(outcome);
+    port.timeRun(run, false);
+    return outcome.then(end);
+  }
+
+  #finish(activation: Activation, job: Job, run: Run, outcome: Outcome): Promise<void> | void {
+    job.onOutcome?.();
+    const drained = run.inner instanceof JournaledCalls ? run.inner.drain() : undefined;
+    if (!drained) return this.#admit(activation, job, run, outcome);
+    return drained.then(() =>
+      this.#admit(activation, job, run, run.hasFailed ? failure(run.runner.kind, run.error) : outcome),
+    );
+  }
+
+  /** Ends a run when there is room for its effects. */
+  #admit(activation: Activation, job: Job, run: Run, outcome: Outcome, waited = 0): Promise<void> | void {
+    const { coordinator } = this;
+    const { env, kind } = coordinator;
+    if (coordinator.isOver || outcome.effects.length === 0) return this.#end(job, run, outcome);
+    if (coordinator.isCongested)
+      return coordinator.confirmed().then(() => this.#admit(activation, job, run, outcome, waited));
+    const obstacle = this.backpressure.obstacleTo(run, waited < kind.limits.timeLimit, activation.awaited > 0);
+    if (!obstacle) return this.#end(job, run, outcome);
+    if (!obstacle.waits)
+      return this.#end(job, run, run.abort(new CallFailed('busy', `${kind.title(run.key)} is busy: ${obstacle.why}`)));
+    const pause = new Promise<void>((resolve) => env.after(pollMillis, resolve));
+    return pause.then(() => this.#admit(activation, job, run, outcome, waited + pollMillis));
+  }
+
+  #end(job: Job, run: Run, outcome: Outcome): void {
+    const { coordinator } = this;
+    const journaled = run.inner instanceof JournaledCalls ? run.inner : undefined;
+    journaled?.seal();
+    if (coordinator.isOver) return journaled?.closed(false);
+    if (!journaled?.journal.isStored) return job.end(this.#endingWithoutJournal(run, outcome), run);
+    const ending = endJournal(journaled, outcome, job.hasCaller?.() ?? true);
+    job.end(ending, run);
+    this.journals.set(job.origin.id, ending.kept);
+    void coordinator.confirmed().then((isSafe) => journaled.closed(isSafe));
+  }
+
+  #endingWithoutJournal(run: Run, { answer, effects }: Outcome): Ending {
+    const { inner } = run;
+    if (run.phase === 'held') return { answer, effects, verdict: 'held' };
+    if (!(inner instanceof NumberedCalls)) return { answer, effects, verdict: effects.length > 0 ? 'done' : 'none' };
+    const { kind, site } = this.coordinator;
+    const hasEffects = effects.length + inner.effective > 0;
+    const needsJournal = inner.hasSteps || run.isAfresh || kind.limits.retries === 'strict';
+    if (needsJournal && hasEffects) {
+      const what = "ctx.step, ctx.afresh and retries: 'strict' need journals, which begin when the domain has switched";
+      site.notices.warn('switch', `${run.title} runs as in release 0.4.0: ${what}; see docs/deploying.md`);
+    }
+    const verdict = hasEffects ? (isError(answer) ? 'partial' : 'done') : 'none';
+    return { answer, effects, verdict, isFinal: needsJournal && hasEffects, release: inner.releases.release };
+  }
+}

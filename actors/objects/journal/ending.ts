@@ -1,0 +1,140 @@
+/** What becomes of a journal at the end of a run, and what the caller learns (rules J4, J5, J7 and J8). */
+import { type Answer, errorAnswer, errorIn, isError } from '../answer.js';
+import { assert } from '../assert.js';
+import { CallFailed, failedAfter, listed } from '../errors.js';
+import type { Origin } from '../origin.js';
+import { type Effect, ticksFor } from '../replica/records.js';
+import type { Outcome } from '../run/run.js';
+import type { JournaledCalls } from './journaled-calls.js';
+import { unseenAmong } from './plan.js';
+import { type Entry, type Failure, isEffective, type JournalRecord, type Verdict } from './records.js';
+
+/** An outcome, with what its inner calls add. Its effects include those on the journal. */
+export interface Ending extends Outcome {
+  readonly verdict: Verdict;
+  /** True if a retry would fail in the same way. */
+  readonly isFinal?: boolean;
+  /** After a failure: the inner calls and steps whose effects stay. */
+  readonly tookEffect?: readonly string[];
+  /** Drops the memos of the inner calls. Call it when no further run can come. */
+  readonly release?: (() => void) | undefined;
+  /** The journal, if it stays. */
+  readonly kept?: JournalRecord;
+}
+
+/** Ends a run that has a journal. */
+export function endJournal(calls: JournaledCalls, outcome: Outcome, hasCaller: boolean): Ending {
+  const { journal, releases } = calls;
+  const close: Effect = { kind: 'journal-close', id: journal.origin.id };
+  const entries = [...journal.entries.values()];
+  reportMixedRuns(calls, entries);
+  if (!isError(outcome.answer)) {
+    assert(calls.gate.debts.size === 0, 'no run commits before it has repeated all effects');
+    // the journal goes, so only the memo keeps a later run from ids that have been used
+    const isDone = outcome.effects.length > 0 || leavesTraces(calls, entries);
+    const effects = [...outcome.effects, close];
+    return { answer: outcome.answer, effects, verdict: isDone ? 'done' : 'none', release: releases.release };
+  }
+  const failure = failureOf(calls, outcome.answer);
+  const verdict = verdictOf(calls, entries, failure);
+  const tookEffect = verdict === 'partial' ? journal.tookEffect : [];
+  const ending = { answer: failure.answer, verdict, tookEffect, isFinal: isFinal(calls, failure) };
+  const isOrphan = verdict === 'partial' && !hasCaller;
+  const { kind } = journal.outer.source;
+  const mayBeRetried = kind === 'letter' || (kind !== 'session' && leavesTraces(calls, entries));
+  if (!mayBeRetried && !isOrphan) return { ...ending, effects: [close], release: releases.release };
+  const kept = { ...journal.stage(), failure };
+  return { ...ending, kept, effects: isOrphan ? keepAsFailed(calls, failure) : keepForRetry(calls, failure) };
+}
+
+/** The cause of a failure, for operators. */
+export function whyFailed(error: Error | undefined, tookEffect: readonly string[] = []): string {
+  const isSaid = tookEffect.length === 0 || (error instanceof CallFailed && error.tookEffect !== undefined);
+  return isSaid ? String(error) : `${String(error)}. These took effect: ${listed(tookEffect)}`;
+}
+
+/** A failed call whose caller comes back leaves the operators' list, unless one of them has retried it. */
+export function adoptionOf(journal: JournalRecord | undefined, { id, keep }: Pick<Origin, 'id' | 'keep'>): Effect[] {
+  if (!journal?.failure || journal.until !== undefined || journal.head.source.kind === 'letter') return [];
+  return [{ kind: 'journal-fail', id, failure: journal.failure, ticks: ticksFor(keep) }];
+}
+
+/** False if a further run could as well begin with an empty journal. */
+function leavesTraces({ journal, run }: JournaledCalls, entries: readonly Entry[]): boolean {
+  const isTrace = (entry: Entry): boolean => isEffective(entry) || entry.verdict === 'undone';
+  return journal.generation > 0 || run.isAfresh || entries.some(isTrace);
+}
+
+function failureOf(calls: JournaledCalls, answer: Answer): Failure {
+  const { journal, run, gate } = calls;
+  const { codec } = journal.coordinator.env;
+  const error = errorIn(codec, answer);
+  if (gate.debts.size > 0) {
+    const isSaid = run.phase === 'aborted' && error instanceof CallFailed && error.code === 'conflict';
+    const conflict = isSaid ? error : Object.assign(calls.conflict(), { cause: error });
+    return { answer: errorAnswer(codec, conflict), next: 'resume' };
+  }
+  if (run.isAfresh) return { answer, next: 'afresh' };
+  const { tookEffect } = journal;
+  if (!(error instanceof CallFailed) || tookEffect.length === 0) return { answer, next: 'retry' };
+  // the library's own errors say whether anything may have happened
+  const named = error.tookEffect
+    ? Object.assign(error, { tookEffect: [...new Set([...tookEffect, ...error.tookEffect])].slice(0, 100) })
+    : Object.assign(failedAfter(error.code, error.message, tookEffect), { cause: error.cause });
+  return { answer: errorAnswer(codec, named), next: 'retry' };
+}
+
+function verdictOf(calls: JournaledCalls, entries: readonly Entry[], { next }: Failure): Verdict {
+  if (calls.run.phase === 'held') return 'held';
+  const lasting = next === 'afresh' ? unseenAmong(entries, calls.journal.attempt) : entries.filter(isEffective);
+  if (lasting.length > 0) return 'partial';
+  return leavesTraces(calls, entries) ? 'undone' : 'none';
+}
+
+/** A run that has failed before it came to its debts may have more luck next time. One that has gone another way will not. */
+function isFinal({ journal, run, gate, hasLeftOut, lastingErrors }: JournaledCalls, { next }: Failure): boolean {
+  if (next === 'resume') return hasLeftOut || (gate.stopped !== undefined && run.phase === 'aborted');
+  const isStuck =
+    next === 'retry' ||
+    unseenAmong([...journal.entries.values()], journal.attempt).some(({ verdict }) => verdict !== 'open');
+  return isStuck && journal.retriesStrictly && run.hasThrown((error) => lastingErrors.has(error));
+}
+
+function keepForRetry({ journal }: JournaledCalls, failure: Failure): Effect[] {
+  const { id, keep, owner = '' } = journal.origin;
+  if (journal.outer.source.kind !== 'key') return [{ kind: 'journal-fail', id, failure }];
+  // the memos at its targets stay too
+  journal.coordinator.site.quota.charge(owner, keep, 2 * Math.max(0, journal.bytes - journal.chargedBytes));
+  return [{ kind: 'journal-fail', id, failure, ticks: ticksFor(keep) }];
+}
+
+function keepAsFailed({ journal, run }: JournaledCalls, failure: Failure): Effect[] {
+  const { env, kind } = journal.coordinator;
+  const { id } = journal.origin;
+  const why = whyFailed(errorIn(env.codec, failure.answer), journal.tookEffect);
+  const what = `${run.title} has failed, and its caller has gone; see nact-groups failed list ${kind.name}`;
+  env.error(`failed ${kind.name}`, `${what}: ${why}`);
+  return [
+    { kind: 'journal-fail', id, failure },
+    { kind: 'journal-orphan', id, why },
+  ];
+}
+
+/** A lenient retry has built on one effect of an earlier run, or has read its object, and has left another out. */
+function reportMixedRuns({ journal, run, gate }: JournaledCalls, entries: readonly Entry[]): void {
+  if (gate.leftovers.size === 0) return;
+  const hasNewEffect =
+    !run.hasFailed || entries.some((entry) => entry.sentIn === journal.attempt && isEffective(entry));
+  const skipped = [...gate.leftovers];
+  const changed = new Set(skipped.map(({ address }) => address));
+  const witnesses = entries.filter(({ attempt, address }) => attempt === journal.attempt && changed.has(address));
+  const used = gate.reused.length > 0 ? gate.reused : witnesses;
+  if (!hasNewEffect || used.length === 0) return;
+  const titlesOf = (some: readonly Entry[]): string => listed(some.map(({ title }) => title));
+  journal.coordinator.site.notices.warn(
+    `mixed ${run.method}`,
+    `the retry of ${run.title} has mixed two runs: it has used ${titlesOf(used)}, but has not repeated ` +
+      `${titlesOf(skipped)}, whose effect stays. If the method undoes its work, throw ctx.afresh(error); ` +
+      "retries: 'strict' stops such a retry",
+  );
+}

@@ -1,0 +1,197 @@
+/**
+ * The coordinator's copy of one journal, while its method runs (rules J1 and J2).
+ *
+ * Invariants: no two entries have one id, and an id that has had an effect is never given again. Changes reach the
+ * replicas in their order, so a call is never there without the answers that came before it.
+ */
+import { type Packed, pack, sizeOf } from '../../common/packing.js';
+import { assert } from '../assert.js';
+import type { Activation, Coordinator } from '../coordinator.js';
+import { digestOf, type Origin, seriesId } from '../origin.js';
+import {
+  bytesOf,
+  type Entry,
+  type Head,
+  isEffective,
+  type JournalRecord,
+  type Source,
+  type Subject,
+} from './records.js';
+
+/** What a journal needs to know of its call. */
+export interface OuterCall {
+  readonly call: Packed;
+  readonly origin: Origin;
+  readonly source: Source;
+  /** A journal of a lower generation is void. */
+  readonly generation?: number | undefined;
+  /** Stages what has to be committed before the first inner call leaves. */
+  readonly beforeJournal?: (activation: Activation) => void;
+}
+
+/** Gives rising tickets. They follow the clock, so that a later journal of the same call has higher ones too. */
+export class Tickets {
+  #last = 0;
+
+  constructor(private readonly now: () => number) {}
+
+  /** A new ticket, above this one. */
+  above(ticket: number): number {
+    this.#last = Math.max(this.#last + 1, ticket + 1, 1000 * Math.floor(this.now()));
+    return this.#last;
+  }
+}
+
+/** One journal. */
+export class Journal {
+  readonly entries = new Map<string, Entry>();
+  origin: Origin;
+  /** See {@link Head}. */
+  attempt = 0;
+  generation: number;
+  resumptions = 0;
+  isStrict = false;
+  initial: Packed | undefined;
+  /** True once the replicas have it, or will. */
+  isStored = false;
+  bytes: number;
+  /** Its size at its last failure, which its user's quota has. */
+  chargedBytes = 0;
+  /** Undefined while the replicas lack the present head. */
+  #head: Head | undefined;
+  readonly #changed = new Set<Entry>();
+  readonly #dropped: string[] = [];
+  /** The ids that earlier runs have given. */
+  readonly #taken = new Set<string>();
+  /** How often this run has asked for each subject, and the last number that it has given in each series. */
+  readonly #counts = new Map<string, number>();
+  #clock = 0;
+
+  constructor(
+    readonly coordinator: Coordinator,
+    readonly activation: Activation,
+    readonly outer: OuterCall,
+    readonly tickets: Tickets,
+  ) {
+    const { origin, source, generation = 0, call } = outer;
+    const from = coordinator.env.now();
+    const until = from + coordinator.kind.limits.rememberFor;
+    this.origin = source.kind === 'key' ? { ...origin, keyUse: { from, until } } : origin;
+    this.generation = generation;
+    this.bytes = sizeOf(call);
+  }
+
+  /** True if a retry after a throw has to continue the earlier run (rule J8). */
+  get retriesStrictly(): boolean {
+    return this.isStrict || this.origin.isStrict === true || this.coordinator.kind.limits.retries === 'strict';
+  }
+
+  /** The titles of the entries that have had effects, or may have. */
+  get tookEffect(): string[] {
+    return [...this.entries.values()].filter(isEffective).map(({ title }) => title);
+  }
+
+  /** Takes on what earlier runs have left. All of it is written again, since a failed journal may expire meanwhile. */
+  load({ head, entries, failure }: JournalRecord, { keyUse }: Origin): void {
+    this.origin = { ...this.origin, keyUse };
+    this.attempt = head.attempt;
+    this.generation = head.generation;
+    this.isStrict = head.isStrict;
+    this.initial = head.initial;
+    this.isStored = true;
+    for (const entry of entries.values()) {
+      this.#add({ ...entry });
+      this.#taken.add(entry.id);
+      this.#clock = Math.max(this.#clock, entry.madeAt, entry.answeredAt ?? 0);
+    }
+    if (failure) this.chargedBytes = this.bytes;
+  }
+
+  /** The time of the next event. */
+  tick(): number {
+    this.#clock += 1;
+    return this.#clock;
+  }
+
+  /** The entry for the run's next call, read or step with this subject. */
+  entryFor(subject: Subject, user = ''): { readonly entry: Entry; readonly isNew: boolean } {
+    const { type, address, method, digest, within } = subject;
+    const equal = digestOf(JSON.stringify([type, address, method, digest, within, user]), 12);
+    const name = `${equal}#${this.#count(equal)}`;
+    const known = this.entries.get(name);
+    if (known) return { entry: known, isNew: false };
+    const entry: Entry = {
+      ...subject,
+      name,
+      id: type === 'read' ? '' : this.#newId(subject),
+      ticket: this.tickets.above(0),
+      attempt: this.attempt,
+      verdict: 'none',
+      madeAt: this.tick(),
+    };
+    this.#add(entry);
+    return { entry, isNew: true };
+  }
+
+  /** Changes an entry. The replicas learn of that with the next {@link stage}. */
+  update(entry: Entry, change: Partial<Entry>): void {
+    this.bytes -= bytesOf(entry);
+    Object.assign(entry, change);
+    this.bytes += bytesOf(entry);
+    this.#changed.delete(entry);
+    this.#changed.add(entry);
+  }
+
+  /** Forgets entries before a run begins. */
+  drop(entries: readonly Entry[]): void {
+    assert(this.#counts.size === 0, 'no entry is dropped under a run');
+    for (const entry of entries) {
+      this.entries.delete(entry.name);
+      this.#changed.delete(entry);
+      this.#taken.delete(entry.id);
+      this.#dropped.push(entry.name);
+      this.bytes -= bytesOf(entry);
+    }
+  }
+
+  /** Adds all changes to the key's next commits. A large journal takes several. */
+  stage(): JournalRecord {
+    const { coordinator, activation, entries } = this;
+    const { id } = this.origin;
+    if (!this.#head) {
+      const { attempt, generation, resumptions, isStrict, initial } = this;
+      const { call, source, beforeJournal } = this.outer;
+      const origin = pack(coordinator.env.codec, this.origin);
+      this.#head = { call, origin, source, initial, attempt, generation, resumptions, isStrict };
+      this.isStored = true;
+      beforeJournal?.(activation);
+      coordinator.stage(activation, [{ kind: 'journal-open', id, head: this.#head, dropped: this.#dropped }]);
+    }
+    for (const entry of this.#changed)
+      coordinator.stage(activation, [{ kind: 'journal-entry', id, entry: { ...entry } }]);
+    this.#changed.clear();
+    return { key: activation.key, head: this.#head, entries };
+  }
+
+  #add(entry: Entry): void {
+    this.entries.set(entry.name, entry);
+    this.#changed.add(entry);
+    this.bytes += bytesOf(entry);
+  }
+
+  #count(what: string): number {
+    const count = (this.#counts.get(what) ?? 0) + 1;
+    this.#counts.set(what, count);
+    return count;
+  }
+
+  /** The first generation has the ids of release 0.4.0, so that the memos of a run without a journal answer its calls. */
+  #newId({ address, method }: Subject): string {
+    const { origin, generation } = this;
+    const series = seriesId(generation === 0 ? origin.id : `${origin.id}/${generation}`, address, method);
+    for (;;) {
+      const id = `${series}.${this.#count(series)}`;
+      if (!this.#taken.has(id)) return id;
+    }
+  }
+}

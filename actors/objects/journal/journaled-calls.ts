@@ -1,0 +1,327 @@
+/**
+ * The inner calls, reads and steps of one run. Each is an entry of the journal: it gets its recorded answer, or it passes
+ * the gate, is committed, and leaves.
+ *
+ * Invariants: nothing leaves before its entry is confirmed. The calls of one object leave in the order in which the method
+ * has made them. After `seal` the journal does not change.
+ */
+import { once } from 'node:events';
+import type { Codec } from '../../index.js';
+import { pack } from '../../common/packing.js';
+import { type Answer, errorAnswer, errorIn, resultAnswer, unwrap } from '../answer.js';
+import { assert } from '../assert.js';
+import { Releases } from '../calls/releases.js';
+import { isDeparture } from '../calls/shard-client.js';
+import type { Reply } from '../calls/wire.js';
+import type { Kind } from '../definition.js';
+import { CallFailed, failedAfter, listed } from '../errors.js';
+import { numberedCallsMark } from '../former/memo-rules.js';
+import { addressOf } from '../origin.js';
+import { tooManyRemembered } from '../quota.js';
+import type { InnerCall, InnerCalls, Run, Step, StepOutcome } from '../run/run.js';
+import { AnswerOrder } from './answer-order.js';
+import type { Journal } from './journal.js';
+import type { Plan } from './plan.js';
+import { type Entry, isEffective, type Straggler, type Subject } from './records.js';
+import { originOf } from './recovery.js';
+import { endStraggler } from './stragglers.js';
+import { WriteGate } from './write-gate.js';
+
+/** A later run waits for what it may never ask for: this share of its time limit, and at most so many milliseconds. */
+const patience = { share: 1 / 3, most: 5000 };
+
+/** The answer for the method, and the error behind it if this process has made that. */
+interface Delivery {
+  readonly answer: Answer;
+  readonly error?: unknown;
+}
+
+/** The calls of one run. */
+export class JournaledCalls implements InnerCalls {
+  readonly gate: WriteGate;
+  readonly releases = new Releases();
+  /** The recorded errors that the method has got, and that every strict retry will get again. */
+  readonly lastingErrors = new Set<unknown>();
+  /** True if the method has returned with debts. */
+  hasLeftOut = false;
+  readonly #order: AnswerOrder;
+  /** By object: resolves when its last call that had to wait has left or ended. */
+  readonly #lanes = new Map<string, Promise<unknown>>();
+  /** The calls that may write, and have no outcome yet. */
+  readonly #underWay = new Map<Entry, Straggler>();
+  /** The entries that no earlier run has had. */
+  readonly #fresh = new Set<Entry>();
+  #unanswered = 0;
+  #isSealed = false;
+  #endClosing: (() => void) | undefined;
+
+  constructor(
+    readonly run: Run,
+    readonly journal: Journal,
+    plan?: Plan,
+  ) {
+    const { env, kind } = journal.coordinator;
+    const millis = Math.min(patience.share * kind.limits.timeLimit, patience.most);
+    this.gate = new WriteGate(env, plan, millis);
+    this.#order = new AnswerOrder(env, plan?.script ?? [], millis, () => run.extend(millis));
+    if (journal.isStored) this.#holdLateCalls();
+  }
+
+  call(call: InnerCall, within: Step | undefined): Promise<unknown> {
+    const { client, key, address, method, digest, origin } = call;
+    const place = { kind: client.env === this.journal.coordinator.env ? client.kind.name : undefined, key };
+    const title = `${client.kind.title(key)}.${method}`;
+    const subject: Subject = { type: 'call', title, address, method, digest, place, within: within?.name };
+    const entry = this.#claim(subject, origin.user?.id);
+    return this.#answer(entry, client.env.codec, () => this.#call(entry, call));
+  }
+
+  read(kind: Kind, key: string, read: () => Promise<unknown>, within: Step | undefined): Promise<unknown> {
+    // the next call or step fails the run, so nothing can come to depend on this answer
+    if (this.#isTooLarge && this.gate.debts.size === 0) return read();
+    const { codec } = kind.env;
+    const title = `a read of ${kind.title(key)}`;
+    const address = addressOf(kind.name, key);
+    const entry = this.#claim({ type: 'read', title, address, method: '', digest: '', within: within?.name });
+    return this.#answer(entry, codec, () =>
+      read().then(
+        (state) => this.#record(entry, { answer: resultAnswer(codec, state) }),
+        (error: unknown) => this.#recordLocal(entry, error),
+      ),
+    );
+  }
+
+  step(name: string, act: (step: Step) => Promise<StepOutcome>, within: Step | undefined): Promise<unknown> {
+    const title = `the step '${name}'`;
+    this.journal.isStrict = true;
+    this.gate.tighten();
+    const entry = this.#claim({ type: 'step', title, address: '', method: name, digest: '', within: within?.name });
+    return this.#answer(entry, this.journal.coordinator.env.codec, () => this.#step(entry, act));
+  }
+
+  checkComplete(): void {
+    this.hasLeftOut = this.gate.debts.size > 0;
+    if (this.hasLeftOut) throw this.conflict();
+  }
+
+  /** The error of a run that has gone another way than an earlier one. */
+  conflict(missing: Iterable<Entry> = this.gate.debts): CallFailed {
+    const titles = listed([...missing].map(({ title }) => title));
+    const instead = this.gate.stopped ? `, so ${this.gate.stopped.title} was not made` : '';
+    const remedy =
+      'put clocks, random numbers and outside answers into ctx.step, and throw ctx.afresh(error) after undoing';
+    const why = `${this.run.title} has run again, and has not repeated ${titles} with the same arguments${instead}`;
+    return failedAfter('conflict', `${why}: ${remedy}`, this.journal.tookEffect);
+  }
+
+  /** Call it when the run has ended. Resolves when each call that it has made has left or ended. Undefined if so. */
+  drain(): Promise<unknown> | undefined {
+    assert(!this.run.isOpen, 'a run is drained after its end');
+    this.gate.close();
+    this.#order.abandon();
+    return this.#lanes.size > 0 && this.#mayGoOn ? Promise.all(this.#lanes.values()) : undefined;
+  }
+
+  /** Ends the changes to the journal, and hands the calls that are under way to the shard. */
+  seal(): void {
+    const { coordinator, activation } = this.journal;
+    this.#isSealed = true;
+    for (const [{ id }, straggler] of this.#underWay)
+      if (straggler.place.kind !== undefined) coordinator.stage(activation, [{ kind: 'straggler', id, straggler }]);
+  }
+
+  /** Call it when the end of the run is confirmed, or never will be. */
+  closed(isSafe: boolean): void {
+    if (!isSafe) this.run.replace();
+    this.run.closing = undefined;
+    this.#endClosing?.();
+  }
+
+  /** What a method leaves behind must not call before its end is safe, or the next run would do the same again. */
+  #holdLateCalls(): void {
+    this.run.closing ??= new Promise((resolve) => {
+      this.#endClosing = resolve;
+    });
+  }
+
+  /** What the method has asked for takes place even if it returns or throws meanwhile, but not once the library has ended it. */
+  get #mayGoOn(): boolean {
+    return !this.#isSealed && this.run.phase !== 'aborted' && this.run.phase !== 'held';
+  }
+
+  get #isTooLarge(): boolean {
+    return this.journal.bytes > this.journal.coordinator.kind.limits.journalBytesMax;
+  }
+
+  #claim(subject: Subject, user?: string): Entry {
+    const { journal, gate } = this;
+    assert(this.run.isOpen, 'only an open run adds to its journal');
+    const { entry, isNew } = journal.entryFor(subject, user);
+    if (isNew) this.#fresh.add(entry);
+    const isBinding = journal.retriesStrictly || entry.attempt === journal.attempt;
+    const keepsItsPlace = isNew || gate.debts.has(entry) || (isBinding && entry.answer !== undefined);
+    journal.update(entry, { attempt: journal.attempt, madeAt: keepsItsPlace ? entry.madeAt : journal.tick() });
+    gate.made(entry);
+    this.#order.made(entry);
+    return entry;
+  }
+
+  /** Gives the method the recorded answer, or else the one that `perform` gets. */
+  #answer(entry: Entry, codec: Codec, perform: () => Promise<Delivery>): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const deliver = ({ answer, error = errorIn(codec, answer) }: Delivery): void => {
+        this.#unanswered -= 1;
+        if (error && entry.answeredAt !== undefined) this.lastingErrors.add(error);
+        if (this.run.isOpen) this.journal.update(entry, { answeredAt: entry.answeredAt ?? this.journal.tick() });
+        if (error) reject(error as Error);
+        else resolve(unwrap(codec, answer));
+      };
+      const offer = (delivery: Delivery): void => {
+        // the rest of the script may wait for an answer that the earlier run did not need
+        if (!this.#fresh.has(entry)) this.#order.offer(entry, () => deliver(delivery));
+        else if (this.#unanswered > 1) this.journal.coordinator.env.soon(() => deliver(delivery));
+        else deliver(delivery);
+      };
+      this.#unanswered += 1;
+      if (entry.answer) offer({ answer: entry.answer });
+      else perform().then(offer, reject);
+    });
+  }
+
+  #record(entry: Entry, outcome: Partial<Entry> & { answer: Answer }): Delivery {
+    if (!this.#isSealed) this.journal.update(entry, outcome);
+    return { answer: outcome.answer };
+  }
+
+  #recordLocal(entry: Entry, error: unknown, verdict = entry.verdict): Delivery {
+    const answer = errorAnswer(this.journal.coordinator.env.codec, error);
+    return { ...this.#record(entry, { answer, verdict, isLocal: true }), error };
+  }
+
+  /** Commits the journal. Rejects if nothing may leave. */
+  async #commit(entry: Entry, mayWrite: boolean): Promise<void> {
+    const { journal, run } = this;
+    const { coordinator, activation } = journal;
+    if (this.#mayGoOn) this.#checkRoom();
+    if (!this.#mayGoOn) throw run.refusal();
+    assert(!mayWrite || run.origin.mode === undefined, 'a probe makes only probes');
+    if (mayWrite) journal.update(entry, { verdict: 'open', sentIn: journal.attempt });
+    if (activation.stored === undefined) journal.initial = run.before;
+    journal.stage();
+    this.#holdLateCalls();
+    if (await coordinator.confirmed()) return;
+    run.replace();
+    throw run.refusal();
+  }
+
+  #checkRoom(): void {
+    const { journal, run } = this;
+    const { kind, site } = journal.coordinator;
+    if (this.#isTooLarge) {
+      const size = `${journal.bytes} bytes, and ${kind.limits.journalBytesMax} may be`;
+      const remedy = 'split the work by ctx.send, or raise journalBytesMax';
+      run.abort(new CallFailed('too-large', `the journal of ${run.title}: ${size}; ${remedy}`));
+    } else if (
+      !journal.isStored &&
+      journal.outer.source.kind === 'key' &&
+      site.quota.isSpentFor(run.origin.owner ?? '')
+    ) {
+      const why = `${kind.title(run.key)} is busy: ${tooManyRemembered}`;
+      site.notices.warn('failed journals', why);
+      run.abort(new CallFailed('busy', why));
+    }
+  }
+
+  #call(entry: Entry, call: InnerCall): Promise<Delivery> {
+    const lane = this.#lanes.get(entry.address);
+    if (!lane && this.#admits(entry)) return this.#send(entry, call, true);
+    return new Promise((resolve, reject) => {
+      const turn = Promise.resolve(lane)
+        .then(() => this.#awaitGate(entry, call))
+        .then((delivery) => resolve(delivery ?? this.#send(entry, call, true)), reject)
+        .then(() => this.#lanes.get(entry.address) === turn && this.#lanes.delete(entry.address)) as Promise<unknown>;
+      this.#lanes.set(entry.address, turn);
+    });
+  }
+
+  #admits(entry: Entry): boolean {
+    return this.run.origin.mode === undefined && this.gate.admits(entry);
+  }
+
+  /** Resolves with the answer of a call that only reads or is refused, and with undefined when it may write. */
+  async #awaitGate(entry: Entry, call: InnerCall): Promise<Delivery | undefined> {
+    const { journal, run, gate } = this;
+    if (this.#admits(entry)) return undefined;
+    if (!isEffective(entry) && call.client.env.hasSwitched()) {
+      const { verdict } = entry;
+      const delivery = await this.#send(entry, call, false);
+      if (this.#isSealed) throw run.refusal();
+      if (entry.verdict !== 'held') return delivery;
+      journal.update(entry, { verdict, ticket: journal.tickets.above(entry.ticket) });
+    }
+    if (run.origin.mode) run.hold();
+    else if (await gate.pass(entry)) return undefined;
+    if (!run.isOpen) throw run.refusal();
+    const rivals = [...gate.leftovers].filter(({ title }) => title === entry.title);
+    return this.#recordLocal(entry, this.conflict(rivals));
+  }
+
+  async #send(entry: Entry, inner: InnerCall, mayWrite: boolean): Promise<Delivery> {
+    const { journal, run } = this;
+    const { client, key, call, trace } = inner;
+    const { id, ticket, verdict: earlier, place = { kind: undefined, key } } = entry;
+    const isFirst = inner.origin.isFirst && this.#fresh.has(entry);
+    const mode = mayWrite ? undefined : 'probe';
+    const origin = pack(client.env.codec, { ...inner.origin, ...originOf(journal, entry), isFirst, mode });
+    const committed = this.#commit(entry, mayWrite);
+    if (mayWrite && this.#mayGoOn)
+      this.#underWay.set(entry, { id, ticket, journal: run.origin.id, place, call, origin });
+    await committed;
+    const reply = await client.request({ key, call, origin, trace, isRepeated: !isFirst });
+    if (isDeparture(reply) && place.kind !== undefined) {
+      // the next coordinator goes on with the run, or with the straggler
+      if (run.isOpen) await once(run.signal, 'abort');
+      throw run.refusal();
+    }
+    this.#arrived(entry, inner, reply);
+    if (reply instanceof CallFailed)
+      return this.#recordLocal(entry, reply, reply.mayHaveTakenEffect ? entry.verdict : earlier);
+    const { answer, verdict = 'none', change, fence } = reply;
+    if (this.#isSealed) return { answer };
+    if (fence === undefined && verdict !== 'held') return this.#record(entry, { answer, verdict, change });
+    journal.update(entry, { verdict });
+    if (fence === undefined && !mayWrite) return { answer };
+    journal.update(entry, { ticket: journal.tickets.above(fence ?? entry.ticket) });
+    return this.#send(entry, inner, mayWrite);
+  }
+
+  /** A memo may go early only if no copy of its call can still be under way (rule B5). */
+  #arrived(entry: Entry, { client, origin }: InnerCall, reply: Reply | CallFailed): void {
+    const { coordinator } = this.journal;
+    const { id, ticket } = entry;
+    const followsNumberedCalls = !origin.isFirst && coordinator.term.shared.memos.has(numberedCallsMark);
+    const isSole = this.#fresh.has(entry) && !followsNumberedCalls && !(reply instanceof CallFailed);
+    const release = (): void => {
+      if (isSole) this.releases.add(() => client.release(id, ticket));
+    };
+    const straggler = this.#underWay.get(entry);
+    this.#underWay.delete(entry);
+    if (straggler && this.#isSealed) endStraggler(coordinator, this.run.key, straggler, release);
+    else release();
+  }
+
+  /** Rule J6. */
+  async #step(entry: Entry, act: (step: Step) => Promise<StepOutcome>): Promise<Delivery> {
+    const { journal, run, gate } = this;
+    if (!gate.admits(entry) && !(await gate.pass(entry))) throw run.refusal();
+    await this.#commit(entry, true);
+    if (run.phase === 'aborted') throw run.refusal();
+    const { answer, hasReturned } = await act({ name: entry.name, id: entry.id, isOpen: true });
+    if (!this.#mayGoOn) return { answer };
+    const isOwnEffect = (each: Entry): boolean => each.within === entry.name && isEffective(each);
+    const isPartial = !hasReturned && [...journal.entries.values()].some(isOwnEffect);
+    journal.update(entry, { answer, verdict: hasReturned ? 'done' : isPartial ? 'partial' : 'none' });
+    journal.stage();
+    return { answer };
+  }
+}

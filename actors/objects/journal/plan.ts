@@ -1,0 +1,112 @@
+/**
+ * What a later run gets from the journal of an earlier one (rules J3, J7 and J8). These functions only look at entries.
+ *
+ * An entry is *binding* if the run has to continue the one that made it: all are in a strict retry, and otherwise those
+ * of the present attempt. A binding entry with an effect is a *debt*. An answer that came before a debt was made may have
+ * caused it, so it stands.
+ */
+import { isError } from '../answer.js';
+import { type Entry, isEffective } from './records.js';
+
+/** Something that has happened in the earlier run: the method has made a call, or has got its answer. */
+export interface Cue {
+  readonly event: 'made' | 'answered';
+  readonly entry: Entry;
+  readonly at: number;
+}
+
+/** What a later run has to do. */
+export interface Plan {
+  /** It has no new effect until it has asked for all these. */
+  readonly debts: Set<Entry>;
+  /** The effects of earlier attempts, which a lenient retry may use or skip. */
+  readonly leftovers: Set<Entry>;
+  /** The events up to the last debt, in their order. */
+  readonly script: readonly Cue[];
+  /** The entries whose answers it gets again. The others run anew. */
+  readonly replayed: ReadonlySet<Entry>;
+}
+
+function groupsBy(entries: readonly Entry[], keyOf: (entry: Entry) => string): Entry[][] {
+  const groups = new Map<string, Entry[]>();
+  for (const entry of entries.toSorted((one, other) => one.madeAt - other.madeAt)) {
+    const group = groups.get(keyOf(entry)) ?? [];
+    group.push(entry);
+    groups.set(keyOf(entry), group);
+  }
+  return [...groups.values()];
+}
+
+/** The time at which the last of these entries was made, for each object. */
+function lastMadeAt(entries: readonly Entry[]): Map<string, number> {
+  const times = new Map<string, number>();
+  for (const { address, madeAt } of entries) times.set(address, Math.max(madeAt, times.get(address) ?? 0));
+  return times;
+}
+
+/** Plans a run of this attempt. The outcomes of the entries are known as far as they can be. */
+export function planFor(entries: readonly Entry[], attempt: number, isStrict: boolean): Plan {
+  // a step answers for the calls of its action
+  const isBinding = (entry: Entry): boolean => entry.within === undefined && (isStrict || entry.attempt === attempt);
+  const effects = entries.filter(isEffective);
+  const debts = effects.filter(isBinding);
+  const lastDebtAt = debts.reduce((last, { madeAt }) => Math.max(last, madeAt), 0);
+  const lastWriteAt = lastMadeAt(effects);
+  const isCause = (entry: Entry): boolean => isBinding(entry) && (entry.answeredAt ?? Infinity) < lastDebtAt;
+  const stands = (entry: Entry): boolean => {
+    if (!entry.answer) return false;
+    if (isCause(entry) || entry.isRetried) return true;
+    if (entry.isLocal) return false;
+    if (entry.verdict === 'done' || entry.attempt === attempt) return true;
+    // an object takes calls in their order, so a read must not see a write that was made behind it
+    return isStrict && !isError(entry.answer) && entry.madeAt < (lastWriteAt.get(entry.address) ?? 0);
+  };
+  const script = [
+    ...debts.map((entry): Cue => ({ event: 'made', entry, at: entry.madeAt })),
+    ...entries.filter(isCause).map((entry): Cue => ({ event: 'answered', entry, at: entry.answeredAt ?? 0 })),
+  ];
+  return {
+    debts: new Set(debts),
+    leftovers: new Set(effects.filter((entry) => entry.within === undefined && !isBinding(entry))),
+    script: script.sort((one, other) => one.at - other.at),
+    replayed: new Set(entries.filter(stands)),
+  };
+}
+
+/** The calls that the method may have retried by itself with effect: by the same method after their end, or by an equal call. */
+export function retriedAmong(entries: readonly Entry[]): Entry[] {
+  const calls = entries.filter(({ type }) => type === 'call');
+  return groupsBy(calls, ({ address, method }) => address + method).flatMap((series) => {
+    const effects = series.filter(({ verdict }) => verdict === 'done' || verdict === 'partial');
+    const lastAt = effects.at(-1)?.madeAt ?? 0;
+    const lastEqualAt = new Map(effects.map(({ digest, madeAt }) => [digest, madeAt]));
+    return series.filter(
+      ({ answer, answeredAt = Infinity, madeAt, digest }) =>
+        answer !== undefined && (answeredAt < lastAt || madeAt < (lastEqualAt.get(digest) ?? 0)),
+    );
+  });
+}
+
+/** The effects that the method cannot have undone: it has neither had their answers, nor called their objects afterwards. */
+export function unseenAmong(entries: readonly Entry[], attempt: number): Entry[] {
+  const isSeen = (entry: Entry): boolean => entry.attempt === attempt && entry.answeredAt !== undefined;
+  const lastSeenAt = lastMadeAt(entries.filter((entry) => entry.type === 'call' && isSeen(entry) && !entry.isLocal));
+  const isFollowed = ({ address, madeAt }: Entry): boolean => madeAt < (lastSeenAt.get(address) ?? 0);
+  // an error says nothing of what has taken effect behind it
+  const isKnown = (entry: Entry): boolean => isSeen(entry) && entry.verdict === 'done' && !entry.isLocal;
+  return entries.filter((entry) => isEffective(entry) && !entry.within && !isKnown(entry) && !isFollowed(entry));
+}
+
+/**
+ * The calls that cancel out: those of an object whose state they have left exactly as they found it, with no other
+ * change in between. To make them anew doubles nothing. They stay if a lasting effect between them may rest on them.
+ */
+export function cancelledAmong(entries: readonly Entry[]): Entry[] {
+  const isCycle = (calls: readonly Entry[]): boolean =>
+    calls.every(({ change }, at) => change !== undefined && change.before === calls.at(at - 1)?.change?.after);
+  const byObject = groupsBy(entries.filter(isEffective), ({ address }) => address);
+  const lasting = byObject.filter((calls) => !isCycle(calls)).flat();
+  const encloses = (calls: readonly Entry[], { madeAt }: Entry): boolean =>
+    calls.some((call) => call.madeAt < madeAt) && calls.some((call) => call.madeAt > madeAt);
+  return byObject.filter((calls) => isCycle(calls) && !lasting.some((each) => encloses(calls, each))).flat();
+}

@@ -1,0 +1,116 @@
+/**
+ * Prepares the journal of an earlier run for the next (rule J3).
+ *
+ * Invariant: afterwards no call of an earlier run can take effect unnoticed. Each has an outcome, is fenced, or is still
+ * `open` and so counts as an effect.
+ */
+import { pack } from '../../common/packing.js';
+import type { ShardClient } from '../calls/shard-client.js';
+import type { Reply } from '../calls/wire.js';
+import { CallFailed, listed } from '../errors.js';
+import type { Origin } from '../origin.js';
+import type { Journal } from './journal.js';
+import { cancelledAmong, type Plan, planFor, retriedAmong, unseenAmong } from './plan.js';
+import type { Entry, Failure } from './records.js';
+
+/** What a journal adds to the origin of an entry's call. */
+export function originOf(journal: Journal, { id, ticket, place }: Entry): Pick<Origin, 'id'> & Partial<Origin> {
+  const { origin, coordinator, activation, outer } = journal;
+  const own = { ref: coordinator.refOf(activation.key), id: origin.id };
+  // a letter outlasts its journal; and a ref cannot travel to another domain
+  const isCovered = (outer.source.kind === 'letter' && origin.root !== undefined) || place?.kind === undefined;
+  const dependents = isCovered ? undefined : [...(origin.dependents ?? []), own];
+  return { id, ticket, dependents, keyUse: origin.keyUse, isStrict: journal.retriesStrictly };
+}
+
+/** Resolves with the plan for the next run. `title` names the method. Never rejects. */
+export async function recover(journal: Journal, failure: Failure | undefined, title: string): Promise<Plan> {
+  const all = (): Entry[] => [...journal.entries.values()];
+  await settle(journal);
+  journal.isStrict ||= all().some(({ type }) => type === 'step');
+  const { generation = 0 } = journal.outer;
+  if (generation > journal.generation) renew(journal, all(), generation);
+  else if (failure?.next === 'afresh') beginAfresh(journal, all(), title);
+  else if (failure?.next === 'retry' && !journal.retriesStrictly) prepareLenientRetry(journal, all(), title);
+  if (failure && failure.next !== 'resume') {
+    journal.attempt += 1;
+    journal.drop(all().filter(({ verdict }) => verdict === 'misnamed'));
+  }
+  const plan = planFor(all(), journal.attempt, journal.retriesStrictly);
+  const causes = new Set(plan.script.flatMap(({ event, entry }) => (event === 'answered' ? entry : [])));
+  for (const entry of all()) {
+    if (!causes.has(entry)) journal.update(entry, { answeredAt: undefined });
+    if (plan.replayed.has(entry)) continue;
+    // within an attempt, a call keeps its ticket, and so gets whatever outcome it has had
+    const ticket = entry.attempt === journal.attempt ? entry.ticket : journal.tickets.above(entry.ticket);
+    journal.update(entry, { answer: undefined, isLocal: false, ticket });
+  }
+  return plan;
+}
+
+/** Learns the outcomes of the open calls, or fences them. A target that does not answer in time leaves its call open. */
+async function settle(journal: Journal): Promise<void> {
+  const { env, kind, site } = journal.coordinator;
+  let isLate = false;
+  const questions = [...journal.entries.values()].map(async (entry) => {
+    const client = entry.verdict === 'open' && entry.place && site.clientAt(entry.place);
+    const reply = client && (await fence(journal, entry, client));
+    if (!reply || reply instanceof CallFailed || isLate) return;
+    journal.update(entry, { verdict: reply.verdict ?? 'none', change: reply.change });
+    if (reply.fence === undefined) journal.update(entry, { answer: entry.answer ?? reply.answer });
+    else journal.update(entry, { ticket: journal.tickets.above(reply.fence) });
+  });
+  await new Promise((resolve) => {
+    const cancel = env.after(kind.limits.timeLimit, () => resolve(undefined));
+    void Promise.all(questions).then(cancel).then(resolve);
+  });
+  isLate = true;
+}
+
+function fence(journal: Journal, entry: Entry, client: ShardClient): Promise<Reply | CallFailed> {
+  const { keep, attempt, root, isRepetition } = journal.origin;
+  const origin: Origin = {
+    ...originOf(journal, entry),
+    keep: keep + journal.coordinator.kind.limits.timeLimit + 2 * client.kind.limits.timeout,
+    digest: entry.digest,
+    attempt,
+    root,
+    isRepetition,
+    chain: [],
+    mode: 'fence',
+  };
+  return client.request({ key: entry.place?.key ?? '', call: '', origin: pack(client.env.codec, origin) });
+}
+
+/** Lets the next run make these entries anew, under new ids. */
+function renew(journal: Journal, entries: readonly Entry[], generation = journal.generation + 1): void {
+  journal.drop(entries);
+  journal.generation = generation;
+}
+
+/** Rule J7. */
+function beginAfresh(journal: Journal, entries: readonly Entry[], title: string): void {
+  const unseen = unseenAmong(entries, journal.attempt).map((entry) => entry.title);
+  if (unseen.length === 0) return renew(journal, entries);
+  journal.isStrict = true;
+  journal.coordinator.site.notices.warn(
+    'afresh',
+    `${title} has thrown ctx.afresh, but has not had the result of ${listed(unseen)}, which took effect. So its retry is ` +
+      'strict: await each call, as Promise.allSettled does, and undo it',
+  );
+}
+
+/** Rule J8. */
+function prepareLenientRetry(journal: Journal, entries: readonly Entry[], title: string): void {
+  const cancelled = cancelledAmong(entries);
+  if (cancelled.length > 0) {
+    renew(journal, cancelled);
+    journal.coordinator.site.notices.warn(
+      'undone',
+      `${title} has undone its work before it threw, so its retry makes ${listed(cancelled.map((entry) => entry.title))} ` +
+        'anew. The library sees that only while no other call comes between: throw ctx.afresh(error)',
+    );
+  }
+  const own = [...journal.entries.values()].filter(({ attempt }) => attempt === journal.attempt);
+  for (const entry of retriedAmong(own)) journal.update(entry, { isRetried: true });
+}

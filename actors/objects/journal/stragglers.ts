@@ -1,0 +1,34 @@
+/**
+ * Inner calls that their method has not awaited, such as the loser of a race. The shard keeps each until it has an
+ * outcome, so that no crash loses it. Its ticket keeps it from running twice.
+ */
+import { isDeparture } from '../calls/shard-client.js';
+import type { Coordinator } from '../coordinator.js';
+import type { Straggler } from './records.js';
+
+/** A straggler whose target this process has not spawned yet looks again after so many milliseconds. */
+const pollMillis = 1000;
+
+/** Forgets a straggler of this key, and calls `then` when that is confirmed. */
+export function endStraggler(
+  coordinator: Coordinator,
+  key: string,
+  { id, ticket }: Straggler,
+  then?: () => void,
+): void {
+  coordinator.enqueue(key, (activation) => {
+    coordinator.stage(activation, [{ kind: 'straggler-end', id, ticket }]);
+    if (then) coordinator.whenConfirmed(then);
+  });
+}
+
+/** Sends a straggler of an earlier term again. */
+export function resendStraggler(coordinator: Coordinator, key: string, straggler: Straggler): void {
+  if (coordinator.isOver) return;
+  const { place, call, origin } = straggler;
+  const client = coordinator.site.clientAt(place);
+  if (!client) return void coordinator.env.after(pollMillis, () => resendStraggler(coordinator, key, straggler));
+  void client.request({ key: place.key, call, origin }).then((reply) => {
+    if (!isDeparture(reply)) endStraggler(coordinator, key, straggler);
+  });
+}

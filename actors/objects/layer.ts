@@ -1,0 +1,173 @@
+/** The objects of one name in one process: its clients, its replicas and its coordinators, as a layer over keyed actors. */
+import type { Environment } from '../index.js';
+import type { Connection, KeyedContext, LayerPort, Sharded, ShardLayer } from '../sharding/index.js';
+import { invalid } from '../common/checks.js';
+import type { Packed } from '../common/packing.js';
+import { callFor } from './call-as.js';
+import { KeyedCalls } from './calls/keyed-calls.js';
+import { Memos } from './calls/memos.js';
+import { type Services, Session } from './calls/session.js';
+import { type CallCounter, ShardClient } from './calls/shard-client.js';
+import { callMethod, scopeOfCalls } from './calls/stub.js';
+import { decodeToCoordinator } from './calls/wire.js';
+import { Coordinator, type Site } from './coordinator.js';
+import type { Kind } from './definition.js';
+import { Feed } from './events/feed.js';
+import { Executor } from './executor.js';
+import type { Place } from './journal/records.js';
+import { Backpressure, inboxReserve, isFull } from './mailboxes/backpressure.js';
+import { Delivery } from './mailboxes/delivery.js';
+import { Scheduler } from './mailboxes/scheduler.js';
+import { Slots } from './mailboxes/slots.js';
+import { Monitor } from './monitor.js';
+import { Notices } from './notices.js';
+import { Quota } from './quota.js';
+import { Receipts } from './receipts/receipts.js';
+import { commit } from './replica/apply.js';
+import { type Commit, decodeEffect, type ObjectTerm } from './replica/codec.js';
+import { type Control, emptyShared, type Shared } from './replica/records.js';
+import { whyFull } from './run/run.js';
+import { Sweeper } from './sweeper.js';
+import { takeOver } from './takeover.js';
+import type { Caller } from './types.js';
+
+/** An object's state as its keyed actor has it. */
+export type Stored = Packed | undefined;
+
+/** What the objects of all kinds share in one system. */
+export interface Registry {
+  /** The running layers, by name. */
+  readonly layers: Map<string, ObjectLayer>;
+  readonly calls: CallCounter;
+}
+
+/** The method by which a ref gives the client of its shard. */
+export const clientOf = Symbol('clientOf');
+
+/** One layer. */
+export class ObjectLayer implements ShardLayer<Stored, Shared, Commit>, Site {
+  readonly shared = emptyShared;
+  readonly monitor: Monitor;
+  readonly slots: Slots;
+  readonly quota: Quota;
+  readonly notices: Notices;
+  actors!: Sharded<unknown, Stored>;
+  port!: LayerPort;
+  readonly #clients: ShardClient[] = [];
+
+  constructor(
+    readonly env: Environment,
+    readonly kind: Kind,
+    private readonly registry: Registry,
+  ) {
+    this.slots = new Slots(kind);
+    this.quota = new Quota(kind);
+    this.notices = new Notices(kind);
+    this.monitor = new Monitor(env.codec, this.#clients, this);
+  }
+
+  get methods(): NonNullable<ShardLayer<Stored>['methods']> {
+    const clientFor = (key: string): ShardClient => this.#clientFor(key);
+    const { kind } = this;
+    const names = kind.versions.flatMap(({ methods }) => Object.keys(methods));
+    const stub = (name: string) =>
+      function (this: { key: string } | undefined, ...args: unknown[]): Promise<unknown> {
+        if (this?.key === undefined)
+          return Promise.reject(invalid(`this of '${name}'`, `its ref, as in ref.${name}()`, this));
+        return callMethod(clientFor(this.key), this.key, name, args);
+      };
+    return {
+      ...Object.fromEntries(names.map((name) => [name, stub(name)])),
+      [clientOf]: clientFor,
+      [callFor](this: { key: string }, method: string, args: unknown[], caller: Caller) {
+        return callMethod(clientFor(this.key), this.key, method, args, caller);
+      },
+      [whyFull](this: { key: string }) {
+        return clientFor(this.key).isFull(this.key) ? `the inbox of ${kind.title(this.key)} is full` : undefined;
+      },
+    };
+  }
+
+  attach(port: LayerPort): void {
+    this.port = port;
+  }
+
+  refOf(key: string): unknown {
+    return this.actors.of(key);
+  }
+
+  clientAt({ kind, key }: Place): ShardClient | undefined {
+    const layer = kind === undefined ? undefined : this.registry.layers.get(kind);
+    return layer && layer.#clientFor(key);
+  }
+
+  commit(state: Stored, encoded: Commit, ctx: KeyedContext): Stored {
+    const effects = encoded.map(decodeEffect);
+    const next = commit(this.env.codec, state, effects, ctx);
+    for (const effect of effects)
+      if (effect.kind === 'answer' && effect.client === ctx.me.id)
+        this.#clients[this.actors.shardOf(ctx.key)]?.overhear(effect);
+    return next;
+  }
+
+  isFull(shared: Shared, key: string, message: unknown): boolean {
+    const control = (message as Control | undefined)?.$object;
+    return (control ?? 'send') === 'send' && isFull(this.kind, shared, key, control ? inboxReserve : 0);
+  }
+
+  present(state: Stored, key: string): unknown {
+    return this.kind.stateIn(state, key);
+  }
+
+  /** A method's `read` is an entry of its journal. */
+  intercept(key: string, read: () => Promise<unknown>): Promise<unknown> | undefined {
+    const scope = scopeOfCalls();
+    return scope?.run.isOpen ? scope.run.innerCalls().read(this.kind, key, read, scope.step) : undefined;
+  }
+
+  coordinate(term: ObjectTerm): void {
+    const coordinator = new Coordinator(this, term);
+    const backpressure = new Backpressure(this.kind, term);
+    const executor = new Executor(coordinator, backpressure);
+    const receipts = new Receipts(coordinator);
+    const delivery = new Delivery(executor, receipts);
+    const memos = new Memos(executor);
+    const keyedCalls = new KeyedCalls(executor, receipts);
+    const services = { coordinator, executor, memos, keyedCalls, backpressure, resumed: new Map() };
+    const feed = new Feed(coordinator);
+    const sweeper = new Sweeper(coordinator);
+    this.monitor.add(coordinator, backpressure);
+    takeOver(services, delivery);
+    new Scheduler(coordinator, delivery, backpressure, () => sweeper.wake());
+    term.onConnection = (connection) => serve(services, feed, connection);
+  }
+
+  /** Resolves when this process's calls so far have ended. Undefined if they have. */
+  finished(): Promise<unknown> | undefined {
+    const open = this.#clients.flatMap((client) => client.finished() ?? []);
+    return open.length > 0 ? Promise.all(open) : undefined;
+  }
+
+  #clientFor(key: string): ShardClient {
+    const shard = this.actors.shardOf(key);
+    this.#clients[shard] ??= new ShardClient(this.env, this.kind, this.port, shard, this.registry.calls);
+    return this.#clients[shard];
+  }
+}
+
+function serve(services: Services, feed: Feed, connection: Connection): void {
+  const session = new Session(services, connection);
+  const stopInforming = services.backpressure.inform(connection);
+  connection.onClose = () => {
+    session.isClosed = true;
+    stopInforming();
+    feed.drop(connection);
+  };
+  connection.onMessage = (cells) => {
+    const message = decodeToCoordinator(cells);
+    if (message.kind === 'call') session.take(message);
+    else if (message.kind === 'release') services.memos.release(message.id, message.ticket);
+    else if (message.kind === 'rest') session.rest(message.lowest, message.had);
+    else feed.take(connection, message);
+  };
+}

@@ -1,0 +1,95 @@
+/** One attempt of a send or timer. Its commit takes the letter out, postpones it, or keeps it as failed. */
+import { unpack } from '../../common/packing.js';
+import { errorIn, isError } from '../answer.js';
+import type { Activation } from '../coordinator.js';
+import type { Executor } from '../executor.js';
+import { type Ending, whyFailed } from '../journal/ending.js';
+import type { Origin } from '../origin.js';
+import type { Receipts } from '../receipts/receipts.js';
+import { endOf } from '../replica/mailboxes.js';
+import type { BoxName, Effect, Letter, Slot } from '../replica/records.js';
+
+/** The first and the longest pause after a failure, in milliseconds. */
+const pauseMillis = { first: 100, last: 60_000 };
+
+/** A letter, and where it lies. */
+export interface Found {
+  readonly box: BoxName;
+  readonly slot: Slot;
+  readonly letter: Letter;
+}
+
+/** What the scheduler wants to know of an attempt. */
+export interface Watcher {
+  readonly onOutcome: () => void;
+  readonly onStaged: (effects: readonly Effect[]) => void;
+}
+
+/** Runs the letters of one term. */
+export class Delivery {
+  /** Letters up to this id may have run in an earlier term. */
+  readonly #inherited: number = 0;
+
+  constructor(
+    private readonly executor: Executor,
+    private readonly receipts: Receipts,
+  ) {
+    const { inboxes, timers } = executor.coordinator.term.shared;
+    for (const box of [...inboxes.values(), ...timers.values()])
+      for (const { id } of box.values()) this.#inherited = Math.max(this.#inherited, id);
+  }
+
+  /** Runs a letter as a task of its key. */
+  run(activation: Activation, found: Found, watcher?: Watcher): Promise<void> | void {
+    const { coordinator } = this.executor;
+    const { box, slot, letter } = found;
+    const { call, generation } = letter;
+    const origin = this.#originOf(activation.key, found);
+    const end = (ending: Ending): void => {
+      const hasFailed = isError(ending.answer);
+      const effects = hasFailed
+        ? [...ending.effects, this.#failure(activation.key, found, ending)]
+        : [endOf(box, slot, letter, coordinator.env.now()), ...ending.effects];
+      const stage = (all: readonly Effect[]): void => coordinator.stage(activation, all);
+      if (hasFailed || origin.owner === undefined) stage(effects);
+      else this.receipts.stageWithReceipt(call, origin, { answer: ending.answer, effects }, stage);
+      if (!hasFailed && ending.release) coordinator.whenConfirmed(ending.release);
+      watcher?.onStaged(effects);
+    };
+    const source = { kind: 'letter', box, slot } as const;
+    return this.executor.run(activation, { call, origin, source, generation, onOutcome: watcher?.onOutcome, end });
+  }
+
+  #originOf(key: string, { box, letter }: Found): Origin {
+    const { coordinator, journals } = this.executor;
+    const { kind, term, env } = coordinator;
+    const { failures: attempt, trace, journal } = letter;
+    const id = `${kind.name}:${term.shard}:${letter.id}`;
+    // a call whose caller has gone keeps its id and its user
+    const orphan = journal !== undefined && journal !== id && journals.get(journal);
+    if (orphan) return { ...(unpack(env.codec, orphan.head.origin) as Origin), isFirst: false };
+    const isFirst = attempt === 0 && letter.id > this.#inherited;
+    const root = [coordinator.refOf(key), letter.id] as const;
+    return { id, keep: 0, root, attempt, isFirst, isTimer: box === 'timers', trace };
+  }
+
+  #failure(key: string, { box, slot, letter }: Found, { answer, isFinal, tookEffect }: Ending): Effect {
+    const { kind, env } = this.executor.coordinator;
+    const why = whyFailed(errorIn(env.codec, answer), tookEffect);
+    // an operator's retry grants as many attempts again
+    const earlier = (letter.failures - (letter.retriedAt ?? 0)) % kind.limits.attempts;
+    const pause = Math.min(pauseMillis.last, pauseMillis.first * 2 ** earlier);
+    const name = typeof slot === 'string' ? slot : undefined;
+    const timer = name ? `the timer '${name}'` : 'a timer';
+    const what = `${box === 'inboxes' ? 'a send' : timer} of ${kind.title(key)} has failed`;
+    const isLast = isFinal || earlier + 1 >= kind.limits.attempts || !Array.isArray(unpack(env.codec, letter.call));
+    const next = endOf(box, slot, letter, env.now());
+    if (next.kind === 'after' && (isLast || env.now() + pause >= next.at)) {
+      env.error(`tick ${kind.name}`, `${what}, and goes on with its next tick: ${why}`);
+      return next;
+    }
+    if (isLast) env.error(`failed ${kind.name}`, `${what} for good; see nact-groups failed list ${kind.name}: ${why}`);
+    else env.warn(`retry ${kind.name}`, `${what}, and runs again in ${pause} ms: ${why}`);
+    return { kind: 'fail', box, slot, why, retryAt: isLast ? undefined : env.now() + pause, name };
+  }
+}

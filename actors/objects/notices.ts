@@ -1,0 +1,26 @@
+/** Warnings that go to the log, and that `explain` then repeats for a while. */
+import type { Kind } from './definition.js';
+
+/** `explain` shows so many, each for so many milliseconds. */
+const shown = { most: 5, millis: 3_600_000 };
+
+/** The recent warnings about one kind of objects in this process. */
+export class Notices {
+  readonly #recent = new Map<string, { readonly text: string; readonly until: number }>();
+
+  constructor(private readonly kind: Kind) {}
+
+  /** Replaces an earlier warning on the same topic. */
+  warn(topic: string, text: string): void {
+    const { env, name } = this.kind;
+    env.warn(`${topic} ${name}`, text);
+    this.#recent.delete(topic);
+    this.#recent.set(topic, { text, until: env.elapsed() + shown.millis });
+    for (const oldest of [...this.#recent.keys()].slice(0, -shown.most)) this.#recent.delete(oldest);
+  }
+
+  /** The texts, the oldest first. */
+  list(): string[] {
+    return [...this.#recent.values()].flatMap(({ text, until }) => (until > this.kind.env.elapsed() ? text : []));
+  }
+}

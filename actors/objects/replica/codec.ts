@@ -1,0 +1,102 @@
+/** Effects as commits and logs hold them. Those that release 0.4.0 knows are tuples; later ones stay records. */
+import type { Codec } from '../../index.js';
+import type { Term } from '../../sharding/index.js';
+import { pack, type Packed, unpack } from '../../common/packing.js';
+import type { Answer } from '../answer.js';
+import { assertNever } from '../assert.js';
+import type { Dependent, Origin } from '../origin.js';
+import type { Receipt } from '../receipts/table.js';
+import type { BoxName, Effect, EffectOf, Memo, Shared, Slot } from './records.js';
+
+type Tuple =
+  | ['state', data: Packed]
+  | ['remove']
+  | ['send', group: string, message: Packed]
+  | ['after', at: number, call: Packed, name: string | undefined, every?: number | undefined]
+  | ['emit', event: Packed]
+  | ['take', box: BoxName, slot: Slot]
+  | ['fail', box: BoxName, slot: Slot, why: string, retryAt: number | undefined, name?: string | undefined]
+  | ['answer', client: string, number: number, lowest: number, ...Answer]
+  | ['forget', client: string, lowest: number]
+  | ['memo', id: string, memo: Memo]
+  | ['release', id: string]
+  | ['receipt', user: string, id: string, receipt: Receipt]
+  | ['drop', ...ids: string[]]
+  | ['tick', ...absent: string[]];
+
+/** The effects of one key that take place together. */
+export type Commit = readonly (Tuple | Effect)[];
+
+/** A term of a shard of objects. */
+export type ObjectTerm = Term<Packed | undefined, Shared, Commit>;
+
+const encoders: { readonly [Kind in Tuple[0]]: (effect: EffectOf<Kind>) => Tuple } = {
+  state: ({ data }) => ['state', data],
+  remove: () => ['remove'],
+  send: ({ group, message }) => ['send', group, message],
+  after: ({ at, call, name, every }) => ['after', at, call, name, every],
+  emit: ({ event }) => ['emit', event],
+  take: ({ box, slot }) => ['take', box, slot],
+  fail: ({ box, slot, why, retryAt, name }) => ['fail', box, slot, why, retryAt, name],
+  answer: ({ client, number, lowest, answer }) => ['answer', client, number, lowest, answer[0], answer[1]],
+  forget: ({ client, lowest }) => ['forget', client, lowest],
+  memo: ({ id, memo }) => ['memo', id, memo],
+  release: ({ id }) => ['release', id],
+  receipt: ({ user, id, receipt }) => ['receipt', user, id, receipt],
+  drop: ({ ids }) => ['drop', ...ids],
+  tick: ({ absent }) => ['tick', ...absent],
+};
+
+/** An effect as a commit holds it. */
+export function encodeEffect(effect: Effect): Commit[number] {
+  return encoders[effect.kind as Tuple[0]]?.(effect as never) ?? effect;
+}
+
+/** The reverse of {@link encodeEffect}. */
+export function decodeEffect(form: Commit[number]): Effect {
+  if (!Array.isArray(form)) return form;
+  switch (form[0]) {
+    case 'state':
+      return { kind: 'state', data: form[1] };
+    case 'answer':
+      return { kind: 'answer', client: form[1], number: form[2], lowest: form[3], answer: [form[4], form[5]] };
+    case 'remove':
+      return { kind: 'remove' };
+    case 'send':
+      return { kind: 'send', group: form[1], message: form[2] };
+    case 'after':
+      return { kind: 'after', at: form[1], call: form[2], name: form[3], every: form[4] };
+    case 'emit':
+      return { kind: 'emit', event: form[1] };
+    case 'take':
+      return { kind: 'take', box: form[1], slot: form[2] };
+    case 'fail':
+      return { kind: 'fail', box: form[1], slot: form[2], why: form[3], retryAt: form[4], name: form[5] };
+    case 'forget':
+      return { kind: 'forget', client: form[1], lowest: form[2] };
+    case 'memo':
+      return { kind: 'memo', id: form[1], memo: form[2] };
+    case 'release':
+      return { kind: 'release', id: form[1] };
+    case 'receipt':
+      return { kind: 'receipt', user: form[1], id: form[2], receipt: form[3] };
+    case 'drop':
+      return { kind: 'drop', ids: form.slice(1) };
+    case 'tick':
+      return { kind: 'tick', absent: form.slice(1) };
+    default:
+      return assertNever(form);
+  }
+}
+
+/** The field `root` of a call's memo: the ref and the id of each dependent, in one flat list. */
+export function packDependents(codec: Codec, { root, dependents = [] }: Origin): Packed | undefined {
+  const flat = [...(root ?? []), ...dependents.flatMap(({ ref, id }) => [ref, id])];
+  return flat.length > 0 ? pack(codec, flat) : undefined;
+}
+
+/** The reverse of {@link packDependents}. */
+export function dependentsIn(codec: Codec, root: Packed): Dependent[] {
+  const flat = unpack(codec, root) as unknown[];
+  return flat.flatMap((ref, at) => (at % 2 === 0 ? [{ ref, id: flat[at + 1] as Dependent['id'] }] : []));
+}

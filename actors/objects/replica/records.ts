@@ -1,0 +1,159 @@
+/**
+ * What every replica of a shard keeps, and the effects that change it. Snapshots hold these forms.
+ * A keyed actor's state is just the bytes of its object; all else is in what the shard's keys share.
+ */
+import type { Packed } from '../../common/packing.js';
+import type { Answer } from '../answer.js';
+import type { Change, JournalEffect, JournalRecord, Straggler, Verdict } from '../journal/records.js';
+import type { KeyUse } from '../origin.js';
+import type { Receipt, ReceiptTable } from '../receipts/table.js';
+
+/** The least time between two ticks, in milliseconds. */
+export const tickMillis = 30_000;
+
+/** A send or timer that waits for its method. */
+export interface Letter {
+  readonly id: number;
+  /** The method's name and arguments. */
+  readonly call: Packed;
+  /** Null for a timer. */
+  readonly source: string | null;
+  /** When it is due, in milliseconds since 1970. */
+  readonly at: number;
+  readonly failures: number;
+  /** The context of its sender's span. */
+  readonly trace?: Uint8Array;
+  /** The period of a timer that repeats, and when this tick was first due. */
+  readonly repeat?: readonly [every: number, since: number];
+  /** The id of its journal, which ends with it. */
+  readonly journal?: string;
+  /** An operator has retried it afresh: a journal of a lower generation is void. */
+  readonly generation?: number;
+  /** With a journal: the failures before an operator's last retry. */
+  readonly retriedAt?: number;
+}
+
+/** A letter's place in its box: a timer's name, or else the id. */
+export type Slot = string | number;
+
+/** The sends or the timers of one key. */
+export type Box = Map<Slot, Letter>;
+
+/** The two boxes of a key. */
+export type BoxName = 'inboxes' | 'timers';
+
+/** The outcome of a call that a method has made. former/memo-rules.ts says what those without a ticket mean. */
+export interface Memo {
+  readonly digest: string;
+  readonly answer: Answer;
+  /** True if the call, or one that it has made, has had effects. */
+  readonly hasEffects?: boolean;
+  /** Without a ticket, unless it has returned with effects: the last attempt of its caller for which the answer holds. */
+  readonly attempt: number | undefined;
+  /** It is kept for so many ticks, and as many after the end of those who depend on it. */
+  readonly ticks: number;
+  /** Its dependents, packed: see `dependentsIn`. */
+  readonly root: Packed | undefined;
+  /** The rest is only for a call with a journal. No call with this ticket or a lower one runs any more. */
+  readonly ticket?: number;
+  readonly verdict?: Verdict;
+  /** True if the call has not run with this ticket. */
+  readonly isFence?: boolean;
+  readonly change?: Change | undefined;
+  readonly keyUse?: KeyUse | undefined;
+}
+
+/** What the objects of a shard share. */
+export interface Shared {
+  /** The waiting sends, and the timers, by key. */
+  readonly inboxes: Map<string, Box>;
+  readonly timers: Map<string, Box>;
+  readonly failed: Map<number, Letter & { readonly key: string; readonly why: string; readonly name?: string }>;
+  /** The failed timers that have names. Whatever ends a pending one of that name ends them too. */
+  named?: Map<string, Box>;
+  lastLetter: number;
+  /** By node: the answers that it may not have yet, and the tick of the last. */
+  readonly sessions: Map<string, { readonly answers: Map<number, Answer>; tick: number }>;
+  readonly memos: Map<string, Memo & { readonly until: number }>;
+  journals?: Map<string, JournalRecord>;
+  stragglers?: Map<string, Straggler & { readonly key: string }>;
+  receipts?: ReceiptTable;
+  /** Counts the coordinators' sweeps. No clock can make it jump. */
+  tick: number;
+  /** The last events, for subscribers whose coordinator changes, and the number of all. */
+  readonly events: { readonly last: (readonly [key: string, event: Packed])[]; bytes: number; count: number };
+}
+
+/** The parts of a commit that concern letters. */
+export type LetterEffect =
+  | {
+      readonly kind: 'after';
+      readonly at: number;
+      readonly call: Packed;
+      readonly name: string | undefined;
+      readonly every: number | undefined;
+    }
+  | { readonly kind: 'take'; readonly box: BoxName; readonly slot: Slot }
+  | {
+      readonly kind: 'fail';
+      readonly box: BoxName;
+      readonly slot: Slot;
+      readonly why: string;
+      /** Undefined if it has failed for good. */
+      readonly retryAt: number | undefined;
+      readonly name: string | undefined;
+    };
+
+/** One part of a commit. */
+export type Effect =
+  | { readonly kind: 'state'; readonly data: Packed }
+  | { readonly kind: 'remove' }
+  | { readonly kind: 'send'; readonly group: string; readonly message: Packed }
+  | { readonly kind: 'emit'; readonly event: Packed }
+  | {
+      readonly kind: 'answer';
+      readonly client: string;
+      readonly number: number;
+      readonly lowest: number;
+      readonly answer: Answer;
+    }
+  | { readonly kind: 'forget'; readonly client: string; readonly lowest: number }
+  | { readonly kind: 'memo'; readonly id: string; readonly memo: Memo }
+  | { readonly kind: 'release'; readonly id: string }
+  | { readonly kind: 'drop'; readonly ids: readonly string[] }
+  | { readonly kind: 'drop-tickets'; readonly tickets: ReadonlyMap<string, number> }
+  | { readonly kind: 'receipt'; readonly user: string; readonly id: string; readonly receipt: Receipt }
+  | { readonly kind: 'tick'; readonly absent: readonly string[] }
+  | LetterEffect
+  | JournalEffect;
+
+/** The effect of one kind. */
+export type EffectOf<Kind extends Effect['kind']> = Extract<Effect, { kind: Kind }>;
+
+/** A message other than `[method, ...args]`: an object's send, a question whether a dependent lives, an operator's word. */
+export type Control =
+  | { readonly $object: 'send'; readonly source: string; readonly call: unknown; readonly trace?: Uint8Array }
+  | { readonly $object: 'has'; readonly id: number | string }
+  | { readonly $object: 'retry' | 'discard'; readonly id: number; readonly isAfresh?: boolean };
+
+/** What the objects of a new shard share. */
+export function emptyShared(): Shared {
+  const letters = { inboxes: new Map(), timers: new Map(), failed: new Map(), lastLetter: 0 };
+  return { ...letters, sessions: new Map(), memos: new Map(), tick: 0, events: { last: [], bytes: 0, count: 0 } };
+}
+
+/** The number of ticks that surely lasts so many milliseconds. */
+export function ticksFor(millis: number): number {
+  return Math.ceil(millis / tickMillis) + 1;
+}
+
+/** What effects, or their parts, count towards the size of a commit. */
+export function weightOf(part: unknown): number {
+  if (typeof part === 'string') return part.length < 32 ? 3 * part.length : Buffer.byteLength(part);
+  if (typeof part !== 'object' || part === null) return 0;
+  if (part instanceof Uint8Array) return part.length;
+  let bytes = 32;
+  if (Array.isArray(part) || part instanceof Map) for (const each of part) bytes += weightOf(each);
+  else for (const name in part) bytes += weightOf(part[name as never]);
+  return bytes;
+}

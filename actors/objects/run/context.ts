@@ -1,0 +1,246 @@
+/**
+ * What a method sees of its run.
+ *
+ * Invariant: once the run has ended, nothing here has an effect or throws. A callback that comes late has nobody to
+ * catch its error.
+ */
+import { AsyncResource } from 'node:async_hooks';
+import { InvalidOption } from '../../index.js';
+import { checkFunction, checkName, checkOptions, invalid } from '../../common/checks.js';
+import { pack, type Packed } from '../../common/packing.js';
+import { errorAnswer, resultAnswer } from '../answer.js';
+import { assert } from '../assert.js';
+import { type Control, type Effect, weightOf } from '../replica/records.js';
+import type { ObjectContext } from '../types.js';
+import { isSame, type Run, scopes, type Step, type StepOutcome, type Target, whyFull } from './run.js';
+
+type Context = ObjectContext<unknown, unknown>;
+
+const ignore = (): void => undefined;
+
+/** Gives `post` the name and the arguments of whichever method is called. The target may have newer ones than this process. */
+function poster(post: (call: unknown[]) => unknown): never {
+  const get = (_: object, name: string | symbol) =>
+    typeof name === 'string' && name !== 'then' ? (...args: unknown[]) => void post([name, ...args]) : undefined;
+  return new Proxy({}, { get }) as never;
+}
+
+/** A promise for a method, which may await it late or never. The log has an error that comes after it has returned. */
+export function promiseFor<Result>(run: Run, promise: Promise<Result>): Promise<Result> {
+  promise.catch((error: unknown) => {
+    if (!run.isOpen) run.guard(error);
+    if (run.phase !== 'returned') return;
+    const { env, name } = run.runner.kind;
+    env.warn(`unawaited ${name}`, `${run.title} has not awaited something that has failed: ${String(error)}`);
+  });
+  return promise;
+}
+
+/** The context of one run. Its functions are getters, so that a method may take them apart. */
+export class RunContext implements Context {
+  readonly #run: Run;
+  #hasSteps = false;
+
+  constructor(run: Run) {
+    this.#run = run;
+  }
+
+  get state(): unknown {
+    const run = this.#run;
+    if (run.phase === 'returned') this.#warnOfLateUse();
+    const step = this.#step;
+    if (!step || !run.isOpen) return run.state;
+    if (!step.copy) {
+      const stored = run.runner.kind.stored(run.code, run.state);
+      step.copy = { stored, state: run.runner.kind.stateIn(stored, run.key, run.code) };
+    }
+    return step.copy.state;
+  }
+
+  set state(state: unknown) {
+    this.#mayChange();
+    this.#run.state = state;
+  }
+
+  get key(): string {
+    return this.#run.key;
+  }
+
+  get id(): string {
+    const run = this.#run;
+    run.hasUsedId = true;
+    // a probe that wants its id is about to act outside; a throw stops that while no callback can be the one who asks
+    if (run.origin.mode && run.isOpen) {
+      run.hold();
+      if (!run.isAsync) throw run.refusal();
+    }
+    return run.origin.id;
+  }
+
+  get user(): Context['user'] {
+    return this.#run.origin.user;
+  }
+
+  get signal(): AbortSignal {
+    return this.#run.signal;
+  }
+
+  get send(): Context['send'] {
+    const { runner, key, code } = this.#run;
+    return (given: unknown, ...messages: unknown[]) => {
+      if (!this.#mayChange()) return poster(ignore);
+      const to = (given === code.methods ? runner.refOf(key) : given) as Target | undefined;
+      const [message] = messages;
+      if (messages.length > 0)
+        return (to?.[whyFull] && Array.isArray(message) ? this.#post(to, message) : this.#send(to, message)) as never;
+      if (typeof to?.key !== 'string')
+        throw invalid('the target of ctx.send without a message', "an object's ref, or this", to);
+      return poster((call) => this.#mayChange() && this.#post(to, call));
+    };
+  }
+
+  get after(): Context['after'] {
+    const { runner, code } = this.#run;
+    return (millis, self, options = {}) => {
+      if (!this.#mayChange()) return poster(ignore);
+      if (!Number.isFinite(millis)) throw invalid('the delay of ctx.after', 'a finite number of milliseconds', millis);
+      if (self !== code.methods)
+        throw new InvalidOption(
+          "ctx.after sets only an object's own timers: write ctx.after(millis, this).method(), in a method that is no arrow function",
+        );
+      checkOptions('ctx.after', options, ['name', 'every']);
+      const { name, every } = options;
+      if (name !== undefined || every !== undefined) checkName("a timer's name", name);
+      if (every !== undefined && !(Number.isSafeInteger(every) && every > 0))
+        throw invalid('every', 'a whole number of milliseconds above 0', every);
+      return poster((call) => {
+        if (!this.#mayChange()) return;
+        this.#stage({ kind: 'after', at: runner.kind.env.now() + millis, call: this.#pack(call), name, every });
+      });
+    };
+  }
+
+  get cancel(): Context['cancel'] {
+    return (name) => {
+      if (!this.#mayChange()) return;
+      checkName("a timer's name", name);
+      this.#stage({ kind: 'take', box: 'timers', slot: name });
+    };
+  }
+
+  get emit(): Context['emit'] {
+    return (event) => {
+      if (this.#mayChange()) this.#stage({ kind: 'emit', event: this.#pack(event) });
+    };
+  }
+
+  get remove(): Context['remove'] {
+    return () => {
+      if (this.#mayChange()) this.#run.isRemoved = true;
+    };
+  }
+
+  get confirmed(): Context['confirmed'] {
+    return () => this.#beforeAction(() => this.#run.confirmed());
+  }
+
+  get step(): Context['step'] {
+    return (name, action) =>
+      this.#beforeAction(async () => {
+        checkName("a step's name", name);
+        checkFunction(`the action of the step '${name}'`, action);
+        this.#hasSteps = true;
+        const act = AsyncResource.bind((step: Step) => this.#act(step, action));
+        return this.#run.innerCalls().step(name, act, this.#step);
+      }) as Promise<never>;
+  }
+
+  get afresh(): Context['afresh'] {
+    return (error) => {
+      if (this.#run.isOpen) this.#run.afresh = { error };
+      return error;
+    };
+  }
+
+  /** The step of this run whose action is the running code. */
+  get #step(): Step | undefined {
+    const scope = this.#hasSteps ? scopes.getStore() : undefined;
+    return scope?.run === this.#run && scope.step?.isOpen ? scope.step : undefined;
+  }
+
+  /** What leads to an outside action rejects in a probe, and after the end. */
+  #beforeAction<Result>(begin: () => Promise<Result>): Promise<Result> {
+    const run = this.#run;
+    if (run.isOpen && run.origin.mode) run.hold();
+    return promiseFor(run, run.isOpen ? begin() : Promise.reject(run.refusal()));
+  }
+
+  async #act(step: Step, action: (id: string) => unknown): Promise<StepOutcome> {
+    const run = this.#run;
+    const { kind } = run.runner;
+    let hasReturned = false;
+    try {
+      const result = await scopes.run({ run, step }, action, step.id);
+      hasReturned = true;
+      const answer = resultAnswer(kind.env.codec, result);
+      kind.checkSize(run.key, "a step's result", weightOf(answer));
+      return { answer, hasReturned };
+    } catch (error) {
+      return { answer: errorAnswer(kind.env.codec, error), hasReturned };
+    } finally {
+      step.isOpen = false;
+      if (run.isOpen && this.#hasChanged(step)) this.#refuseChangeInStep();
+    }
+  }
+
+  #hasChanged({ copy }: Step): boolean {
+    const { runner, code } = this.#run;
+    try {
+      return copy !== undefined && !isSame(copy.stored, runner.kind.stored(code, copy.state));
+    } catch {
+      return true;
+    }
+  }
+
+  #refuseChangeInStep(): void {
+    const why = 'a later run would skip that change: return a value from the step, and use it afterwards';
+    this.#run.abort(new InvalidOption(`${this.#run.title} changes its state or context inside ctx.step, and ${why}`));
+  }
+
+  /** False if a change can have no effect. */
+  #mayChange(): boolean {
+    const run = this.#run;
+    if (run.phase === 'returned') this.#warnOfLateUse();
+    if (run.isOpen && this.#step) this.#refuseChangeInStep();
+    return run.isOpen;
+  }
+
+  #warnOfLateUse(): void {
+    const { runner, title } = this.#run;
+    const text = `${title} has returned, so its context has no effect any more: await the work that uses it`;
+    runner.kind.env.warn(`late ${runner.kind.name}`, text);
+  }
+
+  #post(to: Target, call: unknown[]): void {
+    const run = this.#run;
+    const source = `${run.runner.kind.name}/${run.key}`;
+    const trace = run.runner.traceOf?.(String(call[0]));
+    this.#send(to, { $object: 'send', source, call, ...(trace && { trace }) } satisfies Control);
+    run.targets ??= [];
+    run.targets.push(to);
+  }
+
+  #send(to: unknown, given: unknown): void {
+    const { group, message } = this.#run.runner.addressOf(to, given);
+    this.#stage({ kind: 'send', group, message: this.#pack(message) });
+  }
+
+  #pack(value: unknown): Packed {
+    return pack(this.#run.runner.kind.env.codec, value);
+  }
+
+  #stage(effect: Effect): void {
+    assert(this.#run.isOpen, 'only an open run stages effects');
+    this.#run.effects.push(effect);
+  }
+}

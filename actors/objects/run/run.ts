@@ -1,0 +1,349 @@
+/**
+ * One run of a method, on a private copy of the state. It ends with an answer and the effects to commit.
+ *
+ * Invariant: a run ends once. Whatever its code does afterwards changes neither its answer nor its effects.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { types } from 'node:util';
+import type { Codec } from '../../index.js';
+import type { Term } from '../../sharding/index.js';
+import { invalid } from '../../common/checks.js';
+import { type Packed, sizeOf, unpack } from '../../common/packing.js';
+import { type Answer, errorAnswer, resultAnswer } from '../answer.js';
+import { assert, must } from '../assert.js';
+import type { ShardClient } from '../calls/shard-client.js';
+import type { Code, Kind } from '../definition.js';
+import { CallFailed } from '../errors.js';
+import type { Origin } from '../origin.js';
+import { type Effect, weightOf } from '../replica/records.js';
+import { RejectionGuard } from './rejection-guard.js';
+
+/** How a run has ended. One that has failed, or has changed nothing, has no effects. */
+export interface Outcome {
+  readonly answer: Answer;
+  readonly effects: readonly Effect[];
+}
+
+/** A call that a method makes. */
+export interface InnerCall {
+  readonly client: ShardClient;
+  readonly key: string;
+  readonly address: string;
+  readonly method: string;
+  readonly call: Packed;
+  readonly digest: string;
+  /** What it inherits. The id is still that of its caller. */
+  readonly origin: Origin;
+  readonly trace: Uint8Array | undefined;
+}
+
+/** The action of a step, while it runs. */
+export interface Step {
+  /** Names it within its run. */
+  readonly name: string;
+  readonly id: string;
+  isOpen: boolean;
+  /** Its copy of the state, from its first look at that. */
+  copy?: { readonly stored: Packed; readonly state: unknown };
+}
+
+/** How a step's action has ended. One that has returned what cannot be stored has an error, and has still taken effect. */
+export interface StepOutcome {
+  readonly answer: Answer;
+  readonly hasReturned: boolean;
+}
+
+/** Makes the inner calls, reads and steps of one run. `within` is the step whose action asks. */
+export interface InnerCalls {
+  call(call: InnerCall, within: Step | undefined): Promise<unknown>;
+  read(kind: Kind, key: string, read: () => Promise<unknown>, within: Step | undefined): Promise<unknown>;
+  step(name: string, act: (step: Step) => Promise<StepOutcome>, within: Step | undefined): Promise<unknown>;
+  /** Throws if the run must not commit. */
+  checkComplete(): void;
+}
+
+/** What a run needs of its coordinator. */
+export interface Runner extends Pick<Term<never, never, never>, 'addressOf' | 'confirmed' | 'version'> {
+  readonly kind: Kind;
+  /** The runs that await something. */
+  readonly runs: Set<Run>;
+  refOf(key: string): unknown;
+  /** The context for the span of a send, if spans are recorded. */
+  traceOf?(method: string): Uint8Array | undefined;
+}
+
+/** The method by which an object's ref says that its inbox is full. */
+export const whyFull = Symbol('whyFull');
+
+/** The target of a send. */
+export type Target = { readonly key?: unknown; readonly [whyFull]?: () => string | undefined };
+
+/** The run, and the step, that some code belongs to. */
+export interface Scope {
+  readonly run: Run;
+  readonly step?: Step;
+}
+
+/** The scope of the running code. */
+export const scopes = new AsyncLocalStorage<Scope | undefined>();
+
+const guard = new RejectionGuard(() => scopes.getStore()?.run.isGuarded === true);
+
+/** The outcome of a call that has failed. */
+export function failure({ env }: Kind, error: unknown): Outcome {
+  return { answer: errorAnswer(env.codec, error), effects: [] };
+}
+
+/** The name of the method in a call; '' if it has none. */
+export function methodOf(codec: Codec, call: Packed): string {
+  const message = unpack(codec, call);
+  return Array.isArray(message) && typeof message[0] === 'string' ? message[0] : '';
+}
+
+/** True if two stored states are equal. */
+export function isSame(one: Packed, other: Packed): boolean {
+  return typeof one === 'object' && typeof other === 'object' ? Buffer.compare(one, other) === 0 : one === other;
+}
+
+/** A run of a method. */
+export class Run {
+  readonly code: Code;
+  since = 0;
+  method = '';
+  /** The library has ended a run that is `aborted`, or `held` as a probe that would write. */
+  phase: 'open' | 'returned' | 'thrown' | 'aborted' | 'held' = 'open';
+  /** What the method has thrown, or why the library has ended it. */
+  error: unknown;
+  /** The stored state with which it began, and the method's copy. */
+  before: Packed | undefined;
+  state: unknown;
+  readonly effects: Effect[] = [];
+  /** The objects to which it sends. */
+  targets: Target[] | undefined;
+  isRemoved = false;
+  /** True once the method has given a promise. */
+  isAsync = false;
+  /** True once the method has read `ctx.id`, and so may have acted outside. */
+  hasUsedId = false;
+  /** What the method has passed to `ctx.afresh`. */
+  afresh: { readonly error: unknown } | undefined;
+  /** True once code that has outlived the run has been given an error. */
+  isGuarded = false;
+  /** Set from the opening of a journal until its end is confirmed, or is lost with the term. */
+  closing: Promise<void> | undefined;
+  /** Undefined until {@link innerCalls} is called. */
+  inner: InnerCalls | undefined;
+  #grace = 0;
+  #aborting: AbortController | undefined;
+  #confirmed: Promise<void> | undefined;
+  #cancelAlarm: (() => void) | undefined;
+  #resolve: ((outcome: Outcome) => void) | undefined;
+
+  constructor(
+    readonly runner: Runner,
+    readonly key: string,
+    readonly origin: Origin,
+    private readonly innerCallsOf: (run: Run) => InnerCalls,
+  ) {
+    const code = runner.kind.versions.find(({ version = 0 }) => version === runner.version);
+    this.code = must(code, 'a coordinator has the version that its shard runs');
+  }
+
+  /** The object and the method, as logs and errors show them. */
+  get title(): string {
+    return `${this.runner.kind.title(this.key)}.${Buffer.from(this.method.slice(0, 80)).toString()}`;
+  }
+
+  /** True until the method ends, or the library ends it. */
+  get isOpen(): boolean {
+    return this.phase === 'open';
+  }
+
+  /** True if the run can no longer commit. */
+  get hasFailed(): boolean {
+    return !this.isOpen && this.phase !== 'returned';
+  }
+
+  /** True if the method has thrown what it has passed to `ctx.afresh`, or an error with that cause. */
+  get isAfresh(): boolean {
+    return this.afresh !== undefined && this.hasThrown((error) => error === this.afresh?.error);
+  }
+
+  /** See `ObjectContext.signal`. */
+  get signal(): AbortSignal {
+    if (this.hasFailed) return AbortSignal.abort(this.refusal());
+    this.#aborting ??= new AbortController();
+    return this.#aborting.signal;
+  }
+
+  /** Made at their first use, so that a method without any pays nothing. */
+  innerCalls(): InnerCalls {
+    this.inner ??= this.innerCallsOf(this);
+    return this.inner;
+  }
+
+  /** Runs the method that `call` names. Never throws or rejects. */
+  begin(stored: Packed | undefined, call: Packed, context: object): Outcome | Promise<Outcome> {
+    const { kind } = this.runner;
+    assert(this.isOpen && this.before === undefined, 'a run begins once');
+    this.since = kind.env.elapsed();
+    try {
+      const args = unpack(kind.env.codec, call) as unknown[];
+      const method = this.#methodIn(args);
+      this.before = stored ?? kind.stored(this.code, this.code.state({ key: this.key }));
+      this.state = kind.stateIn(this.before, this.key, this.code);
+      args[0] = context;
+      const result: unknown = scopes.run({ run: this }, Reflect.apply, method, this.code.methods, args);
+      this.isAsync = typeof (result as PromiseLike<unknown> | undefined)?.then === 'function';
+      return this.isAsync ? this.#await(result) : this.#returned(result);
+    } catch (error) {
+      return this.#fail('thrown', error);
+    }
+  }
+
+  /** Ends the run without a commit, also one whose method has returned. Its code may go on. */
+  abort(why: Error): Outcome {
+    return this.#fail('aborted', why);
+  }
+
+  /** Ends a probe that would have an effect. */
+  hold(): Outcome {
+    return this.#fail('held', new CallFailed('ended', `${this.title} may only read for now`));
+  }
+
+  /** Gives back time for which the library has kept the method waiting. */
+  extend(millis: number): void {
+    this.#grace += millis;
+  }
+
+  /** The error for code that has outlived the run. It ends no process if nothing catches it. */
+  refusal(detail = ''): CallFailed {
+    assert(!this.isOpen, 'only a run that has ended refuses');
+    const cause = this.phase === 'aborted' && this.error instanceof CallFailed ? this.error : undefined;
+    const why =
+      cause?.message ?? `${this.title} has ${this.hasFailed ? 'failed' : 'returned'}, and can do nothing more`;
+    return this.guard(new CallFailed(cause?.code === 'time-limit' ? cause.code : 'ended', why + detail));
+  }
+
+  /** Call it before code that has outlived the run gets an error. */
+  guard<Thrown>(error: Thrown): Thrown {
+    this.isGuarded = true;
+    guard.cover(error, this.runner.kind.limits.timeLimit);
+    return error;
+  }
+
+  /** True if the method has thrown such an error, or one with such a cause. */
+  hasThrown(isSuch: (error: unknown) => boolean): boolean {
+    if (this.phase !== 'thrown') return false;
+    const { error } = this;
+    const cause = types.isNativeError(error) ? Object.getOwnPropertyDescriptor(error, 'cause') : undefined;
+    return isSuch(error) || (cause !== undefined && isSuch(cause.value));
+  }
+
+  /** See `ObjectContext.confirmed`. */
+  confirmed(): Promise<void> {
+    this.#confirmed ??= this.runner.confirmed().then((isSafe) => {
+      if (!isSafe) this.replace();
+      if (this.hasFailed) throw this.refusal();
+    });
+    return this.#confirmed;
+  }
+
+  /** Ends the run because its term is over. */
+  replace(): void {
+    this.abort(new CallFailed('ended', `another coordinator runs ${this.title} again`));
+  }
+
+  #methodIn(call: unknown): () => unknown {
+    const { methods } = this.code;
+    if (!Array.isArray(call) || typeof call[0] !== 'string') throw invalid('a message', '[method, ...args]', call);
+    this.method = call[0];
+    if (!Object.hasOwn(methods, this.method)) {
+      const known = Object.keys(methods).join(', ');
+      throw new CallFailed('unknown', `${this.title} is no method at its coordinator, which has ${known}`);
+    }
+    const method = methods[this.method as never] as () => unknown;
+    // it might act outside, under another id than the next run will give it
+    if (this.origin.mode === 'leftover' && types.isAsyncFunction(method)) this.hold();
+    if (!this.isOpen) throw this.error;
+    return method;
+  }
+
+  #await(result: unknown): Promise<Outcome> {
+    return new Promise((resolve) => {
+      this.#resolve = resolve;
+      Promise.resolve(result).then(
+        (value) => this.#settle(this.#returned(value)),
+        (error: unknown) => this.#fail('thrown', error),
+      );
+      if (!this.isOpen) return resolve(failure(this.runner.kind, this.error));
+      this.runner.runs.add(this);
+      this.#setAlarm();
+    });
+  }
+
+  #setAlarm(): void {
+    const grace = this.#grace;
+    this.#cancelAlarm = this.runner.kind.env.after(Math.max(0, this.#timeLeft), () => {
+      if (this.#grace > grace) this.#setAlarm();
+      else this.abort(this.#tooLate());
+    });
+  }
+
+  get #timeLeft(): number {
+    const { limits, env } = this.runner.kind;
+    return this.since + limits.timeLimit + this.#grace - env.elapsed();
+  }
+
+  #tooLate(): Error {
+    const { timeLimit } = this.runner.kind.limits;
+    return new CallFailed(
+      'time-limit',
+      `${this.title} has taken more than ${timeLimit} ms, and commits nothing: raise timeLimit, or use a jobs queue`,
+    );
+  }
+
+  #settle(outcome: Outcome): Outcome {
+    this.#cancelAlarm?.();
+    this.runner.runs.delete(this);
+    this.#resolve?.(outcome);
+    return outcome;
+  }
+
+  #fail(phase: 'thrown' | 'aborted' | 'held', error: unknown): Outcome {
+    if (!this.hasFailed) {
+      this.phase = phase;
+      this.error = error;
+      // the listeners of the signal belong to this run, whoever ends it
+      scopes.run({ run: this }, () => this.#aborting?.abort(this.guard(error)));
+    }
+    return this.#settle(failure(this.runner.kind, this.error));
+  }
+
+  #returned(result: unknown): Outcome {
+    const { effects, runner } = this;
+    if (!this.isOpen) return failure(runner.kind, this.error);
+    try {
+      this.inner?.checkComplete();
+      if (this.#timeLeft < 0) throw this.#tooLate();
+      this.#stageState();
+      const answer = resultAnswer(runner.kind.env.codec, result);
+      runner.kind.checkSize(this.key, 'the state, result and effects', weightOf(effects) + weightOf(answer));
+      if (this.origin.mode && effects.length > 0) return this.hold();
+      this.phase = 'returned';
+      return { answer, effects };
+    } catch (error) {
+      return this.#fail('aborted', error);
+    }
+  }
+
+  #stageState(): void {
+    const { kind } = this.runner;
+    if (this.isRemoved) return void this.effects.push({ kind: 'remove' });
+    const data = kind.stored(this.code, this.state);
+    if (isSame(data, must(this.before, 'a run that returns has begun'))) return;
+    const remedy = 'spread it over more keys, or raise stateBytesMax';
+    kind.checkSize(this.key, 'the state', sizeOf(data), kind.limits.stateBytesMax, remedy);
+    this.effects.push({ kind: 'state', data });
+  }
+}

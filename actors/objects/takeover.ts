@@ -1,0 +1,71 @@
+/**
+ * The first work of a term: it goes on with each open journal, also if its caller has died (rule J5).
+ *
+ * Invariant: such a run is the first task of its key, so it finds the state with which the earlier run began.
+ */
+import { type Packed, unpack } from '../common/packing.js';
+import { assert, assertNever, must } from './assert.js';
+import type { Resumption, Services } from './calls/session.js';
+import type { Activation } from './coordinator.js';
+import type { JournalRecord, Source } from './journal/records.js';
+import { resendStraggler } from './journal/stragglers.js';
+import type { Delivery } from './mailboxes/delivery.js';
+import type { Origin } from './origin.js';
+import type { Outcome } from './run/run.js';
+
+/** Call it before the term takes any other work. */
+export function takeOver(services: Services, delivery: Delivery): void {
+  const { coordinator } = services;
+  const { journals, stragglers } = coordinator.term.shared;
+  for (const journal of journals?.values() ?? []) if (!journal.failure) resume(services, delivery, journal);
+  for (const straggler of stragglers?.values() ?? []) resendStraggler(coordinator, straggler.key, straggler);
+}
+
+function resume(services: Services, delivery: Delivery, { key, head }: JournalRecord): void {
+  const { coordinator, memos } = services;
+  const { call, source } = head;
+  const origin = { ...(unpack(coordinator.env.codec, head.origin) as Origin), isFirst: false };
+  assert(!coordinator.activations.has(key), 'a key has one open journal at most');
+  switch (source.kind) {
+    case 'session':
+    case 'key':
+      return resumeCall(services, key, call, origin, source);
+    case 'method':
+      // its caller asks again, and finds the memo
+      return void coordinator.enqueue(key, (activation) =>
+        memos.run(activation, { call, origin, end: (_, effects) => coordinator.stage(activation, effects) }),
+      );
+    case 'letter': {
+      const { box, slot } = source;
+      const letter = must(coordinator.term.shared[box].get(key)?.get(slot), 'a letter outlasts its journal');
+      return void coordinator.enqueue(key, (activation) => delivery.run(activation, { box, slot, letter }));
+    }
+    default:
+      return assertNever(source);
+  }
+}
+
+function resumeCall(
+  { coordinator, executor, keyedCalls, resumed }: Services,
+  key: string,
+  call: Packed,
+  origin: Origin,
+  source: Extract<Source, { client: string }>,
+): void {
+  const { client, number } = source;
+  const id = `${client}:${number}`;
+  const resumption: Resumption = { waiter: undefined, answer: undefined };
+  const end = (activation: Activation, outcome: Outcome): void => {
+    const { answer, effects } = outcome;
+    if (resumption.waiter) resumption.waiter.end(activation, outcome);
+    else coordinator.stage(activation, [...effects, { kind: 'answer', client, number, lowest: 0, answer }]);
+    resumption.answer = answer;
+    coordinator.whenConfirmed(() => resumed.delete(id));
+  };
+  const isWaiting = (): boolean => resumption.waiter?.isWaiting() ?? false;
+  resumed.set(id, resumption);
+  if (source.kind === 'key') return keyedCalls.enqueue(key, { call, origin, client, number, isWaiting, end });
+  coordinator.enqueue(key, (activation) =>
+    executor.run(activation, { call, origin, source, hasCaller: isWaiting, end: (ending) => end(activation, ending) }),
+  );
+}
