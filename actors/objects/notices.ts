@@ -15,12 +15,12 @@ export class Notices {
     const { env, name } = this.kind;
     env.warn(`${topic} ${name}`, text);
     this.#recent.delete(topic);
-    this.#recent.set(topic, { text, until: env.elapsed() + shown.millis });
+    this.#recent.set(topic, { text, until: env.now() + shown.millis });
     for (const oldest of [...this.#recent.keys()].slice(0, -shown.most)) this.#recent.delete(oldest);
   }
 
   /** The texts, the oldest first. */
   list(): string[] {
-    return [...this.#recent.values()].flatMap(({ text, until }) => (until > this.kind.env.elapsed() ? text : []));
+    return [...this.#recent.values()].flatMap(({ text, until }) => (until > this.kind.env.now() ? text : []));
   }
 }

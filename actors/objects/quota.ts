@@ -20,7 +20,7 @@ export class Quota {
     if (this.#charges.size === 0) return false;
     let bytes = 0;
     for (const [until, { all, byUser }] of this.#charges) {
-      if (until < env.elapsed()) this.#charges.delete(until);
+      if (until < env.now()) this.#charges.delete(until);
       else bytes += all + (byUser.get(user) ?? 0);
     }
     this.#heapBytes ??= getHeapStatistics().heap_size_limit;
@@ -29,7 +29,7 @@ export class Quota {
 
   /** Counts bytes for so many milliseconds. */
   charge(user: string, millis: number, bytes: number): void {
-    const until = tickMillis * ticksFor(this.kind.env.elapsed() + millis);
+    const until = tickMillis * ticksFor(this.kind.env.now() + millis);
     const charge = this.#charges.get(until) ?? { all: 0, byUser: new Map<string, number>() };
     charge.all += bytes;
     charge.byUser.set(user, (charge.byUser.get(user) ?? 0) + bytes);

@@ -45,7 +45,7 @@ export function callMethod(
     if (!scope) result = callPlainly(call);
     else result = scope.run.isOpen ? callFromRun(call, scope) : callAfterRun(call, scope.run);
   } catch (error) {
-    result = Promise.reject(error as Error);
+    result = Promise.reject(error);
   }
   if (span) {
     result = result.then(

@@ -173,7 +173,7 @@ export class JournaledCalls implements InnerCalls {
         this.#unanswered -= 1;
         if (error && entry.answeredAt !== undefined) this.lastingErrors.add(error);
         if (this.run.isOpen) this.journal.update(entry, { answeredAt: entry.answeredAt ?? this.journal.tick() });
-        if (error) reject(error as Error);
+        if (error) reject(error);
         else resolve(unwrap(codec, answer));
       };
       const offer = (delivery: Delivery): void => {
@@ -236,10 +236,10 @@ export class JournaledCalls implements InnerCalls {
     const lane = this.#lanes.get(entry.address);
     if (!lane && this.#admits(entry)) return this.#send(entry, call, true);
     return new Promise((resolve, reject) => {
-      const turn = Promise.resolve(lane)
+      const turn: Promise<unknown> = Promise.resolve(lane)
         .then(() => this.#awaitGate(entry, call))
         .then((delivery) => resolve(delivery ?? this.#send(entry, call, true)), reject)
-        .then(() => this.#lanes.get(entry.address) === turn && this.#lanes.delete(entry.address)) as Promise<unknown>;
+        .then(() => this.#lanes.get(entry.address) === turn && this.#lanes.delete(entry.address));
       this.#lanes.set(entry.address, turn);
     });
   }
