@@ -22,8 +22,6 @@ const sweepMillis = { min: 1000, max: 600_000, memory: 10_000 };
 
 /** What the shared log needs of its node. */
 export interface SharingNode {
-  /** False while a node that cannot redo a shared log may take this folder over. */
-  mayShare(): boolean;
   after(millis: number, run: () => void): void;
 }
 
@@ -55,7 +53,7 @@ export class SharedLog implements SyncSharing {
   }
 
   admits(log: LogWriter): boolean {
-    if (this.syncing < logsMin || !this.node?.mayShare()) return false;
+    if (this.syncing < logsMin || !this.node) return false;
     const syncs = (this.#crowdedSyncs.get(log) ?? 0) + 1;
     this.#crowdedSyncs.set(log, syncs);
     // with a key in two files, the older could pass for the newer if that is lost
@@ -143,7 +141,7 @@ export class SharedLog implements SyncSharing {
     });
   }
 
-  /** Once all writers are closed: leaves the logs of the folder as release 0.3.0 reads them. Never rejects. */
+  /** Once all writers are closed: leaves each log of the folder whole in its own file. Never rejects. */
   async close(): Promise<void> {
     this.node = undefined;
     await this.#checkpoint();

@@ -34,7 +34,6 @@ import type { NactActor, NactParent, NactRef, NactSystem } from './nact/nact-int
 import { GroupStream } from './replica/observables.js';
 import type { ResolvedOptions } from './options/options.js';
 import type { RunLoop } from './runtime/run-loop.js';
-import type { Releases } from './releases.js';
 import type { Runtime, Timer } from './runtime/runtime.js';
 import type { ShardRoute } from './shard-route.js';
 import type { Ticker } from './runtime/ticker.js';
@@ -171,7 +170,6 @@ export interface Host {
   /** The states that have lost against another history, by group: see `Domain.setAside`. */
   readonly setAside: Map<string, unknown>;
   readonly refs: RefCodec;
-  readonly releases: Releases;
   /** Set while an inspector watches this node. */
   watcher: Watcher | undefined;
   /** Set if the user has asked for metrics. */

@@ -227,7 +227,7 @@ export function continueSnapshot(member: LocalMember, token: TransferToken): voi
   const send = ({ chunk, last }: SnapshotChunk): void => {
     if (member.outgoing.get(keyOf(token)) !== outgoing) return;
     outgoing.bytes += chunk.length;
-    const awaitsRestore = last && isVolatile(settings) && host.releases.areCurrent([{ id: token.joiner }]);
+    const awaitsRestore = last && isVolatile(settings);
     tell(host, { kind: 'snapshot', group, token, chunk, last, awaitsRestore });
     if (settings.kind === 'replicated') reportProgress(member, token, outgoing.bytes, last);
   };

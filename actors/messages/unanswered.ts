@@ -6,13 +6,10 @@
  */
 import type { Delivery } from '../../lib/events.js';
 import { seemsMute } from '../../lib/requests/answers.js';
-import { AskFailed, notYet } from '../types/errors.js';
+import { AskFailed } from '../types/errors.js';
 import { tell, type LocalMember } from '../host/host.js';
 import type { NactRef } from '../host/nact/nact-internals.js';
 import { sendFailure } from './replies.js';
-
-/** An asker of release 0.3.0 stops waiting when it is told. So a late reply first gets this long, in milliseconds. */
-const lateReplyMillis = 1000;
 
 /** False for a function of state and message alone. An ordinary function also has the context as `this`. */
 export function mayReply(f: (...all: never[]) => unknown): boolean {
@@ -28,9 +25,7 @@ export function excuse(member: LocalMember, { request }: Delivery, why: string):
 export function noteUnreplied({ host, group, membership: { me } }: LocalMember, { request }: Delivery): void {
   if (!request?.wantsReply || me?.id !== host.incarnation.id) return;
   const { client, number } = request;
-  const say = (why: string): void => tell(host, { kind: 'silent', group, request: { client, number }, why });
-  if (host.releases.areCurrent([{ id: client }])) say(seemsMute);
-  else host.runtime.after(lateReplyMillis, () => me.id === host.incarnation.id && say(notYet), 'background');
+  tell(host, { kind: 'silent', group, request: { client, number }, why: seemsMute });
 }
 
 /** If a `query` on this node waits for the answer to this message, returns a function that rejects it. */

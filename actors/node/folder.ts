@@ -5,16 +5,13 @@
  * directory, with one folder each. A starting node takes over the vote files of the dead nodes there, and answers as
  * their acceptor (P6). So the domain recovers after a restart (P5). The rules are in docs/internals/protocol.md.
  */
-import { dirname } from 'node:path';
 import { inheritEvery } from '../../lib/limits.js';
 import { isOutside } from '../../lib/membership/phase.js';
-import { knownConfig } from '../../lib/membership/restart/votes.js';
 import { step } from '../../lib/node/node.js';
 import { openFolder } from '../disk/folder.js';
 import type { Host } from '../host/host.js';
 import type { Disk } from '../host/journal/journal.js';
 import { watchDisk } from '../member/durable/stalls.js';
-import { markIfMixed, watchUpgrade } from './going-back.js';
 import { endHost } from './leave-domain.js';
 
 const votesRemedy =
@@ -25,7 +22,6 @@ export async function openDisk(host: Host, directory: string): Promise<void> {
   const { domain, name } = host.options;
   const watch = watchDisk(host);
   const node = {
-    mayShare: watchUpgrade(host, watch.files.resolve(directory)),
     after: (millis: number, run: () => void) => void host.runtime.after(millis, run, 'background'),
   };
   const folder = await openFolder(watch.files, { directory, domain, name, node });
@@ -56,7 +52,6 @@ export function inheritVotes(host: Host): void {
     } catch (error) {
       return stopForDisk(host, error as Error);
     }
-    markIfMixed(host, dirname(disk.folder.path), knownConfig(core.membership));
     host.loop.wake();
     runtime.after(inheritEvery, () => poll([]), 'background');
   };

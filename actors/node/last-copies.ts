@@ -122,7 +122,7 @@ function whyLeft(core: Node, member: LocalMember, isSending: boolean): Leftover[
   if (isAlone(member)) return isSending && sendsOf(member) > 0 ? 'unfinished' : 'no-taker';
   // a transfer stays open after its joiner has confirmed it (rule T8), while other groups keep the link busy
   const isConfirmed = ({ complete, token: { joiner: id } }: DonorTransfer): boolean =>
-    complete && member.host.releases.areCurrent([{ id }]) && !group?.restoring.some(({ joiner }) => joiner === id);
+    complete && !group?.restoring.some(({ joiner }) => joiner === id);
   const hasArrived = isVolatile(member.settings) && [...(group?.giving.values() ?? [])].some(isConfirmed);
   if (group && isOnlyReplica(group) && !hasArrived) return 'unfinished';
   const isCutOff = !hasState(member) || member.stream.status === 'excluded' || (group && !core.quorate);

@@ -7,7 +7,6 @@ import { refuseForeignNact } from '../host/nact/copies.js';
 import { SystemNameTaken } from '../types/errors.js';
 import { unwatched } from '../queues/deferred.js';
 import { hosts, logFieldsOf, registerHost } from '../host/registry.js';
-import { Releases } from '../host/releases.js';
 import type { Host } from '../host/host.js';
 import { beginLeaveDomain, wrapSystem } from './leave-domain.js';
 import { outside, type NactActor, type NactSystem } from '../host/nact/nact-internals.js';
@@ -94,7 +93,6 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       skipped: new Map(),
       setAside: new Map(),
       refs: { isRef: () => false, pack: () => undefined, unpack: () => undefined },
-      releases: new Releases(),
       watcher: undefined,
       meter: undefined,
       tracing: undefined,
@@ -104,7 +102,6 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       routes: new Map(),
     };
     Object.assign(host, { refs: refCodec(host) });
-    host.domain.subscribe((config) => host.releases.follow(config));
     registerHost(host);
     logActors(host);
     patchFind(host);

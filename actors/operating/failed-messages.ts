@@ -23,7 +23,7 @@ const underway = new WeakMap<FailedMessage, object>();
 function oldestOf(host: Host, group: string): LocalMember {
   const member = host.members.get(group);
   if (member?.membership.view?.rank === 0 && isSettled(member) && !isFenced(member)) return member;
-  throw new RequestFailed('missing', `the oldest member of '${group}' is not ready, or runs release 0.3.0`);
+  throw new RequestFailed('missing', `the oldest member of '${group}' is not ready`);
 }
 
 /** One page of a group's failed messages, the oldest first. */

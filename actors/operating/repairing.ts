@@ -13,8 +13,7 @@ export async function repairGroup(member: LocalMember, keep = ''): Promise<reado
   const { membership, host, group, settings, order, merging, outbox } = member;
   if (settings.kind === 'plain' || order !== 'total' || merging)
     throw new RequestFailed('failed', `the members of '${group}' need not be equal, so there is nothing to repair`);
-  if (!isSettled(member) || !host.releases.areCurrent(membership.viewInfo?.members ?? []))
-    throw new RequestFailed('failed', `a member of '${group}' is not ready, or runs release 0.3.0; try again later`);
+  if (!isSettled(member)) throw new RequestFailed('failed', `a member of '${group}' is not ready; try again later`);
   checkReady(member, 'total');
   sendInternal(member, kindRepair, Buffer.from(keep), true);
   const [id, until] = [`${outbox.node}:${outbox.last}`, host.runtime.now() + repairMillisMax];

@@ -191,8 +191,7 @@ function handleOf(sharding: Sharding): Omit<Sharded<unknown>, keyof GroupRef<nev
       for (const shard of shards) {
         for (let page: KeysReply = [[], true]; page[1];) {
           page = (await command(sharding, shard, [null, 'keys', page[0].at(-1) ?? null, prefix])) as KeysReply;
-          // a holder of release 0.3.0 ignores the prefix
-          yield* page[0].filter((key) => key.startsWith(prefix));
+          yield* page[0];
         }
       }
     },

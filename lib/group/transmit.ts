@@ -214,7 +214,7 @@ function writeRecords(
     if (end < next.payload.length) break;
     if (next.offset > 0 || end >= largeMulticastBytes) wholes.push(next);
     if (next.order === 'barrier') break;
-    if (next.request && next.offset === 0 && node.formerNodes.size === 0) {
+    if (next.request && next.offset === 0) {
       const start = w.length;
       count += writeRequestsAfter(node, group, w, next, bytesMax, countMax - 1 - count);
       packer.payloadBytes += w.length - start;

@@ -63,7 +63,7 @@ export const linkMessage = union({
   remote: struct({}),
   /** From a joiner to its donor: the joiner's actor has taken in this many chunks. 0: it has restored the state. */
   taken: struct({ group: groupName, view: viewId, chunks: uint() }),
-  /** From one member to another, outside all orders. Release 0.3.0 does not know it. */
+  /** From one member to another, outside all orders. */
   'out-of-band': struct({ group: groupName, view: viewId }),
   /** Nor this: the calls and answers of one turn, for all groups. */
   batches: struct({ batches: list(batch, batchesMax) }),

@@ -25,7 +25,7 @@ import { versionFault } from './protocol.js';
 import { confirmsDeaths } from './quorum.js';
 import { holdersOf } from './roster.js';
 import { draw } from './random.js';
-import { metadataFault, turnAway } from './releases.js';
+import { turnAway } from './releases.js';
 import { runningSizeOf } from './precedence.js';
 import { wayTo, hasPublicKeys, nodeByIncarnation, nodeOf, profileOf } from './configuration.js';
 import type { Change, ConfigChange, Config, NodeInfo, Profile } from './configuration.js';
@@ -103,7 +103,7 @@ export function onOffer(m: Control, from: Sender, message: Offer, now: Millis): 
     else if (!isBeingLetIn(m, message)) refuse('it has taken its offer back');
     return;
   }
-  const denial = denialOf(m, message) ?? turnAway(m, message, now) ?? metadataFault([...config.nodes, message]);
+  const denial = denialOf(m, message) ?? turnAway(m, message, now);
   if (denial !== null) return refuse(reasonOf(denial));
   const known = admission.offers.get(message.incarnation);
   const renewal = { hears: new Set(message.hears), lastAt: now };

@@ -35,7 +35,6 @@ import type { Sender } from './outputs.js';
 import { becomeJoining, end, endOrLeave, isOutside, type Joining, type Discovering } from './phase.js';
 import { versionMax } from './protocol.js';
 import { statedBy } from './quorum.js';
-import { metadataHint } from './releases.js';
 import { takeConfigSnapshot } from './restart/answering.js';
 import { createLedger } from './restart/ledger.js';
 import { keepsRoster, rosterOf } from './roster.js';
@@ -214,8 +213,7 @@ export function join(m: Control, phase: Joining, now: Millis): void {
   if (discoveredDomain === undefined || now >= deadline) return restart('fell silent');
   const isInVain = phase.offers > 0 && now >= m.detector.offeredAt + 2 * m.options.timeout;
   // the next incarnation of a node that knows the configuration would wait for the same domain (J13)
-  if (isInVain && !m.recovered?.config && hearsOnlyForming(m))
-    return restart(`has no majority, and does not answer${metadataHint(m.profile)}`);
+  if (isInVain && !m.recovered?.config && hearsOnlyForming(m)) return restart('has no majority, and does not answer');
   lookAtContact(m, phase, discoveredDomain, now);
   if (now >= phase.offerAt) {
     if (phase.offers === 0) noteFirstOffer(m.detector, m.recovered === null, now);
@@ -243,10 +241,10 @@ export function join(m: Control, phase: Joining, now: Millis): void {
 }
 
 /** A node never enters an earlier configuration than its folder has voted in. */
-function whyNotIn({ recovered, profile }: Control, { domain, seen }: Joining): string {
+function whyNotIn({ recovered }: Control, { domain, seen }: Joining): string {
   return recovered?.config?.id === domain && recovered.config.number > seen
     ? 'not let in yet: the running nodes are behind this directory. If they run on a copy of it, such as a backup, stop them'
-    : `not let in yet: the domain may have no quorum${metadataHint(profile)}`;
+    : 'not let in yet: the domain may have no quorum';
 }
 
 function offerOf(m: Control, { domain, seen, proof }: Joining, now: Millis): ControlMessageOf<'offer'> {

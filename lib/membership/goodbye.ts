@@ -15,7 +15,6 @@ import { votersOf, votingIn } from './quorum.js';
 import { presenceOf } from './restart/presence.js';
 import { knownConfig, takeVotes } from './restart/votes.js';
 import { namedIn } from './roster.js';
-import { isFormerNode } from '../wire/capabilities.js';
 
 /** Completes a graceful leave. */
 export function endWithGoodbye(m: Control): void {
@@ -23,9 +22,7 @@ export function endWithGoodbye(m: Control): void {
   if (config !== null && m.options.lineage === undefined) {
     const own = [...(m.recovered?.incarnations ?? []), m.options.incarnation];
     const incarnations = own.filter((one) => namedIn(config).some(({ id }) => incarnationOf(id) === one));
-    const heir = votingIn(config).find(
-      (node) => !own.includes(node.incarnation) && !m.suspects.has(node.id) && !isFormerNode(node),
-    );
+    const heir = votingIn(config).find((node) => !own.includes(node.incarnation) && !m.suspects.has(node.id));
     const said = { domain: config.id, number: config.number, ...presenceOf(m, config), incarnations };
     if (heir !== undefined && incarnations.length > 0) unicast(m, heir, { kind: 'goodbye', ...said }, true);
   }

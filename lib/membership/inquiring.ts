@@ -16,7 +16,6 @@ import { callerOf } from './restart/presence.js';
 import { knownConfig } from './restart/votes.js';
 import { holdersOf, namedIn } from './roster.js';
 import { believedProposer } from './suspicion.js';
-import { isFormerNode } from '../wire/capabilities.js';
 
 /** Finds out what it can about the holders and, without a quorum, about the seats. Tells those who lack that. */
 export function inquire(m: Control, now: Millis): void {
@@ -68,7 +67,7 @@ export function onDeath(m: Control, id: NodeId, now: Millis): void {
 }
 
 function tell(m: Control, config: Config, to: Profile, about: readonly Seat[]): void {
-  if (about.length === 0 || confirmsDeaths(config) || isFormerNode(to)) return;
+  if (about.length === 0 || confirmsDeaths(config)) return;
   const fates = about
     .map(({ id }) => ({ id, ...fateOf(m, config, id) }))
     .filter((fate) => fate.hasEnded || fate.process !== '')

@@ -191,7 +191,7 @@ const leasing = {
   'lease-grant': struct({ domain, askedAt: uint() }),
 } as const;
 
-/** The ends of processes. Nobody sends these to a node of release 0.3.0. */
+/** The ends of processes. */
 const ends = {
   /** What I know of these missing nodes: see `fates.ts`. */
   fates: struct({

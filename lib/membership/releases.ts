@@ -1,29 +1,21 @@
 /**
  * A release runs beside the one before it (V4 to V6). A node of an earlier release is *outdated*: it would apply
- * messages by other rules, and knows neither holders nor leases.
+ * messages by other rules.
  *
  * Invariant: this node installs no configuration in which an outdated node is in a group. Configurations from disk may
- * name outdated nodes, and so may one that a proposer of release 0.3.0 has made. Such nodes do no harm if they have
+ * name outdated nodes, and so may one that a proposer of release 0.4.0 has made. Such nodes do no harm if they have
  * ended.
  */
 import type { Millis } from '../ids.js';
 import { heartbeatsHeardFor, restartToldEvery } from '../limits.js';
-import { isOutdatedNode, isOversize, isFormerNode } from '../wire/capabilities.js';
+import { isOutdatedNode } from '../wire/capabilities.js';
 import { wayTo, isInGroup, type Config, type ConfigChange, type Profile } from './configuration.js';
 import { log, unicast, isMember, peerOf, type Control } from './control.js';
 import { domainTag } from './domain-ids.js';
 import { endOrLeave, isOutside } from './phase.js';
 
-/** The remedy for metadata that release 0.3.0 cannot read, or cannot mark. */
-const shortenMetadata = 'while a node runs release 0.3.0, keep metadata and groups within 500 bytes';
-
-/** Adds that remedy to the reason why a joiner gets no answer, if it may help. */
-export function metadataHint({ metadata }: Profile): string {
-  return isOversize(metadata) ? `; ${shortenMetadata}` : '';
-}
-
 function outdated(who: string): string {
-  return `${who} runs release 0.1.0 or 0.2.0: upgrade all nodes to release 0.3.0 before any goes further (${shortenMetadata})`;
+  return `${who} runs release 0.3.0 or earlier: skip no release, and upgrade all nodes to release 0.4.0 before any goes further`;
 }
 
 /** Logs an error, but not for each packet. */
@@ -39,12 +31,6 @@ export function turnAway(m: Control, other: Profile, now: Millis): string | null
   const why = outdated(`the node '${other.name}'`);
   tell(m, `turned away: ${why}`, now);
   return why;
-}
-
-/** Why these nodes cannot read each other's metadata; null if they can. */
-export function metadataFault(nodes: readonly Profile[]): string | null {
-  const long = nodes.some(isFormerNode) && nodes.find(({ metadata }) => isOversize(metadata));
-  return long ? `the metadata of the node '${long.name}' is too long: ${shortenMetadata}` : null;
 }
 
 /**

@@ -15,13 +15,13 @@ export function placedShard(groups: Config['groups'] | undefined, group: string)
 }
 
 /**
- * The rank of a group's sequencer. The holders of shards take turns by the age of their nodes. In any other group, and
- * beside a member of release 0.3.0, it is the oldest member.
+ * The rank of a group's sequencer. The holders of shards take turns by the age of their nodes. In any other group
+ * it is the oldest member.
  */
 export function sequencerOf({ groups, nodes }: Config, group: GroupState): Rank {
   const shard = placedShard(groups, group.name)?.shard ?? -1;
   const holders = shard < 0 ? [] : nodes.filter(({ id }) => membershipIn(group, id));
-  if (holders.length < 2 || holders.some(({ capabilities }) => capabilities.release < 4)) return 0;
+  if (holders.length < 2) return 0;
   // the sum of the number's digits, since the same three nodes may hold every third shard, or every ninth
   let turn = 0;
   for (let rest = shard >>> 0; rest > 0; rest = Math.floor(rest / holders.length)) turn += rest;

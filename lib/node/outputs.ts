@@ -26,7 +26,7 @@ import type { Group } from '../state/group.js';
 import { type Node, log, trace } from '../state/node.js';
 import { addBesides, addSection, byMulticast, overStream, sectionBytesMax, speak, toNode } from '../links/outbox.js';
 import { Section } from '../wire/packet.js';
-import { isPartitionable, isFormerNode } from '../wire/capabilities.js';
+import { isPartitionable } from '../wire/capabilities.js';
 import { isComponent } from '../membership/domain-ids.js';
 import { departuresIn, groupsTouchedBy } from '../membership/config-change.js';
 import { isVolatile } from '../membership/roster.js';
@@ -174,7 +174,6 @@ function followConfig(node: Node, config: Config, configChange: ConfigChange | n
   node.addresses.clear();
   node.routing.audiences.clear();
   for (const { id, address } of config.nodes) node.addresses.set(id, address);
-  node.formerNodes = new Set(config.nodes.filter(isFormerNode).map(({ id }) => id));
   followNodes(node.distances, node.self, node.addresses);
   node.membership.detector.farthest = node.distances.longest;
   for (const link of node.links.values()) {

@@ -1,4 +1,4 @@
-/** Requests and answers with consecutive numbers share a message. Release 0.3.0 gets batches of one (R10). */
+/** Requests and answers with consecutive numbers share a message (R10). */
 import type { NodeId } from '../ids.js';
 import { batchCallsMax, pieceBytesMax } from '../limits.js';
 import type { CallMessage, LinkMessage } from '../links/messages.js';
@@ -14,11 +14,10 @@ export function postBatch(
   payloads: readonly Uint8Array[],
   wantsOne = false,
 ): boolean {
-  const isFormer = node.formerNodes.has(to);
   for (let start = 0, end = 1; start < payloads.length; start = end++) {
     let last = payloads[start] as Uint8Array;
     const lengths = [last.length];
-    for (let bytes = last.length; !isFormer && end < payloads.length && lengths.length < batchCallsMax; end++) {
+    for (let bytes = last.length; end < payloads.length && lengths.length < batchCallsMax; end++) {
       const next = payloads[end] as Uint8Array;
       if ((bytes += next.length) > pieceBytesMax) break;
       lengths.push((last = next).length);
@@ -26,7 +25,7 @@ export function postBatch(
     const number = message.number + start;
     const first = start === 0 ? message : { ...message, number, previous: number - 1 };
     const payload = lengths.length === 1 ? last : concat(payloads.slice(start, end - 1), last);
-    const posted: LinkMessage = isFormer ? first : { kind: 'batches', batches: [{ first, wantsOne, lengths }] };
+    const posted: LinkMessage = { kind: 'batches', batches: [{ first, wantsOne, lengths }] };
     if (!postP2pMessage(node, to, posted, payload)) return false;
   }
   return true;

@@ -77,8 +77,6 @@ export class Node {
     readonly request: RequestId;
     readonly payloads: Uint8Array[];
   }>();
-  /** The nodes of the domain that run the release before this. */
-  formerNodes: ReadonlySet<NodeId> = new Set();
   readonly out: PacketOutbox;
   readonly routing = new Routing();
   /** Fragmented sections of which only some pieces have come. */

@@ -10,9 +10,7 @@
  */
 
 import type { Millis } from '../ids.js';
-import { metadataBytesMax } from '../limits.js';
 import type { WireCodec } from './schema.js';
-import { utf8Length } from './utf8.js';
 
 /** The times of a failure detector. */
 export interface Times {
@@ -24,7 +22,7 @@ export interface Times {
 
 /** What a node's release and options let it do. They never change during an incarnation. */
 export interface Capabilities {
-  /** The node's release, by its place among all releases: 3 for 0.3.0, 4 for 0.4.0. */
+  /** The node's release, by its place among all releases: 4 for 0.4.0, 5 for 0.5.0. */
   readonly release: number;
   /** True if the node keeps its votes on disk. */
   readonly hasFolder: boolean;
@@ -37,7 +35,7 @@ export interface Capabilities {
 }
 
 /** This release, as {@link Capabilities} counts. A release that nodes have to tell from the one before raises it. */
-const thisRelease = 4;
+const thisRelease = 5;
 /** The first release whose nodes state traits. */
 const firstWithTraits = 3;
 
@@ -129,15 +127,9 @@ export function hasTraits({ capabilities }: Capable): boolean {
   return capabilities.release >= firstWithTraits;
 }
 
-/** True if metadata with its marks is longer than release 0.3.0 reads. */
-export function isOversize(metadata: string): boolean {
-  return utf8Length(metadata) > metadataBytesMax;
-}
-
-/** Adds a node's times to its metadata, unless only they would make it too long for release 0.3.0. */
+/** Adds a node's times to its metadata. */
 export function withTimes(metadata: string, { heartbeat, timeout }: Times): string {
-  const text = `${spell(heartbeat, '\n')} ${spell(timeout, '\n')} ${metadata}`;
-  return isOversize(text) && !isOversize(metadata) ? metadata : text;
+  return `${spell(heartbeat, '\n')} ${spell(timeout, '\n')} ${metadata}`;
 }
 
 /** The settings of a group, as far as they carry capabilities. */

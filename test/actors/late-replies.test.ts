@@ -1,7 +1,6 @@
 /** A function's `length` does not show whether it will reply. */
 import test from 'ava';
 import { ask, environment, groupRef, spawnReplicated } from '../../actors/index.js';
-import { hostOf } from '../../actors/host/registry.js';
 import { type Ctx, started } from './composing/kit.js';
 
 test('a function with a rest parameter may reply until the timeout', async (t) => {
@@ -17,21 +16,4 @@ test('a function with a rest parameter may reply until the timeout', async (t) =
   for (const node of ['a', 'c'])
     t.is((await domain.until(ask(domain.node(node).actors, 1, { replies: 'all', timeout: 5000 }))).length, 2);
   await domain.expectConverged();
-});
-
-test('an asker of the last release is told after a second that no reply will come', async (t) => {
-  const domain = await started(t, {
-    nodes: 2,
-    spawn: (system, node) =>
-      node === 'b'
-        ? groupRef(system, 'g')
-        : spawnReplicated(system, (n: number, _: unknown) => n, 'g', { initialState: 0 }),
-  });
-  hostOf(domain.node('a').system).releases.areCurrent = () => false;
-  const errors: unknown[] = [];
-  ask(domain.node('b').actors, 1, { replies: 'one', timeout: 5000 }).catch((error: unknown) => errors.push(error));
-  await domain.advance(900);
-  t.is(errors.length, 0);
-  await domain.advance(300);
-  t.like(errors, [{ name: 'AskTimedOut' }]);
 });

@@ -8,7 +8,6 @@ import type { Authorize } from '../../../lib/membership/authorizing.js';
 import { markedBy } from '../../../lib/membership/restart/ledger.js';
 import { unplaced } from '../../../lib/membership/shards.js';
 import { ownerOfGroup } from '../../../lib/shard-names.js';
-import { capabilitiesOf } from '../../../lib/wire/capabilities.js';
 import type { ObserverIdentity } from '../../../lib/state/options.js';
 import { ifPossible } from '../../disk/failures.js';
 import type { AuthorizeRequest } from '../../types/options.js';
@@ -32,8 +31,8 @@ export function authorizeFor(host: Host): Authorize {
     const { group } = claim;
     const marked = markedBy(group);
     if (marked !== undefined) return objectionToEntry(host, node, nameFor(claims, marked, lastOwnerAt(host, marked)));
-    // a shard may ask before its placement does, and at a node of 0.3.0 it would not ask again
-    const owner = capabilitiesOf(claim.metadata).release < 4 ? ownerOfGroup(group) : ownerAt(host, group);
+    // a shard may ask before its placement does, and then asks again
+    const owner = ownerAt(host, group);
     const why = objectionToEntry(host, node, nameFor(claims, group, owner));
     return why === null || owner === ownerOfGroup(group) ? why : unplaced + why;
   };

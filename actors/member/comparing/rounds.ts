@@ -29,8 +29,8 @@ const snapshotRest = { millis: 10_000, factor: 50 };
 const allowance = new Allowance();
 const leaders = new WeakMap<ViewInfo, Leader>();
 
-function peersOf({ host, membership }: LocalMember): NodeId[] {
-  return (membership.viewInfo?.members ?? []).flatMap((each) => (host.releases.areCurrent([each]) ? each.id : []));
+function peersOf({ membership }: LocalMember): NodeId[] {
+  return (membership.viewInfo?.members ?? []).map(({ id }) => id);
 }
 
 /** Called when a member has taken a view. A difference stays known while both replicas stay. */

@@ -25,7 +25,6 @@ import type { Host, LocalMember } from '../../host/host.js';
 import { systemStateFormat, versionedFormat } from '../../host/journal/log-format.js';
 import { checkKeys } from '../../host/options/options.js';
 import { traceContextOf } from '../../messages/payload.js';
-import { noteOf } from '../../host/registry.js';
 import { groupBehind, isActor } from '../../messages/references.js';
 import { SendLog, tagOf, weightOf } from '../../queues/send-log.js';
 import { PendingTimer, weightOfTimer } from '../../queues/timers.js';
@@ -75,13 +74,11 @@ export function replaysLegacy({ membership: { systemState, view } }: LocalMember
   return systemState === undefined && (view === undefined || isLegacy(view));
 }
 
-/** False while release 0.3.0 is in the view, also in a replay. The call must then throw what it throws there. */
-function allows(member: LocalMember, what: string, isUsed = true): boolean {
+/** False in the replay of a view that had release 0.3.0. The call must then throw what it threw there. */
+function allows(member: LocalMember, isUsed = true): boolean {
   const { host, group, isDurable, membership } = member;
   const logged = membership.view && loggedReleases.get(membership.view);
-  const isAllowed = logged ? logged > 3 : host.releases.areCurrent(membership.viewInfo?.members ?? none);
-  if (isUsed && !isAllowed && !logged)
-    noteOf(member, 'error', what, `${what} throws while a member of '${group}' runs release 0.3.0; upgrade it`);
+  const isAllowed = logged === undefined || logged > 3;
   if (isUsed && isAllowed && isDurable) host.disk?.journals.get(group)?.raiseFormat(versionedFormat);
   return isAllowed;
 }
@@ -123,7 +120,7 @@ export function cancelAll(member: LocalMember): void {
 /** Stages a `ctx.send`. `cause` is the message for which the function runs. */
 export function stageSend(member: LocalMember, staged: Staged, to: unknown, given: unknown, cause?: Delivery): void {
   const { host, group, membership } = member;
-  if (isActor(to) && allows(member, 'ctx.send to an actor'))
+  if (isActor(to) && allows(member))
     return void (staged.tellings ??= []).push(tellingOf(member, to, checked(encodeValue(given, host.refs)), cause));
   const { group: target, message: sent } = addressOf(host, to, given);
   // not in the target's codec: a replica without a member of the target does not know it
@@ -237,7 +234,7 @@ export function stageTimer(
 /** Returns the options of a `ctx.after`. Throws {@link InvalidOption}. */
 export function checkedOptions(member: LocalMember, options: TimerOptions | undefined): TimerOptions {
   if (options === undefined) return {};
-  const knowsEvery = allows(member, 'ctx.after with every', 'every' in Object(options));
+  const knowsEvery = allows(member, 'every' in Object(options));
   checkKeys('ctx.after', options, knowsEvery ? ['name', 'every'] : ['name']);
   const { name, every } = options;
   if (every !== undefined && !(Number.isSafeInteger(every) && every > 0 && name !== undefined))

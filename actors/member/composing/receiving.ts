@@ -141,7 +141,7 @@ export function answerBatch(member: LocalMember, item: Delivery): void {
     kind: 'reply',
     group,
     request: { client: request.client, number: request.number },
-    payloads: [encode(host.releases.areCurrent([{ id: request.client }]) ? report : last, noRefs)],
+    payloads: [encode(report, noRefs)],
   });
 }
 

@@ -162,7 +162,7 @@ export function relayRequest(
   sendRequest(outside, pending, payload, 1);
 }
 
-/** A member of release 0.3.0 replies with the first cell alone. */
+/** The cells of a reply; undefined if it is malformed. */
 function cellsIn(reply: Uint8Array): readonly unknown[] | undefined {
   return ifPossible(() => [decode(reply, noRefs)].flat());
 }

@@ -97,9 +97,12 @@ function takeBeginning(member: LocalMember, journal: Journal, item: GroupItem): 
   }
 }
 
+/** The release by whose rules members apply their views. Release 0.5.0 has changed none of them. */
+const presentRules = 4;
+
 function takeView(member: LocalMember, journal: Journal, item: GroupItem & { kind: 'view' }): void {
   const view = loggedView(item.view, must(item.durable, 'the history of a durable group').history);
-  const body = releaseMark(member.host.releases.areCurrent(item.view.members) ? 4 : 3);
+  const body = releaseMark(presentRules);
   const { atFirstView } = journal;
   journal.atFirstView = undefined;
   if (atFirstView !== 'snapshot') journal.write({ kind: 'view', view, isOwn: true, body });

@@ -68,8 +68,7 @@ export class Route implements ShardRoute {
 
   purge(): boolean {
     const { member } = this.shard;
-    const members = member?.membership.viewInfo?.members ?? [];
-    if (!member || !member.host.releases.areCurrent(members)) return false;
+    if (!member) return false;
     try {
       send(member, [null, 'purge'] satisfies ShardCommand, 'total', true);
       return true;

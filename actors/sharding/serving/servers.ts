@@ -14,13 +14,13 @@ export type ServiceName = 'watch' | 'term';
 /** One membership of a node in a shard's group. */
 export type Server = GroupState['members'][number];
 
-/** The sequencer saves a hop, and a watcher's own replica saves all. Holders of release 0.3.0 serve nothing. */
+/** The sequencer saves a hop, and a watcher's own replica saves all. */
 export function serverOf(sharding: Sharding, { group, number }: LocalShard, service: ServiceName): Server | undefined {
-  const { incarnation, releases } = sharding.host;
+  const { incarnation } = sharding.host;
   const state = incarnation.domain?.groups.get(group);
   if (!incarnation.domain || !state) return undefined;
   const holders = knownPlacement(sharding)?.slots[number]?.holders ?? [];
-  const able = state.members.filter(({ node }) => holders.includes(node) && releases.areCurrent([{ id: node }]));
+  const able = state.members.filter(({ node }) => holders.includes(node));
   const own = service === 'watch' ? able.find(({ node }) => node === incarnation.id) : undefined;
   const sequencer = state.members[sequencerOf(incarnation.domain, state)];
   return own ?? able.find((each) => each === sequencer) ?? able[0];

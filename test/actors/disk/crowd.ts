@@ -16,6 +16,7 @@ export function formatsOn(disk: SimulatedDisk): number[] {
 export class Crowd {
   folder!: Folder;
   writers: LogWriter[] = [];
+  /** For the nodes that start from now on. */
   mayShare = true;
   readonly logs: { readonly group: string; records: string[]; confirmed: number }[];
   #timers: (() => void)[] = [];
@@ -29,9 +30,9 @@ export class Crowd {
   /** Starts a node, which goes on with all logs. */
   async start(files: FileSystem, name: string, directory = 'data'): Promise<void> {
     const timers: (() => void)[] = (this.#timers = []);
-    const node = { mayShare: () => this.mayShare, after: (_: number, run: () => void) => void timers.push(run) };
+    const node = { after: (_: number, run: () => void) => void timers.push(run) };
     this.#incarnation += 1;
-    this.folder = await openFolder(files, { directory, domain: 'shop', name, node });
+    this.folder = await openFolder(files, { directory, domain: 'shop', name, ...(this.mayShare && { node }) });
     for (const i of this.logs.keys()) await this.resume(i);
   }
 

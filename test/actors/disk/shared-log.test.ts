@@ -37,15 +37,11 @@ test('a log that is busy alone, or has much to write, writes once', async (t) =>
   t.is(Buffer.compare(disk.read(wal), before), 0);
 });
 
-test('an idle node, a stopped one and one that may not share have only the old formats', async (t) => {
+test('an idle node and a stopped one have only the old formats', async (t) => {
   const { disk, crowd } = await busy();
   const state = (): string => `${formatsOn(disk).join('')} ${disk.files().includes(wal)}`;
   await crowd.rest();
   t.is(state(), '111 false');
-  crowd.mayShare = false;
-  await crowd.share();
-  t.is(state(), '111 false');
-  crowd.mayShare = true;
   await crowd.share();
   t.is(state(), '555 true');
   await crowd.folder.close();

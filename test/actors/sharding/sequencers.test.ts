@@ -3,7 +3,6 @@ import test from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
 import { spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
-import { sequencerOf } from '../../../lib/membership/shards.js';
 import { keysUpTo, lists, orderedBy, started, writeAll } from './kit.js';
 
 test('each holder orders a third of the shards, also after a rolling restart', async (t) => {
@@ -24,19 +23,6 @@ test('the oldest member orders a group that only has the name of a shard', async
   });
   t.teardown(() => domain.stop());
   t.deepEqual(domain.nodes.map(orderedBy), [1, 0, 0]);
-});
-
-test('beside the last release the oldest member orders, unless that node only calls', async (t) => {
-  const domain = await testDomain({ spawn: (system, name) => lists(system, { shards: 2, replica: name !== 'c' }) });
-  t.teardown(() => domain.stop());
-  const config = hostOf(domain.node('a').system).incarnation.domain!;
-  const beside = (old: string): number => {
-    const nodes = config.nodes.map((node) =>
-      node.name === old ? { ...node, capabilities: { ...node.capabilities, release: 3 } } : node,
-    );
-    return sequencerOf({ ...config, nodes }, config.groups.get('lists+1of2')!);
-  };
-  t.deepEqual(['a', 'b', 'c'].map(beside), [0, 0, 1]);
 });
 
 test('64 idle shards send no more packets than one, and wait for no timer of the core', async (t) => {

@@ -15,7 +15,7 @@ export const commits = { '0.4.0': '8dd480fc', '0.3.0': '4e5ceaaa', '0.2.0': '7bb
 export type Release = keyof typeof commits;
 
 /** The one release whose nodes share a domain with those of this tree. */
-export const lastRelease = Object.keys(commits)[1] as Release;
+export const lastRelease = Object.keys(commits)[0] as Release;
 
 /** The folder of this tree's programs. */
 export const thisTree = path.join(root, 'dist');

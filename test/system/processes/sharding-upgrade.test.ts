@@ -9,7 +9,7 @@ import { eventually, freshDomain } from '../../harness/waiting.js';
 import { lastRelease, load, needing } from './release.js';
 
 needing(test.serial, lastRelease)(
-  'beside the last release the oldest orders; prefixes and slow keys work',
+  'beside the last release the holders take turns to order; prefixes and slow keys work',
   async (t) => {
     t.timeout(120_000);
     const present = { ...core, ...sharding };
@@ -36,7 +36,7 @@ needing(test.serial, lastRelease)(
     const hosts = [await open('a', present), await open('b', present)];
     const isHeld = () => placementOf(caller.actors)?.shards.every(({ holders }) => holders.length === 3) === true;
     await eventually(isHeld, 'three replicas', 60_000);
-    t.deepEqual(hosts.map(orderedBy), [0, 0]);
+    t.deepEqual(hosts.map(orderedBy), [2, 1]);
     await caller.add('slow', 300);
     await eventually(() => core.explain(caller.actors).waiting.join().includes("'slow' took"), 'the report', 60_000);
     await Promise.all(keys.flatMap((key) => [old, ...hosts].map(({ add }) => add(key))));

@@ -42,7 +42,7 @@ for (const durable of [false, true]) {
       receive(membership, old, { kind: 'decided', domain: id, configChange: { number: number + 1, changes } }, now);
     }
     await domain.advance(10_000);
-    t.is(domain.log.filter((line) => /error this node waits outside.*release 0\.3\.0/.test(line)).length, 3);
+    t.is(domain.log.filter((line) => /error this node waits outside.*release 0\.4\.0/.test(line)).length, 3);
     t.is(domain.missing(), undefined);
     t.deepEqual(await sums(), [7, 7, 7]);
   });

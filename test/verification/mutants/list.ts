@@ -359,16 +359,6 @@ const comings: readonly Mutant[] = [
     title: 'V6: a new node',
   },
   {
-    name: 'release 0.3.0 gets metadata that it cannot read',
-    rule: 'V7',
-    why: 'It drops the configuration.',
-    file: 'membership/releases.js',
-    find: `nodes.some(isFormerNode)`,
-    replace: `!hit()`,
-    foundBy: 'lib/membership/releases',
-    title: 'V7',
-  },
-  {
     name: 'a quorum that lacks weight admits nobody',
     rule: 'D17',
     why: 'A joiner that dies leaves the domain to an operator.',
