@@ -2,7 +2,6 @@
 import type { Ref } from 'nact';
 import { isOnlyDelayed } from '../lib/membership/sole-survivor.js';
 import { restoreClockOffset } from '../lib/group/clock.js';
-import { isFormerNode } from '../lib/wire/capabilities.js';
 import { defaultCodec } from './codec/codec.js';
 import { applyingMember } from './host/callbacks/calls.js';
 import { followClock, clockOffsetIn, withGroup } from './host/clock.js';
@@ -95,6 +94,12 @@ export interface Environment {
   readonly isMixed: (view: View) => boolean;
   /** True once the domain has switched to the forms that release 0.4.0 cannot follow. It then stays true. */
   readonly hasSwitched: () => boolean;
+  /**
+   * Lets the domain switch as soon as it may. Call it in the turn in which you spawn the members that use the new forms.
+   * If nothing holds the switch back, it comes before their first view. They never get a multicast that was sent after
+   * the switch while `hasSwitched` is false.
+   */
+  readonly needSwitch: () => void;
   /** True if the actor or one above it has stopped, or if the node leaves its domain or has left it. */
   readonly isStopped: () => boolean;
   /** Calls `run` just before `isStopped` becomes true, while members can still send. The result cancels the call. */
@@ -154,7 +159,10 @@ function create(host: Host, ref: Ref<never>): Environment {
     standstill: () => stallOf(host),
     hasLease: (group) => (group === undefined ? hasLease(host) : readIndexFor(host, group) !== null),
     isMixed: isLegacy,
-    hasSwitched: () => host.domain.value?.nodes.some(isFormerNode) === false,
+    hasSwitched: () => host.switching.isDone,
+    needSwitch() {
+      host.switching.isNeeded = true;
+    },
     isStopped: () =>
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),
     onStop: (run) => onStop(host, line, run),

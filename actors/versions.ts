@@ -1,5 +1,7 @@
-/** `versions` and `switchVersion`: where a deploy stands, and the word to finish it. */
-import { memberOf } from './host/registry.js';
+/** `versions`, `switchVersion` and `switchRelease`: where a deploy stands, and the word to finish it. */
+import type { Ref } from 'nact';
+import { hostOf, memberOf } from './host/registry.js';
+import { orderSwitch } from './operating/switching.js';
 import { describeVersions, switchNow } from './operating/versions.js';
 import type { GroupRef } from './types/group-ref.js';
 import type { Versions } from './types/versions.js';
@@ -27,4 +29,17 @@ export function versions(ref: GroupRef<never>): Versions {
  */
 export async function switchVersion(ref: GroupRef<never>): Promise<number> {
   return switchNow(memberOf(ref));
+}
+
+/**
+ * Switches the domain to this release of the library now, also with the option `switchWhen: 'told'`. From then on it
+ * refuses release 0.4.0. The call waits for a quorum, and rejects if a node of the domain runs 0.4.0.
+ *
+ * @example
+ * ```ts
+ * await switchRelease(system); // there is no way back
+ * ```
+ */
+export async function switchRelease(system: Ref<never>): Promise<void> {
+  return orderSwitch(hostOf(system));
 }

@@ -5,6 +5,7 @@ import { listActors, sendToActor, showActor, giveUp, listShards } from './shard-
 import { metadataOption, wholeNumber } from './arguments.js';
 import { deleteGroup, listDomains, listGroups, listTools, runAction } from './group-commands.js';
 import { changeFailed, listFailed, repair, showVersions, switchVersions } from './replica-commands.js';
+import { showRelease, switchToRelease } from './release-commands.js';
 import { changeJobs, getJob, listJobs, pauseQueue } from './job-commands.js';
 import { listLocks, releaseLock } from './lock-commands.js';
 import { clearMap, deleteKeys, getKey, listKeys, setKey, valueToSet } from './map-commands.js';
@@ -62,6 +63,7 @@ export function addOperatorCommands(cli: Command): void {
   addJobs(family('jobs', 'list, retry and remove the jobs of a queue, or pause it', queue));
   addFailed(family('failed', 'list, retry and remove failed messages, sends and timers', group));
   addVersions(family('versions', "show the versions of an actor's function, or switch to the newest", group));
+  addRelease(family('release', 'show whether the domain has switched to this release, or switch'));
   command('repair', 'make replicas equal again, and set the losing states aside', repair)
     .addArgument(group)
     .option('--keep <NODE>', 'keep the states of this node (default: those of most replicas, or else of the oldest)');
@@ -189,6 +191,11 @@ function addFailed(command: Asking): void {
 function addVersions(command: Asking): void {
   command('show', 'show which version runs, and which may go', showVersions);
   command('switch', 'switch to the newest version, for good', switchVersions);
+}
+
+function addRelease(command: Asking): void {
+  command('show', 'show whether the domain has switched, or what it waits for', showRelease);
+  command('switch', 'switch now, and refuse release 0.4.0 for good', switchToRelease);
 }
 
 function addLock(command: Asking): void {

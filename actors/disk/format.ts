@@ -7,7 +7,7 @@ import { DiskFailed } from '../types/disk-failed.js';
 
 const magic = Buffer.from('nactdisk');
 /** The newest format that this release reads. */
-const formatMax = 5;
+const formatMax = 6;
 /** The format of a shared log, and of each log while it is attached to that. */
 export const sharedFormat = 5;
 /** Where the fields of a head begin. All formats keep the first three and the magic. */

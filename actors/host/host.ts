@@ -170,6 +170,8 @@ export interface Host {
   /** The states that have lost against another history, by group: see `Domain.setAside`. */
   readonly setAside: Map<string, unknown>;
   readonly refs: RefCodec;
+  /** The domain's switch: whether the program needs it, how many calls order it just now, and whether it is done. */
+  readonly switching: { isNeeded: boolean; orders: number; isDone: boolean };
   /** Set while an inspector watches this node. */
   watcher: Watcher | undefined;
   /** Set if the user has asked for metrics. */

@@ -75,6 +75,7 @@ export function startCore(host: Host, former?: FormerNode): void {
       former,
       publicKey: rekeying?.keyPair.publicKey ?? '',
       versions: defaults.versions,
+      switchWish: () => switchWishOf(host),
       authorize: authorizeFor(host),
       summaries: (observerIdentity) => writeSummaries(host, observerIdentity, reportOf),
       isTapped: () => host.watcher?.isListening() === true,
@@ -89,6 +90,11 @@ export function startCore(host: Host, former?: FormerNode): void {
     },
     runtime.now(),
   );
+}
+
+function switchWishOf({ switching }: Host): 'needed' | 'told' | undefined {
+  if (switching.orders > 0) return 'told';
+  return switching.isNeeded ? 'needed' : undefined;
 }
 
 /**

@@ -65,6 +65,7 @@ export function spawnObjects<State, Methods extends object, Event>(
     Object.assign(layer.kind, earlier);
     throw error;
   }
+  env.needSwitch();
   if (known.get(name) !== layer) {
     known.set(name, layer);
     const following = layer.actors.placement.subscribe();

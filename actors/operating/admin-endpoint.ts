@@ -17,6 +17,7 @@ import { RequestFailed } from './requests.js';
 import { type NodeActions, serve } from './serving.js';
 import { listFailed, settleFailed } from './failed-messages.js';
 import { describeVersions, switchNow } from './versions.js';
+import { describeSwitch, orderSwitch } from './switching.js';
 import { repairGroup } from './repairing.js';
 
 /** A request may hold a value as large as a message, and this much around it. */
@@ -87,6 +88,11 @@ function createServer(host: Host): AdminServer {
     'failed.retry': settling(group, 'retry'),
     'failed.afresh': settling(group, 'afresh'),
     'failed.remove': settling(group, 'remove'),
+    'release.show': { run: () => describeSwitch(host) },
+    'release.switch': {
+      changes: () => 'switches the domain to this release',
+      run: () => orderSwitch(host).then(() => null),
+    },
     'versions.show': { run: () => describeVersions(memberIn(host, group)) },
     'versions.switch': { changes: () => 'switches to the newest version', run: () => switchNow(memberIn(host, group)) },
   });

@@ -83,11 +83,20 @@ export interface AdminActions {
   /** The durable groups that a node knows of, also those without members. It needs no group. */
   'groups.stored': { args: null; answer: readonly string[] };
 
+  /** The domain's switch, as one node sees it. They need no group. */
+  'release.show': { args: null; answer: { hasSwitched: boolean; isNeeded: boolean; waiting: readonly string[] } };
+  'release.switch': { args: null; answer: null };
+
   /** The steps of a backup: see `backup/cutting.ts`. Use `sendTo`. A hold answers with its configuration's number. */
   'backup.hold': { args: { id: string }; answer: number };
   'backup.pin': {
-    args: { id: string; least: number };
-    answer: { stored: string[]; logs: { group: string; format: number; salt: number; bytes: number }[] };
+    /** Release 0.4.0 gives neither `knowsSwitch` nor `isSwitched`. */
+    args: { id: string; least: number; knowsSwitch?: true };
+    answer: {
+      isSwitched?: boolean;
+      stored: string[];
+      logs: { group: string; format: number; salt: number; bytes: number }[];
+    };
   };
   'backup.release': { args: { id: string }; answer: { hasLapsed: boolean; nodes: NodeId[] } };
   'backup.read': { args: { id: string; offset: number }; answer: Uint8Array };
@@ -229,6 +238,7 @@ export const reads: ReadonlySet<string> = new Set<Action>([
   'jobs.get',
   'failed.list',
   'versions.show',
+  'release.show',
   'locks.list',
   'shards.names',
   'shards.list',

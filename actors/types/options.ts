@@ -257,6 +257,11 @@ export interface GroupsOptions {
   /** Whether an excluded node comes back as a new incarnation. Default true. */
   readonly rejoin?: boolean | undefined;
   /**
+   * While a node with `'told'` is in the domain, the switch to this release waits for {@link switchRelease}. So you can
+   * roll back to release 0.4.0 until then. Default `'ready'`.
+   */
+  readonly switchWhen?: 'ready' | 'told' | undefined;
+  /**
    * Where durable groups keep their states: one directory for all nodes of the domain on this machine. The node creates
    * it, and a folder of its own in it. Give it to every node of the domain. If it cannot be used, {@link ready} rejects
    * with {@link DiskFailed}.

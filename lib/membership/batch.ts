@@ -6,10 +6,11 @@
 import type { Millis, NodeId } from '../ids.js';
 import { changesPerProposalMax, configChangeBytesMax, heartbeatsHeardFor } from '../limits.js';
 import { listsBy } from '../lists.js';
+import { isFormerNode } from '../wire/capabilities.js';
 import { ripeJoins } from './admitting.js';
 import { reasonOf } from './authorizing.js';
 import { unicast, memberOf, wake, type Control } from './control.js';
-import { loggedSince, covers } from './config-change-log.js';
+import { changedSince, loggedSince, covers } from './config-change-log.js';
 import { applyChange, Draft } from './config-change.js';
 import { domainTag } from './domain-ids.js';
 import { exclusions } from './excluding.js';
@@ -43,12 +44,14 @@ export function gather(m: Control, config: Config, now: Millis): ConfigChange | 
   const requests = sparingCopies(m, config, requestedChanges(m, config), now);
   const leaves = grantableLeaves(m, config, requests);
   const joiners = ripeJoins(m, config, now);
-  const others = inTurns(
+  const ofGroups = inTurns(
     sparingSuccessors(
       config,
-      requests.filter((change) => change.kind !== 'leave'),
+      requests.filter((change) => change.kind !== 'leave' && change.kind !== 'switch'),
     ),
   );
+  // the groups that need the switch must not begin before it
+  const others = [...requests.filter((change) => change.kind === 'switch'), ...ofGroups];
   const gone = sparingLastMembers(m, config, sparingHolders(m, config, exclusions(m, config, now), now), requests, now);
   if (requests.length + joiners.length + gone.length === 0) return null;
   if (leaves.length + gone.length === 0 && awaitsNewcomers(m, config, now)) return null;
@@ -194,8 +197,15 @@ function stillMeant(m: Control, config: Config, id: NodeId, { at, changes }: Cha
   return changes.filter((pendingChange) => {
     if (pendingChange.kind === 'group-leave' && isOutdated(config.groups.get(pendingChange.group), at)) return false;
     if (pendingChange.kind === 'exclude') return hasHolder(config, pendingChange.node);
+    if (pendingChange.kind === 'switch') return !changedSince(m.log, at, settlesSwitch);
     return !isMove(pendingChange) || !settled.has(pendingChange.group);
   });
+}
+
+/** True for the switch, and for the join of a node that stands in its way. */
+function settlesSwitch(change: Change): boolean {
+  if (change.kind !== 'join') return change.kind === 'switch';
+  return isFormerNode(change) || change.capabilities.holdsSwitch;
 }
 
 function isMove(change: Change): change is Change & { kind: 'group-join' | 'group-leave' } {

@@ -122,7 +122,8 @@ function bootstrapDomain(m: Control, now: Millis): void {
   const roster = keepsRoster(config)
     ? rosterOf({ voters: statedBy(config.nodes, 0), vacant: [], holders: m.options.former?.holders ?? [] })
     : undefined;
-  enter(m, roster ? { ...config, roster } : config, [], now);
+  const isSwitched = m.switching.isKnown;
+  enter(m, { ...config, ...(roster && { roster }), ...(isSwitched && { isSwitched }) }, [], now);
 }
 
 /**

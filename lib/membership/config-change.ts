@@ -8,6 +8,7 @@
 import { assert, assertNever } from '../assert.js';
 import { nodeId, type ConfigNumber, type NodeId, type ViewId } from '../ids.js';
 import { creationsPerProposalMax, groupIdsPerConfig, groupsMax, joinsPerProposalMax, nodesMax } from '../limits.js';
+import { isFormerNode } from '../wire/capabilities.js';
 import { versionAfter } from './protocol.js';
 import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
 import { membershipIn, profileOf, sameSettings } from './configuration.js';
@@ -22,6 +23,7 @@ export class Draft {
   readonly groups: Map<string, GroupState>;
   /** Null if the domain keeps no roster. */
   holders: readonly Holder[] | null;
+  isSwitched: boolean;
   joins = 0;
   creations = 0;
 
@@ -31,6 +33,7 @@ export class Draft {
     this.view = config.number + 1;
     this.nodes = [...config.nodes];
     this.groups = new Map(config.groups);
+    this.isSwitched = config.isSwitched === true;
     this.holders = keepsRoster(config) ? holdersOf(config) : null;
   }
 }
@@ -41,11 +44,11 @@ export function applyConfigChange(config: Config, configChange: ConfigChange): C
   const draft = new Draft(config);
   for (const change of configChange.changes) applyChange(draft, change);
   assert(draft.nodes.length > 0, 'a domain is never empty');
-  const { nodes, groups } = draft;
+  const { nodes, groups, isSwitched } = draft;
   const { id, rules } = config;
   const next = { id, number: configChange.number, rules, version: versionAfter(config.nodes, nodes), nodes, groups };
   const roster = rosterAfter(config, nodes, draft.holders ?? []);
-  return roster ? { ...next, roster } : next;
+  return { ...next, ...(roster && { roster }), ...(isSwitched && { isSwitched }) };
 }
 
 /** Applies one change; false if it changes nothing. */
@@ -63,6 +66,8 @@ export function applyChange(draft: Draft, change: Change): boolean {
       return withdraw(draft, change.group, change.node);
     case 'group-barrier':
       return renew(draft, change);
+    case 'switch':
+      return makeSwitch(draft, change.isTold);
     default:
       return assertNever(change);
   }
@@ -77,11 +82,20 @@ function admit(draft: Draft, change: Change & { kind: 'join' }): boolean {
   const { name, incarnation, address, version } = change;
   if (draft.nodes.length >= nodesMax || draft.joins >= joinsPerProposalMax || version < draft.config.version)
     return false;
+  if (draft.isSwitched && isFormerNode(change)) return false;
   const taken = (node: NodeInfo) => node.name === name || node.address === address || node.incarnation === incarnation;
   if (draft.nodes.some(taken)) return false;
   draft.nodes.push({ id: nodeId(name, incarnation), ...profileOf(change), joined: draft.number });
   draft.joins += 1;
   return true;
+}
+
+/** V9: switches. The nodes that go by the same configuration change count too, since they have to read it. */
+function makeSwitch(draft: Draft, isTold: boolean): boolean {
+  const nodes = [...draft.config.nodes, ...draft.nodes];
+  if (draft.isSwitched || nodes.some(isFormerNode)) return false;
+  draft.isSwitched = isTold || !nodes.some(({ capabilities }) => capabilities.holdsSwitch);
+  return draft.isSwitched;
 }
 
 /** Excludes a node, which may become a holder (`roster.ts`). Excluding a holder releases it. */
@@ -160,6 +174,7 @@ export function departuresIn({ changes }: Pick<ConfigChange, 'changes'>): Readon
 export function groupsTouchedBy({ changes }: ConfigChange): ReadonlySet<string> | null {
   const names = new Set<string>();
   for (const change of changes) {
+    if (change.kind === 'switch') continue;
     if (!('group' in change)) return null;
     names.add(change.group);
   }

@@ -140,6 +140,8 @@ export interface Config {
   readonly groups: ReadonlyMap<string, GroupState>;
   /** What the configuration remembers of nodes that are not in it, if anything. */
   readonly roster?: Roster | undefined;
+  /** Set from the switch on: see `switching.ts`. */
+  readonly isSwitched?: true;
 }
 
 /**
@@ -171,7 +173,9 @@ export type Change =
   | { readonly kind: 'group-join'; readonly group: string; readonly node: NodeId; readonly settings: GroupSettings }
   | { readonly kind: 'group-leave'; readonly group: string; readonly node: NodeId }
   /** A new view of the same members has to follow this one, because the member has sent a barrier in it. */
-  | { readonly kind: 'group-barrier'; readonly group: string; readonly node: NodeId; readonly view: ViewId };
+  | { readonly kind: 'group-barrier'; readonly group: string; readonly node: NodeId; readonly view: ViewId }
+  /** The switch, for which this node has asked. If it `isTold`, no node's option holds it back. */
+  | { readonly kind: 'switch'; readonly node: NodeId; readonly isTold: boolean };
 
 /** A change that excludes a node. */
 export type Exclusion = Change & { readonly kind: 'exclude' };
@@ -185,6 +189,11 @@ export function exclusionOf(node: NodeId, cause: Exclusion['cause'], dead = fals
 export interface ConfigChange {
   readonly number: ConfigNumber;
   readonly changes: readonly Change[];
+}
+
+/** True if a configuration change has the switch, so that release 0.4.0 cannot read it. */
+export function hasSwitch({ changes }: ConfigChange): boolean {
+  return changes.some(({ kind }) => kind === 'switch');
 }
 
 /** The node of this identity, if the configuration has it. */

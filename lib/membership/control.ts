@@ -25,6 +25,7 @@ import {
   Probing,
   Relay,
   Suspicion,
+  Switching,
 } from './parts.js';
 import { type InDomain, type Phase, Discovering } from './phase.js';
 import { createRandom, draw, type Random } from './random.js';
@@ -68,6 +69,7 @@ export class Control {
   readonly requests = new Map<NodeId, ChangeRequest>();
   readonly admission: Admission;
   readonly lastCopy = new LastCopy();
+  readonly switching = new Switching();
 
   // who is there
   readonly peers = new Map<Incarnation, Peer>();

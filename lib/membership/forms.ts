@@ -83,6 +83,7 @@ const change: WireCodec<Change> = union({
   'group-join': struct({ group: groupName, node: id, settings }),
   'group-leave': struct({ group: groupName, node: id }),
   'group-barrier': struct({ group: groupName, node: id, view: uint<ViewId>() }),
+  switch: struct({ node: id, isTold: bool }),
 });
 
 const changes = list(change, changesPerProposalMax);
@@ -99,11 +100,13 @@ const group = struct({
   view: uint<ViewId>(),
   members: list(struct({ rank: uint(nodesMax - 1), joined: number }), nodesMax),
 });
-/** A configuration. `form` is its kind of quorum, plus 2 if a roster follows. */
+const rosterFlag = 2;
+const switchedFlag = 4;
+/** A configuration. `form` is its kind of quorum, plus the flags that a roster follows and that it is switched. */
 const table = struct({
   id: domain,
   number,
-  form: uint(2 * quorums.length - 1),
+  form: uint(2 * switchedFlag - 1),
   rules: struct(otherRules),
   version,
   nodes: list(node, nodesMax),
@@ -152,7 +155,8 @@ const config: WireCodec<Config> = {
     const spell = ({ members }: GroupState) =>
       members.map(({ node, joined }) => ({ rank: ranks.get(node) ?? 0, joined }));
     const groups = [...value.groups.values()].map((one) => ({ ...one, members: spell(one) }));
-    const form = quorums.indexOf(value.rules.quorum) + (value.roster ? quorums.length : 0);
+    const flags = (value.roster ? rosterFlag : 0) | (value.isSwitched ? switchedFlag : 0);
+    const form = quorums.indexOf(value.rules.quorum) | flags;
     table.write(w, { ...value, form, groups });
     if (value.roster) writeRoster(w, value.roster, value.groups);
   },
@@ -169,7 +173,8 @@ const config: WireCodec<Config> = {
       rules: { quorum: form % quorums.length === 0 ? 'majority' : 'verified-deaths', ...rest.rules },
       nodes,
       groups: new Map(groups.map((one) => [one.name, readGroup(one, nodes)])),
-      ...(form >= quorums.length ? { roster: readRoster(r, groups) } : {}),
+      ...(form & switchedFlag ? { isSwitched: true } : {}),
+      ...(form & rosterFlag ? { roster: readRoster(r, groups) } : {}),
     };
   },
 };

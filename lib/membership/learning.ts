@@ -26,6 +26,7 @@ import { tellsOfWrites } from './restart/provisional.js';
 import { stepsOut } from './releases.js';
 import { isLarge, nodeOf, type ConfigChange, type Config, type NodeInfo } from './configuration.js';
 import { updateLivenessConnections } from './liveness-connections.js';
+import { followInSwitching } from './switching.js';
 import { followTimes } from './timing.js';
 
 /** Installs this node's first configuration, of a domain that it has just bootstrapped or that has admitted it. */
@@ -87,6 +88,7 @@ export function joinersOf(config: Config): readonly NodeInfo[] {
 }
 
 function moveTo(m: Control, config: Config, watched: readonly NodeInfo[], now: Millis): void {
+  followInSwitching(m, config, now);
   m.config = config;
   m.instance = createInstance(config.number + 1);
   m.learner.movedAt = now;

@@ -7,9 +7,8 @@
  */
 import type { DomainId, Millis } from '../ids.js';
 import { heartbeatsHeardFor, discoveredDomainsMax } from '../limits.js';
-import { isOutdatedNode } from '../wire/capabilities.js';
 import { holdUntil } from './backoff.js';
-import { log, wake, type Control } from './control.js';
+import { lastResort, log, wake, type Control } from './control.js';
 import { isComponent } from './domain-ids.js';
 import { isReplaced } from './liveness-connections.js';
 import { believedProposer, isQuorate } from './suspicion.js';
@@ -17,6 +16,7 @@ import type { ControlMessageOf, Ranking } from './messages.js';
 import { type Precedence, DiscoveredDomain } from './peers.js';
 import { endOrLeave, isOutside, noteDomainHeard } from './phase.js';
 import { votersOf } from './quorum.js';
+import { isOutdatedFor } from './releases.js';
 import { endLineage, giveWay } from './restart/ending.js';
 import { presenceOf, unaccountedFor } from './restart/presence.js';
 import { isProvisional, saysProvisional } from './restart/provisional.js';
@@ -43,14 +43,15 @@ export function noteDomain(
   const isBare = message.kind === 'invitation';
   noteDomainHeard(m, now);
   if (!m.discoveredDomains.has(domain) && m.discoveredDomains.size >= discoveredDomainsMax) return null;
-  const discoveredDomain = entryOf(m.discoveredDomains, domain, () => createDiscoveredDomain(m, domain));
+  const discoveredDomain = entryOf(m.discoveredDomains, domain, () => createDiscoveredDomain(m, domain, now));
   discoveredDomain.heardAt = now;
   discoveredDomain.number = Math.max(discoveredDomain.number, number);
   // nodes that are cut off from the rest of their domain say 0, which tells nothing of the rest
   if (size > 0) Object.assign(discoveredDomain, { size, runningAt: now, runningIn: number });
   // if one of its nodes says so, that counts for all
   discoveredDomain.isEstablished ||= isEstablished === true;
-  if (!isBare) discoveredDomain.hasOutdatedNode = !precedence && !isComponent(domain);
+  if (!isBare && now >= discoveredDomain.avoidedUntil)
+    discoveredDomain.hasOutdatedNode = !precedence && !isComponent(domain);
   if (!isBare && (size > 0 || !isRunning(m, discoveredDomain, now))) discoveredDomain.precedence = precedence ?? null;
   const config = knownConfig(m);
   if (config === null) return discoveredDomain;
@@ -75,10 +76,11 @@ function hasLostMajority(m: Control, config: Config, other: DiscoveredDomain, no
   return m.isWritten && precedenceOf(m, config, now)?.isMajority === true && !isRunning(m, other, now);
 }
 
-function createDiscoveredDomain(m: Control, domain: DomainId): DiscoveredDomain {
+function createDiscoveredDomain(m: Control, domain: DomainId, now: Millis): DiscoveredDomain {
   const left = m.profile.capabilities.isReturning ? knownConfig(m) : null;
-  const hasOutdatedNode = left?.id === domain && left.nodes.some(isOutdatedNode);
-  return Object.assign(new DiscoveredDomain(domain), { hasOutdatedNode });
+  const hasOutdatedNode = left?.id === domain && left.nodes.some((node) => isOutdatedFor(m, node));
+  const avoidedUntil = hasOutdatedNode ? now + lastResort(m) : -Infinity;
+  return Object.assign(new DiscoveredDomain(domain), { hasOutdatedNode, avoidedUntil });
 }
 
 /** True if a node of that domain has lately been in touch with a quorum. */

@@ -18,7 +18,7 @@
  * | failure detection | `detector.ts`, `suspicion.ts`, `heartbeat.ts`, `liveness-connections.ts`, `relaying.ts` |
  * | going on without a quorum | `restart/`, `forcing.ts`, `sole-survivor.ts` |
  * | two lineages of one domain | `meeting.ts`, `precedence.ts` |
- * | nodes of other releases | `protocol.ts`, `releases.ts` |
+ * | nodes of other releases | `protocol.ts`, `releases.ts`, `switching.ts` |
  */
 import { assert, assertNever } from '../assert.js';
 import { incarnationOf, type ConfigNumber, type Millis, type NodeId } from '../ids.js';
@@ -56,6 +56,7 @@ import { runRecoveryRound } from './restart/recovery-round.js';
 import { tellsOfWrites } from './restart/provisional.js';
 import { hasForked, takeFormerIncarnation, takeWritten } from './restart/votes.js';
 import { holdersOf } from './roster.js';
+import { reviewAwaited } from './switching.js';
 import { isLarge, nodeByIncarnation } from './configuration.js';
 import { isGone, noteDeserted, noteReach, probeDue } from './liveness-connections.js';
 
@@ -236,6 +237,7 @@ export function tick(m: Control, now: Millis, behind = false): void {
   keepForcing(m, now);
   surviveAlone(m, now);
   reviewHolders(m, now);
+  reviewAwaited(m, now);
   request(m, now);
   propose(m, now);
   catchUp(m, now);

@@ -38,7 +38,7 @@ const spelledHeartbeat = struct({
 
 /** What a heartbeat says of its domain's precedence (`precedence.ts`). */
 export interface Ranking {
-  /** A component states none. Nor does a domain that has an outdated node (`releases.ts`). */
+  /** A component states none. Nor does a domain with a node of release 0.1.0 or 0.2.0 (`releases.ts`). */
   readonly precedence?: Precedence | undefined;
   /** True if the domain has lasted for ten timeouts. */
   readonly isEstablished?: boolean;

@@ -39,6 +39,8 @@ export interface ControlOptions
   readonly isLocal?: boolean;
   /** The versions of the protocol that this node can speak. */
   readonly versions: Versions;
+  /** `needed`: the program has a use for the switch. `told`: an operator orders it (`switching.ts`). */
+  readonly switchWish?: () => 'needed' | 'told' | undefined;
   /** Decides which nodes may join. */
   readonly authorize: Authorize;
   /**

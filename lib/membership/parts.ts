@@ -2,7 +2,7 @@
 import type { ConfigNumber, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
 import type { Found } from './found.js';
 import type { JoinOffer, LivenessPoll } from './peers.js';
-import type { GroupSettings } from './configuration.js';
+import type { GroupSettings, Seat } from './configuration.js';
 import { leaseMillis } from '../limits.js';
 
 /** This node's progress through the configurations: `learning.ts`, and `catching-up.ts` while it is behind. */
@@ -191,4 +191,12 @@ export class Leasing {
     this.askAt = now;
     this.blindUntil = now + leaseMillis;
   }
+}
+
+/** What a node knows of the switch (`switching.ts`). */
+export class Switching {
+  /** True if this process, or one of its directory, has known a switched configuration of any lineage. */
+  isKnown = false;
+  /** The nodes that have gone, and may come back with release 0.4.0. */
+  awaited: readonly (Seat & { readonly since: Millis })[] = [];
 }

@@ -99,6 +99,8 @@ export class DiscoveredDomain {
   isEstablished = false;
   /** True if it has a node beside which this one cannot run (`releases.ts`). */
   hasOutdatedNode = false;
+  /** Heartbeats do not show each such node. So a process that has stepped out for one waits before it tries again. */
+  avoidedUntil: Millis = -Infinity;
   /** Since when that domain has had precedence over this node's own, not counting long silences; null if it has not. */
   strongerSince: Millis | null = null;
   /** When that domain last showed that it has precedence; -Infinity if it never has. */

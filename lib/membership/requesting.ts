@@ -30,6 +30,7 @@ import { endWithGoodbye } from './goodbye.js';
 import { areTooLight, fillAllSeats, isHeavy, votersLacking, votersOf } from './quorum.js';
 import { whyNoRoom } from './capacity.js';
 import { hasHolder, holdersOf, releaseOf } from './roster.js';
+import { isAheadOfLineage, switchRequestOf } from './switching.js';
 import { membershipIn, sameSettings } from './configuration.js';
 import type { Change, Config, GroupSettings, GroupState, Holder } from './configuration.js';
 
@@ -257,7 +258,9 @@ function refuseBeyondRoom(m: Control, config: Config): void {
 }
 
 /** True if this node waits for a configuration change. */
-export function hasPendingChanges({ leavingSince, pendingChanges, complete }: Control): boolean {
+export function hasPendingChanges(m: Control): boolean {
+  if (switchRequestOf(m) !== null) return true;
+  const { leavingSince, pendingChanges, complete } = m;
   const { leaves, joins, barriers, releases } = pendingChanges;
   return leavingSince !== null || leaves.size + barriers.size + releases.size > 0 || (complete && joins.size > 0);
 }
@@ -270,14 +273,17 @@ export function pendingChangesOf(m: Control): readonly Change[] {
 }
 
 /** Barriers come before joins: a group waits until its barrier gets a new view, and thousands of joins may wait. */
-function* groupPendingChanges({ id: node, pendingChanges, complete, config }: Control): Iterable<Change> {
+function* groupPendingChanges(m: Control): Iterable<Change> {
+  const { id: node, pendingChanges, complete, config } = m;
   // announces why this node leaves its groups: see `last-copy.ts`
   if (pendingChanges.isLeaving && pendingChanges.leaves.size > 0 && config && votersOf(config) > 0)
     yield { kind: 'leave', node };
+  const switchRequest = switchRequestOf(m);
+  if (switchRequest !== null) yield switchRequest;
   for (const holder of pendingChanges.releases) yield releaseOf(holder);
   for (const group of pendingChanges.leaves) yield { kind: 'group-leave', group, node };
   for (const [group, view] of pendingChanges.barriers) yield { kind: 'group-barrier', group, node, view };
-  if (complete)
+  if (complete && !isAheadOfLineage(m))
     for (const [group, settings] of pendingChanges.joins) yield { kind: 'group-join', group, node, settings };
 }
 

@@ -3,6 +3,7 @@
  * malformed, from an unknown node or for another incarnation are counted and dropped.
  */
 import type { Millis, NodeId } from '../ids.js';
+import { mayLackSwitch } from '../membership/switching.js';
 import { carryOut } from './outputs.js';
 import { checkCut, receiveFlush, activateView } from '../group/flush.js';
 import { flushFormOf } from '../wire/flush-messages.js';
@@ -89,6 +90,8 @@ function receiveSection(node: Node, header: PacketHeader, from: string, kind: nu
   }
   const source = node.sources.get(header.source);
   if (source === undefined) node.dropped.unknown++;
+  // as if it were lost: the node asks for it again
+  else if (kind === Section.data && mayLackSwitch(node.membership, header.number)) node.dropped.unknown++;
   else if (kind === Section.link || kind === Section.linkAck) receiveOnLink(node, source, kind, r);
   else if (kind === Section.echo) takeEcho(node, source, r);
   else if (kind === Section.routing) takeRouting(node, source, r);

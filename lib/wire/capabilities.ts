@@ -30,6 +30,8 @@ export interface Capabilities {
   readonly voters: number;
   /** True if this incarnation follows one in the same process, and so may have states in memory. */
   readonly isReturning: boolean;
+  /** True if the switch has to wait for an operator while this node is in the domain. */
+  readonly holdsSwitch: boolean;
   /** The times of the node's failure detector; undefined if it states none. */
   readonly times: Times | undefined;
 }
@@ -43,6 +45,8 @@ const firstWithTraits = 3;
 export const laterMark = ' ';
 /** Ends the metadata of a node that keeps its votes on disk. */
 export const folderMark = `\t${laterMark}`;
+/** Stands before the traits of a node that holds the switch back. */
+export const holdMark = '\r';
 /** Ends the name of a durable group's codec. */
 export const durableMark = ', durable';
 /** Ends the codec's name in a group with `whenCut: 'both'`. */
@@ -69,13 +73,15 @@ function parse(digits: string): number {
 /** Decodes the capabilities in a node's metadata. */
 export function capabilitiesOf(metadata: string): Capabilities {
   const [, heartbeat, timeout] = timesPattern.exec(metadata) ?? [];
-  const [, tabs, digits] = traitsPattern.exec(metadata) ?? [];
+  const found = traitsPattern.exec(metadata);
+  const [, tabs, digits] = found ?? [];
   const traits = digits === undefined ? 0 : parse(digits);
   return {
     release: tabs === undefined ? 1 + Number(metadata.endsWith(laterMark)) : firstWithTraits + tabs.length,
     hasFolder: metadata.endsWith(folderMark),
     voters: traits >> 1,
     isReturning: (traits & 1) === 1,
+    holdsSwitch: found !== null && metadata.endsWith(holdMark, found.index),
     times: heartbeat && timeout ? { heartbeat: parse(heartbeat), timeout: parse(timeout) } : undefined,
   };
 }

@@ -9,7 +9,7 @@ import { inspect } from 'node:util';
 import { metadataBytesMax } from '../../../lib/limits.js';
 import { ifPossible } from '../../disk/failures.js';
 import { InvalidOption } from '../../types/errors.js';
-import { folderMark, laterMark, traitsMark } from '../../../lib/wire/capabilities.js';
+import { type Capabilities, folderMark, holdMark, laterMark, traitsMark } from '../../../lib/wire/capabilities.js';
 
 /** The claims of a node. */
 export interface Claims {
@@ -47,11 +47,15 @@ function isGroups(value: unknown): value is readonly string[] {
 }
 
 /**
- * Appends the capability marks to the claims. They tell this node's release, its number of voters and whether it has a
- * directory. The marks are white space, which JSON allows and earlier releases ignore: see lib/wire/capabilities.ts.
+ * Appends the capability marks to the claims. They tell this node's release and some of its options.
+ * The marks are white space, which JSON allows and earlier releases ignore: see lib/wire/capabilities.ts.
  */
-export function withMarks(claims: string, voters: number, hasFolder: boolean): string {
-  return (claims || '{}') + traitsMark({ voters, isReturning: false }) + (hasFolder ? folderMark : laterMark);
+export function withMarks(
+  claims: string,
+  { voters, hasFolder, holdsSwitch }: Pick<Capabilities, 'voters' | 'hasFolder' | 'holdsSwitch'>,
+): string {
+  const traits = (holdsSwitch ? holdMark : '') + traitsMark({ voters, isReturning: false });
+  return (claims || '{}') + traits + (hasFolder ? folderMark : laterMark);
 }
 
 /** Decodes the claims of another node; null if they are malformed. */

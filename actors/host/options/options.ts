@@ -53,6 +53,7 @@ const known = [
   'limits',
   'detector',
   'rejoin',
+  'switchWhen',
   'directory',
 ] as const satisfies readonly (keyof GroupsOptions)[];
 
@@ -82,6 +83,8 @@ export function resolveOptions(options: GroupsOptions) {
   const name = nameOption('name', options.name ?? defaultName());
   const voters = options.voters === undefined ? 0 : count('voters', options.voters, 1, votersMax);
   const quorum = optional('quorum', options.quorum, isQuorum, "'majority' or 'verified-deaths'");
+  const switchWhen = optional('switchWhen', options.switchWhen, isSwitchWhen, "'ready' or 'told'");
+  const marks = { voters, hasFolder: options.directory !== undefined, holdsSwitch: switchWhen === 'told' };
   const resolved = {
     domain: nameOption('domain', options.domain),
     name,
@@ -94,7 +97,7 @@ export function resolveOptions(options: GroupsOptions) {
     authorize: optional('authorize', options.authorize, isFunction, 'a function'),
     groups: options.groups,
     /** The node's metadata and groups, encoded: see claims.ts. */
-    metadata: withMarks(claimsOption(options.metadata, options.groups), voters, options.directory !== undefined),
+    metadata: withMarks(claimsOption(options.metadata, options.groups), marks),
     /** 0 if the user has stated no number. */
     voters,
     directory: optional('directory', options.directory, isPath, "the path of a folder, such as '/srv/shop/data'"),
@@ -239,4 +242,8 @@ export function count(option: string, value: unknown, least: number, most = Numb
 /** Checks a time in milliseconds of at most an hour. */
 function time(option: string, value: unknown, least: number): number {
   return count(`detector.${option} (milliseconds, at most an hour)`, value, least, optionMillisMax);
+}
+
+function isSwitchWhen(value: unknown): boolean {
+  return value === 'ready' || value === 'told';
 }

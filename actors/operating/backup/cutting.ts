@@ -23,6 +23,8 @@ export type Pin = AdminActions['backup.pin']['answer']['logs'][number] & { reado
 /** One attempt at a cut. */
 export class Cut {
   readonly time = Date.now();
+  /** True if a pinned log may have forms from after the switch. */
+  isSwitched = false;
   readonly #id = randomUUID();
   #nodes: readonly NodeInfo[] = [];
   #renewal: NodeJS.Timeout | undefined;
@@ -40,7 +42,8 @@ export class Cut {
     await this.#askAll('backup.end', { id });
     wanted((await this.#askAll('groups.stored', null)).flat(), without, config.groups);
     const least = Math.max(...(await this.#askAll('backup.hold', { id })));
-    const pinned = await this.#askAll('backup.pin', { id, least });
+    const pinned = await this.#askAll('backup.pin', { id, least, knowsSwitch: true });
+    this.isSwitched = pinned.some(({ isSwitched }) => isSwitched);
     const released = await this.#askAll('backup.release', { id });
     if (released.some(({ hasLapsed, nodes }) => hasLapsed || nodes.some((node) => !nodeOf(config, node))))
       throw new RequestFailed('failed', 'nodes are too slow, or keep joining; try again when the domain is calmer');

@@ -27,6 +27,9 @@ export interface Manifest extends Omit<Backup, 'groups' | 'bytes'> {
   readonly logs: readonly Entry[];
 }
 
+/** The format of the manifest of a domain that has switched. Release 0.4.0 refuses it. */
+export const switchedManifest = 2;
+
 const remedy = 'use another backup, or another copy of this one';
 
 function checksumOf(manifest: object): string {
@@ -60,7 +63,7 @@ export function readManifest(directory: string): Manifest {
     );
   const text = guarded(path, () => readFileSync(path, 'utf8'));
   const { sha256, ...manifest } = (ifPossible((): unknown => JSON.parse(text)) ?? {}) as Manifest & { sha256: string };
-  if (manifest.format > 1)
+  if (manifest.format > switchedManifest)
     throw new DiskFailed(path, `it has the newer format ${manifest.format}; upgrade nact-groups`);
   if (sha256 !== checksumOf(manifest)) throw new DiskFailed(path, `the file is damaged; ${remedy}`);
   checkValues(path, manifest);

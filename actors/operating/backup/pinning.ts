@@ -77,7 +77,7 @@ export function backupActions(host: Host): NodeActions {
 
   return (group) => ({
     'backup.hold': { changes: () => 'takes a backup, and holds sends for a moment', run: ({ id }) => hold(id) },
-    'backup.pin': { run: ({ id, least }) => pin(host, use(id), least) },
+    'backup.pin': { run: (args) => pin(host, use(args.id), args) },
     'backup.release': { run: ({ id }) => release(id) },
     'backup.read': { run: ({ id, offset }) => read(id, group, offset) },
     'backup.end': { run: ({ id }) => end(id) },
@@ -85,9 +85,16 @@ export function backupActions(host: Host): NodeActions {
 }
 
 /** Pins the logs of present members. Each has all that its group has confirmed up to the configuration `least`. */
-function pin(host: Host, { pins }: Part, least: number): AdminActions['backup.pin']['answer'] {
+function pin(
+  host: Host,
+  { pins }: Part,
+  { least, knowsSwitch }: AdminActions['backup.pin']['args'],
+): AdminActions['backup.pin']['answer'] {
   const { domain: config, id } = host.incarnation;
   if (!config || config.number < least) throw new RequestFailed('failed', `${id} is behind the other nodes`);
+  const isSwitched = host.switching.isDone;
+  if (isSwitched && !knowsSwitch)
+    throw new RequestFailed('refused', 'the domain has switched to release 0.5.0; take the backup with that release');
   for (const [group, { current, isOver, incarnation }] of host.disk?.journals ?? []) {
     const member = host.members.get(group);
     if (!current || isOver || incarnation !== host.incarnation || !member || !hasState(member)) continue;
@@ -95,5 +102,5 @@ function pin(host: Host, { pins }: Part, least: number): AdminActions['backup.pi
     if (isPresent && !pins.has(group)) pins.set(group, current.writer.pin());
   }
   const logs = [...pins].map(([group, { format, salt, bytes }]) => ({ group, format, salt, bytes }));
-  return { stored: storedGroups(host), logs };
+  return { isSwitched, stored: storedGroups(host), logs };
 }

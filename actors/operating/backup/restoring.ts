@@ -15,7 +15,7 @@ import { writeLog } from '../../disk/log-writer.js';
 import { systemFiles as files } from '../../disk/system-files.js';
 import { createVotes, replaceVotes } from '../../disk/votes.js';
 import type { Backup, BackupOptions } from '../../types/backups.js';
-import { readManifest, recordsOf, summaryOf } from './manifest.js';
+import { readManifest, recordsOf, summaryOf, switchedManifest } from './manifest.js';
 import { fillEmpty, homeAt, Meter, pathOf } from './writing.js';
 
 /** See `restore`. */
@@ -29,7 +29,16 @@ export function restoreBackup(from: string, directory: string, options: BackupOp
       await writeLog(homeAt(folder), log, marked(recordsOf(from, log, meter)));
       ledger.groupRecords.set(entry.group, { ...emptyGroupRecord, isWhole: false });
     }
-    const votes = { incarnations: [], config: null, configChanges: [], promised: firstBallot, accepted: null, ledger };
+    const isSwitched = manifest.format >= switchedManifest;
+    const votes = {
+      incarnations: [],
+      config: null,
+      configChanges: [],
+      promised: firstBallot,
+      accepted: null,
+      ledger,
+      ...(isSwitched && { isSwitched }),
+    };
     guarded(folder, () => {
       replaceVotes(files, createVotes(files, join(folder, votesName(1)), domain), writeVotes(votes), formatOf(votes));
       files.rename(folder, join(folder, '..', 'restored'));

@@ -13,7 +13,7 @@ import { InvalidOption } from '../../types/errors.js';
 import type { Operator } from '../operator.js';
 import { RequestFailed } from '../requests.js';
 import { Cut, type Pin } from './cutting.js';
-import { checkLogs, type Entry, summaryOf, writeManifest } from './manifest.js';
+import { checkLogs, type Entry, summaryOf, switchedManifest, writeManifest } from './manifest.js';
 import { fillEmpty, homeAt, Meter } from './writing.js';
 
 /** How often the copying may begin, and the milliseconds before the next cut. */
@@ -45,7 +45,8 @@ export function takeBackup(
       const cut = new Cut(operator(), wait);
       try {
         const logs = await attempt(cut).finally(async () => (pause = Math.max(pause, await cut.close())));
-        const manifest = { format: 1, domain, time: cut.time, pause: Math.ceil(pause), logs };
+        const format = cut.isSwitched ? switchedManifest : 1;
+        const manifest = { format, domain, time: cut.time, pause: Math.ceil(pause), logs };
         const [misfit] = await checkLogs(to, manifest, options);
         if (misfit !== undefined) throw new RequestFailed('failed', `the sends do not fit: ${misfit}; try again`);
         writeManifest(to, manifest);

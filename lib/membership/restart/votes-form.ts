@@ -2,7 +2,8 @@
 import type { Incarnation } from '../../ids.js';
 import { inheritedIncarnationsMax, nodesMax } from '../../limits.js';
 import { Reader, Writer } from '../../wire/bytes.js';
-import { bool, list, nullable, struct, uint, type Of } from '../../wire/schema.js';
+import { list, nullable, struct, uint, type Of } from '../../wire/schema.js';
+import { hasSwitch } from '../configuration.js';
 import { forms } from '../forms.js';
 
 const votesForm = struct({
@@ -19,21 +20,34 @@ const votesForm = struct({
 
 /** What a folder remembers of its domain. */
 export type Votes = Of<typeof votesForm> & {
-  /** Set if the domain has durable groups or voters, and nobody has written yet. One more byte at the end says so. */
+  /** Set if the domain has durable groups or voters, and nobody has written yet. */
   readonly isUnwritten?: true;
+  /** Set if the directory may hold data from after the switch, of whichever lineage. */
+  readonly isSwitched?: true;
 };
+
+/** One more byte at the end has these flags, if any is set. */
+const unwrittenFlag = 1;
+const switchedFlag = 2;
+const flagsForm = uint(unwrittenFlag | switchedFlag);
+
+/** The format of votes that tell of the switch. Release 0.4.0 refuses the whole directory for one such file. */
+const switchedFormat = 6;
 
 /** Reads votes as a node has written them. Throws `Malformed`. */
 export function readVotes(bytes: Uint8Array): Votes {
   const r = new Reader(bytes);
   const votes = votesForm.read(r);
-  const isUnwritten = r.left > 0 && bool.read(r);
+  const flags = r.left > 0 ? flagsForm.read(r) : 0;
   r.mustEnd();
-  return isUnwritten ? { ...votes, isUnwritten } : votes;
+  const isUnwritten = (flags & unwrittenFlag) !== 0;
+  const isSwitched = (flags & switchedFlag) !== 0;
+  return { ...votes, ...(isUnwritten && { isUnwritten }), ...(isSwitched && { isSwitched }) };
 }
 
 /** The oldest format of files that has these votes. */
-export function formatOf({ config, isUnwritten }: Votes): number {
+export function formatOf({ config, accepted, isUnwritten, isSwitched }: Votes): number {
+  if (isSwitched || (accepted !== null && hasSwitch(accepted.configChange))) return switchedFormat;
   return config?.roster || isUnwritten ? 2 : 1;
 }
 
@@ -41,6 +55,7 @@ export function formatOf({ config, isUnwritten }: Votes): number {
 export function writeVotes(votes: Votes): Uint8Array {
   const w = new Writer();
   votesForm.write(w, votes);
-  if (votes.isUnwritten) bool.write(w, true);
+  const flags = (votes.isUnwritten ? unwrittenFlag : 0) | (votes.isSwitched ? switchedFlag : 0);
+  if (flags !== 0) flagsForm.write(w, flags);
   return w.take();
 }

@@ -53,7 +53,8 @@ function recordsWrites(m: Control, { hadWrites }: RecoveredState): boolean {
 export function votesOf(m: Control, recovered: RecoveredState): Votes {
   const config = knownConfig(m);
   const isUnwritten = !m.isWritten && recordsWrites(m, recovered);
-  const past = { ledger: m.ledger, ...(isUnwritten && { isUnwritten }) };
+  const isSwitched = m.switching.isKnown;
+  const past = { ledger: m.ledger, ...(isUnwritten && { isUnwritten }), ...(isSwitched && { isSwitched }) };
   // the incarnations before a bootstrapper knew no configuration, so they have never voted: another domain may have
   // admitted one without its knowledge
   const innocent =
@@ -91,6 +92,8 @@ export function inherit(m: Control, { taken, others, isDamaged }: Inheritance, n
   if (!m.recovered?.isOnDisk) listenFirst(m, now);
   const recovered = (m.recovered ??= new RecoveredState(now));
   recovered.isOnDisk = true;
+  // this node may take over logs whose votes have gone to another process
+  m.switching.isKnown ||= others.some(({ isSwitched }) => isSwitched);
   recovered.heldElsewhereSince = others.some(({ config }) => config !== null)
     ? (recovered.heldElsewhereSince ?? now)
     : null;
@@ -145,6 +148,7 @@ function listenFirst(m: Control, now: Millis): void {
 
 /** Merges several acceptors into one, with their newest configuration, and the highest promise and vote in it. */
 function merge(m: Control, recovered: RecoveredState, all: readonly Votes[], now: Millis): void {
+  m.switching.isKnown ||= all.some(({ isSwitched }) => isSwitched);
   const newest = newestOf(all);
   if (newest !== undefined) moveOn(m, recovered, newest, now);
   const incarnations = new Set<Incarnation>();
@@ -216,6 +220,7 @@ export function moveOn(
   addUnknown(ledger, m.ledger);
   m.ledger = ledger;
   m.instance = createInstance(config.number + 1);
+  m.switching.isKnown ||= config.isSwitched === true;
   recovered.config = config;
   recovered.configChanges = configChanges;
   dropRound(recovered);

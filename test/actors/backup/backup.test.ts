@@ -161,7 +161,7 @@ test('a backup that is not whole is refused, and leaves no directory', async (t)
   const harms: [RegExp, () => void][] = [
     [/has no backup\.json/, () => rmSync(at('bad/backup.json'))],
     [/damaged/, () => writeFileSync(at('bad/backup.json'), manifest.replace('shop', 'chop'))],
-    [/newer format 2/, () => writeFileSync(at('bad/backup.json'), '{"format":2}')],
+    [/newer format 3/, () => writeFileSync(at('bad/backup.json'), '{"format":3}')],
     [/log is missing/, () => rmSync(at('bad', log))],
     [/damaged/, () => truncateSync(at('bad', log), 4200)],
     [/not the log of this backup/, () => cpSync(at('other', log), at('bad', log))],

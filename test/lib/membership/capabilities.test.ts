@@ -5,13 +5,13 @@ import { controlMessage, type ControlMessage } from '../../../lib/membership/mes
 import { Reader, Writer } from '../../../lib/wire/bytes.js';
 import { asReturning, capabilitiesOf, folderMark, traitsMark, withTimes } from '../../../lib/wire/capabilities.js';
 
-const none = { release: 1, hasFolder: false, voters: 0, isReturning: false };
+const none = { release: 1, hasFolder: false, voters: 0, isReturning: false, holdsSwitch: false };
 
 test('capabilities are white space around the metadata', (t) => {
   const times = { heartbeat: 5, timeout: 40 };
   const metadata = withTimes(asReturning(`{}${traitsMark({ voters: 3, isReturning: false })}${folderMark}`), times);
   t.is(metadata, '\r\n\r \r\n\r\n\n\n {}\t\t\n\r\r\r\n\t ');
-  const all = { release: 5, hasFolder: true, voters: 3, isReturning: true };
+  const all = { release: 5, hasFolder: true, voters: 3, isReturning: true, holdsSwitch: false };
   t.deepEqual(capabilitiesOf(metadata), { ...all, times });
 });
 

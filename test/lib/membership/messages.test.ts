@@ -32,6 +32,7 @@ const changes: readonly Change[] = [
   { kind: 'exclude', node: b, cause: 'failed', dead: true },
   { kind: 'group-join', group: 'red', node: a, settings },
   { kind: 'group-leave', group: 'red', node: a },
+  { kind: 'switch', node: a, isTold: true },
   { kind: 'group-barrier', group: 'red', node: a, view: 5 },
 ];
 const configChange: ConfigChange = { number: 8, changes };

@@ -1,9 +1,10 @@
-/** V4 to V7: a node runs beside release 0.4.0, and never beside an earlier one. */
+/** V4 to V11: a node runs beside release 0.4.0, and never beside an earlier one. */
 import test from 'ava';
 import { nodeId, type DomainId } from '../../../lib/ids.js';
 import { metadataBytesMax } from '../../../lib/limits.js';
+import { applyConfigChange } from '../../../lib/membership/config-change.js';
 import type { Change } from '../../../lib/membership/configuration.js';
-import { heard, domainTag, receive, type ControlMessage } from '../../../lib/membership/membership.js';
+import { heard, domainTag, joinGroup, receive, type ControlMessage } from '../../../lib/membership/membership.js';
 import { callerOf } from '../../../lib/membership/restart/presence.js';
 import { defaults } from '../../../lib/state/options.js';
 import { capabilitiesOf, laterMark, traitsMark } from '../../../lib/wire/capabilities.js';
@@ -138,4 +139,46 @@ test('V7: a domain takes full metadata beside release 0.4.0', (t) => {
   startAs(w, 'c', '0.4.0');
   startAs(w, 'd', 'full');
   t.true(w.settled(['a', 'b', 'c', 'd']));
+});
+
+test('V9: no order of changes puts a node of 0.4.0 into a switched configuration', (t) => {
+  const { a, number, join } = two();
+  const config = a.membership.config!;
+  const former = { ...join, capabilities: capabilitiesOf(metadataOf['0.4.0']) };
+  const holding = { ...join, capabilities: { ...a.membership.profile.capabilities, holdsSwitch: true } };
+  const request: Change = { kind: 'switch', node: a.membership.id, isTold: false };
+  const order = { ...request, isTold: true };
+  const after = (...changes: Change[]) => {
+    const { isSwitched = false, nodes } = applyConfigChange(config, { number, changes });
+    return [isSwitched, nodes.length];
+  };
+  t.deepEqual(after(former, order), [false, 3]);
+  t.deepEqual(after(request, former), [true, 2]);
+  t.deepEqual(after(holding, request), [false, 3]);
+  t.deepEqual(after(holding, order), [true, 3]);
+});
+
+test('V9: an excluded node gets the changes before the switch in a message of their own', (t) => {
+  const { w, b, domain, number } = two();
+  startAs(w, 'c', 'full');
+  b.membership.switching.isKnown = true;
+  w.run(1000);
+  const answers: number[][] = [];
+  w.watch = (_, output) => {
+    if (output.kind === 'send' && output.message.kind === 'config-changes')
+      answers.push(output.message.configChanges.map((configChange) => configChange.number));
+  };
+  for (const after of [number - 1, number]) {
+    hearOld(w, b, { kind: 'ask', domain, after });
+    w.run(100);
+  }
+  t.deepEqual(answers, [[number], [number + 1]]);
+});
+
+test('V11: a process with switched data switches its lineage before it asks for a group', (t) => {
+  const { w, a, b } = two();
+  b.membership.switching.isKnown = true;
+  w.step(b, () => joinGroup(b.membership, 'g', plain, w.now));
+  w.run(1000);
+  t.like(a.membership.log.slice(-2), [{ changes: [{ kind: 'switch' }] }, { changes: [{ kind: 'group-join' }] }]);
 });

@@ -30,6 +30,7 @@ import { audienceMutants } from './audiences.js';
 import { chainMutants } from './chains.js';
 import { composingMutants } from './composing.js';
 import { deployMutants } from './deploying.js';
+import { switchMutants } from './switching.js';
 import { leaseMutants } from './leases.js';
 import { phaseMutants } from './phases.js';
 import { relayingMutants } from './relaying.js';
@@ -54,6 +55,7 @@ const mutants = [
   ...chainMutants,
   ...composingMutants,
   ...deployMutants,
+  ...switchMutants,
   ...shardMutants,
   ...objectMutants,
   ...gatewayMutants,

@@ -14,6 +14,7 @@ import { audienceMutants } from './audiences.js';
 import { chainMutants } from './chains.js';
 import { composingMutants } from './composing.js';
 import { deployMutants } from './deploying.js';
+import { switchMutants } from './switching.js';
 import { leaseMutants } from './leases.js';
 import { relayingMutants } from './relaying.js';
 import { gatewayMutants } from './gateway.js';
@@ -35,6 +36,7 @@ const mutants = [
   ...chainMutants,
   ...composingMutants,
   ...deployMutants,
+  ...switchMutants,
   ...shardMutants,
   ...objectMutants,
   ...gatewayMutants,

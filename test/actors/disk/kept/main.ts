@@ -2,7 +2,7 @@
  * Writes a directory that all later releases must open: `node dist/test/actors/disk/kept/main.js format-4`. The archive holds
  * the files of three killed nodes, and their state. Add an archive for each new format, and never replace one.
  * A name such as `shards-2` writes durable shards instead, `versions-4` actors with versions, `shared-5` shared logs, `objects-3` objects,
- * `forms-3` every stored form of objects, and `periodic-3` repeating timers and what came with them.
+ * `switched-6` a switched domain, `forms-3` every stored form of objects, and `periodic-3` repeating timers and what came with them.
  */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -14,6 +14,7 @@ import { writeForms } from './forms.js';
 import { writePeriodic } from './periodic.js';
 import { writeShards } from './shards.js';
 import { writeShared } from './shared.js';
+import { writeSwitched } from './switched.js';
 import { useTools } from './tools.js';
 import { writeVoters } from './voters.js';
 import { writeVersions } from './versions.js';
@@ -27,6 +28,7 @@ const write = {
   shards: writeShards,
   versions: writeVersions,
   shared: writeShared,
+  switched: writeSwitched,
   objects: writeObjects,
   forms: writeForms,
   periodic: writePeriodic,
