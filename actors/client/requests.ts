@@ -1,7 +1,7 @@
 /** Sends requests to some gateway, and repeats a call with its idempotency key until one answers. */
 import { GatewayError, isPassing, type Problem, problemIn } from './errors.js';
 import { Author, type Credentials, type Identity, identityIn } from './identity.js';
-import { Tickets } from './tickets.js';
+import { Serials } from './serials.js';
 import type { CallOptions, ClientOptions } from './types.js';
 
 /** A try ends after so many milliseconds of silence. */
@@ -62,7 +62,7 @@ interface Question {
 export class Gateways {
   /** One for each open call. */
   readonly #open = new Set<AbortController>();
-  readonly #tickets = new Tickets();
+  readonly #serials = new Serials();
   /** The user of the latest request that was answered, and the number of that request. */
   #identity: Identity | undefined;
   #identified = 0;
@@ -144,14 +144,14 @@ export class Gateways {
     if (!args) return this.#repeat({ path, headers: {} }, signal);
     const body = bodyOf(args);
     const chosen = idempotencyKey ?? undefined;
-    const ticket = this.#tickets.open();
+    const serial = this.#serials.open();
     try {
-      const headers = { 'idempotency-key': chosen === undefined ? ticket.text : encodeURIComponent(chosen) };
-      // while the user is not known, only the ticket tells the servers that two users' requests are one call
-      const query = chosen === undefined || this.#identity ? '' : `&ticket=${ticket.text}`;
+      const headers = { 'idempotency-key': chosen === undefined ? serial.text : encodeURIComponent(chosen) };
+      // while the user is not known, only the serial tells the servers that two users' requests are one call
+      const query = chosen === undefined || this.#identity ? '' : `&serial=${serial.text}`;
       return await this.#repeat({ path: path + query, headers, body, author: new Author(this.#identity) }, signal);
     } finally {
-      this.#tickets.close(ticket.number);
+      this.#serials.close(serial.number);
     }
   }
 

@@ -60,7 +60,10 @@ export function otherUser(): Problem {
 /** What a client may know of the error of a call. Undefined if that is nothing. */
 export function problemOfCall(error: unknown, listed: readonly string[] = []): Problem | undefined {
   if (error instanceof CallFailed) {
-    const { code, mayHaveTakenEffect } = error;
+    const { code, mayHaveTakenEffect, cause } = error;
+    if (cause === 'other-user') return otherUser();
+    if (cause === 'closed')
+      return new Problem('conflict', 'this is a late duplicate of a call that its client has closed');
     // the other conflict is that of a method's own call: a new key would repeat what that has done
     if (code === 'conflict' && !mayHaveTakenEffect)
       return new Problem(code, 'this Idempotency-Key belongs to another call: use a new one');

@@ -2,7 +2,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Environment } from '../index.js';
-import { CallFailed, type User } from '../objects/index.js';
+import { type Caller, CallFailed, type User } from '../objects/index.js';
 import { invalid } from '../common/checks.js';
 import { stackOf, thrownOf } from '../common/thrown.js';
 import { Budget, type Limits, Share } from './budget.js';
@@ -163,16 +163,13 @@ export class Server {
     const exposure = this.settings.exposures.get(name);
     const rules = exposure?.methods.get(method);
     if (!exposure || !rules) throw new Problem('not-found', `${quoted(name)} has no method ${quoted(method)}`);
-    const idempotencyKey = idempotencyKeyIn(request.headers['idempotency-key']);
-    const [author = visit.tag] = valuesIn(visit.query, 'call-by');
-    if (author !== visit.tag && user !== everybody) throw otherUser();
+    const caller = callerOf(visit);
     const key = await exposure.admit(user, given, rules);
     const sent = await arrayIn(request, this.settings.limits, share);
     // a schema may add a time or a random id
     const fingerprint = method + JSON.stringify(sent);
     const args = await validated(rules.input, sent);
-    const caller = { user, idempotencyKey, fingerprint, isRepetition: 'idempotency-repeated' in request.headers };
-    const result = await exposure.call(key, method, args, caller).catch((error: unknown) => {
+    const result = await exposure.call(key, method, args, { ...caller, fingerprint }).catch((error: unknown) => {
       throw (
         problemOfCall(error, rules.errors) ??
         this.#problemOf(error, `${name}.${method}`, error instanceof CallFailed && error.mayHaveTakenEffect)
@@ -243,6 +240,18 @@ export class Server {
     this.env.error('gateway', `${where} has failed at the gateway: ${stackOf(thrownOf(error))}`);
     return new Problem('failed', "the server's log has the cause", { mayHaveTakenEffect });
   };
+}
+
+/** Whose call a request is, and what it has to do with earlier ones. */
+function callerOf(visit: Visit): Caller {
+  const { request, query, user } = visit;
+  const idempotencyKey = idempotencyKeyIn(request.headers['idempotency-key']);
+  const [serial = idempotencyKey] = valuesIn(query, 'serial');
+  const [author = visit.tag] = valuesIn(query, 'call-by');
+  // the client may be wrong about the author, and then this user's receipt shows it
+  const onlyRecalls = author !== visit.tag && user !== everybody;
+  if (onlyRecalls && idempotencyKey === undefined) throw otherUser();
+  return { user, idempotencyKey, serial, onlyRecalls, isRepetition: 'idempotency-repeated' in request.headers };
 }
 
 /** The parts before and after the first slash. */

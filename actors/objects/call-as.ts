@@ -24,12 +24,12 @@ export function callAs<Methods>(ref: MethodsOf<Methods>, caller: Caller): Result
   const callable = ref as Partial<Callable> | undefined;
   if (!callable?.[callFor])
     throw invalid('the first argument of callAs', 'the ref of an object that this process has spawned', ref);
-  checkOptions('callAs', caller, ['user', 'idempotencyKey', 'fingerprint', 'isRepetition']);
+  checkOptions('callAs', caller, ['user', 'idempotencyKey', 'fingerprint', 'isRepetition', 'onlyRecalls', 'serial']);
   if (caller.user !== undefined && typeof caller.user?.id !== 'string')
     throw invalid('user', 'an object whose id is a string', caller.user);
-  if (caller.idempotencyKey !== undefined) checkName('idempotencyKey', caller.idempotencyKey);
-  if (caller.fingerprint !== undefined && typeof caller.fingerprint !== 'string')
-    throw invalid('fingerprint', 'a string', caller.fingerprint);
+  if (caller.idempotencyKey !== undefined || caller.onlyRecalls) checkName('idempotencyKey', caller.idempotencyKey);
+  for (const name of ['fingerprint', 'serial'] as const)
+    if (caller[name] !== undefined && typeof caller[name] !== 'string') throw invalid(name, 'a string', caller[name]);
   const get = (_: object, name: string | symbol) =>
     typeof name === 'string' && name !== 'then'
       ? (...args: unknown[]) => (callable as Callable)[callFor](name, args, caller)

@@ -15,6 +15,7 @@ import type { Place } from './journal/records.js';
 import type { Slots } from './mailboxes/slots.js';
 import type { Notices } from './notices.js';
 import type { Quota } from './quota.js';
+import type { Room } from './receipts/room.js';
 import { encodeEffect, type ObjectTerm } from './replica/codec.js';
 import { type Effect, weightOf } from './replica/records.js';
 import { failure, type Outcome, type Run, type Runner } from './run/run.js';
@@ -26,6 +27,7 @@ export interface Site {
   readonly port: LayerPort;
   readonly slots: Slots;
   readonly quota: Quota;
+  readonly room: Room;
   readonly notices: Notices;
   refOf(key: string): unknown;
   /** The client for an object of any kind. Undefined unless this system has spawned that kind. */

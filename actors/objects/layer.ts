@@ -23,6 +23,7 @@ import { Monitor } from './monitor.js';
 import { Notices } from './notices.js';
 import { Quota } from './quota.js';
 import { Receipts } from './receipts/receipts.js';
+import { Room } from './receipts/room.js';
 import { commit } from './replica/apply.js';
 import { type Commit, decodeEffect, type ObjectTerm } from './replica/codec.js';
 import { type Control, emptyShared, type Shared } from './replica/records.js';
@@ -50,6 +51,7 @@ export class ObjectLayer implements ShardLayer<Stored, Shared, Commit>, Site {
   readonly monitor: Monitor;
   readonly slots: Slots;
   readonly quota: Quota;
+  readonly room: Room;
   readonly notices: Notices;
   actors!: Sharded<unknown, Stored>;
   port!: LayerPort;
@@ -62,6 +64,7 @@ export class ObjectLayer implements ShardLayer<Stored, Shared, Commit>, Site {
   ) {
     this.slots = new Slots(kind);
     this.quota = new Quota(kind);
+    this.room = new Room(this, registry.layers);
     this.notices = new Notices(kind);
     this.monitor = new Monitor(env.codec, this.#clients, this);
   }

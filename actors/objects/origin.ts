@@ -1,6 +1,7 @@
 /** Where a call comes from, and the ids that follow from that. Release 0.4.0 reads the same fields and derives the same ids. */
 import { createHash } from 'node:crypto';
 import type { Packed } from '../common/packing.js';
+import type { Serial } from './receipts/serial.js';
 import type { User } from './types.js';
 
 /** A journal or a letter that may repeat an inner call, and the ref of its object. */
@@ -44,6 +45,10 @@ interface FromKey {
   readonly owner?: string;
   /** See `Caller`. */
   readonly isRepetition?: boolean | undefined;
+  readonly onlyRecalls?: boolean;
+  readonly serial?: Serial;
+  /** True if the serial is not the key. The receipt then stays for its whole time. */
+  readonly isKeyChosen?: boolean;
   readonly keyUse?: KeyUse | undefined;
 }
 

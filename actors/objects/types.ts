@@ -80,6 +80,10 @@ export interface Caller {
   readonly fingerprint?: string | undefined;
   /** Says that an earlier try may still arrive. This one is then remembered even if it throws or changes nothing. */
   readonly isRepetition?: boolean | undefined;
+  /** For a repetition that may be another user's: it gets the answer of an earlier try, or fails with `conflict`. */
+  readonly onlyRecalls?: boolean | undefined;
+  /** The text by which a gateway's client numbers this call, and closes earlier ones. Any other text has no effect. */
+  readonly serial?: string | undefined;
 }
 
 /**
@@ -221,7 +225,7 @@ export interface ObjectProps extends Omit<
   readonly journalBytesMax?: number | undefined;
   /** A call with an idempotency key is remembered for at least so many milliseconds. Default 300,000. */
   readonly rememberFor?: number | undefined;
-  /** The memory for those calls, in all shards together. Default 256 MiB. */
+  /** The memory for those calls, in all shards of a process. Default 256 MiB. All kinds get at most a quarter of the heap. */
   readonly rememberBytesMax?: number | undefined;
 }
 

@@ -82,6 +82,8 @@ export interface LayerPort {
   dialer(shard: number, onOpen: (connection: Connection) => void, onError: (error: Error) => void): () => void;
   /** True if this process has a replica of the shard, and no crash can take back a commit as soon as that applies it. */
   appliesSafely(shard: number): boolean;
+  /** `ctx.shared` of this process's replica of the shard, if it has one. Do not change it. */
+  sharedOf(shard: number): unknown;
   /** Calls `then` once this process's watchers of a key have all that is confirmed now. */
   whenWatched(key: string, then: () => void): void;
   /** Begins the span of a call, or with that span's `context` the span of its run. Undefined if nothing is recorded. */

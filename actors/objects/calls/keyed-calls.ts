@@ -92,8 +92,11 @@ export class KeyedCalls {
         ? this.#answer(activation, flight, outcome)
         : this.#end(activation, flight, { ...outcome, verdict: 'none' });
     }
-    if (journal || this.receipts.hasRoom(origin)) return this.#run(activation, flight);
-    return this.#answer(activation, flight, coordinator.busy(activation.key, tooManyRemembered));
+    const barred = this.receipts.barred(activation.key, origin);
+    if (barred) return this.#answer(activation, flight, barred);
+    const full = journal ? undefined : coordinator.site.room.whyFull(origin.owner ?? '');
+    if (full === undefined) return this.#run(activation, flight);
+    return this.#answer(activation, flight, this.receipts.refusal(activation.key, origin, full));
   }
 
   /** The answer of an earlier try without a receipt, for a caller who has not had it. */
@@ -136,7 +139,8 @@ export class KeyedCalls {
     } else if (hasCommitted || this.receipts.hasRoomForUncommitted(origin)) {
       this.receipts.stageWithReceipt(call, origin, ending, stage, hasCommitted);
     } else {
-      this.#answer(activation, flight, { ...coordinator.busy(activation.key, tooManyRemembered), effects });
+      const refusal = this.receipts.refusal(activation.key, origin, tooManyRemembered);
+      this.#answer(activation, flight, { answer: refusal.answer, effects: [...effects, ...refusal.effects] });
     }
     if (release) coordinator.whenConfirmed(release);
   }

@@ -5,6 +5,8 @@ import { errorIn, unwrap } from '../answer.js';
 import type { Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import { addressOf, digestOf, type Origin } from '../origin.js';
+import { ofOtherUser } from '../receipts/receipts.js';
+import { serialIn } from '../receipts/serial.js';
 import { promiseFor } from '../run/context.js';
 import { type Run, type Scope, scopes } from '../run/run.js';
 import type { Caller } from '../types.js';
@@ -80,6 +82,8 @@ function packOrigin({ client: { env, kind }, key, call }: Call, origin: Partial<
 
 function callPlainly(made: Call): Promise<unknown> {
   const { client, key, call, caller, trace } = made;
+  // a coordinator of release 0.4.0 would run it
+  if (caller?.onlyRecalls && !client.env.hasSwitched()) throw ofOtherUser(client.kind.title(key));
   const origin = caller && packOrigin(made, originFor(caller, client.kind, key));
   return new Promise((resolve, reject) => {
     const settle = ({ answer }: Reply): void => {
@@ -93,8 +97,9 @@ function callPlainly(made: Call): Promise<unknown> {
 
 /** The origin of a call by `callAs`. */
 function originFor(caller: Caller, { name, env, limits }: Kind, key: string): Partial<Origin> {
-  const { user, idempotencyKey, fingerprint, isRepetition } = caller;
+  const { user, idempotencyKey, fingerprint, isRepetition, onlyRecalls } = caller;
   if (idempotencyKey === undefined) return { user };
+  const serial = serialIn(caller.serial ?? '');
   return {
     user,
     id: digestOf(JSON.stringify([name, key, user?.id, idempotencyKey])),
@@ -103,6 +108,8 @@ function originFor(caller: Caller, { name, env, limits }: Kind, key: string): Pa
     keep: limits.rememberFor + 2 * limits.timeout,
     owner: user?.id ?? '',
     isRepetition,
+    ...(onlyRecalls && { onlyRecalls }),
+    ...(serial && { serial, isKeyChosen: caller.serial !== idempotencyKey }),
   };
 }
 

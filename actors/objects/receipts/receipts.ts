@@ -1,16 +1,27 @@
 /**
  * What a coordinator remembers of calls with an idempotency key (rule B7). The commit of such a call holds a *receipt*,
- * which answers each repetition from any process. A receipt stays for its whole time, so a full table refuses calls.
+ * which answers each repetition from any process. A receipt stays until its client has closed the call, or else for its
+ * whole time. So where there is no room, calls are refused.
  */
 import type { Packed } from '../../common/packing.js';
 import type { Coordinator } from '../coordinator.js';
+import { Drafts } from '../drafts.js';
+import { CallFailed } from '../errors.js';
 import { digestOf, type Origin } from '../origin.js';
 import { type Effect, tickMillis } from '../replica/records.js';
-import type { Outcome } from '../run/run.js';
-import type { Receipt } from './table.js';
+import { failure, type Outcome } from '../run/run.js';
+import { callName, closedBy, recordOf } from './clients.js';
+import { isClosed } from './serial.js';
+import { bytesOf, type Receipt, receiptIn, uncommittedPrefix } from './table.js';
 
-/** The owner of a receipt has this prefix if its call has not committed. All those get only so much of the table. */
-const uncommitted = { prefix: '\0', share: 1 / 8 };
+/** The receipts of calls that have not committed get only so much of the room. */
+const uncommittedShare = 1 / 8;
+
+/** The failure of a repetition that must not run as its user. A gateway knows it by its cause. */
+export function ofOtherUser(title: string): CallFailed {
+  const why = `another user may have made this call of ${title}, so it is not repeated: make a new one`;
+  return new CallFailed('conflict', why, false, { cause: 'other-user' });
+}
 
 /** What a repetition must have in common with the first call. */
 export function fingerprintOf(call: Packed, origin: Origin): string {
@@ -21,32 +32,56 @@ export function fingerprintOf(call: Packed, origin: Origin): string {
 export class Receipts {
   /** Those whose commits are not confirmed yet. */
   readonly #drafted = new Map<string, Receipt>();
+  #draftedBytes = 0;
+  /** See `Clients.authors`. */
+  readonly #authors: Drafts<string>;
 
-  constructor(private readonly coordinator: Coordinator) {}
+  constructor(private readonly coordinator: Coordinator) {
+    const { term } = coordinator;
+    this.#authors = new Drafts(coordinator, (name) => term.shared.receipts?.clients?.authors.get(name));
+    term.signal.addEventListener('abort', () => this.#draft(-this.#draftedBytes));
+  }
 
   /** The receipt of an earlier try. */
   find({ id, owner = '' }: Origin): Receipt | undefined {
-    const byUser = this.coordinator.term.shared.receipts?.byUser;
-    const own = byUser?.get(owner);
-    return this.#drafted.get(id) ?? own?.calls.get(id) ?? byUser?.get(uncommitted.prefix + owner)?.calls.get(id);
+    const { receipts } = this.coordinator.term.shared;
+    return this.#drafted.get(id) ?? (receipts && receiptIn(receipts, owner, id));
   }
 
-  /** True if a new call may run. A user gets no more than is still free, so none can fill the table for the others. */
-  hasRoom({ owner = '' }: Origin): boolean {
+  /** The outcome of a try without a receipt that must never run: a late duplicate, or the call of another user. */
+  barred(key: string, { owner = '', serial, isRepetition, onlyRecalls }: Origin): Outcome | undefined {
     const { kind, term } = this.coordinator;
-    const { receipts } = term.shared;
-    const own = receipts?.byUser.get(owner);
-    return (own?.bytes ?? 0) + (receipts?.bytes ?? 0) < kind.limits.rememberBytesMax / kind.shards;
+    const author = serial && isRepetition ? this.#authors.get(callName(serial, serial.number)) : undefined;
+    if (onlyRecalls || (author ?? owner) !== owner) return failure(kind, ofOtherUser(kind.title(key)));
+    const record = serial && recordOf(term.shared.receipts, owner, serial);
+    if (!record || !isClosed(record.progress, serial.number)) return undefined;
+    const why = `this call of ${kind.title(key)} is a late duplicate: its client has closed it`;
+    return failure(kind, new CallFailed('conflict', why, false, { cause: 'closed' }));
   }
 
-  /** The same for a call that has not committed. One large answer counts for half of the share at most. */
+  /** The outcome of a call without room. It still drops what its client has closed, so the next try may find some. */
+  refusal(key: string, { owner = '', serial }: Origin, why: string): Outcome {
+    const { coordinator } = this;
+    const { kind, site, term } = coordinator;
+    site.notices.warn('receipts', `${kind.title(key)} has refused a call: ${why}`);
+    const record = serial && recordOf(term.shared.receipts, owner, serial);
+    const frees = record && closedBy(record, serial).length > 0;
+    return { ...coordinator.busy(key, why), effects: frees ? [{ kind: 'serial', user: owner, serial }] : [] };
+  }
+
+  /**
+   * True if a call that has not committed may have a receipt. Once the room fills, each shard has only its part of the
+   * share. One large answer counts for half of that at most.
+   */
   hasRoomForUncommitted({ owner = '' }: Origin): boolean {
-    const { kind, term } = this.coordinator;
-    const holder = uncommitted.prefix + owner;
-    const most = (uncommitted.share * kind.limits.rememberBytesMax) / kind.shards;
+    const { kind, term, site } = this.coordinator;
+    const holder = uncommittedPrefix + owner;
+    const share = uncommittedShare * site.room.bytesMax;
+    if (site.room.usageFor(holder).bytes < share) return true;
+    const most = share / kind.shards;
     let taken = 0;
     for (const [each, { bytes }] of term.shared.receipts?.byUser ?? [])
-      if (each.startsWith(uncommitted.prefix)) taken += Math.min(bytes, most / 2) * (each === holder ? 2 : 1);
+      if (each.startsWith(uncommittedPrefix)) taken += Math.min(bytes, most / 2) * (each === holder ? 2 : 1);
     return taken < most;
   }
 
@@ -59,11 +94,28 @@ export class Receipts {
     hasCommitted = true,
   ): void {
     const { coordinator } = this;
-    const { id, owner = '' } = origin;
+    const { id, owner = '', serial, isKeyChosen } = origin;
     const until = Math.ceil(coordinator.kind.limits.rememberFor / tickMillis);
     const receipt = { digest: fingerprintOf(call, origin), answer, until };
-    stage([...effects, { kind: 'receipt', user: hasCommitted ? owner : uncommitted.prefix + owner, id, receipt }]);
+    const all: Effect[] = [
+      ...effects,
+      { kind: 'receipt', user: hasCommitted ? owner : uncommittedPrefix + owner, id, receipt },
+    ];
+    if (serial && coordinator.env.hasSwitched())
+      all.push({ kind: 'serial', user: owner, serial, kept: { id: isKeyChosen ? null : id, ticks: until } });
+    stage(all);
+    if (coordinator.isOver) return;
+    if (serial) this.#authors.set(callName(serial, serial.number), owner);
     this.#drafted.set(id, receipt);
-    coordinator.whenConfirmed(() => this.#drafted.delete(id));
+    this.#draft(bytesOf(receipt));
+    coordinator.whenConfirmed(() => {
+      this.#drafted.delete(id);
+      if (!coordinator.isOver) this.#draft(-bytesOf(receipt));
+    });
+  }
+
+  #draft(bytes: number): void {
+    this.#draftedBytes += bytes;
+    this.coordinator.site.room.draft(bytes);
   }
 }

@@ -1,6 +1,8 @@
 /** The receipts of a shard, as the replicas keep them. */
 import { sizeOf } from '../../common/packing.js';
 import { type Answer, dataIn } from '../answer.js';
+import { assert } from '../assert.js';
+import type { Clients } from './clients.js';
 
 /** A call with an idempotency key that has committed or was repeated. It is kept `until` a tick; a commit counts that from its own. */
 export interface Receipt {
@@ -9,34 +11,79 @@ export interface Receipt {
   readonly until: number;
 }
 
-/** The receipts of each user, the oldest first, and their sizes. */
-export interface ReceiptTable {
+/** The receipts of one user, the oldest first. `bytes` also counts that user's records of clients. */
+interface Account {
   bytes: number;
-  readonly byUser: Map<string, { bytes: number; readonly calls: Map<string, Receipt> }>;
+  readonly calls: Map<string, Receipt>;
 }
 
-function bytesOf({ answer }: Receipt): number {
+/** The accounts, and the sum of their bytes. */
+export interface ReceiptTable {
+  bytes: number;
+  readonly byUser: Map<string, Account>;
+  /** Absent until the domain has switched. */
+  clients?: Clients;
+}
+
+/** The receipts of calls that have not committed are in an account of their own, whose name has this prefix. */
+export const uncommittedPrefix = '\0';
+
+/** A counted byte takes at most so many of the heap: a character may take two, and a map may be half empty. */
+export const heapPerByte = 2;
+const heapPerAccount = 400;
+
+/** What a receipt counts. Snapshots hold sums of this, so it cannot change. */
+export function bytesOf({ answer }: Receipt): number {
   return 200 + sizeOf(dataIn(answer));
 }
 
-/** Keeps a receipt. */
-export function putReceipt(table: ReceiptTable, user: string, id: string, receipt: Receipt): void {
-  const own = table.byUser.get(user) ?? { bytes: 0, calls: new Map<string, Receipt>() };
-  own.calls.set(id, receipt);
-  own.bytes += bytesOf(receipt);
-  table.bytes += bytesOf(receipt);
-  table.byUser.set(user, own);
+/** The most that a table takes of the heap. */
+export function heapBytesOf({ bytes, byUser }: ReceiptTable): number {
+  return heapPerByte * bytes + heapPerAccount * byUser.size;
+}
+
+/** Counts more bytes for a user, or fewer. An account lasts while it has any. */
+export function charge(table: ReceiptTable, user: string, bytes: number): Account {
+  const account = table.byUser.get(user) ?? { bytes: 0, calls: new Map<string, Receipt>() };
+  account.bytes += bytes;
+  table.bytes += bytes;
+  assert(account.bytes >= account.calls.size, 'an account counts each of its receipts');
+  if (account.bytes === 0) table.byUser.delete(user);
+  else table.byUser.set(user, account);
+  return account;
+}
+
+/** A user's receipt, whether or not its call has committed. */
+export function receiptIn({ byUser }: ReceiptTable, user: string, id: string): Receipt | undefined {
+  return byUser.get(user)?.calls.get(id) ?? byUser.get(uncommittedPrefix + user)?.calls.get(id);
+}
+
+/** Keeps a receipt. It replaces one with the same id, as after an operator's retry. */
+export function putReceipt(table: ReceiptTable, holder: string, id: string, receipt: Receipt): void {
+  remove(table, holder, id);
+  charge(table, holder, bytesOf(receipt)).calls.set(id, receipt);
+}
+
+/** Removes a user's receipt, if it is still there. */
+export function dropReceipt(table: ReceiptTable, user: string, id: string): void {
+  remove(table, user, id);
+  remove(table, uncommittedPrefix + user, id);
 }
 
 /** Removes the receipts whose time is up. */
 export function expireReceipts(table: ReceiptTable, tick: number): void {
-  for (const [user, own] of table.byUser) {
-    for (const [id, receipt] of own.calls) {
-      if (receipt.until > tick) break;
-      own.calls.delete(id);
-      own.bytes -= bytesOf(receipt);
-      table.bytes -= bytesOf(receipt);
+  for (const [holder, { calls }] of table.byUser) {
+    for (const [id, { until }] of calls) {
+      if (until > tick) break;
+      remove(table, holder, id);
     }
-    if (own.calls.size === 0) table.byUser.delete(user);
   }
+}
+
+function remove(table: ReceiptTable, holder: string, id: string): void {
+  const calls = table.byUser.get(holder)?.calls;
+  const receipt = calls?.get(id);
+  if (!calls || !receipt) return;
+  calls.delete(id);
+  charge(table, holder, -bytesOf(receipt));
 }

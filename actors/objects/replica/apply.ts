@@ -5,6 +5,7 @@ import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import type { Answer } from '../answer.js';
 import { assertNever, must } from '../assert.js';
 import { partsOf } from '../origin.js';
+import { expireClients, noteSerial } from '../receipts/clients.js';
 import { expireReceipts, putReceipt } from '../receipts/table.js';
 import { applyToJournals, dropFailedJournal, expireJournals, hasJournal } from './journals.js';
 import {
@@ -105,6 +106,8 @@ function apply(shared: Shared, effect: Effect, ctx: KeyedContext): void {
       return;
     case 'receipt':
       return keepReceipt(shared, effect);
+    case 'serial':
+      return noteSerial(must(shared.receipts, 'a serial follows a receipt'), effect, shared.tick);
     case 'tick':
       return sweep(shared, effect.absent);
     case 'journal-open':
@@ -152,7 +155,11 @@ function bytesOfEvent(key: string, event: Packed): number {
 
 function keepReceipt(shared: Shared, { user, id, receipt }: EffectOf<'receipt'>): void {
   shared.receipts ??= { bytes: 0, byUser: new Map() };
-  putReceipt(shared.receipts, user, id, { ...receipt, until: shared.tick + receipt.until });
+  putReceipt(shared.receipts, user, id, {
+    digest: receipt.digest,
+    answer: receipt.answer,
+    until: shared.tick + receipt.until,
+  });
 }
 
 /** Nobody depends on the memo any more. It still has to outlast the calls that are under way. */
@@ -171,7 +178,10 @@ function sweep(shared: Shared, absent: readonly string[]): void {
   for (const [id, { until, root }] of memos) if (until <= tick && root === undefined) dropMemo(shared, id);
   for (const [client, session] of sessions)
     if (session.tick < tick - 1 && absent.includes(client)) sessions.delete(client);
-  if (receipts) expireReceipts(receipts, tick);
+  if (receipts) {
+    expireReceipts(receipts, tick);
+    expireClients(receipts, tick);
+  }
   expireJournals(shared);
   shared.tick += 1;
 }

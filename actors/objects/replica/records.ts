@@ -6,6 +6,7 @@ import type { Packed } from '../../common/packing.js';
 import type { Answer } from '../answer.js';
 import type { Change, JournalEffect, JournalRecord, Straggler, Verdict } from '../journal/records.js';
 import type { KeyUse } from '../origin.js';
+import type { SerialEffect } from '../receipts/clients.js';
 import type { Receipt, ReceiptTable } from '../receipts/table.js';
 
 /** The least time between two ticks, in milliseconds. */
@@ -124,6 +125,7 @@ export type Effect =
   | { readonly kind: 'drop-tickets'; readonly tickets: ReadonlyMap<string, number> }
   | { readonly kind: 'receipt'; readonly user: string; readonly id: string; readonly receipt: Receipt }
   | { readonly kind: 'tick'; readonly absent: readonly string[] }
+  | SerialEffect
   | LetterEffect
   | JournalEffect;
 

@@ -2,6 +2,7 @@
 import { entryOf } from '../../../lib/lists.js';
 import type { LocalMember } from '../../host/host.js';
 import type { LayerPort } from '../layer.js';
+import type { ShardState } from '../shard/state.js';
 import { type LocalShard, shardFor, type Sharding } from '../node/sharding.js';
 import { timeRun } from '../node/slow-keys.js';
 import { Connections } from './connections.js';
@@ -39,6 +40,10 @@ export class Services implements LayerPort {
   appliesSafely(number: number): boolean {
     const member = this.sharding.shards[number]?.member;
     return member !== undefined && !member.isDurable && canServe(member);
+  }
+
+  sharedOf(number: number): unknown {
+    return (this.sharding.shards[number]?.member?.membership.state as ShardState | undefined)?.shared;
   }
 
   whenWatched(key: string, then: () => void): void {

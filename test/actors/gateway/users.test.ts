@@ -71,6 +71,24 @@ for (const by of means) {
     });
   }
 
+  test(`with ${by}, a client's first call does not commit for a second user`, async (t) => {
+    for (const idempotencyKey of [undefined, 'chosen']) {
+      const { client, lose, authors } = await startPage(t, by);
+      lose('answer', { session: 'bob.1' });
+      await t.throwsAsync(client.lists.of('k', { idempotencyKey }).add('tea'), { code: 'other-user' });
+      t.deepEqual(await authors(), ['ann']);
+    }
+  });
+
+  test(`with ${by}, a call gets its lost answer although the client cannot name its user`, async (t) => {
+    const { page, list, lose } = await startPage(t, by);
+    lose('answer', { session: 'ann.2', expired: 'ann.1' });
+    t.is(await list.add('tea'), 1);
+    page.session = 'bob.1';
+    lose('answer');
+    t.is(await list.add('milk'), 2);
+  });
+
   for (const old of ['has ended', 'goes on']) {
     test(`with ${by}, a new subscription shows only the new user's view, if the old one ${old}`, async (t) => {
       const { page, list } = await startPage(t, by);

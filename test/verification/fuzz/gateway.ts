@@ -5,6 +5,7 @@ import { eventReader, type ServerEvent } from '../../../actors/client/events.js'
 import { checkedArray, idempotencyKeyIn, parsed, valuesIn } from '../../../actors/gateway/input.js';
 import { checkSite } from '../../../actors/gateway/origins.js';
 import { Problem } from '../../../actors/gateway/problem.js';
+import { isClosed, merged, serialIn } from '../../../actors/objects/receipts/serial.js';
 import type { Target } from './fuzz.js';
 
 const depthMax = 4;
@@ -100,6 +101,21 @@ const requests: Target = {
   },
 };
 
+const serials: Target = {
+  name: 'serials',
+  shows: 'the serials of two calls, a line each: none closes itself, and together they close just what either does',
+  bytesMax: 512,
+  words: wordsOf('.', ':', '0', '.1', '999999999999999', '-', 'e9'),
+  seeds: () => bytesOf(['9:7.4.1', '12:10.3.0'].map((rest) => `serial:${'a'.repeat(28)}:${rest}`).join('\n')),
+  run(input) {
+    const [one, other] = Buffer.from(input).toString('latin1').split('\n').map(serialIn);
+    if (!one || !other) return;
+    ok(Number.isSafeInteger(one.number) && one.slow.length <= 20 && !isClosed(one, one.number));
+    for (const number of [one, other].flatMap(({ slow, openFrom }) => [...slow, openFrom - 1, openFrom]))
+      strictEqual(isClosed(merged(one, other), number), isClosed(one, number) || isClosed(other, number));
+  },
+};
+
 /** The events of a whole text, read in another way than the client's. */
 function eventsIn(text: string): ServerEvent[] {
   const blocks = `\n${text}`.split(/\n(?=\n)/).slice(0, -1);
@@ -128,4 +144,4 @@ const events: Target = {
 };
 
 /** The targets of gateways and clients. */
-export const gatewayTargets: readonly Target[] = [bodies, requests, events];
+export const gatewayTargets: readonly Target[] = [bodies, requests, serials, events];

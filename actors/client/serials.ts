@@ -1,13 +1,13 @@
 /**
- * Numbers a client's calls. A call's *ticket* also says which earlier calls are closed, so that the servers can drop their
+ * Numbers a client's calls. A call's *serial* also says which earlier calls are closed, so that the servers can drop their
  * results. It travels as the idempotency key, which every gateway and every rule of CORS lets pass.
  */
 
 /** So many slow calls hold no other back. Their numbers fit into a key of 255 characters. */
 const listedMax = 20;
 
-/** The tickets of one client. */
-export class Tickets {
+/** The serials of one client. */
+export class Serials {
   #client: string | undefined;
   #last = 0;
   /** In ascending order. */
@@ -22,7 +22,7 @@ export class Tickets {
     for (const each of this.#open.add(number)) if (listed.push(each) > listedMax) break;
     // the last one stands for all from there on
     while (listed.at(-2) === (listed.at(-1) as number) - 1) listed.pop();
-    return { number, text: `ticket:${this.#client}:${number}:${listed.map((each) => number - each).join('.')}` };
+    return { number, text: `serial:${this.#client}:${number}:${listed.map((each) => number - each).join('.')}` };
   }
 
   /** The client will not repeat this call. */

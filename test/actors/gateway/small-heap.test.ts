@@ -1,0 +1,16 @@
+/** Remembered calls in a process whose heap is smaller than their results. */
+import test from 'ava';
+import { withHeap } from './small-heap.js';
+
+test.serial('a client that acknowledges its answers is never refused', async (t) => {
+  const { counted, log } = await withHeap(t, 80, 'pages', 1000);
+  t.is(counted, 1000);
+  t.notRegex(log, /refused/);
+});
+
+test.serial('large results of many kinds are refused before the heap is full, and the log says so', async (t) => {
+  const { counted, refused, log } = await withHeap(t, 80, 'large results', 3000);
+  t.is(counted + refused, 3000);
+  t.true(counted > 300 && refused > 0);
+  t.regex(log, /remembers too many calls for its heap/);
+});
