@@ -1,5 +1,5 @@
 /**
- * The first work of a term: it goes on with each open journal, also if its caller has died (rule J5).
+ * The first work of a term: it goes on with each open journal, also if its caller has died (rule I5).
  *
  * Invariant: such a run is the first task of its key, so it finds the state with which the earlier run began.
  */

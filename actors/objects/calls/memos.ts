@@ -164,16 +164,19 @@ export class Memos {
     if (ticket === undefined)
       return { kind: 'memo', id, memo: { ...memo, attempt: verdict === 'done' ? undefined : attempt } };
     const isFence = fence !== undefined;
-    return { kind: 'memo', id, memo: { ...memo, attempt: undefined, ticket, verdict, isFence, change, keyUse } };
+    const lastTicks = ticksFor(2 * this.#coordinator.kind.limits.timeout);
+    return {
+      kind: 'memo',
+      id,
+      memo: { ...memo, attempt: undefined, ticket, lastTicks, verdict, isFence, change, keyUse },
+    };
   }
 
   #series(event: 'conflict' | 'effects', origin: Origin): Effect[] {
     const { series } = partsOf(origin.id);
     // a run that a journal has replaced must not stop that journal's calls
-    const fields =
-      this.#memos.get(`${series}.1`)?.ticket !== undefined && origin.ticket === undefined
-        ? undefined
-        : seriesAfter(event, origin, this.#memos.get);
+    if (origin.ticket === undefined && this.#memos.get(`${series}.1`)?.ticket !== undefined) return [];
+    const fields = seriesAfter(event, origin, this.#memos.get);
     return fields ? [{ kind: 'memo', id: series, memo: { ...this.#lifeOf(origin), ...fields } }] : [];
   }
 
@@ -203,8 +206,9 @@ function verdictIn(memo: Memo | undefined): Verdict {
   return isError(memo.answer) ? 'partial' : 'done';
 }
 
-/** Undefined unless a run has changed its state and done nothing else. */
-function changeOf({ before, hasUsedId }: Run, [only, other]: readonly Effect[]): Change | undefined {
+/** Undefined unless a run has changed its state, and has done nothing else than to tell of that. */
+function changeOf({ before, hasUsedId }: Run, effects: readonly Effect[]): Change | undefined {
+  const [only, other] = effects.filter(({ kind }) => kind !== 'emit');
   if (only?.kind !== 'state' || other || hasUsedId || before === undefined) return undefined;
   return { before: digestOf(before, 12), after: digestOf(only.data, 12) };
 }

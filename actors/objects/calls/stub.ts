@@ -47,7 +47,9 @@ export function callMethod(
     if (!scope) result = callPlainly(call);
     else result = scope.run.isOpen ? callFromRun(call, scope) : callAfterRun(call, scope.run);
   } catch (error) {
-    result = Promise.reject(error);
+    result = Promise.resolve().then(() => {
+      throw error;
+    });
   }
   if (span) {
     result = result.then(

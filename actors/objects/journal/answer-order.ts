@@ -1,8 +1,8 @@
 /**
- * Gives a run its answers in the order in which an earlier run got them, so that each race has the same winner (rule J3).
+ * Gives a run its answers in the order in which an earlier run got them, so that each race has the same winner (rule I3).
  * Each answer has a turn of the event loop to itself: the method reacts to one before it gets the next.
  *
- * The order only spares the run a conflict; rule J4 keeps it safe. So a run that leaves the script, as one does whose
+ * The order only spares the run a conflict; rule I4 keeps it safe. So a run that leaves the script, as one does whose
  * cache is warm by now, gets its answers after a while all the same.
  */
 import type { Environment } from '../../index.js';

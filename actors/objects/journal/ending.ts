@@ -1,4 +1,4 @@
-/** What becomes of a journal at the end of a run, and what the caller learns (rules J4, J5, J7 and J8). */
+/** What becomes of a journal at the end of a run, and what the caller learns (rules I4, I5, I7 and I8). */
 import { type Answer, errorAnswer, errorIn, isError } from '../answer.js';
 import { assert } from '../assert.js';
 import { CallFailed, failedAfter, listed } from '../errors.js';
@@ -130,7 +130,7 @@ function reportMixedRuns({ journal, run, gate }: JournaledCalls, entries: readon
   const witnesses = entries.filter(({ attempt, address }) => attempt === journal.attempt && changed.has(address));
   const used = gate.reused.length > 0 ? gate.reused : witnesses;
   if (!hasNewEffect || used.length === 0) return;
-  const titlesOf = (some: readonly Entry[]): string => listed(some.map(({ title }) => title));
+  const titlesOf = (some: readonly Entry[]): string => listed([...new Set(some.map(({ title }) => title))]);
   journal.coordinator.site.notices.warn(
     `mixed ${run.method}`,
     `the retry of ${run.title} has mixed two runs: it has used ${titlesOf(used)}, but has not repeated ` +

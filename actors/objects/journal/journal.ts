@@ -1,5 +1,5 @@
 /**
- * The coordinator's copy of one journal, while its method runs (rules J1 and J2).
+ * The coordinator's copy of one journal, while its method runs (rules I1 and I2).
  *
  * Invariants: no two entries have one id, and an id that has had an effect is never given again. Changes reach the
  * replicas in their order, so a call is never there without the answers that came before it.
@@ -81,7 +81,7 @@ export class Journal {
     this.bytes = sizeOf(call);
   }
 
-  /** True if a retry after a throw has to continue the earlier run (rule J8). */
+  /** True if a retry after a throw has to continue the earlier run (rule I8). */
   get retriesStrictly(): boolean {
     return this.isStrict || this.origin.isStrict === true || this.coordinator.kind.limits.retries === 'strict';
   }

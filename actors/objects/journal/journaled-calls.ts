@@ -33,7 +33,7 @@ const patience = { share: 1 / 3, most: 5000 };
 /** The answer for the method, and the error behind it if this process has made that. */
 interface Delivery {
   readonly answer: Answer;
-  readonly error?: unknown;
+  readonly error?: Error | undefined;
 }
 
 /** The calls of one run. */
@@ -86,7 +86,7 @@ export class JournaledCalls implements InnerCalls {
     return this.#answer(entry, codec, () =>
       read().then(
         (state) => this.#record(entry, { answer: resultAnswer(codec, state) }),
-        (error: unknown) => this.#recordLocal(entry, error),
+        (error: Error) => this.#recordLocal(entry, error),
       ),
     );
   }
@@ -193,7 +193,7 @@ export class JournaledCalls implements InnerCalls {
     return { answer: outcome.answer };
   }
 
-  #recordLocal(entry: Entry, error: unknown, verdict = entry.verdict): Delivery {
+  #recordLocal(entry: Entry, error: Error, verdict = entry.verdict): Delivery {
     const answer = errorAnswer(this.journal.coordinator.env.codec, error);
     return { ...this.#record(entry, { answer, verdict, isLocal: true }), error };
   }
@@ -310,7 +310,7 @@ export class JournaledCalls implements InnerCalls {
     else release();
   }
 
-  /** Rule J6. */
+  /** Rule I6. */
   async #step(entry: Entry, act: (step: Step) => Promise<StepOutcome>): Promise<Delivery> {
     const { journal, run, gate } = this;
     if (!gate.admits(entry) && !(await gate.pass(entry))) throw run.refusal();

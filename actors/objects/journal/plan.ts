@@ -1,5 +1,5 @@
 /**
- * What a later run gets from the journal of an earlier one (rules J3, J7 and J8). These functions only look at entries.
+ * What a later run gets from the journal of an earlier one (rules I3, I7 and I8). These functions only look at entries.
  *
  * An entry is *binding* if the run has to continue the one that made it: all are in a strict retry, and otherwise those
  * of the present attempt. A binding entry with an effect is a *debt*. An answer that came before a debt was made may have

@@ -1,5 +1,5 @@
 /**
- * Prepares the journal of an earlier run for the next (rule J3).
+ * Prepares the journal of an earlier run for the next (rule I3).
  *
  * Invariant: afterwards no call of an earlier run can take effect unnoticed. Each has an outcome, is fenced, or is still
  * `open` and so counts as an effect.
@@ -88,7 +88,7 @@ function renew(journal: Journal, entries: readonly Entry[], generation = journal
   journal.generation = generation;
 }
 
-/** Rule J7. */
+/** Rule I7. */
 function beginAfresh(journal: Journal, entries: readonly Entry[], title: string): void {
   const unseen = unseenAmong(entries, journal.attempt).map((entry) => entry.title);
   if (unseen.length === 0) return renew(journal, entries);
@@ -100,7 +100,7 @@ function beginAfresh(journal: Journal, entries: readonly Entry[], title: string)
   );
 }
 
-/** Rule J8. */
+/** Rule I8. */
 function prepareLenientRetry(journal: Journal, entries: readonly Entry[], title: string): void {
   const cancelled = cancelledAmong(entries);
   if (cancelled.length > 0) {

@@ -1,5 +1,5 @@
 /**
- * Keeps a later run from new effects until it has repeated the old ones (rules J4 and J8).
+ * Keeps a later run from new effects until it has repeated the old ones (rules I4 and I8).
  *
  * A debt holds back every write. A leftover of a lenient retry only holds back a new call of the same object and method,
  * which may be the same call with other arguments.

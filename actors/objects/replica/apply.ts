@@ -165,7 +165,7 @@ function keepReceipt(shared: Shared, { user, id, receipt }: EffectOf<'receipt'>)
 /** Nobody depends on the memo any more. It still has to outlast the calls that are under way. */
 function releaseMemo({ memos, tick }: Shared, id: string): void {
   const memo = memos.get(id);
-  if (memo) memos.set(id, { ...memo, root: undefined, until: tick + memo.ticks });
+  if (memo) memos.set(id, { ...memo, root: undefined, until: tick + (memo.lastTicks ?? memo.ticks) });
 }
 
 function dropMemo(shared: Shared, id: string): boolean {

@@ -57,6 +57,8 @@ export interface Memo {
   readonly root: Packed | undefined;
   /** The rest is only for a call with a journal. No call with this ticket or a lower one runs any more. */
   readonly ticket?: number;
+  /** After the end of its dependents it only has to outlast the calls that are under way, for so many ticks. */
+  readonly lastTicks?: number;
   readonly verdict?: Verdict;
   /** True if the call has not run with this ticket. */
   readonly isFence?: boolean;

@@ -22,8 +22,17 @@ import { servicesOf } from '../serving/services.js';
 
 type Reader = (state: unknown, at: ReadContext) => unknown;
 
-/** What a read has found, as a layer may keep it. */
-type Reading = Omit<ReadContext, 'view'> & { readonly state: unknown };
+/** An actor as its shard has it. */
+interface Found {
+  readonly hasBegun: boolean;
+  readonly state: unknown;
+  readonly version: number | undefined;
+}
+
+type Finder = (found: Found, at: ReadContext) => unknown;
+
+/** The outcome of a read, as a layer may keep it. */
+type Reading = Omit<ReadContext, 'view'> & { readonly found: Found };
 
 /** Sends a command to a shard, and resolves with the first reply. It waits as long as a multicast would. */
 export async function command({ host }: Sharding, { group }: LocalShard, message: ShardCommand): Promise<unknown> {
@@ -96,21 +105,22 @@ export class Route implements ShardRoute {
   }
 
   read(key: string, f: Reader, options?: ReadOptions): Promise<unknown> {
+    const show: Finder = ({ hasBegun, state, version }, at) => f(this.#shown(key, hasBegun, state, version), at);
     let view: ReadContext['view'] = null;
-    const asData: Reader = (state, at): Reading => {
+    const asData: Finder = (found, at): Reading => {
       view = at.view;
-      return { state, wedged: at.wedged, status: at.status, position: at.position };
+      return { found, wedged: at.wedged, status: at.status, position: at.position };
     };
     const intercepted = this.sharding.settings.layer?.intercept?.(key, () => this.#read(key, asData, options));
-    if (!intercepted) return this.#read(key, f, options);
-    return (intercepted as Promise<Reading>).then(({ state, ...at }) => f(state, { ...at, view }));
+    if (!intercepted) return this.#read(key, show, options);
+    return (intercepted as Promise<Reading>).then(({ found, ...at }) => show(found, { ...at, view }));
   }
 
   /**
    * A read sees this node's open calls, since they come before a fetch. And it sees all that any node has applied or
    * confirmed: calls are uniform, so this node's replica has received them (rule L7).
    */
-  async #read(key: string, f: Reader, options?: ReadOptions): Promise<unknown> {
+  async #read(key: string, f: Finder, options?: ReadOptions): Promise<unknown> {
     const { member } = this.shard;
     const hasCalls = this.begun > this.ended;
     const isWedged = this.sharding.host.incarnation.core?.quorate === false;
@@ -123,7 +133,7 @@ export class Route implements ShardRoute {
       if (options?.lease || options?.linearizable ? hasCalls : isWedged && !at.wedged) return undefined;
       isRead = true;
       const { actors } = state as ShardState;
-      return f(this.#shown(key, actors.has(key), actors.get(key), member.membership.version), at);
+      return f({ hasBegun: actors.has(key), state: actors.get(key), version: member.membership.version }, at);
     };
     try {
       const result = await readMember(member, own, options, !isWedged);
@@ -155,9 +165,9 @@ export class Route implements ShardRoute {
     return hasBegun ? upgraded(settings.versions, state, key, version) : initialOf(settings, key);
   }
 
-  async #fetch(key: string, f: Reader): Promise<unknown> {
+  async #fetch(key: string, f: Finder): Promise<unknown> {
     const reply = (await command(this.sharding, this.shard, [null, 'read', key])) as ReadReply;
-    const state = this.#shown(key, reply.length > 1, reply[1], reply[2]);
-    return f(state, { wedged: false, status: 'active', position: reply[0], view: null });
+    const found = { hasBegun: reply.length > 1, state: reply[1], version: reply[2] };
+    return f(found, { wedged: false, status: 'active', position: reply[0], view: null });
   }
 }
