@@ -30,6 +30,7 @@ import { seedOf } from './seeds.js';
 import { checkFakeTimers } from './fake-timers.js';
 import { type ActorActivity, Simulation, type NetworkConditions } from './simulation.js';
 import { runtimeOf, transportOf, type Apart, type SimulatedProcess } from './station.js';
+import { reportDoubtfulRetry } from './retries.js';
 
 /**
  * Options of {@link testDomain}.
@@ -293,6 +294,7 @@ export class TestDomain<Actors> {
   #logger(node: string): Logger {
     const at = (level: string, message: unknown): void => {
       if (level === 'error' || level === 'warn') this.#blame.read(String(message));
+      if (level === 'warn') reportDoubtfulRetry(String(message));
       if (level !== 'debug') this.#log.push(`${this.now.toFixed(3)} ${node} ${level} ${String(message)}`);
     };
     const logger = Object.fromEntries(
