@@ -1,8 +1,28 @@
 /** A method's calls of other objects take effect once, also if it repeats them itself, and are remembered only while needed. */
-import test from 'ava';
+import ava, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
+import { numberedCallsMark } from '../../../actors/objects/former/memo-rules.js';
 import type { CallFailed } from '../../../actors/objects/index.js';
-import { fail, type Lists, never, nodes, outcomes, script, spawnLists, started, upTo } from './scripted.js';
+import type { Shared } from '../../../actors/objects/replica/records.js';
+import { fail, type Lists, never, nodes, outcomes, script, spawnLists, started as start, upTo } from './scripted.js';
+
+const held = ', before the switch';
+
+/** Declares a test with journals, and the same under the rules of release 0.4.0. */
+function test(title: string, run: (t: ExecutionContext) => Promise<void>): void {
+  ava(title, run);
+  ava(title + held, run);
+}
+
+const started: typeof start = (t, props, options) => {
+  const switchWhen = t.title.endsWith(held) ? 'told' : 'ready';
+  return start(t, props, { ...options, groups: { switchWhen, ...(props?.durable && { directory: 'data' }) } });
+};
+
+/** The number of calls that have a memo. */
+function countOf({ memos }: Shared): number {
+  return memos.size - Number(memos.has(numberedCallsMark));
+}
 
 /** A send that repeats a call until one try succeeds. Its first attempt then fails, and its second keeps the result. */
 function persistent(
@@ -85,7 +105,7 @@ test('memos end soon after their call or send, along a whole chain', async (t) =
   // the next call says that its caller has the earlier answers
   t.is((await list('last')).length, 101);
   await domain.advance(1000);
-  t.is(replica().shared.memos.size, 0);
+  t.is(countOf(replica().shared), 0);
 });
 
 test('a memo stays while its caller lacks the answer, and after a second run', async (t) => {
@@ -102,7 +122,7 @@ test('a memo stays while its caller lacks the answer, and after a second run', a
   domain.resume('z');
   t.deepEqual([await domain.until(call), await list('to')], [1, [0]]);
   await domain.advance(1000);
-  t.is(replica(cohorts[0]).shared.memos.size, 1);
+  t.is(countOf(replica(cohorts[0]).shared), 1);
 });
 
 test('a memo stays if an earlier coordinator may still run its send', async (t) => {
@@ -114,7 +134,7 @@ test('a memo stays if an earlier coordinator may still run its send', async (t) 
   domain.crash(coordinator);
   await domain.until(() => runs === 2);
   await domain.advance(1000);
-  t.deepEqual([await list('to'), replica(cohorts[0]).shared.memos.size], [[0], 1]);
+  t.deepEqual([await list('to'), countOf(replica(cohorts[0]).shared)], [[0], 1]);
 });
 
 test('a call that has thrown runs anew if one beside it has committed', async (t) => {

@@ -1,6 +1,7 @@
 /** What the replicas of a process keep beside the states. No caller can see that, so this looks inside. */
 import type { Ref } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
+import { isEffective } from '../../../actors/objects/journal/records.js';
 import type { Shared } from '../../../actors/objects/replica/records.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 
@@ -14,4 +15,20 @@ export function leftoversAt(system: Ref<never>): string[] {
       return keys.length > 0 ? `${group} keeps ${keys.length} ${part}, such as ${String(keys[0])}` : [];
     });
   });
+}
+
+/**
+ * Does an operator's work for the calls that have failed with effects after their callers had gone: removes them from the
+ * failed list. Any other failed message stays, and counts as left over.
+ */
+export async function removeOrphansAt(system: Ref<never>): Promise<void> {
+  const { members, routes } = hostOf(system);
+  for (const [group, { membership }] of [...members]) {
+    const shared = (membership.state as ShardState | undefined)?.shared as Shared | undefined;
+    for (const { orphan, head, entries } of [...(shared?.journals?.values() ?? [])]) {
+      if (orphan === undefined || !('client' in head.source) || ![...entries.values()].some(isEffective)) continue;
+      const failed = routes.get(group)?.backlog()?.failed();
+      await failed?.find(({ id }) => id.endsWith(`-${orphan}`))?.settle?.('remove');
+    }
+  }
 }

@@ -3,7 +3,7 @@ import { messageOf } from '../../../transport/errors.js';
 import { createRandom, fork } from '../../../transport/simulation/random.js';
 import { faultsIn, figuresOf } from './checker/check.js';
 import { storm } from './faults.js';
-import { leftoversAt } from './leftovers.js';
+import { leftoversAt, removeOrphansAt } from './leftovers.js';
 import { bookingsAt } from './payment.js';
 import { planOf } from './plan.js';
 import type { Evidence } from './told.js';
@@ -32,7 +32,9 @@ export async function play(seed: number, hasVoters = false): Promise<{ world: Wo
 async function judge(world: World): Promise<string | undefined> {
   const { domain, counts } = world;
   world.payers.repeatAll();
-  await domain.advance(sweptMillis);
+  await domain.advance(2 * lookMillis);
+  for (const { system } of domain.nodes) await domain.until(removeOrphansAt(system));
+  await domain.advance(sweptMillis - 2 * lookMillis);
   // a call would end its node's session, and so hide one that was left behind
   const leftovers = leftoversIn(world, 'after the faults');
   // each key must serve each node again

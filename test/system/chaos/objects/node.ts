@@ -11,7 +11,7 @@ import { start } from 'nact';
 import { domain, groups, leaveDomain, versions } from 'nact-groups';
 import { combineLatest, filter, firstValueFrom } from 'rxjs';
 import { monotonic } from '../../../harness/waiting.js';
-import { leftoversAt } from '../../../verification/objects/leftovers.js';
+import { leftoversAt, removeOrphansAt } from '../../../verification/objects/leftovers.js';
 import { Workload } from '../../../verification/objects/workload.js';
 import type { Setup } from '../sharding/told.js';
 import { transportOf } from '../sharding/transport.js';
@@ -56,7 +56,7 @@ const commands: Record<string, () => unknown> = {
   rest: () => clearInterval(calling),
   histories: () => workload.histories(),
   errands: () => workload.errandCommits(),
-  leftovers: () => ({ all: leftoversAt(system) }),
+  leftovers: () => removeOrphansAt(system).then(() => ({ all: leftoversAt(system) })),
   versions: () => ({ unneeded: versions(workload.objects).unneeded.map(String) }),
 };
 

@@ -1,0 +1,161 @@
+/** The retry of a method that has thrown never mixes two runs silently. */
+import test, { type ExecutionContext } from 'ava';
+import { dispatch } from 'nact';
+import { explain, switchRelease } from '../../../actors/index.js';
+import { callAs, type ObjectProps } from '../../../actors/objects/index.js';
+import { askingAt } from '../operating/asking.js';
+import { fail, never, nodes, outcomes, script, started } from './scripted.js';
+
+const group = 'lists+0of1';
+const refund = script((ctx) => ctx.state.push('refund'));
+const pop = script((ctx) => ctx.state.pop());
+const held = { groups: { switchWhen: 'told' } } as const;
+
+/** A transfer whose first deposit fails. */
+function transfer(undo: number, how: 'afresh' | 'rethrow' | 'step'): number {
+  let deposits = 0;
+  const deposit = script((ctx) => (++deposits === 1 ? fail('closed') : ctx.state.push('deposit')));
+  return script(async (ctx, { lists }) => {
+    if (how === 'step') await ctx.step('clock', Date.now);
+    await lists.of('from').add('withdraw');
+    try {
+      await lists.of('to').act(deposit);
+    } catch (error) {
+      await lists.of('from').act(undo);
+      throw how === 'afresh' ? ctx.afresh(error) : error;
+    }
+  });
+}
+
+async function sent(t: ExecutionContext, job: number, props: ObjectProps = {}, options = {}) {
+  const all = await started(t, props, options);
+  dispatch(all.lists.of('k'), ['act', job]);
+  await all.domain.advance(1000);
+  const ask = askingAt(all.domain, 'z');
+  const retry = async (action: 'failed.retry' | 'failed.afresh'): Promise<void> => {
+    const { rows } = await ask(group, 'failed.list', { offset: 0 });
+    t.is(rows.length, 1);
+    await ask(group, action, { id: rows[0]!.id });
+    await all.domain.advance(1000);
+  };
+  return { ...all, retry, books: async () => [...(await all.list('from')), ...(await all.list('to'))].join(' ') };
+}
+
+test('after ctx.afresh a retry makes all calls anew, also in the middle of a chain', async (t) => {
+  const inner = transfer(refund, 'afresh');
+  for (const job of [transfer(refund, 'afresh'), script((_, { lists }) => lists.of('middle').act(inner))])
+    t.is(await (await sent(t, job, { retries: 'strict' })).books(), 'withdraw refund withdraw deposit');
+});
+
+test('so does the next use of an idempotency key, however late', async (t) => {
+  const { domain, lists, list } = await started(t);
+  for (const minutes of [0, 5, 7.5, 9, 20]) {
+    const job = transfer(refund, 'afresh');
+    const tried = () => domain.until(outcomes([callAs(lists.of('k'), { idempotencyKey: `${minutes}` }).act(job)]));
+    t.deepEqual(await tried(), ['closed']);
+    await domain.advance(minutes * 60_000);
+    t.deepEqual(await tried(), [undefined]);
+    t.deepEqual((await list('from')).slice(-2), ['refund', 'withdraw'], `after ${minutes} minutes`);
+  }
+});
+
+test('ctx.afresh does not forget a call that has taken effect behind its back', async (t) => {
+  let runs = 0;
+  const job = script(async (ctx, { lists }) => {
+    const unawaited = lists.of('to').add('deposit');
+    if (++runs === 1) throw ctx.afresh(new Error('no'));
+    await unawaited;
+  });
+  const { domain, books } = await sent(t, job);
+  t.deepEqual([await books(), runs], ['deposit', 2]);
+  t.regex(domain.log.join('\n'), /has not had the result of lists.of\('to'\).add.*allSettled/);
+});
+
+for (const [how, props] of [
+  ['rethrow', { retries: 'strict' }],
+  ['step', {}],
+] as const) {
+  test(`a strict retry that gets its old error fails at once, until an operator says afresh: ${how}`, async (t) => {
+    const { books, retry } = await sent(t, transfer(refund, how), props);
+    await retry('failed.retry');
+    t.is(await books(), 'withdraw refund');
+    await retry('failed.afresh');
+    t.is(await books(), 'withdraw refund withdraw deposit');
+  });
+}
+
+test('by default, calls that have cancelled out are made anew', async (t) => {
+  const { books, domain } = await sent(t, transfer(pop, 'rethrow'));
+  t.is(await books(), 'withdraw deposit');
+  t.regex(domain.log.join('\n'), /has undone its work.*throw ctx.afresh/);
+});
+
+test('any other mix of two runs is reported by the log, explain and the test kit', async (t) => {
+  const warnings: string[] = [];
+  process.on('warning', ({ message }) => warnings.push(message));
+  const { books, domain } = await sent(t, transfer(refund, 'rethrow'));
+  t.is(await books(), 'withdraw refund deposit');
+  for (const lines of [domain.log, explain(domain.node('a').actors).waiting, warnings])
+    t.regex(lines.join('\n'), /mixed two runs.*'from'\).add.*'from'\).act.*ctx.afresh.*retries: 'strict'/);
+});
+
+test('a timer that is cancelled, replaced or removed takes its journal along', async (t) => {
+  const { domain, act, replica } = await started(t);
+  const failing = script((_, { lists }) =>
+    lists
+      .of('to')
+      .add(1)
+      .then(() => fail()),
+  );
+  for (const key of 'xyz')
+    await domain.until(act(key, (ctx, { self }) => ctx.after(0, self, { name: 't' }).act(failing)));
+  await domain.advance(50);
+  t.is(replica().shared.journals?.size, 3);
+  await domain.until(act('x', (ctx) => ctx.cancel('t')));
+  await domain.until(act('y', (ctx, { self }) => ctx.after(0, self, { name: 't' }).list()));
+  await domain.until(act('z', (ctx) => ctx.remove()));
+  t.is(replica().shared.journals?.size, 0);
+});
+
+test('before the switch, a send that needs a journal waits for an operator', async (t) => {
+  const { domain, books, retry, replica } = await sent(t, transfer(refund, 'afresh'), {}, held);
+  t.deepEqual([await books(), replica().shared.journals], ['withdraw refund', undefined]);
+  await t.throwsAsync(retry('failed.afresh'), { message: /--afresh needs journals/ });
+  await domain.until(switchRelease(domain.node('a').system));
+  await retry('failed.afresh');
+  t.is(await books(), 'withdraw refund withdraw deposit');
+});
+
+test('memos of before the switch book nothing twice if the calls come in another order', async (t) => {
+  let runs = 0;
+  const tea = script((ctx) => (runs === 1 ? fail() : ctx.state.push('tea')));
+  const cake = script((ctx) => ctx.state.push('cake'));
+  const job = script((_, { lists }) =>
+    Promise.all((++runs === 2 ? [cake, tea] : [tea, cake]).map((each) => lists.of('to').act(each))),
+  );
+  const { domain, books, retry } = await sent(t, job, { attempts: 1 }, held);
+  await domain.until(switchRelease(domain.node('a').system));
+  await retry('failed.retry');
+  t.is(await books(), 'cake');
+  await retry('failed.retry');
+  t.is(await books(), 'cake tea');
+});
+
+test('a repetition after the switch gets the answers of its try before it', async (t) => {
+  const { domain, lists, list, coordinator, cohorts, replica } = await started(t, {}, { nodes, ...held });
+  let runs = 0;
+  const pay = script(async (_, here) => {
+    const isUnused = (await here.lists.of('voucher').list()).length === 0;
+    await here.lists.of(isUnused ? 'voucher' : 'card').add(1);
+    return ++runs === 1 ? never : here.lists.of('to').add(1);
+  });
+  void outcomes([callAs(domain.node(coordinator).actors.of('k'), { idempotencyKey: 'one' }).act(pay)]);
+  await domain.until(() => runs === 1);
+  await domain.until(switchRelease(domain.node('z').system));
+  domain.crash(coordinator);
+  await domain.until(callAs(lists.of('k'), { idempotencyKey: 'one', isRepetition: true }).act(pay));
+  await domain.advance(1000);
+  t.deepEqual([await list('voucher'), await list('card')], [[1], []]);
+  // the first run might still make the last call
+  t.is([...replica(cohorts[0]).shared.memos.values()].filter(({ ticket }) => ticket).length, 1);
+});
