@@ -27,7 +27,7 @@ export interface Subject {
 export interface Reply extends Answer {
   readonly message?: string;
   readonly tookEffect?: readonly string[] | undefined;
-  /** True if something was certain to take effect by then. */
+  /** True if the run that gave it is known to have had an effect. */
   readonly followsEffect: boolean;
 }
 
@@ -42,6 +42,8 @@ export class Case {
   readonly story: { readonly time: number; readonly text: string }[] = [];
   readonly runs: OrderRun[] = [];
   readonly replies: Reply[] = [];
+  /** The results and errors with which runs of the order have ended after an effect. */
+  readonly endsAfterEffect = new Set<string>();
   readonly warnings: string[] = [];
   /** What the outside service has done, by the ids of the steps. */
   readonly charges = new Map<string, Entry>();

@@ -62,7 +62,10 @@ export class Client {
     const answer = await callAs(world.orderAt(node, it), caller)
       .run()
       .then((text) => ({ isError: false, text }), failureOf);
-    const reply: Reply = { ...answer, followsEffect: it.hasEffect };
+    const reply: Reply = {
+      ...answer,
+      followsEffect: answer.text === 'conflict' ? it.hasEffect : it.endsAfterEffect.has(answer.text),
+    };
     it.open -= 1;
     if (world.tell(node, it, `is told ${JSON.stringify(answer)}`)) it.replies.push(reply);
     else it.hasLostCaller = true;
@@ -72,6 +75,6 @@ export class Client {
 
 function failureOf(error: unknown): Omit<Reply, 'followsEffect'> {
   if (!(error instanceof CallFailed)) return { isError: true, text: textOf(error) };
-  const { code, message, tookEffect } = error as CallFailed & { tookEffect?: string[] };
+  const { code, message, tookEffect } = error;
   return { isError: true, text: code, message, tookEffect };
 }

@@ -25,11 +25,6 @@ export interface Process {
   readonly sleep: (millis: number) => Promise<void>;
 }
 
-interface Journaling {
-  step?: <T>(name: string, action: (id: string) => Promise<T>) => Promise<T>;
-  afresh?: (error: unknown) => unknown;
-}
-
 /** The text of an error in an answer. */
 export function textOf(error: unknown): string {
   return error instanceof CallFailed ? error.code : (error as Error).message;
@@ -38,10 +33,9 @@ export function textOf(error: unknown): string {
 /** A run. */
 export class Execution {
   #hasReturned = false;
-  #steps = 0;
 
   constructor(
-    private readonly ctx: ObjectContext<Entry[]> & Journaling,
+    private readonly ctx: ObjectContext<Entry[]>,
     private readonly it: Case,
     private readonly method: Method,
     private readonly targets: Targets,
@@ -85,7 +79,7 @@ export class Execution {
         return first.catch(async (error: unknown) => {
           const handled = await this.#evaluate(code.handler);
           if (code.end === 'return') return `${textOf(error)} ${handled}`;
-          throw code.end === 'afresh' ? (this.ctx.afresh?.(error) ?? error) : error;
+          throw code.end === 'afresh' ? this.ctx.afresh(error) : error;
         });
     }
   }
@@ -150,6 +144,6 @@ export class Execution {
       await this.process.sleep(2);
       return result;
     };
-    return this.ctx.step ? this.ctx.step(name, action) : action(`${this.ctx.id} ${name} ${this.#steps++}`);
+    return this.ctx.step(name, action);
   }
 }

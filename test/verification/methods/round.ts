@@ -115,7 +115,7 @@ function leadsOf({ story, subject, runs }: Case, { strikes, killsCaller }: Cours
   if (runs.length === 1 && (isStrict || manner === 'retried')) return [];
   const times = story.map(({ time }) => Math.round(time - story[0]!.time));
   // a leaver goes on working for a while, so some cases begin after the fault
-  const early = strikes[0]?.how === 'leave' ? 2 * wake : 0;
+  const early = strikes[0]?.how === 'leave' ? wake : 0;
   const last = manner === 'sent' ? leadMax : times.at(-1)! + 1;
   const leads = Array.from({ length: early + Math.min(last, leadMax) + 1 }, (_, i) => i - early);
   return leads.filter((lead) => times.some((time) => lead >= time - early && lead <= time + wake));
@@ -124,7 +124,7 @@ function leadsOf({ story, subject, runs }: Case, { strikes, killsCaller }: Cours
 async function runIntoFaults(world: World, clients: readonly Client[], random: SimulationRandom): Promise<void> {
   const { domain, course } = world;
   const [first, second] = course.strikes;
-  for (let lead = leadMax; lead >= -2 * wake; lead--) {
+  for (let lead = leadMax; lead >= -wake; lead--) {
     for (const client of clients) if (client.it.lead === lead) client.begin();
     await domain.advance(0.5);
     if (lead === 0 && first) await world.strike(first);

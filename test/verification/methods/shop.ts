@@ -1,5 +1,4 @@
 /** The program of each node: real objects, whose methods execute the generated code. */
-import { existsSync } from 'node:fs';
 import type { Ref } from 'nact';
 import { environment } from '../../../actors/index.js';
 import { defineObject, type ObjectContext, spawnObjects } from '../../../actors/objects/index.js';
@@ -7,19 +6,18 @@ import { type Case, caseIdIn } from './case.js';
 import { type Call, type Method, piecesOf } from './code.js';
 import type { Level } from './courses.js';
 import { type Entry, sumOf } from './effects.js';
-import { Execution, lagMillis, type Process, type Targets } from './execution.js';
+import { Execution, lagMillis, type Process, type Targets, textOf } from './execution.js';
 
 /** An order outlasts several desks that each wait in vain, and a desk outlasts two takeovers. */
-export const timeLimits = { orders: 120_000, desks: 15_000, cells: 10_000 };
-
-/** The check also runs on a library without journals, to show its faults. That one refuses the option `retries`. */
-const hasJournals = existsSync(new URL('../../../actors/objects/journal', import.meta.url));
+const timeLimits = { orders: 10_000, desks: 2000, cells: 1000 };
 
 /** What a node is given. */
 export interface Site extends Pick<Process, 'tell'> {
   readonly node: string;
   readonly cases: ReadonlyMap<number, Case>;
   readonly holds: (level: Level) => boolean;
+  /** For how many more milliseconds cells and outside services stand still. */
+  readonly stall: () => number;
   /** Says that this node runs a method of that level. */
   readonly coordinates: (level: Level) => void;
 }
@@ -32,12 +30,15 @@ export type Shop = ReturnType<typeof spawnShop>;
 /** Spawns them. Only `strictOrders` have the option, so desks must inherit it. */
 export function spawnShop(system: Ref<never>, site: Site) {
   const { after } = environment(system);
-  const process: Process = { tell: site.tell, sleep: (millis) => new Promise((resolve) => after(millis, resolve)) };
+  const process: Process = {
+    tell: site.tell,
+    sleep: (millis) => new Promise((resolve) => after(millis + site.stall(), resolve)),
+  };
   const propsOf = (level: Level) => ({
     shards: 1,
     replica: site.holds(level),
     timeLimit: timeLimits[level],
-    timeout: 3 * timeLimits.orders,
+    timeout: 6 * timeLimits.orders,
     attempts: 8,
   });
   const stock = defineObject({ state: () => 0, methods: { move: (ctx, by: number) => void (ctx.state += by) } });
@@ -49,11 +50,10 @@ export function spawnShop(system: Ref<never>, site: Site) {
     desks: spawnObjects(system, defineDesk(site, execute), 'desks', propsOf('desks')),
   };
   const order = defineOrder(site, execute);
-  const strict = { ...propsOf('orders'), ...(hasJournals && { retries: 'strict' as const }) };
   return {
     ...targets,
     orders: spawnObjects(system, order, 'orders', propsOf('orders')),
-    strictOrders: spawnObjects(system, order, 'strictOrders', strict),
+    strictOrders: spawnObjects(system, order, 'strictOrders', { ...propsOf('orders'), retries: 'strict' }),
   };
 }
 
@@ -75,8 +75,11 @@ function defineOrder(site: Site, execute: Execute) {
         const run = { user: ctx.user?.id, hasThrown: false };
         it.runs.push(run);
         try {
-          return await execute(ctx, it, it.subject.program.method);
+          const text = await execute(ctx, it, it.subject.program.method);
+          if (it.hasEffect) it.endsAfterEffect.add(text);
+          return text;
         } catch (error) {
+          if (it.hasEffect) it.endsAfterEffect.add(textOf(error));
           run.hasThrown = !ctx.signal.aborted;
           throw error;
         }
@@ -110,6 +113,7 @@ function defineCell(site: Site, { tell, sleep }: Process) {
     const text = JSON.stringify(call);
     const turn = it.nextTurn(piecesOf(it.subject.program.method).find((each) => JSON.stringify(each) === text)!);
     if (lags.includes(turn)) await sleep(lagMillis);
+    else if (site.stall() > 0) await sleep(0);
     tell(it, `${cell} runs ${method}('${item}')`);
     if (fails.includes(turn)) throw new Error('down');
     if (method === 'take' && sumOf(ctx.state) === 0) throw new Error('empty');

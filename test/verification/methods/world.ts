@@ -8,7 +8,13 @@ import { type Case, caseIdIn } from './case.js';
 import { piecesOf } from './code.js';
 import { type Course, holdersOf, type Level, levels, type Strike } from './courses.js';
 import type { Entry } from './effects.js';
-import { type Shop, spawnShop, timeLimits } from './shop.js';
+import { type Shop, spawnShop } from './shop.js';
+
+/** Long enough for the test kit to skip idle time. */
+const restMillis = 125_000;
+
+/** A leaver finishes short methods itself. Only those that wait so long are taken over. */
+const stallMillis = 80;
 
 /** A domain, with its cases. */
 export class World {
@@ -21,6 +27,7 @@ export class World {
   readonly #killed = new Set<string>();
   readonly #struck = new Set<string>();
   #lastEvent = 0;
+  #stalledUntil = 0;
 
   constructor(
     seed: number,
@@ -43,6 +50,7 @@ export class World {
       cases: this.cases,
       holds: (level) => holdersOf(this.course, level).includes(node),
       coordinates: (level) => this.#coordinators.set(level, node),
+      stall: () => Math.max(0, this.#stalledUntil - this.domain.now),
       tell: (it, text) => this.tell(node, it, text),
     });
   }
@@ -87,7 +95,8 @@ export class World {
     this.#struck.add(node);
     if (how === 'crash') return this.kill(node);
     if (how === 'leave') {
-      this.#note(`${node} begins to leave`);
+      this.#note(`${node} begins to leave, and cells and services stall`);
+      this.#stalledUntil = this.domain.now + stallMillis;
       return void leaveDomain(this.domain.node(node).system);
     }
     this.#note(`the other holders cease to hear ${node}`);
@@ -105,11 +114,11 @@ export class World {
   /** Waits until no method has moved for longer than any can wait. */
   async rest(): Promise<void> {
     const { domain } = this;
-    const deadline = domain.now + 30 * timeLimits.orders;
+    const deadline = domain.now + 5 * restMillis;
     do {
       if (domain.now > deadline) throw new Error('the methods never come to rest');
-      await domain.advance(timeLimits.orders + 40_000);
-    } while (domain.now - this.#lastEvent < timeLimits.orders + 10_000);
+      await domain.advance(restMillis);
+    } while (domain.now - this.#lastEvent < restMillis / 2);
   }
 
   /** Gives each case its effects and its row of the operator's list. */
