@@ -14,7 +14,7 @@ import { type Shop, spawnShop } from './shop.js';
 const restMillis = 125_000;
 
 /** A leaver finishes short methods itself. Only those that wait so long are taken over. */
-const stallMillis = 80;
+const stallMillis = 600;
 
 /** A domain, with its cases. */
 export class World {
@@ -97,7 +97,7 @@ export class World {
     if (how === 'leave') {
       this.#note(`${node} begins to leave, and cells and services stall`);
       this.#stalledUntil = this.domain.now + stallMillis;
-      return void leaveDomain(this.domain.node(node).system);
+      return void leaveDomain(this.domain.node(node).system, { grace: stallMillis / 6 });
     }
     this.#note(`the other holders cease to hear ${node}`);
     this.domain.partition(holders.filter((each) => each !== node));
