@@ -64,7 +64,10 @@ export class Memos {
     switch (ruling) {
       case 'repeat':
         assert(known !== undefined, 'only a call with a memo is a repetition');
-        return end({ answer: known.answer, verdict: verdictIn(known), change: known.change }, []);
+        return end(
+          { answer: known.answer, verdict: verdictIn(known), change: known.change, isFinal: known.isFinal },
+          [],
+        );
       case 'fenced':
         return end({ ...this.#refusal(replaced(title()), verdictIn(known)), fence: known?.ticket }, []);
       case 'overtaken':
@@ -137,14 +140,14 @@ export class Memos {
     return isSame && !known.isFence ? 'repeat' : 'fenced';
   }
 
-  #ended(incoming: Incoming, { answer, effects, verdict: own, release }: Ending, run: Run): void {
+  #ended(incoming: Incoming, { answer, effects, verdict: own, release, isFinal }: Ending, run: Run): void {
     const { origin } = incoming;
     const { id, ticket, keep, owner } = origin;
     const known = this.#memoFor(origin);
     // only a journal knows what has become of the effects of earlier runs
     const hasOldEffects = own === 'none' && known?.ticket === undefined && hadEffects(known);
     const verdict = hasOldEffects ? (isError(answer) ? 'partial' : 'done') : own;
-    const reply = { answer, verdict, change: ticket === undefined ? undefined : changeOf(run, effects) };
+    const reply = { answer, verdict, isFinal, change: ticket === undefined ? undefined : changeOf(run, effects) };
     const series = ticket === undefined && isEffective(reply) ? this.#series('effects', origin) : [];
     this.#commit(incoming, reply, [...effects, this.#memo(origin, reply), ...series]);
     // such a memo is never released
@@ -158,7 +161,7 @@ export class Memos {
     for (const effect of effects) if (effect.kind === 'memo') this.#memos.set(effect.id, effect.memo);
   }
 
-  #memo(origin: Origin, { answer, verdict = 'none', fence, change }: Reply): EffectOf<'memo'> {
+  #memo(origin: Origin, { answer, verdict = 'none', fence, change, isFinal }: Reply): EffectOf<'memo'> {
     const { id, ticket, keyUse, attempt = 0 } = origin;
     const memo = { ...this.#lifeOf(origin), answer, hasEffects: isEffective({ verdict }) };
     if (ticket === undefined)
@@ -168,7 +171,7 @@ export class Memos {
     return {
       kind: 'memo',
       id,
-      memo: { ...memo, attempt: undefined, ticket, lastTicks, verdict, isFence, change, keyUse },
+      memo: { ...memo, attempt: undefined, ticket, lastTicks, verdict, isFence, isFinal, change, keyUse },
     };
   }
 

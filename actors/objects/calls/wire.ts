@@ -44,6 +44,8 @@ export interface Reply {
   /** Set if the call has not run, and needs a ticket above this one. */
   readonly fence?: number | undefined;
   readonly change?: Change | undefined;
+  /** True if a retry would fail in the same way. */
+  readonly isFinal?: boolean | undefined;
 }
 
 /** A key has come this far, with this event or after a gap. `all` speaks of all live keys. */
@@ -68,11 +70,11 @@ export function encode(message: ToCoordinator | ToClient): Cells {
       return [number, lowest, had, key, call, timeout, timesSent, Number(overhears), origin, trace];
     }
     case 'reply': {
-      const { answer, verdict, fence, change } = message.reply;
+      const { answer, verdict, fence, change, isFinal = false } = message.reply;
       const cells = [answer[0], message.number, answer[1]];
       if (!verdict) return cells;
       const hasEffects = verdict === 'misnamed' || isEffective({ verdict });
-      return [...cells, Number(hasEffects), verdict, fence, change?.before, change?.after];
+      return [...cells, Number(hasEffects), verdict, fence, change?.before, change?.after, Number(isFinal)];
     }
     case 'listen':
     case 'unlisten':
@@ -127,6 +129,7 @@ export function decodeToClient(cells: Cells): ToClient {
     verdict: (cells[4] as Verdict | undefined) ?? (cells[3] ? withEffects : 'none'),
     fence: cells[5] as number | undefined,
     change: cells[6] === undefined ? undefined : { before: cells[6] as string, after: cells[7] as string },
+    isFinal: cells[8] === 1,
   };
   return { kind: 'reply', number: cells[1] as number, reply };
 }

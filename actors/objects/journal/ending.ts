@@ -97,7 +97,7 @@ function isFinal({ journal, run, gate, hasLeftOut, lastingErrors }: JournaledCal
   const isStuck =
     next === 'retry' ||
     unseenAmong([...journal.entries.values()], journal.attempt).some(({ verdict }) => verdict !== 'open');
-  return isStuck && journal.retriesStrictly && run.hasThrown((error) => lastingErrors.has(error));
+  return isStuck && run.hasThrown((error) => lastingErrors.has(error));
 }
 
 function keepForRetry({ journal }: JournaledCalls, failure: Failure): Effect[] {

@@ -40,7 +40,7 @@ interface Delivery {
 export class JournaledCalls implements InnerCalls {
   readonly gate: WriteGate;
   readonly releases = new Releases();
-  /** The recorded errors that the method has got, and that every strict retry will get again. */
+  /** The recorded errors that the method has got, and that every retry will get again. */
   readonly lastingErrors = new Set<unknown>();
   /** True if the method has returned with debts. */
   hasLeftOut = false;
@@ -171,7 +171,8 @@ export class JournaledCalls implements InnerCalls {
     return new Promise((resolve, reject) => {
       const deliver = ({ answer, error = errorIn(codec, answer) }: Delivery): void => {
         this.#unanswered -= 1;
-        if (error && entry.answeredAt !== undefined) this.lastingErrors.add(error);
+        const isCause = entry.answeredAt !== undefined && this.journal.retriesStrictly;
+        if (error && (isCause || entry.isFinal)) this.lastingErrors.add(error);
         if (this.run.isOpen) this.journal.update(entry, { answeredAt: entry.answeredAt ?? this.journal.tick() });
         if (error) reject(error);
         else resolve(unwrap(codec, answer));
@@ -286,9 +287,9 @@ export class JournaledCalls implements InnerCalls {
     this.#arrived(entry, inner, reply);
     if (reply instanceof CallFailed)
       return this.#recordLocal(entry, reply, reply.mayHaveTakenEffect ? entry.verdict : earlier);
-    const { answer, verdict = 'none', change, fence } = reply;
+    const { answer, verdict = 'none', change, fence, isFinal } = reply;
     if (this.#isSealed) return { answer };
-    if (fence === undefined && verdict !== 'held') return this.#record(entry, { answer, verdict, change });
+    if (fence === undefined && verdict !== 'held') return this.#record(entry, { answer, verdict, change, isFinal });
     journal.update(entry, { verdict });
     if (fence === undefined && !mayWrite) return { answer };
     journal.update(entry, { ticket: journal.tickets.above(fence ?? entry.ticket) });

@@ -62,6 +62,8 @@ export interface Entry extends Subject {
   isLocal?: boolean;
   /** True if the method may have retried it with success. Its answer then stands for good. */
   isRetried?: boolean;
+  /** True if its target would fail in the same way again. */
+  isFinal?: boolean | undefined;
   change?: Change | undefined;
 }
 

@@ -43,7 +43,7 @@ export async function recover(journal: Journal, failure: Failure | undefined, ti
     if (plan.replayed.has(entry)) continue;
     // within an attempt, a call keeps its ticket, and so gets whatever outcome it has had
     const ticket = entry.attempt === journal.attempt ? entry.ticket : journal.tickets.above(entry.ticket);
-    journal.update(entry, { answer: undefined, isLocal: false, ticket });
+    journal.update(entry, { answer: undefined, isLocal: false, isFinal: false, ticket });
   }
   return plan;
 }
@@ -56,7 +56,7 @@ async function settle(journal: Journal): Promise<void> {
     const client = entry.verdict === 'open' && entry.place && site.clientAt(entry.place);
     const reply = client && (await fence(journal, entry, client));
     if (!reply || reply instanceof CallFailed || isLate) return;
-    journal.update(entry, { verdict: reply.verdict ?? 'none', change: reply.change });
+    journal.update(entry, { verdict: reply.verdict ?? 'none', change: reply.change, isFinal: reply.isFinal });
     if (reply.fence === undefined) journal.update(entry, { answer: entry.answer ?? reply.answer });
     else journal.update(entry, { ticket: journal.tickets.above(reply.fence) });
   });

@@ -62,6 +62,7 @@ export interface Memo {
   readonly verdict?: Verdict;
   /** True if the call has not run with this ticket. */
   readonly isFence?: boolean;
+  readonly isFinal?: boolean | undefined;
   readonly change?: Change | undefined;
   readonly keyUse?: KeyUse | undefined;
 }
