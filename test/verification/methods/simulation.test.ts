@@ -12,6 +12,7 @@ function round(title: string, faults: string, rest: Partial<Plan>): void {
   });
 }
 
+round('retries and repetitions', 'calm', { points: 50 });
 round('a takeover', 'crash-orders', { manner: 'followed', points: 600 });
 round('a lost commit and a dead caller', 'cut-orders+crash-caller', { manner: 'call', points: 400 });
 round('an orderly leave', 'leave-shared', { manner: 'repeated', points: 150 });
