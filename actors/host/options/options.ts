@@ -83,7 +83,7 @@ export function resolveOptions(options: GroupsOptions) {
   const name = nameOption('name', options.name ?? defaultName());
   const voters = options.voters === undefined ? 0 : count('voters', options.voters, 1, votersMax);
   const quorum = optional('quorum', options.quorum, isQuorum, "'majority' or 'verified-deaths'");
-  const switchWhen = optional('switchWhen', options.switchWhen, isSwitchWhen, "'ready' or 'told'");
+  const switchWhen = optional('switchWhen', options.switchWhen ?? 'ready', isSwitchWhen, "'ready' or 'told'");
   const marks = { voters, hasFolder: options.directory !== undefined, holdsSwitch: switchWhen === 'told' };
   const resolved = {
     domain: nameOption('domain', options.domain),
@@ -124,6 +124,7 @@ export function resolveOptions(options: GroupsOptions) {
     discovery: time('discovery', detector.discovery ?? defaults.discovery, 0),
     // longer than a living process can be silent, unless the user has set the time
     discoveryMax: detector.discovery ?? Math.min(1.5 * timeout, optionMillisMax),
+    switchWhen,
     rejoin: checkedFlag('rejoin', options.rejoin ?? true),
   };
   if (resolved.timeout < 2 * resolved.heartbeat) {

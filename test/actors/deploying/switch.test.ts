@@ -166,6 +166,19 @@ test('a node that misses the switch gets no later multicast before it has caught
   t.deepEqual(seen, [true, true, true]);
 });
 
+test('a lineage that 0.4.0 has begun behind a partition never mixes with a switched one', async (t) => {
+  const { domain, old, switchedAfter } = await started(t, {});
+  await domain.until(multicast(domain.node('a').actors, 1).stable);
+  old.add('d');
+  domain.start('d');
+  domain.partition(['a', 'b', 'c'], ['d']);
+  await domain.advance(5000);
+  await domain.until(multicast(domain.node('d').actors, 1).stable);
+  domain.heal();
+  t.is(await switchedAfter(10_000), 'abc');
+  t.regex(domain.log.join('\n'), refusal);
+});
+
 test('a wrong switchWhen is refused', (t) => {
   t.throws(() => groups({ domain: 'd', switchWhen: 'later' as never }), { message: /'ready' or 'told', not 'later'/ });
 });

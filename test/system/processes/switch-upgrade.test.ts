@@ -124,3 +124,19 @@ beside('a process of 0.4.0 that was stopped during the switch is refused when it
   await eventually(() => refusal.test(old.log.join('\n')), 'the refusal');
   t.like(await a.run('set rum 2'), { ok: true });
 });
+
+beside('switched data stays out of a domain that 0.4.0 has begun, and is whole afterwards', async (t) => {
+  // the old node has to miss the refused one before it can leave
+  const { at, open, older } = await domainOf(t, { detector: { timeout: 3000 } });
+  const a = open('a', present);
+  t.is(await a.add(), 1);
+  await core.backup(a.system, at('backup'));
+  await a.leave();
+  await core.restore(at('backup'), at('b'));
+  const old = open('old', older, { minimumNodes: 2 });
+  await old.ready();
+  await t.throwsAsync(open('b', present).ready(), { name: 'DomainRefused', message: refusal });
+  await old.leave();
+  open('old', present);
+  t.is(await open('b', present).add(), 2);
+});
