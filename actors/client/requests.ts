@@ -26,9 +26,14 @@ export class Attempt {
     if (!this.signal.aborted) this.#timer = setTimeout(this.end, millis);
   }
 
-  readonly end = (): void => {
+  /** For an attempt that has nothing under way. An abort is costly even then. */
+  release(): void {
     clearTimeout(this.#timer);
     for (const each of this.others) each?.removeEventListener('abort', this.end);
+  }
+
+  readonly end = (): void => {
+    this.release();
     this.#controller.abort();
   };
 }
@@ -194,7 +199,7 @@ export class Gateways {
         } catch (error) {
           cause = error;
         } finally {
-          attempt.end();
+          attempt.release();
         }
         mayHaveTakenEffect ||= body !== undefined && (problem?.mayHaveTakenEffect ?? true);
         if (problem) cause = new GatewayError({ ...problem, mayHaveTakenEffect });

@@ -1,6 +1,6 @@
 /** A process with default limits that takes many calls, and prints a `Report`. Its arguments are a load and a number of calls. */
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, request, type RequestOptions } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { start } from 'nact';
 import { connect } from '../../../actors/client/index.js';
@@ -10,7 +10,29 @@ import { groups, memory, memoryHub } from '../../../actors/index.js';
 import { callAs, CallFailed, defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import type { Load, Report } from './small-heap.js';
 
+/** As much of `fetch` as a call needs. That of Node.js takes more time than the client and the server together. */
+function lightFetch(url: string, { method, headers, body }: RequestOptions & { body: string }): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    const sent = request(url, { method, headers }, (response) => {
+      let text = '';
+      response.setEncoding('utf8').on('data', (part: string) => (text += part));
+      response.on('error', reject).on('end', () =>
+        resolve({
+          url,
+          status: response.statusCode,
+          ok: response.statusCode === 200,
+          headers: { get: (name: string) => response.headers[name] },
+          text: () => text,
+          json: (): unknown => JSON.parse(text),
+        }),
+      );
+    });
+    sent.on('error', reject).end(body);
+  });
+}
+
 const load = process.argv[2] as Load;
+if (load === 'likes') globalThis.fetch = lightFetch as never;
 const calls = Number(process.argv[3]);
 const system = start(groups({ domain: 'small-heap', transport: memory(memoryHub()) }));
 const post = defineObject({

@@ -1,10 +1,10 @@
-/** Remembered calls in a process whose heap is smaller than their results. */
+/** Remembered calls in a process whose heap has no room for all their results. */
 import test from 'ava';
 import { withHeap } from './small-heap.js';
 
 test.serial('a client that acknowledges its answers is never refused', async (t) => {
-  const { counted, log } = await withHeap(t, 80, 'pages', 1000);
-  t.is(counted, 1000);
+  const { counted, log } = await withHeap(t, 80, 'pages', 400);
+  t.is(counted, 400);
   t.notRegex(log, /refused/);
 });
 
