@@ -5,8 +5,8 @@ import { explain } from '../../../actors/index.js';
 import { callAs, type Caller, type ObjectProps } from '../../../actors/objects/index.js';
 import { nodes, outcomes, started, upTo } from './scripted.js';
 
-async function withClient(t: ExecutionContext, props: ObjectProps = {}) {
-  const site = await started(t, props, { nodes });
+async function withClient(t: ExecutionContext, props: ObjectProps = {}, options: Parameters<typeof started>[2] = {}) {
+  const site = await started(t, props, { nodes, ...options });
   const serials = new Serials();
   const send = async (serial: string, more: Caller = {}, key = 'k'): Promise<unknown> => {
     const caller = { user: { id: 'ann' }, idempotencyKey: serial, serial, ...more };
@@ -91,4 +91,12 @@ test('one object may use the room of all shards, and explain names the refusal',
   for (const key of 'kabcdef') t.is(await send('one more', {}, key), 'busy');
   t.is(await send('one more', { user: { id: 'bob' } }), 21);
   t.regex(JSON.stringify(explain(domain.node(coordinator).actors)), /has refused a call.*rememberBytesMax/);
+});
+
+test('before the switch a shard keeps every result, in the forms that release 0.4.0 knows', async (t) => {
+  const { call, send, replica } = await withClient(t, {}, { groups: { switchWhen: 'told' } });
+  const closed = await call();
+  await call();
+  t.deepEqual([await send(closed), replica().shared.receipts?.clients], [1, undefined]);
+  t.is(await send(closed, { onlyRecalls: true }), 'conflict');
 });
