@@ -25,6 +25,7 @@ ${commandLine('objects')} [options]
   --objects 1000000      objects whose memory is measured
   --shards 64
   --modules FOLDER       folder with Restate's npm packages, by default ${defaultModules}
+  --against FOLDER       another version of this package for 'inner', built and with the same nact
 ${jsonHelp}
   --help
 
@@ -40,6 +41,7 @@ A call adds one to a counter in a state of ${stateBytes} bytes. Three processes 
   memory                 what an idle object takes at each holder
   kill                   in each round a fourth holder joins, and a coordinator is killed; an outsider calls all shards
   sizes                  one holder calls ${sized.keys} keys of each size
+  inner, inner-disk      methods with two inner calls and with none, beside --against or else a domain before the switch
 
 A goal is for the ratio, if its row has one. The exit status is 0 even if a goal is missed or Restate is skipped.
 `;
@@ -52,6 +54,7 @@ const spec = {
   objects: { type: 'string', default: '1000000' },
   shards: { type: 'string', default: '64' },
   modules: { type: 'string', default: defaultModules },
+  against: { type: 'string' },
   json: { type: 'string' },
   help: { type: 'boolean' },
 } as const;
@@ -78,6 +81,7 @@ function readPlan(args: readonly string[]): { plan: Plan; json: string | undefin
     objects: number('objects', values.objects, 1000, 5_000_000, true),
     shards: number('shards', values.shards, 1, 1024, true),
     modules: values.modules,
+    against: values.against,
   };
   return { plan, json: values.json };
 }

@@ -21,6 +21,8 @@ export interface ObjectsPlan {
   readonly warmUpMillis: number;
   /** The folder with Restate. */
   readonly modules: string;
+  /** The folder of another version of this package. */
+  readonly against?: string | undefined;
 }
 
 /** How long the sides are measured. */

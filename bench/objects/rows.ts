@@ -3,6 +3,7 @@ import { measureContest } from '../shards/counters/measure.js';
 import { needsOf } from '../shards/counters/needs.js';
 import type { Contender, Contest } from '../shards/counters/rows.js';
 import { outstanding } from '../shards/work.js';
+import { innerClaims, measureInner } from './inner.js';
 import {
   measureBeside,
   measureHot,
@@ -85,4 +86,6 @@ export const rows = {
       { what: `  calls/s, ${sized.lanes} under way`, sides: [5, 1] },
     ],
   },
+  inner: { measure: (plan) => measureInner(plan, false), claims: innerClaims },
+  'inner-disk': { measure: (plan) => measureInner(plan, true), claims: innerClaims },
 } satisfies Record<string, Row>;

@@ -1,0 +1,76 @@
+/** What journals cost: methods with two inner calls and with none, beside the same without journals. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { privateNetwork } from '../processes.js';
+import { type Remote, startRemote } from '../remote.js';
+import { patienceMillis } from '../shards/cluster.js';
+import { copies } from '../shards/counters/rows.js';
+import type { InnerAssignment, InnerNode, Method } from './inner-node.js';
+import { inTurns, type ObjectsPlan } from './measure.js';
+import type { Claim } from './report.js';
+
+type Host = Remote<InnerNode>;
+
+/** One line of the report. */
+interface Load {
+  readonly what: string;
+  readonly method: Method;
+  readonly lanes: number;
+}
+
+const loads: readonly Load[] = [
+  { what: 'µs with two inner calls, against no journal', method: 'transfer', lanes: 1 },
+  { what: '  for each of 48 under way', method: 'transfer', lanes: 48 },
+  { what: 'µs with no inner call', method: 'add', lanes: 1 },
+  { what: '  for each of 48 under way', method: 'add', lanes: 48 },
+];
+
+/** The lines for {@link measureInner}. */
+export const innerClaims: readonly Claim[] = loads.map(({ what, method }, at) => ({
+  what,
+  sides: [2 * at, 2 * at + 1],
+  goal: ['<=', method === 'add' ? 1 : 2],
+}));
+
+/** For each load, the microseconds of this version and of the other. */
+export async function measureInner(plan: ObjectsPlan, isDurable: boolean): Promise<number[][]> {
+  const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-bench-'));
+  const hosts: Host[] = [];
+  const startDomain = async (library: string, held: InnerAssignment['options']): Promise<Host> => {
+    const network = privateNetwork();
+    const directory = isDurable ? path.join(folder, String(hosts.length)) : undefined;
+    for (let count = 1; ; count++) {
+      const options = { name: `host-${count}`, directory, ...held };
+      const assignment: InnerAssignment = { ...network, library, shards: plan.shards, options };
+      const host = startRemote<InnerNode>(`host ${count}`, new URL('inner-node.js', import.meta.url), assignment);
+      hosts.push(host);
+      await host.call('settled', count, patienceMillis);
+      if (count === copies) return host.call('open', null, patienceMillis).then(() => host);
+    }
+  };
+  try {
+    const own = new URL('../../actors/', import.meta.url).href;
+    const other = plan.against && pathToFileURL(path.join(plan.against, 'dist/actors/')).href;
+    const callers = [await startDomain(own, {}), await startDomain(other || own, other ? {} : { switchWhen: 'told' })];
+    const values: number[][] = [];
+    for (const load of loads)
+      values.push(
+        ...(await inTurns(
+          plan,
+          callers.map((host) => (millis) => timeOf(host, load, millis)),
+        )),
+      );
+    return values;
+  } finally {
+    await Promise.all(hosts.map((host) => host.kill()));
+    rmSync(folder, { recursive: true });
+  }
+}
+
+async function timeOf(host: Host, { method, lanes }: Load, millis: number): Promise<number> {
+  const from = performance.now();
+  const { count, micros } = await host.call('run', { method, lanes, millis });
+  return lanes === 1 ? micros : (1000 * (performance.now() - from)) / count;
+}
