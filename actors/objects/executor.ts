@@ -32,8 +32,8 @@ const resumptionsLeast = 3;
 export interface Job extends OuterCall {
   /** False if nobody would hear of a failure now. Default: somebody would. */
   readonly hasCaller?: () => boolean;
-  /** Called as the method ends, before it waits for room. */
-  readonly onOutcome?: (() => void) | undefined;
+  /** Called while the method has ended, and waits for room. */
+  readonly onWait?: (() => void) | undefined;
   /** Stages the ending's effects, with whatever keeps the answer. It is not called if the term is over first. */
   readonly end: (ending: Ending, run: Run) => void;
 }
@@ -96,13 +96,11 @@ export class Executor {
     if (isVoid) coordinator.stage(activation, [{ kind: 'journal-close', id: job.origin.id }]);
     else journal.load(record, earlier);
     if (!record.failure) journal.resumptions = record.head.resumptions + 1;
-    // its client has not asked for a retry, and knows nothing of the failure
-    else if (job.source.kind === 'key' && job.origin.isRepetition) journal.isStrict = true;
     const method = methodOf(env.codec, job.call);
     const plan = await recover(journal, isVoid ? undefined : record.failure, `${kind.title(activation.key)}.${method}`);
     // a method that ends its process must find this run counted
     journal.stage();
-    if (!(await coordinator.confirmed()) || coordinator.isOver) return job.onOutcome?.();
+    if (!(await coordinator.confirmed()) || coordinator.isOver) return;
     const run = new Run(coordinator, activation.key, job.origin, (own) => new JournaledCalls(own, journal, plan));
     run.method = method;
     run.innerCalls();
@@ -131,7 +129,6 @@ export class Executor {
   }
 
   #finish(activation: Activation, job: Job, run: Run, outcome: Outcome): Promise<void> | void {
-    job.onOutcome?.();
     const drained = run.inner instanceof JournaledCalls ? run.inner.drain() : undefined;
     if (!drained) return this.#admit(activation, job, run, outcome);
     return drained.then(() =>
@@ -150,6 +147,7 @@ export class Executor {
     if (!obstacle) return this.#end(job, run, outcome);
     if (!obstacle.waits)
       return this.#end(job, run, run.abort(new CallFailed('busy', `${kind.title(run.key)} is busy: ${obstacle.why}`)));
+    job.onWait?.();
     const pause = new Promise<void>((resolve) => env.after(pollMillis, resolve));
     return pause.then(() => this.#admit(activation, job, run, outcome, waited + pollMillis));
   }

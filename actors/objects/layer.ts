@@ -125,7 +125,7 @@ export class ObjectLayer implements ShardLayer<Stored, Shared, Commit>, Site {
   /** A method's `read` is an entry of its journal. */
   intercept(key: string, read: () => Promise<unknown>): Promise<unknown> | undefined {
     const scope = scopeOfCalls();
-    return scope?.run.isOpen ? scope.run.innerCalls().read(this.kind, key, read, scope.step) : undefined;
+    return scope?.run.isOpen && !scope.step ? scope.run.innerCalls().read(this.kind, key, read) : undefined;
   }
 
   coordinate(term: ObjectTerm): void {

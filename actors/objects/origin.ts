@@ -60,9 +60,9 @@ interface FromMethod {
   readonly ticket?: number | undefined;
   /**
    * A `probe` may read, and is dropped if it would write. A `fence` only asks for the outcome, and keeps the call from
-   * running if it has none. A `leftover` is a probe from code that has outlived its run.
+   * running if it has none. A `stray` call is a probe without a journal: from a step, or from code that has outlived its run.
    */
-  readonly mode?: 'probe' | 'fence' | 'leftover' | undefined;
+  readonly mode?: 'probe' | 'fence' | 'stray' | undefined;
   readonly dependents?: readonly Dependent[] | undefined;
   /** True if a caller retries strictly. */
   readonly isStrict?: boolean | undefined;

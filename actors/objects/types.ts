@@ -122,7 +122,8 @@ export interface ObjectContext<State, Event = never> {
   readonly confirmed: () => Promise<void>;
   /**
    * Runs an outside action, and journals its result or error. A later run gets a copy of that instead. If the outcome is
-   * unknown, the action runs again with the same `id`: pass that on as an idempotency key.
+   * unknown, the action runs again with the same `id`: pass that on as an idempotency key. Steps in different branches need
+   * different names. The action must change no object.
    */
   readonly step: <Result>(name: string, action: (id: string) => Result) => Promise<Awaited<Result>>;
   /** `throw ctx.afresh(error)` says that the method has undone its inner calls and steps. A retry makes them all anew. */
@@ -216,7 +217,7 @@ export interface ObjectProps extends Omit<
   readonly attempts?: number | undefined;
   /**
    * What a retry after a throw may do. A `'strict'` one must repeat each inner call that took effect before it has a new
-   * effect. A `'lenient'` one may leave some out, and warns. Default `'lenient'`; a method with a step is always strict.
+   * effect. A `'lenient'` one may leave some out, and warns. Default `'lenient'`; from its first step on, a call is strict.
    */
   readonly retries?: 'lenient' | 'strict' | undefined;
   /** So many sends and timers of one method run at a time in this process. Default 64. */

@@ -8,7 +8,8 @@ import type { Activation, Coordinator } from '../coordinator.js';
 import { CallFailed } from '../errors.js';
 import type { Executor } from '../executor.js';
 import { adoptionOf, type Ending } from '../journal/ending.js';
-import type { JournalRecord } from '../journal/records.js';
+import { unseenAmong } from '../journal/plan.js';
+import { isEffective, type JournalRecord } from '../journal/records.js';
 import type { Origin } from '../origin.js';
 import { tooManyRemembered } from '../quota.js';
 import { fingerprintOf, type Receipts } from '../receipts/receipts.js';
@@ -80,7 +81,8 @@ export class KeyedCalls {
     if (journal && !journal.failure) return this.#run(activation, flight);
     if (!flight.tries.some(({ isWaiting }) => isWaiting())) return this.#forget(flight);
     const receipt = this.receipts.find(origin);
-    if (receipt && receipt.digest !== flight.fingerprint) {
+    const bound = receipt?.digest ?? (journal && hasLastingStep(journal) ? this.#fingerprintIn(journal) : undefined);
+    if (bound !== undefined && bound !== flight.fingerprint) {
       const why = `another call of ${coordinator.kind.title(activation.key)} has had this idempotency key`;
       const conflict = new CallFailed('conflict', `${why}: give each call its own`);
       return this.#answer(activation, flight, failure(coordinator.kind, conflict));
@@ -99,14 +101,19 @@ export class KeyedCalls {
     return this.#answer(activation, flight, this.receipts.refusal(activation.key, origin, full));
   }
 
+  #fingerprintIn({ head }: JournalRecord): string {
+    return fingerprintOf(head.call, unpack(this.#coordinator.env.codec, head.origin) as Origin);
+  }
+
   /** The answer of an earlier try without a receipt, for a caller who has not had it. */
   #unheardAnswer({ first, tries, fingerprint }: Flight, journal: JournalRecord | undefined): Answer | undefined {
     const { codec } = this.#coordinator.env;
     const late = this.#slow.get(first.origin.id);
     if (!late && !journal) return undefined;
+    // a caller who has had the error asks for a retry
     if (journal?.orphan === undefined && !tries.some(({ origin }) => origin.isRepetition)) return undefined;
     const earlier = journal && {
-      fingerprint: fingerprintOf(journal.head.call, unpack(codec, journal.head.origin) as Origin),
+      fingerprint: this.#fingerprintIn(journal),
       answer: journal.failure?.answer,
     };
     const { answer, fingerprint: known } = earlier ?? late ?? {};
@@ -170,4 +177,11 @@ export class KeyedCalls {
       if (this.#slow.get(id) === kept) this.#slow.delete(id);
     });
   }
+}
+
+/** A failed call may be retried with other arguments, unless it would be given the result of a step for the old ones. */
+function hasLastingStep({ entries, head, failure }: JournalRecord): boolean {
+  const all = [...entries.values()];
+  if (failure?.next === 'afresh' && unseenAmong(all, head.attempt).length === 0) return false;
+  return all.some((entry) => entry.type === 'step' && isEffective(entry));
 }

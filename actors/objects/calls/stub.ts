@@ -23,12 +23,17 @@ interface Call {
   readonly trace: Uint8Array | undefined;
 }
 
-/** The scope that the running code's calls belong to. What a step or a synchronous method leaves behind has none. */
+/** The scope that the running code's calls belong to. Undefined if they are ordinary calls. */
 export function scopeOfCalls(): Scope | undefined {
   const scope = scopes.getStore();
-  if (!scope || scope.step?.isOpen === false) return undefined;
-  const { phase, isAsync, closing } = scope.run;
-  return (phase === 'returned' && !closing) || (phase === 'thrown' && !isAsync) ? undefined : scope;
+  if (!scope) return undefined;
+  const { run, step } = scope;
+  // no later run repeats what these have left behind
+  if (run.phase === 'returned' && !run.closing) return undefined;
+  if (step?.phase === 'returned' && run.phase !== 'aborted') return undefined;
+  // a synchronous method has no branches, and only a letter is retried without being asked
+  if (run.phase === 'thrown' && !run.isAsync && !run.origin.root) return undefined;
+  return scope;
 }
 
 /** Calls a method. Never throws. */
@@ -45,7 +50,7 @@ export function callMethod(
   try {
     const call = { client, key, method, call: packCall(client, key, method, args), caller, trace: span?.context };
     if (!scope) result = callPlainly(call);
-    else result = scope.run.isOpen ? callFromRun(call, scope) : callAfterRun(call, scope.run);
+    else result = scope.run.isOpen && !scope.step ? callFromRun(call, scope.run) : callAsStray(call, scope);
   } catch (error) {
     result = Promise.resolve().then(() => {
       throw error;
@@ -115,11 +120,11 @@ function originFor(caller: Caller, { name, env, limits }: Kind, key: string): Pa
   };
 }
 
-function callFromRun(made: Call, { run, step }: Scope): Promise<unknown> {
+function callFromRun(made: Call, run: Run): Promise<unknown> {
   const { client, key, method, call, caller, trace } = made;
   if (caller?.idempotencyKey !== undefined)
     throw new InvalidOption(`the calls of ${run.title} take effect once already: leave out idempotencyKey`);
-  if (run.origin.mode === 'leftover') {
+  if (run.origin.mode === 'stray') {
     run.hold();
     throw run.refusal();
   }
@@ -139,7 +144,7 @@ function callFromRun(made: Call, { run, step }: Scope): Promise<unknown> {
     ...(owner !== undefined && { owner, isRepetition }),
     chain: chainTo(made, address, run),
   };
-  return run.innerCalls().call({ client, key, address, method, call, digest, origin, trace }, step);
+  return run.innerCalls().call({ client, key, address, method, call, digest, origin, trace });
 }
 
 /** The objects that wait for a call of this run. Throws if its target is among them. */
@@ -152,22 +157,24 @@ function chainTo({ client, key, method }: Call, address: string, run: Run): NonN
 }
 
 /**
- * The caller may be a branch of a failed method, whose effect the next run would repeat. Or it may be a batcher that the
- * method has only woken. Nothing tells them apart, so the call may read but not write.
+ * The caller may be a step or a branch of a failed method, whose effect the next run would repeat. Or it may be a batcher
+ * that the method has only woken. Nothing tells them apart, so the call may read but not write.
  */
-async function callAfterRun(made: Call, run: Run): Promise<unknown> {
+async function callAsStray(made: Call, { run, step }: Scope): Promise<unknown> {
   const { client, key, method, call, caller, trace } = made;
   if (run.phase === 'returned') await run.closing;
-  if (!run.hasFailed) return callPlainly(made);
+  if (run.phase === 'returned') return callPlainly(made);
   if (client.env.hasSwitched() && run.phase !== 'held') {
-    const origin = packOrigin(made, { user: caller?.user, mode: 'leftover' });
+    const origin = packOrigin(made, { user: caller?.user, mode: 'stray' });
     const reply = await client.request({ key, call, origin, trace });
     if (!(reply instanceof CallFailed) && reply.verdict !== 'held') return unwrap(client.env.codec, reply.answer);
   }
   const remedy = "if that call is no part of the method, wrap it in detached(() => ...) from 'nact-groups/objects'";
-  const refusal = run.refusal(
-    `. So code that it has set off may not call ${client.kind.title(key)}.${method}: ${remedy}`,
-  );
-  client.env.warn(`leftover ${client.kind.name}`, refusal.message);
+  const target = `${client.kind.title(key)}.${method}`;
+  const inStep = `the step '${step?.name ?? ''}' of ${run.title} may run twice, so it may not call ${target}`;
+  const refusal = run.isOpen
+    ? run.guard(new InvalidOption(`${inStep}: make the call outside of the step; ${remedy}`))
+    : run.refusal(`. So code that it has set off may not call ${target}: ${remedy}`);
+  client.env.warn(`stray ${client.kind.name}`, refusal.message);
   throw refusal;
 }

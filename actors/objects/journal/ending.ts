@@ -50,12 +50,14 @@ export function endJournal(calls: JournaledCalls, outcome: Outcome, hasCaller: b
 /** The cause of a failure, for operators. */
 export function whyFailed(error: Error | undefined, tookEffect: readonly string[] = []): string {
   const isSaid = tookEffect.length === 0 || (error instanceof CallFailed && error.tookEffect !== undefined);
+  const cause = error instanceof CallFailed && error.code === 'conflict' ? error.cause : undefined;
+  if (cause instanceof Error) return `${String(error)}. The run has ended with ${String(cause)}`;
   return isSaid ? String(error) : `${String(error)}. These took effect: ${listed(tookEffect)}`;
 }
 
-/** A failed call whose caller comes back leaves the operators' list, unless one of them has retried it. */
+/** A failed call whose caller comes back leaves the operators' list. */
 export function adoptionOf(journal: JournalRecord | undefined, { id, keep }: Pick<Origin, 'id' | 'keep'>): Effect[] {
-  if (!journal?.failure || journal.until !== undefined || journal.head.source.kind === 'letter') return [];
+  if (!journal?.failure || journal.until !== undefined) return [];
   return [{ kind: 'journal-fail', id, failure: journal.failure, ticks: ticksFor(keep) }];
 }
 
@@ -123,12 +125,13 @@ function keepAsFailed({ journal, run }: JournaledCalls, failure: Failure): Effec
 /** A lenient retry has built on one effect of an earlier run, or has read its object, and has left another out. */
 function reportMixedRuns({ journal, run, gate }: JournaledCalls, entries: readonly Entry[]): void {
   if (gate.leftovers.size === 0) return;
-  const hasNewEffect =
-    !run.hasFailed || entries.some((entry) => entry.sentIn === journal.attempt && isEffective(entry));
+  const isNew = ({ sentIn }: Entry): boolean => sentIn === journal.attempt;
+  const hasNewEffect = !run.hasFailed || entries.some((entry) => isNew(entry) && isEffective(entry));
   const skipped = [...gate.leftovers];
   const changed = new Set(skipped.map(({ address }) => address));
   const witnesses = entries.filter(({ attempt, address }) => attempt === journal.attempt && changed.has(address));
-  const used = gate.reused.length > 0 ? gate.reused : witnesses;
+  const reused = entries.filter((entry) => isEffective(entry) && entry.attempt === journal.attempt && !isNew(entry));
+  const used = reused.length > 0 ? reused : witnesses;
   if (!hasNewEffect || used.length === 0) return;
   const titlesOf = (some: readonly Entry[]): string => listed([...new Set(some.map(({ title }) => title))]);
   journal.coordinator.site.notices.warn(

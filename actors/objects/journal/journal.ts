@@ -115,8 +115,8 @@ export class Journal {
 
   /** The entry for the run's next call, read or step with this subject. */
   entryFor(subject: Subject, user = ''): { readonly entry: Entry; readonly isNew: boolean } {
-    const { type, address, method, digest, within } = subject;
-    const equal = digestOf(JSON.stringify([type, address, method, digest, within, user]), 12);
+    const { type, address, method, digest } = subject;
+    const equal = digestOf(JSON.stringify([type, address, method, digest, user]), 12);
     const name = `${equal}#${this.#count(equal)}`;
     const known = this.entries.get(name);
     if (known) return { entry: known, isNew: false };

@@ -9,18 +9,19 @@ import { once } from 'node:events';
 import type { Codec } from '../../index.js';
 import { pack } from '../../common/packing.js';
 import { type Answer, errorAnswer, errorIn, resultAnswer, unwrap } from '../answer.js';
-import { assert } from '../assert.js';
+import { assert, must } from '../assert.js';
 import { Releases } from '../calls/releases.js';
 import { isDeparture } from '../calls/shard-client.js';
 import type { Reply } from '../calls/wire.js';
 import type { Kind } from '../definition.js';
 import { CallFailed, failedAfter, listed } from '../errors.js';
 import { numberedCallsMark } from '../former/memo-rules.js';
-import { addressOf } from '../origin.js';
+import { addressOf, digestOf } from '../origin.js';
 import { tooManyRemembered } from '../quota.js';
-import type { InnerCall, InnerCalls, Run, Step, StepOutcome } from '../run/run.js';
+import type { InnerCall, InnerCalls, Run, StepOutcome } from '../run/run.js';
 import { AnswerOrder } from './answer-order.js';
 import type { Journal } from './journal.js';
+import { Lanes } from './lanes.js';
 import type { Plan } from './plan.js';
 import { type Entry, isEffective, type Straggler, type Subject } from './records.js';
 import { originOf } from './recovery.js';
@@ -36,6 +37,11 @@ interface Delivery {
   readonly error?: Error | undefined;
 }
 
+/** False for an object of another domain that has not switched. */
+function takesTickets({ place }: Entry, { client }: InnerCall): boolean {
+  return place?.kind !== undefined || client.env.hasSwitched();
+}
+
 /** The calls of one run. */
 export class JournaledCalls implements InnerCalls {
   readonly gate: WriteGate;
@@ -45,12 +51,16 @@ export class JournaledCalls implements InnerCalls {
   /** True if the method has returned with debts. */
   hasLeftOut = false;
   readonly #order: AnswerOrder;
-  /** By object: resolves when its last call that had to wait has left or ended. */
-  readonly #lanes = new Map<string, Promise<unknown>>();
+  /** The calls that have not left yet, and the reads that have no answer yet. */
+  readonly #held = new Lanes();
+  readonly #reads = new Lanes();
   /** The calls that may write, and have no outcome yet. */
   readonly #underWay = new Map<Entry, Straggler>();
   /** The entries that no earlier run has had. */
   readonly #fresh = new Set<Entry>();
+  /** The names of steps that took effect under another state. A loop over that state may number them otherwise now. */
+  readonly #stepsOfOtherState = new Set<string>();
+  #basis: string | undefined;
   #unanswered = 0;
   #isSealed = false;
   #endClosing: (() => void) | undefined;
@@ -63,39 +73,49 @@ export class JournaledCalls implements InnerCalls {
     const { env, kind } = journal.coordinator;
     const millis = Math.min(patience.share * kind.limits.timeLimit, patience.most);
     this.gate = new WriteGate(env, plan, millis);
-    this.#order = new AnswerOrder(env, plan?.script ?? [], millis, () => run.extend(millis));
+    this.#order = new AnswerOrder(env, plan?.script ?? [], millis, (waited) => run.extend(waited));
     if (journal.isStored) this.#holdLateCalls();
   }
 
-  call(call: InnerCall, within: Step | undefined): Promise<unknown> {
+  call(call: InnerCall): Promise<unknown> {
     const { client, key, address, method, digest, origin } = call;
     const place = { kind: client.env === this.journal.coordinator.env ? client.kind.name : undefined, key };
     const title = `${client.kind.title(key)}.${method}`;
-    const subject: Subject = { type: 'call', title, address, method, digest, place, within: within?.name };
+    const subject: Subject = { type: 'call', title, address, method, digest, place };
     const entry = this.#claim(subject, origin.user?.id);
     return this.#answer(entry, client.env.codec, () => this.#call(entry, call));
   }
 
-  read(kind: Kind, key: string, read: () => Promise<unknown>, within: Step | undefined): Promise<unknown> {
+  read(kind: Kind, key: string, read: () => Promise<unknown>): Promise<unknown> {
     // the next call or step fails the run, so nothing can come to depend on this answer
     if (this.#isTooLarge && this.gate.debts.size === 0) return read();
     const { codec } = kind.env;
     const title = `a read of ${kind.title(key)}`;
     const address = addressOf(kind.name, key);
-    const entry = this.#claim({ type: 'read', title, address, method: '', digest: '', within: within?.name });
-    return this.#answer(entry, codec, () =>
-      read().then(
+    const entry = this.#claim({ type: 'read', title, address, method: '', digest: '' });
+    return this.#answer(entry, codec, () => {
+      const delivery = read().then(
         (state) => this.#record(entry, { answer: resultAnswer(codec, state) }),
         (error: Error) => this.#recordLocal(entry, error),
-      ),
-    );
+      );
+      this.#reads.add(address, delivery);
+      return delivery;
+    });
   }
 
-  step(name: string, act: (step: Step) => Promise<StepOutcome>, within: Step | undefined): Promise<unknown> {
+  step(name: string, act: (id: string) => Promise<StepOutcome>): Promise<unknown> {
     const title = `the step '${name}'`;
+    if (this.#stepsOfOtherState.has(name)) {
+      const why = `${this.run.title} has several steps named '${name}', and its state has changed since the first ran`;
+      this.run.abort(failedAfter('conflict', `${why}: give each its own name`, this.journal.tookEffect));
+      throw this.run.refusal();
+    }
     this.journal.isStrict = true;
     this.gate.tighten();
-    const entry = this.#claim({ type: 'step', title, address: '', method: name, digest: '', within: within?.name });
+    const entry = this.#claim({ type: 'step', title, address: '', method: name, digest: '' });
+    this.#basis ??= digestOf(must(this.run.before, 'a run with a step has begun'), 12);
+    if (!isEffective(entry)) this.journal.update(entry, { basis: this.#basis });
+    else if (entry.basis !== this.#basis) this.#stepsOfOtherState.add(name);
     return this.#answer(entry, this.journal.coordinator.env.codec, () => this.#step(entry, act));
   }
 
@@ -119,7 +139,7 @@ export class JournaledCalls implements InnerCalls {
     assert(!this.run.isOpen, 'a run is drained after its end');
     this.gate.close();
     this.#order.abandon();
-    return this.#lanes.size > 0 && this.#mayGoOn ? Promise.all(this.#lanes.values()) : undefined;
+    return this.#mayGoOn ? this.#held.all() : undefined;
   }
 
   /** Ends the changes to the journal, and hands the calls that are under way to the shard. */
@@ -158,6 +178,7 @@ export class JournaledCalls implements InnerCalls {
     assert(this.run.isOpen, 'only an open run adds to its journal');
     const { entry, isNew } = journal.entryFor(subject, user);
     if (isNew) this.#fresh.add(entry);
+    // what continues an earlier run keeps its time; all else happens now
     const isBinding = journal.retriesStrictly || entry.attempt === journal.attempt;
     const keepsItsPlace = isNew || gate.debts.has(entry) || (isBinding && entry.answer !== undefined);
     journal.update(entry, { attempt: journal.attempt, madeAt: keepsItsPlace ? entry.madeAt : journal.tick() });
@@ -234,15 +255,13 @@ export class JournaledCalls implements InnerCalls {
   }
 
   #call(entry: Entry, call: InnerCall): Promise<Delivery> {
-    const lane = this.#lanes.get(entry.address);
-    if (!lane && this.#admits(entry)) return this.#send(entry, call, true);
-    return new Promise((resolve, reject) => {
-      const turn: Promise<unknown> = Promise.resolve(lane)
-        .then(() => this.#awaitGate(entry, call))
-        .then((delivery) => resolve(delivery ?? this.#send(entry, call, true)), reject)
-        .then(() => this.#lanes.get(entry.address) === turn && this.#lanes.delete(entry.address));
-      this.#lanes.set(entry.address, turn);
-    });
+    // a read that is not in the journal before this call would see its effect in a later run
+    const ahead = [this.#held.of(entry.address), this.#reads.of(entry.address)].filter((each) => each !== undefined);
+    if (ahead.length === 0 && this.#admits(entry)) return this.#send(entry, call, true);
+    const passed = Promise.all(ahead).then(() => this.#awaitGate(entry, call));
+    const answered = passed.then((delivery) => delivery ?? this.#send(entry, call, true));
+    this.#held.add(entry.address, passed);
+    return answered;
   }
 
   #admits(entry: Entry): boolean {
@@ -253,12 +272,12 @@ export class JournaledCalls implements InnerCalls {
   async #awaitGate(entry: Entry, call: InnerCall): Promise<Delivery | undefined> {
     const { journal, run, gate } = this;
     if (this.#admits(entry)) return undefined;
-    if (!isEffective(entry) && call.client.env.hasSwitched()) {
+    if (!isEffective(entry) && takesTickets(entry, call)) {
       const { verdict } = entry;
       const delivery = await this.#send(entry, call, false);
       if (this.#isSealed) throw run.refusal();
       if (entry.verdict !== 'held') return delivery;
-      journal.update(entry, { verdict, ticket: journal.tickets.above(entry.ticket) });
+      journal.update(entry, { verdict });
     }
     if (run.origin.mode) run.hold();
     else if (await gate.pass(entry)) return undefined;
@@ -267,13 +286,30 @@ export class JournaledCalls implements InnerCalls {
     return this.#recordLocal(entry, this.conflict(rivals));
   }
 
+  /** Sends a call until its target has judged it, and records the outcome. A probe that is held has no answer to record. */
   async #send(entry: Entry, inner: InnerCall, mayWrite: boolean): Promise<Delivery> {
+    const { journal } = this;
+    const earlier = entry.verdict;
+    const reply = await this.#transmit(entry, inner, mayWrite);
+    if (reply instanceof CallFailed)
+      return this.#recordLocal(entry, reply, reply.mayHaveTakenEffect ? entry.verdict : earlier);
+    const { answer, verdict = 'none', change, fence, isFinal } = reply;
+    if (this.#isSealed) return { answer };
+    const isTicketSpent = fence !== undefined || verdict === 'held';
+    if (!isTicketSpent) return this.#record(entry, { answer, verdict, change, isFinal });
+    journal.update(entry, { verdict, ticket: journal.tickets.above(fence ?? entry.ticket) });
+    return mayWrite || fence !== undefined ? this.#send(entry, inner, mayWrite) : { answer };
+  }
+
+  /** Commits an entry, and sends its call once. */
+  async #transmit(entry: Entry, inner: InnerCall, mayWrite: boolean): Promise<Reply | CallFailed> {
     const { journal, run } = this;
     const { client, key, call, trace } = inner;
-    const { id, ticket, verdict: earlier, place = { kind: undefined, key } } = entry;
+    const { id, ticket, place = { kind: undefined, key } } = entry;
     const isFirst = inner.origin.isFirst && this.#fresh.has(entry);
     const mode = mayWrite ? undefined : 'probe';
-    const origin = pack(client.env.codec, { ...inner.origin, ...originOf(journal, entry), isFirst, mode });
+    const own = takesTickets(entry, inner) ? originOf(journal, entry) : { id };
+    const origin = pack(client.env.codec, { ...inner.origin, ...own, isFirst, mode });
     const committed = this.#commit(entry, mayWrite);
     if (mayWrite && this.#mayGoOn)
       this.#underWay.set(entry, { id, ticket, journal: run.origin.id, place, call, origin });
@@ -285,25 +321,18 @@ export class JournaledCalls implements InnerCalls {
       throw run.refusal();
     }
     this.#arrived(entry, inner, reply);
-    if (reply instanceof CallFailed)
-      return this.#recordLocal(entry, reply, reply.mayHaveTakenEffect ? entry.verdict : earlier);
-    const { answer, verdict = 'none', change, fence, isFinal } = reply;
-    if (this.#isSealed) return { answer };
-    if (fence === undefined && verdict !== 'held') return this.#record(entry, { answer, verdict, change, isFinal });
-    journal.update(entry, { verdict });
-    if (fence === undefined && !mayWrite) return { answer };
-    journal.update(entry, { ticket: journal.tickets.above(fence ?? entry.ticket) });
-    return this.#send(entry, inner, mayWrite);
+    return reply;
   }
 
   /** A memo may go early only if no copy of its call can still be under way (rule B5). */
-  #arrived(entry: Entry, { client, origin }: InnerCall, reply: Reply | CallFailed): void {
+  #arrived(entry: Entry, inner: InnerCall, reply: Reply | CallFailed): void {
+    const { client, origin } = inner;
     const { coordinator } = this.journal;
     const { id, ticket } = entry;
     const followsNumberedCalls = !origin.isFirst && coordinator.term.shared.memos.has(numberedCallsMark);
     const isSole = this.#fresh.has(entry) && !followsNumberedCalls && !(reply instanceof CallFailed);
     const release = (): void => {
-      if (isSole) this.releases.add(() => client.release(id, ticket));
+      if (isSole && takesTickets(entry, inner)) this.releases.add(() => client.release(id, ticket));
     };
     const straggler = this.#underWay.get(entry);
     this.#underWay.delete(entry);
@@ -312,16 +341,14 @@ export class JournaledCalls implements InnerCalls {
   }
 
   /** Rule I6. */
-  async #step(entry: Entry, act: (step: Step) => Promise<StepOutcome>): Promise<Delivery> {
+  async #step(entry: Entry, act: (id: string) => Promise<StepOutcome>): Promise<Delivery> {
     const { journal, run, gate } = this;
     if (!gate.admits(entry) && !(await gate.pass(entry))) throw run.refusal();
     await this.#commit(entry, true);
     if (run.phase === 'aborted') throw run.refusal();
-    const { answer, hasReturned } = await act({ name: entry.name, id: entry.id, isOpen: true });
+    const { answer, hasReturned } = await act(entry.id);
     if (!this.#mayGoOn) return { answer };
-    const isOwnEffect = (each: Entry): boolean => each.within === entry.name && isEffective(each);
-    const isPartial = !hasReturned && [...journal.entries.values()].some(isOwnEffect);
-    journal.update(entry, { answer, verdict: hasReturned ? 'done' : isPartial ? 'partial' : 'none' });
+    journal.update(entry, { answer, verdict: hasReturned ? 'done' : 'none' });
     journal.stage();
     return { answer };
   }

@@ -15,6 +15,14 @@ export interface Cue {
   readonly at: number;
 }
 
+/** Why a method runs again. */
+export interface Occasion {
+  readonly attempt: number;
+  readonly isStrict: boolean;
+  /** True if the last run was interrupted, and false if it has failed. */
+  readonly isTakeover: boolean;
+}
+
 /** What a later run has to do. */
 export interface Plan {
   /** It has no new effect until it has asked for all these. */
@@ -45,9 +53,8 @@ function lastMadeAt(entries: readonly Entry[]): Map<string, number> {
 }
 
 /** Plans a run of this attempt. The outcomes of the entries are known as far as they can be. */
-export function planFor(entries: readonly Entry[], attempt: number, isStrict: boolean): Plan {
-  // a step answers for the calls of its action
-  const isBinding = (entry: Entry): boolean => entry.within === undefined && (isStrict || entry.attempt === attempt);
+export function planFor(entries: readonly Entry[], { attempt, isStrict, isTakeover }: Occasion): Plan {
+  const isBinding = (entry: Entry): boolean => isStrict || entry.attempt === attempt;
   const effects = entries.filter(isEffective);
   const debts = effects.filter(isBinding);
   const lastDebtAt = debts.reduce((last, { madeAt }) => Math.max(last, madeAt), 0);
@@ -56,10 +63,13 @@ export function planFor(entries: readonly Entry[], attempt: number, isStrict: bo
   const stands = (entry: Entry): boolean => {
     if (!entry.answer) return false;
     if (isCause(entry) || entry.isRetried) return true;
+    // the target may know better than a timeout
     if (entry.isLocal) return false;
-    if (entry.verdict === 'done' || entry.attempt === attempt) return true;
+    if (entry.verdict === 'done') return true;
+    // after a failure, an answer without effects may be the passing cause of that failure
+    if (entry.attempt === attempt && (isTakeover || isEffective(entry))) return true;
     // an object takes calls in their order, so a read must not see a write that was made behind it
-    return isStrict && !isError(entry.answer) && entry.madeAt < (lastWriteAt.get(entry.address) ?? 0);
+    return isBinding(entry) && !isError(entry.answer) && entry.madeAt < (lastWriteAt.get(entry.address) ?? 0);
   };
   const script = [
     ...debts.map((entry): Cue => ({ event: 'made', entry, at: entry.madeAt })),
@@ -67,7 +77,7 @@ export function planFor(entries: readonly Entry[], attempt: number, isStrict: bo
   ];
   return {
     debts: new Set(debts),
-    leftovers: new Set(effects.filter((entry) => entry.within === undefined && !isBinding(entry))),
+    leftovers: new Set(effects.filter((entry) => !isBinding(entry))),
     script: script.sort((one, other) => one.at - other.at),
     replayed: new Set(entries.filter(stands)),
   };
@@ -94,19 +104,19 @@ export function unseenAmong(entries: readonly Entry[], attempt: number): Entry[]
   const isFollowed = ({ address, madeAt }: Entry): boolean => madeAt < (lastSeenAt.get(address) ?? 0);
   // an error says nothing of what has taken effect behind it
   const isKnown = (entry: Entry): boolean => isSeen(entry) && entry.verdict === 'done' && !entry.isLocal;
-  return entries.filter((entry) => isEffective(entry) && !entry.within && !isKnown(entry) && !isFollowed(entry));
+  return entries.filter((entry) => isEffective(entry) && !isKnown(entry) && !isFollowed(entry));
 }
 
 /**
  * The calls that cancel out: those of an object whose state they have left exactly as they found it, with no other
- * change in between. To make them anew doubles nothing. They stay if a lasting effect between them may rest on them.
+ * change in between. To make them anew doubles nothing. They stay if a later effect that lasts may rest on their answers.
  */
 export function cancelledAmong(entries: readonly Entry[]): Entry[] {
   const isCycle = (calls: readonly Entry[]): boolean =>
     calls.every(({ change }, at) => change !== undefined && change.before === calls.at(at - 1)?.change?.after);
   const byObject = groupsBy(entries.filter(isEffective), ({ address }) => address);
-  const lasting = byObject.filter((calls) => !isCycle(calls)).flat();
-  const encloses = (calls: readonly Entry[], { madeAt }: Entry): boolean =>
-    calls.some((call) => call.madeAt < madeAt) && calls.some((call) => call.madeAt > madeAt);
-  return byObject.filter((calls) => isCycle(calls) && !lasting.some((each) => encloses(calls, each))).flat();
+  const byLastCall = byObject.toSorted((one, other) => (other.at(-1)?.madeAt ?? 0) - (one.at(-1)?.madeAt ?? 0));
+  const lastingAt = byLastCall.find((calls) => !isCycle(calls))?.at(-1)?.madeAt ?? 0;
+  const later = byLastCall.filter((calls) => calls.some(({ madeAt }) => madeAt > lastingAt)).flat();
+  return later.every(({ madeAt }) => madeAt > lastingAt) ? later : [];
 }

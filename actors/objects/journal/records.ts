@@ -37,8 +37,6 @@ export interface Subject {
   /** Stands for the arguments. */
   readonly digest: string;
   readonly place?: Place;
-  /** The name of the step's entry, if the action of a step has made it. */
-  readonly within?: string | undefined;
 }
 
 /** One inner call, read or step. Its times count the events of its journal. */
@@ -65,6 +63,8 @@ export interface Entry extends Subject {
   /** True if its target would fail in the same way again. */
   isFinal?: boolean | undefined;
   change?: Change | undefined;
+  /** Of a step: a digest of the state with which its run began. */
+  basis?: string;
 }
 
 /** Who waits for the end of a run. */

@@ -11,7 +11,7 @@ import { CallFailed, listed } from '../errors.js';
 import type { Origin } from '../origin.js';
 import type { Journal } from './journal.js';
 import { cancelledAmong, type Plan, planFor, retriedAmong, unseenAmong } from './plan.js';
-import type { Entry, Failure } from './records.js';
+import { type Entry, type Failure, isEffective } from './records.js';
 
 /** What a journal adds to the origin of an entry's call. */
 export function originOf(journal: Journal, { id, ticket, place }: Entry): Pick<Origin, 'id'> & Partial<Origin> {
@@ -36,13 +36,14 @@ export async function recover(journal: Journal, failure: Failure | undefined, ti
     journal.attempt += 1;
     journal.drop(all().filter(({ verdict }) => verdict === 'misnamed'));
   }
-  const plan = planFor(all(), journal.attempt, journal.retriesStrictly);
+  const plan = planFor(all(), { attempt: journal.attempt, isStrict: journal.retriesStrictly, isTakeover: !failure });
   const causes = new Set(plan.script.flatMap(({ event, entry }) => (event === 'answered' ? entry : [])));
   for (const entry of all()) {
     if (!causes.has(entry)) journal.update(entry, { answeredAt: undefined });
     if (plan.replayed.has(entry)) continue;
-    // within an attempt, a call keeps its ticket, and so gets whatever outcome it has had
-    const ticket = entry.attempt === journal.attempt ? entry.ticket : journal.tickets.above(entry.ticket);
+    // within an attempt, a call that may have effects keeps its ticket, and so gets whatever outcome it has had
+    const ticket =
+      entry.attempt === journal.attempt && isEffective(entry) ? entry.ticket : journal.tickets.above(entry.ticket);
     journal.update(entry, { answer: undefined, isLocal: false, isFinal: false, ticket });
   }
   return plan;

@@ -2,8 +2,10 @@
  * Inner calls that their method has not awaited, such as the loser of a race. The shard keeps each until it has an
  * outcome, so that no crash loses it. Its ticket keeps it from running twice.
  */
+import { errorIn } from '../answer.js';
 import { isDeparture } from '../calls/shard-client.js';
 import type { Coordinator } from '../coordinator.js';
+import { CallFailed } from '../errors.js';
 import type { Straggler } from './records.js';
 
 /** A straggler whose target this process has not spawned yet looks again after so many milliseconds. */
@@ -29,6 +31,12 @@ export function resendStraggler(coordinator: Coordinator, key: string, straggler
   const client = coordinator.site.clientAt(place);
   if (!client) return void coordinator.env.after(pollMillis, () => resendStraggler(coordinator, key, straggler));
   void client.request({ key: place.key, call, origin }).then((reply) => {
-    if (!isDeparture(reply)) endStraggler(coordinator, key, straggler);
+    if (isDeparture(reply)) return;
+    if (reply instanceof CallFailed && reply.code === 'timeout') return resendStraggler(coordinator, key, straggler);
+    const { env, kind } = coordinator;
+    const error = reply instanceof CallFailed ? reply : errorIn(env.codec, reply.answer);
+    if (error)
+      env.warn(`unawaited ${kind.name}`, `${kind.title(key)} has not awaited a call that has failed: ${String(error)}`);
+    endStraggler(coordinator, key, straggler);
   });
 }

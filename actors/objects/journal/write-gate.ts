@@ -12,8 +12,6 @@ import type { Entry } from './records.js';
 export class WriteGate {
   readonly debts: Set<Entry>;
   readonly leftovers: Set<Entry>;
-  /** The leftovers that the run has asked for. */
-  readonly reused: Entry[] = [];
   /** The first write that had to wait, and has not passed. */
   stopped: Entry | undefined;
   readonly #waiting = new Map<Entry, (mayWrite: boolean) => void>();
@@ -21,7 +19,7 @@ export class WriteGate {
   #isImpatient = false;
   #isClosed = false;
 
-  /** Writes wait for leftovers for `patience` milliseconds in all. */
+  /** Writes wait for leftovers for `patience` milliseconds at a time. */
   constructor(
     private readonly env: Environment,
     plan: Plan | undefined,
@@ -33,8 +31,7 @@ export class WriteGate {
 
   /** Notes that the method has asked for an entry. */
   made(entry: Entry): void {
-    if (this.leftovers.delete(entry)) this.reused.push(entry);
-    else if (!this.debts.delete(entry)) return;
+    if (!this.leftovers.delete(entry) && !this.debts.delete(entry)) return;
     if (this.debts.size === 0) this.#poll();
   }
 
@@ -63,7 +60,6 @@ export class WriteGate {
   /** The method asks for nothing more. */
   close(): void {
     this.#isClosed = true;
-    this.#cancelAlarm?.();
     this.#poll();
   }
 
@@ -76,7 +72,11 @@ export class WriteGate {
       this.#waiting.delete(entry);
       resolve(mayWrite);
     }
-    if (this.#waiting.size === 0 || this.debts.size > 0) return;
+    if (this.#waiting.size === 0 || this.debts.size > 0) {
+      this.#cancelAlarm?.();
+      this.#cancelAlarm = undefined;
+      return;
+    }
     this.#cancelAlarm ??= this.env.after(this.patience, () => {
       this.#isImpatient = true;
       this.#poll();

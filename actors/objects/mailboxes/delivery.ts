@@ -21,7 +21,7 @@ export interface Found {
 
 /** What the scheduler wants to know of an attempt. */
 export interface Watcher {
-  readonly onOutcome: () => void;
+  readonly onWait: () => void;
   readonly onStaged: (effects: readonly Effect[]) => void;
 }
 
@@ -57,7 +57,7 @@ export class Delivery {
       watcher?.onStaged(effects);
     };
     const source = { kind: 'letter', box, slot } as const;
-    return this.executor.run(activation, { call, origin, source, generation, onOutcome: watcher?.onOutcome, end });
+    return this.executor.run(activation, { call, origin, source, generation, onWait: watcher?.onWait, end });
   }
 
   #originOf(key: string, { box, letter }: Found): Origin {

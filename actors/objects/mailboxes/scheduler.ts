@@ -19,8 +19,8 @@ const turnMillis = 5;
 
 /** One turn of a key's letters. */
 interface Drain {
-  /** The method for which it has been given a slot, until a letter uses that. */
-  slot: string | undefined;
+  /** The methods whose slots it has. It keeps them to its end, unless it waits for room. */
+  readonly slots: Set<string>;
 }
 
 /** The letters of one shard. */
@@ -68,7 +68,7 @@ export class Scheduler {
     const { env } = this.coordinator;
     const timers = this.#due(key, 'timers');
     const sends = this.#due(key, 'inboxes');
-    if (timers.due.length + sends.due.length > 0) return this.#beginDrain(key, undefined);
+    if (timers.due.length + sends.due.length > 0) return this.#beginDrain(key, new Set());
     const at = Math.min(timers.next, sends.next);
     const alarm = this.#alarms.get(key);
     if (at !== Infinity && at >= (alarm?.at ?? Infinity)) return;
@@ -110,11 +110,11 @@ export class Scheduler {
     return first && queued?.has(methodOf(env.codec, first.letter.call)) ? { due: [], next } : { due, next };
   }
 
-  #beginDrain(key: string, slot: string | undefined): void {
+  #beginDrain(key: string, slots: Set<string>): void {
     const { coordinator } = this;
     assert(!this.#drains.has(key), 'a key has one drain at a time');
     const since = coordinator.env.elapsed();
-    const drain = { slot };
+    const drain = { slots };
     this.#drains.set(key, drain);
     coordinator.enqueue(key, (activation) => this.#drain(activation, drain, coordinator.env.elapsed() - since));
   }
@@ -135,15 +135,15 @@ export class Scheduler {
     this.#giveBack(drain);
     coordinator.whenConfirmed(() => {
       this.#drains.delete(key);
-      if (drain.slot === undefined) this.#touch(key);
-      else this.#beginDrain(key, drain.slot);
+      if (drain.slots.size === 0) this.#touch(key);
+      else this.#beginDrain(key, drain.slots);
     });
   }
 
   /** Runs letters of one box for about so long. Leaves out those that an earlier one has cancelled or holds back. */
   async #runAll(activation: Activation, drain: Drain, letters: readonly Found[], millis: number): Promise<void> {
     const { coordinator } = this;
-    const { env, site } = coordinator;
+    const { env } = coordinator;
     const until = env.elapsed() + millis;
     const cancelled = new Set<Slot | undefined>();
     const failing = new Set<string | null>();
@@ -155,8 +155,7 @@ export class Scheduler {
       if (found.box === 'timers' ? isRemoved || cancelled.has(found.slot) : source !== null && failing.has(source))
         continue;
       const method = methodOf(env.codec, call);
-      if (drain.slot === method) drain.slot = undefined;
-      else if (!site.slots.take(method)) return this.#queue(activation.key, method);
+      if (!this.#takeSlot(drain, method)) return this.#queue(activation.key, method);
       const onStaged = (effects: readonly Effect[]): void => {
         for (const effect of effects) {
           if (effect.kind === 'after') cancelled.add(effect.name);
@@ -165,7 +164,7 @@ export class Scheduler {
           else if (effect.kind === 'remove') isRemoved = true;
         }
       };
-      await this.delivery.run(activation, found, { onOutcome: () => site.slots.give(method), onStaged });
+      await this.delivery.run(activation, found, { onWait: () => this.#giveBack(drain), onStaged });
       if (env.elapsed() < pauseAt) continue;
       await new Promise<void>((resolve) => env.soon(resolve));
       pauseAt = env.elapsed() + turnMillis;
@@ -180,16 +179,21 @@ export class Scheduler {
       methods.delete(method);
       if (methods.size === 0) this.#queued.delete(key);
       const drain = this.#drains.get(key);
-      if (this.coordinator.isOver || drain?.slot !== undefined) return false;
-      if (drain) drain.slot = method;
-      else this.#beginDrain(key, method);
+      if (this.coordinator.isOver || drain?.slots.has(method)) return false;
+      if (drain) drain.slots.add(method);
+      else this.#beginDrain(key, new Set([method]));
       return true;
     });
   }
 
-  #giveBack(drain: Drain): void {
-    const { slot } = drain;
-    drain.slot = undefined;
-    if (slot !== undefined) this.coordinator.site.slots.give(slot);
+  #takeSlot({ slots }: Drain, method: string): boolean {
+    if (!slots.has(method) && this.coordinator.site.slots.take(method)) slots.add(method);
+    return slots.has(method);
+  }
+
+  #giveBack({ slots }: Drain): void {
+    const methods = [...slots];
+    slots.clear();
+    for (const method of methods) this.coordinator.site.slots.give(method);
   }
 }

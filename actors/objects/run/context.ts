@@ -4,15 +4,14 @@
  * Invariant: once the run has ended, nothing here has an effect or throws. A callback that comes late has nobody to
  * catch its error.
  */
-import { AsyncResource } from 'node:async_hooks';
 import { InvalidOption } from '../../index.js';
-import { checkFunction, checkName, checkOptions, invalid } from '../../common/checks.js';
+import { checkName, checkOptions, invalid } from '../../common/checks.js';
 import { pack, type Packed } from '../../common/packing.js';
-import { errorAnswer, resultAnswer } from '../answer.js';
 import { assert } from '../assert.js';
-import { type Control, type Effect, weightOf } from '../replica/records.js';
+import type { Control, Effect } from '../replica/records.js';
 import type { ObjectContext } from '../types.js';
-import { isSame, type Run, scopes, type Step, type StepOutcome, type Target, whyFull } from './run.js';
+import { type Run, type Target, whyFull } from './run.js';
+import { Steps } from './steps.js';
 
 type Context = ObjectContext<unknown, unknown>;
 
@@ -39,7 +38,7 @@ export function promiseFor<Result>(run: Run, promise: Promise<Result>): Promise<
 /** The context of one run. Its functions are getters, so that a method may take them apart. */
 export class RunContext implements Context {
   readonly #run: Run;
-  #hasSteps = false;
+  #steps: Steps | undefined;
 
   constructor(run: Run) {
     this.#run = run;
@@ -48,13 +47,7 @@ export class RunContext implements Context {
   get state(): unknown {
     const run = this.#run;
     if (run.phase === 'returned') this.#warnOfLateUse();
-    const step = this.#step;
-    if (!step || !run.isOpen) return run.state;
-    if (!step.copy) {
-      const stored = run.runner.kind.stored(run.code, run.state);
-      step.copy = { stored, state: run.runner.kind.stateIn(stored, run.key, run.code) };
-    }
-    return step.copy.state;
+    return this.#steps?.isActing && run.isOpen ? this.#steps.state() : run.state;
   }
 
   set state(state: unknown) {
@@ -146,12 +139,9 @@ export class RunContext implements Context {
 
   get step(): Context['step'] {
     return (name, action) =>
-      this.#beforeAction(async () => {
-        checkName("a step's name", name);
-        checkFunction(`the action of the step '${name}'`, action);
-        this.#hasSteps = true;
-        const act = AsyncResource.bind((step: Step) => this.#act(step, action));
-        return this.#run.innerCalls().step(name, act, this.#step);
+      this.#beforeAction(() => {
+        this.#steps ??= new Steps(this.#run);
+        return this.#steps.begin(name, action);
       }) as Promise<never>;
   }
 
@@ -162,12 +152,6 @@ export class RunContext implements Context {
     };
   }
 
-  /** The step of this run whose action is the running code. */
-  get #step(): Step | undefined {
-    const scope = this.#hasSteps ? scopes.getStore() : undefined;
-    return scope?.run === this.#run && scope.step?.isOpen ? scope.step : undefined;
-  }
-
   /** What leads to an outside action rejects in a probe, and after the end. */
   #beforeAction<Result>(begin: () => Promise<Result>): Promise<Result> {
     const run = this.#run;
@@ -175,43 +159,11 @@ export class RunContext implements Context {
     return promiseFor(run, run.isOpen ? begin() : Promise.reject(run.refusal()));
   }
 
-  async #act(step: Step, action: (id: string) => unknown): Promise<StepOutcome> {
-    const run = this.#run;
-    const { kind } = run.runner;
-    let hasReturned = false;
-    try {
-      const result = await scopes.run({ run, step }, action, step.id);
-      hasReturned = true;
-      const answer = resultAnswer(kind.env.codec, result);
-      kind.checkSize(run.key, "a step's result", weightOf(answer));
-      return { answer, hasReturned };
-    } catch (error) {
-      return { answer: errorAnswer(kind.env.codec, error), hasReturned };
-    } finally {
-      step.isOpen = false;
-      if (run.isOpen && this.#hasChanged(step)) this.#refuseChangeInStep();
-    }
-  }
-
-  #hasChanged({ copy }: Step): boolean {
-    const { runner, code } = this.#run;
-    try {
-      return copy !== undefined && !isSame(copy.stored, runner.kind.stored(code, copy.state));
-    } catch {
-      return true;
-    }
-  }
-
-  #refuseChangeInStep(): void {
-    const why = 'a later run would skip that change: return a value from the step, and use it afterwards';
-    this.#run.abort(new InvalidOption(`${this.#run.title} changes its state or context inside ctx.step, and ${why}`));
-  }
-
   /** False if a change can have no effect. */
   #mayChange(): boolean {
     const run = this.#run;
     if (run.phase === 'returned') this.#warnOfLateUse();
-    if (run.isOpen && this.#step) this.#refuseChangeInStep();
+    if (run.isOpen && this.#steps?.isActing) this.#steps.refuseChange();
     return run.isOpen;
   }
 

@@ -9,6 +9,8 @@
 import { clearTimeout, setTimeout } from 'node:timers';
 import v8 from 'node:v8';
 
+const hasHooks = !('bun' in process.versions || 'deno' in process.versions);
+
 const ignore = (): void => undefined;
 
 /** The guard of a process. It costs nothing while it covers no error. */
@@ -16,7 +18,9 @@ export class RejectionGuard {
   readonly #errors = new WeakSet<object>();
   /** The promises that the guard itself has made. */
   readonly #own = new WeakSet<object>();
-  #stop: (() => void) | undefined;
+  #unhook: (() => void) | undefined;
+  #unlisten: (() => void) | undefined;
+  #coversAll = false;
   #timer: NodeJS.Timeout | undefined;
   #until = 0;
 
@@ -26,25 +30,40 @@ export class RejectionGuard {
   /** Covers what follows from an error for so many milliseconds. */
   cover(error: unknown, millis: number): void {
     if (typeof error === 'object' && error !== null) this.#errors.add(error);
-    this.#stop ??= 'bun' in process.versions || 'deno' in process.versions ? this.#listen() : this.#hook();
+    const isElsewhere = !this.isInside();
+    if (hasHooks) this.#unhook ??= this.#hook();
+    if (!hasHooks || isElsewhere) this.#unlisten ??= this.#listen();
+    if (isElsewhere) this.#coverTurn();
     this.#until = Math.max(this.#until, performance.now() + Math.min(Math.max(millis, 10_000), 600_000));
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.#end(), this.#until - performance.now()).unref();
   }
 
   #end(): void {
-    this.#stop?.();
-    this.#stop = undefined;
+    this.#unhook?.();
+    this.#unlisten?.();
+    this.#unhook = undefined;
+    this.#unlisten = undefined;
+  }
+
+  /** A shared emitter calls a run's listener in its own async context. There only the time tells what the error rejects. */
+  #coverTurn(): void {
+    this.#coversAll = true;
+    queueMicrotask(() =>
+      process.nextTick(() => {
+        this.#coversAll = false;
+      }),
+    );
   }
 
   #hook(): () => void {
     return v8.promiseHooks.onSettled((promise) => {
-      if (this.isInside() && !this.#own.has(promise))
+      if ((this.#coversAll || this.isInside()) && !this.#own.has(promise))
         this.#own.add(Promise.prototype.then.call(promise, ignore, ignore));
     }) as () => void;
   }
 
-  /** Without V8's hooks, only the covered errors themselves are known, and the program's own listeners hear of them. */
+  /** Where the hook does not reach, only the covered errors themselves are known, and the program's own listeners hear of them. */
   #listen(): () => void {
     const listener = (error: Error | undefined): void => {
       const isCovered = this.#errors.has(error as object) || this.#errors.has(error?.cause as object);

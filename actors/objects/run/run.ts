@@ -39,10 +39,8 @@ export interface InnerCall {
 
 /** The action of a step, while it runs. */
 export interface Step {
-  /** Names it within its run. */
   readonly name: string;
-  readonly id: string;
-  isOpen: boolean;
+  phase: 'open' | 'returned' | 'thrown';
   /** Its copy of the state, from its first look at that. */
   copy?: { readonly stored: Packed; readonly state: unknown };
 }
@@ -53,11 +51,11 @@ export interface StepOutcome {
   readonly hasReturned: boolean;
 }
 
-/** Makes the inner calls, reads and steps of one run. `within` is the step whose action asks. */
+/** Makes the inner calls, reads and steps of one run. */
 export interface InnerCalls {
-  call(call: InnerCall, within: Step | undefined): Promise<unknown>;
-  read(kind: Kind, key: string, read: () => Promise<unknown>, within: Step | undefined): Promise<unknown>;
-  step(name: string, act: (step: Step) => Promise<StepOutcome>, within: Step | undefined): Promise<unknown>;
+  call(call: InnerCall): Promise<unknown>;
+  read(kind: Kind, key: string, read: () => Promise<unknown>): Promise<unknown>;
+  step(name: string, act: (id: string) => Promise<StepOutcome>): Promise<unknown>;
   /** Throws if the run must not commit. */
   checkComplete(): void;
 }
@@ -78,10 +76,16 @@ export const whyFull = Symbol('whyFull');
 /** The target of a send. */
 export type Target = { readonly key?: unknown; readonly [whyFull]?: () => string | undefined };
 
+/** The steps that one branch of a method has begun, the last first. */
+export interface Trail {
+  readonly earlier: Trail | undefined;
+}
+
 /** The run, and the step, that some code belongs to. */
 export interface Scope {
   readonly run: Run;
   readonly step?: Step;
+  readonly trail?: Trail;
 }
 
 /** The scope of the running code. */
@@ -214,6 +218,7 @@ export class Run {
   /** Gives back time for which the library has kept the method waiting. */
   extend(millis: number): void {
     this.#grace += millis;
+    if (this.isOpen && this.#cancelAlarm) this.#setAlarm();
   }
 
   /** The error for code that has outlived the run. It ends no process if nothing catches it. */
@@ -264,7 +269,7 @@ export class Run {
     }
     const method = methods[this.method as never] as () => unknown;
     // it might act outside, under another id than the next run will give it
-    if (this.origin.mode === 'leftover' && types.isAsyncFunction(method)) this.hold();
+    if (this.origin.mode === 'stray' && types.isAsyncFunction(method)) this.hold();
     if (!this.isOpen) throw this.error;
     return method;
   }
@@ -283,11 +288,8 @@ export class Run {
   }
 
   #setAlarm(): void {
-    const grace = this.#grace;
-    this.#cancelAlarm = this.runner.kind.env.after(Math.max(0, this.#timeLeft), () => {
-      if (this.#grace > grace) this.#setAlarm();
-      else this.abort(this.#tooLate());
-    });
+    this.#cancelAlarm?.();
+    this.#cancelAlarm = this.runner.kind.env.after(Math.max(0, this.#timeLeft), () => this.abort(this.#tooLate()));
   }
 
   get #timeLeft(): number {

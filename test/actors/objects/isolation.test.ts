@@ -115,3 +115,12 @@ test('a full inbox takes the call that cures it, and refuses a method that keeps
   await domain.advance(1000);
   t.is((await list('k')).length, 7);
 });
+
+test('a listener of a run that has timed out throws nothing if a shared emitter calls it', async (t) => {
+  const { domain, act, fails } = await started(t, { timeLimit: 100 });
+  const listeners: (() => Promise<void>)[] = [];
+  const call = act('k', (ctx) => (listeners.push(() => ctx.confirmed().then(() => t.fail())), never));
+  await fails(call, 'time-limit', /commits nothing/);
+  for (const listener of listeners) void listener();
+  await domain.advance(100);
+});

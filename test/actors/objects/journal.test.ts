@@ -58,7 +58,9 @@ test('a later run does not read its own write', async (t) => {
 
 test('a race has the same winner', async (t) => {
   const slow = script((ctx, { sleep }) => sleep(ctx.key === 'slow' ? 50 : 1).then(() => ctx.key));
-  const { domain, call, list } = await interrupted(t, async (_, { lists, crash }) => {
+  const { domain, call, list } = await interrupted(t, async (_, { lists, crash, sleep }) => {
+    await Promise.all(['slow', 'quick'].map((key) => lists.of(key).act(slow)));
+    await sleep(4000);
     const both = ['slow', 'quick'].map((key) => lists.of(key).act(slow));
     const winner = await Promise.race(both);
     await Promise.all(both);
@@ -114,8 +116,8 @@ test('a call that has not taken effect is fenced, and binds no later run', async
 
 test('a step that has ended is not repeated, and an interrupted one keeps its id', async (t) => {
   const ids: string[] = [];
-  const { domain, call } = await interrupted(t, async (ctx, { isFirst, crash, lists }) => [
-    await ctx.step('clock', () => lists.of('to').add(isFirst)),
+  const { domain, call } = await interrupted(t, async (ctx, { isFirst, crash }) => [
+    await ctx.step('clock', () => Number(isFirst)),
     await ctx.step('look', () => isFirst && fail('down')).catch(({ message }: Error) => message),
     await ctx.step('charge', (id) => (ids.push(id), crash())),
   ]);
@@ -134,6 +136,12 @@ test('a step may read the state, and may change nothing', async (t) => {
   for (const [use, message] of [
     [(ctx) => ctx.step('x', () => ctx.state.push(2)), /inside ctx.step.*return a value/],
     [(ctx) => ctx.step('x', () => ctx.emit(2)), /inside ctx.step/],
+    [(ctx, { lists }) => ctx.step('x', () => lists.of('to').add(2)), /step 'x'.*may not call.*outside of the step/],
+    [(ctx) => ctx.step('x', () => ctx.step('y', Date.now)), /step 'y' inside the step 'x'/],
+    [
+      (ctx, { sleep }) => Promise.all([1, 99].map((n) => sleep(n).then(() => ctx.step('x', Date.now)))),
+      /steps named 'x'.*its own name/,
+    ],
     [(ctx) => ctx.step('x', () => fail), /function/],
     [(ctx) => ctx.step('', Date.now), /step's name/],
     [(ctx) => ctx.step('x', never as never), /action of the step 'x' must be a function/],
@@ -236,4 +244,29 @@ test('tries with one idempotency key share a run, also one that changes nothing'
   await domain.advance(1000);
   t.deepEqual(await domain.until(Promise.all([...first, tried('runs'), tried('waits')])), [1, 2, 3, 1, 2]);
   t.is(await domain.until(tried('ends', true)), 3);
+});
+
+test('a read does not see a write that was made beside it', async (t) => {
+  const { domain, call } = await interrupted(t, (_, { lists, crash }) =>
+    Promise.all([read(lists.of('to'), ({ length }) => length), lists.of('to').add(1).then(crash)]),
+  );
+  t.deepEqual(await domain.until(call), [0, undefined]);
+});
+
+test('a passing error before the old effects does not come back in the retry', async (t) => {
+  let looks = 0;
+  const look = script(() => ++looks === 1 && fail('passing'));
+  const transfer: Twice = async (_, { lists, isFirst, crash }) => {
+    if (!isFirst) await lists.of('settings').act(look);
+    await lists.of('from').add(-1).then(crash);
+    await lists.of('to').add(1);
+  };
+  const { domain, list } = await interrupted(t, transfer, {}, true);
+  await domain.advance(5000);
+  const ask = askingAt(domain, 'z');
+  const { rows } = await ask('lists+0of1', 'failed.list', { offset: 0 });
+  t.regex(rows[0]!.why, /has not repeated.*ended with Error: passing/);
+  await ask('lists+0of1', 'failed.retry', { id: rows[0]!.id });
+  await domain.advance(5000);
+  t.deepEqual([await list('from'), await list('to')], [[-1], [1]]);
 });

@@ -159,3 +159,49 @@ test('a repetition after the switch gets the answers of its try before it', asyn
   // the first run might still make the last call
   t.is([...replica(cohorts[0]).shared.memos.values()].filter(({ ticket }) => ticket).length, 1);
 });
+
+test('calls that have cancelled out stay if a lasting effect rests on them', async (t) => {
+  let runs = 0;
+  const take = script((ctx) => (ctx.state.push(0), `worker ${runs}`));
+  const job = script(async (_, { lists }) => {
+    const worker = await lists.of('pool').act(take);
+    await lists.of('pool').act(pop);
+    await lists.of(String(worker)).add('paid');
+    if (++runs === 1) fail();
+  });
+  const { list } = await sent(t, job);
+  t.deepEqual([await list('worker 0'), await list('worker 1'), runs], [['paid'], [], 2]);
+});
+
+test('what a failed step or a synchronous send leaves behind does not write in each attempt', async (t) => {
+  const direct = script((_, { lists, sleep }) => (void sleep(20).then(() => lists.of('to').add(1)), fail()));
+  const inStep = script((ctx, { self }) => ctx.step('x', () => self.act(ctx, direct)));
+  for (const job of [direct, inStep]) t.is(await (await sent(t, job)).books(), '');
+});
+
+for (const isChanged of [false, true]) {
+  test(`a loop of equal steps goes on in a retry only over the same state: ${isChanged}`, async (t) => {
+    const { domain, lists, act } = await started(t);
+    const shipped: unknown[] = [];
+    let tries = 0;
+    const ship = script(async (ctx, { sleep }) => {
+      for (const item of ctx.state) {
+        await sleep(5);
+        await ctx.step('ship', () => (++tries === 2 ? fail() : shipped.push(item)));
+      }
+    });
+    const tried = () => domain.until(outcomes([callAs(lists.of('k'), { idempotencyKey: 'one' }).act(ship)]));
+    await domain.until(act('k', ({ state }) => state.push('tea', 'cake')));
+    t.deepEqual(await tried(), ['no']);
+    if (isChanged) await domain.until(act('k', ({ state }) => state.unshift('milk')));
+    t.deepEqual([await tried(), shipped], isChanged ? [['conflict'], ['tea']] : [[undefined], ['tea', 'cake']]);
+  });
+}
+
+test("another call with a failed call's key does not get the results of its steps", async (t) => {
+  const { domain, lists, fails } = await started(t);
+  const buy = (item: string) => script((ctx) => ctx.step('charge', () => item).then(() => item === 'tea' && fail()));
+  const ref = callAs(lists.of('k'), { idempotencyKey: 'one' });
+  await t.throwsAsync(domain.until(ref.act(buy('tea'))), { message: 'no' });
+  await fails(ref.act(buy('car')), 'conflict', /idempotency key/);
+});
