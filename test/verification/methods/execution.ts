@@ -46,7 +46,7 @@ export class Execution {
     const { name, body, commits } = this.method;
     this.#tell('begins');
     try {
-      const text = await this.#evaluate(body);
+      const text = await this.#evaluate(body, '');
       if (commits) this.ctx.state.push({ by: name, action: 'commit', text });
       this.#hasReturned = true;
       this.#tell(`returns '${text}'`);
@@ -61,35 +61,39 @@ export class Execution {
     return this.process.tell(this.it, `${this.method.name} ${text}`);
   }
 
-  async #evaluate(code: Code): Promise<string> {
-    if (!('first' in code)) return this.#await(code);
-    const first = this.#evaluate(code.first);
+  /** `place` is the way from the body to this code. It gives each step its own name, as the manual asks. */
+  async #evaluate(code: Code, place: string): Promise<string> {
+    if (!('first' in code)) return this.#await(code, place);
+    const first = this.#evaluate(code.first, `${place}a`);
+    const evaluate = (next: Code, way = 'b'): Promise<string> => this.#evaluate(next, place + way);
     switch (code.op) {
       case 'sequence':
-        return `${await first} ${await this.#evaluate(code.second)}`;
+        return `${await first} ${await evaluate(code.second)}`;
       case 'all':
-        return (await Promise.all([first, this.#evaluate(code.second)])).join(' ');
+        return (await Promise.all([first, evaluate(code.second)])).join(' ');
       case 'race':
-        return Promise.race([first, this.#evaluate(code.second)]);
+        return Promise.race([first, evaluate(code.second)]);
       case 'if':
-        return first.then(async (got) => `${got} ${await this.#evaluate(isOdd(got) ? code.odd : code.even)}`);
+        return first.then(
+          async (got) => `${got} ${await (isOdd(got) ? evaluate(code.odd) : evaluate(code.even, 'c'))}`,
+        );
       case 'retry':
-        return first.catch(() => this.#evaluate(code.first));
+        return first.catch(() => evaluate(code.first));
       case 'try':
         return first.catch(async (error: unknown) => {
-          const handled = await this.#evaluate(code.handler);
+          const handled = await evaluate(code.handler);
           if (code.end === 'return') return `${textOf(error)} ${handled}`;
           throw code.end === 'afresh' ? this.ctx.afresh(error) : error;
         });
     }
   }
 
-  async #await(code: Atom | Method): Promise<string> {
+  async #await(code: Atom | Method, place: string): Promise<string> {
     const title = titleOf(code);
     // what a branch calls after the return is outside the run, and has no promise to check
     if (this.#hasReturned || !this.#tell(`calls ${title}`)) return new Promise(() => undefined);
     try {
-      const text = String((await this.#perform(code)) ?? 'ok');
+      const text = String((await this.#perform(code, place)) ?? 'ok');
       this.#tell(`gets ${text} from ${title}`);
       return text;
     } catch (error) {
@@ -99,7 +103,7 @@ export class Execution {
     }
   }
 
-  async #perform(code: Atom | Method): Promise<string | number | void> {
+  async #perform(code: Atom | Method, place: string): Promise<string | number | void> {
     const { it, targets } = this;
     switch (code.op) {
       case 'method':
@@ -108,9 +112,9 @@ export class Execution {
         return this.#call(code);
       case 'move':
         if (code.what === 'stock') return targets.stocks.of(it.keyOf('stock')).move(code.by);
-        return this.#step(code.by < 0 ? 'hold' : 'release', (id) => void it.credits.set(id, code.by));
+        return this.#step(`${code.by < 0 ? 'hold' : 'release'} at ${place}`, (id) => void it.credits.set(id, code.by));
       case 'charge':
-        return this.#step('charge', (id) => {
+        return this.#step(`charge at ${place}`, (id) => {
           if (it.charges.has(id)) return;
           if (code.fails.includes(it.nextTurn(code))) throw new Error('down');
           it.charges.set(id, { by: this.method.name, action: 'charge', text: '' });
@@ -118,7 +122,7 @@ export class Execution {
         });
       case 'toss': {
         const toss = () => Number(code.heads.includes(it.nextTurn(code)));
-        return code.isStep ? this.#step('toss', toss) : toss();
+        return code.isStep ? this.#step(`toss at ${place}`, toss) : toss();
       }
       case 'fetch':
         if (code.fails.includes(it.nextTurn(code))) throw new Error('down');

@@ -78,10 +78,12 @@ function named(it: Case): string | undefined {
   const titles = Object.entries(it.effects.lists).flatMap(([name, list]) =>
     list.map(({ by, action }) => {
       if (by !== 'order') return `desks.of('${it.keyOf(by)}').run`;
-      return action === 'charge' ? "the step 'charge'" : `cells.of('${it.keyOf(name)}').${action}`;
+      return action === 'charge' ? "the step 'charge" : `cells.of('${it.keyOf(name)}').${action}`;
     }),
   );
-  const missing = titles.find((title) => !tookEffect.includes(title) || !message.includes(title));
+  const missing = titles.find(
+    (title) => !tookEffect.some((each) => each.split(' at ')[0] === title) || !message.includes(title),
+  );
   if (missing !== undefined) return `NAMED: the conflict does not name ${missing}`;
   const invented = tookEffect.find((title) => title.startsWith('cells') && !titles.includes(title));
   return invented && `NAMED: the conflict names ${invented}, which had no effect`;
