@@ -2,7 +2,7 @@
  * Writes a directory that all later releases must open: `node dist/test/actors/disk/kept/main.js format-4`. The archive holds
  * the files of three killed nodes, and their state. Add an archive for each new format, and never replace one.
  * A name such as `shards-2` writes durable shards instead, `versions-4` actors with versions, `shared-5` shared logs, `objects-3` objects,
- * `switched-6` a switched domain, `forms-3` every stored form of objects, and `periodic-3` repeating timers and what came with them.
+ * `switched-6` a switched domain, `journals-4` journals, `forms-3` every stored form of objects, and `periodic-3` repeating timers and what came with them.
  */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -11,6 +11,7 @@ import { openStage, root } from '../../../harness/stage.js';
 import { salesOf, writeShops } from '../shops.js';
 import { writeComposing } from './composing.js';
 import { writeForms } from './forms.js';
+import { writeJournals } from './journals.js';
 import { writePeriodic } from './periodic.js';
 import { writeShards } from './shards.js';
 import { writeShared } from './shared.js';
@@ -31,6 +32,7 @@ const write = {
   switched: writeSwitched,
   objects: writeObjects,
   forms: writeForms,
+  journals: writeJournals,
   periodic: writePeriodic,
 }[kind];
 const parts = await (write?.(stage.folder).then(() => [kind]) ?? writeGroups());
