@@ -87,6 +87,10 @@ const objectsCourses = ['TCP', 'UDP', 'NATS'].flatMap((over) =>
   ),
 );
 
+/** A method of its own runs this file, so that each release check has it. */
+const bankFile = 'dist/test/system/bank/bank.long.js';
+const longFiles = () => testFiles('long').filter((file) => file !== bankFile);
+
 const mutantParts = Array.from({ length: 40 }, (_, i) => `--part ${i + 1}/40`);
 
 /** A night begins its steps in this order, so the long ones come first. */
@@ -215,15 +219,20 @@ export const methods = {
   long: {
     what: 'runs the second tier of test files, *.long.ts, or those of them that you name',
     program: `${ava} --config .ci/ava-long.config.js`,
-    steps: () => testFiles('long').map(alone),
+    steps: () => longFiles().map(alone),
     sample: {
       minutes: 6,
       steps(night) {
-        const others = testFiles('long').filter((file) => file !== shardingFile && file !== objectsFile);
+        const others = longFiles().filter((file) => file !== shardingFile && file !== objectsFile);
         const courses = [objectsCourses, shardingCourses].map((each) => shuffled(night, each)[0]);
         return [...courses, ...shuffled(night, others)].map(alone);
       },
     },
+  },
+  bank: {
+    what: 'audits a bank behind gateways after a rolling upgrade from 0.4.0 and kills of real processes',
+    program: `${ava} --config .ci/ava-long.config.js ${bankFile}`,
+    steps: () => [alone()],
   },
   mutants: {
     what: 'takes one rule out of the code at a time; a simulator or a test must notice',
