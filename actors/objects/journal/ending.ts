@@ -122,22 +122,17 @@ function keepAsFailed({ journal, run }: JournaledCalls, failure: Failure): Effec
   ];
 }
 
-/** A lenient retry has built on one effect of an earlier run, or has read its object, and has left another out. */
+/** A lenient retry has had an effect of its own, and has left out one of an earlier run. */
 function reportMixedRuns({ journal, run, gate }: JournaledCalls, entries: readonly Entry[]): void {
   if (gate.leftovers.size === 0) return;
-  const isNew = ({ sentIn }: Entry): boolean => sentIn === journal.attempt;
-  const hasNewEffect = !run.hasFailed || entries.some((entry) => isNew(entry) && isEffective(entry));
-  const skipped = [...gate.leftovers];
-  const changed = new Set(skipped.map(({ address }) => address));
-  const witnesses = entries.filter(({ attempt, address }) => attempt === journal.attempt && changed.has(address));
-  const reused = entries.filter((entry) => isEffective(entry) && entry.attempt === journal.attempt && !isNew(entry));
-  const used = reused.length > 0 ? reused : witnesses;
-  if (!hasNewEffect || used.length === 0) return;
+  const used = entries.filter((entry) => isEffective(entry) && entry.attempt === journal.attempt);
+  if (run.hasFailed && !used.some(({ sentIn }) => sentIn === journal.attempt)) return;
   const titlesOf = (some: readonly Entry[]): string => listed([...new Set(some.map(({ title }) => title))]);
+  const done = used.length > 0 ? `used ${titlesOf(used)}` : 'returned';
   journal.coordinator.site.notices.warn(
     `mixed ${run.method}`,
-    `the retry of ${run.title} has mixed two runs: it has used ${titlesOf(used)}, but has not repeated ` +
-      `${titlesOf(skipped)}, whose effect stays. If the method undoes its work, throw ctx.afresh(error); ` +
+    `the retry of ${run.title} has mixed two runs: it has ${done}, but has not repeated ` +
+      `${titlesOf([...gate.leftovers])}, whose effect stays. If the method undoes its work, throw ctx.afresh(error); ` +
       "retries: 'strict' stops such a retry",
   );
 }
