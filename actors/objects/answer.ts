@@ -1,7 +1,7 @@
 /** A method's result or error as it is stored and sent. */
 import type { Codec } from '../index.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
-import { type Thrown, thrownOf } from '../common/thrown.js';
+import { summaryOf, type Thrown, thrownOf } from '../common/thrown.js';
 import { CallFailed, errorOf } from './errors.js';
 
 /** Snapshots hold this pair. Only this file and the codecs look inside. */
@@ -16,7 +16,10 @@ export function resultAnswer(codec: Codec, result: unknown): Answer {
 export function errorAnswer(codec: Codec, error: unknown): Answer {
   const thrown = thrownOf(error);
   const isOwn = typeof thrown === 'object' && thrown.name === 'CallFailed' && error instanceof CallFailed;
-  return ['error', pack(codec, isOwn && error.tookEffect ? { ...thrown, tookEffect: error.tookEffect } : thrown)];
+  const titles: unknown = isOwn ? Object.getOwnPropertyDescriptor(error, 'tookEffect')?.value : undefined;
+  if (!isOwn || !Array.isArray(titles)) return ['error', pack(codec, thrown)];
+  const tookEffect = [...(titles as unknown[])].slice(0, 100).map(summaryOf);
+  return ['error', pack(codec, { ...thrown, tookEffect })];
 }
 
 /** True if the method has thrown, or the library has refused the call. */

@@ -105,6 +105,10 @@ export class Coordinator implements Runner {
     return this.site.refOf(key);
   }
 
+  warn(topic: string, text: string): void {
+    this.site.notices.warn(topic, text);
+  }
+
   traceOf(method: string): Uint8Array | undefined {
     const span = this.site.port.span(method);
     span?.end();

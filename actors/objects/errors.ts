@@ -53,5 +53,7 @@ const classes = { CallFailed, RangeError, ReferenceError, SyntaxError, TypeError
 export function errorOf(thrown: Thrown): Error {
   const error = typeof thrown === 'string' ? new Error(thrown) : (revive(thrown) as Error);
   if (Object.hasOwn(classes, error.name)) Object.setPrototypeOf(error, classes[error.name as 'TypeError'].prototype);
+  // any error may call itself so
+  if (error instanceof CallFailed && !Array.isArray(error.tookEffect)) Reflect.deleteProperty(error, 'tookEffect');
   return error;
 }

@@ -27,6 +27,7 @@ import { Room } from './receipts/room.js';
 import { commit } from './replica/apply.js';
 import { type Commit, decodeEffect, type ObjectTerm } from './replica/codec.js';
 import { type Control, emptyShared, type Shared } from './replica/records.js';
+import { promiseFor } from './run/context.js';
 import { whyFull } from './run/run.js';
 import { Sweeper } from './sweeper.js';
 import { takeOver } from './takeover.js';
@@ -125,7 +126,9 @@ export class ObjectLayer implements ShardLayer<Stored, Shared, Commit>, Site {
   /** A method's `read` is an entry of its journal. */
   intercept(key: string, read: () => Promise<unknown>): Promise<unknown> | undefined {
     const scope = scopeOfCalls();
-    return scope?.run.isOpen && !scope.step ? scope.run.innerCalls().read(this.kind, key, read) : undefined;
+    return scope?.run.isOpen && !scope.step
+      ? promiseFor(scope.run, scope.run.innerCalls().read(this.kind, key, read))
+      : undefined;
   }
 
   coordinate(term: ObjectTerm): void {

@@ -82,6 +82,7 @@ export function testObject<State, Methods extends object, Event>(
     version: definition.version ?? 0,
     runs: new Set(),
     refOf: () => ref,
+    warn,
     confirmed: () => Promise.resolve(true),
     addressOf: (to, message) => ({ group: String(placeOf(to)), message }),
   };

@@ -136,7 +136,7 @@ export class KeyedCalls {
     const coordinator = this.#coordinator;
     const { answer, effects, verdict, release } = ending;
     const { call, origin } = flight.first;
-    const hasCommitted = !isError(answer) && verdict === 'done';
+    const hasCommitted = isError(answer) ? ending.isSpent === true : verdict === 'done';
     const stage = (all: readonly Effect[]): void => this.#answer(activation, flight, { answer, effects: all });
     // an earlier try must not commit behind this answer; but after the library's own refusals the caller tries again
     const isRepeated = flight.tries.some((each) => each.origin.isRepetition);

@@ -169,12 +169,15 @@ async function callAsStray(made: Call, { run, step }: Scope): Promise<unknown> {
     const reply = await client.request({ key, call, origin, trace });
     if (!(reply instanceof CallFailed) && reply.verdict !== 'held') return unwrap(client.env.codec, reply.answer);
   }
-  const remedy = "if that call is no part of the method, wrap it in detached(() => ...) from 'nact-groups/objects'";
+  const remedy =
+    "only if a shared batcher or connection makes that call, wrap it in detached(() => ...) from 'nact-groups/objects'";
   const target = `${client.kind.title(key)}.${method}`;
   const inStep = `the step '${step?.name ?? ''}' of ${run.title} may run twice, so it may not call ${target}`;
   const refusal = run.isOpen
     ? run.guard(new InvalidOption(`${inStep}: make the call outside of the step; ${remedy}`))
     : run.refusal(`. So code that it has set off may not call ${target}: ${remedy}`);
-  client.env.warn(`stray ${client.kind.name}`, refusal.message);
+  if (step) step.refusal = refusal;
+  // each takeover stops methods in this way; only what outlasts their time is likely to be shared
+  if (run.phase !== 'aborted' || run.timeLeft < 0) client.env.warn(`stray ${client.kind.name}`, refusal.message);
   throw refusal;
 }

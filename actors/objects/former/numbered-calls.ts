@@ -10,7 +10,7 @@ import { isDeparture } from '../calls/shard-client.js';
 import type { Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import { seriesId } from '../origin.js';
-import type { InnerCall, InnerCalls, Run, StepOutcome } from '../run/run.js';
+import type { InnerCall, InnerCalls, InnerStep, Run } from '../run/run.js';
 
 /** The numbers of the last call that was made, that has ended, and that had each digest. */
 interface Series {
@@ -58,7 +58,7 @@ export class NumberedCalls implements InnerCalls {
   }
 
   /** Each run repeats the action, with the id that a journal would give it. */
-  async step(name: string, act: (id: string) => Promise<StepOutcome>): Promise<unknown> {
+  async step({ name, act }: InnerStep): Promise<unknown> {
     const { id } = this.#next('', name);
     this.hasSteps = true;
     await this.run.confirmed();

@@ -1,5 +1,6 @@
 /** What becomes of a journal at the end of a run, and what the caller learns (rules I4, I5, I7 and I8). */
-import { type Answer, errorAnswer, errorIn, isError } from '../answer.js';
+import { InvalidOption } from '../../index.js';
+import { type Answer, errorAnswer, errorIn, isError, isTransient } from '../answer.js';
 import { assert } from '../assert.js';
 import { CallFailed, failedAfter, listed } from '../errors.js';
 import type { Origin } from '../origin.js';
@@ -20,6 +21,8 @@ export interface Ending extends Outcome {
   readonly release?: (() => void) | undefined;
   /** The journal, if it stays. */
   readonly kept?: JournalRecord;
+  /** True if it has failed with traces and its journal is gone, so that it must never run again. */
+  readonly isSpent?: boolean;
 }
 
 /** Ends a run that has a journal. */
@@ -40,9 +43,8 @@ export function endJournal(calls: JournaledCalls, outcome: Outcome, hasCaller: b
   const tookEffect = verdict === 'partial' ? journal.tookEffect : [];
   const ending = { answer: failure.answer, verdict, tookEffect, isFinal: isFinal(calls, failure) };
   const isOrphan = verdict === 'partial' && !hasCaller;
-  const { kind } = journal.outer.source;
-  const mayBeRetried = kind === 'letter' || (kind !== 'session' && leavesTraces(calls, entries));
-  if (!mayBeRetried && !isOrphan) return { ...ending, effects: [close], release: releases.release };
+  if (!isOrphan && !isNeededForRetry(calls, entries, failure))
+    return { ...ending, effects: [close], isSpent: verdict !== 'none', release: releases.release };
   const kept = { ...journal.stage(), failure };
   return { ...ending, kept, effects: isOrphan ? keepAsFailed(calls, failure) : keepForRetry(calls, failure) };
 }
@@ -59,6 +61,15 @@ export function whyFailed(error: Error | undefined, tookEffect: readonly string[
 export function adoptionOf(journal: JournalRecord | undefined, { id, keep }: Pick<Origin, 'id' | 'keep'>): Effect[] {
   if (!journal?.failure || journal.until !== undefined) return [];
   return [{ kind: 'journal-fail', id, failure: journal.failure, ticks: ticksFor(keep) }];
+}
+
+function isNeededForRetry(calls: JournaledCalls, entries: readonly Entry[], { answer }: Failure): boolean {
+  const { outer, origin, coordinator } = calls.journal;
+  const { kind } = outer.source;
+  if (kind === 'letter' || kind === 'session') return kind === 'letter';
+  // our client never uses a key of its own again once it has a clear answer, so a receipt does
+  const isLastTry = origin.serial !== undefined && !origin.isKeyChosen && !isTransient(coordinator.env.codec, answer);
+  return !isLastTry && leavesTraces(calls, entries);
 }
 
 /** False if a further run could as well begin with an empty journal. */
@@ -94,8 +105,11 @@ function verdictOf(calls: JournaledCalls, entries: readonly Entry[], { next }: F
 }
 
 /** A run that has failed before it came to its debts may have more luck next time. One that has gone another way will not. */
-function isFinal({ journal, run, gate, hasLeftOut, lastingErrors }: JournaledCalls, { next }: Failure): boolean {
-  if (next === 'resume') return hasLeftOut || (gate.stopped !== undefined && run.phase === 'aborted');
+function isFinal({ journal, run, gate, hasDiverged, lastingErrors }: JournaledCalls, { next }: Failure): boolean {
+  const isAborted = run.phase === 'aborted';
+  if (hasDiverged || (isAborted && run.error instanceof InvalidOption)) return true;
+  if (next === 'resume') return isAborted && gate.stopped !== undefined;
+  // ctx.afresh helps unless it will be refused
   const isStuck =
     next === 'retry' ||
     unseenAmong([...journal.entries.values()], journal.attempt).some(({ verdict }) => verdict !== 'open');
@@ -114,7 +128,7 @@ function keepAsFailed({ journal, run }: JournaledCalls, failure: Failure): Effec
   const { env, kind } = journal.coordinator;
   const { id } = journal.origin;
   const why = whyFailed(errorIn(env.codec, failure.answer), journal.tookEffect);
-  const what = `${run.title} has failed, and its caller has gone; see nact-groups failed list ${kind.name}`;
+  const what = `${run.title} has failed, and its caller has gone; see nact-groups failed list ${kind.name}, and retry with --afresh if it has undone its work`;
   env.error(`failed ${kind.name}`, `${what}: ${why}`);
   return [
     { kind: 'journal-fail', id, failure },

@@ -9,19 +9,18 @@ import { once } from 'node:events';
 import type { Codec } from '../../index.js';
 import { pack } from '../../common/packing.js';
 import { type Answer, errorAnswer, errorIn, resultAnswer, unwrap } from '../answer.js';
-import { assert, must } from '../assert.js';
+import { assert } from '../assert.js';
 import { Releases } from '../calls/releases.js';
 import { isDeparture } from '../calls/shard-client.js';
 import type { Reply } from '../calls/wire.js';
 import type { Kind } from '../definition.js';
 import { CallFailed, failedAfter, listed } from '../errors.js';
 import { numberedCallsMark } from '../former/memo-rules.js';
-import { addressOf, digestOf } from '../origin.js';
-import { tooManyRemembered } from '../quota.js';
-import type { InnerCall, InnerCalls, Run, StepOutcome } from '../run/run.js';
+import { addressOf } from '../origin.js';
+import type { InnerCall, InnerCalls, InnerStep, Run } from '../run/run.js';
 import { AnswerOrder } from './answer-order.js';
 import type { Journal } from './journal.js';
-import { Lanes } from './lanes.js';
+import { Lanes, within } from './lanes.js';
 import type { Plan } from './plan.js';
 import { type Entry, isEffective, type Straggler, type Subject } from './records.js';
 import { originOf } from './recovery.js';
@@ -48,19 +47,17 @@ export class JournaledCalls implements InnerCalls {
   readonly releases = new Releases();
   /** The recorded errors that the method has got, and that every retry will get again. */
   readonly lastingErrors = new Set<unknown>();
-  /** True if the method has returned with debts. */
-  hasLeftOut = false;
+  /** True if the method has returned with debts, or a recorded step does not fit it. */
+  hasDiverged = false;
   readonly #order: AnswerOrder;
-  /** The calls that have not left yet, and the reads that have no answer yet. */
+  /** The calls that have not left yet, and the reads and steps that have no answer yet. */
   readonly #held = new Lanes();
   readonly #reads = new Lanes();
+  readonly #steps = new Lanes();
   /** The calls that may write, and have no outcome yet. */
   readonly #underWay = new Map<Entry, Straggler>();
   /** The entries that no earlier run has had. */
   readonly #fresh = new Set<Entry>();
-  /** The names of steps that took effect under another state. A loop over that state may number them otherwise now. */
-  readonly #stepsOfOtherState = new Set<string>();
-  #basis: string | undefined;
   #unanswered = 0;
   #isSealed = false;
   #endClosing: (() => void) | undefined;
@@ -98,30 +95,28 @@ export class JournaledCalls implements InnerCalls {
         (state) => this.#record(entry, { answer: resultAnswer(codec, state) }),
         (error: Error) => this.#recordLocal(entry, error),
       );
-      this.#reads.add(address, delivery);
-      return delivery;
+      return this.#reads.add(address, delivery);
     });
   }
 
-  step(name: string, act: (id: string) => Promise<StepOutcome>): Promise<unknown> {
-    const title = `the step '${name}'`;
-    if (this.#stepsOfOtherState.has(name)) {
-      const why = `${this.run.title} has several steps named '${name}', and its state has changed since the first ran`;
-      this.run.abort(failedAfter('conflict', `${why}: give each its own name`, this.journal.tookEffect));
-      throw this.run.refusal();
-    }
-    this.journal.isStrict = true;
+  step(step: InnerStep): Promise<unknown> {
+    const { journal, run } = this;
+    const { name } = step;
+    journal.isStrict = true;
     this.gate.tighten();
-    const entry = this.#claim({ type: 'step', title, address: '', method: name, digest: '' });
-    this.#basis ??= digestOf(must(this.run.before, 'a run with a step has begun'), 12);
-    if (!isEffective(entry)) this.journal.update(entry, { basis: this.#basis });
-    else if (entry.basis !== this.#basis) this.#stepsOfOtherState.add(name);
-    return this.#answer(entry, this.journal.coordinator.env.codec, () => this.#step(entry, act));
+    const entry = this.#claim({ type: 'step', title: `the step '${name}'`, address: '', method: name, digest: '' });
+    const objection = step.objectionTo(isEffective(entry) ? entry.footprint : undefined);
+    if (objection !== undefined) {
+      this.hasDiverged = true;
+      run.abort(failedAfter('conflict', `${run.title} ${objection}`, journal.tookEffect));
+      throw run.refusal();
+    }
+    return this.#answer(entry, journal.coordinator.env.codec, () => this.#steps.add('', this.#step(entry, step)));
   }
 
   checkComplete(): void {
-    this.hasLeftOut = this.gate.debts.size > 0;
-    if (this.hasLeftOut) throw this.conflict();
+    this.hasDiverged = this.gate.debts.size > 0;
+    if (this.hasDiverged) throw this.conflict();
   }
 
   /** The error of a run that has gone another way than an earlier one. */
@@ -134,12 +129,17 @@ export class JournaledCalls implements InnerCalls {
     return failedAfter('conflict', `${why}: ${remedy}`, this.journal.tookEffect);
   }
 
-  /** Call it when the run has ended. Resolves when each call that it has made has left or ended. Undefined if so. */
+  /** Call it when the run has ended. Resolves when each call that it has made has left, or its time is up. */
   drain(): Promise<unknown> | undefined {
     assert(!this.run.isOpen, 'a run is drained after its end');
     this.gate.close();
     this.#order.abandon();
-    return this.#mayGoOn ? this.#held.all() : undefined;
+    this.#reads.clear();
+    // the retry of a letter comes at once, and would run a step beside its first run
+    const steps = this.run.hasFailed && this.run.origin.root ? this.#steps.all() : undefined;
+    const calls = this.#held.all();
+    if (!this.#mayGoOn || (!steps && !calls)) return undefined;
+    return within(this.journal.coordinator.env, this.run.timeLeft, Promise.all([steps, calls]));
   }
 
   /** Ends the changes to the journal, and hands the calls that are under way to the shard. */
@@ -248,7 +248,8 @@ export class JournaledCalls implements InnerCalls {
       journal.outer.source.kind === 'key' &&
       site.quota.isSpentFor(run.origin.owner ?? '')
     ) {
-      const why = `${kind.title(run.key)} is busy: ${tooManyRemembered}`;
+      const remedy = 'try again later, lower rememberFor, or raise rememberBytesMax and --max-old-space-size';
+      const why = `${kind.title(run.key)} is busy: its process keeps the journals of too many failed calls; ${remedy}`;
       site.notices.warn('failed journals', why);
       run.abort(new CallFailed('busy', why));
     }
@@ -260,7 +261,7 @@ export class JournaledCalls implements InnerCalls {
     if (ahead.length === 0 && this.#admits(entry)) return this.#send(entry, call, true);
     const passed = Promise.all(ahead).then(() => this.#awaitGate(entry, call));
     const answered = passed.then((delivery) => delivery ?? this.#send(entry, call, true));
-    this.#held.add(entry.address, passed);
+    void this.#held.add(entry.address, passed);
     return answered;
   }
 
@@ -341,14 +342,15 @@ export class JournaledCalls implements InnerCalls {
   }
 
   /** Rule I6. */
-  async #step(entry: Entry, act: (id: string) => Promise<StepOutcome>): Promise<Delivery> {
+  async #step(entry: Entry, { act, blank }: InnerStep): Promise<Delivery> {
     const { journal, run, gate } = this;
     if (!gate.admits(entry) && !(await gate.pass(entry))) throw run.refusal();
+    if (this.#mayGoOn && !isEffective(entry)) journal.update(entry, { footprint: blank });
     await this.#commit(entry, true);
     if (run.phase === 'aborted') throw run.refusal();
-    const { answer, hasReturned } = await act(entry.id);
+    const { answer, hasActed, footprint } = await act(entry.id);
     if (!this.#mayGoOn) return { answer };
-    journal.update(entry, { answer, verdict: hasReturned ? 'done' : 'none' });
+    journal.update(entry, { answer, footprint, verdict: hasActed ? 'done' : 'none' });
     journal.stage();
     return { answer };
   }

@@ -20,6 +20,17 @@ export interface Change {
   readonly after: string;
 }
 
+/** What the action of a step has had to do with the state. */
+export interface Footprint {
+  /** A digest of the state with which its run began. */
+  readonly state: string;
+  /** The fields that it has read, and a digest of them in that state. */
+  readonly fields: readonly string[] | 'all';
+  readonly inputs: string;
+  /** True if it seems to have changed the state through a variable. */
+  readonly hasChangedState: boolean;
+}
+
 /** An object, by the name of its kind. That is undefined if another system has spawned it. */
 export interface Place {
   readonly kind: string | undefined;
@@ -63,8 +74,7 @@ export interface Entry extends Subject {
   /** True if its target would fail in the same way again. */
   isFinal?: boolean | undefined;
   change?: Change | undefined;
-  /** Of a step: a digest of the state with which its run began. */
-  basis?: string;
+  footprint?: Footprint;
 }
 
 /** Who waits for the end of a run. */

@@ -10,6 +10,7 @@ import type { Reply } from '../calls/wire.js';
 import { CallFailed, listed } from '../errors.js';
 import type { Origin } from '../origin.js';
 import type { Journal } from './journal.js';
+import { within } from './lanes.js';
 import { cancelledAmong, type Plan, planFor, retriedAmong, unseenAmong } from './plan.js';
 import { type Entry, type Failure, isEffective } from './records.js';
 
@@ -61,10 +62,7 @@ async function settle(journal: Journal): Promise<void> {
     if (reply.fence === undefined) journal.update(entry, { answer: entry.answer ?? reply.answer });
     else journal.update(entry, { ticket: journal.tickets.above(reply.fence) });
   });
-  await new Promise((resolve) => {
-    const cancel = env.after(kind.limits.timeLimit, () => resolve(undefined));
-    void Promise.all(questions).then(cancel).then(resolve);
-  });
+  await within(env, kind.limits.timeLimit, Promise.all(questions));
   isLate = true;
 }
 

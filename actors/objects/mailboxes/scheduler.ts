@@ -19,8 +19,9 @@ const turnMillis = 5;
 
 /** One turn of a key's letters. */
 interface Drain {
-  /** The methods whose slots it has. It keeps them to its end, unless it waits for room. */
+  /** The methods whose slots it has. It keeps one while the letters of that method follow each other. */
   readonly slots: Set<string>;
+  last?: string;
 }
 
 /** The letters of one shard. */
@@ -186,7 +187,10 @@ export class Scheduler {
     });
   }
 
-  #takeSlot({ slots }: Drain, method: string): boolean {
+  #takeSlot(drain: Drain, method: string): boolean {
+    const { slots, last = method } = drain;
+    if (last !== method && slots.delete(last)) this.coordinator.site.slots.give(last);
+    drain.last = method;
     if (!slots.has(method) && this.coordinator.site.slots.take(method)) slots.add(method);
     return slots.has(method);
   }

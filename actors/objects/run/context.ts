@@ -26,7 +26,11 @@ function poster(post: (call: unknown[]) => unknown): never {
 
 /** A promise for a method, which may await it late or never. The log has an error that comes after it has returned. */
 export function promiseFor<Result>(run: Run, promise: Promise<Result>): Promise<Result> {
-  promise.catch((error: unknown) => {
+  const onAnswer = (): void => {
+    run.activity += 1;
+  };
+  promise.then(onAnswer, (error: unknown) => {
+    onAnswer();
     if (!run.isOpen) run.guard(error);
     if (run.phase !== 'returned') return;
     const { env, name } = run.runner.kind;
@@ -47,11 +51,15 @@ export class RunContext implements Context {
   get state(): unknown {
     const run = this.#run;
     if (run.phase === 'returned') this.#warnOfLateUse();
-    return this.#steps?.isActing && run.isOpen ? this.#steps.state() : run.state;
+    const step = this.#steps?.acting;
+    if (step) return step.state();
+    run.activity += 1;
+    return run.state;
   }
 
   set state(state: unknown) {
     this.#mayChange();
+    this.#run.activity += 1;
     this.#run.state = state;
   }
 
@@ -163,7 +171,7 @@ export class RunContext implements Context {
   #mayChange(): boolean {
     const run = this.#run;
     if (run.phase === 'returned') this.#warnOfLateUse();
-    if (run.isOpen && this.#steps?.isActing) this.#steps.refuseChange();
+    if (run.isOpen && this.#steps?.acting) this.#steps.refuseChange();
     return run.isOpen;
   }
 

@@ -14,6 +14,7 @@ import { assert, must } from '../assert.js';
 import type { ShardClient } from '../calls/shard-client.js';
 import type { Code, Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
+import type { Footprint } from '../journal/records.js';
 import type { Origin } from '../origin.js';
 import { type Effect, weightOf } from '../replica/records.js';
 import { RejectionGuard } from './rejection-guard.js';
@@ -41,21 +42,36 @@ export interface InnerCall {
 export interface Step {
   readonly name: string;
   phase: 'open' | 'returned' | 'thrown';
-  /** Its copy of the state, from its first look at that. */
-  copy?: { readonly stored: Packed; readonly state: unknown };
+  /** Its own copy of the state. */
+  readonly state: () => unknown;
+  /** Set if it has tried to change an object. */
+  refusal?: Error;
 }
 
-/** How a step's action has ended. One that has returned what cannot be stored has an error, and has still taken effect. */
+/** How a step's action has ended. */
 export interface StepOutcome {
   readonly answer: Answer;
-  readonly hasReturned: boolean;
+  /** False if it has thrown an error of its own. */
+  readonly hasActed: boolean;
+  readonly footprint: Footprint;
+}
+
+/** A step that a method asks for. */
+export interface InnerStep {
+  readonly name: string;
+  /** Its footprint until it has an outcome. */
+  readonly blank: Footprint;
+  /** Runs its action. Rejects only if the run is aborted. */
+  readonly act: (id: string) => Promise<StepOutcome>;
+  /** Why the run must not go on, given what an earlier run has recorded. The words follow the run's title. */
+  readonly objectionTo: (recorded: Footprint | undefined) => string | undefined;
 }
 
 /** Makes the inner calls, reads and steps of one run. */
 export interface InnerCalls {
   call(call: InnerCall): Promise<unknown>;
   read(kind: Kind, key: string, read: () => Promise<unknown>): Promise<unknown>;
-  step(name: string, act: (id: string) => Promise<StepOutcome>): Promise<unknown>;
+  step(step: InnerStep): Promise<unknown>;
   /** Throws if the run must not commit. */
   checkComplete(): void;
 }
@@ -66,6 +82,8 @@ export interface Runner extends Pick<Term<never, never, never>, 'addressOf' | 'c
   /** The runs that await something. */
   readonly runs: Set<Run>;
   refOf(key: string): unknown;
+  /** Tells the log and `explain` of a doubtful method. */
+  warn(topic: string, text: string): void;
   /** The context for the span of a send, if spans are recorded. */
   traceOf?(method: string): Uint8Array | undefined;
 }
@@ -125,6 +143,8 @@ export class Run {
   /** The objects to which it sends. */
   targets: Target[] | undefined;
   isRemoved = false;
+  /** Rises whenever the method gets an answer, or looks at `ctx.state` outside of a step. */
+  activity = 0;
   /** True once the method has given a promise. */
   isAsync = false;
   /** True once the method has read `ctx.id`, and so may have acted outside. */
@@ -289,10 +309,11 @@ export class Run {
 
   #setAlarm(): void {
     this.#cancelAlarm?.();
-    this.#cancelAlarm = this.runner.kind.env.after(Math.max(0, this.#timeLeft), () => this.abort(this.#tooLate()));
+    this.#cancelAlarm = this.runner.kind.env.after(Math.max(0, this.timeLeft), () => this.abort(this.#tooLate()));
   }
 
-  get #timeLeft(): number {
+  /** In milliseconds. */
+  get timeLeft(): number {
     const { limits, env } = this.runner.kind;
     return this.since + limits.timeLimit + this.#grace - env.elapsed();
   }
@@ -327,7 +348,7 @@ export class Run {
     if (!this.isOpen) return failure(runner.kind, this.error);
     try {
       this.inner?.checkComplete();
-      if (this.#timeLeft < 0) throw this.#tooLate();
+      if (this.timeLeft < 0) throw this.#tooLate();
       this.#stageState();
       const answer = resultAnswer(runner.kind.env.codec, result);
       runner.kind.checkSize(this.key, 'the state, result and effects', weightOf(effects) + weightOf(answer));

@@ -1,16 +1,23 @@
 /**
- * Runs the actions of a method's steps, and ends a run whose steps a later run could not replay.
+ * Runs the actions of a method's steps (rule I6). A later run gets a step's result in place of its action, which is right
+ * only if it is the same step, with the same inputs, and the action has done nothing but act outside.
  *
- * A later run skips the action, so that must change nothing of the object. And a step has no arguments, so steps of one
- * name are known only by their order. That is fixed if each follows the last on one branch of the code, as in a loop.
+ * - A step is known by its name. Steps of one name are numbered only if each follows the last on one branch of the code.
+ * - Its inputs are the fields of the state that its action reads.
+ * - An action that changes an object, or whose result cannot be kept, ends the run. No `catch` gets that error: it would
+ *   take the step for one that has done nothing.
  */
 import { AsyncResource } from 'node:async_hooks';
 import { InvalidOption } from '../../index.js';
 import { checkFunction, checkName } from '../../common/checks.js';
-import { errorAnswer, resultAnswer } from '../answer.js';
-import { must } from '../assert.js';
+import { summaryOf } from '../../common/thrown.js';
+import { type Answer, errorAnswer, resultAnswer } from '../answer.js';
+import type { Footprint } from '../journal/records.js';
 import { weightOf } from '../replica/records.js';
-import { isSame, type Run, type Scope, scopes, type Step, type StepOutcome, type Trail } from './run.js';
+import { digestOfInputs, StateWatch } from './footprint.js';
+import { type Run, type Scope, scopes, type Step, type StepOutcome, type Trail } from './run.js';
+
+const useResult = 'return a value from the step, and use it afterwards';
 
 function includes(trail: Trail | undefined, step: Trail): boolean {
   while (trail && trail !== step) trail = trail.earlier;
@@ -19,14 +26,21 @@ function includes(trail: Trail | undefined, step: Trail): boolean {
 
 /** The steps of one run. */
 export class Steps {
-  /** The last step of each name, unless it has thrown: any branch may retry that. */
+  /** The last step of each name. */
   readonly #last = new Map<string, Trail>();
+  /** The names of steps that took effect under another state. A loop over that state may number them otherwise now. */
+  readonly #ofOtherState = new Set<string>();
+  /** The footprint of a step that has not run yet. */
+  readonly #blank: Footprint;
 
-  constructor(private readonly run: Run) {}
+  constructor(private readonly run: Run) {
+    this.#blank = { state: digestOfInputs(run, 'all'), fields: [], inputs: '', hasChangedState: false };
+  }
 
-  /** True if the running code is the action of a step. */
-  get isActing(): boolean {
-    return this.#scope?.step?.phase === 'open';
+  /** The step whose action is the running code. */
+  get acting(): Step | undefined {
+    const step = this.#scope?.step;
+    return step?.phase === 'open' ? step : undefined;
   }
 
   /** See `ObjectContext.step`. */
@@ -46,30 +60,17 @@ export class Steps {
     this.#last.set(name, trail);
     // whatever the caller goes on to do inherits this, and no branch that has begun before does
     if (scope) scopes.enterWith({ run: this.run, trail });
-    const act = AsyncResource.bind((id: string) => this.#act({ name, phase: 'open' }, () => action(id)));
-    try {
-      return await this.run.innerCalls().step(name, act);
-    } catch (error) {
-      if (this.#last.get(name) === trail) this.#last.delete(name);
-      throw error;
-    }
-  }
-
-  /** The acting step's own copy of the state. */
-  state(): unknown {
-    const { runner, code, key, state } = this.run;
-    const step = must(this.#scope?.step, 'only an action asks for its state');
-    if (!step.copy) {
-      const stored = runner.kind.stored(code, state);
-      step.copy = { stored, state: runner.kind.stateIn(stored, key, code) };
-    }
-    return step.copy.state;
+    return this.run.innerCalls().step({
+      name,
+      blank: this.#blank,
+      act: AsyncResource.bind((id: string) => this.#act(name, () => action(id))),
+      objectionTo: (recorded) => this.#objectionTo(name, recorded),
+    });
   }
 
   /** Ends the run because an action has changed its object. */
   refuseChange(): void {
-    const remedy = 'return a value from the step, and use it afterwards';
-    this.#refuse(`changes its state or context inside ctx.step, and a later run would skip that change: ${remedy}`);
+    this.#refuse(`changes its state or context inside ctx.step, and a later run would skip that change: ${useResult}`);
   }
 
   get #scope(): Scope | undefined {
@@ -78,33 +79,53 @@ export class Steps {
   }
 
   #refuse(what: string): void {
-    this.run.abort(new InvalidOption(`${this.run.title} ${what}`));
+    if (this.run.isOpen) this.run.abort(new InvalidOption(`${this.run.title} ${what}`));
   }
 
-  async #act(step: Step, action: () => unknown): Promise<StepOutcome> {
+  #objectionTo(name: string, recorded: Footprint | undefined): string | undefined {
+    if (this.#ofOtherState.has(name))
+      return `has several steps named '${name}', and its state has changed since the first ran: give each its own name`;
+    if (recorded?.hasChangedState) return `would skip what the step '${name}' has done to its state: ${useResult}`;
+    if (!recorded || recorded.state === this.#blank.state) return undefined;
+    const changed = `has run the step '${name}' on a state that another call has changed since`;
+    if (recorded.inputs !== digestOfInputs(this.run, recorded.fields))
+      return `${changed}: pass what the step needs as arguments of the method`;
+    this.#ofOtherState.add(name);
+    this.#warn(
+      'old step',
+      `${changed}, and goes on with its result. If that depends on the state, put the values into its name`,
+    );
+    return undefined;
+  }
+
+  #warn(topic: string, what: string): void {
+    this.run.runner.warn(topic, `${this.run.title} ${what}`);
+  }
+
+  async #act(name: string, action: () => unknown): Promise<StepOutcome> {
     const { run } = this;
-    const { kind } = run.runner;
-    let hasReturned = false;
+    const watch = new StateWatch(run);
+    const step: Step = { name, phase: 'open', state: () => watch.state() };
+    let answer: Answer;
     try {
       const result = await scopes.run({ run, step }, action);
-      hasReturned = true;
-      const answer = resultAnswer(kind.env.codec, result);
-      kind.checkSize(run.key, "a step's result", weightOf(answer));
-      return { answer, hasReturned };
+      step.phase = 'returned';
+      answer = resultAnswer(run.runner.kind.env.codec, result);
+      run.runner.kind.checkSize(run.key, "a step's result", weightOf(answer));
     } catch (error) {
-      return { answer: errorAnswer(kind.env.codec, error), hasReturned };
-    } finally {
-      step.phase = hasReturned ? 'returned' : 'thrown';
-      if (run.isOpen && this.#hasChanged(step)) this.refuseChange();
+      if (step.phase === 'open') step.phase = 'thrown';
+      else
+        this.#refuse(`has run the step '${name}', but cannot keep its result: return plain data. ${summaryOf(error)}`);
+      if (step.refusal && run.isOpen) run.abort(step.refusal);
+      answer = errorAnswer(run.runner.kind.env.codec, error);
     }
-  }
-
-  #hasChanged({ copy }: Step): boolean {
-    const { runner, code } = this.run;
-    try {
-      return copy !== undefined && !isSame(copy.stored, runner.kind.stored(code, copy.state));
-    } catch {
-      return true;
-    }
+    const { fields } = watch;
+    if (watch.hasChangedCopy()) this.refuseChange();
+    const hasChangedState = run.isOpen && watch.hasChangedOriginal();
+    if (hasChangedState)
+      this.#warn('step', `has changed its state during the step '${name}', so a later run would fail: ${useResult}`);
+    if (run.phase === 'aborted') throw run.refusal();
+    const footprint = { ...this.#blank, fields, inputs: digestOfInputs(run, fields), hasChangedState };
+    return { answer, hasActed: step.phase === 'returned' || step.refusal !== undefined, footprint };
   }
 }

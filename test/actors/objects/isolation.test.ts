@@ -2,7 +2,7 @@
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import test from 'ava';
 import { dispatch } from 'nact';
-import { detached } from '../../../actors/objects/index.js';
+import { CallFailed, detached } from '../../../actors/objects/index.js';
 import { fail, never, nodes, outcomes, script, started, upTo } from './scripted.js';
 
 test('callbacks of a run that has timed out throw nothing, and their finally blocks run', async (t) => {
@@ -123,4 +123,18 @@ test('a listener of a run that has timed out throws nothing if a shared emitter 
   await fails(call, 'time-limit', /commits nothing/);
   for (const listener of listeners) void listener();
   await domain.advance(100);
+});
+
+test("an error may pose as one of the library's", async (t) => {
+  const { domain, act } = await started(t);
+  for (const tookEffect of [true, [fail]]) {
+    const odd = Object.assign(new CallFailed('busy', 'odd'), { tookEffect });
+    const call = act('k', (_, { lists }) =>
+      lists
+        .of('to')
+        .add(1)
+        .then(() => Promise.reject(odd)),
+    );
+    await t.throwsAsync(domain.until(call), { message: /odd/ });
+  }
 });

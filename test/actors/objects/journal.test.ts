@@ -270,3 +270,11 @@ test('a passing error before the old effects does not come back in the retry', a
   await domain.advance(5000);
   t.deepEqual([await list('from'), await list('to')], [[-1], [1]]);
 });
+
+test('a change that a step has made through a variable is not lost silently', async (t) => {
+  const { domain, call, fails } = await interrupted(t, ({ state, step }, { crash, sleep }) =>
+    step('charge', () => sleep(5).then(() => state.push('paid'))).then(() => sleep(50).then(crash)),
+  );
+  await fails(call, 'conflict', /would skip what the step 'charge' has done/, true);
+  t.regex(domain.log.join('\n'), /has changed its state during the step 'charge'/);
+});

@@ -2,7 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { explain, switchRelease } from '../../../actors/index.js';
-import { callAs, type ObjectProps } from '../../../actors/objects/index.js';
+import { callAs, defineObject, type ObjectProps, spawnObjects } from '../../../actors/objects/index.js';
 import { askingAt } from '../operating/asking.js';
 import { fail, never, nodes, outcomes, script, started } from './scripted.js';
 
@@ -204,4 +204,65 @@ test("another call with a failed call's key does not get the results of its step
   const ref = callAs(lists.of('k'), { idempotencyKey: 'one' });
   await t.throwsAsync(domain.until(ref.act(buy('tea'))), { message: 'no' });
   await fails(ref.act(buy('car')), 'conflict', /idempotency key/);
+});
+
+test('a step that has acted and then breaks a rule is not taken for one that has done nothing', async (t) => {
+  for (const how of ['returns a function', 'calls an object']) {
+    const ids: string[] = [];
+    const job = script((ctx, { lists }) => {
+      const charge = (id: string): unknown => (ids.push(id), how === 'calls an object' ? lists.of('to').add(1) : fail);
+      return ctx.step('charge', charge).catch((error: Error) => Promise.reject(ctx.afresh(error)));
+    });
+    await (await sent(t, job)).retry('failed.retry');
+    t.deepEqual(ids, [ids[0], ids[0]], how);
+  }
+});
+
+test('a retry gets the result of a step only if the fields that it has read are the same', async (t) => {
+  const { domain } = await started(t);
+  const cart = defineObject({
+    state: () => ({ total: 5, visits: 0 }),
+    methods: {
+      raise: (ctx, field: 'total' | 'visits') => ++ctx.state[field],
+      async pay(ctx) {
+        const paid = await ctx.step('charge', () => ctx.state.total);
+        return ctx.state.total + ctx.state.visits === 5 ? fail() : paid;
+      },
+    },
+  });
+  const carts = spawnObjects(domain.node('a').system, cart, 'carts', { shards: 1 });
+  for (const field of ['total', 'visits'] as const) {
+    const tried = () => domain.until(outcomes([callAs(carts.of(field), { idempotencyKey: 'one' }).pay()]));
+    t.deepEqual(await tried(), ['no']);
+    await domain.until(carts.of(field).raise(field));
+    t.deepEqual(await tried(), [field === 'total' ? 'conflict' : 5]);
+  }
+});
+
+test('the retry of a send does not run a step beside its first run', async (t) => {
+  let [runs, mails] = [0, 0];
+  const job = script((ctx, { sleep }) =>
+    Promise.all([ctx.step('mail', () => (mails++, sleep(500))), sleep(20).then(() => ++runs < 3 && fail())]),
+  );
+  await sent(t, job);
+  t.deepEqual([runs, mails], [3, 1]);
+});
+
+test('the failed calls of a client that acknowledges them take no room, and do not run again', async (t) => {
+  const { domain, lists, list, replica } = await started(t, { rememberBytesMax: 20_000 });
+  const declined = script((_, here) =>
+    here.lists
+      .of('to')
+      .add(0)
+      .then(() => fail('declined')),
+  );
+  for (let n = 1; n <= 40; n++) {
+    const serial = `serial:${'a'.repeat(28)}:${n}:0`;
+    for (let tries = 0; tries < 2; tries++)
+      await t.throwsAsync(domain.until(callAs(lists.of('k'), { idempotencyKey: serial, serial }).act(declined)), {
+        message: 'declined',
+      });
+    await domain.advance(200);
+  }
+  t.deepEqual([(await list('to')).length, replica().shared.journals?.size, replica().shared.memos.size], [40, 0, 0]);
 });

@@ -5,7 +5,7 @@ import { callAs } from '../../../../actors/objects/index.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { askingAt } from '../../operating/asking.js';
 import { ann, places } from './forms.js';
-import { spawnJournals, undone } from './journals.js';
+import { numbered, spawnJournals, undone } from './journals.js';
 import { startFrom, unpack } from './unpacking.js';
 
 test('open journals go on, and failed ones wait for their retries', async (t) => {
@@ -31,5 +31,8 @@ test('open journals go on, and failed ones wait for their retries', async (t) =>
     }
     t.deepEqual(await stateOf('wallet of undone'), ['paid', 'refund', 'paid']);
     t.deepEqual(await stateOf('straggler'), ['slow']);
+    const like = (number: number) => domain.until(callAs(orders.of('likes'), numbered(number)).add('like'));
+    await t.throwsAsync(like(1), { message: /late duplicate/ });
+    t.is(await like(2), 2);
   }
 });

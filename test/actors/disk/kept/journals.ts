@@ -3,13 +3,19 @@ import { dispatch, type Ref } from 'nact';
 import { hostOf } from '../../../../actors/host/registry.js';
 import { read } from '../../../../actors/index.js';
 import { snapshotSoon } from '../../../../actors/member/durable/snapshots.js';
-import { callAs, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
+import { callAs, type Caller, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { ann, places } from './forms.js';
 import { copyDisks } from './voters.js';
 
-/** Calls whose journals have failed. */
+/** A call that has thrown `ctx.afresh`. */
 export const undone = { user: ann, idempotencyKey: 'undone' };
+
+/** A call of a gateway's client, which closes its earlier ones. */
+export function numbered(number: number): Caller {
+  const serial = `serial:${'a'.repeat(28)}:${number}:0`;
+  return { user: ann, idempotencyKey: serial, serial };
+}
 
 function spawnPlace(system: Ref<never>, place: string, isMended: boolean) {
   const stall = (): Promise<void> => (isMended ? Promise.resolve() : new Promise(() => undefined));
@@ -61,6 +67,7 @@ export async function writeJournals(folder: string): Promise<void> {
   await domain.advance(20_000);
   for (const place of places) {
     const orders = domain.node('a').actors[place];
+    for (const number of [1, 2]) await domain.until(callAs(orders.of('likes'), numbered(number)).add('like'));
     dispatch(orders.of('sent'), ['pay', 'stall']);
     dispatch(orders.of('failed'), ['pay', 'throw']);
     void Promise.allSettled([
