@@ -164,13 +164,13 @@ async function callAsStray(made: Call, { run, step }: Scope): Promise<unknown> {
   const { client, key, method, call, caller, trace } = made;
   if (run.phase === 'returned') await run.closing;
   if (run.phase === 'returned') return callPlainly(made);
-  if (client.env.hasSwitched() && run.phase !== 'held') {
+  if (client.env.hasSwitched() && run.origin.mode !== 'stray') {
     const origin = packOrigin(made, { user: caller?.user, mode: 'stray' });
     const reply = await client.request({ key, call, origin, trace });
     if (!(reply instanceof CallFailed) && reply.verdict !== 'held') return unwrap(client.env.codec, reply.answer);
   }
   const remedy =
-    "only if a shared batcher or connection makes that call, wrap it in detached(() => ...) from 'nact-groups/objects'";
+    "if a shared connection makes that call, wrap it in detached(() => ...) from 'nact-groups/objects'; if a shared queue makes it for another method, queue AsyncResource.bind(task)";
   const target = `${client.kind.title(key)}.${method}`;
   const inStep = `the step '${step?.name ?? ''}' of ${run.title} may run twice, so it may not call ${target}`;
   const refusal = run.isOpen
@@ -178,6 +178,7 @@ async function callAsStray(made: Call, { run, step }: Scope): Promise<unknown> {
     : run.refusal(`. So code that it has set off may not call ${target}: ${remedy}`);
   if (step) step.refusal = refusal;
   // each takeover stops methods in this way; only what outlasts their time is likely to be shared
-  if (run.phase !== 'aborted' || run.timeLeft < 0) client.env.warn(`stray ${client.kind.name}`, refusal.message);
+  const isRoutine = (run.phase === 'aborted' || run.phase === 'held') && run.timeLeft >= 0;
+  if (!isRoutine) client.env.warn(`stray ${client.kind.name}`, refusal.message);
   throw refusal;
 }

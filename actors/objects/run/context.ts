@@ -24,19 +24,15 @@ function poster(post: (call: unknown[]) => unknown): never {
   return new Proxy({}, { get }) as never;
 }
 
-/** A promise for a method, which may await it late or never. The log has an error that comes after it has returned. */
-export function promiseFor<Result>(run: Run, promise: Promise<Result>): Promise<Result> {
-  const onAnswer = (): void => {
+/** A promise for a method, which may await it late or never. */
+export async function promiseFor<Result>(run: Run, promise: Promise<Result>): Promise<Result> {
+  try {
+    return await promise;
+  } catch (error) {
+    throw run.guard(error);
+  } finally {
     run.activity += 1;
-  };
-  promise.then(onAnswer, (error: unknown) => {
-    onAnswer();
-    if (!run.isOpen) run.guard(error);
-    if (run.phase !== 'returned') return;
-    const { env, name } = run.runner.kind;
-    env.warn(`unawaited ${name}`, `${run.title} has not awaited something that has failed: ${String(error)}`);
-  });
-  return promise;
+  }
 }
 
 /** The context of one run. Its functions are getters, so that a method may take them apart. */

@@ -1,75 +1,74 @@
 /**
- * Keeps the end of a run from ending its process.
+ * Keeps a rejection in a method from ending its process, and then each process that takes the method over.
  *
  * Code that outlives its run has to be stopped by a rejection: a promise that never settled would skip its `finally`
  * blocks, and so keep locks and connections. But nobody awaits an async callback, as in `stream.on('data', async ...)`,
- * and Node.js ends at an unhandled rejection. So for a while after such a rejection, the promises of that code count as
- * handled. Those of all other code do not.
+ * or a helper whose `await` was forgotten.
+ *
+ * Invariant: an unhandled rejection of any other code has the consequences that it would have without this file.
  */
-import { clearTimeout, setTimeout } from 'node:timers';
-import v8 from 'node:v8';
 
-const hasHooks = !('bun' in process.versions || 'deno' in process.versions);
+/** A run, as far as the guard needs it. */
+export interface Guarded {
+  /** True once the library has stopped its code by an error. */
+  readonly isStopped: boolean;
+  /** Logs an error that nobody has awaited. */
+  reportUnhandled(error: unknown): void;
+}
 
-const ignore = (): void => undefined;
-
-/** The guard of a process. It costs nothing while it covers no error. */
+/** The guard of a process. */
 export class RejectionGuard {
-  readonly #errors = new WeakSet<object>();
-  /** The promises that the guard itself has made. */
-  readonly #own = new WeakSet<object>();
-  #unhook: (() => void) | undefined;
-  #unlisten: (() => void) | undefined;
-  #coversAll = false;
-  #timer: NodeJS.Timeout | undefined;
-  #until = 0;
+  /** The errors that the library has given to runs. A shared emitter calls a run's listener in another async context. */
+  readonly #owners = new WeakMap<object, Guarded>();
+  /** The promises of which the program's listeners have not heard. */
+  readonly #hidden = new WeakSet<object>();
+  #isInstalled = false;
 
-  /** `isInside` says whether the running code has outlived its run. */
-  constructor(private readonly isInside: () => boolean) {}
+  /** `current` gives the run that the running code belongs to. */
+  constructor(private readonly current: () => Guarded | undefined) {}
 
-  /** Covers what follows from an error for so many milliseconds. */
-  cover(error: unknown, millis: number): void {
-    if (typeof error === 'object' && error !== null) this.#errors.add(error);
-    const isElsewhere = !this.isInside();
-    if (hasHooks) this.#unhook ??= this.#hook();
-    if (!hasHooks || isElsewhere) this.#unlisten ??= this.#listen();
-    if (isElsewhere) this.#coverTurn();
-    this.#until = Math.max(this.#until, performance.now() + Math.min(Math.max(millis, 10_000), 600_000));
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#end(), this.#until - performance.now()).unref();
+  /** Notes that the library gives this error to a run. */
+  cover(error: unknown, run: Guarded): void {
+    if (typeof error === 'object' && error !== null) this.#owners.set(error, run);
   }
 
-  #end(): void {
-    this.#unhook?.();
-    this.#unlisten?.();
-    this.#unhook = undefined;
-    this.#unlisten = undefined;
+  /** Call it before a method runs. */
+  install(): void {
+    if (this.#isInstalled) return;
+    this.#isInstalled = true;
+    if ('bun' in process.versions || 'deno' in process.versions) this.#listen();
+    else this.#intercept();
   }
 
-  /** A shared emitter calls a run's listener in its own async context. There only the time tells what the error rejects. */
-  #coverTurn(): void {
-    this.#coversAll = true;
-    queueMicrotask(() =>
-      process.nextTick(() => {
-        this.#coversAll = false;
-      }),
-    );
+  /** Who has caused a rejection: the library, a method's own code, or code outside of methods. Reports the first two. */
+  #blame(error: unknown): 'library' | 'method' | 'other' {
+    const cause: unknown = error instanceof Error && Object.getOwnPropertyDescriptor(error, 'cause')?.value;
+    const owner = this.#owners.get(error as object) ?? this.#owners.get(cause as object);
+    const run = owner ?? this.current();
+    if (!run) return 'other';
+    if (!owner || !run.isStopped) run.reportUnhandled(error);
+    return owner || run.isStopped ? 'library' : 'method';
   }
 
-  #hook(): () => void {
-    return v8.promiseHooks.onSettled((promise) => {
-      if ((this.#coversAll || this.isInside()) && !this.#own.has(promise))
-        this.#own.add(Promise.prototype.then.call(promise, ignore, ignore));
-    }) as () => void;
-  }
-
-  /** Where the hook does not reach, only the covered errors themselves are known, and the program's own listeners hear of them. */
-  #listen(): () => void {
-    const listener = (error: Error | undefined): void => {
-      const isCovered = this.#errors.has(error as object) || this.#errors.has(error?.cause as object);
-      if (!isCovered && process.listenerCount('unhandledRejection') === 1) throw error as Error;
+  /** A listener would turn off Node.js's default for all code, and could not keep an error from one that exits. */
+  #intercept(): void {
+    const emit = process.emit.bind(process) as (event: string, ...args: unknown[]) => boolean;
+    const guarded: typeof emit = (event, ...args) => {
+      if (event === 'rejectionHandled' && this.#hidden.has(args[0] as object)) return true;
+      if (event !== 'unhandledRejection') return emit(event, ...args);
+      const [error, promise] = args;
+      const culprit = this.#blame(error);
+      if (culprit !== 'library') return emit(event, ...args) || culprit === 'method';
+      if (typeof promise === 'object' && promise !== null) this.#hidden.add(promise);
+      return true;
     };
-    process.on('unhandledRejection', listener);
-    return () => process.off('unhandledRejection', listener);
+    process.emit = guarded as typeof process.emit;
+  }
+
+  /** Bun and Deno emit nothing without a listener. */
+  #listen(): void {
+    process.on('unhandledRejection', (error) => {
+      if (this.#blame(error) === 'other' && process.listenerCount('unhandledRejection') === 1) throw error;
+    });
   }
 }

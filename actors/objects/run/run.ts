@@ -9,6 +9,7 @@ import type { Codec } from '../../index.js';
 import type { Term } from '../../sharding/index.js';
 import { invalid } from '../../common/checks.js';
 import { type Packed, sizeOf, unpack } from '../../common/packing.js';
+import { stackOf, thrownOf } from '../../common/thrown.js';
 import { type Answer, errorAnswer, resultAnswer } from '../answer.js';
 import { assert, must } from '../assert.js';
 import type { ShardClient } from '../calls/shard-client.js';
@@ -17,7 +18,7 @@ import { CallFailed } from '../errors.js';
 import type { Footprint } from '../journal/records.js';
 import type { Origin } from '../origin.js';
 import { type Effect, weightOf } from '../replica/records.js';
-import { RejectionGuard } from './rejection-guard.js';
+import { type Guarded, RejectionGuard } from './rejection-guard.js';
 
 /** How a run has ended. One that has failed, or has changed nothing, has no effects. */
 export interface Outcome {
@@ -109,7 +110,7 @@ export interface Scope {
 /** The scope of the running code. */
 export const scopes = new AsyncLocalStorage<Scope | undefined>();
 
-const guard = new RejectionGuard(() => scopes.getStore()?.run.isGuarded === true);
+const guard = new RejectionGuard(() => scopes.getStore()?.run);
 
 /** The outcome of a call that has failed. */
 export function failure({ env }: Kind, error: unknown): Outcome {
@@ -128,7 +129,7 @@ export function isSame(one: Packed, other: Packed): boolean {
 }
 
 /** A run of a method. */
-export class Run {
+export class Run implements Guarded {
   readonly code: Code;
   since = 0;
   method = '';
@@ -151,8 +152,7 @@ export class Run {
   hasUsedId = false;
   /** What the method has passed to `ctx.afresh`. */
   afresh: { readonly error: unknown } | undefined;
-  /** True once code that has outlived the run has been given an error. */
-  isGuarded = false;
+  isStopped = false;
   /** Set from the opening of a journal until its end is confirmed, or is lost with the term. */
   closing: Promise<void> | undefined;
   /** Undefined until {@link innerCalls} is called. */
@@ -210,6 +210,7 @@ export class Run {
   begin(stored: Packed | undefined, call: Packed, context: object): Outcome | Promise<Outcome> {
     const { kind } = this.runner;
     assert(this.isOpen && this.before === undefined, 'a run begins once');
+    guard.install();
     this.since = kind.env.elapsed();
     try {
       const args = unpack(kind.env.codec, call) as unknown[];
@@ -250,11 +251,19 @@ export class Run {
     return this.guard(new CallFailed(cause?.code === 'time-limit' ? cause.code : 'ended', why + detail));
   }
 
-  /** Call it before code that has outlived the run gets an error. */
+  /** Call it before the run's code gets an error from the library. */
   guard<Thrown>(error: Thrown): Thrown {
-    this.isGuarded = true;
-    guard.cover(error, this.runner.kind.limits.timeLimit);
+    if (this.hasFailed) this.isStopped = true;
+    guard.cover(error, this);
     return error;
+  }
+
+  reportUnhandled(error: unknown): void {
+    const { env, name } = this.runner.kind;
+    env.warn(
+      `unawaited ${name}`,
+      `${this.title} has not awaited something that has failed: ${stackOf(thrownOf(error))}`,
+    );
   }
 
   /** True if the method has thrown such an error, or one with such a cause. */
