@@ -46,7 +46,7 @@ export function applyToPlacement(
       break;
     case 'give-up': {
       const slot = state.slots[message.shard];
-      // a host of release 0.3.0 is not stuck after the deletion of the shard's group, so it may not count as lost
+      // the shard need not count as lost. Replicas of release 0.4.0 apply this message by the same rule
       if (slot?.phase === 'begun' && slot.holders.length === 0) giveUp(slot);
       break;
     }

@@ -198,7 +198,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return { ...rowOf(job), details: details.get(job.id), progress: running.get(job.id)?.progress };
   }
 
-  /** Returns true if the schedules among the settings have begun. Callers of release 0.3.0 warn otherwise. */
+  /** Nobody reads the result. But a client's results are replicated state, which must equal that of release 0.4.0. */
   #set(settings: Partial<QueueSettings>, session: string, turn: JobTurn): true | undefined {
     const before = this.bounds;
     this.bounds = { ...before, ...settings };

@@ -36,12 +36,13 @@ export interface RecoveredSession extends Pick<ArchivedSession, 'sid' | 'data' |
   readonly missed: PackedCommand[];
   /** Set if this comes from a copy: the server that had the session. */
   readonly owner?: string | undefined;
-  /** How long the client has been away, in milliseconds. Release 0.3.0 does not tell. */
-  readonly age?: number | undefined;
+  /** How long the client has been away, in milliseconds. */
+  readonly age: number;
 }
 
 /** A session's copy, in case its server dies. A client that comes with `offsets[i]` needs `missed` from `i` on. */
-export interface SessionBackup extends Omit<RecoveredSession, 'live' | 'owner'>, Pick<ArchivedSession, 'pid' | 'at'> {
+export interface SessionBackup
+  extends Omit<RecoveredSession, 'live' | 'owner' | 'age'>, Pick<ArchivedSession, 'pid' | 'at'> {
   readonly within: string;
   readonly offsets: readonly string[];
 }

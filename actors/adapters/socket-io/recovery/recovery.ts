@@ -153,7 +153,7 @@ export class SessionRecovery {
     const rooms = new Set(arrival?.rooms);
     const replay = this.#catchUp(sid, rooms);
     if (!arrival || !replay) return;
-    const { within, pid, offset, data, live, at, age = 0 } = arrival;
+    const { within, pid, offset, data, live, at, age } = arrival;
     const trail = beginTrail(within, this.#archive.own, offset, replay.length);
     this.#archive.keep({ sid, pid, rooms: [...rooms], data, live, trail, replay, end: trail.origin + 1, at: at - age });
     this.handover.backUp(pid);
