@@ -92,7 +92,10 @@ export interface Environment {
    * view.
    */
   readonly isMixed: (view: View) => boolean;
-  /** True once the domain has switched to the forms that release 0.4.0 cannot follow. It then stays true. */
+  /**
+   * True once the domain has switched to the forms that release 0.4.0 cannot follow. Ask at each use: it is false again
+   * if this node gives up a lineage without writes for another.
+   */
   readonly hasSwitched: () => boolean;
   /**
    * Lets the domain switch as soon as it may. Call it in the turn in which you spawn the members that use the new forms.

@@ -38,6 +38,7 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   const old = host.incarnation;
   const { core } = old;
   old.core = undefined;
+  if (core?.membership.switching.isKnown === false) host.switching.isDone = false;
   const groups = [core, core?.partition.component?.core].flatMap((one) => [...(one?.groups.values() ?? [])]);
   // after a bug the core may have sent multicasts without having reported it
   for (const { name, acceptedMessage } of groups) noteAccepted(outboxOf(host, name), acceptedMessage);

@@ -12,6 +12,7 @@ import type { Transport } from '../../transport/transport.js';
 import { authorizeFor } from '../host/callbacks/authorizing.js';
 import { writeSummaries } from '../host/reports/summaries.js';
 import { reportOf } from '../member/composing/describing.js';
+import { mayBeWrittenShard } from '../member/written.js';
 import type { Host } from '../host/host.js';
 import type { IncarnationState } from '../host/incarnation/incarnation-state.js';
 import { noticesStalls } from '../host/options/options.js';
@@ -76,6 +77,7 @@ export function startCore(host: Host, former?: FormerNode): void {
       publicKey: rekeying?.keyPair.publicKey ?? '',
       versions: defaults.versions,
       switchWish: () => switchWishOf(host),
+      mayHoldNewForms: () => [...host.members.values()].some(mayBeWrittenShard),
       authorize: authorizeFor(host),
       summaries: (observerIdentity) => writeSummaries(host, observerIdentity, reportOf),
       isTapped: () => host.watcher?.isListening() === true,

@@ -41,6 +41,8 @@ export interface ControlOptions
   readonly versions: Versions;
   /** `needed`: the program has a use for the switch. `told`: an operator orders it (`switching.ts`). */
   readonly switchWish?: () => 'needed' | 'told' | undefined;
+  /** True if the program may hold forms from after the switch, although it has told of no write (V14). */
+  readonly mayHoldNewForms?: () => boolean;
   /** Decides which nodes may join. */
   readonly authorize: Authorize;
   /**

@@ -195,8 +195,10 @@ export class Leasing {
 
 /** What a node knows of the switch (`switching.ts`). */
 export class Switching {
-  /** True if this process, or one of its directory, has known a switched configuration of any lineage. */
+  /** True if this process, or one of its directory, knows of a switch that it has not given up (V14). */
   isKnown = false;
+  /** True if it may hold writes from after a switch, even if its present lineage has none. */
+  hasEarlierWrites = false;
   /** The nodes that have gone, and may come back with release 0.4.0. */
   awaited: readonly (Seat & { readonly since: Millis })[] = [];
 }

@@ -1,16 +1,18 @@
 /**
  * The switch: the one configuration change after which a domain uses forms that release 0.4.0 cannot follow (V9 to
- * V13). A node asks for it like for any other change, and `config-change.ts` decides whether it takes effect.
+ * V14). A node asks for it like for any other change, and `config-change.ts` decides whether it takes effect.
  *
  * Invariants:
  * - No switched configuration has a node of 0.4.0, and all configurations after a switched one are switched.
  * - A process that knows of a switch says so in its votes, and so takes it into each later lineage. It is in no group
  *   of a lineage that has not switched.
+ * - Only a process without writes forgets a switch, as it gives its lineage up for another.
  */
 import type { ConfigNumber, Millis } from '../ids.js';
 import { isFormerNode } from '../wire/capabilities.js';
 import { nodeOf, succeeds, type Change, type Config, type Seat } from './configuration.js';
 import { log, type Control } from './control.js';
+import type { Votes } from './restart/votes-form.js';
 import { namedIn } from './roster.js';
 
 /** How long the switch waits for a node of 0.4.0 that has gone. It may only be restarting. */
@@ -47,6 +49,30 @@ export function reviewAwaited({ switching, config }: Control, now: Millis): void
   switching.awaited = switching.awaited.filter(
     ({ id, since }) => now - since < (named.has(id) ? namedRestartMillis : restartMillis),
   );
+}
+
+/** True if writes from after a switch may go with these votes: in their lineage's logs, or from an earlier lineage. */
+export function mayHaveSwitchedWrites({ isSwitched, isUnwritten, config, ledger }: Votes): boolean {
+  if (!isSwitched) return false;
+  const isFromEarlier = !config?.isSwitched || ledger.ended.length > 0;
+  return isFromEarlier || (ledger.groupRecords.size > 0 && !isUnwritten);
+}
+
+/** Takes over what these votes know of a switch. */
+export function inheritSwitch({ switching }: Control, all: readonly Votes[]): void {
+  switching.isKnown ||= all.some(({ isSwitched }) => isSwitched);
+  switching.hasEarlierWrites ||= all.some(mayHaveSwitchedWrites);
+}
+
+/**
+ * V14: forgets the switch of a lineage that this node gives up, so that it can join nodes of 0.4.0. Any write rules that
+ * out: a group that the other lineage lacks would go on from it, and 0.4.0 could join that group.
+ */
+export function forgetUnusedSwitch(m: Control): void {
+  const { switching, options } = m;
+  if (!switching.isKnown || m.isWritten || switching.hasEarlierWrites || options.mayHoldNewForms?.()) return;
+  switching.isKnown = false;
+  log(m, 'info', 'this node has no writes, so it gives up the switch to release 0.5.0 with its lineage');
 }
 
 /** True if this process has data from after a switch, and its lineage has not switched. It joins no group then. */

@@ -21,6 +21,7 @@ import { asHolder, holdersOf, keepsRoster, unknownLast } from '../roster.js';
 import { hasFolder, nodeOf, succeeds, type Config, type Holder, type Seat } from '../configuration.js';
 import { hasEnded } from '../fates.js';
 import { isReplaced } from '../liveness-connections.js';
+import { forgetUnusedSwitch } from '../switching.js';
 import { type Presence, RecoveredState } from './recovered-state.js';
 import { closeLedger, noteEnded } from './ledger.js';
 import { presenceOf, unaccountedFor } from './presence.js';
@@ -109,6 +110,8 @@ export function holdersAtEnd(m: Control, config: Config): readonly Holder[] {
 export function endLineage(m: Control, config: Config, why: string, bootstraps: boolean): void {
   // the lost votes may have decided more, so no copy here is known to have all that a holder has
   const holders = holdersAtEnd(m, config).map((holder) => ({ ...holder, last: unknownLast }));
+  // the rest of the lineage may have given way first
+  if ([...m.discoveredDomains.keys()].some((id) => id !== config.id)) forgetUnusedSwitch(m);
   giveUp(m, config, { why, isFinal: true, sequel: { holders, bootstraps } });
 }
 
@@ -122,6 +125,7 @@ export function giveWay(m: Control, config: Config, why: string): void {
   const hasVotes = presenceOf(m, config).incarnations.length > 0;
   // a lineage without writes may have some elsewhere by now, so nobody else is told to give it up
   const isFinal = isDisplaced || (hasVotes && (!keepsRoster(config) || m.ledger.groupRecords.size > 0));
+  forgetUnusedSwitch(m);
   m.isWritten &&= !isDisplaced;
   const sequel = { holders: m.isWritten ? holdersOf(config) : [], bootstraps: false };
   giveUp(m, config, { why, isFinal, sequel, ...(isDisplaced ? { isDisplaced } : {}) });

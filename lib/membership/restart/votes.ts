@@ -15,6 +15,7 @@ import { noteNewVote } from '../lease.js';
 import type { FormerIncarnation } from '../options.js';
 import { end, type Sequel } from '../phase.js';
 import { namedIn } from '../roster.js';
+import { inheritSwitch, mayHaveSwitchedWrites } from '../switching.js';
 import type { ConfigChange, Config } from '../configuration.js';
 import { dropRound, RecoveredState } from './recovered-state.js';
 import { addUnknown, closeLedger, noteEnded } from './ledger.js';
@@ -93,7 +94,7 @@ export function inherit(m: Control, { taken, others, isDamaged }: Inheritance, n
   const recovered = (m.recovered ??= new RecoveredState(now));
   recovered.isOnDisk = true;
   // this node may take over logs whose votes have gone to another process
-  m.switching.isKnown ||= others.some(({ isSwitched }) => isSwitched);
+  inheritSwitch(m, others.filter(mayHaveSwitchedWrites));
   recovered.heldElsewhereSince = others.some(({ config }) => config !== null)
     ? (recovered.heldElsewhereSince ?? now)
     : null;
@@ -148,7 +149,7 @@ function listenFirst(m: Control, now: Millis): void {
 
 /** Merges several acceptors into one, with their newest configuration, and the highest promise and vote in it. */
 function merge(m: Control, recovered: RecoveredState, all: readonly Votes[], now: Millis): void {
-  m.switching.isKnown ||= all.some(({ isSwitched }) => isSwitched);
+  inheritSwitch(m, all);
   const newest = newestOf(all);
   if (newest !== undefined) moveOn(m, recovered, newest, now);
   const incarnations = new Set<Incarnation>();

@@ -1,4 +1,4 @@
-/** Mutants of the switch: rules V9 to V13. */
+/** Mutants of the switch: rules V9 to V14. */
 import type { Mutant } from './list.js';
 
 export const switchMutants: readonly Mutant[] = [
@@ -96,7 +96,7 @@ export const switchMutants: readonly Mutant[] = [
     name: 'the switch ends with its lineage',
     rule: 'V11',
     why: 'A forced domain admits 0.4.0.',
-    file: 'membership/restart/votes.js',
+    file: 'membership/switching.js',
     find: 'all.some(({ isSwitched }) => isSwitched)',
     replace: '!hit()',
     foundBy: 'actors/deploying/switch',
@@ -141,5 +141,45 @@ export const switchMutants: readonly Mutant[] = [
     replace: '!hit()',
     foundBy: 'actors/deploying/switch',
     title: 'a node that misses',
+  },
+  {
+    name: 'the switch outlasts a lineage without writes',
+    rule: 'V14',
+    why: 'The node serves nothing beside 0.4.0.',
+    file: 'membership/switching.js',
+    find: 'switching.isKnown = false',
+    replace: 'hit()',
+    foundBy: 'actors/deploying/switch-apart',
+    title: 'a node that has only read',
+  },
+  {
+    name: 'the switch is forgotten despite writes',
+    rule: 'V14',
+    why: 'New forms can reach 0.4.0.',
+    file: 'membership/switching.js',
+    find: 'm.isWritten',
+    replace: '!hit()',
+    foundBy: 'actors/deploying/switch-apart',
+    title: 'a node with writes',
+  },
+  {
+    name: 'the switch is forgotten despite earlier writes',
+    rule: 'V14',
+    why: 'New forms can reach 0.4.0.',
+    file: 'membership/switching.js',
+    find: 'all.some(mayHaveSwitchedWrites)',
+    replace: '!hit()',
+    foundBy: 'actors/deploying/switch-apart',
+    title: 'a node with writes',
+  },
+  {
+    name: 'the switch is forgotten despite a written shard',
+    rule: 'V14',
+    why: 'New forms can reach 0.4.0.',
+    file: 'membership/switching.js',
+    find: 'options.mayHoldNewForms?.()',
+    replace: '!hit()',
+    foundBy: 'actors/deploying/switch-apart',
+    title: 'a node stays out',
   },
 ];
