@@ -53,21 +53,26 @@ export function unavailable(mayHaveTakenEffect = false): Problem {
 }
 
 /** The answer to a repetition that has come with the credentials of somebody else. */
-export function otherUser(): Problem {
-  return new Problem('other-user', 'another user may have made this call, so it is not repeated as the present one');
+export function otherUser(mayHaveTakenEffect = false): Problem {
+  return new Problem('other-user', 'another user may have made this call, so it is not repeated as the present one', {
+    mayHaveTakenEffect,
+  });
 }
 
 /** What a client may know of the error of a call. Undefined if that is nothing. */
 export function problemOfCall(error: unknown, listed: readonly string[] = []): Problem | undefined {
   if (error instanceof CallFailed) {
     const { code, mayHaveTakenEffect, cause } = error;
-    if (cause === 'other-user') return otherUser();
+    if (cause === 'other-user') return otherUser(mayHaveTakenEffect);
     if (cause === 'closed')
-      return new Problem('conflict', 'this is a late duplicate of a call that its client has closed');
+      return new Problem('conflict', 'this is a late duplicate of a call that its client has closed', {
+        mayHaveTakenEffect,
+      });
     // the other conflict is that of a method's own call: a new key would repeat what that has done
     if (code === 'conflict' && !mayHaveTakenEffect)
       return new Problem(code, 'this Idempotency-Key belongs to another call: use a new one');
-    if (code === 'too-large') return new Problem(code, 'the arguments, the state or the result would be too large');
+    if (code === 'too-large')
+      return new Problem(code, 'the arguments, the state or the result would be too large', { mayHaveTakenEffect });
     return ['busy', 'timeout', 'unavailable', 'ended'].includes(code) ? unavailable(mayHaveTakenEffect) : undefined;
   }
   if (!(error instanceof Error) || !listed.includes(error.name)) return undefined;

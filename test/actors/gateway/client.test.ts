@@ -248,3 +248,23 @@ test('subscriptions that change quickly do not begin a large stream anew each ti
   await new Promise((resolve) => client.lists.of('last').watch(resolve));
   t.true(streams <= 2 + (performance.now() - since) / 300, `${streams} streams`);
 });
+
+test('a result that is too large says whether inner calls have taken effect', async (t) => {
+  const [{ system, lists }] = await startSite(t);
+  const report = defineObject({
+    state: () => 0,
+    methods: {
+      async make(_ctx, adds: boolean) {
+        if (adds) await lists.of('k').add('tea');
+        return 'x'.repeat(20_000_000);
+      },
+    },
+  });
+  const reports = expose(spawnObjects(system, report, 'reports', { shards: 1 }), {
+    methods: { make: { input: [z.boolean()] } },
+  });
+  const api = gateway(system, { authenticate: 'public', expose: { reports } });
+  const client = connect<typeof api>(`${await listening(t, createServer(api))}/api`);
+  for (const adds of [false, true])
+    t.like(await t.throwsAsync(client.reports.of('k').make(adds)), { code: 'too-large', mayHaveTakenEffect: adds });
+});
