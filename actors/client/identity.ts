@@ -36,43 +36,19 @@ export function surelyHolds(known: Identity, now: Credentials | undefined): bool
   if (known.tag === 'public') return true;
   if (known.hasHiddenCookie || !now || !areSame(known.credentials, now)) return false;
   // a page may have got its first cookie since
-  return 'document' in globalThis ? has(now, 'authorization') : Object.keys(now).length > 0;
+  return isBrowser() ? has(now, 'authorization') : Object.keys(now).length > 0;
 }
 
 function has(credentials: Credentials, header: string): boolean {
   return Object.keys(credentials).some((name) => name.toLowerCase() === header);
 }
 
-/** The user who has made a call. Its repetitions name that user, and a gateway runs them for no other. */
-export class Author {
-  #tag: string | undefined;
-  /** Those of the first request. */
-  #credentials: Credentials | undefined;
+/** The usual proof of a user, if the program itself sends one. */
+export function tokenIn(credentials: Credentials): string | undefined {
+  return Object.entries(credentials).find(([name]) => /^(authorization|cookie)$/i.test(name))?.[1];
+}
 
-  /** `last` is what the client knew when the call was made. */
-  constructor(private readonly last: Identity | undefined) {
-    this.#tag = last?.tag;
-  }
-
-  /** Notes the credentials of the first try. */
-  begin(credentials: Credentials): void {
-    this.#credentials = credentials;
-    if (this.last && !mayStillHold(this.last, credentials)) this.#tag = undefined;
-  }
-
-  /** Notes whom a gateway has seen. Only the first try can correct what the client has assumed. */
-  learn(seen: Identity | undefined, isFirst: boolean): void {
-    if (seen && (isFirst || (areSame(seen.credentials, this.#credentials) && !this.#tag))) this.#tag = seen.tag;
-  }
-
-  /** The tag for a repetition. Undefined if no user is known, and nothing suggests a change. */
-  async tagFor(
-    now: Credentials,
-    identify: (old: Credentials) => Promise<string | undefined>,
-  ): Promise<string | undefined> {
-    this.#credentials ??= now;
-    if (this.#tag || areSame(now, this.#credentials)) return this.#tag;
-    this.#tag = await identify(this.#credentials);
-    return this.#tag ?? 'unknown';
-  }
+/** True in a page or its worker, where `fetch` adds cookies. */
+export function isBrowser(): boolean {
+  return 'document' in globalThis || 'importScripts' in globalThis;
 }

@@ -1,6 +1,7 @@
 /** Sends requests to some gateway, and repeats a call with its idempotency key until one answers. */
+import { Author } from './author.js';
 import { GatewayError, isPassing, type Problem, problemIn } from './errors.js';
-import { Author, type Credentials, type Identity, identityIn } from './identity.js';
+import { areSame, type Credentials, type Identity, identityIn, isBrowser } from './identity.js';
 import { Serials } from './serials.js';
 import type { CallOptions, ClientOptions } from './types.js';
 
@@ -61,7 +62,11 @@ interface Question {
   /** A read has neither of these. */
   readonly body?: string;
   readonly author?: Author;
+  readonly omitsCookies?: boolean;
 }
+
+/** Asks only for the tag of the user. */
+const whoIsIt: Question = { path: 'watch?user', headers: {} };
 
 /** The gateways of one client. It keeps to one until that fails. */
 export class Gateways {
@@ -73,6 +78,12 @@ export class Gateways {
   #identified = 0;
   #requests = 0;
   #hasAsyncHeaders = false;
+  /** The last question for the user, while it is open. Calls that begin meanwhile share it. */
+  #inquiry: { readonly own: Credentials; readonly tag: Promise<string | undefined> } | undefined;
+  /** Those that some gateway has not answered. They end with the last open call. */
+  readonly #inquiries = new Set<Attempt>();
+  /** Learns the latest user after each answer to a call or a read. */
+  onUser: (tag: string) => void = () => undefined;
   isClosed = false;
   current: number;
 
@@ -121,21 +132,50 @@ export class Gateways {
     return response;
   }
 
-  #send({ path, body, headers: more }: Question, own: Credentials, signal: AbortSignal): Promise<Response> {
-    const { credentials = 'same-origin' } = this.options;
-    const url = `${this.urls[this.current] ?? ''}/${path}`;
+  #send(question: Question, own: Credentials, signal: AbortSignal, gateway = this.current): Promise<Response> {
+    const { path, body, headers: more, omitsCookies } = question;
+    const { credentials: usual = 'same-origin' } = this.options;
+    const credentials = omitsCookies ? 'omit' : usual;
+    const url = `${this.urls[gateway] ?? ''}/${path}`;
     const headers = { ...own, ...more };
     if (body === undefined) return fetch(url, { headers, credentials, signal });
     headers['content-type'] = 'application/json';
     return fetch(url, { method: 'POST', body, headers, credentials, signal });
   }
 
-  /** The tag of the user with these credentials. Undefined if they are refused, or the gateway gives no tags. */
-  async #identify(old: Credentials, signal: AbortSignal): Promise<string | undefined> {
-    const response = await this.#send({ path: 'watch?user', headers: {} }, old, signal);
+  /** The user of these headers alone. Undefined if they are refused, or the gateway gives no tags. */
+  async #identify(old: Credentials, signal: AbortSignal): Promise<Identity | undefined> {
+    const response = await this.#send({ ...whoIsIt, omitsCookies: true }, old, signal);
     const problem = await problemIn(response);
     if (isPassing(problem)) throw new GatewayError(problem);
-    return identityIn(response, old)?.tag;
+    return identityIn(response, old);
+  }
+
+  /** Asks the other gateways who is signed in. A browser also asks the present URL, behind which there may be several. */
+  #inquire(own: Credentials): Promise<string | undefined> {
+    if (this.#inquiry && areSame(own, this.#inquiry.own)) return this.#inquiry.tag;
+    const asked = [...this.urls.keys()].filter((gateway) => gateway !== this.current || isBrowser());
+    const tag = Promise.any(asked.map((gateway) => this.#tagAt(gateway, own)))
+      .catch(() => undefined)
+      .finally(() => (this.#inquiry = undefined));
+    this.#inquiry = { own, tag };
+    return tag;
+  }
+
+  /** Rejects unless that gateway names a user. */
+  async #tagAt(gateway: number, own: Credentials): Promise<string> {
+    const attempt = new Attempt([]);
+    attempt.endIn(patienceMillis);
+    this.#inquiries.add(attempt);
+    try {
+      const response = await this.#send(whoIsIt, own, attempt.signal, gateway);
+      const seen = identityIn(response, own);
+      if (!seen) throw new GatewayError(await problemIn(response));
+      return seen.tag;
+    } finally {
+      attempt.release();
+      this.#inquiries.delete(attempt);
+    }
   }
 
   /** Takes another gateway, unless an earlier failure of this one has done so. */
@@ -152,22 +192,26 @@ export class Gateways {
     const serial = this.#serials.open();
     try {
       const headers = { 'idempotency-key': chosen === undefined ? serial.text : encodeURIComponent(chosen) };
-      // while the user is not known, only the serial tells the servers that two users' requests are one call
-      const query = chosen === undefined || this.#identity ? '' : `&serial=${serial.text}`;
+      // if a cookie changes unseen, only the serial tells the servers that two users' requests are one call
+      const query = chosen === undefined || this.#identity?.hasHiddenCookie === false ? '' : `&serial=${serial.text}`;
       return await this.#repeat({ path: path + query, headers, body, author: new Author(this.#identity) }, signal);
     } finally {
       this.#serials.close(serial.number);
     }
   }
 
-  async #try(question: Question, isFirst: boolean, signal: AbortSignal): Promise<Response> {
+  async #try(question: Question, own: Credentials, isFirst: boolean, signal: AbortSignal): Promise<Response> {
     const { path, author } = question;
-    const own = await this.credentials(signal);
-    if (isFirst) author?.begin(own);
-    const tag = isFirst ? undefined : await author?.tagFor(own, (old) => this.#identify(old, signal));
-    const response = await this.fetch(tag ? { ...question, path: `${path}&call-by=${tag}` } : question, own, signal);
-    author?.learn(identityIn(response, own), isFirst);
-    return response;
+    if (!author) return this.fetch(question, own, signal);
+    if (isFirst) {
+      const answer = this.fetch(question, own, signal);
+      author.begin(own, () => this.#inquire(own));
+      author.learn(identityIn(await answer, own));
+      return answer;
+    }
+    const name = await Promise.race([author.nameFor(own, (old) => this.#identify(old, signal)), untilAbort(signal)]);
+    signal.throwIfAborted();
+    return this.fetch({ ...question, path: `${path}&call-by=${name as string}` }, own, signal);
   }
 
   async #repeat(question: Question, signal: AbortSignal | undefined): Promise<unknown> {
@@ -190,8 +234,11 @@ export class Gateways {
         const used = this.current;
         attempt.endIn(Math.min(patienceMillis * (1 + failures), until - Date.now()));
         let problem: Problem | undefined;
+        let own: Credentials | undefined;
         try {
-          const response = await this.#try(question, failures === 0, attempt.signal);
+          own = await this.credentials(attempt.signal);
+          const response = await this.#try(question, own, failures === 0, attempt.signal);
+          if (this.#identity) this.onUser(this.#identity.tag);
           if (response.status === 204) return undefined;
           if (response.ok && response.headers.get('content-type')?.startsWith('application/json'))
             return await response.json();
@@ -201,7 +248,7 @@ export class Gateways {
         } finally {
           attempt.release();
         }
-        mayHaveTakenEffect ||= body !== undefined && (problem?.mayHaveTakenEffect ?? true);
+        mayHaveTakenEffect ||= body !== undefined && own !== undefined && (problem?.mayHaveTakenEffect ?? true);
         if (problem) cause = new GatewayError({ ...problem, mayHaveTakenEffect });
         if (problem && !isPassing(problem)) throw cause;
         if (mayHaveTakenEffect) headers['idempotency-repeated'] = 'true';
@@ -209,8 +256,15 @@ export class Gateways {
         await pause(failures, [signal, closing.signal], until - Date.now());
       }
     } finally {
-      this.#open.delete(closing);
+      this.#forget(closing);
     }
+  }
+
+  #forget(call: AbortController): void {
+    this.#open.delete(call);
+    if (this.#open.size > 0) return;
+    this.#inquiry = undefined;
+    for (const each of this.#inquiries) each.end();
   }
 
   /** Ends the open calls. */

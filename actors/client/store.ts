@@ -34,13 +34,17 @@ export class Store<Value> {
   readonly #listeners = new Map<Listener<Value>, number>();
   /** The stream that has brought the value. */
   stream = 0;
-  /** True during the task in which a new stream has brought the same value again. */
+  /** The first stream whose values `get` may give. It cannot tell who asks, so the newest listener decides. */
+  #shownFrom = 0;
+  /** True if `get` has withheld the value since the last event. */
+  #wasMissed = false;
+  /** True during the task in which a new stream has ended the wait for a withheld value. */
   #isJustConfirmed = false;
 
   /** `onUse` learns of the first listener, and of the end of the last. `firstStream` is asked for each new listener of a view. */
   constructor(
     private readonly onUse: (isUsed: boolean) => void = () => undefined,
-    private readonly firstStream?: () => number,
+    private readonly firstStream?: (isConfirmed: boolean) => number,
   ) {
     const key = (Symbol.observable as symbol | undefined) ?? '@@observable';
     Reflect.set(this, key, () => ({
@@ -54,22 +58,26 @@ export class Store<Value> {
 
   readonly get = (): Value | undefined => {
     if (this.end?.error) throw this.end.error as Error;
-    for (const first of this.#listeners.values()) if (first <= this.stream) return this.value;
-    return this.firstStream && !this.end ? undefined : this.value;
+    if (!this.firstStream || this.end) return this.value;
+    this.#wasMissed ||= this.isAwaited;
+    return this.isAwaited || this.#listeners.size === 0 ? undefined : this.value;
   };
 
-  /** True if a listener waits for the value of a newer stream. */
+  /** True while the value is withheld until a newer stream brings one. */
   get isAwaited(): boolean {
-    return [...this.#listeners.values()].some((first) => first > this.stream);
+    return this.#shownFrom > this.stream;
   }
 
   subscribe = this.#subscriber();
 
   /** Gives an observer each value, and the end. An error that it does not take is thrown apart. */
   observe(observer: Observer<Value>): () => void {
+    let last: Value | undefined;
     return this.#listen((value) => {
       const { end } = this;
-      if (!end) return void (value !== undefined && observer.next?.(value));
+      const isNew = value !== undefined && value !== last;
+      last = value;
+      if (!end) return void (isNew && observer.next?.(value));
       if (!end.error) return observer.complete?.();
       if (!observer.error) throw end.error as Error;
       observer.error(end.error);
@@ -82,15 +90,17 @@ export class Store<Value> {
     this.#tell(-1);
   }
 
-  /** Takes an event of a stream. A known value goes only to those who have waited for that stream. */
+  /** Takes an event of a stream. A known value goes only to those who may have waited for it. */
   receive(value: Value, id: string | undefined, stream: number): void {
-    const last = this.stream;
-    const wasHidden = this.get() === undefined;
+    const after = this.#wasMissed ? -1 : this.stream;
+    if (this.isAwaited && this.id !== undefined && stream >= this.#shownFrom) {
+      this.#isJustConfirmed = true;
+      setTimeout(() => (this.#isJustConfirmed = false));
+    }
     this.stream = stream;
-    if (id !== this.id) return this.set(value, id);
-    this.#isJustConfirmed = wasHidden;
-    if (wasHidden) setTimeout(() => (this.#isJustConfirmed = false));
-    this.#tell(last);
+    this.#wasMissed &&= this.isAwaited;
+    if (id === this.id) this.#tell(after);
+    else this.set(value, id);
   }
 
   /** Calls the listeners whose first stream lies after this one. */
@@ -136,7 +146,8 @@ export class Store<Value> {
       let stop = (): void => clearTimeout(timer);
       return () => stop();
     }
-    const first = isConfirmed ? this.stream : (this.firstStream?.() ?? 0);
+    const first = this.firstStream?.(isConfirmed) ?? 0;
+    this.#shownFrom = Math.max(this.#shownFrom, first);
     if (!end && this.#listeners.set(listener, first).size === 1) this.onUse(true);
     this.#call(listener, first);
     return () => void (this.#listeners.delete(listener) && this.#listeners.size === 0 && this.onUse(false));

@@ -5,7 +5,7 @@
  */
 import { GatewayError, isPassing, type Problem, problemIn } from './errors.js';
 import { eventReader, type ServerEvent } from './events.js';
-import { areSame, type Identity, identityIn, surelyHolds } from './identity.js';
+import { areSame, type Identity, identityIn, surelyHolds, tokenIn } from './identity.js';
 import { Attempt, type Gateways, patienceMillis, pause } from './requests.js';
 import { Store } from './store.js';
 import type { ClientStatus } from './types.js';
@@ -49,6 +49,7 @@ export class Stream {
 
   constructor(private readonly gateways: Gateways) {
     this.status.set({ state: 'idle' });
+    gateways.onUser = (tag) => this.#noteUser(tag);
   }
 
   /** The store of a path. */
@@ -61,7 +62,7 @@ export class Stream {
       this.#isBroken ||= store.end !== undefined;
       this.#followSoon();
     };
-    const store: Store<unknown> = new Store(onUse, () => this.#firstStreamFor(path, store));
+    const store: Store<unknown> = new Store(onUse, (isConfirmed) => this.#firstStreamFor(path, store, isConfirmed));
     this.#known.set(path, new WeakRef(store));
     this.#forgetting.register(store, path);
     return store;
@@ -75,15 +76,33 @@ export class Stream {
     this.status.finish();
   }
 
+  /** Ends the stream of an earlier user, and drops its values. */
+  #noteUser(tag: string): void {
+    if (!this.#identity || this.#identity.tag === tag) return;
+    this.#identity = undefined;
+    this.#running?.abort();
+    this.#isBroken = true;
+    this.#followSoon();
+    for (const store of this.#streamed.values()) store.set(undefined);
+  }
+
   /** Another user may have signed in since the present stream began. Then a new listener needs a new stream. */
-  #firstStreamFor(path: string, store: Store<unknown>): number {
+  #firstStreamFor(path: string, store: Store<unknown>, isConfirmed: boolean): number {
     if (this.#streamed.get(path) !== store) return this.#number + 1;
+    if (isConfirmed && !this.#hasNewToken()) return store.stream;
     if (this.#identity && surelyHolds(this.#identity, this.gateways.credentialsNow())) {
       if (store.id === undefined || store.stream >= this.#userSince) return this.#userSince;
     }
     this.#isBroken = true;
     this.#followSoon();
     return this.#number + 1;
+  }
+
+  /** A token that differs for each request says nothing. */
+  #hasNewToken(): boolean {
+    const now = this.gateways.credentialsNow();
+    if (!now || !this.#identity) return false;
+    return tokenIn(now) !== tokenIn(this.#identity.credentials) && areSame(now, this.gateways.credentialsNow());
   }
 
   #followSoon(): void {

@@ -39,7 +39,7 @@ export type Json<T> = T extends Uint8Array | ArrayBuffer | DataView | bigint
  * ```
  */
 export interface Live<Value> {
-  /** The last value; undefined until the first has come. Throws once the gateway has refused the subscription. */
+  /** The last value; undefined until the newest listener has one. Throws once the gateway has refused the subscription. */
   readonly get: () => Value | undefined;
   /** Calls the listener at once and after each change, until the result is called. After a refusal it gets undefined. */
   readonly subscribe: (listener: (value: Value | undefined) => void) => () => void;

@@ -69,12 +69,14 @@ export class Server {
     try {
       checkSite(request, response, this.settings.origins);
       if (request.method === 'OPTIONS') return answer(response, undefined);
+      // also a gateway that is cut off names the user, so that a client's first call can go on elsewhere
+      const asksForUser = path === 'watch' && query === 'user';
       // the response of a pipelined request would never close if its connection ended before its turn
-      if (!this.#isAble || !response.socket) throw unavailable();
+      if (!(this.#isAble || asksForUser) || !response.socket) throw unavailable();
       const user = await this.#userOf(given);
       const tag = tagOf(user);
       tellTag(response, tag);
-      if (path === 'watch' && query === 'user') return answer(response, undefined);
+      if (asksForUser) return answer(response, undefined);
       share = new Share(this.#budget, user === everybody ? request.socket : user.id);
       share.take('bytes', weights.request);
       await this.#route({ request, response, query, user, tag, share }, path);
@@ -248,8 +250,9 @@ function callerOf(visit: Visit): Caller {
   const idempotencyKey = idempotencyKeyIn(request.headers['idempotency-key']);
   const [serial = idempotencyKey] = valuesIn(query, 'serial');
   const [author = visit.tag] = valuesIn(query, 'call-by');
+  const isByHeaders = author === 'headers' && !request.headers.cookie;
   // the client may be wrong about the author, and then this user's receipt shows it
-  const onlyRecalls = author !== visit.tag && user !== everybody;
+  const onlyRecalls = author !== visit.tag && !isByHeaders && user !== everybody;
   if (onlyRecalls && idempotencyKey === undefined) throw otherUser();
   return { user, idempotencyKey, serial, onlyRecalls, isRepetition: 'idempotency-repeated' in request.headers };
 }

@@ -49,9 +49,9 @@ export class Receipts {
   }
 
   /** The outcome of a try without a receipt that must never run: a late duplicate, or the call of another user. */
-  barred(key: string, { owner = '', serial, isRepetition, onlyRecalls }: Origin): Outcome | undefined {
+  barred(key: string, { owner = '', serial, onlyRecalls }: Origin): Outcome | undefined {
     const { kind, term } = this.coordinator;
-    const author = serial && isRepetition ? this.#authors.get(callName(serial, serial.number)) : undefined;
+    const author = serial && this.#authors.get(callName(serial, serial.number));
     if (onlyRecalls || (author ?? owner) !== owner) return failure(kind, ofOtherUser(kind.title(key)));
     const record = serial && recordOf(term.shared.receipts, owner, serial);
     if (!record || !isClosed(record.progress, serial.number)) return undefined;

@@ -1,6 +1,7 @@
 /** The client is small, needs nothing of Node.js, and works in Bun, Deno and React. */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -102,4 +103,37 @@ if (noBrowser !== null) console.log(`the client is not tried in React: ${noBrows
   await page.click('button');
   await until(page, "document.body.textContent === 'live 1'");
   t.is(streams, 1);
+});
+
+(noBrowser === null ? test : test.skip)("a page's first call goes on only with a cookie of its own user", async (t) => {
+  const authenticate = ({ headers }: IncomingMessage) => ({
+    id: /session=(\w+)/.exec(headers.cookie ?? '')?.[1] ?? 'guest',
+  });
+  const [{ url, server, api }] = await startSite(t, { authenticate });
+  const { outputFiles } = await build({ ...forBrowsers, format: 'iife', globalName: 'client', entryPoints: [entry] });
+  server.removeAllListeners('request').on('request', (request, response) => {
+    api(request, response, () =>
+      response.setHeader('content-type', 'text/html').end(`<script>${outputFiles[0]!.text}</script>`),
+    );
+  });
+  const page = await openPage(t, new URL('/', url).href);
+  // the browser reports each failed request
+  page.removeAllListeners('console');
+  for (const [next, outcome] of [
+    ['bob.1', 'other-user'],
+    ['ann.2', 1],
+  ] as const) {
+    const asked = page.waitForResponse(/watch\?user/);
+    await page.route(
+      /add\?key=k$/,
+      async (route) => {
+        await asked;
+        await page.evaluate(`document.cookie = 'session=${next}'`);
+        await route.abort();
+      },
+      { times: 1 },
+    );
+    await page.evaluate("document.cookie = 'session=ann.1'");
+    t.is(await page.evaluate("client.connect('/api').lists.of('k').add('tea').catch((error) => error.code)"), outcome);
+  }
 });

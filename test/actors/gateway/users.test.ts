@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import test, { type ExecutionContext } from 'ava';
 import { z } from 'zod';
 import { connect } from '../../../actors/client/index.js';
+import { Serials } from '../../../actors/client/serials.js';
 import { expose, gateway } from '../../../actors/gateway/index.js';
 import { read } from '../../../actors/index.js';
 import { eventually } from '../../harness/waiting.js';
@@ -11,9 +12,9 @@ import { listening, startSite } from './site.js';
 const means = ['a token', 'a cookie', 'a cookie beside changing headers'] as const;
 
 /** A session is a user's id, a dot and a number. The server adds the cookie, so the client sees it no more than a page's does. */
-async function startPage(t: ExecutionContext, by: (typeof means)[number]) {
+async function startPage(t: ExecutionContext, by: (typeof means)[number], gateways = 1) {
   const [{ system, lists }] = await startSite(t);
-  const page = { session: 'ann.1', expired: '', requests: 0 };
+  const page = { session: 'ann.1', expired: '', requests: 0, beforeHeaders: (): void => undefined };
   const api = gateway(system, {
     authenticate({ headers }) {
       const session = headers.authorization ?? headers.cookie ?? '';
@@ -23,6 +24,8 @@ async function startPage(t: ExecutionContext, by: (typeof means)[number]) {
   });
   let loss: { what: 'request' | 'answer'; change: Partial<typeof page> } | undefined;
   const server = createServer((request, response) => {
+    if (by !== 'a token') request.headers.cookie = page.session;
+    if (gateways > 1 && request.method === 'GET') return api(request, response);
     const { what, change } = loss ?? {};
     const cut = (): void => {
       Object.assign(page, change);
@@ -30,19 +33,23 @@ async function startPage(t: ExecutionContext, by: (typeof means)[number]) {
     };
     loss = undefined;
     page.requests += 1;
-    if (by !== 'a token') request.headers.cookie = page.session;
     if (what === 'request') return cut();
     if (what === 'answer') response.end = cut as never;
     api(request, response);
   });
   const headers = {
-    'a token': () => ({ authorization: page.session }),
+    'a token': () => {
+      page.beforeHeaders();
+      return { authorization: page.session };
+    },
     'a cookie': undefined,
     'a cookie beside changing headers': () => ({ 'x-request': String(page.requests) }),
   }[by];
-  const client = connect<typeof api>(`${await listening(t, server)}/api`, { headers });
+  const url = `${await listening(t, server)}/api`;
+  const client = connect<typeof api>(Array<string>(gateways).fill(url), { headers });
   t.teardown(client.close);
   return {
+    url,
     page,
     client,
     list: client.lists.of('k'),
@@ -64,6 +71,8 @@ for (const by of means) {
 
     test(`with ${by}, a call whose ${what} was lost goes on in a renewed session`, async (t) => {
       const { list, lose } = await startPage(t, by);
+      // nothing tells whose cookie a lost first request had
+      if (by !== 'a token' && what === 'request') await list.read();
       lose(what, { session: 'ann.2' });
       t.is(await list.add('tea'), 1);
       lose(what, { session: 'ann.3', expired: 'ann.2' });
@@ -89,6 +98,32 @@ for (const by of means) {
     t.is(await list.add('milk'), 2);
   });
 
+  test(`with ${by}, a first call that has never arrived does not run as the next user`, async (t) => {
+    for (const expired of ['', 'ann.1']) {
+      const { list, lose, authors } = await startPage(t, by);
+      lose('request', { session: 'bob.1', expired });
+      await t.throwsAsync(list.add('tea'), { code: 'other-user' });
+      t.deepEqual(await authors(), []);
+    }
+  });
+
+  test(`with ${by}, a first call that has never arrived goes on at another gateway`, async (t) => {
+    const { list, lose } = await startPage(t, by, 2);
+    lose('request', { session: 'ann.2' });
+    t.is(await list.add('tea'), 1);
+  });
+
+  test(`with ${by}, an answer to the next user takes the last user's view away`, async (t) => {
+    const { page, list } = await startPage(t, by);
+    const live = list.watch();
+    live.subscribe(() => undefined);
+    await eventually(() => live.get() === 'ann', "ann's view");
+    page.session = 'bob.1';
+    await list.read();
+    t.not(live.get(), 'ann');
+    await eventually(() => live.get() === 'bob', "bob's view");
+  });
+
   for (const old of ['has ended', 'goes on']) {
     test(`with ${by}, a new subscription shows only the new user's view, if the old one ${old}`, async (t) => {
       const { page, list } = await startPage(t, by);
@@ -99,7 +134,7 @@ for (const by of means) {
       page.session = 'bob.1';
       const seen: unknown[] = [];
       list.watch((view) => seen.push(view));
-      live.subscribe((view) => seen.push(old === 'has ended' ? live.get() : view));
+      live.subscribe((view) => seen.push(live.get() ?? view));
       await eventually(() => seen.length >= 3, 'the views');
       t.deepEqual(seen, [undefined, 'bob', 'bob']);
     });
@@ -114,13 +149,41 @@ for (const by of means) {
   });
 }
 
-test("a client's first call does not run with the next user's token, also if it has never arrived", async (t) => {
-  for (const expired of ['', 'ann.1']) {
-    const { list, lose, authors } = await startPage(t, 'a token');
-    lose('request', { session: 'bob.1', expired });
-    await t.throwsAsync(list.add('tea'), { code: 'other-user' });
-    t.deepEqual(await authors(), []);
-  }
+test('a call whose headers fail at first goes on only for a user whom the client has known', async (t) => {
+  const { page, list, authors } = await startPage(t, 'a token');
+  const addWhile = (next: string): Promise<number> => {
+    page.beforeHeaders = () => {
+      page.beforeHeaders = () => undefined;
+      page.session = next;
+      throw new Error('offline');
+    };
+    return list.add('tea');
+  };
+  for (const next of ['bob.1', 'eve.1'])
+    t.like(await t.throwsAsync(addWhile(next)), { code: 'other-user', mayHaveTakenEffect: false });
+  await addWhile('eve.2');
+  t.deepEqual(await authors(), ['eve']);
+});
+
+test('a delayed first try does not commit after its call has committed for another user', async (t) => {
+  const { url, authors } = await startPage(t, 'a token');
+  const call = { 'content-type': 'application/json', 'idempotency-key': new Serials().open().text };
+  const send = (headers: Record<string, string>) =>
+    fetch(`${url}/lists/add?key=k`, { method: 'POST', body: '["tea"]', headers: { ...call, ...headers } });
+  await send({ authorization: 'bob.1', 'idempotency-repeated': 'true' });
+  t.like(await (await send({ authorization: 'ann.1' })).json(), { code: 'other-user' });
+  t.deepEqual(await authors(), ['bob']);
+});
+
+test('an older subscriber that has found the view hidden is told when it is back', async (t) => {
+  const live = (await startPage(t, 'a cookie')).list.watch();
+  let shown: unknown;
+  live.subscribe(() => (shown = live.get()));
+  await eventually(() => shown === 'ann', 'the view');
+  live.subscribe(() => undefined)();
+  shown = live.get();
+  t.is(shown, undefined);
+  await eventually(() => shown === 'ann', 'the view again');
 });
 
 test("the first call with the next user's token is repeated as that user", async (t) => {
@@ -130,6 +193,15 @@ test("the first call with the next user's token is repeated as that user", async
   lose('request');
   await list.add('milk');
   t.deepEqual(await authors(), ['ann', 'bob']);
+});
+
+test('a subscription with a new token sees no view that has only just come', async (t) => {
+  const { page, list } = await startPage(t, 'a token');
+  const live = list.watch();
+  for (const user of ['ann', 'bob', 'eve']) {
+    page.session = `${user}.1`;
+    t.is(await new Promise((resolve) => live.subscribe(() => live.get() && resolve(live.get()))), user);
+  }
 });
 
 test('a component that subscribes anew whenever it renders comes to rest', async (t) => {
