@@ -22,6 +22,8 @@ export interface Request {
 interface OpenCall {
   readonly request: Request;
   readonly until: number;
+  /** True if its origin may ask for what release 0.4.0 would ignore. A node that gives up its domain may join such a one. */
+  readonly needsSwitch: boolean;
   readonly resolve: (reply: Reply) => void;
   readonly reject: (error: CallFailed) => void;
   /** The incarnation of this node that has sent it. */
@@ -79,7 +81,8 @@ export class ShardClient {
   /** Makes a call. Calls `reject` only if no coordinator has answered. */
   begin(request: Request, resolve: OpenCall['resolve'], reject: OpenCall['reject']): void {
     const until = this.env.elapsed() + this.kind.limits.timeout;
-    const open = { request, until, resolve, reject, sentBy: undefined, timesSent: 0, reply: undefined };
+    const needsSwitch = request.origin !== undefined && this.env.hasSwitched();
+    const open = { request, until, needsSwitch, resolve, reject, sentBy: undefined, timesSent: 0, reply: undefined };
     this.counter.last += 1;
     const number = this.counter.last;
     if (this.#open.set(number, open).size === 1) this.#lowest = number;
@@ -151,7 +154,8 @@ export class ShardClient {
     this.#setAlarm();
     for (const [number, open] of this.#open) {
       if (open.reply) continue;
-      if ((open.sentBy ?? connection.client) === connection.client) this.#send(connection, number, open);
+      const isSameNode = (open.sentBy ?? connection.client) === connection.client;
+      if (isSameNode && (!open.needsSwitch || this.env.hasSwitched())) this.#send(connection, number, open);
       else this.#end(number, open, new Error('this node was excluded'));
     }
   }

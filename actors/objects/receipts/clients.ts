@@ -6,24 +6,7 @@
  */
 import { assert } from '../assert.js';
 import { isClosed, merged, type Progress, type Serial } from './serial.js';
-import { charge, dropReceipt, type ReceiptTable } from './table.js';
-
-/** One user at one client. */
-export interface ClientRecord {
-  readonly client: string;
-  readonly user: string;
-  progress: Progress;
-  /** It is kept until this tick. */
-  until: number;
-  /** By number, in the order of their commits: the ids of the calls' receipts. Null for one that stays for its whole time. */
-  readonly held: Map<number, string | null>;
-}
-
-/** The records, and the user of each call that they hold. */
-export interface Clients {
-  readonly records: Map<string, ClientRecord>;
-  readonly authors: Map<string, string>;
-}
+import { charge, type ClientRecord, dropReceipt, type ReceiptTable } from './table.js';
 
 /** Notes a client's progress. With `kept`, the same commit has this call's receipt. */
 export interface SerialEffect {

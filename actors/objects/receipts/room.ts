@@ -4,8 +4,10 @@
  */
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
+import type { Environment } from '../../index.js';
+import type { LayerPort } from '../../sharding/index.js';
 import { assert } from '../assert.js';
-import type { Site } from '../coordinator.js';
+import type { Kind } from '../definition.js';
 import { tooManyRemembered } from '../quota.js';
 import type { Shared } from '../replica/records.js';
 import { heapBytesOf, heapPerByte } from './table.js';
@@ -39,7 +41,7 @@ export class Room {
 
   /** `sites` has all kinds of the system, this one too. */
   constructor(
-    private readonly site: Pick<Site, 'env' | 'kind' | 'port'>,
+    private readonly site: { readonly env: Environment; readonly kind: Kind; readonly port: LayerPort },
     private readonly sites: ReadonlyMap<string, { readonly room: Room }>,
   ) {}
 

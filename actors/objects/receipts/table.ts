@@ -2,7 +2,7 @@
 import { sizeOf } from '../../common/packing.js';
 import { type Answer, dataIn } from '../answer.js';
 import { assert } from '../assert.js';
-import type { Clients } from './clients.js';
+import type { Progress } from './serial.js';
 
 /** A call with an idempotency key that has committed or was repeated. It is kept `until` a tick; a commit counts that from its own. */
 export interface Receipt {
@@ -15,6 +15,23 @@ export interface Receipt {
 interface Account {
   bytes: number;
   readonly calls: Map<string, Receipt>;
+}
+
+/** One user at one client. */
+export interface ClientRecord {
+  readonly client: string;
+  readonly user: string;
+  progress: Progress;
+  /** It is kept until this tick. */
+  until: number;
+  /** By number, in the order of their commits: the ids of the calls' receipts. Null for one that stays for its whole time. */
+  readonly held: Map<number, string | null>;
+}
+
+/** The records, and the user of each call that they hold. */
+export interface Clients {
+  readonly records: Map<string, ClientRecord>;
+  readonly authors: Map<string, string>;
 }
 
 /** The accounts, and the sum of their bytes. */
