@@ -11,7 +11,7 @@ import { commit } from '../objects/replica/apply.js';
 import { endOf } from '../objects/replica/mailboxes.js';
 import { type Control, type Effect, emptyShared } from '../objects/replica/records.js';
 import { RunContext } from '../objects/run/context.js';
-import { Run, type Runner } from '../objects/run/run.js';
+import { Run, type Runner, scopes } from '../objects/run/run.js';
 import type { Caller, ObjectDefinition, ObjectProps, ObjectRef, User } from '../objects/types.js';
 import { Misused } from './errors.js';
 
@@ -90,8 +90,10 @@ export function testObject<State, Methods extends object, Event>(
   let stored = 'initialState' in options ? kind.stored(definition, options.initialState) : undefined;
 
   const run = async (call: Packed, id: number, first: Effect[], user?: User): Promise<unknown> => {
+    // as in a domain, the action of a step may only read
+    const mode = scopes.getStore()?.step?.phase === 'open' ? 'stray' : undefined;
     // nothing interrupts or retries a method here, so it needs no journal
-    const own = new Run(runner, key, { id: `${key}:${id}`, keep: 0, user }, (each) => new NumberedCalls(each));
+    const own = new Run(runner, key, { id: `${key}:${id}`, keep: 0, user, mode }, (each) => new NumberedCalls(each));
     const { answer, effects } = await own.begin(stored, call, new RunContext(own));
     const result = unwrap(codec, answer);
     stored = commit(codec, stored, [...first, ...effects], ctx as never);

@@ -24,11 +24,8 @@ export interface Change {
 export interface Footprint {
   /** A digest of the state with which its run began. */
   readonly state: string;
-  /** The fields that it has read, and a digest of them in that state. */
-  readonly fields: readonly string[] | 'all';
-  readonly inputs: string;
-  /** True if it seems to have changed the state through a variable. */
-  readonly hasChangedState: boolean;
+  /** A digest of each part of the state that it has read: see run/footprint.ts. */
+  readonly inputs: ReadonlyMap<string | null, string>;
 }
 
 /** An object, by the name of its kind. That is undefined if another system has spawned it. */

@@ -1,93 +1,99 @@
 /**
  * What the action of a step has had to do with its object's state. A step has no arguments, so this is all that tells a
  * later run whether the recorded result still fits.
+ *
+ * An *input* is a top-level field of the state. The input `null` is the names of the fields, or a state that has none.
  */
-import { pack, type Packed } from '../../common/packing.js';
-import { must } from '../assert.js';
+import { pack, type Packed, unpack } from '../../common/packing.js';
 import type { Footprint } from '../journal/records.js';
 import { digestOf } from '../origin.js';
 import { isSame, type Run } from './run.js';
+
+type Input = string | null;
 
 function isRecord(state: unknown): state is Record<string, unknown> {
   return typeof state === 'object' && state !== null && Object.getPrototypeOf(state) === Object.prototype;
 }
 
-/** Undefined while the state holds something that cannot be stored. */
-function storedOf({ runner, code }: Run, state: unknown): Packed | undefined {
+function valueOf(state: unknown, input: Input): unknown {
+  if (!isRecord(state)) return state;
+  return input === null ? Object.keys(state) : state[input];
+}
+
+/** '' for what cannot be stored, which a state may hold until its method returns. */
+function packed({ runner }: Run, value: unknown): Packed {
   try {
-    return runner.kind.stored(code, state);
+    return pack(runner.kind.env.codec, [value]);
   } catch {
-    return undefined;
+    return '';
   }
 }
 
-/** A digest of these fields of the state with which a run began, or of all of it. */
-export function digestOfInputs({ runner: { kind }, code, key, before }: Run, fields: Footprint['fields']): string {
-  if (fields === 'all') return digestOf(must(before, 'a run with a step has begun'), 12);
-  if (fields.length === 0) return '';
-  const state = kind.stateIn(before, key, code);
-  return digestOf(
-    pack(
-      kind.env.codec,
-      fields.map((field) => (isRecord(state) ? state[field] : state)),
-    ),
-    12,
-  );
+/** True if an action would now read what it has read in an earlier run. */
+export function hasSameInputs(run: Run, { inputs }: Footprint): boolean {
+  return [...inputs].every(([input, digest]) => digestOf(packed(run, valueOf(run.state, input)), 12) === digest);
 }
 
-/** Watches the state while one action runs. The action gets a copy, so that its reads and changes are told from others'. */
+/** Watches the state while one action runs. The action gets copies, so that its changes are told from other branches'. */
 export class StateWatch {
-  readonly #atStart: Packed | undefined;
+  readonly #atStart: Packed;
   readonly #activity: number;
-  #fields: Set<string> | 'all' = new Set();
-  #copy: { readonly stored: Packed; readonly state: unknown } | undefined;
+  /** Each input as the action has first found it. */
+  readonly #found = new Map<Input, Packed>();
+  #view: unknown;
 
   constructor(private readonly run: Run) {
-    this.#atStart = storedOf(run, run.state);
+    this.#atStart = packed(run, run.state);
     this.#activity = run.activity;
   }
 
-  /** What the action has read so far. */
-  get fields(): Footprint['fields'] {
-    return this.#fields === 'all' ? 'all' : [...this.#fields];
+  /** Digests of what the action has read. */
+  get inputs(): Footprint['inputs'] {
+    return new Map(Array.from(this.#found, ([input, found]) => [input, digestOf(found, 12)]));
   }
 
   /** The action's `ctx.state`. */
   state(): unknown {
-    const { runner, code, key, state } = this.run;
-    if (this.#copy) return this.#copy.state;
-    const stored = storedOf(this.run, state);
-    if (stored === undefined || !isRecord(state)) this.#fields = 'all';
-    if (stored === undefined) return state;
-    this.#copy = { stored, state: runner.kind.stateIn(stored, key, code) };
-    if (isRecord(this.#copy.state)) this.#noteReads(this.#copy.state);
-    return this.#copy.state;
+    if (this.#found.has(null)) return this.#view;
+    const copy = this.#copyOf(null);
+    this.#view = isRecord(this.run.state) ? this.#lazyRecord(copy as string[]) : copy;
+    return this.#view;
   }
 
-  /** True if the action has changed its copy. That looks at each field, so take {@link fields} first. */
+  /** True if the action has changed its `ctx.state`. */
   hasChangedCopy(): boolean {
-    return this.#copy !== undefined && !isSame(this.#copy.stored, storedOf(this.run, this.#copy.state) ?? '');
+    return [...this.#found].some(([input, found]) => !isSame(found, packed(this.run, valueOf(this.#view, input))));
   }
 
   /** True if the method's own state has changed through a variable, while the rest of the method has shown no sign of life. */
   hasChangedOriginal(): boolean {
     const { run } = this;
-    return run.activity === this.#activity && !isSame(this.#atStart ?? '', storedOf(run, run.state) ?? '');
+    return run.activity === this.#activity && !isSame(this.#atStart, packed(run, run.state));
   }
 
-  /** Unlike a proxy, an object with accessors can still be cloned and sent. */
-  #noteReads(record: Record<string, unknown>): void {
-    for (const field of Object.keys(record)) {
-      let value = record[field];
-      Object.defineProperty(record, field, {
-        get: () => {
-          if (this.#fields !== 'all') this.#fields.add(field);
-          return value;
-        },
-        set: (next: unknown) => {
-          value = next;
-        },
-      });
+  #copyOf(input: Input): unknown {
+    const { run } = this;
+    const value = valueOf(run.state, input);
+    const found = packed(run, value);
+    this.#found.set(input, found);
+    return found === '' ? value : (unpack(run.runner.kind.env.codec, found) as unknown[])[0];
+  }
+
+  /** Copies each field at its first use. Unlike a proxy, an object with accessors can still be cloned and sent. */
+  #lazyRecord(fields: readonly string[]): object {
+    const record = {};
+    for (const field of fields) {
+      let value: unknown;
+      const get = (): unknown => {
+        if (!this.#found.has(field)) value = this.#copyOf(field);
+        return value;
+      };
+      const set = (next: unknown): void => {
+        get();
+        value = next;
+      };
+      Object.defineProperty(record, field, { get, set, enumerable: true, configurable: true });
     }
+    return record;
   }
 }

@@ -7,6 +7,7 @@
  *
  * Invariant: an unhandled rejection of any other code has the consequences that it would have without this file.
  */
+import { BrokenInvariant } from '../assert.js';
 
 /** A run, as far as the guard needs it. */
 export interface Guarded {
@@ -45,8 +46,8 @@ export class RejectionGuard {
     const cause: unknown = error instanceof Error && Object.getOwnPropertyDescriptor(error, 'cause')?.value;
     const owner = this.#owners.get(error as object) ?? this.#owners.get(cause as object);
     const run = owner ?? this.current();
-    if (!run) return 'other';
-    if (!owner || !run.isStopped) run.reportUnhandled(error);
+    if (!run || error instanceof BrokenInvariant) return 'other';
+    if (owner !== this.current() || !run.isStopped) run.reportUnhandled(error);
     return owner || run.isStopped ? 'library' : 'method';
   }
 

@@ -62,7 +62,7 @@ export interface InnerStep {
   readonly name: string;
   /** Its footprint until it has an outcome. */
   readonly blank: Footprint;
-  /** Runs its action. Rejects only if the run is aborted. */
+  /** Runs its action. Rejects only if the run has failed, and then the step has no outcome. */
   readonly act: (id: string) => Promise<StepOutcome>;
   /** Why the run must not go on, given what an earlier run has recorded. The words follow the run's title. */
   readonly objectionTo: (recorded: Footprint | undefined) => string | undefined;
@@ -233,7 +233,10 @@ export class Run implements Guarded {
 
   /** Ends a probe that would have an effect. */
   hold(): Outcome {
-    return this.#fail('held', new CallFailed('ended', `${this.title} may only read for now`));
+    return this.#fail(
+      'held',
+      new CallFailed('ended', `${this.title} may only read: a step calls it, or a run that owes earlier effects`),
+    );
   }
 
   /** Gives back time for which the library has kept the method waiting. */
@@ -347,7 +350,7 @@ export class Run implements Guarded {
       this.phase = phase;
       this.error = error;
       // the listeners of the signal belong to this run, whoever ends it
-      scopes.run({ run: this }, () => this.#aborting?.abort(this.guard(error)));
+      scopes.run({ run: this }, () => this.#aborting?.abort(phase === 'thrown' ? error : this.guard(error)));
     }
     return this.#settle(failure(this.runner.kind, this.error));
   }

@@ -12,9 +12,11 @@ import { InvalidOption } from '../../index.js';
 import { checkFunction, checkName } from '../../common/checks.js';
 import { summaryOf } from '../../common/thrown.js';
 import { type Answer, errorAnswer, resultAnswer } from '../answer.js';
+import { must } from '../assert.js';
 import type { Footprint } from '../journal/records.js';
+import { digestOf } from '../origin.js';
 import { weightOf } from '../replica/records.js';
-import { digestOfInputs, StateWatch } from './footprint.js';
+import { hasSameInputs, StateWatch } from './footprint.js';
 import { type Run, type Scope, scopes, type Step, type StepOutcome, type Trail } from './run.js';
 
 const useResult = 'return a value from the step, and use it afterwards';
@@ -34,7 +36,7 @@ export class Steps {
   readonly #blank: Footprint;
 
   constructor(private readonly run: Run) {
-    this.#blank = { state: digestOfInputs(run, 'all'), fields: [], inputs: '', hasChangedState: false };
+    this.#blank = { state: digestOf(must(run.before, 'a run with a step has begun'), 12), inputs: new Map() };
   }
 
   /** The step whose action is the running code. */
@@ -85,11 +87,9 @@ export class Steps {
   #objectionTo(name: string, recorded: Footprint | undefined): string | undefined {
     if (this.#ofOtherState.has(name))
       return `has several steps named '${name}', and its state has changed since the first ran: give each its own name`;
-    if (recorded?.hasChangedState) return `would skip what the step '${name}' has done to its state: ${useResult}`;
     if (!recorded || recorded.state === this.#blank.state) return undefined;
     const changed = `has run the step '${name}' on a state that another call has changed since`;
-    if (recorded.inputs !== digestOfInputs(this.run, recorded.fields))
-      return `${changed}: pass what the step needs as arguments of the method`;
+    if (!hasSameInputs(this.run, recorded)) return `${changed}: pass what the step needs as arguments of the method`;
     this.#ofOtherState.add(name);
     this.#warn(
       'old step',
@@ -119,13 +119,14 @@ export class Steps {
       if (step.refusal && run.isOpen) run.abort(step.refusal);
       answer = errorAnswer(run.runner.kind.env.codec, error);
     }
-    const { fields } = watch;
     if (watch.hasChangedCopy()) this.refuseChange();
-    const hasChangedState = run.isOpen && watch.hasChangedOriginal();
-    if (hasChangedState)
-      this.#warn('step', `has changed its state during the step '${name}', so a later run would fail: ${useResult}`);
-    if (run.phase === 'aborted') throw run.refusal();
-    const footprint = { ...this.#blank, fields, inputs: digestOfInputs(run, fields), hasChangedState };
-    return { answer, hasActed: step.phase === 'returned' || step.refusal !== undefined, footprint };
+    if (run.isOpen && watch.hasChangedOriginal()) {
+      const doubt = "If the step's action has done that, a later run loses the change";
+      this.#warn('step', `has changed its state during the step '${name}'. ${doubt}: ${useResult}`);
+    }
+    // `ctx.signal` may have cut it short, so nobody knows whether it has acted
+    if (run.phase === 'aborted' || (run.hasFailed && step.phase === 'thrown')) throw run.refusal();
+    const footprint = { ...this.#blank, inputs: watch.inputs };
+    return { answer, hasActed: step.phase === 'returned', footprint };
   }
 }

@@ -271,10 +271,12 @@ test('a passing error before the old effects does not come back in the retry', a
   t.deepEqual([await list('from'), await list('to')], [[-1], [1]]);
 });
 
-test('a change that a step has made through a variable is not lost silently', async (t) => {
-  const { domain, call, fails } = await interrupted(t, ({ state, step }, { crash, sleep }) =>
-    step('charge', () => sleep(5).then(() => state.push('paid'))).then(() => sleep(50).then(crash)),
-  );
-  await fails(call, 'conflict', /would skip what the step 'charge' has done/, true);
+test('a change of the state beside a step is reported, and fails no later run', async (t) => {
+  const { domain, call, list } = await interrupted(t, async ({ state, step }, { crash, sleep }) => {
+    await Promise.all([step('charge', () => sleep(50)), sleep(25).then(() => state.push('beside'))]);
+    await sleep(50).then(crash);
+  });
+  await domain.until(call);
+  t.deepEqual(await list('k'), ['beside']);
   t.regex(domain.log.join('\n'), /has changed its state during the step 'charge'/);
 });

@@ -223,3 +223,12 @@ test('a repeated call that cannot be made now has an unknown outcome', async (t)
   await domain.until(() => doubts.length === 3);
   t.deepEqual(doubts, [false, true, true]);
 });
+
+test('a memo stays through the attempts of its send, and for minutes after a second run', async (t) => {
+  const { domain, lists, list, replica } = await started(t);
+  let attempts = 0;
+  const job = script(async (_, here) => (await here.lists.of('to').add(0), ++attempts < 4 && fail()));
+  dispatch(lists.of('k'), ['act', job]);
+  await domain.advance(180_000);
+  t.deepEqual([await list('to'), countOf(replica().shared)], [[0], 1]);
+});

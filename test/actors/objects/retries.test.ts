@@ -1,4 +1,5 @@
 /** The retry of a method that has thrown never mixes two runs silently. */
+import { once } from 'node:events';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { explain, switchRelease } from '../../../actors/index.js';
@@ -221,11 +222,12 @@ test('a step that has acted and then breaks a rule is not taken for one that has
 test('a retry gets the result of a step only if the fields that it has read are the same', async (t) => {
   const { domain } = await started(t);
   const cart = defineObject({
-    state: () => ({ total: 5, visits: 0 }),
+    state: () => ({ total: 5, visits: 0, due: 0 }),
     methods: {
       raise: (ctx, field: 'total' | 'visits') => ++ctx.state[field],
       async pay(ctx) {
-        const paid = await ctx.step('charge', () => ctx.state.total);
+        ctx.state.due = ctx.state.total;
+        const paid = await ctx.step('charge', () => ctx.state.due);
         return ctx.state.total + ctx.state.visits === 5 ? fail() : paid;
       },
     },
@@ -265,4 +267,16 @@ test('the failed calls of a client that acknowledges them take no room, and do n
     await domain.advance(200);
   }
   t.deepEqual([(await list('to')).length, replica().shared.journals?.size, replica().shared.memos.size], [40, 0, 0]);
+});
+
+test('a step that the signal has cut short keeps its id, even after ctx.afresh', async (t) => {
+  const ids: string[] = [];
+  const job = script(async (ctx, { sleep }) => {
+    const charge = ctx.step('charge', (id) => ids.push(id) > 1 || once(ctx.signal, 'abort').then(() => fail()));
+    await sleep(20);
+    if (ids.length === 1) throw ctx.afresh(new Error('no'));
+    await charge;
+  });
+  await sent(t, job);
+  t.deepEqual(ids, [ids[0], ids[0]]);
 });

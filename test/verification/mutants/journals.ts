@@ -308,7 +308,7 @@ export const journalMutants: readonly Mutant[] = [
     rule: 'I6',
     why: 'A car counts as paid by the charge for tea.',
     file: '../actors/objects/run/steps.js',
-    find: 'recorded.inputs !== digestOfInputs(this.run, recorded.fields)',
+    find: '!hasSameInputs(this.run, recorded)',
     replace: '!hit()',
     foundBy: 'actors/objects/retries',
     title: 'a retry gets the result of a step',

@@ -142,8 +142,8 @@ export const objectMutants: readonly Mutant[] = [
     file: '../actors/objects/calls/memos.js',
     find: 'ticksFor(origin.keep)',
     replace: 'Number(!hit())',
-    foundBy: 'actors/objects/composing',
-    title: 'memos and the answers',
+    foundBy: 'actors/objects/memos',
+    title: 'a memo stays through',
   },
   {
     name: 'a call runs again behind its own retry',
@@ -203,7 +203,7 @@ export const objectMutants: readonly Mutant[] = [
     find: '!hasFailed && ending.release',
     replace: 'hit() && ending.release',
     foundBy: 'actors/objects/memos',
-    title: 'the memos of a chain stay',
+    title: 'a memo stays through',
   },
   {
     name: 'a key with a full inbox waits for another',
