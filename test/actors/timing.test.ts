@@ -1,7 +1,9 @@
 /** Nodes with different heartbeats and timeouts are safe together, so a rolling restart can change both. */
 import test, { type ExecutionContext } from 'ava';
-import { DomainRefused, type GroupsOptions, multicast, read, spawnReplicated } from '../../actors/index.js';
+import { type GroupsOptions, multicast, read, spawnReplicated } from '../../actors/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
+import { timesFault } from '../../lib/membership/timing.js';
+import { capabilitiesOf, type Times } from '../../lib/wire/capabilities.js';
 
 const quick = { heartbeat: 100, timeout: 1000 };
 const slow = { heartbeat: 2000, timeout: 20_000 };
@@ -78,18 +80,20 @@ test('after a rolling change of the times, a restart from disk brings the same l
   t.notRegex(domain.log.join('\n'), /founded anew/);
 });
 
-test('a node that states no times cannot be beside one with other times', async (t) => {
-  // such long metadata leaves no room for the times
+test('a node states its times beside the longest metadata', async (t) => {
   const metadata = { text: 'x'.repeat(495) };
-  const refusal = { instanceOf: DomainRefused, message: /timeout of \d+ ms, this node .* shorten its metadata/ };
   const { domain, groups } = await cluster(t, 1, { quorum: 'verified-deaths', detector: quick, metadata });
-  Object.assign(groups, { detector: slow, metadata: {} });
-  await t.throwsAsync(domain.join('b'), refusal);
-  Object.assign(groups, { detector: quick });
-  await domain.join('c');
-  await domain.leave('a');
-  Object.assign(groups, { detector: slow });
-  await domain.join('d');
-  Object.assign(groups, { detector: quick, metadata });
-  await t.throwsAsync(domain.join('e'), refusal);
+  groups.detector = slow;
+  await t.notThrowsAsync(domain.join('b'));
+});
+
+test('a node that states no times cannot be beside one with other times', (t) => {
+  // only release 0.4.0 still leaves them out, if its metadata is long
+  const node = (times?: Times) => ({ capabilities: { ...capabilitiesOf(''), times } });
+  const domainOf = (...nodes: object[]) => ({ rules: { quorum: 'verified-deaths', ...quick }, nodes }) as never;
+  const refusal = /timeout of \d+ ms, this node .* shorten its metadata/;
+  t.regex(timesFault(domainOf(node()), node(slow), slow) ?? '', refusal);
+  t.is(timesFault(domainOf(node()), node(quick), quick), null);
+  t.is(timesFault(domainOf(node(quick)), node(slow), slow), null);
+  t.regex(timesFault(domainOf(node(quick), node(slow)), node(), quick) ?? '', refusal);
 });
