@@ -106,6 +106,8 @@ function verdictOf(calls: JournaledCalls, entries: readonly Entry[], { next }: F
 
 /** A run that has failed before it came to its debts may have more luck next time. One that has gone another way will not. */
 function isFinal({ journal, run, gate, hasDiverged, lastingErrors }: JournaledCalls, { next }: Failure): boolean {
+  // the next run may learn that such a call has had no effect
+  if ([...gate.debts].some(({ type, verdict }) => type === 'call' && verdict === 'open')) return false;
   const isAborted = run.phase === 'aborted';
   if (hasDiverged || (isAborted && run.error instanceof InvalidOption)) return true;
   if (next === 'resume') return isAborted && gate.stopped !== undefined;

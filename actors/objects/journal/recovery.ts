@@ -56,8 +56,12 @@ async function settle(journal: Journal): Promise<void> {
   let isLate = false;
   const questions = [...journal.entries.values()].map(async (entry) => {
     const client = entry.verdict === 'open' && entry.place && site.clientAt(entry.place);
-    const reply = client && (await fence(journal, entry, client));
-    if (!reply || reply instanceof CallFailed || isLate) return;
+    if (!client) return;
+    let reply = await fence(journal, entry, client);
+    // the target's own timeout may be short, and a call that stays open binds the run
+    while (reply instanceof CallFailed && reply.code === 'timeout' && !isLate)
+      reply = await fence(journal, entry, client);
+    if (reply instanceof CallFailed || isLate) return;
     journal.update(entry, { verdict: reply.verdict ?? 'none', change: reply.change, isFinal: reply.isFinal });
     if (reply.fence === undefined) journal.update(entry, { answer: entry.answer ?? reply.answer });
     else journal.update(entry, { ticket: journal.tickets.above(reply.fence) });
