@@ -5,6 +5,7 @@ import type { Environment } from '../index.js';
 import { type Caller, CallFailed, type User } from '../objects/index.js';
 import { invalid } from '../common/checks.js';
 import { stackOf, thrownOf } from '../common/thrown.js';
+import { Scope } from '../common/async-context.js';
 import { Budget, type Limits, Share } from './budget.js';
 import { type Exposure, readMillis } from './exposing.js';
 import { Feed } from './feeds.js';
@@ -56,7 +57,7 @@ export class Server {
   /** `path` lies below the gateway's base, and `given` is the framework's request. Never throws. */
   serve(request: IncomingMessage, response: ServerResponse, path: string, query: string, given: unknown): void {
     // what `authenticate` stores with `enterWith` must not stay with the connection, which a proxy shares among users
-    new AsyncResource('nact-groups')
+    new Scope('nact-groups')
       .runInAsyncScope(() => this.#serve(request, response, path, query, given))
       .catch((error: unknown) => {
         this.#problemOf(error, 'an answer');

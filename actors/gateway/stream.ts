@@ -2,9 +2,9 @@
  * One client's subscriptions, as server-sent events. A stream lasts only a while. Its client then asks again, so that the
  * program's own middleware and `authenticate` judge its rights anew.
  */
-import { AsyncResource } from 'node:async_hooks';
 import type { ServerResponse } from 'node:http';
 import type { User } from '../objects/index.js';
+import { Scope } from '../common/async-context.js';
 import type { Share } from './budget.js';
 import type { Feed, Frame, Watcher } from './feeds.js';
 import { privateHeaders } from './output.js';
@@ -27,7 +27,7 @@ class Subscription implements Watcher {
     readonly user: User,
   ) {}
 
-  get context(): AsyncResource {
+  get context(): Scope {
     return this.stream.context;
   }
 
@@ -53,7 +53,7 @@ class Subscription implements Watcher {
 export class Stream {
   /** The ids in `Last-Event-ID`: the views that the client has already. */
   readonly known: string | undefined;
-  readonly context = new AsyncResource('nact-groups');
+  readonly context = new Scope('nact-groups');
   readonly #subscriptions: Subscription[] = [];
   #beatAt = performance.now() + heartbeatMillis;
   #buffered = 0;

@@ -3,10 +3,10 @@
  * In each turn of the run loop, the actor steps the core with all these events and carries out the effects, in order. So
  * it sends packets, and feeds the members' mailboxes. Stopping it leaves the domain.
  */
-import { AsyncResource } from 'node:async_hooks';
 import { gauge } from '../../lib/inspection/inspect.js';
 import { nextTick, ready, step } from '../../lib/partitions/node.js';
 import type { Node } from '../../lib/state/node.js';
+import { Scope } from '../common/async-context.js';
 import { apart, releaseStorage } from '../host/callbacks/calls.js';
 import { followClock } from '../host/clock.js';
 import type { Host, LocalMember } from '../host/host.js';
@@ -26,13 +26,6 @@ const packetsPerBatch = 8;
 const gaugeMillis = 1000;
 
 const pollMessage = { type: 'poll' } as const;
-
-/** An async context. It keeps no process alive, and says so to tools that look for open handles, such as Jest. */
-class Scope extends AsyncResource {
-  hasRef(): boolean {
-    return false;
-  }
-}
 
 /** The run loop of a node. It polls by a nact message to the transport actor. Its errors count as faults of that actor. */
 export function createLoop(runtime: Runtime, hostOf: () => Host): RunLoop<LocalMember> {

@@ -7,7 +7,6 @@
  * - An action that changes an object, or whose result cannot be kept, ends the run. No `catch` gets that error: it would
  *   take the step for one that has done nothing.
  */
-import { AsyncResource } from 'node:async_hooks';
 import { InvalidOption } from '../../index.js';
 import { checkFunction, checkName } from '../../common/checks.js';
 import { summaryOf } from '../../common/thrown.js';
@@ -65,7 +64,7 @@ export class Steps {
     return this.run.innerCalls().step({
       name,
       blank: this.#blank,
-      act: AsyncResource.bind((id: string) => this.#act(name, () => action(id))),
+      act: (id) => this.#act(name, () => action(id)),
       objectionTo: (recorded) => this.#objectionTo(name, recorded),
     });
   }

@@ -138,3 +138,12 @@ test("an error may pose as one of the library's", async (t) => {
     await t.throwsAsync(domain.until(call), { message: /odd/ });
   }
 });
+
+test("a step's action has the async context of its method", async (t) => {
+  const { domain, act } = await started(t);
+  const tenant = new AsyncLocalStorage<string>();
+  t.is(
+    await domain.until(act('k', (ctx) => tenant.run('own', () => ctx.step('look', () => tenant.getStore())))),
+    'own',
+  );
+});
