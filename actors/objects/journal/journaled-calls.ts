@@ -58,6 +58,7 @@ export class JournaledCalls implements InnerCalls {
   readonly #underWay = new Map<Entry, Straggler>();
   /** The entries that no earlier run has had. */
   readonly #fresh = new Set<Entry>();
+  #burstAt: number | undefined;
   #unanswered = 0;
   #isSealed = false;
   #endClosing: (() => void) | undefined;
@@ -182,9 +183,19 @@ export class JournaledCalls implements InnerCalls {
     const isBinding = journal.retriesStrictly || entry.attempt === journal.attempt;
     const keepsItsPlace = isNew || gate.debts.has(entry) || (isBinding && entry.answer !== undefined);
     journal.update(entry, { attempt: journal.attempt, madeAt: keepsItsPlace ? entry.madeAt : journal.tick() });
+    if (isNew || !keepsItsPlace) journal.update(entry, { burstAt: this.#burstOf(entry) });
     gate.made(entry);
     this.#order.made(entry);
     return entry;
+  }
+
+  #burstOf({ madeAt }: Entry): number {
+    if (this.#burstAt !== undefined) return this.#burstAt;
+    this.#burstAt = madeAt;
+    void Promise.resolve().then(() => {
+      this.#burstAt = undefined;
+    });
+    return madeAt;
   }
 
   /** Gives the method the recorded answer, or else the one that `perform` gets. */
@@ -341,14 +352,19 @@ export class JournaledCalls implements InnerCalls {
     else release();
   }
 
-  /** Rule I6. */
-  async #step(entry: Entry, { act, blank }: InnerStep): Promise<Delivery> {
+  async #commitStep(entry: Entry, { blank }: InnerStep): Promise<void> {
     const { journal, run, gate } = this;
     if (!gate.admits(entry) && !(await gate.pass(entry))) throw run.refusal();
     if (this.#mayGoOn && !isEffective(entry)) journal.update(entry, { footprint: blank });
     await this.#commit(entry, true);
+  }
+
+  /** Rule I6. The run does not end before the action has begun, since no other coordinator could begin it afterwards. */
+  async #step(entry: Entry, step: InnerStep): Promise<Delivery> {
+    const { journal, run } = this;
+    await this.#held.add('', this.#commitStep(entry, step));
     if (run.phase === 'aborted') throw run.refusal();
-    const { answer, hasActed, footprint } = await act(entry.id);
+    const { answer, hasActed, footprint } = await step.act(entry.id);
     if (!this.#mayGoOn) return { answer };
     journal.update(entry, { answer, footprint, verdict: hasActed ? 'done' : 'none' });
     journal.stage();

@@ -89,7 +89,7 @@ export function retriedAmong(entries: readonly Entry[]): Entry[] {
   return groupsBy(calls, ({ address, method }) => address + method).flatMap((series) => {
     const effects = series.filter(({ verdict }) => verdict === 'done' || verdict === 'partial');
     const lastAt = effects.at(-1)?.madeAt ?? 0;
-    const lastEqualAt = new Map(effects.map(({ digest, madeAt }) => [digest, madeAt]));
+    const lastEqualAt = new Map(effects.map(({ digest, madeAt, burstAt = madeAt }) => [digest, burstAt]));
     return series.filter(
       ({ answer, answeredAt = Infinity, madeAt, digest }) =>
         answer !== undefined && (answeredAt < lastAt || madeAt < (lastEqualAt.get(digest) ?? 0)),

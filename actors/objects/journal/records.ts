@@ -61,6 +61,8 @@ export interface Entry extends Subject {
   /** `open` from the commit that lets it write until its outcome is known. */
   verdict: Verdict | 'open';
   madeAt: number;
+  /** The time of the first of the entries that were made with no wait between them. None of those retries another. */
+  burstAt?: number;
   answer?: Answer | undefined;
   /** Undefined until the method has the answer. */
   answeredAt?: number | undefined;

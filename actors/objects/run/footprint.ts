@@ -34,12 +34,13 @@ export function hasSameInputs(run: Run, { inputs }: Footprint): boolean {
   return [...inputs].every(([input, digest]) => digestOf(packed(run, valueOf(run.state, input)), 12) === digest);
 }
 
-/** Watches the state while one action runs. The action gets copies, so that its changes are told from other branches'. */
+/** Watches the state from a call of `ctx.step` on. The action gets a copy as of then, so that its changes are told from other branches'. */
 export class StateWatch {
   readonly #atStart: Packed;
   readonly #activity: number;
   /** Each input as the action has first found it. */
   readonly #found = new Map<Input, Packed>();
+  #snapshot: unknown[] | undefined;
   #view: unknown;
 
   constructor(private readonly run: Run) {
@@ -56,7 +57,7 @@ export class StateWatch {
   state(): unknown {
     if (this.#found.has(null)) return this.#view;
     const copy = this.#copyOf(null);
-    this.#view = isRecord(this.run.state) ? this.#lazyRecord(copy as string[]) : copy;
+    this.#view = isRecord(this.#snapshot?.[0]) ? this.#lazyRecord(copy as string[]) : copy;
     return this.#view;
   }
 
@@ -73,13 +74,14 @@ export class StateWatch {
 
   #copyOf(input: Input): unknown {
     const { run } = this;
-    const value = valueOf(run.state, input);
-    const found = packed(run, value);
-    this.#found.set(input, found);
-    return found === '' ? value : (unpack(run.runner.kind.env.codec, found) as unknown[])[0];
+    this.#snapshot ??=
+      this.#atStart === '' ? [run.state] : (unpack(run.runner.kind.env.codec, this.#atStart) as unknown[]);
+    const value = valueOf(this.#snapshot[0], input);
+    this.#found.set(input, packed(run, value));
+    return value;
   }
 
-  /** Copies each field at its first use. Unlike a proxy, an object with accessors can still be cloned and sent. */
+  /** Notes each field at its first use. Unlike a proxy, an object with accessors can still be cloned and sent. */
   #lazyRecord(fields: readonly string[]): object {
     const record = {};
     for (const field of fields) {

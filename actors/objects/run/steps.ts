@@ -61,10 +61,11 @@ export class Steps {
     this.#last.set(name, trail);
     // whatever the caller goes on to do inherits this, and no branch that has begun before does
     if (scope) scopes.enterWith({ run: this.run, trail });
+    const watch = new StateWatch(this.run);
     return this.run.innerCalls().step({
       name,
       blank: this.#blank,
-      act: (id) => this.#act(name, () => action(id)),
+      act: (id) => this.#act(name, watch, () => action(id)),
       objectionTo: (recorded) => this.#objectionTo(name, recorded),
     });
   }
@@ -101,9 +102,8 @@ export class Steps {
     this.run.runner.warn(topic, `${this.run.title} ${what}`);
   }
 
-  async #act(name: string, action: () => unknown): Promise<StepOutcome> {
+  async #act(name: string, watch: StateWatch, action: () => unknown): Promise<StepOutcome> {
     const { run } = this;
-    const watch = new StateWatch(run);
     const step: Step = { name, phase: 'open', state: () => watch.state() };
     let answer: Answer;
     try {

@@ -280,3 +280,10 @@ test('a step that the signal has cut short keeps its id, even after ctx.afresh',
   await sent(t, job);
   t.deepEqual(ids, [ids[0], ids[0]]);
 });
+
+test('of two equal calls that are made together, the one that has thrown runs anew', async (t) => {
+  let runs = 0;
+  const tea = script((ctx) => (++runs === 1 ? fail() : ctx.state.push('tea')));
+  const job = script((_, { lists }) => Promise.all([lists.of('to').act(tea), lists.of('to').act(tea)]));
+  t.is(await (await sent(t, job)).books(), 'tea tea');
+});
