@@ -7,7 +7,7 @@ import { type Sharded, watch } from '../sharding/index.js';
 import type { ShardedMap, SharedMap } from '../toolkit/index.js';
 import { checkFunction, checkOptions, invalid } from '../common/checks.js';
 import { Problem, quoted } from './problem.js';
-import type { Exposed, Listing, MethodRules, Signatures, WatchRules } from './types.js';
+import type { Exposed, Listing, MethodRules, Signatures, WatchRules } from './rules.js';
 
 /** Where the states of keys come from. */
 export interface Source {

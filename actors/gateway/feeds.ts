@@ -11,7 +11,7 @@ import { ShardLost } from '../index.js';
 import type { User } from '../objects/index.js';
 import { inEmptyContext } from '../common/async-context.js';
 import type { Exposure } from './exposing.js';
-import { jsonOf } from './output.js';
+import { jsonOf } from './json.js';
 import { unavailable } from './problem.js';
 
 /** After a failure, a feed tries again in so many milliseconds. */

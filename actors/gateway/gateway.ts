@@ -11,7 +11,8 @@ import { checkOrigins } from './origins.js';
 import { answer } from './output.js';
 import { Problem, quoted } from './problem.js';
 import { Server, type Settings, split } from './serving.js';
-import type { Exposed, Gateway, GatewayOptions } from './types.js';
+import type { Exposed } from './rules.js';
+import type { Gateway, GatewayOptions } from './types.js';
 
 /** What the wire and the client need for themselves. */
 const reserved = ['watch', 'status', 'close', 'then'];

@@ -5,4 +5,5 @@
  */
 export { expose } from './exposing.js';
 export { gateway } from './gateway.js';
+export type * from './rules.js';
 export type * from './types.js';

@@ -8,7 +8,7 @@ import { firstValueFrom, from, lastValueFrom, retry, tap } from 'rxjs';
 import { z } from 'zod';
 import { type ClientOptions, connect, GatewayError } from '../../../actors/client/index.js';
 import { expose, gateway } from '../../../actors/gateway/index.js';
-import { jsonOf } from '../../../actors/gateway/output.js';
+import { jsonOf } from '../../../actors/gateway/json.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { eventually } from '../../harness/waiting.js';
 import { type Api, listening, startSite } from './site.js';

@@ -1,0 +1,74 @@
+/** The rules of `expose`, and the types that they give to clients. */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import type { ArgsOf, Results, User } from '../objects/index.js';
+
+/**
+ * What clients may see of a state.
+ *
+ * @example
+ * ```ts
+ * const rules: WatchRules<{ price: number; cost: number }, number> = { watch: ({ price }) => price };
+ * ```
+ */
+export interface WatchRules<State, View> {
+  /** Says whether a user may use a key at all. Default: each user that `authenticate` has let in. */
+  readonly allow?: ((user: User, key: string) => boolean | Promise<boolean>) | undefined;
+  /** Picks what a user may read and watch. It must neither change the state nor await anything. Default: nothing. */
+  readonly watch?: ((state: State, user: User, key: string) => View) | undefined;
+}
+
+/**
+ * How clients may call a method.
+ *
+ * @example
+ * ```ts
+ * const close: MethodRules<[]> = { input: [], allow: (user) => user.id === 'ann', errors: ['RangeError'] };
+ * ```
+ */
+export interface MethodRules<Args extends readonly unknown[]> {
+  /** A Standard Schema for each argument, such as one of zod or valibot. */
+  readonly input: Readonly<{ [Index in keyof Args]: StandardSchemaV1<unknown, Args[Index]> }>;
+  /** Says whether a user may call it. The `allow` of the objects must agree too. */
+  readonly allow?: ((user: User, key: string) => boolean | Promise<boolean>) | undefined;
+  /** The names of the errors whose messages clients may see. Any other goes to the log alone. */
+  readonly errors?: readonly string[] | undefined;
+}
+
+/**
+ * The methods that clients may call.
+ *
+ * @example
+ * ```ts
+ * const listed: Listing<{ close(ctx: never): void; audit(ctx: never): void }> = { close: { input: [] } };
+ * ```
+ */
+export type Listing<Methods> = { readonly [Name in keyof Methods]?: MethodRules<ArgsOf<Methods[Name]>> };
+
+/**
+ * The arguments that clients give to the listed methods, and their results.
+ *
+ * @example
+ * ```ts
+ * const args: Signatures<{ close(ctx: never): void }, { close: { input: [] } }>['close']['args'] = [];
+ * ```
+ */
+export type Signatures<Methods, Listed> = {
+  readonly [Name in keyof Listed & keyof Methods]: {
+    readonly args: Listed[Name] extends { readonly input: infer Input extends readonly StandardSchemaV1[] }
+      ? { -readonly [Index in keyof Input]: StandardSchemaV1.InferInput<Input[Index]> }
+      : never;
+    readonly result: Awaited<ReturnType<Results<Methods>[Name]>>;
+  };
+};
+
+/**
+ * What {@link expose} returns. Its field only carries the types for clients.
+ *
+ * @example
+ * ```ts
+ * const all: Exposed<false, Stock> = expose(stock, { watch: (state) => state });
+ * ```
+ */
+export interface Exposed<HasKeys extends boolean = boolean, View = unknown, Methods = object> {
+  readonly '~types': { readonly hasKeys: HasKeys; readonly view: View; readonly methods: Methods };
+}
