@@ -2,10 +2,10 @@
 import { type Environment, GroupRefused, RequestRefused, ShardLost } from '../../index.js';
 import type { Connection, LayerPort } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
-import { assertNever } from '../assert.js';
 import type { Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import { Subscriptions } from '../events/subscriptions.js';
+import type { FromFeed } from '../events/wire.js';
 import type { EffectOf } from '../replica/records.js';
 import { decodeToClient, encode, type Reply, type ToClient } from './wire.js';
 
@@ -59,7 +59,7 @@ export class ShardClient {
     private readonly shard: number,
     private readonly counter: CallCounter,
   ) {
-    this.subscriptions = new Subscriptions(env.codec);
+    this.subscriptions = new Subscriptions(kind);
     this.dial = port.dialer(
       shard,
       (connection) => this.#use(connection),
@@ -160,7 +160,7 @@ export class ShardClient {
     }
   }
 
-  #take(message: ToClient): void {
+  #take(message: ToClient | FromFeed): void {
     switch (message.kind) {
       case 'reply':
         this.#had += 1;
@@ -169,13 +169,8 @@ export class ShardClient {
         return void this.#full.add(message.key);
       case 'free':
         return void this.#full.delete(message.key);
-      case 'event':
-      case 'gap':
-      case 'live':
-      case 'all':
-        return this.subscriptions.take(message);
       default:
-        return assertNever(message);
+        return this.subscriptions.take(message);
     }
   }
 

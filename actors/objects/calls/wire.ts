@@ -4,6 +4,7 @@ import type { Packed } from '../../common/packing.js';
 import type { Answer } from '../answer.js';
 import { assertNever } from '../assert.js';
 import { type Change, isEffective, type Verdict } from '../journal/records.js';
+import { decodeFromFeed, decodeToFeed, type FromFeed, type ToFeed } from '../events/wire.js';
 
 /** A call on its way. */
 export interface CallMessage {
@@ -23,17 +24,9 @@ export interface CallMessage {
   readonly trace: Uint8Array | undefined;
 }
 
-/** What a subscriber says. It has had all events up to `cursor`. */
-export interface ToFeed {
-  readonly kind: 'listen' | 'unlisten';
-  readonly key: string;
-  readonly cursor?: number | undefined;
-}
-
 /** What a process says. With `release`, nobody can repeat an inner call any more. With `rest`, it has paused. */
 export type ToCoordinator =
   | CallMessage
-  | ToFeed
   | { readonly kind: 'release'; readonly id: string; readonly ticket: number | undefined }
   | { readonly kind: 'rest'; readonly lowest: number; readonly had: number };
 
@@ -48,19 +41,10 @@ export interface Reply {
   readonly isFinal?: boolean | undefined;
 }
 
-/** A key has come this far, with this event or after a gap. `all` speaks of all live keys. */
-export interface FromFeed {
-  readonly kind: 'event' | 'gap' | 'live' | 'all';
-  readonly cursor: number;
-  readonly key: string;
-  readonly event?: Packed | undefined;
-}
-
 /** What a coordinator says. */
 export type ToClient =
   | { readonly kind: 'reply'; readonly number: number; readonly reply: Reply }
-  | { readonly kind: 'full' | 'free'; readonly key: string }
-  | FromFeed;
+  | { readonly kind: 'full' | 'free'; readonly key: string };
 
 /** The cells of a message. */
 export function encode(message: ToCoordinator | ToClient): Cells {
@@ -76,9 +60,6 @@ export function encode(message: ToCoordinator | ToClient): Cells {
       const hasEffects = verdict === 'misnamed' || isEffective({ verdict });
       return [...cells, Number(hasEffects), verdict, fence, change?.before, change?.after, Number(isFinal)];
     }
-    case 'listen':
-    case 'unlisten':
-      return [message.kind, message.key, message.cursor];
     case 'release':
       return [message.kind, message.id, message.ticket];
     case 'rest':
@@ -86,22 +67,17 @@ export function encode(message: ToCoordinator | ToClient): Cells {
     case 'full':
     case 'free':
       return [message.kind, message.key];
-    case 'event':
-    case 'gap':
-    case 'live':
-    case 'all':
-      return [message.kind, message.cursor, message.key, message.event];
     default:
       return assertNever(message);
   }
 }
 
 /** The message of a process. */
-export function decodeToCoordinator(cells: Cells): ToCoordinator {
+export function decodeToCoordinator(cells: Cells): ToCoordinator | ToFeed {
   const kind = cells[0];
   if (kind === 'release') return { kind, id: cells[1] as string, ticket: cells[2] as number | undefined };
   if (kind === 'rest') return { kind, lowest: cells[1] as number, had: cells[2] as number };
-  if (typeof kind !== 'number') return { kind, key: cells[1], cursor: cells[2] } as ToFeed;
+  if (typeof kind !== 'number') return decodeToFeed(cells);
   return {
     kind: 'call',
     number: kind,
@@ -118,11 +94,10 @@ export function decodeToCoordinator(cells: Cells): ToCoordinator {
 }
 
 /** The message of a coordinator. */
-export function decodeToClient(cells: Cells): ToClient {
+export function decodeToClient(cells: Cells): ToClient | FromFeed {
   const kind = cells[0];
   if (kind === 'full' || kind === 'free') return { kind, key: cells[1] as string };
-  if (kind !== 'result' && kind !== 'error')
-    return { kind, cursor: cells[1], key: cells[2], event: cells[3] } as FromFeed;
+  if (kind !== 'result' && kind !== 'error') return decodeFromFeed(cells);
   const withEffects = kind === 'result' ? 'done' : 'partial';
   const reply: Reply = {
     answer: [kind, cells[2] as Packed],

@@ -4,7 +4,7 @@
  */
 import type { Connection } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
-import { encode, type ToFeed } from '../calls/wire.js';
+import { encode, type ToFeed } from './wire.js';
 import type { Coordinator } from '../coordinator.js';
 
 /** The coordinator's end. */

@@ -1,9 +1,9 @@
 /** A process's subscriptions to events. Each resumes at the next coordinator, or learns of a gap. */
 import type { Subscriber } from 'rxjs';
-import type { Codec } from '../../index.js';
 import type { Connection } from '../../sharding/index.js';
 import { unpack } from '../../common/packing.js';
-import { encode, type FromFeed } from '../calls/wire.js';
+import { encode, type FromFeed } from './wire.js';
+import type { Kind } from '../definition.js';
 import type { Emitted } from '../types.js';
 
 /** The subscribers of a key. Their cursor is -1 from the first request to its answer. */
@@ -19,7 +19,7 @@ export class Subscriptions {
   #connection: Connection | undefined;
   #cursor = 0;
 
-  constructor(private readonly codec: Codec) {}
+  constructor(private readonly kind: Kind) {}
 
   /** True if nobody subscribes. */
   get isEmpty(): boolean {
@@ -64,7 +64,7 @@ export class Subscriptions {
     if (kind === 'live') this.#dropIfEmpty(key, audience);
     else
       for (const each of [...audience.subscribers])
-        each.next(kind === 'gap' ? { kind } : { kind, event: unpack(this.codec, event) });
+        each.next(kind === 'gap' ? { kind } : { kind, event: unpack(this.kind.env.codec, event) });
   }
 
   /** Ends all subscriptions. */
