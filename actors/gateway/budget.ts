@@ -6,14 +6,23 @@ import type { GatewayLimits } from './types.js';
 /** The limits, with their defaults. */
 export type Limits = { readonly [Name in keyof GatewayLimits]-?: number };
 
-const names = 'bodyBytesMax depthMax bodyMillis streamMillis callsMax subscriptionsMax bytesMax'.split(' ');
+const defaults: Limits = {
+  bodyBytesMax: 64 * 1024,
+  depthMax: 32,
+  bodyMillis: 5000,
+  streamMillis: 60_000,
+  heartbeatMillis: 1000,
+  callsMax: 256,
+  subscriptionsMax: 1024,
+  bytesMax: 256 * 1024 * 1024,
+};
 
 /** Checks the limits. Throws `InvalidOption`. */
 export function limitsIn(given: GatewayLimits): Limits {
-  checkOptions('limits', given, names);
-  const { bodyBytesMax = 64 * 1024, depthMax = 32, bodyMillis = 5000, streamMillis = 60_000 } = given;
-  const { callsMax = 256, subscriptionsMax = 1024, bytesMax = 256 * 1024 * 1024 } = given;
-  const limits = { bodyBytesMax, depthMax, bodyMillis, streamMillis, callsMax, subscriptionsMax, bytesMax };
+  checkOptions('limits', given, Object.keys(defaults));
+  const limits = { ...defaults };
+  for (const name of Object.keys(defaults) as (keyof Limits)[])
+    if (given[name] !== undefined) limits[name] = given[name];
   for (const [name, value] of Object.entries(limits)) checkCount(`limits.${name}`, value);
   return limits;
 }
@@ -55,6 +64,11 @@ export class Share extends Usage {
     if (what === 'bytes') budget.bytes += amount;
     if (usage.calls + usage.subscriptions + usage.bytes === 0) budget.clients.delete(client);
     else budget.clients.set(client, usage);
+  }
+
+  /** An empty share of the same client, which may outlive the request. Its taker must release it. */
+  fork(): Share {
+    return new Share(this.budget, this.client);
   }
 
   /** Gives all back. */

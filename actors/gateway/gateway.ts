@@ -6,11 +6,12 @@ import { environment } from '../index.js';
 import { checkName, checkOptions, invalid } from '../common/checks.js';
 import { limitsIn } from './budget.js';
 import { Exposure } from './exposing.js';
+import { split } from './input.js';
+import { NodeExchange } from './mounts/node.js';
 import { openApiOf } from './openapi.js';
 import { checkOrigins } from './origins.js';
-import { answer } from './output.js';
 import { Problem, quoted } from './problem.js';
-import { Server, type Settings, split } from './serving.js';
+import { Server, type Settings } from './serving.js';
 import type { Exposed } from './rules.js';
 import type { Gateway, GatewayOptions } from './types.js';
 
@@ -58,10 +59,12 @@ export function gateway<Api extends Record<string, Exposed>, Request = IncomingM
     const prefix = (request as { baseUrl?: string }).baseUrl ? '/' : `${base}/`;
     const path = whole.startsWith(prefix) ? whole.slice(prefix.length) : '';
     if (path === 'watch' || settings.exposures.has(split(path)[0]))
-      return server.serve(request, response, path, query, request);
+      return server.serve(new NodeExchange(request, response, query), path, request);
     if (next) next();
     else if (!response.headersSent)
-      answer(response, new Problem('not-found', `nothing is exposed at ${quoted(whole)}`));
+      new NodeExchange(request, response, query).answer(
+        new Problem('not-found', `nothing is exposed at ${quoted(whole)}`),
+      );
   };
   const fastify = async (given: unknown): Promise<void> => {
     const app = given as Fastify;
@@ -81,7 +84,11 @@ export function gateway<Api extends Record<string, Exposed>, Request = IncomingM
         const { raw, params } = request;
         for (const [header, value] of Object.entries(reply.getHeaders())) reply.raw.setHeader(header, value ?? '');
         reply.hijack();
-        server.serve(raw, reply.raw, rest ? `${name}/${params.method ?? ''}` : name, partsOf(raw)[1], request);
+        server.serve(
+          new NodeExchange(raw, reply.raw, partsOf(raw)[1]),
+          rest ? `${name}/${params.method ?? ''}` : name,
+          request,
+        );
       });
     mount('watch');
     for (const name of settings.exposures.keys()) for (const rest of ['', '/:method']) mount(name, rest);

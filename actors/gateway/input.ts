@@ -1,78 +1,60 @@
 /** Reads and checks what a client sends. Each function throws a {@link Problem}. */
-import type { IncomingMessage } from 'node:http';
 import { inspect } from 'node:util';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { isWellFormed } from '../common/checks.js';
+import { bodyOf } from './body.js';
 import type { Limits, Share } from './budget.js';
+import type { Exchange } from './exchange.js';
 import { Problem, quoted } from './problem.js';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 const issuesShownMax = 10;
+const quote = 0x22;
+const backslash = 0x5c;
+const comma = 0x2c;
+const bracket = 0x5b;
+const brace = 0x7b;
 
 /** The array in a request's body. An empty body stands for an empty one. */
-export async function arrayIn(request: IncomingMessage, limits: Limits, share: Share): Promise<unknown[]> {
-  const { 'content-length': length, 'transfer-encoding': coding } = request.headers;
-  if (coding === undefined && Number(length) === 0) return [];
-  const admit = (): void => admitBody(request, limits, share);
-  // in HTTP/2 no header need announce a body
-  const isAnnounced = (length ?? coding) !== undefined;
-  if (isAnnounced || request.readableDidRead) admit();
-  if (!request.readableEnded)
-    return checkedArray(parsed(await bytesOf(request, limits, isAnnounced ? undefined : admit)), limits.depthMax);
-  if (request.aborted) throw tooSlow(limits);
-  // a middleware has read it
-  const { body } = request as { body?: unknown };
-  if (!isAnnounced && !request.readableDidRead && !Array.isArray(body)) return [];
-  return checkedArray(body instanceof Uint8Array ? parsed(body) : body, limits.depthMax);
+export async function arrayIn(exchange: Exchange, limits: Limits, share: Share): Promise<unknown[]> {
+  return arrayOf(await bodyOf(exchange, limits, share, limits.bodyBytesMax), limits);
 }
 
-function admitBody({ headers }: IncomingMessage, limits: Limits, share: Share): void {
-  const { 'content-length': length, 'content-type': type = '', 'content-encoding': coding = 'identity' } = headers;
-  if (!/^application\/json\s*(;|$)/i.test(type) || coding !== 'identity')
-    throw new Problem('not-json', `send plain JSON with 'Content-Type: application/json', not ${quoted(type)}`);
-  if (Number(length) > limits.bodyBytesMax) throw tooLarge(limits);
-  share.take('bytes', Number(length ?? Math.min(limits.bodyBytesMax, limits.bytesMax / 4)));
+function arrayOf(body: unknown, { depthMax }: Limits): unknown[] {
+  return checkedArray(body instanceof Uint8Array ? parsed(body) : body, depthMax);
 }
 
-function tooSlow({ bodyMillis }: Limits): Problem {
-  return new Problem('too-slow', `a body must arrive within ${bodyMillis} ms`);
+/** The strings in a body of up to `bytesMax`. Above `bodyBytesMax` it may have only `subscriptionsMax` of them. */
+export async function pathsIn(exchange: Exchange, limits: Limits, share: Share, bytesMax: number): Promise<string[]> {
+  const body = await bodyOf(exchange, limits, share, bytesMax);
+  if (body instanceof Uint8Array && body.length > limits.bodyBytesMax) checkFlat(body, limits);
+  const paths = arrayOf(body, limits);
+  if (paths.every((each) => typeof each === 'string')) return paths;
+  throw notPaths();
 }
 
-function tooLarge({ bodyBytesMax }: Limits): Problem {
-  return new Problem('too-large', `a body may have ${bodyBytesMax} bytes`);
+function notPaths(): Problem {
+  return new Problem('bad-request', 'name what to watch in an array of strings, such as ["auctions/vase"]');
 }
 
-/** `admit` is called before the first byte is kept. */
-function bytesOf(request: IncomingMessage, limits: Limits, admit: (() => void) | undefined): Promise<Uint8Array> {
-  return new Promise((resolve, reject) => {
-    // one buffer, since a list would grow with the number of packets
-    let bytes = Buffer.alloc(0);
-    let length = 0;
-    const take = (given: Buffer | string): void => {
-      // a middleware may have set an encoding
-      const chunk = typeof given === 'string' ? Buffer.from(given, request.readableEncoding ?? 'utf8') : given;
-      try {
-        if (length === 0 && chunk.length > 0) admit?.();
-      } catch (problem) {
-        return end(problem as Problem);
-      }
-      if (length + chunk.length > limits.bodyBytesMax) return end(tooLarge(limits));
-      if (length + chunk.length > bytes.length)
-        bytes = Buffer.concat([bytes], Math.max(2 * length, length + chunk.length));
-      length += chunk.copy(bytes, length);
-    };
-    const end = (problem?: Problem): void => {
-      clearTimeout(timer);
-      request.off('data', take);
-      if (problem) reject(problem);
-      // HTTP/2 ends the body of a cancelled request as if it were whole
-      else if (request.aborted) reject(tooSlow(limits));
-      else resolve(bytes.subarray(0, length));
-    };
-    const late = (): void => end(tooSlow(limits));
-    const timer = setTimeout(late, request.destroyed ? 0 : Math.min(limits.bodyMillis, 2 ** 31 - 1));
-    request.on('data', take).once('end', end).once('error', late);
-  });
+/** Parsed, a megabyte of brackets or of short items would take many. */
+function checkFlat(bytes: Uint8Array, { subscriptionsMax }: Limits): void {
+  let arrays = 0;
+  let items = 1;
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at];
+    if (byte === quote) at = closingQuote(bytes, at);
+    else if (byte === brace || (byte === bracket && ++arrays > 1)) throw notPaths();
+    else if (byte === comma && ++items > subscriptionsMax)
+      throw new Problem('too-many', `a client may have ${subscriptionsMax} subscriptions`, { subscriptionsMax });
+  }
+}
+
+/** Where a string in JSON ends. Beyond the bytes if it does not. */
+function closingQuote(bytes: Uint8Array, opening: number): number {
+  let at = opening + 1;
+  while (at < bytes.length && bytes[at] !== quote) at += bytes[at] === backslash ? 2 : 1;
+  return at;
 }
 
 /** The JSON in UTF-8 bytes, which may begin with a byte order mark. */
@@ -153,4 +135,10 @@ export function idempotencyKeyIn(header: string | string[] | undefined): string 
   const key = String(header).replace(/^"(.*)"$/, '$1');
   if (key.length > 0 && key.length <= 255) return key;
   throw new Problem('bad-request', `an Idempotency-Key has 1 to 255 characters, not ${key.length}`);
+}
+
+/** The parts before and after the first slash. */
+export function split(path: string): [first: string, rest?: string] {
+  const slash = path.indexOf('/');
+  return slash < 0 ? [path] : [path.slice(0, slash), path.slice(slash + 1)];
 }

@@ -1,6 +1,6 @@
 /** Keeps the pages of other sites out: a browser would send them its user's cookies. */
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import { invalid } from '../common/checks.js';
+import type { Exchange } from './exchange.js';
 import { Problem, quoted } from './problem.js';
 
 /** `URL.origin` is `null` for the schemes of apps. */
@@ -18,21 +18,22 @@ export function checkOrigins(origins: unknown): void {
 
 /** Throws a {@link Problem} for a page of a site that is not listed. For a listed one it sets the headers of CORS. */
 export function checkSite(
-  { headers, method }: IncomingMessage,
-  response: ServerResponse,
+  exchange: Pick<Exchange, 'method' | 'header' | 'setHeader'>,
   origins: readonly string[],
 ): void {
-  const { origin, host = headers[':authority'], 'sec-fetch-site': site } = headers;
+  const origin = exchange.header('origin');
   if (origin !== undefined && origins.includes(origin)) {
-    response.setHeader('access-control-allow-origin', origin).setHeader('access-control-allow-credentials', 'true');
-    if (method !== 'OPTIONS') return;
-    response.setHeader('access-control-allow-headers', headers['access-control-request-headers'] ?? '');
-    return void response.setHeader('access-control-max-age', '7200');
+    exchange.setHeader('access-control-allow-origin', origin);
+    exchange.setHeader('access-control-allow-credentials', 'true');
+    if (exchange.method !== 'OPTIONS') return;
+    exchange.setHeader('access-control-allow-headers', exchange.header('access-control-request-headers') ?? '');
+    return exchange.setHeader('access-control-max-age', '7200');
   }
+  const site = exchange.header('sec-fetch-site');
   // browsers send Sec-Fetch-Site only by HTTPS and to localhost, and other programs send neither header
   const isOwn = site
     ? site === 'same-origin' || site === 'none'
-    : origin === undefined || (URL.canParse(origin) && new URL(origin).host === host);
+    : origin === undefined || (URL.canParse(origin) && new URL(origin).host === exchange.header('host'));
   if (isOwn) return;
   const remedy = 'list it in origins, or let the proxy pass the header Host on';
   throw new Problem('other-site', `a page of ${quoted(origin ?? 'another site')} may not use this: ${remedy}`);

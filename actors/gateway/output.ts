@@ -1,24 +1,29 @@
-/** Writes whole answers. */
-import type { ServerResponse } from 'node:http';
-import { Problem } from './problem.js';
+/** The heads and bodies of answers, which all mounts share. */
+import type { Outcome } from './exchange.js';
 
-/** The headers of every answer. */
-export const privateHeaders = {
-  'cache-control': 'no-store, no-transform',
-  'x-content-type-options': 'nosniff',
-} as const;
+const privateHeaders = { 'cache-control': 'no-store, no-transform', 'x-content-type-options': 'nosniff' } as const;
 
-/** Answers with a result in JSON, with none, or with a problem. */
-export function answer(response: ServerResponse, outcome: string | undefined | Problem): void {
-  if (outcome === undefined) return void response.writeHead(204, privateHeaders).end();
-  const isProblem = outcome instanceof Problem;
-  const [status, text] = isProblem ? [outcome.status, JSON.stringify(outcome)] : [200, outcome];
-  if (status === 429 || status === 503) response.setHeader('retry-after', '1');
-  // the server would otherwise read the rest of a body of any size
-  const { complete, headers } = response.req;
-  if (!complete && (headers['transfer-encoding'] ?? Number(headers['content-length'])))
-    response.shouldKeepAlive = false;
-  const type = isProblem ? 'application/problem+json' : 'application/json';
-  response.writeHead(status, { ...privateHeaders, 'content-type': type, 'content-length': Buffer.byteLength(text) });
-  response.end(text);
+/** The headers of server-sent events. */
+export const streamHeaders = { ...privateHeaders, 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' };
+
+/** An answer that is known at once. */
+export interface Answer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly text: string | undefined;
+}
+
+/** How HTTP tells an outcome. */
+export function answerOf(outcome: Outcome): Answer {
+  if (outcome === undefined) return { status: 204, headers: privateHeaders, text: undefined };
+  const isResult = typeof outcome === 'string';
+  const status = isResult ? 200 : outcome.status;
+  const text = isResult ? outcome : JSON.stringify(outcome);
+  const headers: Record<string, string> = {
+    ...privateHeaders,
+    'content-type': isResult ? 'application/json' : 'application/problem+json',
+    'content-length': String(Buffer.byteLength(text)),
+  };
+  if (status === 429 || status === 503) headers['retry-after'] = '1';
+  return { status, headers, text };
 }

@@ -1,7 +1,7 @@
 /** Tells a client whose request it has made, so that it notices when another user signs in. */
 import { createHash } from 'node:crypto';
-import type { ServerResponse } from 'node:http';
 import type { User } from '../objects/index.js';
+import type { Exchange } from './exchange.js';
 
 const header = 'gateway-user';
 
@@ -11,10 +11,7 @@ export function tagOf({ id }: User): string {
 }
 
 /** Also says whether the request had a cookie, which a page cannot see. */
-export function tellTag(response: ServerResponse, tag: string): void {
-  const { cookie, origin } = response.req.headers;
-  response.setHeader(header, cookie ? `${tag}; cookie` : tag);
-  if (origin === undefined) return;
-  const others = response.getHeader('access-control-expose-headers') ?? [];
-  response.setHeader('access-control-expose-headers', [others, header].flat().join(', '));
+export function tellTag(exchange: Exchange, tag: string): void {
+  exchange.setHeader(header, exchange.header('cookie') ? `${tag}; cookie` : tag);
+  if (exchange.header('origin') !== undefined) exchange.appendHeader('access-control-expose-headers', header);
 }

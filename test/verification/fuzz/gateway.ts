@@ -1,6 +1,5 @@
 /** What a gateway and its client parse themselves. A gateway may throw nothing but a `Problem`. */
 import { deepStrictEqual, ok, strictEqual } from 'node:assert/strict';
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import { eventReader, type ServerEvent } from '../../../actors/client/events.js';
 import { checkedArray, idempotencyKeyIn, parsed, valuesIn } from '../../../actors/gateway/input.js';
 import { checkSite } from '../../../actors/gateway/origins.js';
@@ -90,11 +89,9 @@ const requests: Target = {
     if (key !== undefined) ok(key.length > 0 && key.length <= 255 && [key, `"${key}"`].includes(header ?? ''));
 
     const [host, set] = ['own.example:8080', new Map<string, string>()];
-    const request = { method: 'OPTIONS', headers: { origin, host, 'sec-fetch-site': site } };
-    const response = { setHeader: (name: string, value: string): unknown => (set.set(name, value), response) };
-    const passes = unlessRefused(
-      () => (checkSite(request as IncomingMessage, response as ServerResponse, [listed]), true),
-    );
+    const headers: Record<string, string | undefined> = { origin, host, 'sec-fetch-site': site };
+    const exchange = { method: 'OPTIONS', header: (name: string) => headers[name], setHeader: set.set.bind(set) };
+    const passes = unlessRefused(() => (checkSite(exchange, [listed]), true));
     strictEqual(set.get('access-control-allow-origin'), origin === listed ? listed : undefined);
     if (!passes || origin === listed) return;
     ok(site ? ['same-origin', 'none'].includes(site) : origin === undefined || new URL(origin).host === host);

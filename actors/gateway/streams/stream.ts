@@ -2,13 +2,13 @@
  * One client's subscriptions, as server-sent events. A stream lasts only a while. Its client then asks again, so that the
  * program's own middleware and `authenticate` judge its rights anew.
  */
-import type { ServerResponse } from 'node:http';
-import type { User } from '../objects/index.js';
-import { Scope } from '../common/async-context.js';
-import type { Share } from './budget.js';
+import type { User } from '../../objects/index.js';
+import { Scope } from '../../common/async-context.js';
+import type { Share } from '../budget.js';
 import type { Feed, Frame, Watcher } from './feeds.js';
-import { privateHeaders } from './output.js';
-import { Problem } from './problem.js';
+import type { Exchange } from '../exchange.js';
+import type { Sink } from '../sink.js';
+import { Problem } from '../problem.js';
 
 /** While so many bytes wait for a client, it skips states. */
 const backlogBytes = 256 * 1024;
@@ -54,24 +54,22 @@ export class Stream {
   /** The ids in `Last-Event-ID`: the views that the client has already. */
   readonly known: string | undefined;
   readonly context = new Scope('nact-groups');
+  readonly #sink: Sink;
   readonly #subscriptions: Subscription[] = [];
   #beatAt = performance.now() + heartbeatMillis;
   #buffered = 0;
   #isOver = false;
 
   constructor(
-    private readonly response: ServerResponse,
+    exchange: Exchange,
     private readonly share: Share,
     private readonly endAt: number,
     private readonly problemOf: (error: unknown) => Problem,
     server: string | undefined,
   ) {
-    this.known = response.req.headers['last-event-id']?.toString();
-    // a write fails so after a middleware has ended the response
-    response.on('error', () => this.end());
-    // without chunks a frame is one write
-    response.useChunkedEncodingByDefault = false;
-    response.writeHead(200, { ...privateHeaders, 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' });
+    this.known = exchange.header('last-event-id');
+    this.#sink = exchange.stream();
+    this.#sink.onDrain = () => this.#catchUp();
     this.write(`retry: 500\nevent: hello\ndata: ${JSON.stringify({ server })}\n\n`);
   }
 
@@ -93,11 +91,9 @@ export class Stream {
 
   /** Cuts a client off whose backlog does not fit into the budget. */
   write(data: string | Uint8Array): void {
-    const { response } = this;
-    if (this.#isOver || response.write(data)) return;
-    if (this.#buffered === 0) response.once('drain', () => this.#catchUp());
+    if (this.#isOver || this.#sink.write(data)) return;
     try {
-      this.#hold(Math.max(1, response.writableLength));
+      this.#hold(Math.max(1, this.#sink.bufferedBytes));
     } catch {
       this.end();
     }
@@ -105,11 +101,16 @@ export class Stream {
 
   /** Call it several times a second, until the response has closed. */
   poll(now: number): void {
-    if (this.#isOver) return void (now > this.#beatAt && this.response.destroy());
-    if (now >= this.endAt) return this.end('event: renew\ndata: {}\n\n');
+    if (this.#isOver) return void (now > this.#beatAt && this.#sink.destroy());
+    if (now >= this.endAt) return this.renew();
     if (now < this.#beatAt || this.isBlocked) return;
     this.#beatAt = now + heartbeatMillis;
     this.write(':\n\n');
+  }
+
+  /** Makes the client ask again at once. */
+  renew(): void {
+    this.end('event: renew\ndata: {}\n\n');
   }
 
   /** Ends the subscriptions and the response. It waits only a moment for a client that does not read. */
@@ -118,8 +119,9 @@ export class Stream {
     this.#isOver = true;
     this.#beatAt = performance.now() + heartbeatMillis;
     for (const each of this.#subscriptions) each.feed.leave(each);
-    if (this.response.writableNeedDrain) this.response.destroy();
-    else this.response.end(last);
+    if (this.#buffered > 0 || this.#sink.bufferedBytes > backlogBytes) return this.#sink.destroy();
+    if (last) this.#sink.write(last);
+    this.#sink.end();
   }
 
   #hold(bytes: number): void {

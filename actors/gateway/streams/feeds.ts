@@ -7,12 +7,12 @@
 import type { AsyncResource } from 'node:async_hooks';
 import { createHash } from 'node:crypto';
 import type { Observer, Subscription } from 'rxjs';
-import { ShardLost } from '../index.js';
-import type { User } from '../objects/index.js';
-import { inEmptyContext } from '../common/async-context.js';
-import type { Exposure } from './exposing.js';
-import { jsonOf } from './json.js';
-import { unavailable } from './problem.js';
+import { ShardLost } from '../../index.js';
+import type { User } from '../../objects/index.js';
+import { inEmptyContext } from '../../common/async-context.js';
+import type { Exposure } from '../exposing.js';
+import { jsonOf } from '../json.js';
+import { unavailable } from '../problem.js';
 
 /** After a failure, a feed tries again in so many milliseconds. */
 const retryMillis = 250;
