@@ -1,0 +1,102 @@
+/** Presence among gateways. */
+import ava from 'ava';
+import { environment, leaveDomain, readiness } from '../../../../actors/index.js';
+import { peersOf } from '../../../../actors/gateway/peers/peers.js';
+import { complaints, entry, gateways, shown } from './gateways.js';
+
+const test = ava.serial;
+
+test('the first list of a new gateway is whole and sorted', async (t) => {
+  const { kit, a, b, c } = await gateways(t);
+  const all = Array.from({ length: 1000 }, (_, n) => ({ id: `${1000 + n}`, version: 0, json: 'x'.repeat(1000) }));
+  all.toReversed().forEach((each, n) => (n % 2 ? a : b).board.hold('hall', each));
+  a.board.hold('hall1', entry('000', 7));
+  await kit.advance(100);
+  const first = await kit.until(c.board.entries('hall'));
+  t.true(JSON.stringify(first) === JSON.stringify(all));
+  t.is(peersOf(environment(kit.node('c').system)), c);
+});
+
+test('a page that moves does not flicker, and goes with its last hold', async (t) => {
+  const { kit, a, b, c } = await gateways(t);
+  let changes = 0;
+  c.board.changes('hall').subscribe(() => changes++);
+  const atA = a.board.hold('hall', entry('ann'));
+  await kit.until(() => changes === 1);
+  atA(500);
+  await kit.advance(300);
+  const first = b.board.hold('hall', entry('ann'));
+  const second = b.board.hold('hall', entry('ann'));
+  first(0);
+  first(0);
+  await kit.advance(20_000);
+  t.deepEqual([changes, await shown(kit, c)], [1, 'ann:0']);
+  second(0);
+  await kit.advance(100);
+  t.deepEqual([changes, await shown(kit, c)], [2, '']);
+});
+
+test('an update that overtakes its hold shows nothing, and then wins', async (t) => {
+  const { kit, a, b, c } = await gateways(t);
+  a.board.update('hall', entry('ann', 2));
+  a.board.update('hall', entry('ann', 1));
+  await kit.advance(3000);
+  t.deepEqual([await shown(kit, a), await shown(kit, c)], ['', '']);
+  b.board.hold('hall', entry('ann'));
+  await kit.advance(100);
+  for (const each of [a, b, c]) t.is(await shown(kit, each), 'ann:2');
+});
+
+test('gateways agree on two texts of one version', async (t) => {
+  const { kit, a, b } = await gateways(t);
+  a.board.hold('hall', { ...entry('ann'), json: '1' });
+  b.board.hold('hall', { ...entry('ann'), json: '"\uD800"' });
+  await kit.advance(100);
+  t.deepEqual(await a.board.entries('hall'), await b.board.entries('hall'));
+});
+
+test('holds go with a crash, and linger after a leave, which nothing holds up', async (t) => {
+  const { kit, a, b, c } = await gateways(t, { nodes: 4 });
+  b.board.hold('hall', entry('bob'));
+  c.board.hold('hall', entry('cy'));
+  t.true(readiness(kit.node('b').system).isSafe);
+  await kit.advance(100);
+  t.is(await shown(kit, a), 'bob:0 cy:0');
+  t.deepEqual(await kit.until(leaveDomain(kit.node('b').system, { report: true }), 200), []);
+  await kit.advance(1700);
+  t.is(await shown(kit, a), 'bob:0 cy:0');
+  await kit.advance(400);
+  t.is(await shown(kit, a), 'cy:0');
+  t.deepEqual(complaints(kit), []);
+  kit.crash('c');
+  await kit.advance(1800);
+  t.is(await shown(kit, a), '');
+  t.deepEqual(await kit.until(leaveDomain(kit.node('a').system, { report: true })), []);
+});
+
+test('floods coalesce and take bounded memory', async (t) => {
+  const { kit, a, b } = await gateways(t);
+  a.board.hold('hall', entry('ann'));
+  await shown(kit, b);
+  let changes = 0;
+  const watching = a.board.changes('hall').subscribe(() => changes++);
+  for (let n = 1; n <= 10_000; n++) {
+    b.board.update('hall', entry('ann', n));
+    b.board.update(`room ${n}`, entry('bob'));
+    if (n % 100 === 0) await kit.advance(5);
+  }
+  await kit.advance(100);
+  t.is(await shown(kit, a), 'ann:10000');
+  t.true(changes >= 5 && changes <= 11, `${changes} changes`);
+  watching.unsubscribe();
+  t.deepEqual([a.board.size, b.board.size], [4098, 4098]);
+  await kit.advance(11_000);
+  t.deepEqual([a.board.size, b.board.size], [2, 2]);
+});
+
+test('a gateway that may not join says so once, and shows its own entries', async (t) => {
+  const { kit, a } = await gateways(t, { groups: { groups: ['rooms'] } });
+  a.board.hold('hall', entry('ann'));
+  t.is(await shown(kit, a), 'ann:0');
+  t.regex(complaints(kit).join('\n'), /^.*shares no presence.*add 'gateways\+peers'$/);
+});
