@@ -1,5 +1,5 @@
 /** `callAs`: calls for a user, and calls that any process may repeat. */
-import { checkName, checkOptions, invalid } from '../common/checks.js';
+import { checkFunction, checkName, checkOptions, invalid } from '../common/checks.js';
 import type { Caller, MethodsOf, Results } from './types.js';
 
 /** The method by which an object's ref makes a call for a {@link Caller}. */
@@ -24,12 +24,22 @@ export function callAs<Methods>(ref: MethodsOf<Methods>, caller: Caller): Result
   const callable = ref as Partial<Callable> | undefined;
   if (!callable?.[callFor])
     throw invalid('the first argument of callAs', 'the ref of an object that this process has spawned', ref);
-  checkOptions('callAs', caller, ['user', 'idempotencyKey', 'fingerprint', 'isRepetition', 'onlyRecalls', 'serial']);
+  checkOptions('callAs', caller, [
+    'user',
+    'idempotencyKey',
+    'fingerprint',
+    'isRepetition',
+    'onlyRecalls',
+    'serial',
+    'onProgress',
+    'progressAfter',
+  ]);
   if (caller.user !== undefined && typeof caller.user?.id !== 'string')
     throw invalid('user', 'an object whose id is a string', caller.user);
   if (caller.idempotencyKey !== undefined || caller.onlyRecalls) checkName('idempotencyKey', caller.idempotencyKey);
-  for (const name of ['fingerprint', 'serial'] as const)
+  for (const name of ['fingerprint', 'serial', 'progressAfter'] as const)
     if (caller[name] !== undefined && typeof caller[name] !== 'string') throw invalid(name, 'a string', caller[name]);
+  if (caller.onProgress !== undefined) checkFunction('onProgress', caller.onProgress);
   const get = (_: object, name: string | symbol) =>
     typeof name === 'string' && name !== 'then'
       ? (...args: unknown[]) => (callable as Callable)[callFor](name, args, caller)

@@ -26,7 +26,44 @@ export type ArgsOf<Method> = Method extends (ctx: never, ...args: infer Args) =>
 export type Posts<Methods> = { readonly [Name in keyof Methods]: (...args: ArgsOf<Methods[Name]>) => void };
 
 /**
- * An object's methods as their callers see them.
+ * What the caller of a streaming method reads. After `restart`, forget the values so far: the method runs again. A `gap`
+ * says that values may be missing here.
+ *
+ * @example
+ * ```ts
+ * const add = (text: string, item: Progress<string>) =>
+ *   item.kind === 'restart' ? '' : text + (item.kind === 'gap' ? '…' : item.value);
+ * ```
+ */
+export type Progress<Value> =
+  | { readonly kind: 'value'; readonly value: Value }
+  | { readonly kind: 'restart' }
+  | { readonly kind: 'gap' };
+
+/**
+ * The function that gives a streaming method's iterator, or `unknown`. Every result matches, since a test that could
+ * fail would leave the type of a generic result open.
+ *
+ * @inline
+ */
+type IterationOf<Method> = (
+  Method extends (...args: never) => infer Result ? () => Awaited<Result> : unknown
+) extends () => { [Symbol.asyncIterator]: infer Iteration } | NonNullable<unknown> | null | undefined | void
+  ? Iteration
+  : unknown;
+
+/**
+ * The values that a method yields. `never` for a method that does not stream.
+ *
+ * @example
+ * ```ts
+ * const word: ProgressOf<(ctx: never) => AsyncGenerator<string, number>> = 'tea';
+ * ```
+ */
+export type ProgressOf<Method> = IterationOf<Method> extends () => AsyncIterator<infer Value, unknown> ? Value : never;
+
+/**
+ * An object's methods as their callers see them. The call of a streaming method is also async iterable.
  *
  * @example
  * ```ts
@@ -36,7 +73,9 @@ export type Posts<Methods> = { readonly [Name in keyof Methods]: (...args: ArgsO
 export type Results<Methods> = {
   readonly [Name in keyof Methods]: (
     ...args: ArgsOf<Methods[Name]>
-  ) => Promise<Methods[Name] extends (...args: never) => infer Result ? Awaited<Result> : never>;
+  ) => IterationOf<Methods[Name]> extends () => AsyncIterator<infer Value, infer Result>
+    ? Promise<Result> & AsyncIterable<Progress<Value>>
+    : Promise<Methods[Name] extends (...args: never) => infer Result ? Awaited<Result> : never>;
 };
 
 /**
@@ -84,6 +123,10 @@ export interface Caller {
   readonly onlyRecalls?: boolean | undefined;
   /** The text by which a gateway's client numbers this call, and closes earlier ones. Any other text has no effect. */
   readonly serial?: string | undefined;
+  /** Gets the progress of a streaming method, all of it before the result. */
+  readonly onProgress?: ((item: Progress<unknown>, cursor: string) => void) | undefined;
+  /** For a repetition: the last cursor that `onProgress` has had. Any other text leads to a `restart`. */
+  readonly progressAfter?: string | undefined;
 }
 
 /**
