@@ -4,7 +4,9 @@ import type { Exchange } from './exchange.js';
 import { Problem, quoted } from './problem.js';
 
 /** The body's bytes, or what a middleware has parsed. Rejects with a {@link Problem}. */
-export async function bodyOf(exchange: Exchange, limits: Limits, share: Share, bytesMax: number): Promise<unknown> {
+export async function bodyOf(exchange: Exchange, limits: Limits, share: Share, limit: number): Promise<unknown> {
+  // a client gets at most half of the memory, so it would try a larger body again in vain
+  const bytesMax = Math.min(limit, Math.floor(limits.bytesMax / 2) - share.bytes);
   const length = Number(exchange.header('content-length'));
   const isChunked = exchange.header('transfer-encoding') !== undefined;
   if (length === 0 && !isChunked) return new Uint8Array();
@@ -76,7 +78,6 @@ function collect(exchange: Exchange, collected: Collected, bodyMillis: number): 
       else resolve(collected.bytes);
     };
     const late = (): void => end(new Problem('too-slow', `a body must arrive within ${bodyMillis} ms`));
-    const timer = setTimeout(late, Math.min(bodyMillis, 2 ** 31 - 1));
     const stop = exchange.readBody({
       take(chunk) {
         try {
@@ -88,5 +89,6 @@ function collect(exchange: Exchange, collected: Collected, bodyMillis: number): 
       },
       end: (isWhole) => (isWhole ? end() : late()),
     });
+    const timer = setTimeout(late, Math.min(bodyMillis, 2 ** 31 - 1));
   });
 }

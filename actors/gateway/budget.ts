@@ -1,10 +1,12 @@
 /** Bounds what each client, and all together, can make a gateway hold. */
-import { checkCount, checkOptions } from '../common/checks.js';
+import { checkCount, checkOptions, invalid } from '../common/checks.js';
 import { Problem } from './problem.js';
 import type { GatewayLimits } from './types.js';
 
 /** The limits, with their defaults. */
 export type Limits = { readonly [Name in keyof GatewayLimits]-?: number };
+
+const dayMillis = 86_400_000;
 
 const defaults: Limits = {
   bodyBytesMax: 64 * 1024,
@@ -24,6 +26,8 @@ export function limitsIn(given: GatewayLimits): Limits {
   for (const name of Object.keys(defaults) as (keyof Limits)[])
     if (given[name] !== undefined) limits[name] = given[name];
   for (const [name, value] of Object.entries(limits)) checkCount(`limits.${name}`, value);
+  if (limits.heartbeatMillis > dayMillis)
+    throw invalid('limits.heartbeatMillis', `at most ${dayMillis}`, limits.heartbeatMillis);
   return limits;
 }
 
@@ -53,17 +57,23 @@ export class Share extends Usage {
 
   /** Takes more, or with a negative amount gives back. Throws a {@link Problem} beyond a limit. */
   take(what: keyof Usage, amount: number): void {
+    if (!this.tryTake(what, amount))
+      throw new Problem('too-many', `you would hold too many ${what} at this gateway: try again later`);
+  }
+
+  /** The same, but false beyond a limit. */
+  tryTake(what: keyof Usage, amount: number): boolean {
     const { budget, client } = this;
     const usage = budget.clients.get(client) ?? new Usage();
     // a client gets no more than is still free, so none can take all from the others
     const most = what === 'bytes' ? budget.limits.bytesMax - budget.bytes - amount : budget.limits[`${what}Max`];
-    if (amount > 0 && usage[what] + amount > most)
-      throw new Problem('too-many', `you would hold too many ${what} at this gateway: try again later`);
+    if (amount > 0 && usage[what] + amount > most) return false;
     usage[what] += amount;
     this[what] += amount;
     if (what === 'bytes') budget.bytes += amount;
     if (usage.calls + usage.subscriptions + usage.bytes === 0) budget.clients.delete(client);
     else budget.clients.set(client, usage);
+    return true;
   }
 
   /** An empty share of the same client, which may outlive the request. Its taker must release it. */

@@ -14,6 +14,12 @@ export interface BodyReader {
   end(isWhole: boolean): void;
 }
 
+/** How a stream is sent. */
+export interface StreamOptions {
+  /** Lets the connection serve further requests afterwards, which makes each write a little dearer. */
+  readonly keepsConnection?: boolean;
+}
+
 /** The names of headers are in lower case. Only one of `answer` and `stream` may be called, once. */
 export interface Exchange {
   readonly method: string;
@@ -36,7 +42,7 @@ export interface Exchange {
   appendHeader(name: string, value: string): void;
   answer(outcome: Outcome): void;
   /** Sends the head of server-sent events. If the exchange is closed already, the sink soon closes too. */
-  stream(): Sink;
+  stream(options?: StreamOptions): Sink;
   /** Cuts the client off. */
   destroy(): void;
   /** Calls the handler once, and at once if the exchange is closed already. */

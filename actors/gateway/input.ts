@@ -2,31 +2,84 @@
 import { inspect } from 'node:util';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { isWellFormed } from '../common/checks.js';
-import { bodyOf } from './body.js';
+import { bodyOf, tooLarge } from './body.js';
 import type { Limits, Share } from './budget.js';
-import type { Exchange } from './exchange.js';
+import type { Exchange, Visit } from './exchange.js';
 import { Problem, quoted } from './problem.js';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 const issuesShownMax = 10;
+const idempotencyKeyLengthMax = 255;
+/** JSON may take six bytes for each of a key's 4,096 characters. Its quotes and a comma follow. */
+const keyBytesMax = 6 * 4096 + 3;
 const quote = 0x22;
 const backslash = 0x5c;
 const comma = 0x2c;
 const bracket = 0x5b;
 const brace = 0x7b;
 
-/** The array in a request's body. An empty body stands for an empty one. */
-export async function arrayIn(exchange: Exchange, limits: Limits, share: Share): Promise<unknown[]> {
-  return arrayOf(await bodyOf(exchange, limits, share, limits.bodyBytesMax), limits);
+/** Learns of a number that JSON has changed. */
+type OnChanged = (what: string) => void;
+
+/** The key of a request, and its arguments. */
+export interface Addressed {
+  readonly key: string | undefined;
+  /** Reads the body, unless the key was in it. An empty body stands for no arguments. Call it once. */
+  readonly args: () => Promise<unknown[]>;
 }
 
-function arrayOf(body: unknown, { depthMax }: Limits): unknown[] {
-  return checkedArray(body instanceof Uint8Array ? parsed(body) : body, depthMax);
+/** Finds the key in the query, or with `key-in-body` as the first item of the body. */
+export async function addressedIn(
+  { exchange, share }: Visit,
+  limits: Limits,
+  onChanged?: OnChanged,
+): Promise<Addressed> {
+  const { bodyBytesMax } = limits;
+  const keys = valuesIn(exchange.query, 'key');
+  const isInBody = hasKeyInBody(exchange.query);
+  if (keys.length > (isInBody ? 0 : 1)) throw new Problem('bad-request', 'give one key');
+  if (!isInBody)
+    return {
+      key: keys[0],
+      args: async () => arrayOf(await bodyOf(exchange, limits, share, bodyBytesMax), limits, onChanged),
+    };
+  const [key, ...args] = keyedArrayOf(
+    await bodyOf(exchange, limits, share, bodyBytesMax + keyBytesMax),
+    limits,
+    onChanged,
+  );
+  return { key, args: async () => args };
+}
+
+/** True for a query with `key-in-body`. A framework may have added an equals sign. */
+export function hasKeyInBody(query: string): boolean {
+  return /(^|&)key-in-body=?(&|$)/.test(query);
+}
+
+/** The array in a body that begins with a key. The key does not count towards `bodyBytesMax`. */
+export function keyedArrayOf(body: unknown, limits: Limits, onChanged?: OnChanged): [key: string, ...args: unknown[]] {
+  const items = arrayOf(body, limits, onChanged);
+  if (typeof items[0] !== 'string')
+    throw new Problem('bad-request', 'with key-in-body, the body must begin with the key, such as ["vase", 10]');
+  if (body instanceof Uint8Array) {
+    const opening = body.indexOf(quote);
+    const keyBytes = closingQuote(body, opening) - opening + '",'.length;
+    if (body.length - keyBytes > limits.bodyBytesMax) throw tooLarge(limits.bodyBytesMax);
+  }
+  return items as [string, ...unknown[]];
+}
+
+function arrayOf(body: unknown, { depthMax }: Limits, onChanged?: OnChanged): unknown[] {
+  return checkedArray(body instanceof Uint8Array ? parsed(body) : body, depthMax, onChanged);
 }
 
 /** The strings in a body of up to `bytesMax`. Above `bodyBytesMax` it may have only `subscriptionsMax` of them. */
 export async function pathsIn(exchange: Exchange, limits: Limits, share: Share, bytesMax: number): Promise<string[]> {
-  const body = await bodyOf(exchange, limits, share, bytesMax);
+  return pathsOf(await bodyOf(exchange, limits, share, bytesMax), limits);
+}
+
+/** The same for a body that has been read. */
+export function pathsOf(body: unknown, limits: Limits): string[] {
   if (body instanceof Uint8Array && body.length > limits.bodyBytesMax) checkFlat(body, limits);
   const paths = arrayOf(body, limits);
   if (paths.every((each) => typeof each === 'string')) return paths;
@@ -67,12 +120,14 @@ export function parsed(bytes: Uint8Array): unknown {
 }
 
 /** Refuses what could exhaust the stack, pollute a prototype or not be stored. */
-export function checkedArray(body: unknown, depthMax: number): unknown[] {
+export function checkedArray(body: unknown, depthMax: number, onChanged?: OnChanged): unknown[] {
   if (!Array.isArray(body)) throw new Problem('bad-request', 'the body must be an array, such as [10, "tea"]');
   const open: [value: unknown, depth: number][] = [[body, 1]];
   for (const [value, depth] of open) {
     if (typeof value === 'string' && !isWellFormed(value))
       throw new Problem('bad-request', `${quoted(value)} has half of a surrogate pair`);
+    if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
+      onChanged?.('an integer above 2^53 in the arguments may have lost digits');
     if (typeof value !== 'object' || value === null) continue;
     if (depth > depthMax) throw new Problem('bad-request', `a body may be nested ${depthMax} deep`);
     for (const [name, part] of Object.entries(value)) {
@@ -129,12 +184,25 @@ export function valuesIn(query: string, name: string): string[] {
   }
 }
 
-/** The key in a header `Idempotency-Key`, with or without its quotes. */
-export function idempotencyKeyIn(header: string | string[] | undefined): string | undefined {
+/** The key in a header `Idempotency-Key`, with or without its quotes. A percent-encoded character counts as one. */
+export function idempotencyKeyIn(header: string | undefined): string | undefined {
   if (header === undefined) return undefined;
-  const key = String(header).replace(/^"(.*)"$/, '$1');
-  if (key.length > 0 && key.length <= 255) return key;
-  throw new Problem('bad-request', `an Idempotency-Key has 1 to 255 characters, not ${key.length}`);
+  const key = header.replace(/^"(.*)"$/, '$1');
+  if (key.length > 0 && key.length <= idempotencyKeyLengthMax) return key;
+  const plain = decodedIfValid(key);
+  const { length } = Array.from(plain);
+  // no header has a line break, so this equals no key that was short enough as it came
+  if (length > 0 && length <= idempotencyKeyLengthMax) return `\n${plain}`;
+  throw new Problem('bad-request', `an Idempotency-Key has 1 to ${idempotencyKeyLengthMax} characters, not ${length}`);
+}
+
+/** A text without its percent-encoding, or as it is if that is malformed. */
+export function decodedIfValid(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
 }
 
 /** The parts before and after the first slash. */

@@ -18,14 +18,14 @@ export function checkOrigins(origins: unknown): void {
 
 /** Throws a {@link Problem} for a page of a site that is not listed. For a listed one it sets the headers of CORS. */
 export function checkSite(
-  exchange: Pick<Exchange, 'method' | 'header' | 'setHeader'>,
+  exchange: Pick<Exchange, 'method' | 'header' | 'setHeader' | 'appendHeader'>,
   origins: readonly string[],
 ): void {
   const origin = exchange.header('origin');
   if (origin !== undefined && origins.includes(origin)) {
     exchange.setHeader('access-control-allow-origin', origin);
     exchange.setHeader('access-control-allow-credentials', 'true');
-    if (exchange.method !== 'OPTIONS') return;
+    if (exchange.method !== 'OPTIONS') return exchange.appendHeader('access-control-expose-headers', 'retry-after');
     exchange.setHeader('access-control-allow-headers', exchange.header('access-control-request-headers') ?? '');
     return exchange.setHeader('access-control-max-age', '7200');
   }

@@ -1,25 +1,24 @@
 /** Serves a request, whichever framework has passed it on. See docs/wire.md. */
-import { AsyncResource } from 'node:async_hooks';
 import type { Environment } from '../index.js';
-import { type Caller, CallFailed, type User } from '../objects/index.js';
+import type { User } from '../objects/index.js';
 import { invalid } from '../common/checks.js';
 import { stackOf, thrownOf } from '../common/thrown.js';
 import { Scope } from '../common/async-context.js';
 import { Budget, type Limits, Share } from './budget.js';
-import { type Exposure, readMillis } from './exposing.js';
+import type { Exposure } from './exposing.js';
+import { Calls } from './calls.js';
+import { changeWarner } from './changed-values.js';
 import type { Exchange, Visit } from './exchange.js';
-import { arrayIn, idempotencyKeyIn, split, validated, valuesIn } from './input.js';
+import { hasKeyInBody, split } from './input.js';
 import { checkSite } from './origins.js';
-import { jsonOf } from './json.js';
-import { otherUser, Problem, problemOfCall, quoted, unavailable } from './problem.js';
+import { Problem, quoted, unavailable } from './problem.js';
+import { succeed } from './reloading.js';
 import { Streams } from './streams/streams.js';
 import type { GatewayOptions } from './types.js';
-import { tagOf, tellTag } from './user-tag.js';
+import { everybody, tagOf, tellTag } from './user-tag.js';
 
 /** What a request counts towards `limits.bytesMax`. */
 const requestBytes = 12 * 1024;
-
-const everybody: User = Object.freeze({ id: '' });
 
 /** The checked options. */
 export interface Settings extends Pick<GatewayOptions<unknown, unknown>, 'authenticate' | 'name'> {
@@ -32,6 +31,8 @@ export interface Settings extends Pick<GatewayOptions<unknown, unknown>, 'authen
 export class Server {
   readonly #budget: Budget;
   readonly #streams: Streams;
+  readonly #calls: Calls;
+  #renewEarlier: (() => void) | undefined;
   #isClosed = false;
 
   constructor(
@@ -39,16 +40,24 @@ export class Server {
     private readonly settings: Settings,
   ) {
     this.#budget = new Budget(settings.limits);
-    this.#streams = new Streams({
+    const host = {
       ...settings,
       env,
       isAble: () => this.#isAble,
       problemOf: this.#problemOf,
-    });
+      onChangedIn: changeWarner(env),
+    };
+    this.#calls = new Calls(host);
+    this.#streams = new Streams(host);
+    this.#renewEarlier = succeed(env, this.#streams);
+    this.#renewEarlier?.();
   }
 
-  /** `path` lies below the gateway's base, and `given` is the framework's request. Never throws. */
-  serve(exchange: Exchange, path: string, given: unknown): void {
+  /** See `Mounted.serve`. */
+  serve(exchange: Exchange, path: string, given: readonly unknown[]): void {
+    // pages may have come back to an earlier gateway while the module of this one was still loading
+    this.#renewEarlier?.();
+    this.#renewEarlier = undefined;
     // what `authenticate` stores with `enterWith` must not stay with the connection, which a proxy shares among users
     new Scope('nact-groups')
       .runInAsyncScope(() => this.#serve(exchange, path, given))
@@ -58,13 +67,13 @@ export class Server {
       });
   }
 
-  async #serve(exchange: Exchange, path: string, given: unknown) {
+  async #serve(exchange: Exchange, path: string, given: readonly unknown[]) {
     let share: Share | undefined;
     try {
       checkSite(exchange, this.settings.origins);
       if (exchange.method === 'OPTIONS') return exchange.answer(undefined);
       // also a gateway that is cut off names the user, so that a client's first call can go on elsewhere
-      const asksForUser = path === 'watch' && exchange.query === 'user';
+      const asksForUser = path === 'watch' && /^user=?$/.test(exchange.query);
       const { connection } = exchange;
       if (!(this.#isAble || asksForUser) || !connection) throw unavailable();
       const user = await this.#userOf(given);
@@ -94,10 +103,10 @@ export class Server {
     return !this.#isClosed && !env.isLeaving() && (!env.isCutOff() || env.isOnlyDelayed());
   }
 
-  async #userOf(request: unknown): Promise<User> {
+  async #userOf(given: readonly unknown[]): Promise<User> {
     const { authenticate } = this.settings;
     if (authenticate === 'public') return everybody;
-    const user = await authenticate(request);
+    const user = await authenticate(...(given as [unknown]));
     if (user === undefined || user === null) throw new Problem('unauthenticated', 'sign in first');
     if (typeof user.id === 'string' && user.id !== '') return user;
     throw invalid('the id of the user that authenticate returns', 'a string that is not empty', user.id);
@@ -113,68 +122,8 @@ export class Server {
     }
     if (path === 'watch') return this.#streams.serve(visit);
     share.take('calls', 1);
-    const [key, second] = valuesIn(exchange.query, 'key');
-    if (second !== undefined) throw new Problem('bad-request', 'give one key');
-    const text = await (method === undefined ? this.#read(visit, name, key) : this.#call(visit, name, method, key));
-    exchange.answer(text);
-    if (text !== undefined && text.length > requestBytes) this.#awaitReader(visit, text.length);
-  }
-
-  /** A large answer counts until its client has read it. */
-  #awaitReader({ exchange, share }: Visit, bytes: number): void {
-    share.take('bytes', bytes);
-    const cancel = this.env.after(this.settings.limits.streamMillis, () => exchange.destroy());
-    exchange.onClose(cancel);
-  }
-
-  #watchable(name: string): Exposure {
-    const exposure = this.settings.exposures.get(name);
-    if (!exposure?.rules.watch) throw new Problem('not-found', `${quoted(name)} cannot be read or watched`);
-    return exposure;
-  }
-
-  async #read({ user }: Visit, name: string, given: string | undefined): Promise<string> {
-    const exposure = this.#watchable(name);
-    const key = await exposure.admit(user, given);
-    return new Promise((resolve, reject) => {
-      const cancel = this.env.after(readMillis, () => reject(unavailable()));
-      const view = (state: unknown): string | Problem => {
-        try {
-          return jsonOf(exposure.rules.watch?.(state, user, key));
-        } catch (error) {
-          return this.#problemOf(error);
-        }
-      };
-      const end = (text: string | Problem): void => (cancel(), text instanceof Problem ? reject(text) : resolve(text));
-      void exposure.source.read(key, AsyncResource.bind(view)).then(end, (error: unknown) => {
-        this.env.warn('gateway read', `a read of ${name} has failed at the gateway: ${stackOf(thrownOf(error))}`);
-        end(unavailable());
-      });
-    });
-  }
-
-  async #call(visit: Visit, name: string, method: string, given: string | undefined): Promise<string | undefined> {
-    const { exchange, user, share } = visit;
-    const exposure = this.settings.exposures.get(name);
-    const rules = exposure?.methods.get(method);
-    if (!exposure || !rules) throw new Problem('not-found', `${quoted(name)} has no method ${quoted(method)}`);
-    const caller = callerOf(visit);
-    const key = await exposure.admit(user, given, rules);
-    const sent = await arrayIn(exchange, this.settings.limits, share);
-    // a schema may add a time or a random id
-    const fingerprint = method + JSON.stringify(sent);
-    const args = await validated(rules.input, sent);
-    const result = await exposure.call(key, method, args, { ...caller, fingerprint }).catch((error: unknown) => {
-      throw (
-        problemOfCall(error, rules.errors) ??
-        this.#problemOf(error, `${name}.${method}`, error instanceof CallFailed && error.mayHaveTakenEffect)
-      );
-    });
-    try {
-      return result === undefined ? undefined : jsonOf(result);
-    } catch (error) {
-      throw this.#problemOf(error, `the result of ${name}.${method}`, true);
-    }
+    const isRead = method === 'read' && hasKeyInBody(exchange.query);
+    return this.#calls.serve(visit, name, isRead ? undefined : method);
   }
 
   /** An error that the program has not listed goes to the log alone. */
@@ -183,18 +132,4 @@ export class Server {
     this.env.error('gateway', `${where} has failed at the gateway: ${stackOf(thrownOf(error))}`);
     return new Problem('failed', "the server's log has the cause", { mayHaveTakenEffect });
   };
-}
-
-/** Whose call a request is, and what it has to do with earlier ones. */
-function callerOf(visit: Visit): Caller {
-  const { exchange, user } = visit;
-  const idempotencyKey = idempotencyKeyIn(exchange.header('idempotency-key'));
-  const [serial = idempotencyKey] = valuesIn(exchange.query, 'serial');
-  const [author = visit.tag] = valuesIn(exchange.query, 'call-by');
-  const isByHeaders = author === 'headers' && !exchange.header('cookie');
-  // the client may be wrong about the author, and then this user's receipt shows it
-  const onlyRecalls = author !== visit.tag && !isByHeaders && user !== everybody;
-  if (onlyRecalls && idempotencyKey === undefined) throw otherUser();
-  const isRepetition = exchange.header('idempotency-repeated') !== undefined;
-  return { user, idempotencyKey, serial, onlyRecalls, isRepetition };
 }

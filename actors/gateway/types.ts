@@ -1,9 +1,10 @@
 /** A gateway as its users see it. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import type { User } from '../objects/index.js';
 
 /**
- * The limits of a gateway. A *client* is a user, or at a public gateway a connection.
+ * The limits of a gateway. A *client* is a user, or at a public gateway a request.
  *
  * @example
  * ```ts
@@ -38,8 +39,13 @@ export interface GatewayLimits {
  * ```
  */
 export interface GatewayOptions<Api, Request = IncomingMessage> {
-  /** Tells who makes a request, or with undefined or null refuses it. It gets the framework's request. `'public'` lets all in. */
-  readonly authenticate: 'public' | ((request: Request) => User | null | undefined | Promise<User | null | undefined>);
+  /**
+   * Tells who makes a request, or with undefined or null refuses it. `'public'` lets all in. It gets the framework's
+   * request, or both arguments of `fetch`. Declare their types, unless it is a request of `node:http`.
+   */
+  readonly authenticate:
+    | 'public'
+    | ((request: Request, ...context: never[]) => User | null | undefined | Promise<User | null | undefined>);
   /** What clients can reach, by the names that they use. */
   readonly expose: Api;
   /** The path of the gateway, unless the framework mounts it at another. Default `'/api'`. */
@@ -52,7 +58,7 @@ export interface GatewayOptions<Api, Request = IncomingMessage> {
 }
 
 /**
- * A request handler for `node:http` and Express. It passes requests for other paths to `next`.
+ * A request handler for `node:http`, `node:http2` and Express. It passes requests for other paths to `next`.
  *
  * @example
  * ```ts
@@ -62,7 +68,10 @@ export interface GatewayOptions<Api, Request = IncomingMessage> {
  * ```
  */
 export interface Gateway<Api> {
+  (request: Http2ServerRequest, response: Http2ServerResponse, next?: () => void): void;
   (request: IncomingMessage, response: ServerResponse, next?: () => void): void;
+  /** The same for Hono, Next.js, `Bun.serve` and `Deno.serve`. `context` is Hono's, or what the server passes. */
+  readonly fetch: (request: Request, context?: unknown) => Promise<Response>;
   /** The same as a plugin: `app.register(api.fastify)`. */
   readonly fastify: (app: unknown) => Promise<void>;
   /** Describes the methods and the reads as an OpenAPI 3.1 document. */

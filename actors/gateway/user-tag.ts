@@ -5,6 +5,9 @@ import type { Exchange } from './exchange.js';
 
 const header = 'gateway-user';
 
+/** The user of a public gateway. */
+export const everybody: User = Object.freeze({ id: '' });
+
 /** Stands for a user at every gateway. An id may be private, and need not fit into a header. */
 export function tagOf({ id }: User): string {
   return id === '' ? 'public' : createHash('sha256').update(`${header} ${id}`).digest().toString('base64url', 0, 12);

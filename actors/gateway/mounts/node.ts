@@ -1,16 +1,41 @@
-/** The exchanges of `node:http`, and of the frameworks that pass its requests on. */
+/** Mounts a gateway in `node:http`, `node:http2` and Express. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { BodyReader, Exchange, Outcome } from '../exchange.js';
-import { answerOf, streamHeaders } from '../output.js';
+import type { Http2ServerRequest } from 'node:http2';
+import type { BodyReader, Exchange, Outcome, StreamOptions } from '../exchange.js';
+import { type Answer, answerOf, streamHeaders } from '../output.js';
 import type { Sink } from '../sink.js';
+import { cutOff, http2StreamOf, type NodeResponse, ResponseSink } from './response-sink.js';
+import { type Mounted, notExposed, partsOf, pathBelow } from './routes.js';
+
+/** A request of either module. */
+export type NodeRequest = IncomingMessage | Http2ServerRequest;
+
+/** Serves a request, or passes it to `next`. */
+export function serveNode(mounted: Mounted, request: NodeRequest, response: NodeResponse, next?: () => void): void {
+  const [whole, query] = partsOf(request.url);
+  // Express has taken the path of the mount away
+  const base = (request as { baseUrl?: string }).baseUrl ? '' : mounted.base;
+  const path = pathBelow(base, whole, mounted.names);
+  if (path === undefined && next) return next();
+  const exchange = new NodeExchange(request, response, query);
+  if (path !== undefined) mounted.serve(exchange, path, [request]);
+  else if (!exchange.isAnswered) exchange.answer(notExposed(whole, base));
+}
 
 /** A request of Node.js with its response. */
 export class NodeExchange implements Exchange {
+  /** HTTP/2 imitates these classes. Where it does not, {@link http2StreamOf} tells them apart. */
+  private readonly request: IncomingMessage;
+  private readonly response: ServerResponse;
+
   constructor(
-    private readonly request: IncomingMessage,
-    private readonly response: ServerResponse,
+    request: NodeRequest,
+    response: NodeResponse,
     readonly query: string,
-  ) {}
+  ) {
+    this.request = request as IncomingMessage;
+    this.response = response as ServerResponse;
+  }
 
   get method(): string {
     return this.request.method ?? '';
@@ -22,7 +47,7 @@ export class NodeExchange implements Exchange {
   }
 
   get isClosed(): boolean {
-    return this.response.closed || this.request.socket.destroyed;
+    return http2StreamOf(this.response)?.destroyed ?? (this.response.closed || this.request.socket.destroyed);
   }
 
   get isAnswered(): boolean {
@@ -63,80 +88,43 @@ export class NodeExchange implements Exchange {
   }
 
   answer(outcome: Outcome): void {
-    const { request, response } = this;
-    const { status, headers, text } = answerOf(outcome);
-    // the server would otherwise read the rest of a body of any size
-    if (!request.complete && (this.header('transfer-encoding') ?? Number(this.header('content-length'))))
-      response.shouldKeepAlive = false;
-    response.writeHead(status, headers);
-    response.end(text);
+    if (!this.request.complete) this.#refuseRest();
+    this.send(answerOf(outcome));
   }
 
-  stream(): Sink {
-    const { response } = this;
+  stream({ keepsConnection }: StreamOptions = {}): Sink {
     // without chunks a frame is one write
-    response.useChunkedEncodingByDefault = false;
-    response.writeHead(200, streamHeaders);
-    return new ResponseSink(response, this.isClosed);
+    if (!keepsConnection) this.response.useChunkedEncodingByDefault = false;
+    return this.begin();
   }
 
   destroy(): void {
-    this.response.destroy();
+    cutOff(this.response);
   }
 
   onClose(handler: () => void): void {
     if (this.isClosed) handler();
-    else this.response.on('close', handler);
+    else (http2StreamOf(this.response) ?? this.response).on('close', handler);
+  }
+
+  protected send({ status, headers, text }: Answer): void {
+    this.response.writeHead(status, headers);
+    this.response.end(text);
+  }
+
+  protected begin(): Sink {
+    this.response.writeHead(200, streamHeaders);
+    return new ResponseSink(this.response, this.isClosed);
+  }
+
+  /** The server would otherwise read the rest of a body of any size. */
+  #refuseRest(): void {
+    const stream = http2StreamOf(this.response);
+    // the frame that ends the answer leaves a turn after this event
+    if (stream) stream.once('wantTrailers', () => setImmediate(() => stream.close()));
+    else if (this.header('transfer-encoding') ?? Number(this.header('content-length')))
+      this.response.shouldKeepAlive = false;
   }
 }
 
 function ignore(): void {}
-
-function destroy(this: ServerResponse): void {
-  this.destroy();
-}
-
-/** The body of a response. */
-class ResponseSink implements Sink {
-  onDrain?: () => void;
-  onClose?: () => void;
-  #isOver: boolean;
-  #hasBlocked = false;
-
-  constructor(
-    private readonly response: ServerResponse,
-    isClosed: boolean,
-  ) {
-    this.#isOver = isClosed;
-    // a write fails so after a middleware has ended the response
-    response.on('error', destroy);
-    if (isClosed) setImmediate(this.#close.bind(this));
-    else response.on('close', this.#close.bind(this));
-  }
-
-  get bufferedBytes(): number {
-    return this.response.writableLength;
-  }
-
-  write(data: string | Uint8Array): boolean {
-    if (this.#isOver || this.response.write(data)) return true;
-    if (!this.#hasBlocked) this.response.on('drain', () => this.onDrain?.());
-    this.#hasBlocked = true;
-    return false;
-  }
-
-  end(): void {
-    if (!this.#isOver) this.response.end();
-    this.#isOver = true;
-  }
-
-  destroy(): void {
-    this.#isOver = true;
-    if (!this.response.closed) this.response.destroy();
-  }
-
-  #close(): void {
-    this.#isOver = true;
-    this.onClose?.();
-  }
-}

@@ -90,7 +90,12 @@ const requests: Target = {
 
     const [host, set] = ['own.example:8080', new Map<string, string>()];
     const headers: Record<string, string | undefined> = { origin, host, 'sec-fetch-site': site };
-    const exchange = { method: 'OPTIONS', header: (name: string) => headers[name], setHeader: set.set.bind(set) };
+    const exchange = {
+      method: 'OPTIONS',
+      header: (name: string) => headers[name],
+      setHeader: set.set.bind(set),
+      appendHeader: set.set.bind(set),
+    };
     const passes = unlessRefused(() => (checkSite(exchange, [listed]), true));
     strictEqual(set.get('access-control-allow-origin'), origin === listed ? listed : undefined);
     if (!passes || origin === listed) return;

@@ -1,0 +1,119 @@
+/** Serves calls and reads. */
+import { AsyncResource } from 'node:async_hooks';
+import type { Environment } from '../index.js';
+import { type Caller, CallFailed } from '../objects/index.js';
+import { stackOf, thrownOf } from '../common/thrown.js';
+import type { Limits } from './budget.js';
+import type { ChangeWarner } from './changed-values.js';
+import type { Outcome, Visit } from './exchange.js';
+import { type Exposure, readMillis } from './exposing.js';
+import { addressedIn, idempotencyKeyIn, validated, valuesIn } from './input.js';
+import { jsonOf } from './json.js';
+import { otherUser, Problem, problemOfCall, quoted, unavailable } from './problem.js';
+import { Reply } from './reply.js';
+import { everybody } from './user-tag.js';
+
+/** What calls need of their gateway. */
+export interface CallsHost {
+  readonly env: Environment;
+  readonly exposures: ReadonlyMap<string, Exposure>;
+  readonly limits: Limits;
+  /** Logs an error that no client may see. */
+  readonly problemOf: (error: unknown, where?: string, mayHaveTakenEffect?: boolean) => Problem;
+  readonly onChangedIn: ChangeWarner;
+}
+
+/** The calls and reads of one gateway. */
+export class Calls {
+  constructor(private readonly host: CallsHost) {}
+
+  /** Answers a call, or without a method a read. It resolves when the method has ended, even if the client has left. */
+  async serve(visit: Visit, name: string, method: string | undefined): Promise<void> {
+    const reply = new Reply(visit, this.host);
+    const outcome = method === undefined ? this.#read(visit, reply, name) : this.#call(visit, reply, name, method);
+    reply.end(await outcome.catch(this.host.problemOf));
+  }
+
+  async #read(visit: Visit, reply: Reply, name: string): Promise<Outcome> {
+    const { env, exposures, limits, problemOf } = this.host;
+    const exposure = exposures.get(name);
+    if (!exposure?.rules.watch) throw new Problem('not-found', `${quoted(name)} cannot be read or watched`);
+    const addressed = await addressedIn(visit, limits);
+    reply.expect();
+    const key = await exposure.admit(visit.user, addressed.key);
+    return new Promise((resolve) => {
+      const cancel = env.after(readMillis, () => resolve(unavailable()));
+      const view = (state: unknown): Outcome => {
+        try {
+          return jsonOf(exposure.rules.watch?.(state, visit.user, key));
+        } catch (error) {
+          return problemOf(error);
+        }
+      };
+      const end = (outcome: Outcome): void => (cancel(), resolve(outcome));
+      void exposure.source.read(key, AsyncResource.bind(view)).then(end, (error: unknown) => {
+        env.warn('gateway read', `a read of ${name} has failed at the gateway: ${stackOf(thrownOf(error))}`);
+        end(unavailable());
+      });
+    });
+  }
+
+  async #call(visit: Visit, reply: Reply, name: string, method: string): Promise<Outcome> {
+    const { exposures, limits, problemOf, onChangedIn } = this.host;
+    const exposure = exposures.get(name);
+    const rules = exposure?.methods.get(method);
+    if (!exposure || !rules) throw new Problem('not-found', `${quoted(name)} has no method ${quoted(method)}`);
+    const where = `${name}.${method}`;
+    const caller = callerOf(visit);
+    const addressed = await addressedIn(visit, limits, onChangedIn(where));
+    const key = await exposure.admit(visit.user, addressed.key, rules);
+    const sent = await addressed.args();
+    reply.expect();
+    // a schema may add a time or a random id
+    const fingerprint = method + JSON.stringify(sent);
+    const args = await validated(rules.input, sent);
+    const progress = reply.mayStream && this.#progressTo(reply, visit, where);
+    const result = await exposure
+      .call(key, method, args, { ...caller, ...progress, fingerprint })
+      .catch((error: unknown) => {
+        throw (
+          problemOfCall(error, rules.errors) ??
+          problemOf(error, where, error instanceof CallFailed && error.mayHaveTakenEffect)
+        );
+      });
+    try {
+      return result === undefined ? undefined : jsonOf(result);
+    } catch (error) {
+      return problemOf(error, `the result of ${where}`, true);
+    }
+  }
+
+  #progressTo(reply: Reply, { exchange }: Visit, where: string): Caller {
+    return {
+      progressAfter: valuesIn(exchange.query, 'after')[0],
+      onProgress: (item, cursor) => {
+        if (item.kind !== 'value') return reply.mark(item.kind, cursor);
+        try {
+          reply.value(jsonOf(item.value), cursor);
+        } catch (error) {
+          this.host.problemOf(error, `the progress of ${where}`);
+          reply.mark('gap', cursor);
+        }
+      },
+    };
+  }
+}
+
+/** Whose call a request is, and what it has to do with earlier ones. */
+function callerOf(visit: Visit): Caller {
+  const { exchange, user } = visit;
+  const idempotencyKey = idempotencyKeyIn(exchange.header('idempotency-key'));
+  const [serial = idempotencyKey] = valuesIn(exchange.query, 'serial');
+  const [author = visit.tag] = valuesIn(exchange.query, 'call-by');
+  const isByHeaders = author === 'headers' && !exchange.header('cookie');
+  // the client may be wrong about the author, and then this user's receipt shows it
+  const onlyRecalls = author !== visit.tag && !isByHeaders && user !== everybody;
+  if (onlyRecalls && idempotencyKey === undefined) throw otherUser();
+  const isRepetition = exchange.header('idempotency-repeated') !== undefined;
+  return { user, idempotencyKey, serial, onlyRecalls, isRepetition };
+}
