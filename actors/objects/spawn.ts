@@ -3,9 +3,10 @@ import type { Ref } from 'nact';
 import { Observable } from 'rxjs';
 import { type Environment, environment, type Previous } from '../index.js';
 import { spawnSharded } from '../sharding/index.js';
-import { checkOptions, invalid } from '../common/checks.js';
+import { checkFunction, checkOptions, invalid } from '../common/checks.js';
 import type { ShardClient } from './calls/shard-client.js';
 import { type Code, Kind, limitsIn } from './definition.js';
+import type { Listener, Listening } from './events/types.js';
 import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
 import { receive } from './replica/apply.js';
 import type { Emitted, ObjectDefinition, ObjectProps, ObjectRef, Objects } from './types.js';
@@ -88,10 +89,47 @@ export function spawnObjects<State, Methods extends object, Event>(
 export function emitted<Event>(
   ref: Omit<ObjectRef<unknown, object, Event>, keyof Ref<never>>,
 ): Observable<Emitted<Event>> {
-  const client = (ref as { [clientOf]?: (key: string) => ShardClient } | undefined)?.[clientOf]?.(ref.key);
-  if (!client) throw invalid('the argument of emitted', 'the ref of an object that this process has spawned', ref);
+  const client = clientFor(ref, 'the argument of emitted');
   return new Observable((subscriber) => {
     client.subscriptions.subscribe(ref.key, subscriber);
     client.dial();
   });
+}
+
+/**
+ * As {@link emitted}, with a cursor for each event. A listener in any process can resume behind a cursor: it gets the
+ * events since then, or a gap. Throws `InvalidOption`.
+ *
+ * @example
+ * ```ts
+ * const room = defineObject({ state: () => 0, emits: '', methods: { say: (ctx, line: string) => ctx.emit(line) } });
+ * const hall = spawnObjects(system, room, 'rooms').of('hall');
+ * const follow = (after?: string) => listen(hall, { after, next: console.log, end: console.error });
+ * ```
+ */
+export function listen<Event>(
+  ref: Omit<ObjectRef<unknown, object, Event>, keyof Ref<never>>,
+  listener: Listener<Event>,
+): Listening {
+  const client = clientFor(ref, 'the first argument of listen');
+  checkListener(listener);
+  const listening = client.subscriptions.listen(ref.key, listener);
+  client.dial();
+  return listening;
+}
+
+function checkListener(listener: unknown): void {
+  if (typeof listener !== 'object' || listener === null)
+    throw invalid('a listener', 'an object with next and end', listener);
+  const { after, start, next, end } = listener as Record<string, unknown>;
+  if (after !== undefined && typeof after !== 'string') throw invalid('after', 'a cursor, which is a string', after);
+  if (start !== undefined) checkFunction('start', start);
+  checkFunction('next', next);
+  checkFunction('end', end);
+}
+
+function clientFor(ref: { readonly key: string }, what: string): ShardClient {
+  const client = (ref as { [clientOf]?: (key: string) => ShardClient } | undefined)?.[clientOf]?.(ref.key);
+  if (!client) throw invalid(what, 'the ref of an object that this process has spawned', ref);
+  return client;
 }

@@ -43,6 +43,8 @@ export interface Term<State, Shared, Commit> {
   readonly shard: number;
   /** Aborts when the term is over. Its connections close then. */
   readonly signal: AbortSignal;
+  /** Names an unbroken run of the shard. The terms of one epoch have all that the earlier ones have confirmed. */
+  readonly epoch: string;
   /** The version that the shard runs. */
   readonly version: number;
   /** What the shard's keys share, as far as this replica has applied it. Do not change it. */

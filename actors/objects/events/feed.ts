@@ -4,44 +4,32 @@
  */
 import type { Connection } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
-import { encode, type ToFeed } from './wire.js';
 import type { Coordinator } from '../coordinator.js';
+import { RecentEvents } from './recent.js';
+import { encode, type Recall, type ToFeed } from './wire.js';
 
 /** The coordinator's end. */
 export class Feed {
   /** For each key of a subscriber: whether it is in a gap. */
   readonly #listeners = new Map<Connection, Map<string, boolean>>();
-  #count: number;
+  readonly #recent: RecentEvents;
   #isTelling = false;
 
   constructor(private readonly coordinator: Coordinator) {
-    this.#count = coordinator.term.shared.events.count;
+    this.#recent = new RecentEvents(coordinator.term.shared.events);
     coordinator.onEvent = (key, event) => this.#publish(key, event);
   }
 
-  take(connection: Connection, { kind, key, cursor }: ToFeed): void {
+  /** A count is judged only after a confirmation, since a deposed coordinator would take it for a future one. */
+  take(connection: Connection, message: ToFeed): void {
     const { coordinator } = this;
+    const { key } = message;
     const keys = this.#listeners.get(connection) ?? new Map<string, boolean>();
     this.#listeners.set(connection, keys);
-    const listen = (): void => {
-      const { last, count } = coordinator.term.shared.events;
-      const from = cursor ?? this.#count;
-      const before = count - last.length;
-      if (from < Math.min(before, this.#count) || from > this.#count)
-        connection.send(encode({ kind: 'gap', cursor: this.#count, key }));
-      else {
-        for (let at = from; at < this.#count; at++) {
-          const [source, event] = last[at - before] ?? [];
-          if (source === key) connection.send(encode({ kind: 'event', cursor: at + 1, key, event }));
-        }
-      }
-      keys.set(key, false);
-      connection.send(encode({ kind: 'live', cursor: this.#count, key }));
-    };
-    if (kind === 'unlisten') keys.delete(key);
-    else if (cursor === undefined) listen();
-    // a deposed coordinator would set the cursor back
-    else coordinator.whenConfirmed(listen);
+    if (message.kind === 'unlisten') keys.delete(key);
+    else if (message.kind === 'recall') coordinator.whenConfirmed(() => this.#recall(connection, message));
+    else if (message.count === undefined) this.#listen(connection, key, undefined);
+    else coordinator.whenConfirmed(() => this.#listen(connection, key, message.count));
   }
 
   /** Forgets a connection that has closed. */
@@ -49,12 +37,29 @@ export class Feed {
     this.#listeners.delete(connection);
   }
 
+  #listen(connection: Connection, key: string, had: number | undefined): void {
+    const { count } = this.#recent;
+    const from = had ?? count;
+    if (from < this.#recent.floorOf(key) || from > count) connection.send(encode({ kind: 'gap', count, key }));
+    else for (const each of this.#recent.after(key, from)) connection.send(encode({ kind: 'event', ...each }));
+    this.#listeners.get(connection)?.set(key, false);
+    connection.send(encode({ kind: 'live', count, key, epoch: this.coordinator.term.epoch }));
+  }
+
+  #recall(connection: Connection, { key, lowest, highest }: Recall): void {
+    const floor = Math.max(lowest, this.#recent.floorOf(key));
+    if (highest >= floor)
+      for (const each of this.#recent.after(key, floor)) connection.send(encode({ kind: 'past', ...each }));
+    connection.send(encode({ kind: 'recalled', count: this.#recent.count, key, floor }));
+  }
+
   #publish(key: string, event: Packed): void {
-    this.#count += 1;
+    this.#recent.add(key, event);
+    const { count } = this.#recent;
     for (const [connection, keys] of this.#listeners) {
       if (!keys.has(key)) continue;
-      if (!connection.isFull) connection.send(encode({ kind: 'event', cursor: this.#count, key, event }));
-      else if (!keys.get(key)) connection.send(encode({ kind: 'gap', cursor: this.#count, key }));
+      if (!connection.isFull) connection.send(encode({ kind: 'event', count, key, event }));
+      else if (!keys.get(key)) connection.send(encode({ kind: 'gap', count, key }));
       keys.set(key, connection.isFull);
     }
     if (this.#isTelling) return;
@@ -62,7 +67,7 @@ export class Feed {
     this.coordinator.env.beforeSend(() => {
       this.#isTelling = false;
       for (const [each, { size }] of this.#listeners)
-        if (size > 0 && !each.isFull) each.send(encode({ kind: 'all', cursor: this.#count, key: '' }));
+        if (size > 0 && !each.isFull) each.send(encode({ kind: 'all', count: this.#recent.count, key: '' }));
     });
   }
 }

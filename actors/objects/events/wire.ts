@@ -1,36 +1,66 @@
-/** The messages about events, and their cells. */
+/** The messages about events, and their cells. A `count` is a number of events of the whole shard. */
 import type { Cells } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
+import { assertNever } from '../assert.js';
 
-/** What a subscriber says. It has had all events up to `cursor`. */
-export interface ToFeed {
-  readonly kind: 'listen' | 'unlisten';
+/** Asks for the past events of a key, for listeners whose counts lie in this range. Release 0.4.0 must not get it. */
+export interface Recall {
+  readonly kind: 'recall';
   readonly key: string;
-  readonly cursor?: number | undefined;
+  readonly lowest: number;
+  readonly highest: number;
 }
 
-/** A key has come this far, with this event or after a gap. `all` speaks of all live keys. */
-export interface FromFeed {
-  readonly kind: 'event' | 'gap' | 'live' | 'all';
-  readonly cursor: number;
-  readonly key: string;
-  readonly event?: Packed | undefined;
-}
+/** What a process says. With `listen`, it has had all events up to `count`. */
+export type ToFeed =
+  | { readonly kind: 'listen'; readonly key: string; readonly count: number | undefined }
+  | { readonly kind: 'unlisten'; readonly key: string }
+  | Recall;
+
+/**
+ * What a feed says of a key, or with `all` of all live keys. `live` ends the answer to `listen`; release 0.4.0 names no
+ * epoch. `past` and `recalled` answer `recall`, for the listeners whose counts are at least `floor`.
+ */
+export type FromFeed = { readonly key: string; readonly count: number } & (
+  | { readonly kind: 'event' | 'past'; readonly event: Packed }
+  | { readonly kind: 'gap' | 'all' }
+  | { readonly kind: 'live'; readonly epoch: string | undefined }
+  | { readonly kind: 'recalled'; readonly floor: number }
+);
 
 /** The cells of a message. */
 export function encode(message: ToFeed | FromFeed): Cells {
-  const { kind, key, cursor } = message;
-  return kind === 'listen' || kind === 'unlisten'
-    ? [kind, key, cursor]
-    : [kind, cursor, key, (message as FromFeed).event];
+  const { kind, key } = message;
+  switch (kind) {
+    case 'listen':
+      return [kind, key, message.count];
+    case 'unlisten':
+      return [kind, key];
+    case 'recall':
+      return [kind, key, message.lowest, message.highest];
+    case 'event':
+    case 'past':
+      return [kind, message.count, key, message.event];
+    case 'gap':
+    case 'all':
+      return [kind, message.count, key];
+    case 'live':
+      return [kind, message.count, key, message.epoch];
+    case 'recalled':
+      return [kind, message.count, key, message.floor];
+    default:
+      return assertNever(message);
+  }
 }
 
-/** The message of a subscriber. */
-export function decodeToFeed([kind, key, cursor]: Cells): ToFeed {
-  return { kind, key, cursor } as ToFeed;
+/** The message of a process. */
+export function decodeToFeed([kind, key, count, highest]: Cells): ToFeed {
+  return (kind === 'recall' ? { kind, key, lowest: count, highest } : { kind, key, count }) as ToFeed;
 }
 
 /** The message of a feed. */
-export function decodeFromFeed([kind, cursor, key, event]: Cells): FromFeed {
-  return { kind, cursor, key, event } as FromFeed;
+export function decodeFromFeed([kind, count, key, last]: Cells): FromFeed {
+  if (kind === 'live') return { kind, count, key, epoch: last } as FromFeed;
+  if (kind === 'recalled') return { kind, count, key, floor: last } as FromFeed;
+  return { kind, count, key, event: last } as FromFeed;
 }

@@ -21,7 +21,7 @@ import {
 import type { Control, Effect, EffectOf, Shared } from './records.js';
 
 /** A shard keeps about so many bytes of events. */
-const eventBytesMax = 256 * 1024;
+export const eventBytesMax = 256 * 1024;
 
 /** Applies a message that is no commit. */
 export function receive(codec: Codec, state: Packed | undefined, message: unknown, ctx: KeyedContext): void {
@@ -149,7 +149,8 @@ function keepEvent({ events }: Shared, key: string, event: Packed): void {
     events.bytes -= bytesOfEvent(...must(events.last.shift(), 'bytes have an event'));
 }
 
-function bytesOfEvent(key: string, event: Packed): number {
+/** What an event counts towards {@link eventBytesMax}. */
+export function bytesOfEvent(key: string, event: Packed): number {
   return 64 + key.length + sizeOf(event);
 }
 

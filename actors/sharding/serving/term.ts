@@ -4,7 +4,7 @@
  */
 import { sendsBytesMax, sendsMax } from '../../../lib/limits.js';
 import type { LocalMember } from '../../host/host.js';
-import { addressOf } from '../../member/composing/effects.js';
+import { addressOf, systemStateOf } from '../../member/composing/effects.js';
 import { isActor } from '../../messages/references.js';
 import { send } from '../../messages/sending.js';
 import { receiptFor } from '../../queues/receipts.js';
@@ -36,6 +36,10 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
 
   get #state(): ShardState {
     return this.membership.state as ShardState;
+  }
+
+  get epoch(): string {
+    return systemStateOf(this.member).epoch;
   }
 
   get version(): number {
