@@ -164,7 +164,7 @@ test('the code of the guides compiles', (t) => {
     return found
       .filter(([, language]) => language === 'ts')
       .map(([, , code = ''], i) => {
-        return [path.join(root, `${path.basename(page)}-${i}.ts`), moduleOf(code, aroundGuide(page))] as const;
+        return [path.join(root, `${page.replace('/', '-')}-${i}.ts`), moduleOf(code, aroundGuide(page))] as const;
       });
   });
   t.true(pieces.length > 40);
