@@ -1,4 +1,4 @@
-/** docs/errors.md explains each error of the package, and gives the answers of the command line as they are. */
+/** docs/errors.md explains each error of the package, and docs/internals/operating.md quotes the command line's answers. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -47,7 +47,9 @@ test('the fields that say whether a message may be repeated exist', (t) => {
 });
 
 test('the command line gives the answers that the guide shows', (t) => {
-  const answers = rows.filter(({ cells }) => cells.length === 3);
+  const details = readFileSync(new URL('docs/internals/operating.md', root), 'utf8');
+  const [mistakes] = sectionsOf(details.slice(details.indexOf('### Common mistakes')));
+  const answers = mistakes?.rows ?? [];
   t.true(answers.length > 3);
   const cwd = mkdtempSync(path.join(tmpdir(), 'nact-groups-errors-'));
   t.teardown(() => rmSync(cwd, { recursive: true }));
