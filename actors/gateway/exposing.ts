@@ -2,12 +2,12 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { filter, firstValueFrom, map, type Observable, timeout } from 'rxjs';
 import { events, type GroupRef, InvalidOption, read } from '../index.js';
-import { callAs, type Caller, type Objects, type User } from '../objects/index.js';
+import { callAs, type Caller, emitted, type Objects, type User } from '../objects/index.js';
 import { type Sharded, watch } from '../sharding/index.js';
 import type { ShardedMap, SharedMap } from '../toolkit/index.js';
 import { checkFunction, checkOptions, invalid } from '../common/checks.js';
 import { Problem, quoted } from './problem.js';
-import type { Exposed, Listing, MethodRules, Signatures, WatchRules } from './rules.js';
+import type { Exposed, Listing, MethodRules, PresenceRules, Signatures, WatchRules } from './rules.js';
 
 /** Where the states of keys come from. */
 export interface Source {
@@ -20,7 +20,12 @@ export interface Source {
 }
 
 type Method = Omit<MethodRules<[]>, 'input'> & { readonly input: readonly StandardSchemaV1[] };
-type Rules = WatchRules<unknown, unknown> & { readonly methods?: Record<string, Method> | undefined };
+type Rules = WatchRules<unknown, unknown> & {
+  readonly methods?: Record<string, Method> | undefined;
+  readonly events?: ((event: unknown, user: User, key: string) => unknown) | undefined;
+  readonly presence?: PresenceRules<unknown, unknown, unknown> | undefined;
+};
+type AnyObjects = Objects<unknown, Record<string, (ctx: never, ...args: unknown[]) => unknown>, unknown>;
 
 /** One entry of `expose`. */
 export class Exposure {
@@ -47,14 +52,19 @@ export class Exposure {
     return key ?? '';
   }
 
+  /** Only objects have methods, events or a presence. */
+  objectAt(key: string): ReturnType<AnyObjects['of']> {
+    return (this.target as AnyObjects).of(key);
+  }
+
   /** Calls a listed method. */
   call(key: string, name: string, args: readonly unknown[], caller: Caller): Promise<unknown> {
-    const objects = this.target as Objects<unknown, Record<string, (ctx: never, ...args: unknown[]) => unknown>>;
-    return (callAs(objects.of(key), caller)[name] as (...args: unknown[]) => Promise<unknown>)(...args);
+    return (callAs(this.objectAt(key), caller)[name] as (...args: unknown[]) => Promise<unknown>)(...args);
   }
 }
 
-const keyLengthMax = 4096;
+/** The characters of a key. */
+export const keyLengthMax = 4096;
 /** The longest wait of a read, in milliseconds. */
 export const readMillis = 10_000;
 
@@ -73,12 +83,26 @@ export function expose<
   Event,
   const Listed extends Listing<Methods> = Record<never, never>,
   View = never,
+  Shown = never,
+  Input = never,
+  Value = never,
+  Who = never,
 >(
   objects: Objects<State, Methods, Event>,
   rules: WatchRules<State, View> & {
     readonly methods?: (Listed & Listing<Methods>) | undefined;
+    /** Picks what a user gets of an event: `true` for all of it, `false` or nothing for none. It must not await anything. */
+    readonly events?: ((event: Event, user: User, key: string) => Shown) | undefined;
+    /** Lets the pages at a key see each other. */
+    readonly presence?: PresenceRules<Input, Value, Who> | undefined;
   },
-): Exposed<true, View, Signatures<Methods, Listed>>;
+): Exposed<
+  true,
+  View,
+  Signatures<Methods, Listed>,
+  NoInfer<Shown extends true ? Event : Exclude<Shown, false | null | void>>,
+  NoInfer<[Who] extends [never] ? never : { input: Input; value: Value; user: Who }>
+>;
 /** The value of each key can be read and watched. */
 export function expose<Value, View>(
   map: SharedMap<Value> | ShardedMap<Value>,
@@ -93,13 +117,33 @@ export function expose<State, View>(
   rules: WatchRules<State, View> & { readonly methods?: undefined },
 ): Exposed<false, View>;
 export function expose(target: unknown, given: object): unknown {
-  checkOptions('expose', given, ['allow', 'watch', 'methods']);
+  checkOptions('expose', given, ['allow', 'watch', 'methods', 'events', 'presence']);
   const rules = given as Rules;
-  for (const name of ['allow', 'watch'] as const) if (rules[name] !== undefined) checkFunction(name, rules[name]);
+  for (const name of ['allow', 'watch', 'events'] as const)
+    if (rules[name] !== undefined) checkFunction(name, rules[name]);
   const exposure = new Exposure(target, sourceOf(target), rules);
-  if (!rules.watch && exposure.methods.size === 0) throw new InvalidOption('expose needs watch, or some methods');
+  if (rules.events || rules.presence !== undefined) checkLive(exposure);
+  else if (!rules.watch && exposure.methods.size === 0)
+    throw new InvalidOption('expose needs watch, or some methods, or events, or a presence');
   for (const [name, method] of exposure.methods) checkMethod(target, name, method);
   return exposure;
+}
+
+function isSchema(given: Partial<StandardSchemaV1> | undefined): boolean {
+  return typeof given?.['~standard']?.validate === 'function';
+}
+
+function checkLive(exposure: Exposure): void {
+  const { presence } = exposure.rules;
+  try {
+    emitted(exposure.objectAt(''));
+  } catch {
+    throw new InvalidOption('only the result of spawnObjects can be exposed with events or a presence');
+  }
+  if (presence === undefined) return;
+  checkOptions('presence', presence, ['input', 'user']);
+  if (!isSchema(presence.input)) throw invalid('presence.input', 'a Standard Schema for the value', presence.input);
+  checkFunction('presence.user', presence.user);
 }
 
 function checkMethod(target: unknown, name: string, method: Method): void {
@@ -110,7 +154,6 @@ function checkMethod(target: unknown, name: string, method: Method): void {
   if (name === 'read') throw new InvalidOption("clients need the name 'read' themselves: give the method another");
   checkOptions(`the method '${name}'`, method, ['input', 'allow', 'errors']);
   const { input, allow, errors = [] } = method;
-  const isSchema = (each: Partial<StandardSchemaV1> | undefined) => typeof each?.['~standard']?.validate === 'function';
   if (!Array.isArray(input) || !input.every(isSchema))
     throw invalid(`input of '${name}'`, 'an array with a Standard Schema for each argument', input);
   if (allow !== undefined) checkFunction(`allow of '${name}'`, allow);

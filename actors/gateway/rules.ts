@@ -1,6 +1,6 @@
 /** The rules of `expose`, and the types that they give to clients. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import type { ArgsOf, Results, User } from '../objects/index.js';
+import type { ArgsOf, ProgressOf, Results, User } from '../objects/index.js';
 
 /**
  * What clients may see of a state.
@@ -15,6 +15,22 @@ export interface WatchRules<State, View> {
   readonly allow?: ((user: User, key: string) => boolean | Promise<boolean>) | undefined;
   /** Picks what a user may read and watch. It must neither change the state nor await anything. Default: nothing. */
   readonly watch?: ((state: State, user: User, key: string) => View) | undefined;
+}
+
+/**
+ * What the pages at a key see of each other.
+ *
+ * @example
+ * ```ts
+ * import { z } from 'zod';
+ * const typing: PresenceRules<boolean, boolean, string> = { input: z.boolean(), user: ({ id }) => id };
+ * ```
+ */
+export interface PresenceRules<Input, Value, Shown> {
+  /** A Standard Schema for the value that each page sets. Its JSON may have 1,024 bytes. */
+  readonly input: StandardSchemaV1<Input, Value>;
+  /** Picks what the others see of a page's user. */
+  readonly user: (user: User, key: string) => Shown | Promise<Shown>;
 }
 
 /**
@@ -58,6 +74,7 @@ export type Signatures<Methods, Listed> = {
       ? { -readonly [Index in keyof Input]: StandardSchemaV1.InferInput<Input[Index]> }
       : never;
     readonly result: Awaited<ReturnType<Results<Methods>[Name]>>;
+    readonly progress: [ProgressOf<Methods[Name]>] extends [never] ? [] : [ProgressOf<Methods[Name]>];
   };
 };
 
@@ -69,6 +86,18 @@ export type Signatures<Methods, Listed> = {
  * const all: Exposed<false, Stock> = expose(stock, { watch: (state) => state });
  * ```
  */
-export interface Exposed<HasKeys extends boolean = boolean, View = unknown, Methods = object> {
-  readonly '~types': { readonly hasKeys: HasKeys; readonly view: View; readonly methods: Methods };
+export interface Exposed<
+  HasKeys extends boolean = boolean,
+  View = unknown,
+  Methods = object,
+  Event = unknown,
+  Present = unknown,
+> {
+  readonly '~types': {
+    readonly hasKeys: HasKeys;
+    readonly view: View;
+    readonly methods: Methods;
+    readonly event: Event;
+    readonly presence: Present;
+  };
 }

@@ -13,7 +13,7 @@ import { hasKeyInBody, split } from './input.js';
 import { checkSite } from './origins.js';
 import { Problem, quoted, unavailable } from './problem.js';
 import { succeed } from './reloading.js';
-import { Streams } from './streams/streams.js';
+import { refuseStream, Streams } from './streams/streams.js';
 import type { GatewayOptions } from './types.js';
 import { everybody, tagOf, tellTag } from './user-tag.js';
 
@@ -48,7 +48,7 @@ export class Server {
       onChangedIn: changeWarner(env),
     };
     this.#calls = new Calls(host);
-    this.#streams = new Streams(host);
+    this.#streams = new Streams(host, this.#budget);
     this.#renewEarlier = succeed(env, this.#streams);
     this.#renewEarlier?.();
   }
@@ -86,6 +86,7 @@ export class Server {
     } catch (error) {
       const problem = this.#problemOf(error);
       if (exchange.isAnswered) exchange.destroy();
+      else if (path === 'watch') refuseStream(exchange, problem);
       else exchange.answer(problem);
     } finally {
       if (share) exchange.onClose(share.release.bind(share));
@@ -122,6 +123,7 @@ export class Server {
     }
     if (path === 'watch') return this.#streams.serve(visit);
     share.take('calls', 1);
+    if (method === ':presence') return this.#streams.setPresence(visit, name);
     const isRead = method === 'read' && hasKeyInBody(exchange.query);
     return this.#calls.serve(visit, name, isRead ? undefined : method);
   }

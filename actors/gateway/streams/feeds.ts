@@ -5,22 +5,23 @@
  * A feed serves many requests, so it runs in the async context of none. Each view is made in that of its watcher's.
  */
 import type { AsyncResource } from 'node:async_hooks';
-import { createHash } from 'node:crypto';
 import type { Observer, Subscription } from 'rxjs';
 import { ShardLost } from '../../index.js';
 import type { User } from '../../objects/index.js';
 import { inEmptyContext } from '../../common/async-context.js';
-import type { Exposure } from '../exposing.js';
-import { jsonOf } from '../json.js';
+import type { Source } from '../exposing.js';
 import { unavailable } from '../problem.js';
+import { Frame } from './frames.js';
 
 /** After a failure, a feed tries again in so many milliseconds. */
 const retryMillis = 250;
 
-/** A server-sent event with a view. Its id depends on the path and the view alone. */
-export interface Frame {
-  readonly id: string;
-  readonly bytes: Uint8Array;
+/** What a feed follows. */
+export interface Topic {
+  readonly source: Omit<Source, 'hasKeys'>;
+  readonly key: string;
+  /** What a user may see of a state, as JSON. */
+  readonly viewOf: (state: unknown, user: User) => string;
 }
 
 /** One subscription of a client. */
@@ -45,9 +46,8 @@ export class Feed implements Observer<unknown> {
   #isStale = false;
 
   constructor(
-    private readonly exposure: Exposure,
+    private readonly topic: Topic,
     readonly path: string,
-    private readonly key: string,
     private readonly onEmpty: () => void,
   ) {
     this.#follow();
@@ -56,7 +56,7 @@ export class Feed implements Observer<unknown> {
   #follow(): void {
     try {
       // operators would take more memory than all else that an idle key has
-      this.#following = inEmptyContext(() => this.exposure.source.changes(this.key).subscribe(this));
+      this.#following = inEmptyContext(() => this.topic.source.changes(this.topic.key).subscribe(this));
     } catch (error) {
       this.error(error);
     }
@@ -64,7 +64,7 @@ export class Feed implements Observer<unknown> {
 
   /** Takes a state, or the news of one. */
   next(state: unknown): void {
-    if (this.exposure.source.pushes) this.#prepare(state, this.#live)();
+    if (this.topic.source.pushes) this.#prepare(state, this.#live)();
     else this.#refresh();
   }
 
@@ -105,13 +105,13 @@ export class Feed implements Observer<unknown> {
   }
 
   async #read(): Promise<void> {
-    const { source } = this.exposure;
+    const { source } = this.topic;
     this.#isReading = true;
     while (this.#isStale && this.#isWatched) {
       this.#isStale = false;
       const joiners = [...this.#joining];
       try {
-        const show = await source.read(this.key, (state) => {
+        const show = await source.read(this.topic.key, (state) => {
           const come = joiners.filter((each) => this.#joining.delete(each) && this.#live.add(each));
           // a pushed state is safe, and the next may come before this read has resolved
           return source.pushes ? this.#prepare(state, come)() : this.#prepare(state, this.#live);
@@ -129,12 +129,11 @@ export class Feed implements Observer<unknown> {
   #prepare(state: unknown, watchers: Iterable<Watcher>): () => void {
     const frames = new Map<string, Frame>();
     const shown: [Watcher, Frame][] = [];
-    const viewFor = (user: User): string => jsonOf(this.exposure.rules.watch?.(state, user, this.key));
     for (const watcher of watchers) {
       if (!watcher.wants()) continue;
       try {
-        const json = watcher.context.runInAsyncScope(viewFor, undefined, watcher.user);
-        const frame = frames.get(json) ?? this.#frameOf(json);
+        const json = watcher.context.runInAsyncScope(this.topic.viewOf, undefined, state, watcher.user);
+        const frame = frames.get(json) ?? new Frame(this.path, json);
         frames.set(json, frame);
         shown.push([watcher, frame]);
       } catch (error) {
@@ -142,11 +141,5 @@ export class Feed implements Observer<unknown> {
       }
     }
     return () => shown.forEach(([watcher, frame]) => this.#live.has(watcher) && watcher.show(frame));
-  }
-
-  #frameOf(json: string): Frame {
-    const data = `{"watch":${JSON.stringify(this.path)},"value":${json}}`;
-    const id = createHash('sha256').update(data).digest().toString('base64url', 0, 12);
-    return { id, bytes: Buffer.from(`id: ${id}\ndata: ${data}\n\n`) };
   }
 }

@@ -5,107 +5,109 @@
 import type { User } from '../../objects/index.js';
 import { Scope } from '../../common/async-context.js';
 import type { Share } from '../budget.js';
-import type { Feed, Frame, Watcher } from './feeds.js';
-import type { Exchange } from '../exchange.js';
-import type { Sink } from '../sink.js';
 import { Problem } from '../problem.js';
+import type { Sink } from '../sink.js';
 
 /** While so many bytes wait for a client, it skips states. */
 const backlogBytes = 256 * 1024;
-/** A quiet stream gets a comment after so many milliseconds, so that proxies and its client know that it lives. */
-const heartbeatMillis = 5000;
+/** A client has so many milliseconds to read the end of its stream. */
+const closingMillis = 5000;
 
-/** One path of a stream. */
-class Subscription implements Watcher {
-  /** The id of the last frame that its client has. */
-  #id: string | undefined;
-  isBehind = false;
+const heartbeat = Buffer.from(':\n\n');
 
-  constructor(
-    private readonly stream: Stream,
-    readonly feed: Feed,
-    readonly user: User,
-  ) {}
+/** Something that writes to a stream, such as a subscription. */
+export interface Part {
+  /** The client has read all that had waited for it. */
+  catchUp?(): void;
+  /** Called once for each heartbeat, and before the end. */
+  mark?(): void;
+  stop(): void;
+}
 
-  get context(): Scope {
-    return this.stream.context;
-  }
-
-  wants(): boolean {
-    return !(this.isBehind ||= this.stream.isBlocked);
-  }
-
-  show({ id, bytes }: Frame): void {
-    if (!this.wants()) return;
-    const isKnown = this.#id === undefined ? this.stream.known?.includes(id) : id === this.#id;
-    this.#id = id;
-    if (!isKnown) this.stream.write(bytes);
-  }
-
-  fail(error: unknown): void {
-    if (Problem.is(error) && error.code === 'unavailable') return this.stream.end();
-    this.feed.leave(this);
-    this.context.runInAsyncScope(() => this.stream.refuse(this.feed.path, error));
-  }
+/** What the request and the gateway say about a stream. The times are milliseconds of `performance.now`. */
+export interface Terms {
+  readonly user: User;
+  readonly share: Share;
+  /** The header `Last-Event-ID`: what the client has already. */
+  readonly known: string | undefined;
+  /** False for the wire of release 0.4.0, which has no deltas. */
+  readonly isV2: boolean;
+  readonly endAt: number;
+  /** The longest silence. A comment ends it, so that proxies and the client know that the stream lives. */
+  readonly beatMillis: number;
+  readonly problemOf: (error: unknown) => Problem;
 }
 
 /** An open stream. */
 export class Stream {
-  /** The ids in `Last-Event-ID`: the views that the client has already. */
-  readonly known: string | undefined;
   readonly context = new Scope('nact-groups');
-  readonly #sink: Sink;
-  readonly #subscriptions: Subscription[] = [];
-  #beatAt = performance.now() + heartbeatMillis;
-  #buffered = 0;
-  #isOver = false;
+  isOver = false;
+  /** The bytes that wait for the client. */
+  backlog = 0;
+  #parts: Part[] = [];
+  #writtenAt = performance.now();
+  #markedAt = this.#writtenAt;
+  #hasWritten = false;
 
   constructor(
-    exchange: Exchange,
-    private readonly share: Share,
-    private readonly endAt: number,
-    private readonly problemOf: (error: unknown) => Problem,
-    server: string | undefined,
+    private readonly sink: Sink,
+    readonly terms: Terms,
   ) {
-    this.known = exchange.header('last-event-id');
-    this.#sink = exchange.stream();
-    this.#sink.onDrain = () => this.#catchUp();
-    this.write(`retry: 500\nevent: hello\ndata: ${JSON.stringify({ server })}\n\n`);
+    sink.onDrain = () => this.#catchUp();
   }
 
   get isBlocked(): boolean {
-    return this.#buffered > backlogBytes;
+    return this.backlog > backlogBytes;
   }
 
-  subscribe(feedOf: () => Feed, user: User): void {
-    if (this.#isOver) return;
-    const subscription = new Subscription(this, feedOf(), user);
-    this.#subscriptions.push(subscription);
-    subscription.feed.join(subscription);
+  /** Keeps a part until the stream ends. */
+  add(part: Part): void {
+    if (this.isOver) part.stop();
+    else this.#parts.push(part);
   }
 
-  /** Tells the client that one of its subscriptions has ended. */
-  refuse(path: string, error: unknown): void {
-    this.write(`event: problem\ndata: ${JSON.stringify({ watch: path, ...this.problemOf(error).toJSON() })}\n\n`);
+  /** Ends a subscription, and tells the client why. If another gateway may do better, the whole stream ends. */
+  fail(path: string, error: unknown, part?: Part): void {
+    if (Problem.is(error) && error.code === 'unavailable') return this.end();
+    if (part) this.#parts = this.#parts.filter((each) => each !== part);
+    part?.stop();
+    const problem = this.context.runInAsyncScope(this.terms.problemOf, undefined, error);
+    this.tell('problem', { watch: path, ...problem.toJSON() });
+  }
+
+  tell(event: string, data: object): void {
+    this.write(`event: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
   }
 
   /** Cuts a client off whose backlog does not fit into the budget. */
   write(data: string | Uint8Array): void {
-    if (this.#isOver || this.#sink.write(data)) return;
+    this.#hasWritten = true;
+    if (this.isOver || this.sink.write(data)) return;
     try {
-      this.#hold(Math.max(1, this.#sink.bufferedBytes));
+      this.#hold(Math.max(1, this.sink.bufferedBytes));
     } catch {
-      this.end();
+      this.#stop();
+      this.sink.destroy();
     }
   }
 
-  /** Call it several times a second, until the response has closed. */
-  poll(now: number): void {
-    if (this.#isOver) return void (now > this.#beatAt && this.#sink.destroy());
-    if (now >= this.endAt) return this.renew();
-    if (now < this.#beatAt || this.isBlocked) return;
-    this.#beatAt = now + heartbeatMillis;
-    this.write(':\n\n');
+  /** Call it every `step` milliseconds, until the sink has closed. */
+  poll(now: number, step: number): void {
+    const { endAt, beatMillis } = this.terms;
+    if (this.isOver) return void (now > this.#writtenAt + closingMillis && this.sink.destroy());
+    if (now >= endAt) return this.renew();
+    if (this.isBlocked) return;
+    if (now >= this.#markedAt + beatMillis) {
+      this.#markedAt = now;
+      this.#mark();
+    }
+    // a look at the clock for each write would cost more
+    if (this.#hasWritten) this.#writtenAt = now - step;
+    if (now + step / 2 >= this.#writtenAt + beatMillis) {
+      this.write(heartbeat);
+      this.#writtenAt = now;
+    }
+    this.#hasWritten = false;
   }
 
   /** Makes the client ask again at once. */
@@ -115,26 +117,36 @@ export class Stream {
 
   /** Ends the subscriptions and the response. It waits only a moment for a client that does not read. */
   end(last = ''): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
-    this.#beatAt = performance.now() + heartbeatMillis;
-    for (const each of this.#subscriptions) each.feed.leave(each);
-    if (this.#buffered > 0 || this.#sink.bufferedBytes > backlogBytes) return this.#sink.destroy();
-    if (last) this.#sink.write(last);
-    this.#sink.end();
+    const isStuck = this.isBlocked;
+    if (!isStuck) this.#mark();
+    if (this.isOver) return;
+    this.#stop();
+    if (isStuck) return this.sink.destroy();
+    if (last) this.sink.write(last);
+    this.sink.end();
+  }
+
+  #stop(): void {
+    const { share } = this.terms;
+    this.isOver = true;
+    this.#writtenAt = performance.now();
+    for (const each of this.#parts.splice(0)) each.stop();
+    // the client's next stream needs them at once
+    share.take('subscriptions', -share.subscriptions);
+  }
+
+  #mark(): void {
+    for (const each of this.#parts) each.mark?.();
   }
 
   #hold(bytes: number): void {
-    this.share.take('bytes', bytes - this.#buffered);
-    this.#buffered = bytes;
+    this.terms.share.take('bytes', bytes - this.backlog);
+    this.backlog = bytes;
   }
 
   #catchUp(): void {
-    if (this.#isOver) return;
+    if (this.isOver) return;
     this.#hold(0);
-    for (const each of this.#subscriptions.filter(({ isBehind }) => isBehind)) {
-      each.isBehind = false;
-      each.feed.join(each);
-    }
+    for (const each of this.#parts) each.catchUp?.();
   }
 }

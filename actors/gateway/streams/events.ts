@@ -1,0 +1,112 @@
+/**
+ * A subscription to an object's events. Each has its cursor in its id, with which the client resumes at any gateway.
+ *
+ * Invariant: a client never gets a cursor beyond an event that it may see, unless it has got that event or a gap.
+ */
+import { ShardLost } from '../../index.js';
+import { type Emitted, listen } from '../../objects/index.js';
+import { inEmptyContext } from '../../common/async-context.js';
+import { unavailable } from '../problem.js';
+import { digestOf } from './frames.js';
+import type { Target } from './paths.js';
+import type { Part, Stream } from './stream.js';
+
+/** While so many bytes wait for a client, its events wait at their shard. */
+const backlogBytes = 1024 * 1024;
+
+/** The frame that was last made of an event. Mostly the next subscription needs the same. */
+const lastFrames = new WeakMap<object, { path: string; json: string; bytes: Uint8Array }>();
+
+/** One path of one stream. */
+export class EventSubscription implements Part {
+  /** Begins each id. An `EventSource` comes back with the last id of any path. */
+  readonly #prefix: string;
+  #listener: ReturnType<typeof listen> | undefined;
+  /** The last that the client has got. */
+  #cursor: string | undefined;
+  #hasStarted = false;
+
+  /** `after` is the last id that the client has had. Any but one of this path gives a gap. */
+  constructor(
+    private readonly stream: Stream,
+    private readonly target: Target,
+    after: string | undefined,
+  ) {
+    this.#prefix = `${digestOf(target.path, 6)}.`;
+    const isOwn = after?.startsWith(this.#prefix) && /^[\w.-]{10,73}$/.test(after);
+    if (after) this.#cursor = isOwn ? after.slice(this.#prefix.length) : 'unknown';
+    this.catchUp();
+  }
+
+  catchUp(): void {
+    const { exposure, key = '' } = this.target;
+    this.#listener ??= inEmptyContext(() =>
+      listen(exposure.objectAt(key), {
+        after: this.#cursor,
+        start: (cursor) => this.#start(cursor),
+        next: (item, cursor) => this.#take(item, cursor),
+        end: (error) => this.#end(error),
+      }),
+    );
+  }
+
+  /** Keeps the client's cursor up with the shard, which soon forgets its events. */
+  mark(): void {
+    if (!this.#listener && this.stream.backlog === 0) this.catchUp();
+    const cursor = this.#listener?.cursor;
+    if (cursor === undefined || cursor === this.#cursor || !this.#hasStarted) return;
+    this.#cursor = cursor;
+    this.stream.write(this.#frameOf('cursor', cursor, 'null'));
+  }
+
+  stop(): void {
+    this.#listener?.stop();
+    this.#listener = undefined;
+  }
+
+  #start(cursor: string): void {
+    if (this.#hasStarted) return;
+    this.#hasStarted = true;
+    this.#cursor = cursor;
+    this.stream.write(this.#frameOf('emitted', cursor, '{"kind":"start"}'));
+  }
+
+  #take(item: Emitted<unknown>, cursor: string): void {
+    const { stream } = this;
+    const { path } = this.target;
+    let json: string | undefined = '';
+    try {
+      if (item.kind === 'event') json = stream.context.runInAsyncScope(() => this.#shown(item.event));
+    } catch (error) {
+      return stream.fail(path, error, this);
+    }
+    if (json === undefined) return;
+    let frame = lastFrames.get(item);
+    if (!json || frame?.json !== json || frame.path !== path) {
+      const value = json ? `{"kind":"event","event":${json}}` : '{"kind":"gap"}';
+      frame = { path, json, bytes: Buffer.from(this.#frameOf('emitted', cursor, value)) };
+      lastFrames.set(item, frame);
+    }
+    this.#cursor = cursor;
+    stream.write(frame.bytes);
+    if (stream.backlog > backlogBytes) this.stop();
+  }
+
+  /** What the user may see of an event, as JSON. The rule may be a filter, or pick fields, or both. */
+  #shown(event: unknown): string | undefined {
+    const { exposure, key = '', jsonOf } = this.target;
+    const shown = exposure.rules.events?.(event, this.stream.terms.user, key) ?? false;
+    return shown === false ? undefined : jsonOf(shown === true ? event : shown);
+  }
+
+  /** A lost shard may come back, so the next mark tries again. */
+  #end(error: unknown): void {
+    if (error instanceof ShardLost) this.stop();
+    else this.stream.fail(this.target.path, error ?? unavailable(), this);
+  }
+
+  #frameOf(event: string, cursor: string, value: string): string {
+    const data = `{"watch":${JSON.stringify(this.target.path)},"value":${value}}`;
+    return `event: ${event}\nid: ${this.#prefix}${cursor}\ndata: ${data}\n\n`;
+  }
+}

@@ -1,0 +1,48 @@
+/** Makes a page's entry of a presence, and the list of all entries. */
+import type { User } from '../../objects/index.js';
+import { checkedArray, parsed, validated, valuesIn } from '../input.js';
+import type { Board, Entry } from '../peers/board.js';
+import { Problem } from '../problem.js';
+import type { Topic } from './feeds.js';
+import { digestOf } from './frames.js';
+import type { Target } from './paths.js';
+
+/** The bytes of JSON in a page's value. */
+export const valueBytesMax = 1024;
+/** A list shows so many entries. Each page gets it, so its cost grows with the square. */
+const entriesMax = 1000;
+
+/** Others see this id. It depends on the user, so nobody can write another user's entry. */
+export function idOfPage(user: User, page: string): string {
+  return digestOf(JSON.stringify(['page', user.id, page]), 9);
+}
+
+/** The target's argument is a version, a dot, and the percent-encoded JSON of an array with the value. */
+export async function entryOf(target: Target, user: User, id: string, depthMax: number): Promise<Entry> {
+  const { exposure, argument = '0.', key = '', jsonOf } = target;
+  const rules = exposure.rules.presence as NonNullable<typeof exposure.rules.presence>;
+  const [, version, encoded = ''] = /^(\d{1,15})\.([^&]*)$/.exec(argument) ?? [];
+  if (!version) throw new Problem('bad-request', 'an entry is a version, a dot and an array, such as 1.[true]');
+  const bytes = Buffer.from(valuesIn(`value=${encoded}`, 'value').join());
+  if (bytes.length > valueBytesMax + '[]'.length)
+    throw new Problem('too-large', `a value of a presence may have ${valueBytesMax} bytes, not ${bytes.length - 2}`);
+  const [value = null] = await validated([rules.input], checkedArray(parsed(bytes), depthMax));
+  const shown = await rules.user(user, key);
+  return { id, version: Number(version), json: jsonOf({ id, user: shown ?? null, value }) };
+}
+
+/** The list of a path. It is the same for all users. */
+export function listOf(board: Board, path: string): Topic {
+  return {
+    key: path,
+    source: {
+      pushes: false,
+      changes: () => board.changes(path),
+      async read(_, f) {
+        const entries = (await board.entries(path)).slice(0, entriesMax);
+        return f(`[${entries.map(({ json }) => json).join()}]`);
+      },
+    },
+    viewOf: (list) => list as string,
+  };
+}

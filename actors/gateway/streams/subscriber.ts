@@ -1,0 +1,81 @@
+/** Admits the paths of streams, and begins their subscriptions. */
+import type { Share } from '../budget.js';
+import type { Entry } from '../peers/board.js';
+import { peersOf } from '../peers/peers.js';
+import { EventSubscription } from './events.js';
+import { Feed, type Topic } from './feeds.js';
+import { Bases } from './frames.js';
+import type { StreamsHost } from './host.js';
+import { type Path, type Target, targetOf } from './paths.js';
+import { entryOf, listOf } from './presence.js';
+import type { Stream } from './stream.js';
+import { ViewSubscription } from './views.js';
+
+/** What a subscription counts towards `limits.bytesMax`. */
+export const subscriptionBytes = 1024;
+/** The pause after the first failure to admit a path, and the longest, in milliseconds. */
+const retryMillis = { first: 250, last: 4000 };
+/** An entry of a presence outlasts its stream by so many milliseconds, in which its page begins the next. */
+const lingerMillis = 1500;
+
+/** That of one gateway. */
+export class Subscriber {
+  readonly #feeds = new Map<string, Feed>();
+  readonly #bases: Bases;
+
+  /** `share` is for what all subscriptions have in common. */
+  constructor(
+    private readonly host: StreamsHost,
+    share: Share,
+  ) {
+    this.#bases = new Bases(share);
+  }
+
+  /**
+   * Resolves when the subscription has begun, is refused, or has no stream any more. A failed look-up and a lack of room
+   * say nothing about the user's right, so it tries again. `self` is the id of the page.
+   */
+  async subscribe(stream: Stream, path: Path, self: string): Promise<void> {
+    const { share, user, isV2, known, problemOf } = stream.terms;
+    // the released wire counts all paths at once
+    let isCounted = !isV2;
+    for (let tries = 1; !stream.isOver; tries++) {
+      try {
+        const target = targetOf(this.host, path);
+        if (!isCounted) share.take('subscriptions', 1);
+        isCounted = true;
+        await target.exposure.admit(user, path.key);
+        const entry = path.rule === 'presence' && (await entryOf(target, user, self, this.host.limits.depthMax));
+        if (!stream.isOver) this.#begin(stream, target, entry, tries > 1);
+        return;
+      } catch (error) {
+        const problem = problemOf(error);
+        const mayPass = problem.code === 'failed' || problem.code === 'too-many';
+        // a released client would wait for ever for a first value
+        if (!mayPass || !(isV2 || known)) return stream.fail(path.path, problem);
+        stream.tell('delayed', { watch: path.path, tries, ...problem.toJSON() });
+      }
+      const millis = Math.min(retryMillis.last, retryMillis.first * 2 ** (tries - 1));
+      await new Promise<void>((resolve) => this.host.env.after(millis, resolve));
+    }
+  }
+
+  #begin(stream: Stream, target: Target, entry: Entry | false, wasDelayed: boolean): void {
+    const { path } = target;
+    if (target.rule === 'events') return stream.add(new EventSubscription(stream, target, target.argument));
+    if (entry) stream.add({ stop: peersOf(this.host.env).board.hold(path, entry).bind(undefined, lingerMillis) });
+    const feed = this.#feeds.get(path) ?? this.#feedOf(path, this.#topicOf(target));
+    stream.add(new ViewSubscription(stream, feed, this.#bases, wasDelayed));
+  }
+
+  #feedOf(path: string, topic: Topic): Feed {
+    const feed = new Feed(topic, path, () => this.#feeds.delete(path));
+    this.#feeds.set(path, feed);
+    return feed;
+  }
+
+  #topicOf({ rule, path, exposure, key = '', jsonOf }: Target): Topic {
+    if (rule === 'presence') return listOf(peersOf(this.host.env).board, path);
+    return { key, source: exposure.source, viewOf: (state, user) => jsonOf(exposure.rules.watch?.(state, user, key)) };
+  }
+}
