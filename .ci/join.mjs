@@ -10,6 +10,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'rolldown';
+import { clientFrom } from './client.mjs';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const compiled = path.resolve('dist/modules');
@@ -108,5 +109,6 @@ for (const name of readdirSync(compiled, { recursive: true })) {
   const file = path.join(compiled, name);
   // the compiler leaves the output of a source that is gone
   if (!/\.c?js$/.test(name) || !existsSync(name.replace(/js$/, 'ts')) || joined.has(file)) continue;
-  write(name, shortened(file).replace(mapMark, `${mapMark}${pathToFileURL(path.dirname(file))}/`));
+  if (name === path.normalize('actors/client/index.js') && !hasMaps) write(name, await clientFrom(file));
+  else write(name, shortened(file).replace(mapMark, `${mapMark}${pathToFileURL(path.dirname(file))}/`));
 }

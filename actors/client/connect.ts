@@ -1,7 +1,14 @@
 /** `connect`: gives a gateway's names, keys and methods the form of objects. */
-import { Gateways } from './requests.js';
+import { Calls } from './calls.js';
+import { Gateways } from './gateways.js';
+import { bodyOf } from './json.js';
+import { type Place, place } from './place.js';
+import { withProgress } from './progress.js';
 import { Stream } from './stream.js';
 import type { CallOptions, ClientOptions, GatewayClient } from './types.js';
+
+/** A key that takes more of a URL travels in the body. Proxies take about 8,000 characters. */
+const queryLengthMax = 7000;
 
 /**
  * Makes a client of one gateway, or of any of several. It connects when it is first used. Throws `TypeError`.
@@ -15,27 +22,41 @@ import type { CallOptions, ClientOptions, GatewayClient } from './types.js';
  */
 export function connect<Gateway>(url: string | readonly string[], options: ClientOptions = {}): GatewayClient<Gateway> {
   const gateways = new Gateways(checkedUrls(url), checkedOptions(options));
-  const stream = new Stream(gateways);
+  const calls = new Calls(gateways);
+  const stream = new Stream(gateways, calls);
 
   const remoteOf = (name: string, key: string | undefined, given: CallOptions = {}): object => {
-    const query = key === undefined ? '' : `?key=${encodeURIComponent(key)}`;
-    const watch = (next?: (value: unknown) => void, error?: (error: unknown) => void): unknown => {
-      const store = stream.storeOf(key === undefined ? name : `${name}/${key}`);
-      if (!next) return store.live;
-      const { signal } = given;
-      const stop = signal?.aborted ? () => undefined : store.observe({ next, ...(error && { error }) });
-      signal?.addEventListener('abort', stop);
-      return () => (signal?.removeEventListener('abort', stop), stop());
+    const { signal } = given;
+    const inUrl = key === undefined ? '' : `?key=${encodeURIComponent(key)}`;
+    const inBody = inUrl.length > queryLengthMax ? [key] : [];
+    const pathOf = (method: string): string =>
+      `${name}/${encodeURIComponent(method)}${inBody.length > 0 ? '?key-in-body' : inUrl}`;
+    const here: Place = {
+      storeOf: (suffix) => stream.storeOf(key === undefined ? name + suffix : `${name}${suffix}/${key}`),
+      observe(store, next, error) {
+        const stop = signal?.aborted ? () => undefined : store.observe({ next, ...(error && { error }) });
+        signal?.addEventListener('abort', stop);
+        return () => (signal?.removeEventListener('abort', stop), stop());
+      },
+      setPresence: (argument) => calls.ask(pathOf(':presence'), bodyOf([...inBody, gateways.id, argument])),
     };
-    const own = { watch, read: () => gateways.ask(name + query, undefined, given) };
+    const own = {
+      [place]: here,
+      watch: (next?: (value: unknown) => void, error?: (error: unknown) => void): unknown =>
+        next ? here.observe(here.storeOf(''), next, error) : here.storeOf('').live,
+      read: () =>
+        inBody.length > 0
+          ? calls.ask(pathOf('read'), bodyOf(inBody), signal)
+          : calls.ask(`${name}${inUrl}${inUrl ? '&' : '?'}v=2`, undefined, signal),
+    };
     const methodOf =
       (method: string) =>
       (...args: unknown[]) =>
-        gateways.ask(`${name}/${encodeURIComponent(method)}${query}`, args, given);
+        withProgress(async (push) => calls.call(pathOf(method), bodyOf([...inBody, ...args]), given, push));
     if (key !== undefined) return withAnyName(own, methodOf);
     return { ...own, of: (each: unknown, its?: CallOptions) => remoteOf(name, checkedKey(each), its) };
   };
-  const close = (): void => (gateways.close(), stream.close());
+  const close = (): void => (calls.close(), stream.close());
   return withAnyName({ status: stream.status.live, close }, (name) =>
     remoteOf(name, undefined),
   ) as GatewayClient<Gateway>;

@@ -1,4 +1,5 @@
 /** How a client's call or subscription fails. */
+import { hasType } from './events.js';
 
 /**
  * What a gateway says of a failure: see docs/wire.md.
@@ -11,6 +12,8 @@ export interface Problem {
   readonly detail?: string;
   readonly name?: string;
   readonly subscriptionsMax?: number;
+  /** What `Retry-After` asks for, in milliseconds. */
+  readonly retryAfter?: number;
   readonly mayHaveTakenEffect?: boolean;
   readonly issues?: readonly { readonly path: readonly (string | number)[]; readonly message: string }[];
 }
@@ -25,7 +28,7 @@ export interface Problem {
  * ```
  */
 export class GatewayError extends Error {
-  /** The cause: see docs/wire.md. The client itself says `timeout` and `closed`, and `http` for a proxy's answer. */
+  /** The cause: see docs/wire.md. The client itself says `timeout`, `closed` and `headers`, and `http` for a proxy's answer. */
   readonly code: string;
   /** The HTTP status, or 0 without an answer. */
   readonly status: number;
@@ -33,6 +36,11 @@ export class GatewayError extends Error {
   readonly mayHaveTakenEffect: boolean;
   /** What the schemas say of the arguments. Each path begins with the argument's index. */
   readonly issues: NonNullable<Problem['issues']>;
+
+  static {
+    // the build shortens names
+    Object.defineProperty(this, 'name', { value: 'GatewayError' });
+  }
 
   constructor(problem: Problem, options?: ErrorOptions) {
     super(problem.detail, options);
@@ -47,10 +55,12 @@ export class GatewayError extends Error {
 /** The problem in an answer. One that no gateway has written says nothing about the call. */
 export async function problemIn(response: Response): Promise<Problem> {
   const [{ status, url, headers }, text] = [response, await response.text()];
-  if (headers.get('content-type')?.startsWith('application/problem+json'))
-    return { ...(JSON.parse(text) as Problem), status };
+  const wait = headers.get('retry-after') ?? '';
+  const retryAfter = Math.max(0, (isNaN(Number(wait)) ? Date.parse(wait) - Date.now() : 1000 * Number(wait)) || 0);
+  if (hasType(response, 'application/problem+json')) return { ...(JSON.parse(text) as Problem), status, retryAfter };
   return {
     status,
+    retryAfter,
     detail: `${url.slice(0, 200)} has answered ${status}, and not as a gateway does`,
     mayHaveTakenEffect: status >= 500 || status < 400,
   };
@@ -59,4 +69,9 @@ export async function problemIn(response: Response): Promise<Problem> {
 /** True if another try may succeed. */
 export function isPassing({ status = 0, code }: Problem): boolean {
   return status === 408 || status === 429 || (status >= 500 && code !== 'failed');
+}
+
+/** True for the error that says that the program has not given its headers. */
+export function isOfHeaders(error: unknown): error is GatewayError {
+  return error instanceof GatewayError && error.code === 'headers';
 }

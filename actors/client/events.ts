@@ -1,4 +1,6 @@
 /** Reads the server-sent events that a gateway writes: each field stands on one line, which ends with LF. */
+import type { Attempt } from './attempt.js';
+import type { Tap } from './tap.js';
 
 /** One event. */
 export interface ServerEvent {
@@ -7,21 +9,62 @@ export interface ServerEvent {
   data?: string;
 }
 
-/** Returns a function that takes the next bytes, and returns the events that they complete. */
-export function eventReader(): (bytes: Uint8Array) => ServerEvent[] {
-  const decoder = new TextDecoder();
-  let [rest, open] = ['', {} as ServerEvent];
-  return (bytes) => {
-    const [events, lines] = [[] as ServerEvent[], decoder.decode(bytes, { stream: true }).split('\n')];
-    lines[0] = rest + (lines[0] ?? '');
-    rest = lines.pop() ?? '';
+/** A piece of a stream. */
+export type Chunk = Uint8Array | string;
+
+/** For whole lines. A decoder that keeps a state is much slower. */
+let stateless: InstanceType<typeof TextDecoder> | undefined;
+
+/** Returns a function that takes the next piece, and returns the events that it completes. */
+export function eventReader(): (chunk: Chunk) => ServerEvent[] {
+  let decoder: typeof stateless;
+  let rest = '';
+  let open: ServerEvent = {};
+  const decode = (bytes: Uint8Array): string => {
+    if (!decoder && bytes.at(-1) === 10) return (stateless ??= new TextDecoder()).decode(bytes);
+    return (decoder ??= new TextDecoder()).decode(bytes, { stream: true });
+  };
+  return (chunk) => {
+    const events: ServerEvent[] = [];
+    const lines = (typeof chunk === 'string' ? chunk : decode(chunk)).split('\n');
+    lines[0] = rest + (lines[0] as string);
+    rest = lines.pop() as string;
     for (const line of lines) {
-      const [, field, value = ''] = /^(event|id|data): ?(.*)$/s.exec(line) ?? [];
-      if (field) open[field as keyof ServerEvent] = value;
+      if (line.startsWith('data: ')) open.data = line.slice(6);
+      else if (line.startsWith('id: ')) open.id = line.slice(4);
+      else if (line.startsWith('event: ')) open.event = line.slice(7);
       if (line !== '') continue;
       if (open.data !== undefined) events.push(open);
       open = {};
     }
     return events;
   };
+}
+
+/** True if an answer has this media type. */
+export function hasType(response: Response, type: string): boolean | undefined {
+  return response.headers.get('content-type')?.startsWith(type);
+}
+
+/** Gives `take` the events of each piece, until the body or the attempt ends. If `take` throws, the attempt ends. */
+export async function readEvents(
+  body: ReadableStream<Chunk> | null,
+  attempt: Attempt,
+  take: (events: ServerEvent[]) => void,
+  tap?: Tap,
+): Promise<void> {
+  const reader = (body as ReadableStream<Chunk>).getReader();
+  const eventsIn = eventReader();
+  const read = (chunk: Chunk): void => {
+    attempt.hear();
+    try {
+      take(eventsIn(chunk));
+    } catch {
+      attempt.end();
+    }
+  };
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    read(chunk.value);
+    tap?.noteRead(chunk.value.length, read);
+  }
 }

@@ -3,7 +3,7 @@
  * the user of each request by a *tag*, and the client compares those.
  */
 
-/** The program's headers for one request. */
+/** The program's headers for one request, with names in lower case. */
 export type Credentials = Readonly<Record<string, string>>;
 
 /** What a gateway has said of a request. */
@@ -18,7 +18,7 @@ export interface Identity {
 export function identityIn(response: Response, credentials: Credentials): Identity | undefined {
   const [tag, ...marks] = response.headers.get('gateway-user')?.split('; ') ?? [];
   if (!tag) return undefined;
-  return { tag, credentials, hasHiddenCookie: marks.includes('cookie') && !has(credentials, 'cookie') };
+  return { tag, credentials, hasHiddenCookie: marks.includes('cookie') && !('cookie' in credentials) };
 }
 
 /** True if both have the same headers. */
@@ -28,7 +28,7 @@ export function areSame(one: Credentials, other: Credentials | undefined): boole
 
 /** True unless these credentials suggest another user. Beside a cookie, most headers say nothing about that. */
 export function mayStillHold(known: Identity, now: Credentials): boolean {
-  return areSame(known.credentials, now) || (known.hasHiddenCookie && !has(now, 'authorization'));
+  return areSame(known.credentials, now) || (known.hasHiddenCookie && !('authorization' in now));
 }
 
 /** True if a request with these credentials would have the same user. */
@@ -36,16 +36,12 @@ export function surelyHolds(known: Identity, now: Credentials | undefined): bool
   if (known.tag === 'public') return true;
   if (known.hasHiddenCookie || !now || !areSame(known.credentials, now)) return false;
   // a page may have got its first cookie since
-  return isBrowser() ? has(now, 'authorization') : Object.keys(now).length > 0;
-}
-
-function has(credentials: Credentials, header: string): boolean {
-  return Object.keys(credentials).some((name) => name.toLowerCase() === header);
+  return isBrowser() ? 'authorization' in now : Object.keys(now).length > 0;
 }
 
 /** The usual proof of a user, if the program itself sends one. */
 export function tokenIn(credentials: Credentials): string | undefined {
-  return Object.entries(credentials).find(([name]) => /^(authorization|cookie)$/i.test(name))?.[1];
+  return credentials['authorization'] ?? credentials['cookie'];
 }
 
 /** True in a page or its worker, where `fetch` adds cookies. */

@@ -4,5 +4,7 @@
  * @module nact-groups/client
  */
 export { connect } from './connect.js';
+export { emitted } from './emitted.js';
 export { GatewayError } from './errors.js';
+export { presence } from './presence.js';
 export type * from './types.js';

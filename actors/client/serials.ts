@@ -32,6 +32,6 @@ export class Serials {
 }
 
 /** `randomUUID` would need HTTPS. */
-function randomId(): string {
+export function randomId(): string {
   return Array.from(crypto.getRandomValues(new Uint32Array(4)), (part) => part.toString(36).padStart(7, '0')).join('');
 }

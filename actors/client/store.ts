@@ -28,6 +28,10 @@ export class Store<Value> {
   value: Value | undefined;
   /** The id of the event that has brought the value. */
   id: string | undefined;
+  /** The text of that event, to which the next delta refers. */
+  text = '';
+  /** What the next request says beside the path: the cursor of events, or the page's entry of a presence. */
+  argument = '';
   /** Why it has ended, and when; no error if the client was closed. */
   end: { readonly error: unknown; readonly at: number } | undefined;
   /** Each listener, and the first stream whose values it may see. */
@@ -63,6 +67,10 @@ export class Store<Value> {
     return this.isAwaited || this.#listeners.size === 0 ? undefined : this.value;
   };
 
+  get isUsed(): boolean {
+    return this.#listeners.size > 0;
+  }
+
   /** True while the value is withheld until a newer stream brings one. */
   get isAwaited(): boolean {
     return this.#shownFrom > this.stream;
@@ -84,7 +92,7 @@ export class Store<Value> {
     });
   }
 
-  set(value: Value | undefined, id?: string): void {
+  put(value: Value | undefined, id?: string): void {
     this.value = value;
     this.id = id;
     this.#tell(-1);
@@ -99,8 +107,8 @@ export class Store<Value> {
     }
     this.stream = stream;
     this.#wasMissed &&= this.isAwaited;
-    if (id === this.id) this.#tell(after);
-    else this.set(value, id);
+    if (id && id === this.id) this.#tell(after);
+    else this.put(value, id);
   }
 
   /** Calls the listeners whose first stream lies after this one. */
@@ -119,7 +127,7 @@ export class Store<Value> {
   finish(error?: unknown): void {
     const last = error || this.end?.error ? undefined : this.get();
     this.end = { error, at: Date.now() };
-    this.set(last);
+    this.put(last);
     this.onUse(false);
     this.#listeners.clear();
   }

@@ -3,20 +3,31 @@
  *
  * Invariant: a stream is requested only after the one before has ended. So no value is older than the last.
  */
-import { GatewayError, isPassing, type Problem, problemIn } from './errors.js';
-import { eventReader, type ServerEvent } from './events.js';
+import { Attempt, backoff, patienceMillis, pause } from './attempt.js';
+import type { Calls } from './calls.js';
+import { GatewayError, isOfHeaders, isPassing, type Problem } from './errors.js';
+import type { ServerEvent } from './events.js';
+import type { Gateways, Question } from './gateways.js';
 import { areSame, type Identity, identityIn, surelyHolds, tokenIn } from './identity.js';
-import { Attempt, type Gateways, patienceMillis, pause } from './requests.js';
+import { type End, type Hello, Line } from './line.js';
 import { Store } from './store.js';
 import type { ClientStatus } from './types.js';
 
 /** So many ids fit into the headers that proxies take. */
 const idsMax = 200;
+/** A gateway has so many milliseconds to begin a stream, and as many more after each failure. */
+const silenceMillis = 1000;
+/** The program has so many milliseconds to renew a token that has expired under its subscriptions. */
+const signInMillis = 10_000;
+/** A subscription that has never worked ends when a gateway has tried so often to begin it. */
+const triesMax = 5;
 
-/** How many subscriptions outlast a refused stream. A server's own failure may pass, so all outlast that. */
-function keptAfter(problem: Problem): number {
-  const { status = 0, subscriptionsMax = Infinity } = problem;
-  return status >= 400 && status < 500 && !isPassing(problem) ? 0 : subscriptionsMax;
+/** The data of any event about a subscription. */
+interface Said extends Problem {
+  readonly watch: string;
+  readonly value?: unknown;
+  readonly pieces: (string | [from: number, to: number])[];
+  readonly tries: number;
 }
 
 /** The subscriptions of a client. */
@@ -46,10 +57,26 @@ export class Stream {
   #identity: Identity | undefined;
   /** The first stream of that user. */
   #userSince = 0;
+  /** The id of this page in a presence. */
+  #self: string | undefined;
+  /** The store whose delay the status reports. */
+  #delayed: Store<unknown> | undefined;
+  /** By `performance.now`: when the next request may leave, and until when the user may sign in again. */
+  #retryAt = 0;
+  #signInBy = 0;
+  readonly #line: Line;
 
-  constructor(private readonly gateways: Gateways) {
-    this.status.set({ state: 'idle' });
-    gateways.onUser = (tag) => this.#noteUser(tag);
+  constructor(
+    private readonly gateways: Gateways,
+    calls: Calls,
+  ) {
+    this.status.put({ state: 'idle' });
+    this.#line = new Line(
+      gateways,
+      (path) => calls.ask(path, '[]'),
+      () => this.#restart(),
+    );
+    calls.onUser = (tag) => this.#noteUser(tag);
   }
 
   /** The store of a path. */
@@ -70,6 +97,7 @@ export class Stream {
 
   close(): void {
     this.#running?.abort();
+    this.#line.close();
     for (const store of [...this.#used.values()]) store.finish();
     if (this.status.end) return;
     this.#tell({ state: 'closed' });
@@ -80,10 +108,14 @@ export class Stream {
   #noteUser(tag: string): void {
     if (!this.#identity || this.#identity.tag === tag) return;
     this.#identity = undefined;
+    this.#restart();
+    for (const store of this.#streamed.values()) store.put(undefined);
+  }
+
+  #restart(): void {
     this.#running?.abort();
     this.#isBroken = true;
     this.#followSoon();
-    for (const store of this.#streamed.values()) store.set(undefined);
   }
 
   /** Another user may have signed in since the present stream began. Then a new listener needs a new stream. */
@@ -117,88 +149,138 @@ export class Stream {
     this.#isDue = false;
     if (this.gateways.isClosed) return this.close();
     const isSame = used.size === streamed.size && [...used].every(([path, store]) => streamed.get(path) === store);
-    if (isSame && !this.#isBroken) return;
+    if ((isSame && !this.#isBroken) || this.#line.isAsleep) return;
     this.#isBroken = false;
     this.#running?.abort();
-    for (const [path, store] of streamed) if (used.get(path) !== store) store.set(undefined);
+    for (const [path, store] of streamed) {
+      if (used.get(path) === store) continue;
+      store.put(undefined);
+      if (/^[^/]*:events/.test(path)) store.argument = '';
+    }
     this.#streamed = new Map(used);
     this.#keptUntil = performance.now() + used.size + this.#graceMillis;
     this.#graceMillis = Math.min(1000, 2 * this.#graceMillis + 25);
-    if (used.size === 0) return this.#tell({ state: 'idle' });
+    if (used.size === 0) {
+      this.#line.close();
+      return this.#tell({ state: 'idle' });
+    }
+    this.#running = new AbortController();
+    void this.#run(this.#running.signal);
     if (this.status.value?.state === 'idle') this.#tell({ state: 'connecting' });
-    void this.#run((this.#running = new AbortController()).signal);
   }
 
   async #run(signal: AbortSignal): Promise<void> {
     for (let failures = 0; !signal.aborted;) {
+      if (this.#retryAt > performance.now()) await pause(this.#retryAt - performance.now(), [signal]);
+      if (signal.aborted) return;
       const attempt = new Attempt([signal]);
       const used = this.gateways.current;
       const since = Date.now();
-      const end = await this.#read(attempt).catch(() => undefined);
+      let end: End;
+      let error: GatewayError | undefined;
+      try {
+        end = await this.#line.read(attempt, {
+          request: (question) => this.#request(question, attempt, failures),
+          greet: (hello) => this.#greet(hello),
+          take: (event) => this.#take(event),
+        });
+      } catch (thrown) {
+        if (isOfHeaders(thrown)) error = thrown;
+      }
       attempt.end();
       if (signal.aborted) return;
-      const refused = typeof end === 'object' ? [...this.#streamed.values()].slice(keptAfter(end)) : [];
-      for (const store of refused) store.finish(new GatewayError(end as Problem));
-      if (refused.length > 0) return;
-      if (end === 'renew' || (this.status.value?.state === 'live' && Date.now() > since + 1000)) failures = 0;
+      const { state } = this.status.value as ClientStatus;
+      if (end === 'renew' || (state === 'live' && Date.now() > since + 1000)) failures = 0;
       if (end === 'renew') continue;
-      if (this.status.value?.state === 'live') this.#tell({ state: 'reconnecting' });
-      this.gateways.avoid(used);
-      await pause(failures++, [signal]);
+      this.#line.yield();
+      if (end) error = new GatewayError(end);
+      const refused = end ? this.#refusedBy(end) : [];
+      for (const store of refused) store.finish(error);
+      if (refused.length > 0) return;
+      this.#tell({ state: state === 'live' ? 'reconnecting' : state, ...(error && { error }) });
+      this.#retryAt = performance.now() + this.gateways.avoid(used, end);
+      await pause(this.#retryAt - performance.now() + backoff(failures++), [signal]);
     }
   }
 
+  /** The subscriptions that end with a refused stream. A server's own failure may pass, so all outlast that. */
+  #refusedBy(problem: Problem): Store<unknown>[] {
+    const { status = 0, subscriptionsMax = Infinity } = problem;
+    const all = [...this.#streamed.values()];
+    const fresh = all.filter(({ value }) => value === undefined);
+    if (status < 400 || status >= 500 || isPassing(problem)) return all.slice(subscriptionsMax);
+    // a proxy or a body parser does not say how many fit
+    if (status === 413) return all.slice(-Math.ceil(fresh.length / 4) || -1);
+    if (status !== 401 || fresh.length === all.length) return all;
+    this.#signInBy ||= performance.now() + signInMillis;
+    return performance.now() < this.#signInBy ? [] : all;
+  }
+
   /** Asks for the next stream, and notes its user. */
-  async #request(signal: AbortSignal): Promise<Response> {
+  async #request(question: Pick<Question, 'path' | 'options'>, attempt: Attempt, failures: number): Promise<Response> {
+    const { signal } = attempt;
     const ids = [...this.#streamed.values()].flatMap(({ id, isAwaited }) => (isAwaited ? [] : (id ?? [])));
-    const body = JSON.stringify([...this.#streamed.keys()]);
+    const body = JSON.stringify(
+      [...this.#streamed].map(([path, { argument }]) => (argument ? path.replace(/\/|$/, `:${argument}$&`) : path)),
+    );
     const headers = {
       accept: 'text/event-stream',
       ...(ids.length > 0 && { 'last-event-id': ids.slice(0, idsMax).join() }),
     };
     this.#number += 1;
     const last = this.#identity;
+    attempt.allow();
     const own = await this.gateways.credentials(signal);
     if (!areSame(own, last?.credentials)) this.#identity = undefined;
-    const response = await this.gateways.fetch({ path: 'watch', body, headers }, own, signal);
+    this.gateways.allow(attempt, Math.min(patienceMillis, silenceMillis * (failures || 2)), body);
+    const response = await this.gateways.fetch({ ...question, body, headers }, own, signal);
     signal.throwIfAborted();
+    attempt.hear();
     if (!response.ok) return response;
     this.#identity = identityIn(response, own);
     if (this.#identity?.tag !== last?.tag) this.#userSince = this.#number;
     return response;
   }
 
-  /** Reads one stream to its end. */
-  async #read(attempt: Attempt): Promise<Problem | 'renew' | undefined> {
-    attempt.endIn(patienceMillis);
-    const response = await this.#request(attempt.signal);
-    if (!response.headers.get('content-type')?.startsWith('text/event-stream')) return problemIn(response);
-    const reader = (response.body as ReadableStream<Uint8Array>).getReader();
-    const eventsIn = eventReader();
-    let end: 'renew' | undefined;
-    for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
-      attempt.endIn(patienceMillis);
-      for (const event of eventsIn(chunk.value)) {
-        if (attempt.signal.aborted) return undefined;
-        // it reads on to the end, since an abort makes Node.js open a connection that it may never use
-        if (event.event === 'renew') end = 'renew';
-        else this.#take(event);
-      }
-    }
-    return end;
+  #greet({ server, self }: Hello): void {
+    this.#self = self;
+    this.#signInBy = 0;
+    this.#tell({ state: 'live', server });
   }
 
   #take({ event, id, data = '' }: ServerEvent): void {
-    const said = JSON.parse(data) as Problem & { watch?: string; value?: unknown; server?: string };
-    const store = this.#streamed.get(said.watch ?? '');
-    if (event !== 'hello') this.#graceMillis = 0;
-    if (event === 'hello') this.#tell({ state: 'live', server: said.server });
-    else if (event === 'problem') store?.finish(new GatewayError(said));
-    else if (event === undefined && store && !store.end) store.receive(said.value, id, this.#number);
+    const said = JSON.parse(data) as Said;
+    const store = this.#streamed.get(said.watch);
+    this.#graceMillis = 0;
+    if (!store) return;
+    if (event === 'delta') {
+      const pieces = said.pieces.map((piece) => (typeof piece === 'string' ? piece : store.text.slice(...piece)));
+      return this.#take({ id: id as string, data: pieces.join('') });
+    }
+    if (event === undefined) store.text = data;
+    if (store.end) return;
+    if (event === 'delayed') return this.#noteDelay(store, said);
+    if (store === this.#delayed) this.#noteDelay();
+    if (event === 'problem') return store.finish(new GatewayError(said));
+    if (event === 'emitted' || event === 'cursor') store.argument = id as string;
+    if (event === 'emitted') store.receive(said.value, undefined, this.#number);
+    if (event !== undefined) return;
+    // of the values, only a presence has an argument
+    const others = store.argument && (said.value as { id: string }[]).filter((entry) => entry.id !== this.#self);
+    store.receive(others || said.value, id, this.#number);
+  }
+
+  /** The gateway cannot begin a subscription yet, and tries again. Without arguments, that is over. */
+  #noteDelay(store?: Store<unknown>, said?: Said): void {
+    const error = said && new GatewayError(said);
+    this.#delayed = store;
+    this.#tell({ state: 'live', server: this.status.value?.server, ...(error && { error }) });
+    if (!store || !said) return;
+    if (store.stream < this.#userSince && store.value !== undefined) store.put(undefined);
+    if (store.stream === 0 && said.tries >= triesMax) store.finish(error);
   }
 
   #tell(status: ClientStatus): void {
-    const last = this.status.value;
-    if (last?.state !== status.state || last.server !== status.server) this.status.set(status);
+    if (!this.status.end && JSON.stringify(status) !== JSON.stringify(this.status.value)) this.status.put(status);
   }
 }

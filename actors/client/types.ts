@@ -1,4 +1,5 @@
 /** A client as its users see it. Its types come from the server's type alone. */
+import type { GatewayError } from './errors.js';
 
 declare global {
   /** As RxJS declares it. */
@@ -62,7 +63,48 @@ export interface ClientStatus {
   readonly state: 'idle' | 'connecting' | 'live' | 'reconnecting' | 'closed';
   /** The `name` of the gateway, while the stream is live. */
   readonly server?: string | undefined;
+  /** Why subscriptions wait, if the client knows. With the code `unauthenticated`, renew the token. */
+  readonly error?: GatewayError | undefined;
 }
+
+/**
+ * What {@link emitted} gives. Each event after the `start` comes, unless a `gap` stands in its place.
+ *
+ * @example
+ * ```ts
+ * const needsHistory = (item: Heard<string>) => item.kind !== 'event';
+ * ```
+ */
+export type Heard<Event> = { readonly kind: 'event'; readonly event: Event } | { readonly kind: 'start' | 'gap' };
+
+/**
+ * The other pages at an object. An `id` stands for one client of one user.
+ *
+ * @example
+ * ```ts
+ * const typists = (others: Presence<string, boolean>) => others.get()?.filter(({ value }) => value);
+ * ```
+ */
+export interface Presence<User, Value, Input = Value> extends Live<
+  readonly { readonly id: string; readonly user: User; readonly value: Value }[]
+> {
+  /** Changes this page's value. Of quick changes, the others may see only the last. */
+  readonly set: (value: Input) => Promise<void>;
+}
+
+/**
+ * The call of a method that streams. After a `restart`, a second run begins from the start. After a `gap`, values are missing.
+ *
+ * @example
+ * ```ts
+ * async function show(call: StreamingCall<string, number>) {
+ *   for await (const item of call) console.log(item.kind === 'value' ? item.value : item.kind);
+ *   console.log(await call);
+ * }
+ * ```
+ */
+export type StreamingCall<Value, Result> = Promise<Result> &
+  AsyncIterable<{ readonly kind: 'value'; readonly value: Value } | { readonly kind: 'restart' | 'gap' }>;
 
 /**
  * How to read and watch one state.
@@ -116,13 +158,21 @@ export type Shortened<Args> = Args extends [...infer First, infer Last]
  * const bid = (vase: Remote<never, { bid: { args: [number]; result: boolean } }>) => vase.bid(10);
  * ```
  */
-export type Remote<View, Methods> = ([View] extends [never]
+export type Remote<View, Methods, Event = never, Present = never> = ([Event] extends [never]
   ? unknown
-  : Watchable<Json<Exclude<View, undefined> | (undefined extends View ? null : never)>>) & {
-  readonly [Name in keyof Methods]: Methods[Name] extends { args: infer Args; result: infer Result }
-    ? (...args: Extract<Shortened<Args>, unknown[]>) => Promise<Json<Result>>
-    : never;
-};
+  : { readonly '~events': Event }) &
+  ([Present] extends [never] ? unknown : { readonly '~presence': Present }) &
+  ([View] extends [never]
+    ? unknown
+    : Watchable<Json<Exclude<View, undefined> | (undefined extends View ? null : never)>>) & {
+    readonly [Name in keyof Methods]: Methods[Name] extends { args: infer Args; result: infer Result }
+      ? (
+          ...args: Extract<Shortened<Args>, unknown[]>
+        ) => Methods[Name] extends { progress: [infer Value] }
+          ? StreamingCall<Json<Value>, Json<Result>>
+          : Promise<Json<Result>>
+      : never;
+  };
 
 /**
  * A client of a gateway with this type.
@@ -139,17 +189,33 @@ export type GatewayClient<Gateway> = {
 } & (Gateway extends { readonly '~api'?: infer Api }
   ? {
       readonly [Name in keyof Api]: Api[Name] extends {
-        readonly '~types': { hasKeys: infer HasKeys; view: infer View; methods: infer Methods };
+        readonly '~types': {
+          hasKeys: infer HasKeys;
+          view: infer View;
+          methods: infer Methods;
+          event?: infer Event;
+          presence?: infer Present;
+        };
       }
         ? HasKeys extends true
           ? {
               /** The object, actor or entry with this key. */
-              of: (key: string, options?: CallOptions) => Remote<View, Methods>;
+              of: (key: string, options?: CallOptions) => Remote<View, Methods, Event, Present>;
             }
-          : Remote<View, Methods>
+          : Remote<View, Methods, Event, Present>
         : never;
     }
   : unknown);
+
+/**
+ * Headers in any form that `fetch` takes.
+ *
+ * @example
+ * ```ts
+ * const headers: HeaderList = new Headers({ authorization: 'Bearer 4711' });
+ * ```
+ */
+export type HeaderList = Record<string, string> | Headers | [name: string, value: string][];
 
 /**
  * Options of {@link connect}.
@@ -161,12 +227,9 @@ export type GatewayClient<Gateway> = {
  */
 export interface ClientOptions {
   /** Headers for each request. A function is asked anew each time, so it can renew a token. */
-  readonly headers?:
-    | Record<string, string>
-    | (() => Record<string, string> | Promise<Record<string, string>>)
-    | undefined;
+  readonly headers?: HeaderList | (() => HeaderList | Promise<HeaderList>) | undefined;
   /** With `'include'` a browser also sends its cookies to a gateway at another site. Default `'same-origin'`. */
   readonly credentials?: 'omit' | 'same-origin' | 'include' | undefined;
-  /** A call is repeated for so many milliseconds. Keep it below the objects' `rememberFor`. Default 60,000. */
+  /** A call is repeated for so many milliseconds after its start or its last progress. Keep it below the objects' `rememberFor`. Default 60,000. */
   readonly timeout?: number | undefined;
 }

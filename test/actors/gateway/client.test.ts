@@ -71,7 +71,7 @@ test('objects, an actor and both kinds of maps are watched over one stream', asy
   const [{ url, server, total, prices, carts }] = await startSite(t);
   const client = clientOf(t, url);
   let streams = 0;
-  server.on('request', ({ url }) => (streams += Number(url === '/api/watch')));
+  server.on('request', ({ url }) => (streams += Number(url?.startsWith('/api/watch?v='))));
   const seen: Record<string, unknown[]> = { list: [], total: [], price: [], cart: [] };
   client.lists.of('k').watch(({ length }) => seen['list']?.push(length));
   client.total.watch((sum) => seen['total']?.push(sum));

@@ -23,7 +23,7 @@ test.after.always(closeBrowser);
 test('the client takes less than 10 kB with gzip, and imports only itself', async (t) => {
   const { outputFiles, metafile } = await build({ ...forBrowsers, entryPoints: [entry] });
   const bytes = gzipSync(outputFiles[0]!.contents).length;
-  t.log(`${bytes} bytes, not minified`);
+  t.log(`${bytes} bytes`);
   t.true(bytes < 10_000);
   t.deepEqual(
     Object.keys(metafile.inputs).filter((file) => !file.includes('actors/client/')),
@@ -92,7 +92,7 @@ if (noBrowser !== null) console.log(`the client is not tried in React: ${noBrows
   let streams = 0;
   server.removeAllListeners('request').on('request', (request, response) => {
     const isScript = request.url === '/main.js';
-    streams += Number(request.url === '/api/watch');
+    streams += Number(request.url?.startsWith('/api/watch?v='));
     api(request, response, () => {
       response.setHeader('content-type', isScript ? 'text/javascript' : 'text/html');
       response.end(isScript ? outputFiles[0]!.text : '<body><script type="module" src="/main.js"></script>');
@@ -125,7 +125,7 @@ if (noBrowser !== null) console.log(`the client is not tried in React: ${noBrows
   ] as const) {
     const asked = page.waitForResponse(/watch\?user/);
     await page.route(
-      /add\?key=k$/,
+      /add\?key=k&v=2$/,
       async (route) => {
         await asked;
         await page.evaluate(`document.cookie = 'session=${next}'`);

@@ -1,0 +1,77 @@
+/** When a client gives a request up, and how long it waits before the next. */
+
+/** A try may be silent for so many milliseconds where nothing promises an earlier sign of life. */
+export const patienceMillis = 12_000;
+/** The longest pause before the first repetition, and before any. */
+const pauseMillis = { first: 400, last: 2000 };
+/** After a stall of this program, its timers run before it has read what has come. So it looks again after so long. */
+const secondLookMillis = 100;
+
+type Timer = ReturnType<typeof setTimeout> | undefined;
+
+/** An attempt that ends with any of some signals, at a deadline, or after a silence. */
+export class Attempt {
+  readonly #controller = new AbortController();
+  readonly signal: AbortSignal = this.#controller.signal;
+  #deadline: Timer;
+  #watchdog: Timer;
+  #heardAt = 0;
+
+  constructor(private readonly others: readonly (AbortSignal | undefined)[]) {
+    for (const each of others) each?.addEventListener('abort', this.end);
+    if (others.some((each) => each?.aborted)) this.end();
+  }
+
+  /** Ends it after so long, unless this is called again. */
+  endIn(millis: number): void {
+    clearTimeout(this.#deadline);
+    if (!this.signal.aborted) this.#deadline = setTimeout(this.end, Math.min(millis, 2 ** 31 - 1));
+  }
+
+  /** From now on, a silence of so many milliseconds ends it. The number may grow meanwhile. */
+  allow(silence = (): number => patienceMillis): void {
+    const look = (wasLate: boolean): void => {
+      const left = this.#heardAt + silence() - performance.now();
+      if (this.signal.aborted || (wasLate && left <= 0)) return this.end();
+      this.#watchdog = setTimeout(look, left > 0 ? Math.min(left, patienceMillis) : secondLookMillis, left <= 0);
+    };
+    clearTimeout(this.#watchdog);
+    this.hear();
+    look(false);
+  }
+
+  /** Notes a sign of life. */
+  hear(): void {
+    this.#heardAt = performance.now();
+  }
+
+  /** For an attempt that has nothing under way. An abort is costly even then. */
+  release(): void {
+    clearTimeout(this.#deadline);
+    clearTimeout(this.#watchdog);
+    for (const each of this.others) each?.removeEventListener('abort', this.end);
+  }
+
+  readonly end = (): void => {
+    this.release();
+    this.#controller.abort();
+  };
+}
+
+/** A random time, so that the clients of a dead gateway do not all come at once. */
+export function backoff(failures: number): number {
+  return Math.random() * Math.min(pauseMillis.last, pauseMillis.first * 1.5 ** failures);
+}
+
+/** Waits for so long. A signal cuts it short. */
+export function pause(millis: number, signals: readonly (AbortSignal | undefined)[]): Promise<unknown> {
+  const wait = new Attempt(signals);
+  wait.endIn(Math.max(0, millis));
+  return untilAbort(wait.signal);
+}
+
+/** Resolves when the signal has aborted. */
+export function untilAbort(signal: AbortSignal): Promise<undefined> {
+  if (signal.aborted) return Promise.resolve(undefined);
+  return new Promise((resolve) => signal.addEventListener('abort', () => resolve(undefined)));
+}

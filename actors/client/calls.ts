@@ -1,0 +1,163 @@
+/** Repeats a call with its idempotency key, or a read, until some gateway answers. */
+import { Attempt, backoff, patienceMillis, pause, untilAbort } from './attempt.js';
+import { Author } from './author.js';
+import { GatewayError, isOfHeaders, isPassing, type Problem, problemIn } from './errors.js';
+import { hasType, readEvents, type ServerEvent } from './events.js';
+import type { Gateways, Question } from './gateways.js';
+import { type Credentials, identityIn } from './identity.js';
+import { Inquiries } from './inquiries.js';
+import { Serials } from './serials.js';
+import type { CallOptions } from './types.js';
+
+/** A gateway begins its answer within a second, however slow the method is. Each further try gets so much longer. */
+const silenceMillis = 2000;
+/** A call that has not left is given up when `headers` has failed for so long. */
+const headersMillis = 3000;
+
+/** What all tries of a call or a read share. A read has no author. */
+interface Call extends Question {
+  readonly author?: Author;
+  readonly onProgress?: ((item: unknown) => void) | undefined;
+  /** That of the last progress. */
+  cursor?: string | undefined;
+}
+
+type Outcome = { readonly value?: unknown; readonly problem?: Problem };
+
+/** The calls and reads of one client. */
+export class Calls {
+  /** One for each open call. */
+  readonly #open = new Set<AbortController>();
+  readonly #serials = new Serials();
+  readonly #inquiries: Inquiries;
+  /** Learns the latest user after each answer. */
+  onUser: (tag: string) => void = () => undefined;
+
+  constructor(private readonly gateways: Gateways) {
+    this.#inquiries = new Inquiries(gateways);
+  }
+
+  /** Makes a call. */
+  async call(path: string, body: string, options: CallOptions, onProgress: Call['onProgress']): Promise<unknown> {
+    const { identity } = this.gateways;
+    const chosen = options.idempotencyKey ?? undefined;
+    const serial = this.#serials.open();
+    try {
+      const headers = { 'idempotency-key': chosen === undefined ? serial.text : encodeURIComponent(chosen) };
+      // if a cookie changes unseen, only the serial tells the servers that two users' requests are one call
+      const query = chosen === undefined || identity?.hasHiddenCookie === false ? '' : `&serial=${serial.text}`;
+      const author = new Author(identity);
+      return await this.#repeat({ path: `${path}&v=2${query}`, headers, body, author, onProgress }, options.signal);
+    } finally {
+      this.#serials.close(serial.number);
+    }
+  }
+
+  /** Makes a request that may be served any number of times. */
+  ask(path: string, body?: string, signal?: AbortSignal): Promise<unknown> {
+    return this.#repeat({ path, headers: {}, body }, signal);
+  }
+
+  /** Ends the open calls. */
+  close(): void {
+    this.gateways.isClosed = true;
+    for (const each of this.#open) each.abort();
+  }
+
+  async #repeat(call: Call, signal: AbortSignal | undefined): Promise<unknown> {
+    const { gateways } = this;
+    const { timeout = 60_000 } = gateways.options;
+    // the wall clock also counts a sleep of the device, after which the gateways may have forgotten the key
+    let since = Date.now();
+    const left = (): number => since + timeout - Date.now();
+    const closing = new AbortController();
+    let mayHaveTakenEffect = false;
+    let cause: unknown;
+    this.#open.add(closing);
+    try {
+      for (let failures = 0; ; failures++) {
+        signal?.throwIfAborted();
+        if (gateways.isClosed)
+          throw new GatewayError({ code: 'closed', detail: 'the client is closed', mayHaveTakenEffect });
+        if (isOfHeaders(cause) && (left() <= 0 || (!mayHaveTakenEffect && Date.now() > since + headersMillis)))
+          throw Object.assign(cause, { mayHaveTakenEffect });
+        const detail = `no gateway has served ${call.path} within ${timeout} ms`;
+        if (left() <= 0) throw new GatewayError({ code: 'timeout', detail, mayHaveTakenEffect }, { cause });
+        const attempt = new Attempt([signal, closing.signal]);
+        const used = gateways.current;
+        const prolong = (): void => {
+          since = Date.now();
+          attempt.endIn(timeout);
+        };
+        attempt.endIn(left());
+        attempt.allow(() => patienceMillis * (1 + failures));
+        let problem: Problem | undefined;
+        let own: Credentials | undefined;
+        try {
+          own = await gateways.credentials(attempt.signal);
+          gateways.allow(attempt, silenceMillis * (1 + failures), call.body);
+          const response = await this.#try(call, own, failures === 0, attempt.signal);
+          if (gateways.identity) this.onUser(gateways.identity.tag);
+          attempt.allow(() => patienceMillis * (1 + failures));
+          const outcome = await this.#outcomeIn(response, call, attempt, prolong);
+          if (outcome && !outcome.problem) return outcome.value;
+          problem = outcome?.problem;
+          cause = undefined;
+        } catch (error) {
+          cause = error;
+        } finally {
+          attempt.release();
+        }
+        mayHaveTakenEffect ||= call.author !== undefined && own !== undefined && (problem?.mayHaveTakenEffect ?? true);
+        if (problem) cause = new GatewayError({ ...problem, mayHaveTakenEffect });
+        if (problem && !isPassing(problem)) throw cause;
+        if (mayHaveTakenEffect) call.headers['idempotency-repeated'] = 'true';
+        await pause(Math.min(left() + 1, gateways.avoid(used, problem) + backoff(failures)), [signal, closing.signal]);
+      }
+    } finally {
+      this.#open.delete(closing);
+      if (this.#open.size === 0) this.#inquiries.end();
+    }
+  }
+
+  async #try(call: Call, own: Credentials, isFirst: boolean, signal: AbortSignal): Promise<Response> {
+    const { gateways } = this;
+    const { path, author, cursor } = call;
+    if (!author) return gateways.fetch(call, own, signal);
+    if (isFirst) {
+      const answer = gateways.fetch(call, own, signal);
+      author.begin(own, () => this.#inquiries.inquire(own));
+      author.learn(identityIn(await answer, own));
+      return answer;
+    }
+    const naming = author.nameFor(own, (old) => this.#inquiries.identify(old, signal));
+    const name = (await Promise.race([naming, untilAbort(signal)])) as string;
+    signal.throwIfAborted();
+    return gateways.fetch({ ...call, path: `${path}&call-by=${name}${cursor ? `&after=${cursor}` : ''}` }, own, signal);
+  }
+
+  /** Undefined if a streamed answer has broken off. Progress shows that the call is still open, so it may `prolong`. */
+  async #outcomeIn(
+    response: Response,
+    call: Call,
+    attempt: Attempt,
+    prolong: () => void,
+  ): Promise<Outcome | undefined> {
+    if (response.status === 204) return {};
+    if (response.ok && hasType(response, 'application/json')) return { value: await response.json() };
+    if (!hasType(response, 'text/event-stream')) return { problem: await problemIn(response) };
+    let outcome: Outcome | undefined;
+    const take = ({ event, id, data }: ServerEvent): void => {
+      const said = JSON.parse(data as string) as Outcome & Problem & { beat: number };
+      if (event === 'hello') this.gateways.allow(attempt, 2 * said.beat);
+      if (event === 'result') outcome = said;
+      if (event === 'problem') outcome = { problem: said };
+      if (event !== 'progress') return;
+      call.cursor = id;
+      call.onProgress?.(said);
+      prolong();
+    };
+    await readEvents(response.body, attempt, (events) => events.forEach(take));
+    return outcome;
+  }
+}

@@ -1,0 +1,144 @@
+/** Reads one stream after the other: over a connection of its own, or in a browser with many tabs as a ride. */
+import { type Attempt, patienceMillis } from './attempt.js';
+import { type Problem, problemIn } from './errors.js';
+import { hasType, readEvents, type ServerEvent } from './events.js';
+import type { Gateways, Question } from './gateways.js';
+import { isBrowser } from './identity.js';
+import { bodyOfRide, carrierOf } from './rides.js';
+import { randomId } from './serials.js';
+import { Tabs } from './tabs.js';
+import { Tap } from './tap.js';
+
+/** What a gateway says first. Release 0.4.0 says only `server`. */
+export interface Hello {
+  readonly server?: string;
+  readonly beat?: number;
+  readonly address?: string;
+  readonly self?: string;
+}
+
+/** Who wants the stream. */
+export interface Reader {
+  /** Adds the subscriptions to this, and sends it. */
+  request(question: Pick<Question, 'path' | 'options'>): Promise<Response>;
+  greet(hello: Hello): void;
+  take(event: ServerEvent): void;
+}
+
+/** After `renew`, the next stream may begin at once. Undefined is a break. */
+export type End = Problem | 'renew' | undefined;
+
+/** The way of a client's streams. */
+export class Line {
+  #tabs: Tabs | undefined;
+  #isOpen = false;
+  /** True while the page is frozen, or lies in the back/forward cache. It would keep its connection there. */
+  isAsleep = false;
+
+  /** `post` makes a request that is repeated until a gateway answers. `onSleep` learns each change of `isAsleep`. */
+  constructor(
+    private readonly gateways: Gateways,
+    private readonly post: (path: string) => Promise<unknown>,
+    private readonly onSleep: () => void,
+  ) {}
+
+  /** Reads one stream to its end. */
+  async read(attempt: Attempt, reader: Reader): Promise<End> {
+    const { signal } = attempt;
+    const tabs = this.#open();
+    const via = await tabs?.choose(signal);
+    signal.throwIfAborted();
+    const ride = via && randomId();
+    const body = ride && bodyOfRide(ride, signal);
+    const tap = new Tap();
+    let end: End;
+    let hello: Hello | undefined;
+    const dismiss = (id: string): void =>
+      void this.post(`watch?via=${hello?.address as string}&end=${id}`).catch(attempt.end);
+    const carry = tabs && carrierOf(signal, dismiss);
+    const take = (event: ServerEvent): void => {
+      signal.throwIfAborted();
+      if (hello) {
+        // it reads on to the end, since an abort makes Node.js open a connection that it may never use
+        if (event.event === 'renew') end = 'renew';
+        else if (event.event === 'ride') carry?.(event.id as string, JSON.parse(event.data as string));
+        else reader.take(event);
+        return;
+      }
+      if (event.event !== 'hello') return attempt.end();
+      hello = JSON.parse(event.data as string) as Hello;
+      const silence = hello.beat ? 2 * hello.beat : patienceMillis;
+      this.gateways.allow(attempt, silence);
+      if (tabs) tabs.leaseMillis = silence;
+      if (hello.address) tabs?.announce(hello.address);
+      else tabs?.leave();
+      reader.greet(hello);
+    };
+    const takeAll = (events: ServerEvent[]): void => {
+      tabs?.prolong();
+      events.forEach(take);
+    };
+    if (tabs)
+      tabs.onLoss = () => {
+        end = 'renew';
+        attempt.end();
+      };
+    try {
+      const role = ride ? `&via=${via}&ride=${ride}` : tabs ? '&carry=1' : '';
+      const response = await reader.request({
+        path: `watch?v=2&page=${this.gateways.id}${role}`,
+        options: tap.options,
+      });
+      const isStream = hasType(response, 'text/event-stream');
+      if (body && response.status === 204) await readEvents(body, attempt, takeAll);
+      else if (!isStream) return await problemIn(response);
+      // release 0.4.0 gives no rides
+      else if (!body)
+        await readEvents(response.body, attempt, takeAll, response.headers.has('content-encoding') ? undefined : tap);
+    } catch (error) {
+      if (!end) throw error;
+    }
+    return end;
+  }
+
+  /** After a failure, another tab may do better. */
+  yield(): void {
+    this.#tabs?.leave();
+  }
+
+  /** Call it when nothing is watched any more. */
+  close(): void {
+    this.#closeTabs();
+    this.#listen(false);
+    this.isAsleep = false;
+  }
+
+  #open(): Tabs | undefined {
+    if (!isBrowser()) return undefined;
+    this.#listen(true);
+    if ('BroadcastChannel' in globalThis) this.#tabs ??= new Tabs([...this.gateways.urls].sort()[0] as string);
+    return this.#tabs;
+  }
+
+  #closeTabs(): void {
+    this.#tabs?.close();
+    this.#tabs = undefined;
+  }
+
+  #listen(isOn: boolean): void {
+    const page = globalThis as Partial<EventTarget>;
+    if (isOn === this.#isOpen) return;
+    this.#isOpen = isOn;
+    // the last two are the document's, and reach the window only on their way down
+    for (const type of ['pagehide', 'pageshow', 'freeze', 'resume'])
+      page[isOn ? 'addEventListener' : 'removeEventListener']?.(type, this.#noteSleep, true);
+  }
+
+  readonly #noteSleep = ({ type }: Event): void => {
+    if (this.isAsleep === (type === 'pagehide' || type === 'freeze')) return;
+    this.isAsleep = !this.isAsleep;
+    // a message would drive the page out of the cache
+    this.#closeTabs();
+    this.onSleep();
+  };
+}

@@ -1,0 +1,80 @@
+/** Pages at one object see each other. */
+import test from 'ava';
+import { firstValueFrom, from } from 'rxjs';
+import { presence, type Presence } from '../../../actors/client/index.js';
+import { eventually } from '../../harness/waiting.js';
+import { outcomeOf, responsesAt } from './asking.js';
+import { startChat } from './chat.js';
+
+/** Listens, and notes each list that differs from the last. */
+function follow(others: Presence<string, string>) {
+  const lists: string[] = [];
+  const stop = others.subscribe((all) => {
+    const list = all?.map(({ user, value }) => `${user} ${value}`).join();
+    if (list !== undefined && list !== lists.at(-1)) lists.push(list);
+  });
+  const until = (list: string): Promise<void> => eventually(() => lists.at(-1) === list, `the list '${list}'`);
+  return { lists, stop, until, set: others.set };
+}
+
+test('a page sees the others come, change and go, and a change of gateway is none of these', async (t) => {
+  const { clientOf, servers } = await startChat(t, 3, { streamMillis: 300 });
+  const ann = follow(presence(clientOf('ann').rooms.of('hall'), 'idle'));
+  follow(presence(clientOf('cy').rooms.of('other'), 'idle'));
+  await ann.until('');
+  const client = clientOf('bob');
+  const bob = follow(presence(client.rooms.of('hall'), 'a/b $& +%é'));
+  await ann.until('BOB a/b $& +%é');
+  await bob.until('ANN idle');
+  await bob.set('typing');
+  await ann.until('BOB typing');
+  const { server } = client.status.get()!;
+  servers[Number(server)]!.api.close();
+  await eventually(() => (client.status.get()?.server ?? server) !== server, 'another gateway');
+  bob.stop();
+  await ann.until('');
+  t.deepEqual(ann.lists, ['', 'BOB a/b $& +%é', 'BOB typing', '']);
+  // @ts-expect-error -- a wrong value
+  void (() => presence(client.rooms.of('hall'), 5));
+  // @ts-expect-error -- no presence
+  void (() => presence(client.whispers.of('hall'), ''));
+});
+
+test('quick changes take few requests, and the last one stays', async (t) => {
+  const { clientOf, server } = await startChat(t);
+  const [one, two] = [1, 2].map(() => follow(presence(clientOf('ann').rooms.of('hall'), 'idle')));
+  await one!.until('ANN idle');
+  const responses = responsesAt(server);
+  await Promise.all(Array.from({ length: 500 }, (_, i) => two!.set(String(i))));
+  await one!.until('ANN 499');
+  t.true(responses.length < 5);
+});
+
+test('a refused value costs only its request', async (t) => {
+  const { clientOf, cut } = await startChat(t);
+  const ann = follow(presence(clientOf('ann').rooms.of('hall'), 'idle'));
+  const longest = 'x'.repeat(1022);
+  await ann.set(longest);
+  await t.throwsAsync(ann.set(`${longest}x`), { code: 'too-large' });
+  await t.throwsAsync(ann.set(5 as never), { code: 'invalid' });
+  cut();
+  const bob = follow(presence(clientOf('bob').rooms.of('hall'), 'idle'));
+  await Promise.all([ann.until('BOB idle'), bob.until(`ANN ${longest}`)]);
+});
+
+test("nobody enters a forbidden key, or writes another user's entry", async (t) => {
+  const { clientOf, server, url } = await startChat(t);
+  const responses = responsesAt(server);
+  await follow(presence(clientOf('ann').rooms.of('hall'), 'idle')).until('');
+  const page = /page=(\w+)/.exec(responses[0]!.req.url!)![1];
+  const set = (key: string, entry: unknown, user: string | null = 'bob'): Promise<string> =>
+    outcomeOf(`${url}/rooms/:presence?key=${key}`, { user, body: JSON.stringify([page, entry]) });
+  t.is(await set('hall', '999999.["forged"]'), '204');
+  t.is(await set('private', '1.["in"]'), '403 forbidden');
+  t.is(await set('hall', '1.["in"]', null), '401 unauthenticated');
+  for (const entry of [5, '', '1.[', '1.%ff', '1.[{"__proto__":1}]', '1e9.[""]'])
+    t.is(await set('hall', entry), '400 bad-request', String(entry));
+  const listAt = (key: string) => firstValueFrom(from(presence(clientOf('bob').rooms.of(key), '')));
+  t.like(await listAt('hall'), [{ user: 'ANN', value: 'idle' }]);
+  await t.throwsAsync(listAt('private'), { code: 'forbidden' });
+});
