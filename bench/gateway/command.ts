@@ -22,7 +22,7 @@ ${commandLine('gateway')} [options]
 
   --only calls,kill      rows; by default all
   --watchers 5000        each takes an open file in the clients' process
-  --clients 1500         the watchers in 'kill'
+  --clients 1500         the watchers in 'kill' and 'frozen'
   --seconds 1            length of a measurement
   --rounds 3             measurements of each side
   --warm-up 20           seconds for each row of calls or changes before that
@@ -36,10 +36,14 @@ The gateways hold the shards in memory. One process has all clients of a side. T
   calls                  ${load.users} users add to ${load.keys} counters, with idempotency keys
   change                 from a call until the last watcher has its change; thin clients on plain sockets
   change-clients         the same with each side's own client
+  event                  the same for an event
+  delta                  what a client gets when one line of a view of 100 kB comes, and one goes
+  idle                   the processor time of the gateways, with heartbeats for all watchers
   copies                 what three other holders send for a change, counted at their sockets
   memory                 what an idle watcher takes at the servers, if all watch one key
   memory-keys            the same if each watches a key of its own
   kill                   kill -9 of the gateway that coordinates the watched key; each client knows all three
+  frozen                 the same with SIGSTOP and default settings; ten of its clients also call
 
 A goal is for the ratio, if its row has one. The exit status is 0 even if a goal is missed or Socket.IO is skipped.
 `;

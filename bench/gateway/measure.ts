@@ -47,7 +47,7 @@ const countedChanges = 3;
 
 /** Starts a team for each system, measures, and ends them. With `holder` as the system, its gateways hold nothing. */
 async function withTeams<T>(
-  { shards, modules }: GatewayPlan,
+  { shards, modules, hasDefaults = false }: GatewayPlan & { readonly hasDefaults?: boolean },
   systems: readonly System[],
   measure: (...teams: Team[]) => Promise<T>,
 ): Promise<T> {
@@ -62,7 +62,14 @@ async function withTeams<T>(
     const [network, system] = [privateNetwork(), given === 'holder' ? 'gateway' : given];
     const some = (kind: System): Remote<ServerNode>[] =>
       Array.from({ length: servers }, (_, i) =>
-        start(`${kind} ${i}`, 'node.js', { ...network, system: kind, shards, replica: kind === given, modules }),
+        start(`${kind} ${i}`, 'node.js', {
+          ...network,
+          system: kind,
+          shards,
+          replica: kind === given,
+          hasDefaults,
+          modules,
+        }),
       );
     // a Redis that ends makes the next change fail
     if (system === 'socket.io') redis = await startServer('redis-pubsub', network.port, () => undefined);
@@ -157,16 +164,46 @@ export function measureMemory(plan: GatewayPlan, systems: System[], hasOwnKey: b
   });
 }
 
+/** The bytes that a client gets for a small change to a large view, and for the first view. */
+export function measureDelta(plan: GatewayPlan): Promise<number[][]> {
+  return withTeams(plan, ['gateway'], async ({ nodes, clients }) => {
+    const streamed = async (): Promise<number> =>
+      sum(await Promise.all(nodes.map((node) => node.call('streamed', null))));
+    await clients.call('watch', { count: 1, client: 'own', isLarge: true });
+    const whole = await streamed();
+    const changes: number[] = [];
+    while (changes.length < plan.rounds) {
+      await clients.call('change', null);
+      changes.push((await streamed()) - whole - sum(changes));
+    }
+    return [changes, [whole]];
+  });
+}
+
+/** The percentage of one core that all gateways take for the heartbeats of idle watchers. */
+export function measureIdle(plan: GatewayPlan): Promise<number[][]> {
+  return withTeams({ ...plan, hasDefaults: true }, ['gateway'], async ({ nodes, clients }) => {
+    const busy = async (): Promise<number> => sum(await Promise.all(nodes.map((node) => node.call('busy', null))));
+    await clients.call('watch', { count: plan.watchers, client: 'own' });
+    const side = async (length: number): Promise<number> => {
+      const before = await busy();
+      await sleep(length);
+      return ((await busy()) - before) / (10 * length);
+    };
+    return inTurns(plan, [side]);
+  });
+}
+
 /** The most of these times that lie within {@link burstMillis}. */
 export function largestBurst(times: readonly number[]): number {
   return Math.max(0, ...times.map((from) => times.filter((at) => at >= from && at < from + burstMillis).length));
 }
 
 /**
- * Kills the gateway that also coordinates the watched key. Gives the milliseconds until all its clients have a later
+ * Kills or freezes the gateway that also coordinates the watched key. Gives the milliseconds until all its clients have a later
  * change, and the percentage of them in the largest burst at the other gateways.
  */
-export async function measureKill(plan: GatewayPlan): Promise<number[][]> {
+export async function measureKill(plan: GatewayPlan, freezes = false): Promise<number[][]> {
   const [waits, bursts] = [[] as number[], [] as number[]];
   async function kill({ nodes, ports, clients }: Team): Promise<void> {
     await clients.call('watch', { count: plan.clients, client: 'roaming' });
@@ -175,8 +212,10 @@ export async function measureKill(plan: GatewayPlan): Promise<number[][]> {
     const victim = nodes.find(({ child }) => child.pid === pid);
     if (!victim || !pid) throw new MeasurementFailed(`a method has run in process ${String(pid)}, which is no gateway`);
     const from = millis();
-    await victim.kill();
-    const { count, at } = await clients.call('recover', { pid, port: ports[nodes.indexOf(victim)] as number });
+    if (freezes) victim.child.kill('SIGSTOP');
+    else await victim.kill();
+    const port = ports[nodes.indexOf(victim)] as number;
+    const { count, at } = await clients.call('recover', { pid, port, callers: freezes ? 10 : 0 });
     if (count === 0) throw new MeasurementFailed('the killed gateway had no client: give more --clients');
     const returns = await Promise.all(
       nodes.filter((node) => node !== victim).map((node) => node.call('returns', null)),
@@ -184,6 +223,6 @@ export async function measureKill(plan: GatewayPlan): Promise<number[][]> {
     waits.push(at - from);
     bursts.push((100 * largestBurst(returns.flat())) / count);
   }
-  while (waits.length < plan.rounds) await withTeams(plan, ['gateway'], kill);
+  while (waits.length < plan.rounds) await withTeams({ ...plan, hasDefaults: freezes }, ['gateway'], kill);
   return [waits, bursts];
 }

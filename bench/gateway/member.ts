@@ -1,5 +1,5 @@
 /** The process with all clients of one system. */
-import { connect } from '../../actors/client/index.js';
+import { connect, emitted } from '../../actors/client/index.js';
 import { millis } from '../clock.js';
 import { loadClient } from '../peers/channel.js';
 import { assignmentOf } from '../processes.js';
@@ -21,6 +21,8 @@ interface Watcher {
   at: number;
   /** The name of its first gateway. */
   server?: string | undefined;
+  /** Makes a call with its client. */
+  call?: () => Promise<unknown>;
 }
 
 const { system, ports, modules } = assignmentOf<ClientsAssignment>();
@@ -30,6 +32,7 @@ const openingLanes = 64;
 const watchers: Watcher[] = [];
 /** The last change, the watchers that lack it, and what happens when none does. */
 const change = { count: 0, lacking: 0, done: (): void => undefined };
+let method: 'set' | 'emit' = 'set';
 const posts: Record<number, Post[]> = {};
 
 const portOf = (n: number): number => ports[n % ports.length] as number;
@@ -45,7 +48,7 @@ const serverOf = (key: string): number => Buffer.from(key).reduce((sum, byte) =>
 const caller = new Caller((key, user) => postOf(user, portOf(serverOf(key)))('add', key, 1), load.keys);
 
 /** Adds a watcher. Resolves when it is live. */
-function addWatcher({ client, hasOwnKey }: Watchers): Promise<void> {
+function addWatcher({ client, hasOwnKey, isLarge }: Watchers): Promise<void> {
   const watcher: Watcher = { count: -1, at: NaN };
   const n = watchers.push(watcher);
   const [port, user, key] = [portOf(n), `user-${n}`, hasOwnKey ? `own-${n}` : watchedKey];
@@ -65,8 +68,12 @@ function addWatcher({ client, hasOwnKey }: Watchers): Promise<void> {
     }
     const urls = (client === 'roaming' ? ports : [port]).map(urlOf);
     const own = connect<Api>(urls, { headers: { authorization: user } });
+    watcher.call = () => own.counters.of(user).add(1);
     own.status.subscribe((status) => (watcher.server ??= status?.server));
-    own.counters.of(key).watch(({ count }) => show(count));
+    if (client !== 'listening')
+      return void own[isLarge ? 'pages' : 'counters'].of(key).watch(({ count }) => show(count));
+    method = 'emit';
+    emitted(own.counters.of(key), (item) => show(item.kind === 'event' ? item.event.count : 0));
   });
 }
 
@@ -100,17 +107,21 @@ const served = {
   /** Makes a change at this port, or at each server in turn. Resolves with the milliseconds until all have it. */
   async change(port: number | null): Promise<number> {
     const from = millis();
-    await spread((count) => postOf(0, port ?? portOf(count))('set', watchedKey, count));
+    await spread((count) => postOf(0, port ?? portOf(count))(method, watchedKey, count));
     return lastOf(watchers) - from;
   },
 
-  /** Makes a change after a gateway's death. Resolves with the number of its watchers, and when the last had that. */
-  async recover(dead: { readonly pid: number; readonly port: number }): Promise<{ count: number; at: number }> {
+  /**
+   * Makes a change after a gateway's death. Resolves with the number of its watchers, and when the last had that.
+   * The first `callers` of them also make a call, whose answer counts too.
+   */
+  async recover(dead: Record<'pid' | 'port' | 'callers', number>): Promise<{ count: number; at: number }> {
     const urls = ports.filter((port) => port !== dead.port).map(urlOf);
     const writer = connect<Api>(urls, { headers: { authorization: 'writer' } });
-    await spread((count) => writer.counters.of(watchedKey).set(count));
     const orphans = watchers.filter(({ server }) => server === String(dead.pid));
-    return { count: orphans.length, at: lastOf(orphans) };
+    const calls = orphans.slice(0, dead.callers).map(async ({ call }) => (await call?.(), millis()));
+    await spread((count) => writer.counters.of(watchedKey).set(count));
+    return { count: orphans.length, at: Math.max(lastOf(orphans), ...(await Promise.all(calls))) };
   },
 };
 

@@ -32,12 +32,13 @@ interface Redis {
 /** The copies of a state that a holder has sent, and all its bytes. */
 export type Sent = Record<'copies' | 'bytes', number>;
 
-const { domain, address, port, system: kind, shards, replica, modules } = assignmentOf<ServerAssignment>();
+const { domain, address, port, system: kind, shards, replica, hasDefaults, modules } = assignmentOf<ServerAssignment>();
 /** Only a state has this text, so it shows each copy of one that is sent. */
 const mark = 'a copy of the state';
 const sent: Sent = { copies: 0, bytes: 0 };
 /** When clients have come who have seen a value before. */
 const returns: number[] = [];
+let lastStream: Socket | undefined;
 
 const validate = (value: unknown): { value: number } | { issues: { message: string }[] } =>
   typeof value === 'number' ? { value } : { issues: [{ message: 'give a number' }] };
@@ -45,9 +46,14 @@ const input = [{ '~standard': { version: 1, vendor: 'bench', validate } }] as co
 
 const counter = defineObject({
   state: () => ({ count: 0, mark }),
+  emits: { count: 0 },
   methods: {
     add: (ctx, amount: number) => (ctx.state.count += amount),
     set: (ctx, count: number) => (ctx.state.count = count),
+    emit(ctx, count: number) {
+      ctx.emit({ count });
+      return count;
+    },
     pid: () => process.pid,
   },
 });
@@ -57,14 +63,23 @@ function authenticate({ headers }: IncomingMessage): { id: string } | undefined 
   return headers.authorization ? { id: headers.authorization } : undefined;
 }
 
+/** The last lines of a chat, 100 kB in all. With each count one line comes, and one goes. */
+function pageAt(count: number): { count: number; lines: string[] } {
+  return { count, lines: Array.from({ length: 1000 }, (_, i) => `line ${count + i} `.repeat(20).slice(0, 97)) };
+}
+
 function joinDomain() {
   // the load may keep a process from the processor for long
-  const system = start(groups({ domain, detector: { timeout: 20_000 }, transport: udpMulticast({ address, port }) }));
+  const detector = hasDefaults ? {} : { timeout: 20_000 };
+  const system = start(groups({ domain, detector, transport: udpMulticast({ address, port }) }));
   const counters = spawnObjects(system, counter, 'counters', { shards, replica, timeLimit: 60_000 });
-  const methods = { add: { input }, set: { input } };
-  const exposed = { counters: expose(counters, { watch: ({ count }) => ({ count }), methods }) };
+  const methods = { add: { input }, set: { input }, emit: { input } };
+  const exposed = {
+    counters: expose(counters, { watch: ({ count }) => ({ count }), events: () => true, methods }),
+    pages: expose(counters, { watch: ({ count }) => pageAt(count) }),
+  };
   // no stream is renewed within a measurement
-  const limits = { streamMillis: 3_600_000 };
+  const limits = { streamMillis: 3_600_000, ...(!hasDefaults && { heartbeatMillis: 3_600_000 }) };
   return { counters, api: gateway(system, { authenticate, expose: exposed, name: String(process.pid), limits }) };
 }
 
@@ -118,6 +133,7 @@ const served = {
   async listen(_: null): Promise<number> {
     // connections stay open through the turns of the other side
     const server = createServer({ keepAliveTimeout: 0 }, member?.api);
+    server.on('request', ({ url, socket }) => url?.startsWith('/api/watch') && (lastStream = socket));
     if (kind === 'bare') answerBare(server);
     if (kind === 'socket.io') await answerWithSocketIo(server);
     await member?.counters.ready();
@@ -137,6 +153,12 @@ const served = {
 
   /** What a holder has sent so far. */
   sent: (_: null): Sent => sent,
+
+  /** The bytes that the latest stream has been sent. */
+  streamed: (_: null): number => lastStream?.bytesWritten ?? 0,
+
+  /** The processor time so far, in microseconds. */
+  busy: (_: null): number => process.cpuUsage().user + process.cpuUsage().system,
 
   /** See {@link returns}. */
   returns: (_: null): number[] => returns,

@@ -5,7 +5,7 @@ import { loopback } from '../sockets.js';
 import type { System } from './work.js';
 
 /** Calls a method with a number, and resolves with its result. One call at a time. */
-export type Post = (method: 'add' | 'set', key: string, argument: number) => Promise<number>;
+export type Post = (method: 'add' | 'set' | 'emit', key: string, argument: number) => Promise<number>;
 
 function open(port: number): Socket {
   return connect({ port, host: loopback, noDelay: true }).setEncoding('latin1');

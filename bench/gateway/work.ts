@@ -9,6 +9,8 @@ export interface ServerAssignment extends Network {
   readonly system: System;
   readonly shards: number;
   readonly replica: boolean;
+  /** True for the default failure detector and heartbeats. Otherwise an idle side would slow the other's turn. */
+  readonly hasDefaults: boolean;
   readonly modules: string;
 }
 
@@ -22,9 +24,14 @@ export interface ClientsAssignment {
 /** More watchers: of the one key, or each of its own. */
 export interface Watchers {
   readonly count: number;
-  /** `thin` only searches the bytes of a socket. `own` is the system's client; `roaming` is that with all URLs. */
-  readonly client: 'thin' | 'own' | 'roaming';
+  /**
+   * `thin` only searches the bytes of a socket. `own` is the system's client; `roaming` is that with all URLs, and
+   * `listening` is that with events in place of values.
+   */
+  readonly client: 'thin' | 'own' | 'roaming' | 'listening';
   readonly hasOwnKey?: boolean;
+  /** True for a view of 100 kB. */
+  readonly isLarge?: boolean;
 }
 
 /** The servers of each system. */

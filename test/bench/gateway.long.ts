@@ -17,7 +17,7 @@ for (const [name, { claims }] of Object.entries(rows)) {
     for (const why of skipped) t.log(why);
     t.is(lines.filter(({ value }) => value > 0).length, claims.length, stderr);
     t.is(lines.filter(({ verdict }) => verdict === 'skipped').length, skipped.length, stderr);
-    if (name === 'copies') t.is(lines[0]?.verdict, 'reached', stderr);
+    if (name === 'copies' || name === 'delta') t.is(lines[0]?.verdict, 'reached', stderr);
   });
 }
 
