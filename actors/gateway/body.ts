@@ -5,8 +5,8 @@ import { Problem, quoted } from './problem.js';
 
 /** The body's bytes, or what a middleware has parsed. Rejects with a {@link Problem}. */
 export async function bodyOf(exchange: Exchange, limits: Limits, share: Share, limit: number): Promise<unknown> {
-  // a client gets at most half of the memory, so it would try a larger body again in vain
-  const bytesMax = Math.min(limit, Math.floor(limits.bytesMax / 2) - share.bytes);
+  // a client would try again in vain with a body that can never fit
+  const bytesMax = Math.min(limit, share.bytesLeftAtBest);
   const length = Number(exchange.header('content-length'));
   const isChunked = exchange.header('transfer-encoding') !== undefined;
   if (length === 0 && !isChunked) return new Uint8Array();

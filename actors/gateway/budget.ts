@@ -55,6 +55,11 @@ export class Share extends Usage {
     super();
   }
 
+  /** The most bytes that it could take in addition, if the gateway served nothing else. */
+  get bytesLeftAtBest(): number {
+    return Math.floor(this.budget.limits.bytesMax / 2) - this.bytes;
+  }
+
   /** Takes more, or with a negative amount gives back. Throws a {@link Problem} beyond a limit. */
   take(what: keyof Usage, amount: number): void {
     if (!this.tryTake(what, amount))

@@ -29,13 +29,13 @@ export class Calls {
 
   /** Answers a call, or without a method a read. It resolves when the method has ended, even if the client has left. */
   async serve(visit: Visit, name: string, method: string | undefined): Promise<void> {
-    const reply = new Reply(visit, this.host);
+    const reply = new Reply(visit, this.host, method !== undefined);
     const outcome = method === undefined ? this.#read(visit, reply, name) : this.#call(visit, reply, name, method);
     reply.end(await outcome.catch(this.host.problemOf));
   }
 
   async #read(visit: Visit, reply: Reply, name: string): Promise<Outcome> {
-    const { env, exposures, limits, problemOf } = this.host;
+    const { env, exposures, limits, problemOf, onChangedIn } = this.host;
     const exposure = exposures.get(name);
     if (!exposure?.rules.watch) throw new Problem('not-found', `${quoted(name)} cannot be read or watched`);
     const addressed = await addressedIn(visit, limits);
@@ -45,7 +45,7 @@ export class Calls {
       const cancel = env.after(readMillis, () => resolve(unavailable()));
       const view = (state: unknown): Outcome => {
         try {
-          return jsonOf(exposure.rules.watch?.(state, visit.user, key));
+          return jsonOf(exposure.rules.watch?.(state, visit.user, key), onChangedIn(name));
         } catch (error) {
           return problemOf(error);
         }
@@ -82,7 +82,7 @@ export class Calls {
         );
       });
     try {
-      return result === undefined ? undefined : jsonOf(result);
+      return result === undefined ? undefined : jsonOf(result, onChangedIn(where));
     } catch (error) {
       return problemOf(error, `the result of ${where}`, true);
     }
@@ -94,7 +94,7 @@ export class Calls {
       onProgress: (item, cursor) => {
         if (item.kind !== 'value') return reply.mark(item.kind, cursor);
         try {
-          reply.value(jsonOf(item.value), cursor);
+          reply.value(jsonOf(item.value, this.host.onChangedIn(where)), cursor);
         } catch (error) {
           this.host.problemOf(error, `the progress of ${where}`);
           reply.mark('gap', cursor);

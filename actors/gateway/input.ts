@@ -127,7 +127,7 @@ export function checkedArray(body: unknown, depthMax: number, onChanged?: OnChan
     if (typeof value === 'string' && !isWellFormed(value))
       throw new Problem('bad-request', `${quoted(value)} has half of a surrogate pair`);
     if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
-      onChanged?.('an integer above 2^53 in the arguments may have lost digits');
+      onChanged?.('an integer beyond 2^53 in the arguments');
     if (typeof value !== 'object' || value === null) continue;
     if (depth > depthMax) throw new Problem('bad-request', `a body may be nested ${depthMax} deep`);
     for (const [name, part] of Object.entries(value)) {

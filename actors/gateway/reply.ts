@@ -6,7 +6,7 @@ import type { Environment } from '../index.js';
 import type { Limits } from './budget.js';
 import type { Outcome, Visit } from './exchange.js';
 import { valuesIn } from './input.js';
-import { unavailable } from './problem.js';
+import { Problem, unavailable } from './problem.js';
 import type { Sink } from './sink.js';
 
 /** An answer begins within so many milliseconds, or within `heartbeatMillis` if that is less. */
@@ -36,6 +36,7 @@ export class Reply {
   constructor(
     private readonly visit: Pick<Visit, 'exchange' | 'share'>,
     private readonly host: ReplyHost,
+    private readonly isCall: boolean,
   ) {
     this.mayStream = valuesIn(visit.exchange.query, 'v')[0] === '2';
   }
@@ -60,21 +61,27 @@ export class Reply {
     this.#offer('');
   }
 
-  /** Throws a `Problem` if the answer, which has begun by then, does not fit into the budget. */
+  /** Sends the outcome. A large one counts until its client has read it, and gives way to a problem if it does not fit. */
   end(outcome: Outcome): void {
     const { exchange, share } = this.visit;
     const sink = this.#sink;
     if (this.#isOver) return;
     this.#stop();
-    if (sink) {
-      sink.write(this.#marks + lastEvent(outcome));
-      sink.end();
-    } else exchange.answer(outcome);
     const bytes = typeof outcome === 'string' ? Buffer.byteLength(outcome) : 0;
-    // a large answer counts until its client has read it
-    if (bytes > smallBytes) share.take('bytes', bytes);
-    if (bytes > smallBytes || sink)
-      exchange.onClose(this.host.env.after(this.host.limits.streamMillis, () => exchange.destroy()));
+    const isLarge = bytes > smallBytes;
+    const told = isLarge && !share.tryTake('bytes', bytes) ? this.#noRoomFor(bytes) : outcome;
+    if (sink) {
+      sink.write(this.#marks + lastEvent(told));
+      sink.end();
+    } else exchange.answer(told);
+    if (isLarge || sink) exchange.onClose(this.host.env.after(this.host.limits.streamMillis, () => exchange.destroy()));
+  }
+
+  #noRoomFor(bytes: number): Problem {
+    const more = { mayHaveTakenEffect: this.isCall };
+    return bytes > this.visit.share.bytesLeftAtBest + this.#heldBytes
+      ? new Problem('too-large', `an answer of ${bytes} bytes needs a higher limits.bytesMax`, more)
+      : new Problem('too-many', `there is no room for an answer of ${bytes} bytes now: try again later`, more);
   }
 
   /** Begins the stream, unless it has begun. False if nothing more can be sent. */
@@ -100,7 +107,7 @@ export class Reply {
   /** The heartbeats of a gateway that is cut off would keep its client from one that can serve it. */
   #beat(): void {
     const { env } = this.host;
-    if (env.isCutOff() && !env.isOnlyDelayed()) this.end(unavailable(true));
+    if (env.isCutOff() && !env.isOnlyDelayed()) this.end(unavailable(this.isCall));
     else this.#offer(':\n\n');
   }
 

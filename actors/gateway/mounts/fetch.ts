@@ -45,6 +45,7 @@ class FetchExchange implements Exchange {
   readonly #host: string;
   readonly #headers: Record<string, string> = {};
   readonly #closeHandlers: (() => void)[] = [];
+  #hasLeft = false;
   #sink: PulledSink | undefined;
 
   constructor(
@@ -132,8 +133,11 @@ class FetchExchange implements Exchange {
     // Deno does, and prints a warning if its signal is used
     if ('Deno' in globalThis) return;
     const { signal } = this.request;
-    if (signal.aborted) return this.destroy();
-    const leave = (): void => this.destroy();
+    const leave = (): void => {
+      this.#hasLeft = true;
+      this.destroy();
+    };
+    if (signal.aborted) return leave();
     signal.addEventListener('abort', leave);
     this.onClose(() => signal.removeEventListener('abort', leave));
   }
@@ -166,13 +170,13 @@ class FetchExchange implements Exchange {
     let controller: ReadableStreamDefaultController<Uint8Array>;
     const finish = (how: typeof atBreak): void => {
       if (how === 'close') controller.close();
-      else controller.error(new DOMException('the gateway has cut an unread answer off', 'AbortError'));
+      else controller.error(new Error('the gateway has cut an unread answer off'));
       this.#close();
     };
     const sink = new PulledSink({
       push: (bytes) => controller.enqueue(bytes),
       end: () => finish('close'),
-      destroy: () => finish(atBreak),
+      destroy: () => finish(this.#hasLeft ? 'close' : atBreak),
     });
     const body = new ReadableStream<Uint8Array>(
       { start: (given) => void (controller = given), pull: () => sink.pull(), cancel: () => this.#close() },

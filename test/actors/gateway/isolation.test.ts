@@ -120,7 +120,7 @@ test('each rule runs in the async context of its own request', async (t) => {
 
 async function overHttp2(t: ExecutionContext) {
   const [site] = await startSite(t, { limits: { bodyBytesMax: 100 } });
-  const server = http2.createServer(site.api as never);
+  const server = http2.createServer(site.api);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const session = http2.connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
   t.teardown(() => void server.close());

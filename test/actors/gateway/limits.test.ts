@@ -147,10 +147,10 @@ test('a stream whose backlog does not fit into bytesMax is cut off', async (t) =
   t.is(await outcomeOf(`${url}/padded`), '200', 'ann has her share back');
 });
 
-test('large answers that nobody reads are cut off beyond bytesMax', async (t) => {
+test('large answers are refused while unread ones fill bytesMax', async (t) => {
   const { url, raise, responses } = await startPadded(t, 12 * kib * kib, { bytesMax: 30 * kib * kib });
   const first = await begin(`${url}/padded`);
-  await begin(`${url}/padded`).catch(() => undefined);
+  t.is(await outcomeOf(`${url}/padded`), '429 too-many');
   await eventually(() => responses[1]!.closed, 'the end of the second answer');
   t.false(responses[0]!.closed);
   t.is(await outcomeOf(`${url}/padded`, { user: 'bob' }), '200');

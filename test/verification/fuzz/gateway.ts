@@ -1,13 +1,25 @@
 /** What a gateway and its client parse themselves. A gateway may throw nothing but a `Problem`. */
 import { deepStrictEqual, ok, strictEqual } from 'node:assert/strict';
 import { eventReader, type ServerEvent } from '../../../actors/client/events.js';
-import { checkedArray, idempotencyKeyIn, parsed, valuesIn } from '../../../actors/gateway/input.js';
+import { limitsIn } from '../../../actors/gateway/budget.js';
+import type { Exchange } from '../../../actors/gateway/exchange.js';
+import {
+  checkedArray,
+  hasKeyInBody,
+  idempotencyKeyIn,
+  keyedArrayOf,
+  parsed,
+  pathsOf,
+  valuesIn,
+} from '../../../actors/gateway/input.js';
+import { serveFetch } from '../../../actors/gateway/mounts/fetch.js';
 import { checkSite } from '../../../actors/gateway/origins.js';
 import { Problem } from '../../../actors/gateway/problem.js';
 import { isClosed, merged, serialIn } from '../../../actors/objects/receipts/serial.js';
 import type { Target } from './fuzz.js';
 
 const depthMax = 4;
+const limits = limitsIn({ depthMax, bodyBytesMax: 24, subscriptionsMax: 3 });
 const listed = 'https://shop.example';
 
 function bytesOf(...texts: readonly string[]): Uint8Array[] {
@@ -37,6 +49,28 @@ function checkHarmless(value: unknown, depth: number): void {
   for (const part of Object.entries(value).flat()) checkHarmless(part, depth + 1);
 }
 
+/** The scan before the parser refuses just those lists of paths that are too long. */
+function checkPaths(input: Uint8Array, items: unknown[] | undefined): void {
+  const fits = input.length <= limits.bodyBytesMax || (items?.length ?? 0) <= limits.subscriptionsMax;
+  const isGood = fits && items?.every((each) => typeof each === 'string');
+  deepStrictEqual(
+    unlessRefused(() => pathsOf(input, limits)),
+    isGood ? items : undefined,
+  );
+}
+
+/** A key in the body takes no room from the arguments, and lends them none. */
+function checkKeyed(input: Uint8Array, items: unknown[] | undefined): void {
+  const rest = Buffer.from(input)
+    .toString('latin1')
+    .replace(/"([^"\\]|\\.)*"./s, '');
+  const isGood = typeof items?.[0] === 'string' && rest.length <= limits.bodyBytesMax;
+  deepStrictEqual(
+    unlessRefused(() => keyedArrayOf(input, limits)),
+    isGood ? items : undefined,
+  );
+}
+
 const bodies: Target = {
   name: 'bodies',
   shows: "bodies of a gateway's requests: what passes is a shallow array of whole texts that reaches no prototype",
@@ -57,10 +91,13 @@ const bodies: Target = {
     bytesOf(
       '[10,"é😀",{"a":[null,{"b":true}]}]',
       '\ufeff[{"constructor":"x","\\ud83d\\ude00":"\\ud83d\\ude00"}]',
+      '["a/[{,\\"","b/\\\\","rooms/long enough"]',
       '[{"__proto_^":{},"constructos":{}}]',
     ),
   run(input) {
     const args = unlessRefused(() => checkedArray(parsed(input), depthMax));
+    checkPaths(input, args);
+    checkKeyed(input, args);
     if (args === undefined) return;
     ok(Array.isArray(args));
     checkHarmless(args, 1);
@@ -76,6 +113,7 @@ const requests: Target = {
     bytesOf(
       'key=a%2Fb+%C3%A9&other=1&key=\n"bid-1"\nhttp://own.example:8080',
       `key=vase\nbid-2\n${listed}\ncross-site`,
+      `key-in-body\n${'%C3%A9'.repeat(50)}`,
       'watch=a/b\nx\nhttps://other.example\nsame-site',
     ),
   run(input) {
@@ -86,7 +124,9 @@ const requests: Target = {
     // the platform's parser differs for raw bytes beyond ASCII, which no URL has
     if (values && /^[ -~]*$/.test(query)) deepStrictEqual(values, new URLSearchParams(pairs.join('&')).getAll('key'));
     const key = unlessRefused(() => idempotencyKeyIn(header));
-    if (key !== undefined) ok(key.length > 0 && key.length <= 255 && [key, `"${key}"`].includes(header ?? ''));
+    if (key?.startsWith('\n'))
+      ok(Array.from(key).length <= 256 && decodeURIComponent(header ?? '').includes(key.slice(1)));
+    else if (key !== undefined) ok(key.length > 0 && key.length <= 255 && [key, `"${key}"`].includes(header ?? ''));
 
     const [host, set] = ['own.example:8080', new Map<string, string>()];
     const headers: Record<string, string | undefined> = { origin, host, 'sec-fetch-site': site };
@@ -100,6 +140,32 @@ const requests: Target = {
     strictEqual(set.get('access-control-allow-origin'), origin === listed ? listed : undefined);
     if (!passes || origin === listed) return;
     ok(site ? ['same-origin', 'none'].includes(site) : origin === undefined || new URL(origin).host === host);
+  },
+};
+
+const fetches: Target = {
+  name: 'fetches',
+  shows: 'the URLs that `api.fetch` gets: only exposed names are served, and a plain method has one spelling',
+  bytesMax: 512,
+  words: wordsOf('/', '..', '%2e', '%2F', '%63', '%ff', '?', '#', '&', '\\', 'watch', 'lists', 'key-in-body', 'v=2'),
+  seeds: () => bytesOf('api/lists/erh%C3%B6he?key-in-body&v=2&after=a.1', 'api/watch?user', 'api/lists/clear?key=a#b'),
+  run(input) {
+    const url = new URL(`http://own.example/${Buffer.from(input).toString()}`);
+    const served: [Exchange, string][] = [];
+    const serve = (exchange: Exchange, path: string): void => void served.push([exchange, path]);
+    void serveFetch(
+      { base: '/api', names: new Set(['watch', 'lists']), serve, close: () => undefined },
+      new Request(url),
+    );
+    strictEqual(served.length, /^\/api\/(watch$|lists($|\/))/.test(url.pathname) ? 1 : 0);
+    for (const [exchange, path] of served) {
+      if (/^\w+(\/[\w.-]+)?$/.test(path)) strictEqual(url.pathname, `/api/${path}`);
+      if (hasKeyInBody(exchange.query)) ok(url.searchParams.has('key-in-body'));
+      for (const name of ['v', 'after'])
+        for (const value of unlessRefused(() => valuesIn(exchange.query, name)) ?? [])
+          ok(url.searchParams.getAll(name).includes(value));
+      strictEqual(exchange.header('host'), 'own.example');
+    }
   },
 };
 
@@ -146,4 +212,4 @@ const events: Target = {
 };
 
 /** The targets of gateways and clients. */
-export const gatewayTargets: readonly Target[] = [bodies, requests, serials, events];
+export const gatewayTargets: readonly Target[] = [bodies, requests, fetches, serials, events];

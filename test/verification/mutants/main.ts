@@ -35,6 +35,7 @@ import { leaseMutants } from './leases.js';
 import { phaseMutants } from './phases.js';
 import { relayingMutants } from './relaying.js';
 import { rewrite } from './rewrite.js';
+import { mountMutants } from './mounts.js';
 import { gatewayMutants } from './gateway.js';
 import { objectMutants } from './objects.js';
 import { shardMutants } from './shards.js';
@@ -58,6 +59,7 @@ const mutants = [
   ...switchMutants,
   ...shardMutants,
   ...objectMutants,
+  ...mountMutants,
   ...gatewayMutants,
   ...toolMutants,
   ...phaseMutants,

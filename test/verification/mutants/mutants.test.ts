@@ -17,6 +17,7 @@ import { deployMutants } from './deploying.js';
 import { switchMutants } from './switching.js';
 import { leaseMutants } from './leases.js';
 import { relayingMutants } from './relaying.js';
+import { mountMutants } from './mounts.js';
 import { gatewayMutants } from './gateway.js';
 import { objectMutants } from './objects.js';
 import { shardMutants } from './shards.js';
@@ -39,6 +40,7 @@ const mutants = [
   ...switchMutants,
   ...shardMutants,
   ...objectMutants,
+  ...mountMutants,
   ...gatewayMutants,
 ];
 

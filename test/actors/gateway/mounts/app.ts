@@ -7,7 +7,15 @@ import { groups, memory, memoryHub } from '../../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 
 /** No stream ends by itself while a test runs. */
-export const limits = { bodyBytesMax: 1000, depthMax: 4, bodyMillis: 3_600_000, callsMax: 3, subscriptionsMax: 3, streamMillis: 3_600_000, bytesMax: 64 * 1024 * 1024 };
+export const limits = {
+  bodyBytesMax: 1000,
+  depthMax: 4,
+  bodyMillis: 3_600_000,
+  callsMax: 3,
+  subscriptionsMax: 3,
+  streamMillis: 3_600_000,
+  bytesMax: 40 * 1024 * 1024,
+};
 /** The other site that may use it. */
 export const listed = 'https://shop.example';
 

@@ -47,7 +47,8 @@ export const checks: Record<string, Check> = {
   },
 
   async 'the guards refuse'(t, ann) {
-    for (const path of ['rooms?key=k', allSubscriptions]) t.is(await ann.outcome(path, { user: null }), '401 unauthenticated');
+    for (const path of ['rooms?key=k', allSubscriptions])
+      t.is(await ann.outcome(path, { user: null }), '401 unauthenticated');
     for (const [path, body, outcome] of [
       ['rooms?key=private', undefined, '403 forbidden'],
       ['rooms/echo?key=private&v=2', '[]', '403 forbidden'],
@@ -73,13 +74,20 @@ export const checks: Record<string, Check> = {
     const from = (headers: Record<string, string>) => ann.ask(echo, { body: '[1]', headers });
     const { origin, port } = new URL(ann.url);
     t.is((await from({ origin })).outcome, '200');
-    for (const other of ['https://other.example', `http://localhost:${port}`, 'null']) t.is((await from({ origin: other })).outcome, '403 other-site');
+    for (const other of ['https://other.example', `http://localhost:${port}`, 'null'])
+      t.is((await from({ origin: other })).outcome, '403 other-site');
     t.is((await from({ 'sec-fetch-site': 'same-site' })).outcome, '403 other-site');
-    const allowed = { 'access-control-allow-origin': listed, 'access-control-expose-headers': 'retry-after, gateway-user' };
+    const allowed = {
+      'access-control-allow-origin': listed,
+      'access-control-expose-headers': 'retry-after, gateway-user',
+    };
     t.like((await from({ origin: listed })).headers, allowed);
     t.like((await ann.begin(allSubscriptions, { headers: { origin: listed } })).headers, allowed);
     const headers = { origin: listed, 'access-control-request-headers': 'x-user' };
-    t.like(await ann.ask(echo, { method: 'OPTIONS', user: null, headers }), { outcome: '204', headers: { 'access-control-allow-headers': 'x-user' } });
+    t.like(await ann.ask(echo, { method: 'OPTIONS', user: null, headers }), {
+      outcome: '204',
+      headers: { 'access-control-allow-headers': 'x-user' },
+    });
   },
 
   async 'bodies and keys can reach their limits, and no more'(t, ann) {
@@ -89,7 +97,8 @@ export const checks: Record<string, Check> = {
       const body = '[1]'.padEnd(limits.bodyBytesMax + above);
       t.is(await ann.outcome(echo, { body }), bySize);
       const longest = JSON.stringify('\u0001'.repeat(4096));
-      for (const key of ['"\\""', longest]) t.is(await ann.outcome('rooms/echo?key-in-body', { body: `[${key},${body.slice(1)}` }), bySize);
+      for (const key of ['"\\""', longest])
+        t.is(await ann.outcome('rooms/echo?key-in-body', { body: `[${key},${body.slice(1)}` }), bySize);
       const depth = limits.depthMax + above;
       t.is(await ann.outcome(echo, { body: '['.repeat(depth) + ']'.repeat(depth) }), byForm);
       t.is(await ann.outcome(`rooms?key=${'k'.repeat(4096 + above)}`), byForm);
@@ -122,14 +131,20 @@ export const checks: Record<string, Check> = {
   },
 
   async 'a slow call has heartbeats, and then its result'(t, ann) {
-    const stream = await ann.read(`rooms/hold?key=${ann.user}&v=2`, { body: '[]', headers: { 'accept-encoding': 'gzip' } });
+    const stream = await ann.read(`rooms/hold?key=${ann.user}&v=2`, {
+      body: '[]',
+      headers: { 'accept-encoding': 'gzip' },
+    });
     let all = '';
     stream.response.on('data', (bytes) => (all += String(bytes)));
     await eventually(() => all.includes('\n:\n\n'), 'a heartbeat');
     const open = await untilWaiting(ann);
     await open();
     await stream.untilEnd();
-    t.deepEqual(stream.events, [{ event: 'hello', data: '{"beat":1000}' }, { event: 'result', data: '{"value":"done"}' }]);
+    t.deepEqual(stream.events, [
+      { event: 'hello', data: '{"beat":1000}' },
+      { event: 'result', data: '{"value":"done"}' },
+    ]);
   },
 
   async 'a client that leaves its stream gets its subscriptions back'(t, ann) {
@@ -153,7 +168,8 @@ export const checks: Record<string, Check> = {
 
   async 'a client that leaves within its body has made no call'(t, ann) {
     const late = ann.as(`late ${ann.user}`);
-    for (let i = 0; i < limits.callsMax; i++) late.open(`rooms/erh%C3%B6he?key=${ann.user}`, { headers: { 'content-length': '3' } }).sent.write('[]');
+    for (let i = 0; i < limits.callsMax; i++)
+      late.open(`rooms/erh%C3%B6he?key=${ann.user}`, { headers: { 'content-length': '3' } }).sent.write('[]');
     const open = await untilWaiting(late, limits.callsMax);
     await open();
     await untilStatus(ann, 'rooms?key=k', 429);
@@ -176,12 +192,11 @@ export const checks: Record<string, Check> = {
     t.true(slow.events.length < changes - 5, `${slow.events.length} events`);
   },
 
-  async 'a large answer counts until it is read, and one beyond bytesMax is cut off'(t, ann) {
-    const spaces = 17 * 1024 * 1024;
+  async 'a large answer counts until it is read, and one beyond bytesMax is refused'(t, ann) {
+    const spaces = 12 * 1024 * 1024;
     const greedy = ann.as(`${ann.user}+${spaces}`);
     const first = await greedy.begin('rooms?key=k');
-    const second = await greedy.ask('rooms?key=k').catch(() => undefined);
-    t.not(second?.outcome, '200');
+    t.is(await greedy.outcome('rooms?key=k'), '429 too-many');
     t.is(await ann.outcome('rooms?key=k'), '200');
     t.is((await text(first.body)).length, spaces + 3);
   },

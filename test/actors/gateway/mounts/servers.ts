@@ -5,13 +5,14 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePort } from '../../../harness/ports.js';
+import { outwardAddress } from '../../../harness/private-network.js';
 import { root, type Stage } from '../../../harness/stage.js';
 import { runtimes } from '../../../system/portable/runtimes.js';
 
 /** A way to serve the app. Its process prints its URL. */
 export interface Mount {
   readonly isHttp2?: boolean;
-  /** True if npm has not installed its runtime. */
+  /** True if it lacks its runtime or a private network. */
   readonly isMissing?: boolean;
   start(stage: Stage): ChildProcess | Promise<ChildProcess>;
 }
@@ -51,11 +52,15 @@ function writeNextProject({ folder }: Stage): string {
 /** A route handler of Next.js. */
 export function inNext(command: 'dev' | 'start'): Mount {
   return {
+    // Next.js asks the registry for its newest version
+    isMissing: outwardAddress('Next.js') === undefined,
     async start(stage) {
       const project = writeNextProject(stage);
       const env = { NEXT_TELEMETRY_DISABLED: '1', NODE_ENV: command === 'dev' ? 'development' : 'production' };
       const next = (...args: string[]) =>
-        stage.start('next', process.execPath, [path.join(root, 'node_modules/next/dist/bin/next'), ...args, project], { env });
+        stage.start('next', process.execPath, [path.join(root, 'node_modules/next/dist/bin/next'), ...args, project], {
+          env,
+        });
       if (command === 'start') {
         const build = next('build');
         await once(build, 'exit');

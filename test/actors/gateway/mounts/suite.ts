@@ -18,7 +18,10 @@ async function run(mount: Mount): Promise<Running> {
   const stage = openStage('mount');
   const child = await mount.start(stage);
   const origin = () => /http:\/\/127.0.0.1:\d+/.exec(stage.logOf(child))?.[0];
-  await eventually(() => origin() !== undefined, () => `a URL in: ${stage.logOf(child)}`);
+  await eventually(
+    () => origin() !== undefined,
+    () => `a URL in: ${stage.logOf(child)}`,
+  );
   return { stage, child, url: `${origin()}/api` };
 }
 
@@ -33,7 +36,7 @@ export function testMount(name: string, mount: Mount, chosen: Record<string, Che
   let running: Promise<Running> | undefined;
   const declare = mount.isMissing ? test.serial.skip : test.serial;
   for (const [index, [title, check]] of Object.entries(chosen).entries())
-    declare(`${name}${mount.isMissing ? ' (not installed)' : ''}: ${title}`, async (t) => {
+    declare(`${name}${mount.isMissing ? ' (it cannot run here)' : ''}: ${title}`, async (t) => {
       running ??= run(mount);
       const { stage, child, url } = await running;
       const logged = index === 0 ? 0 : stage.logOf(child).length;

@@ -26,7 +26,12 @@ const ignore = (): void => undefined;
 export class Visitor {
   readonly #connections: { destroy(): void }[] = [];
 
-  constructor(private readonly t: ExecutionContext, readonly url: string, private readonly isHttp2: boolean, readonly user: string) {
+  constructor(
+    private readonly t: ExecutionContext,
+    readonly url: string,
+    private readonly isHttp2: boolean,
+    readonly user: string,
+  ) {
     t.teardown(() => this.leave());
   }
 
@@ -42,7 +47,11 @@ export class Visitor {
 
   /** Sends the head of a request. */
   open(path: string, { user = this.user, method = 'POST', headers }: Asked = {}): Opened {
-    const all = { ...(user !== null && { 'x-user': user }), ...(method === 'POST' && { 'content-type': 'application/json' }), ...headers };
+    const all = {
+      ...(user !== null && { 'x-user': user }),
+      ...(method === 'POST' && { 'content-type': 'application/json' }),
+      ...headers,
+    };
     const opened = this.isHttp2 ? this.#overHttp2(path, method, all) : this.#overHttp1(path, method, all);
     opened.sent.on('error', ignore);
     opened.begun.catch(ignore);
@@ -61,7 +70,11 @@ export class Visitor {
     const { status, headers, body } = await this.begin(path, asked);
     const all = await text(body);
     const isProblem = headers['content-type'] === 'application/problem+json';
-    return { outcome: isProblem ? `${status} ${(JSON.parse(all) as { code: string }).code}` : String(status), headers, text: all };
+    return {
+      outcome: isProblem ? `${status} ${(JSON.parse(all) as { code: string }).code}` : String(status),
+      headers,
+      text: all,
+    };
   }
 
   async outcome(path: string, asked: Asked = {}): Promise<string> {
@@ -83,7 +96,11 @@ export class Visitor {
   #overHttp1(path: string, method: string, headers: Record<string, string>): Opened {
     const sent = request(`${this.url}/${path}`, { agent: false, method, headers });
     this.#connections.push(sent);
-    const begun = (once(sent, 'response') as Promise<[IncomingMessage]>).then(([body]) => ({ status: body.statusCode ?? 0, headers: body.headers, body: body.on('error', ignore) }));
+    const begun = (once(sent, 'response') as Promise<[IncomingMessage]>).then(([body]) => ({
+      status: body.statusCode ?? 0,
+      headers: body.headers,
+      body: body.on('error', ignore),
+    }));
     return { sent, begun };
   }
 
@@ -92,7 +109,11 @@ export class Visitor {
     const session = connect(origin).on('error', ignore);
     this.#connections.push(session);
     const sent = session.request({ ':method': method, ':path': `${pathname}/${path}`, ...given });
-    const begun = (once(sent, 'response') as Promise<[IncomingHttpHeaders]>).then(([headers]) => ({ status: Number(headers[':status']), headers, body: sent }));
+    const begun = (once(sent, 'response') as Promise<[IncomingHttpHeaders]>).then(([headers]) => ({
+      status: Number(headers[':status']),
+      headers,
+      body: sent,
+    }));
     return { sent, begun };
   }
 }
