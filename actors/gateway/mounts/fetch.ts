@@ -17,6 +17,8 @@ interface Context {
 
 type Body = string | ReadableStream<Uint8Array> | null;
 
+const isDeno = 'Deno' in globalThis;
+
 /** Bun cuts a request off after ten quiet seconds. One that is open after a second gets the most that Bun allows. */
 const bunIdle = { afterMillis: 1000, seconds: 255 };
 
@@ -73,17 +75,20 @@ class FetchExchange implements Exchange {
   }
 
   readBody(reader: BodyReader): () => void {
+    // over HTTP/2, Deno ends the body of a cancelled request as if it were whole
+    let missing = isDeno && !this.request.bodyUsed ? Number(this.header('content-length') ?? 0) : 0;
     const next = this.#chunks();
     let isStopped = false;
     const pump = async (): Promise<void> => {
       for (let chunk = await next(); chunk; chunk = await next()) {
         if (!isStopped) reader.take(chunk);
         if (isStopped) return;
+        missing -= chunk.length;
       }
     };
     const end = (isWhole: boolean): void => void (isStopped || reader.end(isWhole && !this.isClosed));
     pump().then(
-      () => end(true),
+      () => end(missing <= 0),
       () => end(false),
     );
     this.onClose(() => queueMicrotask(() => end(false)));
@@ -131,7 +136,7 @@ class FetchExchange implements Exchange {
   /** Some servers cancel no body of a client that has left before the answer. */
   #followSignal(): void {
     // Deno does, and prints a warning if its signal is used
-    if ('Deno' in globalThis) return;
+    if (isDeno) return;
     const { signal } = this.request;
     const leave = (): void => {
       this.#hasLeft = true;

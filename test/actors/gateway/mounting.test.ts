@@ -14,6 +14,7 @@ import { listening, startSite } from './site.js';
 async function tryAll(t: ExecutionContext, url: string): Promise<Reading> {
   const stream = await watching(url, ['lists/k']);
   await stream.untilValues(1);
+  t.is(stream.response.headers['transfer-encoding'], undefined, 'without chunks a frame is one write');
   const call = { body: '["é"]', headers: { 'idempotency-key': 'one' } };
   for (let i = 0; i < 2; i++) t.like(await ask(`${url}/lists/add?key=k`, call), { outcome: '200', text: '1' });
   t.like((await stream.untilValues(2))[1], [{ text: 'é', isOwn: true }]);

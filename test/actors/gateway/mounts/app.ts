@@ -40,7 +40,7 @@ const room = defineObject({
 export function startApp<Given extends [unknown, ...unknown[]]>(nameIn: (...given: Given) => unknown) {
   const kept = globalThis as { system?: Ref<never> };
   kept.system ??= start(groups({ domain: 'mounts', transport: memory(memoryHub()), reload: true }));
-  const rooms = expose(spawnObjects(kept.system, room, 'rooms', { shards: 1, timeout: 120_000 }), {
+  const rooms = expose(spawnObjects(kept.system, room, 'rooms', { shards: 1, timeLimit: 120_000 }), {
     allow: (_user, key) => key !== 'private',
     watch: (count, { id }) => `${count}${' '.repeat(Number(id.split('+')[1] ?? 0))}`,
     methods: {
