@@ -2,7 +2,7 @@
  * Runs the methods of a shard's objects during one term. Each key has a queue, and goes on from its last outcome before
  * that is confirmed. The outcomes of one turn are a *round*: one commit for each key, and one confirmation for all.
  *
- * Invariant: nothing leaves for a caller before its round is confirmed.
+ * Invariant: nothing but progress leaves for a caller before its round is confirmed.
  */
 import type { Environment } from '../index.js';
 import type { LayerPort } from '../sharding/index.js';
@@ -29,6 +29,8 @@ export interface Site {
   readonly quota: Quota;
   readonly room: Room;
   readonly notices: Notices;
+  /** The size of the transcripts that are kept after their runs. */
+  transcriptBytes: number;
   refOf(key: string): unknown;
   /** The client for an object of any kind. Undefined unless this system has spawned that kind. */
   clientAt(place: Place): ShardClient | undefined;

@@ -1,4 +1,5 @@
 /** Checks the code and the limits of a kind of objects, and converts their states to bytes and back. */
+import { types } from 'node:util';
 import { type Environment, InvalidOption, NotEncodable } from '../index.js';
 import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../common/checks.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
@@ -72,6 +73,8 @@ export function limitsIn(props: ObjectProps) {
 export class Kind {
   /** The definitions, the newest first. */
   versions: readonly Code[] = [];
+  /** The methods that are generators in each definition. Others may return one. */
+  generators: ReadonlySet<string> = new Set();
   limits = limitsIn({});
   shards = 1;
   /** The most that one call may take or commit. A few of that size fit into a message, and each into a send. */
@@ -79,7 +82,7 @@ export class Kind {
   #label: (key: string) => string = String;
 
   constructor(
-    readonly env: Pick<Environment, 'codec' | 'messageBytesMax' | 'now' | 'elapsed' | 'after' | 'warn'>,
+    readonly env: Pick<Environment, 'codec' | 'messageBytesMax' | 'now' | 'elapsed' | 'after' | 'soon' | 'warn'>,
     readonly name: string,
   ) {
     this.bytesMax = Math.min(Math.floor(env.messageBytesMax / 4), 4_000_000);
@@ -92,6 +95,11 @@ export class Kind {
     this.shards = props.shards ?? 64;
     const from = (each?: Code): Code[] => (each ? [each, ...from(each.previous)] : []);
     this.versions = from(code);
+    const isGenerator = (name: string): boolean =>
+      this.versions.every(({ methods }) =>
+        types.isGeneratorFunction(Reflect.get(methods, name) ?? Reflect.get(code.methods, name)),
+      );
+    this.generators = new Set(Object.keys(code.methods).filter(isGenerator));
     this.#label = props.label ?? String;
     return this;
   }

@@ -19,6 +19,7 @@ import type { JournalRecord } from './journal/records.js';
 import { recover } from './journal/recovery.js';
 import type { Backpressure } from './mailboxes/backpressure.js';
 import { isOfEarlierUse, type Origin } from './origin.js';
+import { RecentTranscripts, type Transcript } from './progress/transcript.js';
 import { type Memo, ticksFor } from './replica/records.js';
 import { RunContext } from './run/context.js';
 import { failure, type InnerCalls, methodOf, type Outcome, Run } from './run/run.js';
@@ -34,6 +35,8 @@ export interface Job extends OuterCall {
   readonly hasCaller?: () => boolean;
   /** Called while the method has ended, and waits for room. */
   readonly onWait?: (() => void) | undefined;
+  /** Called if the method streams. Without it, the values are dropped. */
+  readonly onStream?: (transcript: Transcript) => void;
   /** Stages the ending's effects, with whatever keeps the answer. It is not called if the term is over first. */
   readonly end: (ending: Ending, run: Run) => void;
 }
@@ -41,6 +44,7 @@ export interface Job extends OuterCall {
 /** Runs the methods of one term. */
 export class Executor {
   readonly journals: Drafts<JournalRecord>;
+  readonly transcripts: RecentTranscripts;
   readonly #tickets: Tickets;
   /** The tick of the last mark of numbered calls, and its confirmation. */
   #mark: { readonly tick: number; readonly confirmed: Promise<unknown> } | undefined;
@@ -53,14 +57,22 @@ export class Executor {
       const { journals } = coordinator.term.shared;
       return journals?.size ? journals.get(id) : undefined;
     });
+    this.transcripts = new RecentTranscripts(coordinator.site);
     this.#tickets = new Tickets(coordinator.env.now);
   }
 
   /** Runs a job as a task of its key. Never throws or rejects. */
   run(activation: Activation, job: Job): Promise<void> | void {
+    this.transcripts.drop(job.origin.id);
     const record = this.journals.get(job.origin.id);
     if (record) return this.#continue(activation, job, record);
-    const run = new Run(this.coordinator, activation.key, job.origin, (own) => this.#innerCalls(activation, job, own));
+    const run = new Run(
+      this.coordinator,
+      activation.key,
+      job.origin,
+      (own) => this.#innerCalls(activation, job, own),
+      job.onStream,
+    );
     return this.#execute(activation, job, run, activation.stored);
   }
 
@@ -101,7 +113,13 @@ export class Executor {
     // a method that ends its process must find this run counted
     journal.stage();
     if (!(await coordinator.confirmed()) || coordinator.isOver) return;
-    const run = new Run(coordinator, activation.key, job.origin, (own) => new JournaledCalls(own, journal, plan));
+    const run = new Run(
+      coordinator,
+      activation.key,
+      job.origin,
+      (own) => new JournaledCalls(own, journal, plan),
+      job.onStream,
+    );
     run.method = method;
     run.innerCalls();
     if (journal.resumptions <= Math.max(kind.limits.attempts, resumptionsLeast))
@@ -157,6 +175,8 @@ export class Executor {
     const journaled = run.inner instanceof JournaledCalls ? run.inner : undefined;
     journaled?.seal();
     if (coordinator.isOver) return journaled?.closed(false);
+    // only a call with a key, or one that goes on from its journal, can be asked for after its end in this term
+    if (run.transcript && !run.hasFailed && !job.origin.isFirst) this.transcripts.keep(job.origin.id, run.transcript);
     if (!journaled?.journal.isStored) return job.end(this.#endingWithoutJournal(run, outcome), run);
     const ending = endJournal(journaled, outcome, job.hasCaller?.() ?? true);
     job.end(ending, run);

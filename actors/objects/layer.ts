@@ -54,6 +54,7 @@ export class ObjectLayer implements ShardLayer<Stored, Shared, Commit>, Site {
   readonly quota: Quota;
   readonly room: Room;
   readonly notices: Notices;
+  transcriptBytes = 0;
   actors!: Sharded<unknown, Stored>;
   port!: LayerPort;
   readonly #clients: ShardClient[] = [];

@@ -6,11 +6,13 @@
 import { type Packed, unpack } from '../common/packing.js';
 import { assert, assertNever, must } from './assert.js';
 import type { Resumption, Services } from './calls/session.js';
+import { notToOverhear } from './calls/wire.js';
 import type { Activation } from './coordinator.js';
 import type { JournalRecord, Source } from './journal/records.js';
 import { resendStraggler } from './journal/stragglers.js';
 import type { Delivery } from './mailboxes/delivery.js';
 import type { Origin } from './origin.js';
+import type { Transcript } from './progress/transcript.js';
 import type { Outcome } from './run/run.js';
 
 /** Call it before the term takes any other work. */
@@ -54,18 +56,29 @@ function resumeCall(
 ): void {
   const { client, number } = source;
   const id = `${client}:${number}`;
-  const resumption: Resumption = { waiter: undefined, answer: undefined };
+  const resumption: Resumption = { waiter: undefined, answer: undefined, transcript: undefined };
   const end = (activation: Activation, outcome: Outcome): void => {
     const { answer, effects } = outcome;
     if (resumption.waiter) resumption.waiter.end(activation, outcome);
-    else coordinator.stage(activation, [...effects, { kind: 'answer', client, number, lowest: 0, answer }]);
+    else coordinator.stage(activation, [...effects, { kind: 'answer', client, number, lowest: notToOverhear, answer }]);
     resumption.answer = answer;
     coordinator.whenConfirmed(() => resumed.delete(id));
   };
   const isWaiting = (): boolean => resumption.waiter?.isWaiting() ?? false;
+  const follow = (transcript: Transcript | undefined): void => {
+    resumption.transcript = transcript;
+    resumption.waiter?.follow(transcript);
+  };
   resumed.set(id, resumption);
-  if (source.kind === 'key') return keyedCalls.enqueue(key, { call, origin, client, number, isWaiting, end });
+  if (source.kind === 'key') return keyedCalls.enqueue(key, { call, origin, client, number, isWaiting, follow, end });
   coordinator.enqueue(key, (activation) =>
-    executor.run(activation, { call, origin, source, hasCaller: isWaiting, end: (ending) => end(activation, ending) }),
+    executor.run(activation, {
+      call,
+      origin,
+      source,
+      hasCaller: isWaiting,
+      onStream: follow,
+      end: (ending) => end(activation, ending),
+    }),
   );
 }

@@ -111,7 +111,7 @@ export interface User {
  * ```
  */
 export interface Caller {
-  /** The method gets a copy as `ctx.user`. */
+  /** The method gets a copy as `ctx.user`. Of an instance it gets the `id`, and what `toJSON` returns or else the fields and getters. */
   readonly user?: User | undefined;
   /** A repetition with this key, user and object gives the first result, if that call has committed within `rememberFor`. */
   readonly idempotencyKey?: string | undefined;
@@ -169,6 +169,14 @@ export interface ObjectContext<State, Event = never> {
    * different names. The action must change no object.
    */
   readonly step: <Result>(name: string, action: (id: string) => Result) => Promise<Awaited<Result>>;
+  /**
+   * A step whose action reports progress: `const text = yield* ctx.stream('ask', (report: (word: string) => void) => ...)`.
+   * Only the result is journaled, so build the state from that. A later run that gets it gives its reader a `gap`.
+   */
+  readonly stream: <Value, Result>(
+    name: string,
+    action: (report: (value: Value) => void, id: string) => Result,
+  ) => AsyncGenerator<Value, Awaited<Result>>;
   /** `throw ctx.afresh(error)` says that the method has undone its inner calls and steps. A retry makes them all anew. */
   readonly afresh: <Thrown>(error: Thrown) => Thrown;
 }

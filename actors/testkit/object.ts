@@ -5,8 +5,12 @@ import { pack, type Packed, unpack } from '../common/packing.js';
 import { anyRefs } from '../messages/references.js';
 import { unwrap } from '../objects/answer.js';
 import { callFor } from '../objects/call-as.js';
+import { plainUser } from '../objects/calls/plain-user.js';
+import { scopeOfCalls } from '../objects/calls/stub.js';
 import { Kind } from '../objects/definition.js';
 import { NumberedCalls } from '../objects/former/numbered-calls.js';
+import { ProgressReader } from '../objects/progress/reader.js';
+import type { Transcript } from '../objects/progress/transcript.js';
 import { commit } from '../objects/replica/apply.js';
 import { endOf } from '../objects/replica/mailboxes.js';
 import { type Control, type Effect, emptyShared } from '../objects/replica/records.js';
@@ -75,7 +79,15 @@ export function testObject<State, Methods extends object, Event>(
   const after = (millis: number, run: () => void) =>
     clearTimeout.bind(undefined, setTimeout(run, Math.min(millis, 2 ** 31 - 1)));
   const warn = (_kind: string, message: string): void => process.emitWarning(message);
-  const site = { codec, messageBytesMax: Infinity, now: () => now, elapsed: () => now, after, warn };
+  const site = {
+    codec,
+    messageBytesMax: Infinity,
+    now: () => now,
+    elapsed: () => now,
+    after,
+    soon: setImmediate,
+    warn,
+  };
   const kind = new Kind(site, 'objects').load(definition, options);
   const runner: Runner = {
     kind,
@@ -89,11 +101,27 @@ export function testObject<State, Methods extends object, Event>(
   const ctx = { key, shared: emptyShared(), stamp: () => ++ids, remove() {}, send() {} };
   let stored = 'initialState' in options ? kind.stored(definition, options.initialState) : undefined;
 
-  const run = async (call: Packed, id: number, first: Effect[], user?: User): Promise<unknown> => {
+  const run = async (
+    call: Packed,
+    id: number,
+    first: Effect[],
+    user?: User,
+    reader?: ProgressReader,
+  ): Promise<unknown> => {
     // as in a domain, the action of a step may only read
     const mode = scopes.getStore()?.step?.phase === 'open' ? 'stray' : undefined;
+    const onStream = ({ run, values, listeners }: Transcript): void => {
+      reader?.take({ run, count: 0 });
+      listeners.add(() => reader?.take({ run, count: values.end }, values.at(values.end - 1)));
+    };
     // nothing interrupts or retries a method here, so it needs no journal
-    const own = new Run(runner, key, { id: `${key}:${id}`, keep: 0, user, mode }, (each) => new NumberedCalls(each));
+    const own = new Run(
+      runner,
+      key,
+      { id: `${key}:${id}`, keep: 0, user, mode },
+      (each) => new NumberedCalls(each),
+      onStream,
+    );
     const { answer, effects } = await own.begin(stored, call, new RunContext(own));
     const result = unwrap(codec, answer);
     stored = commit(codec, stored, [...first, ...effects], ctx as never);
@@ -119,8 +147,17 @@ export function testObject<State, Methods extends object, Event>(
     }
     now = end;
   };
-  const call = async (name: string, args: readonly unknown[], { user }: Caller = {}): Promise<unknown> =>
-    inTurn(run.bind(undefined, pack(codec, [name, ...args]), ++ids, [], user));
+  const call = (name: string, args: readonly unknown[], caller: Caller = {}): Promise<unknown> => {
+    const reader = new ProgressReader(kind, name, caller);
+    // as in a domain, a method gets no values of its inner calls
+    const isInner = scopeOfCalls() !== undefined;
+    if (isInner) reader.miss();
+    const begin = async (): Promise<unknown> => {
+      const user = plainUser(kind, caller.user);
+      return inTurn(run.bind(undefined, pack(codec, [name, ...args]), ++ids, [], user, isInner ? undefined : reader));
+    };
+    return reader.attachTo(begin());
+  };
   Reflect.set(ref, callFor, call);
   for (const name of Object.keys(definition.methods)) Reflect.set(ref, name, (...args: unknown[]) => call(name, args));
   return {

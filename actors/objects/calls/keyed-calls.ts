@@ -11,6 +11,7 @@ import { adoptionOf, type Ending } from '../journal/ending.js';
 import { unseenAmong } from '../journal/plan.js';
 import { isEffective, type JournalRecord } from '../journal/records.js';
 import type { Origin } from '../origin.js';
+import type { Transcript } from '../progress/transcript.js';
 import { tooManyRemembered } from '../quota.js';
 import { fingerprintOf, type Receipts } from '../receipts/receipts.js';
 import type { Effect } from '../replica/records.js';
@@ -33,6 +34,8 @@ export interface Try {
   readonly isWaiting: () => boolean;
   /** See `OuterCall.beforeJournal`. */
   readonly beforeJournal?: (activation: Activation) => void;
+  /** Sends the progress of the run whose answer it will get. Undefined says that nothing is known of that run. */
+  readonly follow: (transcript: Transcript | undefined) => void;
   /** Stages the effects, and sends the answer when they are confirmed. */
   readonly end: (activation: Activation, outcome: Outcome) => void;
 }
@@ -42,6 +45,8 @@ interface Flight {
   readonly tries: Try[];
   readonly fingerprint: string;
   readonly since: number;
+  /** Set once its run streams. */
+  transcript?: Transcript;
 }
 
 /** The calls with idempotency keys in one term. */
@@ -63,6 +68,7 @@ export class KeyedCalls {
     const flight = this.#flights.get(next.origin.id);
     if (!flight || flight.fingerprint !== fingerprintOf(next.call, next.origin)) return false;
     flight.tries.push(next);
+    if (flight.transcript) next.follow(flight.transcript);
     return true;
   }
 
@@ -89,6 +95,7 @@ export class KeyedCalls {
     }
     const known = receipt?.answer ?? this.#unheardAnswer(flight, journal);
     if (known) {
+      for (const each of flight.tries) each.follow(this.executor.transcripts.get(origin.id));
       const outcome = { answer: known, effects: adoptionOf(journal, origin) };
       return receipt
         ? this.#answer(activation, flight, outcome)
@@ -128,6 +135,10 @@ export class KeyedCalls {
       source: { kind: 'key', client, number },
       beforeJournal: () => flight.tries.forEach((each) => each.beforeJournal?.(activation)),
       hasCaller: () => flight.tries.some(({ isWaiting }) => isWaiting()),
+      onStream: (transcript) => {
+        flight.transcript = transcript;
+        for (const each of flight.tries) each.follow(transcript);
+      },
       end: (ending) => this.#end(activation, flight, ending),
     });
   }

@@ -10,17 +10,20 @@ import type { Executor } from '../executor.js';
 import { adoptionOf, type Ending } from '../journal/ending.js';
 import type { Backpressure } from '../mailboxes/backpressure.js';
 import type { Origin } from '../origin.js';
+import { ProgressSender } from '../progress/sender.js';
+import type { Transcript } from '../progress/transcript.js';
 import type { Effect } from '../replica/records.js';
 import type { Outcome } from '../run/run.js';
 import type { KeyedCalls, Try } from './keyed-calls.js';
 import type { Memos } from './memos.js';
-import { type CallMessage, encode, type Reply } from './wire.js';
+import { type CallMessage, encode, notToOverhear, type Reply } from './wire.js';
 
 /** A call that goes on from its journal, until its end is confirmed. */
 export interface Resumption {
   /** Its caller, once that has asked again. */
-  waiter: Pick<Try, 'isWaiting' | 'end'> | undefined;
+  waiter: Pick<Try, 'isWaiting' | 'follow' | 'end'> | undefined;
   answer: Answer | undefined;
+  transcript: Transcript | undefined;
 }
 
 /** What the sessions of one term share. */
@@ -39,6 +42,7 @@ interface Unwritten {
   readonly number: number;
   readonly answer: Answer;
   readonly reply: number;
+  readonly hasProgress: boolean;
 }
 
 /** Replies that only make sure leave together, at multiples of so many milliseconds. */
@@ -60,6 +64,8 @@ export class Session {
   readonly #spare: Cells[] = [];
   /** By the number of a reply: what to do when the caller has it. */
   readonly #whenHad = new Map<number, () => void>();
+  /** By number: the open calls whose replies must tell of progress. One whose progress is lost has no sender. */
+  readonly #progress = new Map<number, ProgressSender | undefined>();
 
   constructor(
     private readonly services: Services,
@@ -79,9 +85,10 @@ export class Session {
     const given = message.origin === undefined ? undefined : (unpack(env.codec, message.origin) as Origin);
     const resumption = timesSent > 1 ? this.services.resumed.get(`${client}:${number}`) : undefined;
     const known = term.shared.sessions.get(client)?.answers.get(number) ?? resumption?.answer;
-    if (known) return this.#repeat(message, known, given);
+    if (known) return this.#repeat(message, known, until, given);
     if (resumption) {
       resumption.waiter = this.#waiterFor(message, until);
+      if (resumption.transcript) resumption.waiter.follow(resumption.transcript);
       return;
     }
     // a method's call is never refused, since that of an earlier run may commit
@@ -119,6 +126,7 @@ export class Session {
       source: { kind: 'session', client, number },
       beforeJournal: this.#stageUnwritten,
       hasCaller: () => this.#isWaiting(number, until),
+      onStream: (transcript) => this.#follow(message, until, transcript),
       end: (ending) => this.#ended(activation, message, ending),
     });
   }
@@ -129,34 +137,48 @@ export class Session {
     this.#end(activation, message, ending);
   }
 
-  #repeat({ key, number }: CallMessage, answer: Answer, given: Partial<Origin> = {}): void {
+  #repeat(message: CallMessage, answer: Answer, until: number, given: Partial<Origin> = {}): void {
+    const { key, number } = message;
     const { coordinator, executor } = this.services;
     const { id = `${this.connection.client}:${number}`, keep = 0 } = given;
     const adoption = (): Effect[] => adoptionOf(executor.journals.get(id), { id, keep });
     if (adoption().length > 0) coordinator.enqueue(key, (activation) => coordinator.stage(activation, adoption()));
+    // another try with the same key may have run since, so only this call's own run is sure to fit the answer
+    const resumed = this.services.resumed.get(`${this.connection.client}:${number}`);
+    this.#follow(message, until, given.id === undefined ? executor.transcripts.get(id) : resumed?.transcript);
     this.#reply(number, { answer });
+  }
+
+  #follow(message: CallMessage, until: number, transcript: Transcript | undefined): void {
+    if (message.progressAfter === undefined) return;
+    const isWaiting = (): boolean => this.#isWaiting(message.number, until);
+    const sender =
+      transcript && new ProgressSender(this.#coordinator.env, this.connection, message, transcript, isWaiting);
+    this.#progress.set(message.number, sender);
   }
 
   #isWaiting(number: number, until: number): boolean {
     return !this.isClosed && number >= this.#lowest && this.#coordinator.env.elapsed() <= until;
   }
 
-  #waiterFor(message: CallMessage, until: number): Pick<Try, 'isWaiting' | 'end'> {
+  #waiterFor(message: CallMessage, until: number): Pick<Try, 'isWaiting' | 'follow' | 'end'> {
     return {
       isWaiting: () => this.#isWaiting(message.number, until),
+      follow: (transcript) => this.#follow(message, until, transcript),
       end: (activation, outcome) => this.#end(activation, message, outcome),
     };
   }
 
   #tryOf(message: CallMessage, origin: Origin, until: number): Try {
     const { call, number } = message;
-    const { isWaiting, end } = this.#waiterFor(message, until);
+    const { isWaiting, follow, end } = this.#waiterFor(message, until);
     return {
       call,
       origin,
       client: this.connection.client,
       number,
       isWaiting,
+      follow,
       beforeJournal: this.#stageUnwritten,
       end,
     };
@@ -188,28 +210,34 @@ export class Session {
   #end(activation: Activation, { key, number, overhears }: CallMessage, { answer, effects }: Outcome): void {
     if (effects.length === 0) return this.#endUnwritten(key, number, answer);
     this.#stageUnwritten(activation);
-    this.#coordinator.stage(activation, [...effects, ...this.#keeping(number, answer)]);
-    this.#reply(number, { answer }, overhears);
+    const hasProgress = this.#progress.has(number);
+    this.#coordinator.stage(activation, [...effects, ...this.#keeping(number, answer, hasProgress)]);
+    this.#reply(number, { answer }, overhears && !hasProgress);
   }
 
   #endUnwritten(key: string, number: number, answer: Answer): void {
     const unwritten = this.#takeUnwritten(key);
-    unwritten.push({ number, answer, reply: this.#replies });
+    unwritten.push({ number, answer, reply: this.#replies, hasProgress: this.#progress.has(number) });
     this.#unwritten.set(key, unwritten);
     this.#reply(number, { answer });
   }
 
-  /** The effect that keeps an answer, unless its caller has timed out. */
-  #keeping(number: number, answer: Answer): Effect[] {
+  /** The effects that keep an answer, unless its caller has timed out. */
+  #keeping(number: number, answer: Answer, hasProgress: boolean): Effect[] {
     if (number < this.#lowest) return [];
     this.#hasWritten = true;
-    return [{ kind: 'answer', client: this.connection.client, number, lowest: this.#lowest, answer }];
+    const { client } = this.connection;
+    if (!hasProgress) return [{ kind: 'answer', client, number, lowest: this.#lowest, answer }];
+    return [
+      { kind: 'forget', client, lowest: this.#lowest },
+      { kind: 'answer', client, number, lowest: notToOverhear, answer },
+    ];
   }
 
   readonly #stageUnwritten = (activation: Activation): void => {
     if (this.#unwritten.size === 0) return;
-    for (const { number, answer } of this.#takeUnwritten(activation.key))
-      this.#coordinator.stage(activation, this.#keeping(number, answer));
+    for (const { number, answer, hasProgress } of this.#takeUnwritten(activation.key))
+      this.#coordinator.stage(activation, this.#keeping(number, answer, hasProgress));
   };
 
   #takeUnwritten(key: string): Unwritten[] {
@@ -221,6 +249,8 @@ export class Session {
 
   #reply(number: number, reply: Reply, isSpare = false): void {
     const coordinator = this.#coordinator;
+    const sender = this.#progress.get(number);
+    if (this.#progress.delete(number)) reply = { ...reply, progressEnd: sender?.finish() ?? '' };
     this.#replies += 1;
     coordinator.whenConfirmed(() => {
       const waiting = this.#spare.push(encode({ kind: 'reply', number, reply }));

@@ -6,8 +6,9 @@ import type { Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import { Subscriptions } from '../events/subscriptions.js';
 import type { FromFeed } from '../events/wire.js';
+import type { ProgressReader } from '../progress/reader.js';
 import type { EffectOf } from '../replica/records.js';
-import { decodeToClient, encode, type Reply, type ToClient } from './wire.js';
+import { decodeToClient, encode, notToOverhear, type Reply, type ToClient } from './wire.js';
 
 /** A call to make. */
 export interface Request {
@@ -17,6 +18,7 @@ export interface Request {
   readonly trace?: Uint8Array | undefined;
   /** True if an earlier run may have made it. */
   readonly isRepeated?: boolean;
+  readonly reader?: ProgressReader | undefined;
 }
 
 interface OpenCall {
@@ -103,6 +105,7 @@ export class ShardClient {
 
   /** Takes an answer from a commit that this process's replica applies. That saves the hop of the reply. */
   overhear(effect: EffectOf<'answer'>): void {
+    if (effect.lowest === notToOverhear) return;
     const open = this.#open.get(effect.number);
     if (open?.sentBy === effect.client && this.#overhears) this.#answer(effect.number, effect);
   }
@@ -137,6 +140,7 @@ export class ShardClient {
         overhears: this.#overhears,
         origin,
         trace,
+        progressAfter: open.request.reader?.after,
       }),
     );
   }
@@ -165,6 +169,8 @@ export class ShardClient {
       case 'reply':
         this.#had += 1;
         return this.#answer(message.number, message.reply);
+      case 'progress':
+        return this.#open.get(message.number)?.request.reader?.take(message.cursor, message.value);
       case 'full':
         return void this.#full.add(message.key);
       case 'free':
@@ -214,7 +220,8 @@ export class ShardClient {
     if (this.#idle && this.#lowest > this.#idle.last) this.#idle.resolve();
     if (reply) return resolve(reply);
     const late = this.#connection ? 'its coordinator has not answered' : 'its shard has had no coordinator';
-    const why = cause?.message ?? `${late} within ${this.kind.limits.timeout} ms: see explain`;
+    const remedy = request.reader?.after ? 'the whole stream counts, so raise timeout, or see explain' : 'see explain';
+    const why = cause?.message ?? `${late} within ${this.kind.limits.timeout} ms: ${remedy}`;
     const isUnknown = sentBy !== undefined || request.isRepeated === true;
     const outcome = isUnknown ? 'has an unknown outcome' : 'was not made';
     const text = `a call of ${this.kind.title(request.key)} ${outcome}: ${why}`;

@@ -1,15 +1,17 @@
 /** What a method of a ref does. That depends on who calls it: ordinary code, a run, or code that has outlived its run. */
-import { InvalidOption } from '../../index.js';
+import { InvalidOption, NotEncodable } from '../../index.js';
 import { pack, type Packed, sizeOf } from '../../common/packing.js';
 import { errorIn, unwrap } from '../answer.js';
 import type { Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import { addressOf, digestOf, type Origin } from '../origin.js';
+import { ProgressReader } from '../progress/reader.js';
 import { ofOtherUser } from '../receipts/receipts.js';
 import { serialIn } from '../receipts/serial.js';
 import { promiseFor } from '../run/context.js';
 import { type Run, type Scope, scopes } from '../run/run.js';
 import type { Caller } from '../types.js';
+import { plainUser } from './plain-user.js';
 import type { ShardClient } from './shard-client.js';
 import type { Reply } from './wire.js';
 
@@ -36,7 +38,7 @@ export function scopeOfCalls(): Scope | undefined {
   return scope;
 }
 
-/** Calls a method. Never throws. */
+/** Calls a method. The promise is also async iterable. Never throws. */
 export function callMethod(
   client: ShardClient,
   key: string,
@@ -46,10 +48,13 @@ export function callMethod(
 ): Promise<unknown> {
   const span = client.port.span(method);
   const scope = scopeOfCalls();
+  const reader = new ProgressReader(client.kind, method, caller);
+  // no journal has the values, so a method that saw them might go another way in its next run
+  if (scope) reader.miss();
   let result: Promise<unknown>;
   try {
     const call = { client, key, method, call: packCall(client, key, method, args), caller, trace: span?.context };
-    if (!scope) result = callPlainly(call);
+    if (!scope) result = callPlainly(call, reader);
     else result = scope.run.isOpen && !scope.step ? callFromRun(call, scope.run) : callAsStray(call, scope);
   } catch (error) {
     result = Promise.resolve().then(() => {
@@ -68,7 +73,7 @@ export function callMethod(
       },
     );
   }
-  return scope ? promiseFor(scope.run, result) : result;
+  return reader.attachTo(scope ? promiseFor(scope.run, result) : result);
 }
 
 function packCall({ env, kind }: ShardClient, key: string, method: string, args: readonly unknown[]): Packed {
@@ -82,23 +87,30 @@ function packCall({ env, kind }: ShardClient, key: string, method: string, args:
 }
 
 function packOrigin({ client: { env, kind }, key, call }: Call, origin: Partial<Origin>): Packed {
-  const packed = pack(env.codec, origin);
+  let packed: Packed;
+  try {
+    packed = pack(env.codec, origin);
+  } catch (error) {
+    if (!(error instanceof NotEncodable)) throw error;
+    packed = pack(env.codec, { ...origin, user: plainUser(kind, origin.user) });
+  }
   kind.checkSize(key, 'the arguments and the user', sizeOf(call) + sizeOf(packed));
   return packed;
 }
 
-function callPlainly(made: Call): Promise<unknown> {
+function callPlainly(made: Call, reader?: ProgressReader): Promise<unknown> {
   const { client, key, call, caller, trace } = made;
   // a coordinator of release 0.4.0 would run it
   if (caller?.onlyRecalls && !client.env.hasSwitched()) throw ofOtherUser(client.kind.title(key));
   const origin = caller && packOrigin(made, originFor(caller, client.kind, key));
   return new Promise((resolve, reject) => {
-    const settle = ({ answer }: Reply): void => {
+    const settle = ({ answer, progressEnd }: Reply): void => {
       const error = errorIn(client.env.codec, answer);
-      if (error) reject(error);
-      else resolve(unwrap(client.env.codec, answer));
+      if (error) return reject(error);
+      reader?.complete(progressEnd);
+      resolve(unwrap(client.env.codec, answer));
     };
-    client.begin({ key, call, origin, trace }, settle, reject);
+    client.begin({ key, call, origin, trace, reader }, settle, reject);
   });
 }
 
@@ -128,8 +140,9 @@ function callFromRun(made: Call, run: Run): Promise<unknown> {
     run.hold();
     throw run.refusal();
   }
+  const user = plainUser(client.kind, caller?.user);
   // a user that cannot travel fails here, before anything is journaled
-  if (caller) packOrigin(made, { user: caller.user });
+  if (caller) packOrigin(made, { user });
   const address = addressOf(client.kind.name, key);
   const digest = digestOf(call, 15, 'base64');
   const { id, keep, isFirst, attempt, root, owner, isRepetition } = run.origin;
@@ -139,7 +152,7 @@ function callFromRun(made: Call, run: Run): Promise<unknown> {
     isFirst,
     digest,
     attempt,
-    user: caller?.user,
+    user,
     root,
     ...(owner !== undefined && { owner, isRepetition }),
     chain: chainTo(made, address, run),

@@ -5,6 +5,13 @@ import type { Answer } from '../answer.js';
 import { assertNever } from '../assert.js';
 import { type Change, isEffective, type Verdict } from '../journal/records.js';
 import { decodeFromFeed, decodeToFeed, type FromFeed, type ToFeed } from '../events/wire.js';
+import type { Cursor } from '../progress/cursor.js';
+
+/**
+ * As `lowest` of an answer in a commit, it tells the caller to wait for the reply, which comes behind the call's progress.
+ * Calls are numbered from 1, so the replicas of every release forget no answer for it.
+ */
+export const notToOverhear = 0;
 
 /** A call on its way. */
 export interface CallMessage {
@@ -22,6 +29,8 @@ export interface CallMessage {
   /** Only a call of a method or of `callAs` has this. */
   readonly origin: Packed | undefined;
   readonly trace: Uint8Array | undefined;
+  /** The caller's cursor, or ''. Without it, as from a method or from release 0.4.0, the caller gets no progress. */
+  readonly progressAfter: string | undefined;
 }
 
 /** What a process says. With `release`, nobody can repeat an inner call any more. With `rest`, it has paused. */
@@ -39,11 +48,14 @@ export interface Reply {
   readonly change?: Change | undefined;
   /** True if a retry would fail in the same way. */
   readonly isFinal?: boolean | undefined;
+  /** The cursor of the end if the run has streamed. '' for the answer of an earlier run of which nothing else is left. */
+  readonly progressEnd?: string | undefined;
 }
 
 /** What a coordinator says. */
 export type ToClient =
   | { readonly kind: 'reply'; readonly number: number; readonly reply: Reply }
+  | { readonly kind: 'progress'; readonly number: number; readonly cursor: Cursor; readonly value: Packed | undefined }
   | { readonly kind: 'full' | 'free'; readonly key: string };
 
 /** The cells of a message. */
@@ -51,15 +63,38 @@ export function encode(message: ToCoordinator | ToClient): Cells {
   switch (message.kind) {
     case 'call': {
       const { number, lowest, had, key, call, timeout, timesSent, overhears, origin, trace } = message;
-      return [number, lowest, had, key, call, timeout, timesSent, Number(overhears), origin, trace];
+      return [
+        number,
+        lowest,
+        had,
+        key,
+        call,
+        timeout,
+        timesSent,
+        Number(overhears),
+        origin,
+        trace,
+        message.progressAfter,
+      ];
     }
     case 'reply': {
-      const { answer, verdict, fence, change, isFinal = false } = message.reply;
+      const { answer, verdict, fence, change, isFinal = false, progressEnd } = message.reply;
       const cells = [answer[0], message.number, answer[1]];
-      if (!verdict) return cells;
-      const hasEffects = verdict === 'misnamed' || isEffective({ verdict });
-      return [...cells, Number(hasEffects), verdict, fence, change?.before, change?.after, Number(isFinal)];
+      if (!verdict && progressEnd === undefined) return cells;
+      const hasEffects = verdict === 'misnamed' || isEffective({ verdict: verdict ?? 'none' });
+      return [
+        ...cells,
+        Number(hasEffects),
+        verdict,
+        fence,
+        change?.before,
+        change?.after,
+        Number(isFinal),
+        progressEnd,
+      ];
     }
+    case 'progress':
+      return [message.kind, message.number, message.cursor.run, message.cursor.count, message.value];
     case 'release':
       return [message.kind, message.id, message.ticket];
     case 'rest':
@@ -90,6 +125,7 @@ export function decodeToCoordinator(cells: Cells): ToCoordinator | ToFeed {
     overhears: cells[7] === 1,
     origin: cells[8],
     trace: cells[9] as Uint8Array | undefined,
+    progressAfter: cells[10] as string | undefined,
   };
 }
 
@@ -97,6 +133,10 @@ export function decodeToCoordinator(cells: Cells): ToCoordinator | ToFeed {
 export function decodeToClient(cells: Cells): ToClient | FromFeed {
   const kind = cells[0];
   if (kind === 'full' || kind === 'free') return { kind, key: cells[1] as string };
+  if (kind === 'progress') {
+    const cursor = { run: cells[2] as string, count: cells[3] as number };
+    return { kind, number: cells[1] as number, cursor, value: cells[4] };
+  }
   if (kind !== 'result' && kind !== 'error') return decodeFromFeed(cells);
   const withEffects = kind === 'result' ? 'done' : 'partial';
   const reply: Reply = {
@@ -105,6 +145,7 @@ export function decodeToClient(cells: Cells): ToClient | FromFeed {
     fence: cells[5] as number | undefined,
     change: cells[6] === undefined ? undefined : { before: cells[6] as string, after: cells[7] as string },
     isFinal: cells[8] === 1,
+    progressEnd: cells[9] as string | undefined,
   };
   return { kind: 'reply', number: cells[1] as number, reply };
 }

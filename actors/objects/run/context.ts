@@ -12,6 +12,7 @@ import type { Control, Effect } from '../replica/records.js';
 import type { ObjectContext } from '../types.js';
 import { type Run, type Target, whyFull } from './run.js';
 import { Steps } from './steps.js';
+import { streamingStep } from './streaming-step.js';
 
 type Context = ObjectContext<unknown, unknown>;
 
@@ -147,6 +148,10 @@ export class RunContext implements Context {
         this.#steps ??= new Steps(this.#run);
         return this.#steps.begin(name, action);
       }) as Promise<never>;
+  }
+
+  get stream(): Context['stream'] {
+    return (name, action) => streamingStep(this.#run, this.step, name, action);
   }
 
   get afresh(): Context['afresh'] {

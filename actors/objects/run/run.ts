@@ -8,7 +8,7 @@ import { types } from 'node:util';
 import type { Codec } from '../../index.js';
 import type { Term } from '../../sharding/index.js';
 import { invalid } from '../../common/checks.js';
-import { type Packed, sizeOf, unpack } from '../../common/packing.js';
+import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { stackOf, thrownOf } from '../../common/thrown.js';
 import { type Answer, errorAnswer, resultAnswer } from '../answer.js';
 import { assert, must } from '../assert.js';
@@ -17,6 +17,8 @@ import type { Code, Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import type { Footprint } from '../journal/records.js';
 import type { Origin } from '../origin.js';
+import { isStream, pump } from '../progress/pump.js';
+import { Transcript } from '../progress/transcript.js';
 import { type Effect, weightOf } from '../replica/records.js';
 import { type Guarded, RejectionGuard } from './rejection-guard.js';
 
@@ -98,6 +100,8 @@ export type Target = { readonly key?: unknown; readonly [whyFull]?: () => string
 /** The steps that one branch of a method has begun, the last first. */
 export interface Trail {
   readonly earlier: Trail | undefined;
+  /** `Run.resumes` when the step began. */
+  readonly resumes: number;
 }
 
 /** The run, and the step, that some code belongs to. */
@@ -105,6 +109,8 @@ export interface Scope {
   readonly run: Run;
   readonly step?: Step;
   readonly trail?: Trail;
+  /** `Run.resumes` at the last `yield` before this code. */
+  readonly resumes?: number;
 }
 
 /** The scope of the running code. */
@@ -157,6 +163,10 @@ export class Run implements Guarded {
   closing: Promise<void> | undefined;
   /** Undefined until {@link innerCalls} is called. */
   inner: InnerCalls | undefined;
+  /** What the method has yielded, if it streams and has a caller who may read that. */
+  transcript: Transcript | undefined;
+  /** How often its generator has been told to go on. */
+  resumes = 0;
   #grace = 0;
   #aborting: AbortController | undefined;
   #confirmed: Promise<void> | undefined;
@@ -168,6 +178,7 @@ export class Run implements Guarded {
     readonly key: string,
     readonly origin: Origin,
     private readonly innerCallsOf: (run: Run) => InnerCalls,
+    private readonly onStream?: (transcript: Transcript) => void,
   ) {
     const code = runner.kind.versions.find(({ version = 0 }) => version === runner.version);
     this.code = must(code, 'a coordinator has the version that its shard runs');
@@ -219,7 +230,7 @@ export class Run implements Guarded {
       this.state = kind.stateIn(this.before, this.key, this.code);
       args[0] = context;
       const result: unknown = scopes.run({ run: this }, Reflect.apply, method, this.code.methods, args);
-      this.isAsync = typeof (result as PromiseLike<unknown> | undefined)?.then === 'function';
+      this.isAsync = typeof (result as PromiseLike<unknown> | undefined)?.then === 'function' || isStream(result);
       return this.isAsync ? this.#await(result) : this.#returned(result);
     } catch (error) {
       return this.#fail('thrown', error);
@@ -237,6 +248,31 @@ export class Run implements Guarded {
       'held',
       new CallFailed('ended', `${this.title} may only read: a step calls it, or a run that owes earlier effects`),
     );
+  }
+
+  /** Calls a generator's code, which goes on in the async context of its caller. */
+  resume<Result>(code: () => Result): Result {
+    this.resumes += 1;
+    return scopes.run({ run: this, resumes: this.resumes }, code);
+  }
+
+  /** Undefined if the run has ended. A value that cannot travel ends it: a callback has nobody to catch an error. */
+  packProgress(value: unknown): Packed | undefined {
+    const { kind } = this.runner;
+    if (!this.isOpen) return undefined;
+    try {
+      const packed = pack(kind.env.codec, value);
+      kind.checkSize(this.key, 'a streamed value', sizeOf(packed));
+      return packed;
+    } catch (error) {
+      this.#fail('aborted', error);
+      return undefined;
+    }
+  }
+
+  /** Gives the caller a value, or with undefined a gap. */
+  report(value: Packed | undefined): void {
+    if (this.isOpen) this.transcript?.add(value);
   }
 
   /** Gives back time for which the library has kept the method waiting. */
@@ -309,14 +345,28 @@ export class Run implements Guarded {
   #await(result: unknown): Promise<Outcome> {
     return new Promise((resolve) => {
       this.#resolve = resolve;
-      Promise.resolve(result).then(
-        (value) => this.#settle(this.#returned(value)),
-        (error: unknown) => this.#fail('thrown', error),
-      );
+      this.#follow(result);
       if (!this.isOpen) return resolve(failure(this.runner.kind, this.error));
       this.runner.runs.add(this);
       this.#setAlarm();
     });
+  }
+
+  #follow(result: unknown): void {
+    Promise.resolve(result).then(
+      (value) => (isStream(value) ? this.#stream(value) : this.#settle(this.#returned(value))),
+      (error: unknown) => this.#fail('thrown', error),
+    );
+  }
+
+  #stream(stream: AsyncIterable<unknown>): void {
+    // a wrapper has hidden that the method is async
+    if (this.origin.mode === 'stray') this.hold();
+    if (this.isOpen && this.onStream && !this.transcript) {
+      this.transcript = new Transcript();
+      this.onStream(this.transcript);
+    }
+    this.#follow(pump(this.runner.kind.env, this, stream));
   }
 
   #setAlarm(): void {
@@ -332,9 +382,13 @@ export class Run implements Guarded {
 
   #tooLate(): Error {
     const { timeLimit } = this.runner.kind.limits;
+    const remedy =
+      this.resumes > 0
+        ? 'the whole stream counts, so raise timeLimit in the options of spawnObjects'
+        : 'raise timeLimit, or use a jobs queue';
     return new CallFailed(
       'time-limit',
-      `${this.title} has taken more than ${timeLimit} ms, and commits nothing: raise timeLimit, or use a jobs queue`,
+      `${this.title} has taken more than ${timeLimit} ms, and commits nothing: ${remedy}`,
     );
   }
 

@@ -3,6 +3,7 @@
  * only if it is the same step, with the same inputs, and the action has done nothing but act outside.
  *
  * - A step is known by its name. Steps of one name are numbered only if each follows the last on one branch of the code.
+ *   A `yield` loses the async context that tells the branch, so the code behind it follows all steps that have begun.
  * - Its inputs are the fields of the state that its action reads.
  * - An action that changes an object, or whose result cannot be kept, ends the run. No `catch` gets that error: it would
  *   take the step for one that has done nothing.
@@ -14,6 +15,7 @@ import { type Answer, errorAnswer, resultAnswer } from '../answer.js';
 import { must } from '../assert.js';
 import type { Footprint } from '../journal/records.js';
 import { digestOf } from '../origin.js';
+import { isStream } from '../progress/pump.js';
 import { weightOf } from '../replica/records.js';
 import { hasSameInputs, StateWatch } from './footprint.js';
 import { type Run, type Scope, scopes, type Step, type StepOutcome, type Trail } from './run.js';
@@ -52,15 +54,15 @@ export class Steps {
     const last = this.#last.get(name);
     if (scope?.step)
       this.#refuse(`has the step '${name}' inside the step '${scope.step.name}': put one after the other`);
-    if (last && !includes(scope?.trail, last)) {
+    if (last && last.resumes >= (scope?.resumes ?? 0) && !includes(scope?.trail, last)) {
       const remedy = `give each its own name, such as \`${name} \${item}\``;
       this.#refuse(`has steps named '${name}' whose order may differ in a later run: ${remedy}`);
     }
     if (!this.run.isOpen) throw this.run.refusal();
-    const trail = { earlier: scope?.trail };
+    const trail = { earlier: scope?.trail, resumes: this.run.resumes };
     this.#last.set(name, trail);
     // whatever the caller goes on to do inherits this, and no branch that has begun before does
-    if (scope) scopes.enterWith({ run: this.run, trail });
+    if (scope) scopes.enterWith({ ...scope, trail });
     const watch = new StateWatch(this.run);
     return this.run.innerCalls().step({
       name,
@@ -109,6 +111,8 @@ export class Steps {
     try {
       const result = await scopes.run({ run, step }, action);
       step.phase = 'returned';
+      if (isStream(result))
+        this.#refuse(`has the step '${name}', which returns a stream: read that in the action of ctx.stream`);
       answer = resultAnswer(run.runner.kind.env.codec, result);
       run.runner.kind.checkSize(run.key, "a step's result", weightOf(answer));
     } catch (error) {

@@ -1,10 +1,12 @@
 /** The mutants of objects, terms and watchers: see B1 to B7, Z12 and Z13 in docs/internals/protocol.md. */
 import { journalMutants } from './journals.js';
 import type { Mutant } from './list.js';
+import { progressMutants } from './progress.js';
 
 /** `npm run verify -- mutants actors/objects/` tries them. */
 export const objectMutants: readonly Mutant[] = [
   ...journalMutants,
+  ...progressMutants,
   {
     name: "an object's result leaves before its commit is confirmed",
     rule: 'B1',
