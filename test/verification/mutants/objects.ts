@@ -72,7 +72,7 @@ export const objectMutants: readonly Mutant[] = [
     rule: 'B2',
     why: 'A call runs again behind a later one.',
     file: '../actors/objects/calls/session.js',
-    find: 'unwritten.push({ number, answer, reply: this.#replies });',
+    find: 'unwritten.push({ number, answer, reply: this.#replies, hasProgress: this.#progress.has(number) });',
     replace: 'hit();',
     foundBy: 'actors/objects/committing',
     title: 'calls whose answers',
