@@ -1,4 +1,5 @@
 /** The mutants of objects, terms and watchers: see B1 to B7, Z12 and Z13 in docs/internals/protocol.md. */
+import { eventMutants } from './events.js';
 import { journalMutants } from './journals.js';
 import type { Mutant } from './list.js';
 import { progressMutants } from './progress.js';
@@ -7,6 +8,7 @@ import { progressMutants } from './progress.js';
 export const objectMutants: readonly Mutant[] = [
   ...journalMutants,
   ...progressMutants,
+  ...eventMutants,
   {
     name: "an object's result leaves before its commit is confirmed",
     rule: 'B1',
