@@ -1,8 +1,15 @@
 /** Describes a gateway as OpenAPI 3.1. */
-import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/spec';
+import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Exposure } from './exposing.js';
+import { Components, tupleOf, unusedName, withLengths } from './schemas/components.js';
+import { isRequired, jsonSchemaOf } from './schemas/standard.js';
 
 const text = { type: 'string' } as const;
+const issue = {
+  type: 'object',
+  required: ['path', 'message'],
+  properties: { path: { type: 'array', items: { type: ['string', 'number'] } }, message: text },
+};
 const problem = {
   type: 'object',
   required: ['status', 'code', 'detail', 'mayHaveTakenEffect'],
@@ -12,6 +19,8 @@ const problem = {
     code: text,
     detail: text,
     mayHaveTakenEffect: { type: 'boolean' },
+    name: text,
+    issues: { type: 'array', items: issue },
   },
 };
 const responses = {
@@ -28,31 +37,38 @@ export function openApiOf(
   info = { title: 'Gateway', version: '1' },
 ): Record<string, unknown> {
   const paths: Record<string, object> = {};
+  const pathItems: Record<string, object> = {};
+  const components = new Components();
+  const ids = new Set<string>();
   for (const [name, { rules, source, methods }] of exposures) {
     const parameters = source.hasKeys ? [keyParameter] : [];
     if (rules.watch) paths[`/${name}`] = { get: { operationId: `${name}.read`, parameters, responses } };
     for (const [method, { input }] of methods) {
-      const prefixItems = input.map((each, index) => jsonSchemaOf(each, `${name}.${method}.${index}`));
-      const schema = { type: 'array', ...(input.length > 0 && { prefixItems }), maxItems: input.length };
-      paths[`/${name}/${method}`] = {
+      // a generator puts the id into a JSON pointer
+      const operationId = unusedName(`${name}.${method.replaceAll(/[^\p{L}\p{N}$.:-]/gu, '_')}`, ids);
+      ids.add(operationId);
+      const item = {
         post: {
-          operationId: `${name}.${method}`,
+          operationId,
           parameters: [...parameters, onceParameter],
-          requestBody: { content: { 'application/json': { schema } } },
+          requestBody: bodyOf(input, operationId, components),
           responses: { ...responses, 204: { description: 'The method has returned nothing' } },
         },
       };
+      const path = `/${name}/${encodeURI(method).replaceAll(/[/?#]/g, encodeURIComponent)}`;
+      // openapi-typescript decodes the path of an inline item twice, and throws at a percent sign
+      if (method.includes('%')) pathItems[ids.size] = item;
+      paths[path] = method.includes('%') ? { $ref: `#/components/pathItems/${ids.size}` } : item;
     }
   }
-  return { openapi: '3.1.0', info, servers: [{ url: base || '/' }], paths };
+  const schemas = Object.fromEntries(components.schemas);
+  return { openapi: '3.1.0', info, servers: [{ url: base || '/' }], paths, components: { schemas, pathItems } };
 }
 
-/** Any value, if the schema's library cannot describe it. The `$id` keeps a recursive schema's references within it. */
-function jsonSchemaOf(schema: StandardSchemaV1, $id: string): object {
-  try {
-    const json = (schema as unknown as StandardJSONSchemaV1)['~standard'].jsonSchema.input({ target: 'draft-2020-12' });
-    return { ...json, ...(JSON.stringify(json).includes('"$ref"') && { $id }) };
-  } catch {
-    return {};
-  }
+/** The array of a method's arguments. The last ones may be missing if their schemas allow that. */
+function bodyOf(input: readonly StandardSchemaV1[], operationId: string, components: Components): object {
+  const items = input.map((each, index) => components.embed(jsonSchemaOf(each), `${operationId}.${index}`));
+  const minItems = input.findLastIndex(isRequired) + 1;
+  const schema = withLengths({ ...tupleOf(items), minItems });
+  return { required: minItems > 0, content: { 'application/json': { schema } } };
 }
