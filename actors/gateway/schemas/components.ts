@@ -31,7 +31,7 @@ export class Components {
       return isComponent && keyword === 'properties' && 'default' in converted ? { allOf: [converted] } : converted;
     });
     const target = targetOf(schema, source.document);
-    if (!target) return withLengths(rest);
+    if (!target) return withLengths(withAnyFields(rest));
     const referring = { ...rest, $ref: `#/components/schemas/${this.#nameOf(target, String($ref), source)}` };
     return isComponent && reachedFrom(target, source.document, eager).has(schema) ? untyped(referring) : referring;
   }
@@ -68,6 +68,12 @@ export function withLengths(schema: Schema): Schema {
   if (least >= prefix.length) return schema;
   const shorter = prefix.map((_, length) => tupleOf(prefix.slice(0, length))).slice(least);
   return { ...schema, anyOf: [...shorter, { type: 'array', prefixItems }] };
+}
+
+/** A generator would take an object of which nothing is said for an empty one. */
+function withAnyFields(schema: Schema): Schema {
+  const saysMore = Object.keys(schema).some((keyword) => /properties$|Of$/i.test(keyword));
+  return schema['type'] === 'object' && !saysMore ? { ...schema, additionalProperties: true } : schema;
 }
 
 /** An array of exactly these items. */

@@ -73,6 +73,7 @@ const cases: Record<string, Case> = {
   encoded: taking(describedAs({ $id: 'urn:x', $ref: '#/$defs/a%20b', $defs: { 'a b': number } }), 1, '1'),
   unescaped: taking(describedAs({ $ref: '#/$defs/a/b', $defs: { 'a/b': number } }), 1, '1'),
   inner: taking(describedAs({ properties: { a: number, b: { $ref: '#/properties/a' } } }), { b: 1 }, { b: '1' }),
+  anyObject: taking(describedAs({ type: 'object' }), { a: 1 }, 1),
   dangling: taking(describedAs({ $ref: '#/$defs/none' }), 1),
   ...Object.fromEntries(oddNames.map((id) => [id, taking(z.literal(id).meta({ id }), id, 'other')])),
 };
