@@ -136,12 +136,12 @@ export class Board {
   #lose(peer: Peer, isGraceful: boolean): void {
     if (!this.#peers.delete(peer)) return;
     if (this.#awaited?.delete(peer)) this.#wakeReaders();
-    const release = (): void => {
-      for (const slot of this.#slots.values()) if (slot.holders.has(peer)) this.#setHolder(slot, peer, false);
-    };
-    if (isGraceful) this.mesh.after(leaveLingerMillis, release);
-    else release();
     for (const slot of this.#slots.values()) {
+      if (slot.holders.has(peer)) {
+        // as a hold of this gateway, it also reaches one that joins meanwhile
+        if (isGraceful) this.hold(slot.topic, slot.entry)(leaveLingerMillis);
+        this.#setHolder(slot, peer, false);
+      }
       if (slot.source !== peer) continue;
       // its last words may have reached only some
       slot.source = this.mesh.self;

@@ -66,7 +66,13 @@ export class Carriers {
     const ride = this.#rides.get(peer)?.get(note[1]);
     if (!ride) return;
     if (note[0] === 'done') return this.#finish(ride);
-    write(ride, note[2]);
+    try {
+      write(ride, note[2]);
+    } catch (error) {
+      // its text would have a hole
+      this.#finish(ride);
+      throw error;
+    }
     ride.used += costOf(note[2]);
     renewCredit(ride);
   }

@@ -27,8 +27,8 @@ export interface Peer {
   send(note: Note, key?: string): void;
 }
 
-/** A batch ends with the note that passes so many characters. */
-const batchLength = 128 * 1024;
+/** A batch ends with the note that passes so many characters. So it has less than the 256 KiB that any node takes. */
+const batchLength = 48 * 1024;
 const crowdedNotes = 16_384;
 /** An overloaded node drops direct messages, so a batch is repeated after this time. */
 const repeatMillis = 5000;

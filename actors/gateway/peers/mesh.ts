@@ -6,6 +6,7 @@ import { dispatch } from 'nact';
 import { first } from 'rxjs';
 import { domain, type Environment, read, spawnMember, status, type View } from '../../index.js';
 import { inEmptyContext } from '../../common/async-context.js';
+import { stackOf, thrownOf } from '../../common/thrown.js';
 import { Link, type Note, type Packet, type Peer } from './link.js';
 
 const group = 'gateways+peers';
@@ -111,7 +112,7 @@ export class Mesh {
   }
 
   #stayAlone(): void {
-    for (const id of this.#links.keys()) this.#drop(id, true);
+    for (const id of this.#links.keys()) this.#drop(id, false);
     this.#emit((each) => each.meet([], true));
   }
 
@@ -129,6 +130,13 @@ export class Mesh {
   }
 
   #emit(tell: (listener: MeshListener) => void): void {
-    inEmptyContext(() => queueMicrotask(() => this.listeners.forEach(tell)));
+    const guarded = (listener: MeshListener): void => {
+      try {
+        tell(listener);
+      } catch (error) {
+        this.env.error(group, `a shared stream has failed at the gateway: ${stackOf(thrownOf(error))}`);
+      }
+    };
+    inEmptyContext(() => queueMicrotask(() => this.listeners.forEach(guarded)));
   }
 }

@@ -37,6 +37,7 @@ import { relayingMutants } from './relaying.js';
 import { rewrite } from './rewrite.js';
 import { mountMutants } from './mounts.js';
 import { gatewayMutants } from './gateway.js';
+import { peersMutants } from './peers.js';
 import { objectMutants } from './objects.js';
 import { shardMutants } from './shards.js';
 import { batchMutants } from './batches.js';
@@ -61,6 +62,7 @@ const mutants = [
   ...objectMutants,
   ...mountMutants,
   ...gatewayMutants,
+  ...peersMutants,
   ...toolMutants,
   ...phaseMutants,
 ];

@@ -19,6 +19,7 @@ import { leaseMutants } from './leases.js';
 import { relayingMutants } from './relaying.js';
 import { mountMutants } from './mounts.js';
 import { gatewayMutants } from './gateway.js';
+import { peersMutants } from './peers.js';
 import { objectMutants } from './objects.js';
 import { shardMutants } from './shards.js';
 import { batchMutants } from './batches.js';
@@ -42,6 +43,7 @@ const mutants = [
   ...objectMutants,
   ...mountMutants,
   ...gatewayMutants,
+  ...peersMutants,
 ];
 
 // a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
@@ -54,7 +56,7 @@ for (const mutant of [...mutants, ...toolMutants, ...burstMutants]) {
 test('each mutant breaks a rule of docs/internals/protocol.md, and no two have one name', (t) => {
   const protocol = readFileSync(new URL('../../../../docs/internals/protocol.md', import.meta.url), 'utf8');
   const stated = new Set(
-    [...protocol.matchAll(/^- \*\*([ABDIJEKSOFTLRVWPXQHNMZU]\d+)\.\*\*/gm)].map(([, rule]) => rule),
+    [...protocol.matchAll(/^- \*\*([ABDGIJEKSOFTLRVWPXQHNMZU]\d+)\.\*\*/gm)].map(([, rule]) => rule),
   );
   for (const { name, rule } of mutants) t.true(stated.has(rule), `${name}: rule ${rule}`);
   t.is(new Set(mutants.map(({ name }) => name)).size, mutants.length);

@@ -2,7 +2,7 @@
 import ava from 'ava';
 import { environment, leaveDomain, readiness } from '../../../../actors/index.js';
 import { peersOf } from '../../../../actors/gateway/peers/peers.js';
-import { complaints, entry, gateways, shown } from './gateways.js';
+import { complaints, entry, gateways, shown, Tab } from './gateways.js';
 
 const test = ava.serial;
 
@@ -99,4 +99,73 @@ test('a gateway that may not join says so once, and shows its own entries', asyn
   a.board.hold('hall', entry('ann'));
   t.is(await shown(kit, a), 'ann:0');
   t.regex(complaints(kit).join('\n'), /^.*shares no presence.*add 'gateways\+peers'$/);
+});
+
+test('a gateway that joins during a deploy shows the lingering entries too', async (t) => {
+  const { kit, a, b, c } = await gateways(t);
+  b.board.hold('hall', entry('bob'));
+  await shown(kit, a);
+  await kit.advance(100);
+  await kit.leave('b');
+  await kit.advance(100);
+  t.is(await shown(kit, c), 'bob:0');
+  await kit.advance(2100);
+  t.is(await shown(kit, c), '');
+});
+
+test('an update that reaches only a bystander before its gateway dies reaches the holder', async (t) => {
+  const { kit, a, b, c } = await gateways(t);
+  a.board.hold('hall', entry('ann'));
+  for (const each of [b, c]) await shown(kit, each);
+  kit.pause('a');
+  // the second waits for the answer to the first
+  for (const version of [1, 2]) {
+    c.board.update('hall', entry('ann', version));
+    await kit.advance(20);
+  }
+  kit.crash('c');
+  kit.resume('a');
+  await kit.advance(5000);
+  t.deepEqual([await shown(kit, a), await shown(kit, b)], ['ann:2', 'ann:2']);
+});
+
+test('entries of wide characters pass a small limit on messages', async (t) => {
+  const { kit, a, b } = await gateways(t, { groups: { limits: { messageBytesMax: 2048 } } });
+  for (let n = 0; n < 300; n++) a.board.hold('hall', { ...entry(`${n}`), json: '語'.repeat(1000) });
+  await kit.advance(100);
+  t.is((await kit.until(b.board.entries('hall'), 1000)).length, 300);
+});
+
+test('beyond the votes on their joins, gateways write nothing to disk', async (t) => {
+  const { kit, a, b, c } = await gateways(t, { groups: { voters: 3, directory: 'data' } });
+  const disks = kit.nodes.map((node) => kit.disk(node));
+  const contents = () =>
+    disks.map((disk) => disk.files().map((file) => [file, Buffer.from(disk.read(file)).toString('hex')]));
+  const files = disks.map((disk) => disk.files());
+  for (const each of [a, b, c]) await shown(kit, each);
+  await kit.advance(5000);
+  t.deepEqual(
+    disks.map((disk) => disk.files()),
+    files,
+  );
+  const before = contents();
+  const release = a.board.hold('hall', entry('ann'));
+  b.board.update('hall', entry('ann', 1));
+  const tab = new Tab(c);
+  (await kit.until(b.rides.open(tab.offer.address, 'r')))?.write('text');
+  await kit.advance(100);
+  t.deepEqual([await shown(kit, c), tab.texts.get('r')], ['ann:1', 'text']);
+  release(0);
+  await kit.advance(5000);
+  t.deepEqual(contents(), before);
+  kit.losePower();
+  for (const name of ['a', 'b', 'c']) kit.start(name);
+  t.is(await shown(kit, kit.node('b').actors), '');
+});
+
+test('a gateway that authorize refuses shows its own entries', async (t) => {
+  const { kit, b } = await gateways(t, { groups: { authorize: ({ kind }) => kind === 'join' || 'no groups' } });
+  b.board.hold('hall', entry('ann'));
+  t.is(await shown(kit, b), 'ann:0');
+  t.regex(complaints(kit).join('\n'), /shares no presence.*no groups/);
 });

@@ -141,3 +141,15 @@ test('the last words of a gateway that leaves arrive', async (t) => {
   t.is(await b.rides.open(tab.offer.address, 's'), undefined);
   t.deepEqual(complaints(kit), []);
 });
+
+test('a carrier that throws costs its ride, and leaves no hole', async (t) => {
+  const { kit, a, b } = await gateways(t);
+  const tab = new Tab(a);
+  const seen = await ride(kit, b, tab);
+  const write = tab.write.bind(tab);
+  tab.write = (event) => (event.includes('two') ? assert.fail('broken') : write(event));
+  for (const text of ['one', 'two', 'three']) seen.sink.write(text);
+  await kit.until(() => seen.closes === 1, 1000);
+  t.deepEqual([tab.texts.get('r'), tab.ended.has('r')], ['one', true]);
+  t.regex(complaints(kit).join(), /broken/);
+});
