@@ -52,6 +52,11 @@ export class Exposure {
     return key ?? '';
   }
 
+  /** The name under which objects were spawned. */
+  get spawnedAs(): string {
+    return (this.target as { readonly name: string }).name;
+  }
+
   /** Only objects have methods, events or a presence. */
   objectAt(key: string): ReturnType<AnyObjects['of']> {
     return (this.target as AnyObjects).of(key);
@@ -100,8 +105,8 @@ export function expose<
   true,
   View,
   Signatures<Methods, Listed>,
-  NoInfer<Shown extends true ? Event : Exclude<Shown, false | null | void>>,
-  NoInfer<[Who] extends [never] ? never : { input: Input; value: Value; user: Who }>
+  Shown extends true ? Event : Exclude<Shown, false | null | void>,
+  [Who] extends [never] ? never : { input: Input; value: Value; user: Who }
 >;
 /** The value of each key can be read and watched. */
 export function expose<Value, View>(

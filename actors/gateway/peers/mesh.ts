@@ -25,6 +25,8 @@ export class Mesh {
   /** This gateway, which needs no group to reach itself. It is lost when the node stops. */
   readonly self: Peer = { isCrowded: false, send: (note) => this.#emit((each) => each.hear(this.self, note)) };
   readonly #links = new Map<string, Link>();
+  /** True once the group has refused this node. */
+  hasFailed = false;
   #hasJoined = false;
   #isFollowing = false;
   #isActive = false;
@@ -106,6 +108,7 @@ export class Mesh {
   }
 
   #fail(error: unknown): void {
+    this.hasFailed = true;
     this.#stayAlone();
     if (this.env.isStopped()) return;
     this.env.warn(group, `this gateway shares no presence and no streams with the others: ${String(error)}`);

@@ -47,6 +47,11 @@ export class Rides {
     return this.#carriers.size + this.#sinks.size + this.#searches.size;
   }
 
+  /** False if the node may not join the other gateways. Their rides would not find its carriers. */
+  get isReachable(): boolean {
+    return !this.mesh.hasFailed;
+  }
+
   /** Lets a stream carry rides. It sends nothing, and founds no group. */
   offer(carrier: Carrier): Offer {
     this.mesh.follow();

@@ -1,13 +1,12 @@
 /**
- * A subscription to an object's events. Each has its cursor in its id, with which the client resumes at any gateway.
+ * A subscription to an object's events. Each has its cursor as its id, with which the client resumes at any gateway.
  *
  * Invariant: a client never gets a cursor beyond an event that it may see, unless it has got that event or a gap.
  */
 import { ShardLost } from '../../index.js';
-import { type Emitted, listen } from '../../objects/index.js';
+import { type Emitted, listen, type Listening } from '../../objects/index.js';
 import { inEmptyContext } from '../../common/async-context.js';
 import { unavailable } from '../problem.js';
-import { digestOf } from './frames.js';
 import type { Target } from './paths.js';
 import type { Part, Stream } from './stream.js';
 
@@ -19,22 +18,18 @@ const lastFrames = new WeakMap<object, { path: string; json: string; bytes: Uint
 
 /** One path of one stream. */
 export class EventSubscription implements Part {
-  /** Begins each id. An `EventSource` comes back with the last id of any path. */
-  readonly #prefix: string;
-  #listener: ReturnType<typeof listen> | undefined;
+  #listener: Listening | undefined;
   /** The last that the client has got. */
   #cursor: string | undefined;
   #hasStarted = false;
 
-  /** `after` is the last id that the client has had. Any but one of this path gives a gap. */
+  /** `after` is the last id that the client has had. Any but one of this object gives a gap. */
   constructor(
     private readonly stream: Stream,
     private readonly target: Target,
     after: string | undefined,
   ) {
-    this.#prefix = `${digestOf(target.path, 6)}.`;
-    const isOwn = after?.startsWith(this.#prefix) && /^[\w.-]{10,73}$/.test(after);
-    if (after) this.#cursor = isOwn ? after.slice(this.#prefix.length) : 'unknown';
+    this.#cursor = after || undefined;
     this.catchUp();
   }
 
@@ -107,6 +102,6 @@ export class EventSubscription implements Part {
 
   #frameOf(event: string, cursor: string, value: string): string {
     const data = `{"watch":${JSON.stringify(this.target.path)},"value":${value}}`;
-    return `event: ${event}\nid: ${this.#prefix}${cursor}\ndata: ${data}\n\n`;
+    return `event: ${event}\nid: ${cursor}\ndata: ${data}\n\n`;
   }
 }

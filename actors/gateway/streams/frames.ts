@@ -59,11 +59,7 @@ export class Bases {
   hold({ id, data }: Frame): Base | undefined {
     if (data.length < deltaLengthMin) return undefined;
     const base = this.#all.get(id) ?? { id, data, holders: 0 };
-    try {
-      if (base.holders === 0) this.share.take('bytes', 2 * data.length);
-    } catch {
-      return undefined;
-    }
+    if (base.holders === 0 && !this.share.tryTake('bytes', 2 * data.length)) return undefined;
     base.holders += 1;
     this.#all.set(id, base);
     return base;

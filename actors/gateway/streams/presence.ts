@@ -31,15 +31,20 @@ export async function entryOf(target: Target, user: User, id: string, depthMax: 
   return { id, version: Number(version), json: jsonOf({ id, user: shown ?? null, value }) };
 }
 
-/** The list of a path. It is the same for all users. */
-export function listOf(board: Board, path: string): Topic {
+/** What the board calls a presence. Another gateway of the domain may expose other objects under the same name. */
+export function topicOf({ exposure, path }: Target): string {
+  return `${JSON.stringify(exposure.spawnedAs)} ${path}`;
+}
+
+/** The list of a topic. It is the same for all users. */
+export function listOf(board: Board, topic: string): Topic {
   return {
-    key: path,
+    key: topic,
     source: {
       pushes: false,
-      changes: () => board.changes(path),
+      changes: () => board.changes(topic),
       async read(_, f) {
-        const entries = (await board.entries(path)).slice(0, entriesMax);
+        const entries = (await board.entries(topic)).slice(0, entriesMax);
         return f(`[${entries.map(({ json }) => json).join()}]`);
       },
     },

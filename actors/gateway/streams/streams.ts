@@ -10,7 +10,7 @@ import { Problem, quoted, unavailable } from '../problem.js';
 import type { Sink } from '../sink.js';
 import type { StreamsHost } from './host.js';
 import { type Path, pathIn, targetOf } from './paths.js';
-import { entryOf, idOfPage, valueBytesMax } from './presence.js';
+import { entryOf, idOfPage, topicOf, valueBytesMax } from './presence.js';
 import { Stream } from './stream.js';
 import { Subscriber, subscriptionBytes } from './subscriber.js';
 
@@ -86,7 +86,7 @@ export class Streams {
       key,
     });
     await target.exposure.admit(user, key);
-    peersOf(env).board.update(target.path, await entryOf(target, user, idOfPage(user, page), limits.depthMax));
+    peersOf(env).board.update(topicOf(target), await entryOf(target, user, idOfPage(user, page), limits.depthMax));
     exchange.answer(undefined);
   }
 
@@ -136,7 +136,8 @@ export class Streams {
 
   #greet(stream: Stream, self: string, carries: boolean): void {
     const { isV2, beatMillis } = stream.terms;
-    const offer = carries ? peersOf(this.host.env).rides.offer(stream) : undefined;
+    const { rides } = peersOf(this.host.env);
+    const offer = carries && rides.isReachable ? rides.offer(stream) : undefined;
     if (offer) stream.add({ catchUp: () => offer.drained(), stop: () => offer.close() });
     const hello = { server: this.host.name, ...(isV2 && { beat: beatMillis, self, address: offer?.address }) };
     stream.write(`retry: 500\nevent: hello\ndata: ${JSON.stringify(hello)}\n\n`);

@@ -7,7 +7,7 @@ import { Feed, type Topic } from './feeds.js';
 import { Bases } from './frames.js';
 import type { StreamsHost } from './host.js';
 import { type Path, type Target, targetOf } from './paths.js';
-import { entryOf, listOf } from './presence.js';
+import { entryOf, listOf, topicOf } from './presence.js';
 import type { Stream } from './stream.js';
 import { ViewSubscription } from './views.js';
 
@@ -29,6 +29,8 @@ export class Subscriber {
     share: Share,
   ) {
     this.#bases = new Bases(share);
+    // joining the other gateways takes a view change, for which no page should wait
+    if ([...host.exposures.values()].some(({ rules }) => rules.presence)) void peersOf(host.env).board.entries('');
   }
 
   /**
@@ -63,8 +65,9 @@ export class Subscriber {
   #begin(stream: Stream, target: Target, entry: Entry | false, wasDelayed: boolean): void {
     const { path } = target;
     if (target.rule === 'events') return stream.add(new EventSubscription(stream, target, target.argument));
-    if (entry) stream.add({ stop: peersOf(this.host.env).board.hold(path, entry).bind(undefined, lingerMillis) });
-    const feed = this.#feeds.get(path) ?? this.#feedOf(path, this.#topicOf(target));
+    if (entry)
+      stream.add({ stop: peersOf(this.host.env).board.hold(topicOf(target), entry).bind(undefined, lingerMillis) });
+    const feed = this.#feeds.get(path) ?? this.#feedOf(path, this.#sourceOf(target));
     stream.add(new ViewSubscription(stream, feed, this.#bases, wasDelayed));
   }
 
@@ -74,8 +77,9 @@ export class Subscriber {
     return feed;
   }
 
-  #topicOf({ rule, path, exposure, key = '', jsonOf }: Target): Topic {
-    if (rule === 'presence') return listOf(peersOf(this.host.env).board, path);
+  #sourceOf(target: Target): Topic {
+    const { rule, exposure, key = '', jsonOf } = target;
+    if (rule === 'presence') return listOf(peersOf(this.host.env).board, topicOf(target));
     return { key, source: exposure.source, viewOf: (state, user) => jsonOf(exposure.rules.watch?.(state, user, key)) };
   }
 }

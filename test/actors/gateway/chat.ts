@@ -36,6 +36,8 @@ function spawnChat(system: Ref<never>, name: string, limits: GatewayLimits, hook
       methods: { say: { input: [z.string()] } },
     }),
     whispers: expose(rooms, { events: ({ to }, { id }) => to === id }),
+    greetings: expose(rooms, { events: ({ text }, { id }) => `${text} ${id}` }),
+    kinds: expose(rooms, { events: ({ text, to }): { text: string } | { to: string } => (to ? { to } : { text }) }),
     broken: expose(rooms, { events: async () => false }),
   };
   return { rooms, api: gateway(system, { authenticate: userOf, expose: exposed, name, limits }) };

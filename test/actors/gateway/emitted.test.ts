@@ -42,9 +42,19 @@ test('each user gets what the rule gives that user, with its type', async (t) =>
   void [
     () => emitted(bob.rooms.of('k'), (item): string => (item.kind === 'event' ? item.event : '')),
     () => emitted(bob.whispers.of('k'), (item): string => (item.kind === 'event' ? item.event.text : '')),
+    () =>
+      emitted(bob.kinds.of('k'), (item): string => (item.kind === 'event' && 'to' in item.event ? item.event.to : '')),
     // @ts-expect-error -- a hidden field
     () => emitted(bob.rooms.of('k'), (item) => void (item.kind === 'event' && item.event.to)),
   ];
+});
+
+test('users who see one event differently each get their own', async (t) => {
+  const { clientOf, hall } = await startChat(t);
+  const heard = await Promise.all(['ann', 'bob'].map((user) => heardAt(clientOf(user).greetings.of('hall'))));
+  await hall.say('hello');
+  await eventually(() => heard.flat().length >= 4, 'both events');
+  t.deepEqual(heard.flat(), ['(start)', 'hello ann', '(start)', 'hello bob']);
 });
 
 test('events need their rule and the right to the key, and an async rule shows nothing', async (t) => {

@@ -1,10 +1,15 @@
 /** Pages at one object see each other. */
+import { createServer } from 'node:http';
 import test from 'ava';
 import { firstValueFrom, from } from 'rxjs';
-import { presence, type Presence } from '../../../actors/client/index.js';
+import { z } from 'zod';
+import { connect, presence, type Presence } from '../../../actors/client/index.js';
+import { expose, gateway } from '../../../actors/gateway/index.js';
+import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { eventually } from '../../harness/waiting.js';
 import { outcomeOf, responsesAt } from './asking.js';
 import { startChat } from './chat.js';
+import { listening } from './site.js';
 
 /** Listens, and notes each list that differs from the last. */
 function follow(others: Presence<string, string>) {
@@ -77,4 +82,18 @@ test("nobody enters a forbidden key, or writes another user's entry", async (t) 
   const listAt = (key: string) => firstValueFrom(from(presence(clientOf('bob').rooms.of(key), '')));
   t.like(await listAt('hall'), [{ user: 'ANN', value: 'idle' }]);
   await t.throwsAsync(listAt('private'), { code: 'forbidden' });
+});
+
+test('other objects under the same name at another gateway have a presence of their own', async (t) => {
+  const { clientOf, system } = await startChat(t);
+  await follow(presence(clientOf('ann').rooms.of('hall'), 'idle')).until('');
+  const others = spawnObjects(system, defineObject({ state: () => 0, methods: { one: () => 1 } }), 'others', {
+    shards: 1,
+  });
+  const rooms = expose(others, { presence: { input: z.null(), user: () => 'guest' } });
+  const api = gateway(system, { authenticate: 'public', expose: { rooms } });
+  const client = connect<typeof api>(`${await listening(t, createServer(api))}/api`);
+  t.deepEqual(await firstValueFrom(from(presence(client.rooms.of('hall'), null))), []);
+  // @ts-expect-error -- no events
+  void client.rooms.of('hall')['~events'];
 });

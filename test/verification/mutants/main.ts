@@ -37,6 +37,7 @@ import { relayingMutants } from './relaying.js';
 import { rewrite } from './rewrite.js';
 import { mountMutants } from './mounts.js';
 import { gatewayMutants } from './gateway.js';
+import { streamMutants } from './streams.js';
 import { peersMutants } from './peers.js';
 import { objectMutants } from './objects.js';
 import { shardMutants } from './shards.js';
@@ -62,6 +63,7 @@ const mutants = [
   ...objectMutants,
   ...mountMutants,
   ...gatewayMutants,
+  ...streamMutants,
   ...peersMutants,
   ...toolMutants,
   ...phaseMutants,

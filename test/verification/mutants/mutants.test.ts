@@ -19,6 +19,7 @@ import { leaseMutants } from './leases.js';
 import { relayingMutants } from './relaying.js';
 import { mountMutants } from './mounts.js';
 import { gatewayMutants } from './gateway.js';
+import { streamMutants } from './streams.js';
 import { peersMutants } from './peers.js';
 import { objectMutants } from './objects.js';
 import { shardMutants } from './shards.js';
@@ -43,6 +44,7 @@ const mutants = [
   ...objectMutants,
   ...mountMutants,
   ...gatewayMutants,
+  ...streamMutants,
   ...peersMutants,
 ];
 

@@ -1,0 +1,46 @@
+/** The requests by which a stream rides on another. test/system/gateway tries them in browsers. */
+import test, { type ExecutionContext } from 'ava';
+import { eventually } from '../../harness/waiting.js';
+import { type Asked, begin, outcomeOf, Reading } from './asking.js';
+import { startChat } from './chat.js';
+
+/** Ann's stream at one gateway, and bob's requests at another. */
+async function startCarrier(t: ExecutionContext) {
+  const { url, servers } = await startChat(t, 2, { subscriptionsMax: 1, streamMillis: 3_600_000 });
+  const carrier = new Reading(await begin(`${url}/watch?v=2&carry=1`, { body: '["rooms/private"]' }));
+  await carrier.untilValues(1);
+  const { address } = JSON.parse(carrier.events[0]!.data!) as { address: string };
+  const via = `${servers[1]!.url}/watch?v=2&via=${address}`;
+  const post = (query: string, asked: Asked = {}) =>
+    outcomeOf(via + query, { user: 'bob', body: '["rooms/k"]', ...asked });
+  const textOf = (ride: string): string =>
+    carrier.events.flatMap(({ id, data }) => (id === ride ? String(JSON.parse(data!)) : [])).join('');
+  let rides = 0;
+  /** Resolves with the ride's id when it has brought this text. A gateway may refuse while the other is slow. */
+  const ride = async (path: string, text: string): Promise<string> => {
+    await eventually(async () => (await post(`&ride=${++rides}`, { body: `["${path}"]` })) === '204', 'a ride');
+    await eventually(() => textOf(String(rides)).includes(text), text);
+    return String(rides);
+  };
+  return { via, post, ride, textOf };
+}
+
+test("a ride has its own user's rights and limits, and gives its room back", async (t) => {
+  const { post, ride, textOf } = await startCarrier(t);
+  t.is(await post(`&end=${await ride('rooms/private', '"forbidden"')}`), '204');
+  const first = await ride('rooms/k', '"value"');
+  const second = await ride('rooms/k', '"too-many"');
+  await post(`&end=${first}`);
+  await eventually(() => textOf(first).endsWith('null') && textOf(second).includes('"value"'), 'room for the second');
+});
+
+test('no stranger, other site or link sends a stream to a carrier', async (t) => {
+  const { via, post, textOf } = await startCarrier(t);
+  t.is(await post('&ride=r', { user: null }), '401 unauthenticated');
+  t.is(await post('&ride=r', { headers: { origin: 'https://other.example' } }), '403 other-site');
+  for (const query of ['', '&ride=', '&ride=r%0Adata:1', `&ride=${'r'.repeat(65)}`, '&ride=r&page=%20', '&end=%ff'])
+    t.is(await post(query), '400 bad-request', query);
+  t.is(await post('0&ride=r'), '503 unavailable');
+  const linked = await begin(`${via}&ride=r&watch=rooms/k`, { user: 'bob' });
+  t.deepEqual([linked.statusCode, textOf('r')], [200, '']);
+});
