@@ -27,7 +27,7 @@ export function runWith(
 ): Running {
   const file = fileURLToPath(new URL(`../../examples/${example}.js`, import.meta.url));
   const stage = stageOf(t);
-  const child = stage.start(example, process.execPath, [file, ...args], { stdin: true, env });
+  const child = stage.start(example.replaceAll('/', '-'), process.execPath, [file, ...args], { stdin: true, env });
   return {
     child,
     get output() {

@@ -1,0 +1,20 @@
+/** An account's key is its name. The calls of one key run one at a time, so only one person gets each name. */
+import { defineObject, spawnObjects } from 'nact-groups/objects';
+import type { Hashed } from './passwords.js';
+import { stored, system } from './system.js';
+
+const account = defineObject({
+  state: (): { password?: Hashed } => ({}),
+  methods: {
+    /** False if the name is taken. */
+    claim({ state }, password: Hashed) {
+      if (state.password) return false;
+      state.password = password;
+      return true;
+    },
+    password: ({ state }) => state.password,
+  },
+});
+
+/** No page reaches these: see sign-in.ts. */
+export const accounts = spawnObjects(system, account, 'accounts', stored);

@@ -1,0 +1,46 @@
+/** Signing up, in and out. All tabs share the cookie, so each change is told to all. */
+import { field, form, h } from './elements.js';
+
+const changes = new BroadcastChannel('user');
+
+/** Calls the listener when somebody has signed in or out, in this tab or another. */
+export function onUserChange(listener: () => void): void {
+  new BroadcastChannel('user').onmessage = listener;
+}
+
+async function changeUser(method: string, path: string, body = {}): Promise<void> {
+  const headers = { 'content-type': 'application/json' };
+  const response = await fetch(path, { method, headers, body: JSON.stringify(body) }).catch(() => undefined);
+  if (response?.status === 400) throw new Error(await response.text());
+  if (!response?.ok) throw new Error('The server has not answered. Try again.');
+  changes.postMessage(null);
+}
+
+function signInDialog(): HTMLDialogElement {
+  const name = h('input', { autocomplete: 'username', required: true });
+  const password = h('input', { type: 'password', autocomplete: 'current-password', required: true });
+  const signUp = h('button', { className: 'quiet' }, 'Create account');
+  const cancel = h('button', { type: 'button', className: 'quiet', onclick: () => dialog.close() }, 'Cancel');
+  const buttons = h('div', { className: 'row' }, h('button', {}, 'Sign in'), signUp, cancel);
+  const fields = form(
+    'stack',
+    [h('h2', {}, 'Welcome'), field('Name', name), field('Password', password), buttons],
+    (button) =>
+      changeUser('POST', button === signUp ? '/accounts' : '/session', { name: name.value, password: password.value }),
+  );
+  const dialog = h('dialog', { ariaLabel: 'Welcome', className: 'panel' }, fields);
+  return dialog;
+}
+
+/** What the header offers a member or a guest. */
+export function accountBar(me: string | null): HTMLElement[] {
+  if (!me) {
+    const dialog = signInDialog();
+    return [h('button', { onclick: () => dialog.showModal() }, 'Sign in or join'), dialog];
+  }
+  return [
+    h('b', {}, me),
+    h('a', { href: '#sell', className: 'button' }, 'Sell'),
+    form('row', [h('button', { className: 'quiet' }, 'Sign out')], () => changeUser('DELETE', '/session')),
+  ];
+}

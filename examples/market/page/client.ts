@@ -1,0 +1,14 @@
+/** The page imports only types from the server. */
+import { connect } from 'nact-groups/client';
+import type { Api } from '../api.js';
+
+/** It repeats calls and reconnects by itself. */
+export const client = connect<Api>('/api');
+
+/** What each view is given. */
+export interface Visit {
+  /** The member's name, or null for a guest. */
+  readonly me: string | null;
+  /** Aborts when the view is replaced, which ends its subscriptions. */
+  readonly signal: AbortSignal;
+}

@@ -1,0 +1,11 @@
+/** Listings have no photos, so each gets a colour and its first letter. */
+import { h } from './elements.js';
+
+/** The decoration of a listing. */
+export function cover(key: string, title: string): HTMLElement {
+  const [letter = ''] = title;
+  const element = h('div', { className: 'cover', ariaHidden: 'true' }, letter);
+  // by the golden angle, neighbours get distant colours
+  element.style.setProperty('--hue', String(Number(key) * 137.5));
+  return element;
+}

@@ -1,0 +1,23 @@
+/** A session says who has signed in with a cookie. Every server can look it up, and a timer ends it. */
+import { defineObject, spawnObjects } from 'nact-groups/objects';
+import { stored, system } from './system.js';
+
+/** A session lasts a week. */
+export const sessionMillis = 7 * 24 * 3_600_000;
+
+const session = defineObject({
+  state: (): { name?: string } => ({}),
+  methods: {
+    begin(ctx, name: string) {
+      ctx.state.name = name;
+      ctx.after(sessionMillis, this).end();
+    },
+    owner: ({ state }) => state.name,
+    end(ctx) {
+      ctx.remove();
+    },
+  },
+});
+
+/** The key is a hash of the cookie, so a backup signs nobody in. */
+export const sessions = spawnObjects(system, session, 'sessions', stored);

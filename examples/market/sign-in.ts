@@ -1,0 +1,85 @@
+/**
+ * Signing up, in and out. These set a cookie, so they are routes beside the gateway. Another site's page cannot use them,
+ * since a browser lets it send neither JSON nor DELETE here.
+ */
+import { createHash, randomBytes } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import express, { type NextFunction, type Request, type Response } from 'express';
+import type { User } from 'nact-groups/objects';
+import { rateLimit } from 'nact-groups/toolkit';
+import { z } from 'zod';
+import { accounts } from './accounts.js';
+import { hashed, matches } from './passwords.js';
+import { Refused } from './refused.js';
+import { sessionMillis, sessions } from './sessions.js';
+import { system } from './system.js';
+import { guestAt } from './users.js';
+
+const tries = rateLimit(system, 'sign-in', { limit: 20, window: 60_000, durable: true });
+
+const credentials = z.object({
+  name: z
+    .string()
+    .trim()
+    .toLowerCase()
+    .regex(/^\w{2,20}$/, 'A name has 2 to 20 letters from a to z, or digits.'),
+  password: z.string().min(8, 'A password has at least 8 characters.').max(200),
+});
+
+async function credentialsIn(request: Request): Promise<z.infer<typeof credentials>> {
+  const { data, error } = credentials.safeParse(request.body);
+  if (error) throw new Refused(error.issues[0]?.message);
+  const { allowed } = await tries.take(request.ip ?? '');
+  if (!allowed) throw new Refused('Too many tries. Wait a minute.');
+  return data;
+}
+
+function sessionOf(token: string) {
+  return sessions.of(createHash('sha256').update(token).digest('hex'));
+}
+
+function sessionIn({ headers: { cookie = '' } }: IncomingMessage) {
+  const token = /(?:^|; )market=(\w+)/.exec(cookie)?.[1];
+  return token ? sessionOf(token) : undefined;
+}
+
+async function beginSession(name: string, request: Request, response: Response): Promise<void> {
+  const token = randomBytes(32).toString('hex');
+  await sessionIn(request)?.end();
+  await sessionOf(token).begin(name);
+  response.cookie('market', token, { httpOnly: true, sameSite: 'lax', secure: request.secure, maxAge: sessionMillis });
+  response.sendStatus(204);
+}
+
+/** The member whose session the request names, or else a guest. */
+export async function userOf(request: IncomingMessage): Promise<User> {
+  const name = await sessionIn(request)?.owner();
+  return name ? { id: name } : guestAt(request.socket.remoteAddress);
+}
+
+/** The routes. A refusal is the status 400 with a sentence for the user. */
+export const signIn = express.Router();
+
+signIn.post('/accounts', express.json(), async (request, response) => {
+  const { name, password } = await credentialsIn(request);
+  const isNew = await accounts.of(name).claim(await hashed(password));
+  if (!isNew) throw new Refused('That name is taken.');
+  await beginSession(name, request, response);
+});
+
+signIn.post('/session', express.json(), async (request, response) => {
+  const { name, password } = await credentialsIn(request);
+  const known = await accounts.of(name).password();
+  if (!known || !(await matches(password, known))) throw new Refused('The name or the password is wrong.');
+  await beginSession(name, request, response);
+});
+
+signIn.delete('/session', async (request, response) => {
+  await sessionIn(request)?.end();
+  response.clearCookie('market').sendStatus(204);
+});
+
+signIn.use((error: unknown, _request: Request, response: Response, next: NextFunction) => {
+  if (error instanceof Refused) response.status(400).type('text').send(error.message);
+  else next(error);
+});
