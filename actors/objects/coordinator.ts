@@ -131,6 +131,12 @@ export class Coordinator implements Runner {
     return activation;
   }
 
+  /** True if a run may count as slow, and then until its end. A stream is meant to take long, unless work waits for its key. */
+  times(run: Run): boolean {
+    run.isTimed ||= run.resumes === 0 || Boolean(this.activations.get(run.key)?.tasks.length);
+    return run.isTimed;
+  }
+
   /** True while so much is unconfirmed that further effects should wait. */
   get isCongested(): boolean {
     return this.#unconfirmedBytes > this.kind.bytesMax;

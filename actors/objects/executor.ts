@@ -136,7 +136,7 @@ export class Executor {
     const span = origin.trace && port.span(methodOf(env.codec, call), origin.trace);
     const begin = (): Outcome | Promise<Outcome> => run.begin(stored, call, new RunContext(run));
     const end = (outcome: Outcome): Promise<void> | void => {
-      port.timeRun(run, true);
+      if (this.coordinator.times(run)) port.timeRun(run, true);
       span?.end(errorIn(env.codec, outcome.answer));
       return this.#finish(activation, job, run, outcome);
     };

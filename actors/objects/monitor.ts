@@ -79,12 +79,14 @@ export class Monitor implements LayerMonitor<Packed | undefined, Shared> {
   }
 
   oldestRun(shard: number): Run | undefined {
-    return this.#terms.get(shard)?.coordinator.runs.values().next().value;
+    const coordinator = this.#terms.get(shard)?.coordinator;
+    for (const run of coordinator?.runs ?? []) if (coordinator?.times(run)) return run;
+    return undefined;
   }
 
   unrest(shard: number, isChosen: boolean): string | undefined {
     const coordinator = this.#terms.get(shard)?.coordinator;
-    const run = this.oldestRun(shard);
+    const run = coordinator?.runs.values().next().value;
     if (run) return `runs ${run.title}`;
     if (isChosen && !coordinator) return 'has no coordinator yet';
     if (coordinator?.activations.size) return 'has calls, sends or timers to commit';

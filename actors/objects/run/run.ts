@@ -167,6 +167,8 @@ export class Run implements Guarded {
   transcript: Transcript | undefined;
   /** How often its generator has been told to go on. */
   resumes = 0;
+  /** See `Coordinator.times`. */
+  isTimed = false;
   #grace = 0;
   #aborting: AbortController | undefined;
   #confirmed: Promise<void> | undefined;

@@ -117,6 +117,17 @@ test('an abandoned generator runs its finally blocks, and can write no more', as
   t.is(emitter.listenerCount('word'), 0);
 });
 
+test('a stream of 30 s needs only a timeLimit, and counts as slow only if a call waits for it', async (t) => {
+  const { domain, lists } = await started(t, { timeLimit: 60_000 });
+  const long = script(async function* (_, { sleep }) {
+    for (const n of upTo(30)) yield await sleep(1000).then(() => n);
+  });
+  t.deepEqual(await domain.until(itemsOf(lists.of('k').act(long)), 40_000), upTo(30));
+  t.notRegex(domain.log.join(), /is slow/);
+  await domain.until(Promise.all([lists.of('k').act(long), lists.of('k').add(1)]), 40_000);
+  t.regex(domain.log.join(), /is slow: the method 'act' of key 'k' has been running/);
+});
+
 test('mistakes name their remedies', async (t) => {
   const { domain, lists, act, fails } = await started(t, { timeout: 90 });
   const reporting = (value: unknown) => act('k', (ctx) => ctx.stream('ask', (report) => report(value)));
