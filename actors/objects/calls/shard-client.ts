@@ -2,6 +2,7 @@
 import { type Environment, GroupRefused, RequestRefused, ShardLost } from '../../index.js';
 import type { Connection, LayerPort } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
+import { assertNever } from '../assert.js';
 import type { Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import { Subscriptions } from '../events/subscriptions.js';
@@ -175,8 +176,15 @@ export class ShardClient {
         return void this.#full.add(message.key);
       case 'free':
         return void this.#full.delete(message.key);
-      default:
+      case 'event':
+      case 'gap':
+      case 'live':
+      case 'all':
+      case 'past':
+      case 'recalled':
         return this.subscriptions.take(message);
+      default:
+        return assertNever(message);
     }
   }
 
