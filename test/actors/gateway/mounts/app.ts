@@ -23,8 +23,18 @@ const gates = new EventEmitter();
 
 const room = defineObject({
   state: () => 0,
+  emits: 0 as number,
   methods: {
-    erhöhe: (ctx) => ++ctx.state,
+    erhöhe(ctx) {
+      ctx.emit(++ctx.state);
+      return ctx.state;
+    },
+    async *answer(ctx) {
+      yield 'first\n';
+      await once(gates, ctx.user?.id ?? '');
+      yield 'second';
+      return 'whole';
+    },
     echo: (_ctx, value?: unknown) => value,
     /** Waits at the gate that has the name of its user. */
     hold: (ctx) => once(gates, ctx.user?.id ?? '').then(() => 'done'),
@@ -43,7 +53,10 @@ export function startApp<Given extends [unknown, ...unknown[]]>(nameIn: (...give
   const rooms = expose(spawnObjects(kept.system, room, 'rooms', { shards: 1, timeLimit: 120_000 }), {
     allow: (_user, key) => key !== 'private',
     watch: (count, { id }) => `${count}${' '.repeat(Number(id.split('+')[1] ?? 0))}`,
+    events: (count) => (count === 2 ? undefined : count),
+    presence: { input: z.string(), user: ({ id }) => id },
     methods: {
+      answer: { input: [] },
       erhöhe: { input: [] },
       echo: { input: [z.unknown()] },
       hold: { input: [] },

@@ -147,6 +147,20 @@ export const checks: Record<string, Check> = {
     ]);
   },
 
+  async 'a ride outlives its request'(t, ann) {
+    const carrier = await ann.read('watch?v=2&page=one&carry=1', { body: '["rooms/k"]' });
+    await carrier.untilValues(1);
+    const { address } = JSON.parse(carrier.events[0]!.data!) as { address: string };
+    const rider = ann.as('rider+1');
+    t.is(await rider.outcome(`watch?v=2&page=two&via=${address}&ride=r`, { body: `["rooms/${ann.user}"]` }), '204');
+    rider.leave();
+    await ann.call('erhöhe', ann.user);
+    await eventually(
+      () => carrier.events.some(({ event, data }) => event === 'ride' && data!.includes('"1 ')),
+      "the rider's view",
+    );
+  },
+
   async 'a client that leaves its stream gets its subscriptions back'(t, ann) {
     await (await ann.read(allSubscriptions)).untilValues(limits.subscriptionsMax);
     t.is(await ann.outcome('watch?watch=rooms/d'), '429 too-many');

@@ -5,6 +5,7 @@ import test from 'ava';
 import { openStage, type Stage } from '../../../harness/stage.js';
 import { eventually } from '../../../harness/waiting.js';
 import { type Check, checks } from './checks.js';
+import { clientChecks } from './client-checks.js';
 import type { Mount } from './servers.js';
 import { Visitor } from './visitor.js';
 
@@ -32,7 +33,11 @@ async function stop({ stage, child }: Running): Promise<void> {
 }
 
 /** One process serves all tests of a mount, and must log no complaint. */
-export function testMount(name: string, mount: Mount, chosen: Record<string, Check> = checks): void {
+export function testMount(
+  name: string,
+  mount: Mount,
+  chosen: Record<string, Check> = { ...checks, ...clientChecks },
+): void {
   let running: Promise<Running> | undefined;
   const declare = mount.isMissing ? test.serial.skip : test.serial;
   for (const [index, [title, check]] of Object.entries(chosen).entries())

@@ -1,11 +1,12 @@
 /** One user's requests over HTTP/1.1 or HTTP/2, each on a connection of its own. */
 import { once } from 'node:events';
-import { type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
+import { createServer, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { connect } from 'node:http2';
 import type { Readable, Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { ExecutionContext } from 'ava';
 import { type Answer, type Asked, Reading } from '../asking.js';
+import { listening } from '../site.js';
 
 /** An answer whose body nothing reads yet. */
 interface Begun {
@@ -91,6 +92,28 @@ export class Visitor {
     const { headers, body } = await this.begin(path, asked);
     if (headers['content-type'] !== 'text/event-stream') throw new Error(`no stream: ${await text(body)}`);
     return new Reading(body as IncomingMessage);
+  }
+
+  /** `fetch` speaks no HTTP/2 without TLS, so it then gets a proxy. */
+  async urlForFetch(): Promise<string> {
+    if (!this.isHttp2) return this.url;
+    const proxy = createServer((asked, answer) => {
+      const passed = Object.entries(asked.headers).filter(([name]) => name !== 'host' && name !== 'connection');
+      const { sent, begun } = this.open(asked.url!.slice(1), {
+        method: asked.method!,
+        headers: Object.fromEntries(passed) as Record<string, string>,
+      });
+      asked.pipe(sent);
+      answer.on('close', () => sent.destroy());
+      begun.then(
+        ({ status, headers, body }) => {
+          for (const [name, value] of Object.entries(headers)) if (name !== ':status') answer.setHeader(name, value!);
+          return body.pipe(answer.writeHead(status));
+        },
+        () => answer.destroy(),
+      );
+    });
+    return listening(this.t, proxy);
   }
 
   #overHttp1(path: string, method: string, headers: Record<string, string>): Opened {
