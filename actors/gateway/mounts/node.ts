@@ -1,11 +1,15 @@
 /** Mounts a gateway in `node:http`, `node:http2` and Express. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest } from 'node:http2';
+import type { Socket } from 'node:net';
 import type { BodyReader, Exchange, Outcome, StreamOptions } from '../exchange.js';
 import { type Answer, answerOf, streamHeaders } from '../output.js';
 import type { Sink } from '../sink.js';
 import { cutOff, http2StreamOf, type NodeResponse, ResponseSink } from './response-sink.js';
 import { type Mounted, notExposed, partsOf, pathBelow } from './routes.js';
+
+/** For so long after a refusal, the rest of its body is read and dropped. */
+const lingerMillis = 2000;
 
 /** A request of either module. */
 export type NodeRequest = IncomingMessage | Http2ServerRequest;
@@ -122,9 +126,17 @@ export class NodeExchange implements Exchange {
     const stream = http2StreamOf(this.response);
     // the frame that ends the answer leaves a turn after this event
     if (stream) stream.once('wantTrailers', () => setImmediate(() => stream.close()));
-    else if (this.header('transfer-encoding') ?? Number(this.header('content-length')))
+    else if (this.header('transfer-encoding') ?? Number(this.header('content-length'))) {
       this.response.shouldKeepAlive = false;
+      this.request.socket.destroySoon = linger;
+    }
   }
+}
+
+/** Node.js would close at once. A client that still sends would then get a reset, which can overtake the refusal. */
+function linger(this: Socket): void {
+  const timer = setTimeout(() => this.destroy(), lingerMillis).unref();
+  this.once('close', () => clearTimeout(timer)).end();
 }
 
 function ignore(): void {}

@@ -1,5 +1,7 @@
 /** No client can make a gateway hold much, or for long, and what it has held is given back. */
+import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { connect } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { expose, gateway, type GatewayLimits } from '../../../actors/gateway/index.js';
@@ -42,6 +44,18 @@ test('a body that is too large is refused before it has arrived, and its connect
       t.regex(await written(t, url, sent).heard, /^HTTP\/1.1 413 .*connection: close.*"too-large".*100 bytes/is);
   for (const headers of [{}, { 'transfer-encoding': 'chunked' }])
     t.is(await outcomeOf(`${url}/lists/echo?key=k`, { headers, body: '[1]'.padEnd(100) }), '200');
+});
+
+test('a client that still sends a refused body is reset only after a while', async (t) => {
+  const [{ url, server }] = await startSite(t);
+  const responses = responsesAt(server);
+  const socket = connect({ port: Number(new URL(url).port), host: '127.0.0.1', allowHalfOpen: true });
+  t.teardown(() => void socket.destroy());
+  socket.write(headOf(echo, 'content-length: 1000000'));
+  await once(socket.resume(), 'end');
+  const accepted = responses[0]!.req.socket;
+  t.false(accepted.destroyed);
+  await eventually(() => accepted.destroyed, 'the end of the connection');
 });
 
 test('a body in many chunks is read whole, also if they split a character', async (t) => {

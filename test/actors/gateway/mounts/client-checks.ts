@@ -40,7 +40,7 @@ export const clientChecks: Record<string, Check> = {
     await eventually(() => bob() === 'typing', 'his value');
     leave();
     await eventually(() => bob() === undefined, 'his leaving');
-    t.like(hers.get(), [{ user: ann.user, value: 'idle' }]);
+    t.deepEqual(hers.get(), []);
   },
 
   async 'a client reads progress while the method still runs'(t, ann) {
