@@ -58,7 +58,7 @@ class FetchExchange implements Exchange {
   ) {
     this.method = request.method;
     this.query = url.search.slice(1);
-    this.#asked = request.headers;
+    this.#asked = isDeno ? new Headers([...request.headers]) : request.headers;
     this.#host = url.host;
     this.#followSignal();
     this.#prolongInBun();

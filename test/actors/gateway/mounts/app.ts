@@ -23,7 +23,7 @@ const gates = new EventEmitter();
 
 const room = defineObject({
   state: () => 0,
-  emits: 0 as number,
+  emits: 0,
   methods: {
     erhöhe(ctx) {
       ctx.emit(++ctx.state);

@@ -157,7 +157,7 @@ export const checks: Record<string, Check> = {
     await ann.call('erhöhe', ann.user);
     await eventually(
       () => carrier.events.some(({ event, data }) => event === 'ride' && data!.includes('"1 ')),
-      "the rider's view",
+      () => `the rider's view in ${JSON.stringify(carrier.events)}`,
     );
   },
 
