@@ -6,6 +6,7 @@ import { type Place, place } from './place.js';
 import { withProgress } from './progress.js';
 import { Stream } from './stream.js';
 import type { CallOptions, ClientOptions, GatewayClient } from './types.js';
+import { forgetUser } from './user-changed.js';
 
 /** A key that takes more of a URL travels in the body. Proxies take about 8,000 characters. */
 const queryLengthMax = 7000;
@@ -57,7 +58,7 @@ export function connect<Gateway>(url: string | readonly string[], options: Clien
     return { ...own, of: (each: unknown, its?: CallOptions) => remoteOf(name, checkedKey(each), its) };
   };
   const close = (): void => (calls.close(), stream.close());
-  return withAnyName({ status: stream.status.live, close }, (name) =>
+  return withAnyName({ status: stream.status.live, close, [forgetUser]: stream.forgetUser }, (name) =>
     remoteOf(name, undefined),
   ) as GatewayClient<Gateway>;
 }

@@ -8,3 +8,4 @@ export { emitted } from './emitted.js';
 export { GatewayError } from './errors.js';
 export { presence } from './presence.js';
 export type * from './types.js';
+export { userChanged } from './user-changed.js';

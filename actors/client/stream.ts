@@ -12,6 +12,7 @@ import { areSame, type Identity, identityIn, surelyHolds, tokenIn } from './iden
 import { type End, type Hello, Line } from './line.js';
 import { Store } from './store.js';
 import type { ClientStatus } from './types.js';
+import { userChannel } from './user-changed.js';
 
 /** So many ids fit into the headers that proxies take. */
 const idsMax = 200;
@@ -28,6 +29,10 @@ interface Said extends Problem {
   readonly value?: unknown;
   readonly pieces: (string | [from: number, to: number])[];
   readonly tries: number;
+}
+
+function isOfEvents(path: string): boolean {
+  return /^[^/]*:events/.test(path);
 }
 
 /** The subscriptions of a client. */
@@ -104,9 +109,21 @@ export class Stream {
     this.status.finish();
   }
 
-  /** Ends the stream of an earlier user, and drops its values. */
+  /** See `userChanged`. */
+  readonly forgetUser = (): void => {
+    this.gateways.identity = undefined;
+    // the next user has another history, and a cursor that no gateway knows gives a gap
+    for (const [path, store] of this.#streamed) if (isOfEvents(path)) store.argument &&= 'none';
+    this.#dropViews();
+  };
+
   #noteUser(tag: string): void {
     if (!this.#identity || this.#identity.tag === tag) return;
+    this.#dropViews();
+  }
+
+  /** Ends the stream of an earlier user, and drops its values. */
+  #dropViews(): void {
     this.#identity = undefined;
     this.#restart();
     for (const store of this.#streamed.values()) store.put(undefined);
@@ -155,7 +172,7 @@ export class Stream {
     for (const [path, store] of streamed) {
       if (used.get(path) === store) continue;
       store.put(undefined);
-      if (/^[^/]*:events/.test(path)) store.argument = '';
+      if (isOfEvents(path)) store.argument = '';
     }
     this.#streamed = new Map(used);
     this.#keptUntil = performance.now() + used.size + this.#graceMillis;
@@ -170,6 +187,9 @@ export class Stream {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
+    const channel = userChannel();
+    channel?.addEventListener('message', this.forgetUser);
+    signal.addEventListener('abort', () => channel?.close());
     for (let failures = 0; !signal.aborted;) {
       if (this.#retryAt > performance.now()) await pause(this.#retryAt - performance.now(), [signal]);
       if (signal.aborted) return;

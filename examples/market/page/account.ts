@@ -1,19 +1,14 @@
-/** Signing up, in and out. All tabs share the cookie, so each change is told to all. */
+/** Signing up, in and out. */
+import { userChanged } from 'nact-groups/client';
+import { client } from './client.js';
 import { field, form, h } from './elements.js';
-
-const changes = new BroadcastChannel('user');
-
-/** Calls the listener when somebody has signed in or out, in this tab or another. */
-export function onUserChange(listener: () => void): void {
-  new BroadcastChannel('user').onmessage = listener;
-}
 
 async function changeUser(method: string, path: string, body = {}): Promise<void> {
   const headers = { 'content-type': 'application/json' };
   const response = await fetch(path, { method, headers, body: JSON.stringify(body) }).catch(() => undefined);
   if (response?.status === 400) throw new Error(await response.text());
   if (!response?.ok) throw new Error('The server has not answered. Try again.');
-  changes.postMessage(null);
+  userChanged(client);
 }
 
 function signInDialog(): HTMLDialogElement {

@@ -1,5 +1,5 @@
 /** Shows the view that the address names. It begins anew when the address or the user changes. */
-import { accountBar, onUserChange } from './account.js';
+import { accountBar } from './account.js';
 import { catalogView } from './catalog.js';
 import { client, type Visit } from './client.js';
 import { h, messageOf } from './elements.js';
@@ -10,6 +10,7 @@ const status = h('span', { id: 'status', role: 'status' });
 const account = h('nav', { ariaLabel: 'Account' });
 const main = h('main', { tabIndex: -1 });
 let shown = new AbortController();
+let me: Visit['me'] | undefined;
 
 function viewOf(visit: Visit): HTMLElement {
   const key = /^#listing\/(\d+)$/.exec(location.hash)?.[1];
@@ -18,19 +19,13 @@ function viewOf(visit: Visit): HTMLElement {
   return catalogView(visit);
 }
 
-async function show(): Promise<void> {
+function show(): void {
+  if (me === undefined) return;
   shown.abort();
   shown = new AbortController();
-  const { signal } = shown;
-  main.replaceChildren();
-  try {
-    const { me } = await client.catalogs.of('all', { signal }).read();
-    account.replaceChildren(...accountBar(me));
-    main.replaceChildren(viewOf({ me, signal }));
-    main.focus({ preventScroll: true });
-  } catch (error) {
-    if (!signal.aborted) main.replaceChildren(h('p', { role: 'alert' }, messageOf(error)));
-  }
+  account.replaceChildren(...accountBar(me));
+  main.replaceChildren(viewOf({ me, signal: shown.signal }));
+  main.focus({ preventScroll: true });
 }
 
 document.body.append(h('header', {}, h('a', { href: '#', className: 'brand' }, 'Flea market'), status, account), main);
@@ -38,6 +33,12 @@ client.status.subscribe((now) => {
   status.className = now?.state ?? 'idle';
   status.textContent = now?.server ? `Live at ${now.server}` : 'Connecting…';
 });
-addEventListener('hashchange', () => void show());
-onUserChange(() => void show());
-await show();
+addEventListener('hashchange', show);
+client.catalogs.of('all').watch(
+  (catalog) => {
+    if (catalog.me === me) return;
+    me = catalog.me;
+    show();
+  },
+  (error) => main.replaceChildren(h('p', { role: 'alert' }, messageOf(error))),
+);

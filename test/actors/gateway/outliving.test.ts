@@ -4,7 +4,7 @@ import { createServer, get } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { constants, createGzip } from 'node:zlib';
 import test from 'ava';
-import { connect, type GatewayError, type Watchable } from '../../../actors/client/index.js';
+import { connect, emitted, type GatewayError, userChanged, type Watchable } from '../../../actors/client/index.js';
 import { eventually } from '../../harness/waiting.js';
 import { ask, responsesAt, watching } from './asking.js';
 import { startChat } from './chat.js';
@@ -76,6 +76,32 @@ test("while allow fails for the next user, the last user's view is gone", async 
   hooks.allow = () => true;
   await eventually(() => live.get() !== undefined, 'an equal view');
   t.deepEqual(live.get(), []);
+});
+
+test('userChanged takes the views away at once, and subscribes as the next user or as nobody', async (t) => {
+  const { clientOf, hooks, hall } = await startChat(t, 1, { streamMillis: 3_600_000 });
+  let user = 'ann';
+  hooks.intercept = ({ headers }) => void (headers['x-user'] = user);
+  const client = clientOf('');
+  const heard: string[] = [];
+  emitted(
+    client.rooms.of('hall'),
+    (item) => heard.push(item.kind === 'event' ? item.event : item.kind),
+    (error) => heard.push((error as GatewayError).code),
+  );
+  const { until } = follow(client.rooms.of('private'));
+  await Promise.all([until(1), eventually(() => heard.length > 0, 'the start')]);
+  user = 'bob';
+  userChanged(client);
+  t.is(client.rooms.of('private').watch().get(), undefined);
+  t.deepEqual(await until(2), ['', '(forbidden)']);
+  await eventually(() => heard.length > 1, 'the gap');
+  for (const to of ['ann', 'bob']) await hall.say(to, to);
+  await eventually(() => heard.length > 2, 'an event');
+  user = '';
+  userChanged(client);
+  await eventually(() => heard.length > 3, 'the refusal');
+  t.deepEqual(heard, ['start', 'gap', 'bob', 'unauthenticated']);
 });
 
 test('a call says that headers has failed, and that it has not left', async (t) => {
