@@ -8,23 +8,24 @@ export type Limits = { readonly [Name in keyof GatewayLimits]-?: number };
 
 const dayMillis = 86_400_000;
 
-const defaults: Limits = {
-  bodyBytesMax: 64 * 1024,
-  depthMax: 32,
-  bodyMillis: 5000,
-  streamMillis: 60_000,
-  heartbeatMillis: 1000,
-  callsMax: 256,
-  subscriptionsMax: 1024,
-  bytesMax: 256 * 1024 * 1024,
-};
+const names = 'bodyBytesMax depthMax bodyMillis streamMillis heartbeatMillis callsMax subscriptionsMax bytesMax';
 
 /** Checks the limits. Throws `InvalidOption`. */
 export function limitsIn(given: GatewayLimits): Limits {
-  checkOptions('limits', given, Object.keys(defaults));
-  const limits = { ...defaults };
-  for (const name of Object.keys(defaults) as (keyof Limits)[])
-    if (given[name] !== undefined) limits[name] = given[name];
+  checkOptions('limits', given, names.split(' '));
+  const { bodyBytesMax = 64 * 1024, depthMax = 32, bodyMillis = 5000 } = given;
+  const { streamMillis = 60_000, heartbeatMillis = 1000 } = given;
+  const { callsMax = 256, subscriptionsMax = 1024, bytesMax = 256 * 1024 * 1024 } = given;
+  const limits = {
+    bodyBytesMax,
+    depthMax,
+    bodyMillis,
+    streamMillis,
+    heartbeatMillis,
+    callsMax,
+    subscriptionsMax,
+    bytesMax,
+  };
   for (const [name, value] of Object.entries(limits)) checkCount(`limits.${name}`, value);
   if (limits.heartbeatMillis > dayMillis)
     throw invalid('limits.heartbeatMillis', `at most ${dayMillis}`, limits.heartbeatMillis);
