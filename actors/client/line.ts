@@ -46,6 +46,8 @@ export class Line {
   async read(attempt: Attempt, reader: Reader): Promise<End> {
     const { signal } = attempt;
     const tabs = this.#open();
+    // a long wait for a carrier is a break, and the status must say so
+    if (tabs) this.gateways.allow(attempt, tabs.leaseMillis);
     const via = await tabs?.choose(signal);
     signal.throwIfAborted();
     const ride = via && randomId();
@@ -103,7 +105,7 @@ export class Line {
 
   /** After a failure, another tab may do better. */
   yield(): void {
-    this.#tabs?.leave();
+    this.#tabs?.avoid();
   }
 
   /** Call it when nothing is watched any more. */
@@ -116,7 +118,11 @@ export class Line {
   #open(): Tabs | undefined {
     if (!isBrowser()) return undefined;
     this.#listen(true);
-    if ('BroadcastChannel' in globalThis) this.#tabs ??= new Tabs([...this.gateways.urls].sort()[0] as string);
+    try {
+      this.#tabs ??= new Tabs([...this.gateways.urls].sort()[0] as string);
+    } catch {
+      // a page that has no BroadcastChannel, or may not use it, keeps a stream of its own
+    }
     return this.#tabs;
   }
 

@@ -42,7 +42,6 @@ export class Tabs {
 
   /** Resolves with the address of a stream to ride on, or with undefined when this client has a seat. */
   async choose(signal: AbortSignal): Promise<string | undefined> {
-    this.onLoss = undefined;
     for (;;) {
       signal.throwIfAborted();
       const carriers = this.#carriers();
@@ -53,6 +52,8 @@ export class Tabs {
       if (this.#carrier) return this.#carrier.address;
       this.announce();
       await new Promise<void>((resolve) => {
+        // a hidden tab's timer may take a second, so a claim that has lost does not wait for it
+        this.onLoss = resolve;
         this.#wake = this.#own ? undefined : resolve;
         setTimeout(resolve, this.#own ? claimMillis : lookMillis);
       });
@@ -76,6 +77,12 @@ export class Tabs {
     this.#own = undefined;
   }
 
+  /** After a failure: gives the seat up, or forgets the carrier. If that lives, it answers the next claim and comes last. */
+  avoid(): void {
+    this.leave();
+    this.#seats.delete(this.#carrier?.since as number);
+  }
+
   close(): void {
     this.leave();
     this.#channel.close();
@@ -93,8 +100,9 @@ export class Tabs {
     const isChanged = known?.address !== seat.address;
     if (isChanged || !seat.until) this.#seats.delete(seat.since);
     if (seat.until) this.#seats.set(seat.since, seat);
-    if (seat.until && !known) this.announce(this.#own?.address, this.#own?.until);
     if (this.#own ? this.#carriers().length > 0 : isChanged && seat.since === this.#carrier?.since) this.onLoss?.();
+    // if the losers answered too, the messages would grow with the square of the tabs
+    else if (seat.until && !known) this.announce(this.#own?.address, this.#own?.until);
     this.#wake?.();
   }
 }

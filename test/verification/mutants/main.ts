@@ -36,6 +36,7 @@ import { phaseMutants } from './phases.js';
 import { relayingMutants } from './relaying.js';
 import { rewrite } from './rewrite.js';
 import { mountMutants } from './mounts.js';
+import { tabMutants } from './tabs.js';
 import { gatewayMutants } from './gateway.js';
 import { streamMutants } from './streams.js';
 import { peersMutants } from './peers.js';
@@ -62,6 +63,7 @@ const mutants = [
   ...shardMutants,
   ...objectMutants,
   ...mountMutants,
+  ...tabMutants,
   ...gatewayMutants,
   ...streamMutants,
   ...peersMutants,

@@ -17,6 +17,7 @@ import { deployMutants } from './deploying.js';
 import { switchMutants } from './switching.js';
 import { leaseMutants } from './leases.js';
 import { relayingMutants } from './relaying.js';
+import { tabMutants } from './tabs.js';
 import { mountMutants } from './mounts.js';
 import { gatewayMutants } from './gateway.js';
 import { streamMutants } from './streams.js';
@@ -43,6 +44,7 @@ const mutants = [
   ...shardMutants,
   ...objectMutants,
   ...mountMutants,
+  ...tabMutants,
   ...gatewayMutants,
   ...streamMutants,
   ...peersMutants,

@@ -1,0 +1,66 @@
+/** The mutants of the seats and rides of a browser's tabs. */
+import type { Mutant } from './list.js';
+
+/** `npm run verify -- mutants actors/gateway/tabs` tries them. */
+export const tabMutants: readonly Mutant[] = [
+  {
+    name: 'each tab keeps a stream',
+    rule: 'B7',
+    why: 'Six tabs freeze the site.',
+    file: '../actors/client/tabs.js',
+    find: 'older.length < seatsMax',
+    replace: 'hit()',
+    foundBy: 'actors/gateway/tabs',
+    title: 'of a hundred tabs',
+  },
+  {
+    name: 'a tab rides to any gateway of its host',
+    rule: 'B7',
+    why: 'Its ride never begins, if that has another domain.',
+    file: '../actors/client/tabs.js',
+    find: 'url === this.url',
+    replace: 'hit()',
+    foundBy: 'actors/gateway/tabs',
+    title: 'no tab rides to another',
+  },
+  {
+    name: "a rider misses its carrier's goodbye",
+    rule: 'B7',
+    why: 'It stands still until the silence is too long.',
+    file: '../actors/client/tabs.js',
+    find: 'seat.since === this.#carrier?.since',
+    replace: '!hit()',
+    foundBy: 'actors/gateway/tabs',
+    title: 'a rider learns at once',
+  },
+  {
+    name: 'a rider keeps to a carrier that has failed',
+    rule: 'B7',
+    why: 'It never gets a stream.',
+    file: '../actors/client/tabs.js',
+    find: 'this.#seats.delete(this.#carrier?.since)',
+    replace: 'hit()',
+    foundBy: 'actors/gateway/tabs',
+    title: 'after a ride has failed',
+  },
+  {
+    name: 'a silent rider stays',
+    rule: 'B7',
+    why: 'A crashed tab stays in a presence.',
+    file: '../actors/client/rides.js',
+    find: 'performance.now() > rider.dueAt',
+    replace: '!hit()',
+    foundBy: 'actors/gateway/tabs',
+    title: 'a carrier dismisses',
+  },
+  {
+    name: 'a rider does not answer',
+    rule: 'B7',
+    why: 'Each tab requests a new ride every few seconds.',
+    file: '../actors/client/rides.js',
+    find: 'channel.postMessage(true)',
+    replace: 'hit()',
+    foundBy: 'actors/gateway/tabs',
+    title: 'a carrier dismisses',
+  },
+];
