@@ -2,18 +2,39 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import { chromium, type Browser, type LaunchOptions, type Page } from 'playwright-core';
 import { eventually } from '../../harness/waiting.js';
 
+/** The browser that users have. */
+export const wholeChromium = '/usr/bin/chromium';
 /** The same engine without the browser's own windows and services, which cost more than the page. */
 const shell = '/usr/bin/chromium-headless-shell';
-const executablePath = existsSync(shell) ? shell : '/usr/bin/chromium';
+const executablePath = existsSync(shell) ? shell : wholeChromium;
 
 /** Why there is no browser, or null. */
 export function whyNoBrowser(): string | null {
   return existsSync(executablePath)
     ? null
     : `${executablePath} is not installed (Debian: apt-get install chromium-headless-shell)`;
+}
+
+/** Why there is no {@link wholeChromium}, or null. */
+export function whyNoWholeBrowser(): string | null {
+  return existsSync(wholeChromium) ? null : `${wholeChromium} is not installed (Debian: apt-get install chromium)`;
+}
+
+let launch: LaunchOptions = { executablePath };
+
+/** Makes this file's pages open in {@link wholeChromium}, without the flags by which Playwright spares them. */
+export function useWholeBrowser(): void {
+  const ignoreDefaultArgs = [
+    '--disable-back-forward-cache',
+    '--disable-background-timer-throttling',
+    '--disable-backgrounding-occluded-windows',
+    '--disable-ipc-flooding-protection',
+    '--disable-renderer-backgrounding',
+  ];
+  launch = { executablePath: wholeChromium, ignoreDefaultArgs };
 }
 
 let browser: Promise<Browser> | undefined;
@@ -50,7 +71,7 @@ export async function openPage(
   // root has no sandbox; the browser opens only the page under test
   const args = ['--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage'];
   // names for the tests' own servers
-  browser ??= chromium.launch({ executablePath, args: [...args, '--host-resolver-rules=MAP *.test 127.0.0.1'] });
+  browser ??= chromium.launch({ ...launch, args: [...args, '--host-resolver-rules=MAP *.test 127.0.0.1'] });
   const page = beside
     ? await beside.context().newPage()
     : (spare.pop() ?? (await (await (await browser).newContext()).newPage()));

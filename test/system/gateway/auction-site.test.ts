@@ -10,14 +10,16 @@ import {
   openPage,
   scrollsSideways,
   until,
-  whyNoBrowser,
+  useWholeBrowser,
+  whyNoWholeBrowser,
 } from '../../actors/inspector/browser.js';
 import { type Running, runWith, shows } from '../../harness/examples.js';
 import { freePort } from '../../harness/ports.js';
 import { eventually, freshDomain, patience } from '../../harness/waiting.js';
 
-const lack = whyNoBrowser();
+const lack = whyNoWholeBrowser();
 if (lack) console.log(`the auction site is not tried in a browser: ${lack}`);
+useWholeBrowser();
 test.after.always(closeBrowser);
 
 /** Starts the site, and waits for its three servers. */

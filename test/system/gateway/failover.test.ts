@@ -1,48 +1,18 @@
 /** Pages in Chromium bid through nginx at three servers, while the servers and the network fail. */
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import type { Page } from 'playwright-core';
-import { closeBrowser, openPage, until, whyNoBrowser } from '../../actors/inspector/browser.js';
+import { closeBrowser, openPage, until, useWholeBrowser, whyNoWholeBrowser } from '../../actors/inspector/browser.js';
 import { freePort } from '../../harness/ports.js';
-import { type Stage, stageOf } from '../../harness/stage.js';
-import { eventually, freshDomain, patience, within } from '../../harness/waiting.js';
+import { stageOf } from '../../harness/stage.js';
+import { eventually, patience } from '../../harness/waiting.js';
 import { startNetwork, startNginx, whyNoNginx } from './network.js';
 import { lots, type Notes } from './page.js';
+import { Servers } from './servers.js';
 
-const lack = whyNoNginx() ?? whyNoBrowser();
+const lack = whyNoNginx() ?? whyNoWholeBrowser();
 if (lack) console.log(`browsers behind nginx are not tried: ${lack}`);
+useWholeBrowser();
 test.after.always(closeBrowser);
-
-/** The servers of one domain, known by their ports. */
-class Servers {
-  readonly #domain = freshDomain();
-  readonly #running = new Map<number, ChildProcess>();
-
-  constructor(private readonly stage: Stage) {}
-
-  /** Starts one at which a bid raises the price by `step`. */
-  async start(port: number, step: number): Promise<void> {
-    const args = [fileURLToPath(new URL('main.js', import.meta.url)), this.#domain, String(port), String(step)];
-    const child = this.stage.start(`server-${port}`, process.execPath, args);
-    this.#running.set(port, child);
-    const log = (): string => this.stage.logOf(child);
-    await eventually(
-      () => /^listening$/m.test(log()),
-      () => `a server that listens:\n${log()}`,
-    );
-  }
-
-  /** Resolves with its exit status, or the signal's name. */
-  async stop(port: number, signal: NodeJS.Signals): Promise<unknown> {
-    const child = this.#running.get(port) as ChildProcess;
-    const exited = once(child, 'exit');
-    child.kill(signal);
-    await within(patience, `the end of a server after ${signal}`, exited);
-    return child.exitCode ?? child.signalCode;
-  }
-}
 
 /** Resolves when each page has had further calls confirmed for each lot, and has shown further prices. */
 async function progress(pages: readonly Page[]): Promise<void> {
@@ -61,7 +31,7 @@ async function progress(pages: readonly Page[]): Promise<void> {
     // each wait has its own limit; on a very busy machine they add up
     t.timeout(15 * patience);
     const stage = stageOf(t);
-    const servers = new Servers(stage);
+    const servers = new Servers(stage, new URL('main.js', import.meta.url));
     const ports = [await freePort(), await freePort(), await freePort()] as const;
     await servers.start(ports[0], 1);
     await Promise.all(ports.slice(1).map((port) => servers.start(port, 1)));

@@ -1,0 +1,48 @@
+/** Tabs of one browser chat through nginx at three servers, while tabs and servers fail. */
+import test from 'ava';
+import { whyNoWholeBrowser } from '../../actors/inspector/browser.js';
+import { compiled, whyMissing } from '../processes/release.js';
+import { Chat } from './chat/chat.js';
+import { loseServers, loseTabs } from './chat/faults.js';
+import { whyNoNginx } from './network.js';
+
+const lack = whyNoNginx() ?? whyNoWholeBrowser();
+if (lack) console.log(`tabs behind nginx are not tried: ${lack}`);
+const inBrowser = lack ? test.serial.skip : test.serial;
+
+inBrowser('twenty users get only their own, while their tabs leave, freeze, close and crash', async (t) => {
+  const chat = await Chat.start(t);
+  await chat.join(20);
+  await chat.talk();
+  await chat.arePresent();
+  for (const { heard } of await chat.check()) t.is(heard.filter(({ event }) => event?.secretOf).length, 1);
+  const restored = (await loseTabs(t, chat, 'ride')) + (await loseTabs(t, chat, 'carry'));
+  t.log(`${restored} pages came back from the cache`);
+  t.true(restored > 0);
+  await chat.check();
+});
+
+inBrowser('tabs and an EventSource go on through a kill, a frozen server and a deploy', async (t) => {
+  const chat = await Chat.start(t, { timeout: 4000 });
+  await chat.join(6);
+  await loseServers(t, chat, [
+    ['ride', 'SIGKILL'],
+    ['carry', 'SIGSTOP'],
+  ]);
+});
+
+const missing = whyMissing('0.4.0');
+if (missing) console.log(`tabs are not tried in an upgrade: ${missing}`);
+
+(missing ? test.serial.skip : inBrowser)('old and new pages go on through an upgrade from 0.4.0', async (t) => {
+  const chat = await Chat.start(t, { released: compiled('0.4.0') });
+  // at released gateways each tab needs a connection
+  await chat.join(5, 'plain');
+  await chat.addGuest('source?plain');
+  const old = await chat.addGuest('?user=old&plain&released');
+  await chat.talk();
+  await chat.deploy();
+  t.true((await chat.thatDo('ride')).length >= 3);
+  t.is(await old.evaluate('say()'), 21);
+  await chat.check();
+});
