@@ -51,6 +51,6 @@ for (const old of ['client', 'gateway']) {
       [...sent].filter((name) => !usual.test(name)),
       ['idempotency-key', 'idempotency-repeated'],
     );
-    t.deepEqual([...exposed], [old === 'client' ? 'gateway-user' : undefined]);
+    t.deepEqual([...exposed], [old === 'client' ? 'retry-after, gateway-user' : undefined]);
   });
 }
