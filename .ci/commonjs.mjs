@@ -26,7 +26,8 @@ function update() {
   for (const { key, name, types, file } of entries) {
     const own = `./${folder}/${name}`;
     const require = { types: `${own}.d.cts`, 'module-sync': file, module: file, bun: file, default: `${own}.cjs` };
-    manifest.exports[key] = { require, types, default: file };
+    const { node } = manifest.exports[key];
+    manifest.exports[key] = { require, types, node, default: file };
   }
   writeFileSync('package.json', `${JSON.stringify(manifest, null, 2)}\n`);
 }

@@ -9,8 +9,6 @@ import { Inquiries } from './inquiries.js';
 import { Serials } from './serials.js';
 import type { CallOptions } from './types.js';
 
-/** A gateway begins its answer within a second, however slow the method is. Each further try gets so much longer. */
-const silenceMillis = 2000;
 /** A call that has not left is given up when `headers` has failed for so long. */
 const headersMillis = 3000;
 
@@ -21,6 +19,8 @@ interface Call extends Question {
   /** That of the last progress. */
   cursor?: string | undefined;
 }
+
+const page = globalThis as Partial<EventTarget>;
 
 type Outcome = { readonly value?: unknown; readonly problem?: Problem };
 
@@ -73,6 +73,7 @@ export class Calls {
     const closing = new AbortController();
     let mayHaveTakenEffect = false;
     let cause: unknown;
+    let silences = 0;
     this.#open.add(closing);
     try {
       for (let failures = 0; ; failures++) {
@@ -95,7 +96,7 @@ export class Calls {
         let own: Credentials | undefined;
         try {
           own = await gateways.credentials(attempt.signal);
-          gateways.allow(attempt, silenceMillis * (1 + failures), call.body);
+          gateways.expect(attempt, silences, call.body);
           const response = await this.#try(call, own, failures === 0, attempt.signal);
           if (gateways.identity) this.onUser(gateways.identity.tag);
           attempt.allow(() => patienceMillis * (1 + failures));
@@ -107,12 +108,17 @@ export class Calls {
           cause = error;
         } finally {
           attempt.release();
+          page.removeEventListener?.('pagehide', attempt.end);
         }
+        if (attempt.signal.aborted) silences += 1;
         mayHaveTakenEffect ||= call.author !== undefined && own !== undefined && (problem?.mayHaveTakenEffect ?? true);
         if (problem) cause = new GatewayError({ ...problem, mayHaveTakenEffect });
         if (problem && !isPassing(problem)) throw cause;
         if (mayHaveTakenEffect) call.headers['idempotency-repeated'] = 'true';
-        await pause(Math.min(left() + 1, gateways.avoid(used, problem) + backoff(failures)), [signal, closing.signal]);
+        await pause(Math.min(left() + 1, gateways.avoid(used, problem) + backoff(failures - silences)), [
+          signal,
+          closing.signal,
+        ]);
       }
     } finally {
       this.#open.delete(closing);
@@ -146,6 +152,8 @@ export class Calls {
     if (response.status === 204) return {};
     if (response.ok && hasType(response, 'application/json')) return { value: await response.json() };
     if (!hasType(response, 'text/event-stream')) return { problem: await problemIn(response) };
+    // a page in the back/forward cache would keep the connection
+    page.addEventListener?.('pagehide', attempt.end);
     let outcome: Outcome | undefined;
     const take = ({ event, id, data }: ServerEvent): void => {
       const said = JSON.parse(data as string) as Outcome & Problem & { beat: number };

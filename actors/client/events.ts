@@ -1,6 +1,5 @@
 /** Reads the server-sent events that a gateway writes: each field stands on one line, which ends with LF. */
 import type { Attempt } from './attempt.js';
-import type { Tap } from './tap.js';
 
 /** One event. */
 export interface ServerEvent {
@@ -11,6 +10,17 @@ export interface ServerEvent {
 
 /** A piece of a stream. */
 export type Chunk = Uint8Array | string;
+
+/** A quicker way to the bytes of one body: see tap.ts. */
+export interface Tap {
+  /** Options for `fetch`. */
+  readonly init: object;
+  /** Once the body has given all that it got, `reader` gets the further bytes. Not for a compressed body. */
+  noteRead(length: number, reader: (bytes: Uint8Array) => void): void;
+}
+
+/** The key of the global function that makes taps, where there is one. */
+export const tapKey: unique symbol = Symbol.for('nact-groups.tap');
 
 /** For whole lines. A decoder that keeps a state is much slower. */
 let stateless: InstanceType<typeof TextDecoder> | undefined;

@@ -1,5 +1,5 @@
 /** Sends single requests to a client's gateways, with the program's headers. */
-import { type Attempt, untilAbort } from './attempt.js';
+import { type Attempt, patienceMillis, untilAbort } from './attempt.js';
 import { GatewayError, type Problem } from './errors.js';
 import { type Credentials, type Identity, identityIn } from './identity.js';
 import { randomId } from './serials.js';
@@ -7,6 +7,11 @@ import type { ClientOptions } from './types.js';
 
 /** Even a poor network sends so many bytes in a millisecond. */
 const bytesPerMilli = 10;
+
+/** A gateway begins its answer within 750 ms, however slow the method is. So long a client waits at first, and after a silence. */
+const beginMillis = { first: 2000, later: 1200 };
+/** One of so many silent tries in a row gets much longer. */
+const triesPerRound = 6;
 
 /** A request. With a body it is a POST. */
 export interface Question {
@@ -24,8 +29,8 @@ export class Gateways {
   #identified = 0;
   #requests = 0;
   #hasAsyncHeaders = false;
-  /** How long answers have lately taken to begin, in milliseconds. */
-  #latency = 750;
+  /** How long answers have lately taken to begin, in milliseconds; 0 before the first. */
+  #latency = 0;
   #id: string | undefined;
   isClosed = false;
   current: number;
@@ -75,6 +80,16 @@ export class Gateways {
   /** Ends an attempt after so much silence, or after more while answers are slow. The body's way takes time too. */
   allow(attempt: Attempt, millis: number, body = ''): void {
     attempt.allow(() => Math.max(millis, 2.5 * this.#latency) + body.length / bytesPerMilli);
+  }
+
+  /**
+   * Bounds the wait for an answer's head, after so many tries that have ended in silence. A load balancer may pick a frozen
+   * server again, so most tries stay short. But all servers may be slow, above all if none has answered yet.
+   */
+  expect(attempt: Attempt, silences: number, body?: string): void {
+    const rounds = (silences + 1) / (this.#latency ? triesPerRound : 2);
+    const short = silences > 0 ? beginMillis.later : beginMillis.first;
+    this.allow(attempt, rounds % 1 === 0 ? rounds * patienceMillis : short, body);
   }
 
   /** Sends one request to the present gateway, and notes its user. */

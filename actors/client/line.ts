@@ -1,13 +1,12 @@
 /** Reads one stream after the other: over a connection of its own, or in a browser with many tabs as a ride. */
 import { type Attempt, patienceMillis } from './attempt.js';
 import { type Problem, problemIn } from './errors.js';
-import { hasType, readEvents, type ServerEvent } from './events.js';
+import { hasType, readEvents, type ServerEvent, type Tap, tapKey } from './events.js';
 import type { Gateways, Question } from './gateways.js';
 import { isBrowser } from './identity.js';
 import { bodyOfRide, carrierOf } from './rides.js';
 import { randomId } from './serials.js';
 import { Tabs } from './tabs.js';
-import { Tap } from './tap.js';
 
 /** What a gateway says first. Release 0.4.0 says only `server`. */
 export interface Hello {
@@ -52,7 +51,7 @@ export class Line {
     signal.throwIfAborted();
     const ride = via && randomId();
     const body = ride && bodyOfRide(ride, signal);
-    const tap = new Tap();
+    const tap = (globalThis as { [tapKey]?: () => Tap | undefined })[tapKey]?.();
     let end: End;
     let hello: Hello | undefined;
     const dismiss = (id: string): void =>
@@ -89,7 +88,7 @@ export class Line {
       const role = ride ? `&via=${via}&ride=${ride}` : tabs ? '&carry=1' : '';
       const response = await reader.request({
         path: `watch?v=2&page=${this.gateways.id}${role}`,
-        options: tap.options,
+        options: tap?.init,
       });
       const isStream = hasType(response, 'text/event-stream');
       if (body && response.status === 204) await readEvents(body, attempt, takeAll);

@@ -3,7 +3,7 @@
  *
  * Invariant: a stream is requested only after the one before has ended. So no value is older than the last.
  */
-import { Attempt, backoff, patienceMillis, pause } from './attempt.js';
+import { Attempt, backoff, pause } from './attempt.js';
 import type { Calls } from './calls.js';
 import { GatewayError, isOfHeaders, isPassing, type Problem } from './errors.js';
 import type { ServerEvent } from './events.js';
@@ -16,8 +16,6 @@ import { userChannel } from './user-changed.js';
 
 /** So many ids fit into the headers that proxies take. */
 const idsMax = 200;
-/** A gateway has so many milliseconds to begin a stream, and as many more after each failure. */
-const silenceMillis = 1000;
 /** The program has so many milliseconds to renew a token that has expired under its subscriptions. */
 const signInMillis = 10_000;
 /** A subscription that has never worked ends when a gateway has tried so often to begin it. */
@@ -190,7 +188,9 @@ export class Stream {
     const channel = userChannel();
     channel?.addEventListener('message', this.forgetUser);
     signal.addEventListener('abort', () => channel?.close());
-    for (let failures = 0; !signal.aborted;) {
+    let failures = 0;
+    let silences = 0;
+    while (!signal.aborted) {
       if (this.#retryAt > performance.now()) await pause(this.#retryAt - performance.now(), [signal]);
       if (signal.aborted) return;
       const attempt = new Attempt([signal]);
@@ -200,13 +200,17 @@ export class Stream {
       let error: GatewayError | undefined;
       try {
         end = await this.#line.read(attempt, {
-          request: (question) => this.#request(question, attempt, failures),
-          greet: (hello) => this.#greet(hello),
+          request: (question) => this.#request(question, attempt, silences),
+          greet: (hello) => {
+            silences = 0;
+            this.#greet(hello);
+          },
           take: (event) => this.#take(event),
         });
       } catch (thrown) {
         if (isOfHeaders(thrown)) error = thrown;
       }
+      const wasSilent = attempt.signal.aborted;
       attempt.end();
       if (signal.aborted) return;
       const { state } = this.status.value as ClientStatus;
@@ -219,7 +223,10 @@ export class Stream {
       if (refused.length > 0) return;
       this.#tell({ state: state === 'live' ? 'reconnecting' : state, ...(error && { error }) });
       this.#retryAt = performance.now() + this.gateways.avoid(used, end);
-      await pause(this.#retryAt - performance.now() + backoff(failures++), [signal]);
+      await pause(this.#retryAt - performance.now() + backoff(failures), [signal]);
+      // a silence has been a pause already
+      if (wasSilent) silences += 1;
+      else failures += 1;
     }
   }
 
@@ -237,7 +244,7 @@ export class Stream {
   }
 
   /** Asks for the next stream, and notes its user. */
-  async #request(question: Pick<Question, 'path' | 'options'>, attempt: Attempt, failures: number): Promise<Response> {
+  async #request(question: Pick<Question, 'path' | 'options'>, attempt: Attempt, silences: number): Promise<Response> {
     const { signal } = attempt;
     const ids = [...this.#streamed.values()].flatMap(({ id, isAwaited }) => (isAwaited ? [] : (id ?? [])));
     const body = JSON.stringify(
@@ -252,7 +259,7 @@ export class Stream {
     attempt.allow();
     const own = await this.gateways.credentials(signal);
     if (!areSame(own, last?.credentials)) this.#identity = undefined;
-    this.gateways.allow(attempt, Math.min(patienceMillis, silenceMillis * (failures || 2)), body);
+    this.gateways.expect(attempt, silences, body);
     const response = await this.gateways.fetch({ ...question, body, headers }, own, signal);
     signal.throwIfAborted();
     attempt.hear();
