@@ -6,7 +6,8 @@ const internal = `
   allow announce argument author ask avoid begin channel choose credentialsNow current cursor dueAt end endIn expect finish
   firstStream forgetUser gateways greet hasHiddenCookie hear identify identity inquire isAsleep isAwaited isClosed isUsed learn
   leaseMillis leave live nameFor observe onLoss onProgress onSleep onUse onUser options others path problem
-  prolong put receive release request retryAfter revived setPresence storeOf tag take urls`;
+  prolong put receive release request retryAfter revived setPresence storeOf tag take urls
+  number query riding send via yield`;
 
 /** The text of the client whose compiled entry is this file. */
 export async function clientFrom(entry) {

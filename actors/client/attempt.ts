@@ -3,7 +3,8 @@
 /** A try may be silent for so many milliseconds where nothing promises an earlier sign of life. */
 export const patienceMillis = 12_000;
 /** The longest pause before the first repetition, and before any. */
-const pauseMillis = { first: 400, last: 2000 };
+const firstPauseMillis = 400;
+const lastPauseMillis = 2000;
 /** After a stall of this program, its timers run before it has read what has come. So it looks again after so long. */
 const secondLookMillis = 100;
 
@@ -60,7 +61,7 @@ export class Attempt {
 
 /** A random time, so that the clients of a dead gateway do not all come at once. */
 export function backoff(failures: number): number {
-  return Math.random() * Math.min(pauseMillis.last, pauseMillis.first * 1.5 ** failures);
+  return Math.random() * Math.min(lastPauseMillis, firstPauseMillis * 1.5 ** failures);
 }
 
 /** Waits for so long. A signal cuts it short. */

@@ -2,10 +2,11 @@
 import { Attempt, backoff, patienceMillis, pause, untilAbort } from './attempt.js';
 import { Author } from './author.js';
 import { GatewayError, isOfHeaders, isPassing, type Problem, problemIn } from './errors.js';
-import { hasType, readEvents, type ServerEvent } from './events.js';
+import { type Chunk, hasType, readEvents, type ServerEvent } from './events.js';
 import type { Gateways, Question } from './gateways.js';
 import { type Credentials, identityIn } from './identity.js';
 import { Inquiries } from './inquiries.js';
+import { rideOn } from './rides.js';
 import { Serials } from './serials.js';
 import type { CallOptions } from './types.js';
 
@@ -90,6 +91,8 @@ export class Calls {
           since = Date.now();
           attempt.endIn(timeout);
         };
+        const { via, signal: loss } = gateways.riding ?? {};
+        const ride = via && call.author && !loss?.aborted ? rideOn(via, attempt.signal) : undefined;
         attempt.endIn(left());
         attempt.allow(() => patienceMillis * (1 + failures));
         let problem: Problem | undefined;
@@ -97,20 +100,27 @@ export class Calls {
         try {
           own = await gateways.credentials(attempt.signal);
           gateways.expect(attempt, silences, call.body);
-          const response = await this.#try(call, own, failures === 0, attempt.signal);
+          const response = await this.#try(
+            { ...call, path: call.path + (ride?.query ?? '') },
+            own,
+            failures === 0,
+            attempt.signal,
+          );
           if (gateways.identity) this.onUser(gateways.identity.tag);
           attempt.allow(() => patienceMillis * (1 + failures));
-          const outcome = await this.#outcomeIn(response, call, attempt, prolong);
+          const outcome = await this.#outcomeIn(response, call, attempt, prolong, ride?.body, loss);
           if (outcome && !outcome.problem) return outcome.value;
           problem = outcome?.problem;
           cause = undefined;
         } catch (error) {
           cause = error;
         } finally {
+          if (attempt.signal.aborted) silences += 1;
+          if (ride) attempt.end();
           attempt.release();
+          loss?.removeEventListener('abort', attempt.end);
           page.removeEventListener?.('pagehide', attempt.end);
         }
-        if (attempt.signal.aborted) silences += 1;
         mayHaveTakenEffect ||= call.author !== undefined && own !== undefined && (problem?.mayHaveTakenEffect ?? true);
         if (problem) cause = new GatewayError({ ...problem, mayHaveTakenEffect });
         if (problem && !isPassing(problem)) throw cause;
@@ -148,6 +158,8 @@ export class Calls {
     call: Call,
     attempt: Attempt,
     prolong: () => void,
+    ride: ReadableStream<Chunk> | undefined,
+    loss: AbortSignal | undefined,
   ): Promise<Outcome | undefined> {
     if (response.status === 204) return {};
     if (response.ok && hasType(response, 'application/json')) return { value: await response.json() };
@@ -155,8 +167,10 @@ export class Calls {
     // a page in the back/forward cache would keep the connection
     page.addEventListener?.('pagehide', attempt.end);
     let outcome: Outcome | undefined;
+    let hasEvents = false;
     const take = ({ event, id, data }: ServerEvent): void => {
       const said = JSON.parse(data as string) as Outcome & Problem & { beat: number };
+      hasEvents = true;
       if (event === 'hello') this.gateways.allow(attempt, 2 * said.beat);
       if (event === 'result') outcome = said;
       if (event === 'problem') outcome = { problem: said };
@@ -166,6 +180,10 @@ export class Calls {
       prolong();
     };
     await readEvents(response.body, attempt, (events) => events.forEach(take));
+    if (hasEvents || !ride) return outcome;
+    this.gateways.expect(attempt, 0);
+    loss?.addEventListener('abort', attempt.end);
+    await readEvents(ride, attempt, (events) => events.forEach(take));
     return outcome;
   }
 }

@@ -9,7 +9,8 @@ import type { ClientOptions } from './types.js';
 const bytesPerMilli = 10;
 
 /** A gateway begins its answer within 750 ms, however slow the method is. So long a client waits at first, and after a silence. */
-const beginMillis = { first: 2000, later: 1200 };
+const firstMillis = 2000;
+const laterMillis = 1200;
 /** One of so many silent tries in a row gets much longer. */
 const triesPerRound = 6;
 
@@ -32,6 +33,8 @@ export class Gateways {
   /** How long answers have lately taken to begin, in milliseconds; 0 before the first. */
   #latency = 0;
   #id: string | undefined;
+  /** The carrier of the latest stream, if that is a ride, and the signal of its end. */
+  riding: { readonly via: string | undefined; readonly signal: AbortSignal } | undefined;
   isClosed = false;
   current: number;
 
@@ -88,7 +91,7 @@ export class Gateways {
    */
   expect(attempt: Attempt, silences: number, body?: string): void {
     const rounds = (silences + 1) / (this.#latency ? triesPerRound : 2);
-    const short = silences > 0 ? beginMillis.later : beginMillis.first;
+    const short = silences > 0 ? laterMillis : firstMillis;
     this.allow(attempt, rounds % 1 === 0 ? rounds * patienceMillis : short, body);
   }
 

@@ -4,8 +4,7 @@ import { type Problem, problemIn } from './errors.js';
 import { hasType, readEvents, type ServerEvent, type Tap, tapKey } from './events.js';
 import type { Gateways, Question } from './gateways.js';
 import { isBrowser } from './identity.js';
-import { bodyOfRide, carrierOf } from './rides.js';
-import { randomId } from './serials.js';
+import { carrierOf, rideOn } from './rides.js';
 import { Tabs } from './tabs.js';
 
 /** What a gateway says first. Release 0.4.0 says only `server`. */
@@ -30,7 +29,6 @@ export type End = Problem | 'renew' | undefined;
 /** The way of a client's streams. */
 export class Line {
   #tabs: Tabs | undefined;
-  #isOpen = false;
   /** True while the page is frozen, or lies in the back/forward cache. It would keep its connection there. */
   isAsleep = false;
 
@@ -49,8 +47,8 @@ export class Line {
     if (tabs) this.gateways.allow(attempt, tabs.leaseMillis);
     const via = await tabs?.choose(signal);
     signal.throwIfAborted();
-    const ride = via && randomId();
-    const body = ride && bodyOfRide(ride, signal);
+    const ride = via && rideOn(via, signal);
+    this.gateways.riding = { via, signal };
     const tap = (globalThis as { [tapKey]?: () => Tap | undefined })[tapKey]?.();
     let end: End;
     let hello: Hello | undefined;
@@ -85,16 +83,16 @@ export class Line {
         attempt.end();
       };
     try {
-      const role = ride ? `&via=${via}&ride=${ride}` : tabs ? '&carry=1' : '';
+      const role = ride ? ride.query : tabs ? '&carry=1' : '';
       const response = await reader.request({
         path: `watch?v=2&page=${this.gateways.id}${role}`,
         options: tap?.init,
       });
       const isStream = hasType(response, 'text/event-stream');
-      if (body && response.status === 204) await readEvents(body, attempt, takeAll);
+      if (ride && response.status === 204) await readEvents(ride.body, attempt, takeAll);
       else if (!isStream) return await problemIn(response);
       // release 0.4.0 gives no rides
-      else if (!body)
+      else if (!ride)
         await readEvents(response.body, attempt, takeAll, response.headers.has('content-encoding') ? undefined : tap);
     } catch (error) {
       if (!end) throw error;
@@ -132,8 +130,6 @@ export class Line {
 
   #listen(isOn: boolean): void {
     const page = globalThis as Partial<EventTarget>;
-    if (isOn === this.#isOpen) return;
-    this.#isOpen = isOn;
     // the last two are the document's, and reach the window only on their way down
     for (const type of ['pagehide', 'pageshow', 'freeze', 'resume'])
       page[isOn ? 'addEventListener' : 'removeEventListener']?.(type, this.#noteSleep, true);

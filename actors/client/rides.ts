@@ -4,11 +4,18 @@
  * The rider answers each piece with true, and says false when it goes.
  */
 import type { Chunk } from './events.js';
+import { randomId } from './serials.js';
 
 type Channel = InstanceType<typeof BroadcastChannel>;
 
 /** A rider that answers nothing for so many milliseconds has crashed, or is frozen. */
 const answerMillis = 2500;
+
+/** What a request adds to its query to ride on this carrier, and the text that then comes. */
+export function rideOn(via: string, signal: AbortSignal): { query: string; body: ReadableStream<Chunk> } {
+  const id = randomId();
+  return { query: `&via=${via}&ride=${id}`, body: bodyOfRide(id, signal) };
+}
 
 /** The text of a ride, until it ends or the signal aborts. */
 export function bodyOfRide(id: string, signal: AbortSignal): ReadableStream<Chunk> {

@@ -13,6 +13,7 @@ import { hasKeyInBody, split } from './input.js';
 import { checkSite } from './origins.js';
 import { Problem, quoted, unavailable } from './problem.js';
 import { succeed } from './reloading.js';
+import { ridingIfAsked } from './streams/riding-exchange.js';
 import { refuseStream, Streams } from './streams/streams.js';
 import type { GatewayOptions } from './types.js';
 import { everybody, tagOf, tellTag } from './user-tag.js';
@@ -60,7 +61,7 @@ export class Server {
     this.#renewEarlier = undefined;
     // what `authenticate` stores with `enterWith` must not stay with the connection, which a proxy shares among users
     new Scope('nact-groups')
-      .runInAsyncScope(() => this.#serve(exchange, path, given))
+      .runInAsyncScope(() => this.#serve(path === 'watch' ? exchange : ridingIfAsked(this.env, exchange), path, given))
       .catch((error: unknown) => {
         this.#problemOf(error, 'an answer');
         exchange.destroy();

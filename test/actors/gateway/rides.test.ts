@@ -1,8 +1,9 @@
 /** The requests by which a stream rides on another. test/system/gateway tries them in browsers. */
 import test, { type ExecutionContext } from 'ava';
 import { eventually } from '../../harness/waiting.js';
-import { type Asked, begin, outcomeOf, Reading } from './asking.js';
+import { ask, type Asked, begin, outcomeOf, Reading } from './asking.js';
 import { startChat } from './chat.js';
+import { startSite } from './site.js';
 
 /** Ann's stream at one gateway, and bob's requests at another. */
 async function startCarrier(t: ExecutionContext) {
@@ -43,4 +44,19 @@ test('no stranger, other site or link sends a stream to a carrier', async (t) =>
   t.is(await post('0&ride=r'), '503 unavailable');
   const linked = await begin(`${via}&ride=r&watch=rooms/k`, { user: 'bob' });
   t.deepEqual([linked.statusCode, textOf('r')], [200, '']);
+});
+
+test('a streamed answer rides if it can, comes directly if not, and gives its room back', async (t) => {
+  const [{ url }] = await startSite(t, { limits: { callsMax: 1, heartbeatMillis: 20 } });
+  const carrier = new Reading(await begin(`${url}/watch?v=2&carry=1`, { body: '["total"]' }));
+  await carrier.untilValues(1);
+  const { address } = JSON.parse(carrier.events[0]!.data!) as { address: string };
+  const call = async (via: string): Promise<string> => {
+    const { text } = await ask(`${url}/lists/wait?key=k&v=2&via=${via}&ride=r`, { body: '[200]' });
+    await eventually(async () => (await outcomeOf(`${url}/total`)) === '200', 'room for a read');
+    return text;
+  };
+  t.regex(await call('gone'), /hello.*result/s);
+  t.is(await call(address), '');
+  await eventually(() => carrier.events.some(({ data }) => data!.includes('event: result')), 'the result');
 });

@@ -4,6 +4,7 @@ import { whyNoWholeBrowser } from '../../actors/inspector/browser.js';
 import { compiled, whyMissing } from '../processes/release.js';
 import { Chat } from './chat/chat.js';
 import { loseServers, loseTabs } from './chat/faults.js';
+import { inAll } from './chromium.js';
 import { whyNoNginx } from './network.js';
 
 const lack = whyNoNginx() ?? whyNoWholeBrowser();
@@ -19,6 +20,10 @@ inBrowser('twenty users get only their own, while their tabs leave, freeze, clos
   const restored = (await loseTabs(t, chat, 'ride')) + (await loseTabs(t, chat, 'carry'));
   t.log(`${restored} pages came back from the cache`);
   t.true(restored > 0);
+  // a streamed answer that never ends, in each tab
+  for (const tab of chat.tabs.keys()) await tab.evaluate('void hum()');
+  await inAll([...chat.tabs.keys()], 'isHumming');
+  await chat.talk();
   await chat.check();
 });
 

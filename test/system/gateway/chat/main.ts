@@ -44,10 +44,15 @@ function newer() {
         for (let word = 0; word < wordsInPoem; word++) yield await sleep(50, `${run} ${word}`);
         return run;
       },
+      async *hum(ctx) {
+        for (;;) yield await sleep(500, ctx.user?.id);
+      },
     },
   });
   return {
-    poets: expose(spawnObjects(system, poet, 'poets', { shards: 3 }), { methods: { recite: { input: [] } } }),
+    poets: expose(spawnObjects(system, poet, 'poets', { shards: 3, timeLimit: 600_000 }), {
+      methods: { recite: { input: [] }, hum: { input: [] } },
+    }),
     talk: expose(rooms, {
       events: (event, { id }) => ('count' in event || event.secretOf === id ? { ...event, user: id } : undefined),
       presence: { input: z.string(), user: ({ id }) => id },

@@ -57,6 +57,9 @@ export const page = `${head}
     for await (const item of call) items.push(item);
     notes.poems.push({ items, run: await call });
   };
+  window.hum = async () => {
+    for await (const { value } of client.poets.of('hum ' + notes.user).hum()) window.isHumming = value === notes.user;
+  };
   let isBusy = true;
   const loops = [];
   window.repeat = (act) => void loops.push((async () => { while (isBusy) await act(); })());
