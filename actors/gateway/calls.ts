@@ -39,8 +39,8 @@ export class Calls {
     const exposure = exposures.get(name);
     if (!exposure?.rules.watch) throw new Problem('not-found', `${quoted(name)} cannot be read or watched`);
     const addressed = await addressedIn(visit, limits);
+    const key = await reply.during(exposure.admit(visit.user, addressed.key));
     reply.expect();
-    const key = await exposure.admit(visit.user, addressed.key);
     return new Promise((resolve) => {
       const cancel = env.after(readMillis, () => resolve(unavailable()));
       const view = (state: unknown): Outcome => {
@@ -66,8 +66,13 @@ export class Calls {
     const where = `${name}.${method}`;
     const caller = callerOf(visit);
     const addressed = await addressedIn(visit, limits, onChangedIn(where));
-    const key = await exposure.admit(visit.user, addressed.key, rules);
+    // a proxy may drop the rest of a body once the answer begins, so a retry relies on its client's growing patience
+    const isRetry = valuesIn(visit.exchange.query, 'call-by').length > 0;
+    const admission = exposure.admit(visit.user, addressed.key, rules);
+    const key = await (isRetry ? admission : reply.during(admission));
     const sent = await addressed.args();
+    // a server drops the body of a request that has its answer, which would look like a call without arguments
+    if (reply.isOver) throw unavailable();
     reply.expect();
     // a schema may add a time or a random id
     const fingerprint = method + JSON.stringify(sent);

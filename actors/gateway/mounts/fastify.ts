@@ -6,7 +6,7 @@ import type { Sink } from '../sink.js';
 import { NodeExchange, type NodeRequest } from './node.js';
 import { PulledSink } from './pulled-sink.js';
 import type { NodeResponse } from './response-sink.js';
-import { type Mounted, partsOf } from './routes.js';
+import { hasNeedlessEscape, type Mounted, notExposed, partsOf } from './routes.js';
 
 /** What the plugin needs of Fastify. */
 interface Fastify {
@@ -50,7 +50,10 @@ export function mountInFastify({ base, names, serve, close }: Mounted, given: un
     for (const rest of name === 'watch' ? [''] : ['', '/:method'])
       app.all(`${app.prefix ? '' : base}/${name}${rest}`, (request, reply) => {
         const path = rest ? `${name}/${request.params.method ?? ''}` : name;
-        serve(new FastifyExchange(request.raw, reply), path, [request]);
+        const exchange = new FastifyExchange(request.raw, reply);
+        const [whole] = partsOf(request.raw.url);
+        if (hasNeedlessEscape(whole)) exchange.answer(notExposed(whole, ''));
+        else serve(exchange, path, [request]);
       });
 }
 

@@ -25,12 +25,12 @@ export function pathBelow(base: string, whole: string, names: ReadonlySet<string
   const [name, method] = split(whole.slice(base.length + 1));
   if (!names.has(name)) return undefined;
   if (method === undefined) return name;
-  return name === 'watch' ? undefined : `${name}/${decoded(method)}`;
+  return name === 'watch' ? undefined : `${name}/${hasNeedlessEscape(method) ? method : decodedIfValid(method)}`;
 }
 
-/** Leaves a needless escape as it is: `%63lear` would pass a middleware that guards the path of `clear`. */
-function decoded(method: string): string {
-  return /%(2[de]|3\d|[46][1-9a-f]|[57][\da]|5f)/i.test(method) ? method : decodedIfValid(method);
+/** Such a path names nothing: `%63lear` would pass a middleware that guards the path of `clear`. */
+export function hasNeedlessEscape(path: string): boolean {
+  return /%(2[de]|3\d|[46][1-9a-f]|[57][\da]|5f)/i.test(path);
 }
 
 /** The answer to a path that is not the gateway's. */

@@ -51,7 +51,10 @@ export function startApp<Given extends [unknown, ...unknown[]]>(nameIn: (...give
   const kept = globalThis as { system?: Ref<never> };
   kept.system ??= start(groups({ domain: 'mounts', transport: memory(memoryHub()), reload: true }));
   const rooms = expose(spawnObjects(kept.system, room, 'rooms', { shards: 1, timeLimit: 120_000 }), {
-    allow: (_user, key) => key !== 'private',
+    async allow({ id }, key) {
+      if (key.startsWith('slow')) await once(gates, id);
+      return !key.endsWith('private');
+    },
     watch: (count, { id }) => `${count}${' '.repeat(Number(id.split('+')[1] ?? 0))}`,
     events: (count) => (count === 2 ? undefined : count),
     presence: { input: z.string(), user: ({ id }) => id },

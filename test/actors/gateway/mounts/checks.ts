@@ -147,6 +147,31 @@ export const checks: Record<string, Check> = {
     ]);
   },
 
+  async 'a slow allow has heartbeats, and then its verdict'(t, ann) {
+    const allowed = await ann.read('rooms/echo?key=slow&v=2', { body: '["tea"]' });
+    const refused = await ann.read('rooms/echo?key=slow-private&v=2', { body: '[no JSON' });
+    const open = await untilWaiting(ann, 2);
+    await open();
+    for (const stream of [allowed, refused]) await stream.untilEnd();
+    t.deepEqual(allowed.events.at(-1), { event: 'result', data: '{"value":"tea"}' });
+    t.regex(refused.events.at(-1)?.data ?? '', /"forbidden"/);
+  },
+
+  async 'a slow allow leaves a late body whole'(t, ann) {
+    const { sent, begun } = ann.open('rooms/echo?key=slow&v=2', { headers: { 'content-length': '7' } });
+    sent.write('[');
+    const { body } = await begun;
+    const open = await untilWaiting(ann);
+    await open();
+    sent.end('"tea"]');
+    t.regex(await text(body), /event: result\ndata: {"value":"tea"}/);
+  },
+
+  async 'a needless escape names nothing'(t, ann) {
+    for (const path of ['rooms/%65cho', '%72ooms/echo'])
+      t.regex(await ann.outcome(`${path}?key=k`, { body: '[1]' }), /^404/, path);
+  },
+
   async 'a ride outlives its request'(t, ann) {
     const carrier = await ann.read('watch?v=2&page=one&carry=1', { body: '["rooms/k"]' });
     await carrier.untilValues(1);
