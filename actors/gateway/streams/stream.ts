@@ -42,6 +42,8 @@ export interface Terms {
 export class Stream {
   readonly context = new Scope('nact-groups');
   isOver = false;
+  /** True if it has ended as planned, so that its client will be back. */
+  isRenewed = false;
   /** The bytes that wait for the client. */
   backlog = 0;
   #parts: Part[] = [];
@@ -112,6 +114,7 @@ export class Stream {
 
   /** Makes the client ask again at once. */
   renew(): void {
+    this.isRenewed = true;
     this.end('event: renew\ndata: {}\n\n');
   }
 

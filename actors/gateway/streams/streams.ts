@@ -170,7 +170,7 @@ export function refuseStream(exchange: Exchange, problem: Problem): void {
 }
 
 /** A parameter of the query that names a page, a carrier or a ride. */
-function wordIn({ query }: Exchange, name: string): string | undefined {
+export function wordIn({ query }: Pick<Exchange, 'query'>, name: string): string | undefined {
   const [word] = valuesIn(query, name);
   const most = name === 'via' ? 100 : 64;
   if (word === undefined || (/^[\w.-]+$/.test(word) && word.length <= most)) return word;

@@ -16,7 +16,7 @@ export const subscriptionBytes = 1024;
 /** The pause after the first failure to admit a path, and the longest, in milliseconds. */
 const retryMillis = { first: 250, last: 4000 };
 /** An entry of a presence outlasts its stream by so many milliseconds, in which its page begins the next. */
-const lingerMillis = 1500;
+const lingerMillis = { usual: 1500, renewed: 5000 };
 
 /** That of one gateway. */
 export class Subscriber {
@@ -38,10 +38,11 @@ export class Subscriber {
    * say nothing about the user's right, so it tries again. `self` is the id of the page.
    */
   async subscribe(stream: Stream, path: Path, self: string): Promise<void> {
-    const { share, user, isV2, known, problemOf } = stream.terms;
+    const { share, user, isV2, known, endAt, problemOf } = stream.terms;
     // the released wire counts all paths at once
     let isCounted = !isV2;
     for (let tries = 1; !stream.isOver; tries++) {
+      const millis = Math.min(retryMillis.last, retryMillis.first * 2 ** (tries - 1));
       try {
         const target = targetOf(this.host, path);
         if (!isCounted) share.take('subscriptions', 1);
@@ -53,11 +54,11 @@ export class Subscriber {
       } catch (error) {
         const problem = problemOf(error);
         const mayPass = problem.code === 'failed' || problem.code === 'too-many';
-        // a released client would wait for ever for a first value
-        if (!mayPass || !(isV2 || known)) return stream.fail(path.path, problem);
+        // a released client knows no delays, so it waits only briefly, and only if it has had values
+        const mayWait = isV2 || (known && millis < retryMillis.last && performance.now() + millis < endAt);
+        if (!mayPass || !mayWait) return stream.fail(path.path, problem);
         stream.tell('delayed', { watch: path.path, tries, ...problem.toJSON() });
       }
-      const millis = Math.min(retryMillis.last, retryMillis.first * 2 ** (tries - 1));
       await new Promise<void>((resolve) => this.host.env.after(millis, resolve));
     }
   }
@@ -65,8 +66,10 @@ export class Subscriber {
   #begin(stream: Stream, target: Target, entry: Entry | false, wasDelayed: boolean): void {
     const { path } = target;
     if (target.rule === 'events') return stream.add(new EventSubscription(stream, target, target.argument));
-    if (entry)
-      stream.add({ stop: peersOf(this.host.env).board.hold(topicOf(target), entry).bind(undefined, lingerMillis) });
+    if (entry) {
+      const release = peersOf(this.host.env).board.hold(topicOf(target), entry);
+      stream.add({ stop: () => release(stream.isRenewed ? lingerMillis.renewed : lingerMillis.usual) });
+    }
     const feed = this.#feeds.get(path) ?? this.#feedOf(path, this.#sourceOf(target));
     stream.add(new ViewSubscription(stream, feed, this.#bases, wasDelayed));
   }

@@ -15,6 +15,10 @@ import {
 import { serveFetch } from '../../../actors/gateway/mounts/fetch.js';
 import { checkSite } from '../../../actors/gateway/origins.js';
 import { Problem } from '../../../actors/gateway/problem.js';
+import { pathIn } from '../../../actors/gateway/streams/paths.js';
+import { entryIn } from '../../../actors/gateway/streams/presence.js';
+import { wordIn } from '../../../actors/gateway/streams/streams.js';
+import { Cursors } from '../../../actors/objects/events/cursors.js';
 import { isClosed, merged, serialIn } from '../../../actors/objects/receipts/serial.js';
 import type { Target } from './fuzz.js';
 
@@ -169,6 +173,37 @@ const fetches: Target = {
   },
 };
 
+const cursors = new Cursors('rooms', 'hall', 'epoch');
+
+const paths: Target = {
+  name: 'paths',
+  shows: "a stream's query and one of its paths: no argument changes what is named, and none can break out of an event",
+  bytesMax: 2048,
+  words: wordsOf(':events', ':presence', ':', '/', '.', '%0A', '%5B', '"__proto__":', '&', 'via=', 'end=', '9e9', '-'),
+  seeds: () =>
+    bytesOf(
+      `via=a.b-c&ride=r1 rooms:events:${cursors.at(17)}/hall`,
+      'page=p&end=r1 rooms:presence:7.%5B{"typing":[true]}%5D/a/b:events',
+    ),
+  run(input) {
+    const [query = '', text = ''] = Buffer.from(input).toString().split(' ');
+    for (const name of ['via', 'ride', 'end', 'page']) {
+      const word = unlessRefused(() => wordIn({ query }, name)) ?? '';
+      ok(word.length <= 100 && encodeURIComponent(word) === word);
+    }
+    const found = pathIn(text);
+    deepStrictEqual(pathIn(found.path), { ...found, argument: undefined });
+    strictEqual(found.key, /\/(.*)/s.exec(text)?.[1]);
+    const { argument = '' } = found;
+    const count = cursors.countIn(argument);
+    if (count !== undefined) ok(Number.isSafeInteger(count) && count >= 0 && /^[\w.-]{1,64}$/.test(argument));
+    const entry = unlessRefused(() => entryIn(argument, depthMax));
+    if (!entry) return;
+    ok(Number.isSafeInteger(entry.version));
+    checkHarmless(entry.args, 1);
+  },
+};
+
 const serials: Target = {
   name: 'serials',
   shows: 'the serials of two calls, a line each: none closes itself, and together they close just what either does',
@@ -212,4 +247,4 @@ const events: Target = {
 };
 
 /** The targets of gateways and clients. */
-export const gatewayTargets: readonly Target[] = [bodies, requests, fetches, serials, events];
+export const gatewayTargets: readonly Target[] = [bodies, requests, fetches, paths, serials, events];
