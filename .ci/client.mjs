@@ -1,5 +1,6 @@
 /** Makes the client one small file, since pages download it. Tests load this file too. */
-import { build } from 'esbuild';
+import { transform } from 'esbuild';
+import { build } from 'rolldown';
 
 /** Properties that only the client's own code uses. None may be on the wire, in the API or of a built-in object. */
 const internal = `
@@ -7,20 +8,26 @@ const internal = `
   firstStream forgetUser gateways greet hasHiddenCookie hear identify identity inquire isAsleep isAwaited isClosed isUsed learn
   leaseMillis leave live nameFor observe onLoss onProgress onSleep onUse onUser options others path problem
   prolong put receive release request retryAfter revived setPresence storeOf tag take urls
-  number query riding send via yield`;
+  number query rider riding send via yield`;
 
 /** The text of the client whose compiled entry is this file. */
 export async function clientFrom(entry) {
-  const { outputFiles } = await build({
-    entryPoints: [entry],
-    bundle: true,
+  // rolldown inlines more constants, and only esbuild shortens properties
+  const { output } = await build({
+    input: entry,
+    platform: 'neutral',
+    tsconfig: false,
+    write: false,
+    optimization: { inlineConst: { mode: 'all' } },
+    output: { minify: { compress: { target: 'es2022' }, mangle: false } },
+  });
+  const { code } = await transform(output[0].code, {
     format: 'esm',
     target: 'es2022',
     minify: true,
     // Node.js prints the line of an uncaught error
     lineLimit: 500,
     mangleProps: new RegExp(`^(${internal.trim().split(/\s+/).join('|')})$`),
-    write: false,
   });
-  return outputFiles[0].text;
+  return code;
 }

@@ -171,7 +171,8 @@ export class Calls {
     const take = ({ event, id, data }: ServerEvent): void => {
       const said = JSON.parse(data as string) as Outcome & Problem & { beat: number };
       hasEvents = true;
-      if (event === 'hello') this.gateways.allow(attempt, 2 * said.beat);
+      // a ride may wait behind others, and ends when the domain drops its gateway
+      if (event === 'hello' && !ride) this.gateways.allow(attempt, 2 * said.beat);
       if (event === 'result') outcome = said;
       if (event === 'problem') outcome = { problem: said };
       if (event !== 'progress') return;
@@ -180,8 +181,7 @@ export class Calls {
       prolong();
     };
     await readEvents(response.body, attempt, (events) => events.forEach(take));
-    if (hasEvents || !ride) return outcome;
-    this.gateways.expect(attempt, 0);
+    if (hasEvents || !ride || loss?.aborted) return outcome;
     loss?.addEventListener('abort', attempt.end);
     await readEvents(ride, attempt, (events) => events.forEach(take));
     return outcome;

@@ -15,34 +15,26 @@ export type Chunk = Uint8Array | string;
 export interface Tap {
   /** Options for `fetch`. */
   readonly init: object;
-  /** Once the body has given all that it got, `reader` gets the further bytes. Not for a compressed body. */
-  noteRead(length: number, reader: (bytes: Uint8Array) => void): void;
+  /** Once the body has given all that it got, `reader` gets the further text. */
+  noteRead(chunk: Chunk, reader: (text: string) => void): void;
 }
 
 /** The key of the global function that makes taps, where there is one. */
 export const tapKey: unique symbol = Symbol.for('nact-groups.tap');
 
-/** For whole lines. A decoder that keeps a state is much slower. */
-let stateless: InstanceType<typeof TextDecoder> | undefined;
-
 /** Returns a function that takes the next piece, and returns the events that it completes. */
 export function eventReader(): (chunk: Chunk) => ServerEvent[] {
-  let decoder: typeof stateless;
+  const decoder = new TextDecoder();
   let rest = '';
   let open: ServerEvent = {};
-  const decode = (bytes: Uint8Array): string => {
-    if (!decoder && bytes.at(-1) === 10) return (stateless ??= new TextDecoder()).decode(bytes);
-    return (decoder ??= new TextDecoder()).decode(bytes, { stream: true });
-  };
   return (chunk) => {
     const events: ServerEvent[] = [];
-    const lines = (typeof chunk === 'string' ? chunk : decode(chunk)).split('\n');
+    const lines = (typeof chunk === 'string' ? chunk : decoder.decode(chunk, { stream: true })).split('\n');
     lines[0] = rest + (lines[0] as string);
     rest = lines.pop() as string;
     for (const line of lines) {
-      if (line.startsWith('data: ')) open.data = line.slice(6);
-      else if (line.startsWith('id: ')) open.id = line.slice(4);
-      else if (line.startsWith('event: ')) open.event = line.slice(7);
+      const field = /^(event|id|data): ?/.exec(line);
+      if (field) open[field[1] as keyof ServerEvent] = line.slice(field[0].length);
       if (line !== '') continue;
       if (open.data !== undefined) events.push(open);
       open = {};
@@ -75,6 +67,6 @@ export async function readEvents(
   };
   for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
     read(chunk.value);
-    tap?.noteRead(chunk.value.length, read);
+    tap?.noteRead(chunk.value, read);
   }
 }

@@ -11,8 +11,12 @@ const bytesPerMilli = 10;
 /** A gateway begins its answer within 750 ms, however slow the method is. So long a client waits at first, and after a silence. */
 const firstMillis = 2000;
 const laterMillis = 1200;
-/** One of so many silent tries in a row gets much longer. */
-const triesPerRound = 6;
+/** After so many silent tries in a row, each gets much longer. */
+const shortTries = 5;
+/** After so many milliseconds without an answer, the client asks whether the gateways are only slow. */
+const probeMillis = 900;
+/** A silence may last so many times as long as answers have lately taken. */
+const slack = 2.5;
 
 /** A request. With a body it is a POST. */
 export interface Question {
@@ -32,6 +36,7 @@ export class Gateways {
   #hasAsyncHeaders = false;
   /** How long answers have lately taken to begin, in milliseconds; 0 before the first. */
   #latency = 0;
+  #probing: unknown;
   #id: string | undefined;
   /** The carrier of the latest stream, if that is a ride, and the signal of its end. */
   riding: { readonly via: string | undefined; readonly signal: AbortSignal } | undefined;
@@ -82,17 +87,17 @@ export class Gateways {
 
   /** Ends an attempt after so much silence, or after more while answers are slow. The body's way takes time too. */
   allow(attempt: Attempt, millis: number, body = ''): void {
-    attempt.allow(() => Math.max(millis, 2.5 * this.#latency) + body.length / bytesPerMilli);
+    attempt.allow(() => Math.max(millis, slack * this.#latency) + body.length / bytesPerMilli);
   }
 
   /**
    * Bounds the wait for an answer's head, after so many tries that have ended in silence. A load balancer may pick a frozen
-   * server again, so most tries stay short. But all servers may be slow, above all if none has answered yet.
+   * server again, so the first tries stay short. But all servers may be slow, above all if none has answered yet.
    */
   expect(attempt: Attempt, silences: number, body?: string): void {
-    const rounds = (silences + 1) / (this.#latency ? triesPerRound : 2);
+    const long = silences + 1 - (this.#latency ? shortTries : 1);
     const short = silences > 0 ? laterMillis : firstMillis;
-    this.allow(attempt, rounds % 1 === 0 ? rounds * patienceMillis : short, body);
+    this.allow(attempt, Math.max(short, long * patienceMillis), body);
   }
 
   /** Sends one request to the present gateway, and notes its user. */
@@ -100,7 +105,8 @@ export class Gateways {
     this.#requests += 1;
     const number = this.#requests;
     const since = performance.now();
-    const response = await this.send(question, own, signal);
+    const timer = setTimeout(() => (this.#probing ??= this.#probe()), probeMillis);
+    const response = await this.send(question, own, signal).finally(() => clearTimeout(timer));
     this.#latency = Math.max(performance.now() - since, this.#latency / 2);
     const identity = identityIn(response, own);
     if (number > this.#identified && (identity || response.ok)) {
@@ -108,6 +114,24 @@ export class Gateways {
       this.identity = identity;
     }
     return response;
+  }
+
+  /**
+   * Retries would swamp gateways that wait for the program's `authenticate`. This question needs no user, so it passes them.
+   * If a middleware or release 0.4.0 refuses it, the client stays patient too.
+   */
+  async #probe(): Promise<void> {
+    try {
+      const response = await this.send(
+        { path: 'watch?busy', headers: {}, options: { credentials: 'omit' } },
+        {},
+        AbortSignal.timeout(firstMillis),
+      );
+      if ((await response.text()) !== 'false' && response.status < 500) this.#latency = patienceMillis / slack;
+    } catch {
+      // that is a silence too
+    }
+    this.#probing = undefined;
   }
 
   /** Sends one request. */

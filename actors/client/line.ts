@@ -89,11 +89,12 @@ export class Line {
         options: tap?.init,
       });
       const isStream = hasType(response, 'text/event-stream');
-      if (ride && response.status === 204) await readEvents(ride.body, attempt, takeAll);
-      else if (!isStream) return await problemIn(response);
+      if (tabs && ride && response.status === 204) {
+        tabs.rider = attempt;
+        await readEvents(ride.body, attempt, takeAll);
+      } else if (!isStream) return await problemIn(response);
       // release 0.4.0 gives no rides
-      else if (!ride)
-        await readEvents(response.body, attempt, takeAll, response.headers.has('content-encoding') ? undefined : tap);
+      else if (!ride) await readEvents(response.body, attempt, takeAll, tap);
     } catch (error) {
       if (!end) throw error;
     }

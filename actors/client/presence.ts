@@ -25,9 +25,12 @@ export function presence<Types extends Record<'input' | 'value' | 'user', unknow
   value: Types['input'],
 ): Presence<Json<Types['user']>, Json<Types['value']>, Types['input']> {
   const place = placeOf(ref);
-  const store: Store<unknown> & { set?: unknown } = place.storeOf(':presence');
-  if (!store.isUsed) store.argument = argumentOf(value);
+  const store: Store<unknown> & { set?: ReturnType<typeof setterOf> } = place.storeOf(':presence');
   store.set ??= setterOf(place, store);
+  if (store.isUsed) return store as never;
+  store.argument = argumentOf(value);
+  // its last listener has only just gone, and the stream may stay. A refused value ends the next one
+  if (store.value) store.set(value).catch(() => undefined);
   return store as never;
 }
 

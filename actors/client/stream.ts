@@ -18,7 +18,7 @@ import { userChannel } from './user-changed.js';
 const idsMax = 200;
 /** The program has so many milliseconds to renew a token that has expired under its subscriptions. */
 const signInMillis = 10_000;
-/** A subscription that has never worked ends when a gateway has tried so often to begin it. */
+/** A subscription without a value ends when a gateway has tried so often to begin it. */
 const triesMax = 5;
 
 /** The data of any event about a subscription. */
@@ -67,6 +67,12 @@ export class Stream {
   /** By `performance.now`: when the next request may leave, and until when the user may sign in again. */
   #retryAt = 0;
   #signInBy = 0;
+  /** The tries since the last stream that have ended in silence. */
+  #silences = 0;
+  /** The user of the last stream that had one. Empty after `userChanged`. */
+  #lastTag: string | undefined;
+  /** It stays open in the back/forward cache, so that a change of the user drives the page out. */
+  #userChannel: ReturnType<typeof userChannel>;
   readonly #line: Line;
 
   constructor(
@@ -100,18 +106,23 @@ export class Stream {
 
   close(): void {
     this.#running?.abort();
-    this.#line.close();
+    this.#rest();
     for (const store of [...this.#used.values()]) store.finish();
     if (this.status.end) return;
     this.#tell({ state: 'closed' });
     this.status.finish();
   }
 
+  #rest(): void {
+    this.#line.close();
+    this.#userChannel?.close();
+    this.#userChannel = undefined;
+  }
+
   /** See `userChanged`. */
   readonly forgetUser = (): void => {
     this.gateways.identity = undefined;
-    // the next user has another history, and a cursor that no gateway knows gives a gap
-    for (const [path, store] of this.#streamed) if (isOfEvents(path)) store.argument &&= 'none';
+    this.#lastTag = '';
     this.#dropViews();
   };
 
@@ -176,7 +187,7 @@ export class Stream {
     this.#keptUntil = performance.now() + used.size + this.#graceMillis;
     this.#graceMillis = Math.min(1000, 2 * this.#graceMillis + 25);
     if (used.size === 0) {
-      this.#line.close();
+      this.#rest();
       return this.#tell({ state: 'idle' });
     }
     this.#running = new AbortController();
@@ -185,11 +196,9 @@ export class Stream {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    const channel = userChannel();
-    channel?.addEventListener('message', this.forgetUser);
-    signal.addEventListener('abort', () => channel?.close());
+    this.#userChannel ??= userChannel();
+    this.#userChannel?.addEventListener('message', this.forgetUser);
     let failures = 0;
-    let silences = 0;
     while (!signal.aborted) {
       if (this.#retryAt > performance.now()) await pause(this.#retryAt - performance.now(), [signal]);
       if (signal.aborted) return;
@@ -200,11 +209,8 @@ export class Stream {
       let error: GatewayError | undefined;
       try {
         end = await this.#line.read(attempt, {
-          request: (question) => this.#request(question, attempt, silences),
-          greet: (hello) => {
-            silences = 0;
-            this.#greet(hello);
-          },
+          request: (question) => this.#request(question, attempt),
+          greet: (hello) => this.#greet(hello),
           take: (event) => this.#take(event),
         });
       } catch (thrown) {
@@ -225,7 +231,7 @@ export class Stream {
       this.#retryAt = performance.now() + this.gateways.avoid(used, end);
       await pause(this.#retryAt - performance.now() + backoff(failures), [signal]);
       // a silence has been a pause already
-      if (wasSilent) silences += 1;
+      if (wasSilent) this.#silences += 1;
       else failures += 1;
     }
   }
@@ -244,7 +250,7 @@ export class Stream {
   }
 
   /** Asks for the next stream, and notes its user. */
-  async #request(question: Pick<Question, 'path' | 'options'>, attempt: Attempt, silences: number): Promise<Response> {
+  async #request(question: Pick<Question, 'path' | 'options'>, attempt: Attempt): Promise<Response> {
     const { signal } = attempt;
     const ids = [...this.#streamed.values()].flatMap(({ id, isAwaited }) => (isAwaited ? [] : (id ?? [])));
     const body = JSON.stringify(
@@ -259,19 +265,26 @@ export class Stream {
     attempt.allow();
     const own = await this.gateways.credentials(signal);
     if (!areSame(own, last?.credentials)) this.#identity = undefined;
-    this.gateways.expect(attempt, silences, body);
+    this.gateways.expect(attempt, this.#silences, body);
     const response = await this.gateways.fetch({ ...question, body, headers }, own, signal);
     signal.throwIfAborted();
     attempt.hear();
     if (!response.ok) return response;
     this.#identity = identityIn(response, own);
-    if (this.#identity?.tag !== last?.tag) this.#userSince = this.#number;
+    const tag = this.#identity?.tag;
+    if (tag && tag === this.#lastTag) return response;
+    this.#lastTag = tag;
+    this.#userSince = this.#number;
+    // the next user has another history
+    for (const [path, store] of this.#streamed)
+      if (tag && isOfEvents(path) && store.argument) store.receive({ kind: 'gap' }, undefined, this.#number);
     return response;
   }
 
   #greet({ server, self }: Hello): void {
     this.#self = self;
     this.#signInBy = 0;
+    this.#silences = 0;
     this.#tell({ state: 'live', server });
   }
 
@@ -304,7 +317,7 @@ export class Stream {
     this.#tell({ state: 'live', server: this.status.value?.server, ...(error && { error }) });
     if (!store || !said) return;
     if (store.stream < this.#userSince && store.value !== undefined) store.put(undefined);
-    if (store.stream === 0 && said.tries >= triesMax) store.finish(error);
+    if (store.value === undefined && said.tries >= triesMax) store.finish(error);
   }
 
   #tell(status: ClientStatus): void {

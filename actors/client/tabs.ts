@@ -3,6 +3,7 @@
  * a stream open. The others ride on these: see rides.ts. Locks would need a secure context, so the clients announce their
  * seats, and the younger ones yield. A wrong count only costs a connection for a moment.
  */
+import type { Attempt } from './attempt.js';
 
 /** With two, the riders have a stream to go to while the other is renewed. */
 const seatsMax = 2;
@@ -34,6 +35,8 @@ export class Tabs {
   leaseMillis = 2000;
   /** Called if the stream has lost its seat or its carrier. */
   onLoss: (() => void) | undefined;
+  /** The stream that rides. On a slow link it may wait behind others, so it lives as long as its carrier does. */
+  rider: Attempt | undefined;
 
   constructor(private readonly url: string) {
     this.#channel = new BroadcastChannel(`nact-groups ${new URL(url).origin}`);
@@ -103,6 +106,7 @@ export class Tabs {
     if (this.#own ? this.#carriers().length > 0 : isChanged && seat.since === this.#carrier?.since) this.onLoss?.();
     // if the losers answered too, the messages would grow with the square of the tabs
     else if (seat.until && !known) this.announce(this.#own?.address, this.#own?.until);
+    if (seat.since === this.#carrier?.since) this.rider?.hear();
     this.#wake?.();
   }
 }

@@ -9,15 +9,21 @@ interface Dispatcher {
   dispatch(options: unknown, handler: { onData?: (bytes: Uint8Array) => unknown }): unknown;
 }
 
+const lineFeed = 10;
+
 /** The tap for one request. Other runtimes, and a `fetch` that the program has replaced, have none. */
 export function tapOfUndici(): Tap | undefined {
+  if (typeof process === 'undefined' || !('getBuiltinModule' in process)) return undefined;
   if (!/^[5-7]\./.test(process.versions['undici'] ?? '') || !String(fetch).includes('internal/deps')) return undefined;
   // this loads undici, which then sets its dispatcher
   void Headers;
   const usual = Reflect.get(globalThis, Symbol.for('undici.globalDispatcher.1')) as Dispatcher | undefined;
   if (!usual || 'isMockActive' in usual) return undefined;
+  // an import would keep this entry from loading in a page. TextDecoder is much slower
+  const decoder = new (process.getBuiltinModule('node:string_decoder').StringDecoder)();
   /** The bytes that have gone into the body, less those that have come out. */
   let unread = 0;
+  let last: Uint8Array = new Uint8Array();
   let take: ((bytes: Uint8Array) => void) | undefined;
   const dispatch: Dispatcher['dispatch'] = (options, handler) => {
     const { onData } = handler;
@@ -26,15 +32,18 @@ export function tapOfUndici(): Tap | undefined {
         take?.(bytes);
         if (take) return true;
         unread += bytes.length;
+        last = Buffer.from(bytes);
         return onData.call(this, bytes);
       };
     return usual.dispatch(options, handler);
   };
   return {
     init: { dispatcher: { dispatch } },
-    noteRead(length, reader) {
-      unread -= length;
-      if (unread === 0) take = reader;
+    noteRead(chunk, reader) {
+      unread -= chunk.length;
+      // a compressed body gives other bytes than it gets
+      if (unread !== 0 || last.at(-1) !== lineFeed || !Buffer.from(chunk).subarray(-last.length).equals(last)) return;
+      take = (bytes) => reader(decoder.write(bytes));
     },
   };
 }

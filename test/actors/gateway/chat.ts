@@ -20,6 +20,7 @@ const room = defineObject({
 
 /** What a test may change while the servers run. */
 class Hooks {
+  nameOf = (id: string): string => id.toUpperCase();
   allow = (id: string, key: string): boolean => key !== 'private' || id === 'ann';
   /** A middleware. It returns true if the gateway shall not get the request. */
   intercept = (_request: IncomingMessage, _response: ServerResponse, _server: number): unknown => false;
@@ -32,7 +33,7 @@ function spawnChat(system: Ref<never>, name: string, limits: GatewayLimits, hook
       allow: ({ id }, key) => hooks.allow(id, key),
       watch: ({ lines }) => lines,
       events: ({ text, to }, { id }) => (to ?? id) === id && text,
-      presence: { input: z.string(), user: ({ id }) => id.toUpperCase() },
+      presence: { input: z.string(), user: ({ id }) => hooks.nameOf(id) },
       methods: { say: { input: [z.string()] } },
     }),
     whispers: expose(rooms, { events: ({ to }, { id }) => to === id }),

@@ -160,3 +160,13 @@ test('an EventSource resumes by its last id, and any other id gives a gap', asyn
   await eventually(() => itemsIn(forged).includes('(gap)'), 'a gap');
   t.deepEqual(itemsIn(forged), ['(start)', '(gap)']);
 });
+
+test('a change of the user gives a gap, also if nobody has announced it', async (t) => {
+  const { clientOf, cut } = await startChat(t);
+  let user = 'ann';
+  const heard = await heardAt(clientOf('', { headers: () => ({ 'x-user': user }) }).rooms.of('hall'));
+  user = 'bob';
+  cut();
+  await eventually(() => heard.length > 1, 'the gap');
+  t.deepEqual(heard, ['(start)', '(gap)']);
+});

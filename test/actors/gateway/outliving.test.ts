@@ -4,6 +4,7 @@ import { createServer, get } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { constants, createGzip } from 'node:zlib';
 import test from 'ava';
+import { firstValueFrom, from } from 'rxjs';
 import { connect, emitted, type GatewayError, userChanged, type Watchable } from '../../../actors/client/index.js';
 import { eventually } from '../../harness/waiting.js';
 import { ask, responsesAt, watching } from './asking.js';
@@ -185,6 +186,28 @@ test('a gateway that is slow to authenticate serves all the same, and each call 
   t.teardown(client.close);
   const watched = new Promise((resolve) => client.total.watch(resolve));
   t.deepEqual([await client.lists.of('k').add('tea'), await client.lists.of('k').count(), await watched], [1, 1, 0]);
+});
+
+test.serial('clients do not swamp an authenticate that has a queue', async (t) => {
+  let lookUps = 0;
+  const opened = eventually(() => lookUps > 0, 'a look-up').then(() => sleep(5000, { id: 'ann' }));
+  const [{ url }] = await startSite(t, { authenticate: () => (lookUps++, opened) });
+  const clients = Array.from({ length: 10 }, () => connect<Api>(url));
+  for (const { close } of clients) t.teardown(close);
+  await Promise.all(clients.map(({ total }) => new Promise((resolve) => total.watch(resolve))));
+  t.is(lookUps, 10);
+});
+
+test('a path that has worked before, or a released client, does not wait for ever for allow', async (t) => {
+  const { clientOf, hooks, url } = await startChat(t);
+  const client = clientOf('ann');
+  const live = client.rooms.of('hall').watch();
+  await firstValueFrom(from(live));
+  await eventually(() => client.status.get()?.state === 'idle', 'the end of the stream');
+  hooks.allow = () => assert.fail('no such room');
+  const released = await watching(url, ['rooms/hall'], { headers: { 'last-event-id': 'some' } });
+  await t.throwsAsync(firstValueFrom(from(live)), { code: 'failed' });
+  await eventually(() => released.problems.includes('rooms/hall failed'), 'the problem');
 });
 
 test('a small change to a large view takes few bytes, also after a renewal', async (t) => {

@@ -97,3 +97,17 @@ test('other objects under the same name at another gateway have a presence of th
   // @ts-expect-error -- no events
   void client.rooms.of('hall')['~events'];
 });
+
+test("the others see a page that comes back at once with another value, and its user's new name", async (t) => {
+  const { clientOf, hooks, cut } = await startChat(t, 1, { streamMillis: 3_600_000 });
+  const hall = clientOf('zoe').rooms.of('hall');
+  const [ann, zoe] = [follow(presence(clientOf('ann').rooms.of('hall'), '')), follow(presence(hall, 'typing'))];
+  await Promise.all([ann.until('ZOE typing'), zoe.until('ANN ')]);
+  zoe.stop();
+  follow(presence(hall, 'idle'));
+  await ann.until('ZOE idle');
+  hooks.nameOf = () => 'A';
+  cut();
+  await ann.until('A idle');
+  t.is(ann.lists.at(-1), 'A idle');
+});
