@@ -48,7 +48,7 @@ export class Calls {
       // if a cookie changes unseen, only the serial tells the servers that two users' requests are one call
       const query = chosen === undefined || identity?.hasHiddenCookie === false ? '' : `&serial=${serial.text}`;
       const author = new Author(identity);
-      return await this.#repeat({ path: `${path}&v=2${query}`, headers, body, author, onProgress }, options.signal);
+      return await this.#repeat({ path: path + query, headers, body, author, onProgress }, options.signal);
     } finally {
       this.#serials.close(serial.number);
     }
@@ -75,6 +75,7 @@ export class Calls {
     let mayHaveTakenEffect = false;
     let cause: unknown;
     let silences = 0;
+    let mayRenew = typeof gateways.options.headers === 'function';
     this.#open.add(closing);
     try {
       for (let failures = 0; ; failures++) {
@@ -123,7 +124,9 @@ export class Calls {
         }
         mayHaveTakenEffect ||= call.author !== undefined && own !== undefined && (problem?.mayHaveTakenEffect ?? true);
         if (problem) cause = new GatewayError({ ...problem, mayHaveTakenEffect });
-        if (problem && !isPassing(problem)) throw cause;
+        // a token may have expired on the way
+        if (problem?.status === 401 && mayRenew) mayRenew = false;
+        else if (problem && !isPassing(problem)) throw cause;
         if (mayHaveTakenEffect) call.headers['idempotency-repeated'] = 'true';
         await pause(Math.min(left() + 1, gateways.avoid(used, problem) + backoff(failures - silences)), [
           signal,

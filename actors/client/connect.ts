@@ -31,7 +31,7 @@ export function connect<Gateway>(url: string | readonly string[], options: Clien
     const inUrl = key === undefined ? '' : `?key=${encodeURIComponent(key)}`;
     const inBody = inUrl.length > queryLengthMax ? [key] : [];
     const pathOf = (method: string): string =>
-      `${name}/${encodeURIComponent(method)}${inBody.length > 0 ? '?key-in-body' : inUrl}`;
+      `${name}/${encodeURIComponent(method)}${inBody.length > 0 ? '?key-in-body' : inUrl}&v=2`;
     const here: Place = {
       storeOf: (suffix) => stream.storeOf(key === undefined ? name + suffix : `${name}${suffix}/${key}`),
       observe(store, next, error) {

@@ -105,7 +105,8 @@ export function expose<
   true,
   View,
   Signatures<Methods, Listed>,
-  Shown extends true ? Event : Exclude<Shown, false | null | void>,
+  // the detour keeps the place of this call from suggesting a rule that it lacks
+  Shown extends infer Each ? (Each extends true ? Event : Exclude<Each, false | null | void>) : never,
   [Who] extends [never] ? never : { input: Input; value: Value; user: Who }
 >;
 /** The value of each key can be read and watched. */

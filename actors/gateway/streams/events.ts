@@ -90,6 +90,7 @@ export class EventSubscription implements Part {
   /** What the user may see of an event, as JSON. The rule may be a filter, or pick fields, or both. */
   #shown(event: unknown): string | undefined {
     const { exposure, key = '', jsonOf } = this.target;
+    freeze(event);
     const shown = exposure.rules.events?.(event, this.stream.terms.user, key) ?? false;
     return shown === false ? undefined : jsonOf(shown === true ? event : shown);
   }
@@ -104,4 +105,10 @@ export class EventSubscription implements Part {
     const data = `{"watch":${JSON.stringify(this.target.path)},"value":${value}}`;
     return `event: ${event}\nid: ${cursor}\ndata: ${data}\n\n`;
   }
+}
+
+/** All users' rules get the same event, so what one wrote into it would reach the next. */
+function freeze(value: unknown): void {
+  if (Object.isFrozen(value) || !(Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype)) return;
+  for (const part of Object.values(Object.freeze(value as object))) freeze(part);
 }

@@ -39,6 +39,7 @@ function spawnChat(system: Ref<never>, name: string, limits: GatewayLimits, hook
     whispers: expose(rooms, { events: ({ to }, { id }) => to === id }),
     greetings: expose(rooms, { events: ({ text }, { id }) => `${text} ${id}` }),
     kinds: expose(rooms, { events: ({ text, to }): { text: string } | { to: string } => (to ? { to } : { text }) }),
+    marked: expose(rooms, { events: (event, { id }) => Object.assign(event, { [id]: 'secret' }) }),
     broken: expose(rooms, { events: async () => false }),
   };
   return { rooms, api: gateway(system, { authenticate: userOf, expose: exposed, name, limits }) };

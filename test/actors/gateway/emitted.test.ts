@@ -1,13 +1,13 @@
 /** Events reach clients once and in order, or a gap says otherwise. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import test from 'ava';
-import { emitted, type GatewayError } from '../../../actors/client/index.js';
+import { emitted, type GatewayClient, type GatewayError } from '../../../actors/client/index.js';
 import { expose } from '../../../actors/gateway/index.js';
 import { leaveDomain } from '../../../actors/index.js';
 import { eventually } from '../../harness/waiting.js';
 import { begin, Reading, responsesAt, watching } from './asking.js';
 import { startChat } from './chat.js';
-import { startSite } from './site.js';
+import { type Api, startSite } from './site.js';
 
 /** Resolves with a list that grows, when it has its first item. */
 async function heardAt(ref: { '~events': unknown }): Promise<unknown[]> {
@@ -169,4 +169,16 @@ test('a change of the user gives a gap, also if nobody has announced it', async 
   cut();
   await eventually(() => heard.length > 1, 'the gap');
   t.deepEqual(heard, ['(start)', '(gap)']);
+});
+
+test('a rule cannot change the event that other users get', async (t) => {
+  const { clientOf, hall } = await startChat(t);
+  const heard = [await heardAt(clientOf('ann').marked.of('hall')), await heardAt(clientOf('bob').whispers.of('hall'))];
+  await hall.say('tea', 'bob');
+  await eventually(() => heard.flat().length >= 4, 'both outcomes');
+  t.deepEqual(heard.flat(), ['(start)', '(failed)', '(start)', { text: 'tea', to: 'bob' }]);
+  // @ts-expect-error -- no rule for events
+  void ((client: GatewayClient<Api>) => emitted(client.lists.of('k'), () => undefined));
+  // @ts-expect-error -- nor for a presence
+  void ((client: GatewayClient<Api>): unknown => client.lists.of('k')['~presence']);
 });

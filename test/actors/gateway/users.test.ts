@@ -165,6 +165,21 @@ test('a call whose headers fail at first goes on only for a user whom the client
   t.deepEqual(await authors(), ['eve']);
 });
 
+test('a call whose token expires on the way asks for headers once more, and runs for no other user', async (t) => {
+  const { page, list, authors } = await startPage(t, 'a token');
+  await list.read();
+  const addBefore = (next: string): Promise<number> => {
+    page.expired = page.session;
+    const call = list.add('tea');
+    page.session = next;
+    return call;
+  };
+  await addBefore('ann.2');
+  await t.throwsAsync(addBefore('ann.2'), { code: 'unauthenticated' });
+  await t.throwsAsync(addBefore('bob.1'), { code: 'other-user' });
+  t.deepEqual(await authors(), ['ann']);
+});
+
 test('a delayed first try does not commit after its call has committed for another user', async (t) => {
   const { url, authors } = await startPage(t, 'a token');
   const call = { 'content-type': 'application/json', 'idempotency-key': new Serials().open().text };
