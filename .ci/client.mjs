@@ -5,7 +5,7 @@ import { build } from 'rolldown';
 /** Properties that only the client's own code uses. None may be on the wire, in the API or of a built-in object. */
 const internal = `
   allow announce argument author ask avoid begin channel choose credentialsNow current cursor dueAt end endIn expect finish
-  firstStream forgetUser gateways greet hasHiddenCookie hear identify identity inquire isAsleep isAwaited isClosed isUsed learn
+  firstStream forgetUser gateways greet hasHiddenCookie hear identify identity inquire isAsleep isAwaited isClosed isOver isUsed last learn open post
   leaseMillis leave live nameFor observe onLoss onProgress onSleep onUse onUser options others path problem
   prolong put receive release request retryAfter revived setPresence storeOf tag take urls
   number query rider riding send via yield`;

@@ -2,11 +2,13 @@
 
 /** A try may be silent for so many milliseconds where nothing promises an earlier sign of life. */
 export const patienceMillis = 12_000;
+/** Where heartbeats come, a try may be silent for so many of them. */
+export const beatsMax = 1.6;
 /** The longest pause before the first repetition, and before any. */
 const firstPauseMillis = 400;
 const lastPauseMillis = 2000;
 /** After a stall of this program, its timers run before it has read what has come. So it looks again after so long. */
-const secondLookMillis = 100;
+const secondLookMillis = 50;
 
 type Timer = ReturnType<typeof setTimeout> | undefined;
 
@@ -14,6 +16,8 @@ type Timer = ReturnType<typeof setTimeout> | undefined;
 export class Attempt {
   readonly #controller = new AbortController();
   readonly signal: AbortSignal = this.#controller.signal;
+  /** As `signal.aborted`, which is too slow for each event. */
+  isOver = false;
   #deadline: Timer;
   #watchdog: Timer;
   #heardAt = 0;
@@ -26,14 +30,14 @@ export class Attempt {
   /** Ends it after so long, unless this is called again. */
   endIn(millis: number): void {
     clearTimeout(this.#deadline);
-    if (!this.signal.aborted) this.#deadline = setTimeout(this.end, Math.min(millis, 2 ** 31 - 1));
+    if (!this.isOver) this.#deadline = setTimeout(this.end, Math.min(millis, 2 ** 31 - 1));
   }
 
   /** From now on, a silence of so many milliseconds ends it. The number may grow meanwhile. */
   allow(silence = (): number => patienceMillis): void {
     const look = (wasLate: boolean): void => {
       const left = this.#heardAt + silence() - performance.now();
-      if (this.signal.aborted || (wasLate && left <= 0)) return this.end();
+      if (this.isOver || (wasLate && left <= 0)) return this.end();
       this.#watchdog = setTimeout(look, left > 0 ? Math.min(left, patienceMillis) : secondLookMillis, left <= 0);
     };
     clearTimeout(this.#watchdog);
@@ -43,7 +47,7 @@ export class Attempt {
 
   /** Notes a sign of life. */
   hear(): void {
-    this.#heardAt = performance.now();
+    this.#heardAt = Math.floor(performance.now());
   }
 
   /** For an attempt that has nothing under way. An abort is costly even then. */
@@ -54,6 +58,7 @@ export class Attempt {
   }
 
   readonly end = (): void => {
+    this.isOver = true;
     this.release();
     this.#controller.abort();
   };

@@ -1,5 +1,5 @@
 /** Repeats a call with its idempotency key, or a read, until some gateway answers. */
-import { Attempt, backoff, patienceMillis, pause, untilAbort } from './attempt.js';
+import { Attempt, backoff, beatsMax, patienceMillis, pause, untilAbort } from './attempt.js';
 import { Author } from './author.js';
 import { GatewayError, isOfHeaders, isPassing, type Problem, problemIn } from './errors.js';
 import { type Chunk, hasType, readEvents, type ServerEvent } from './events.js';
@@ -116,7 +116,7 @@ export class Calls {
         } catch (error) {
           cause = error;
         } finally {
-          if (attempt.signal.aborted) silences += 1;
+          if (attempt.isOver) silences += 1;
           if (ride) attempt.end();
           attempt.release();
           loss?.removeEventListener('abort', attempt.end);
@@ -175,7 +175,7 @@ export class Calls {
       const said = JSON.parse(data as string) as Outcome & Problem & { beat: number };
       hasEvents = true;
       // a ride may wait behind others, and ends when the domain drops its gateway
-      if (event === 'hello' && !ride) this.gateways.allow(attempt, 2 * said.beat);
+      if (event === 'hello' && !ride) this.gateways.allow(attempt, beatsMax * said.beat);
       if (event === 'result') outcome = said;
       if (event === 'problem') outcome = { problem: said };
       if (event !== 'progress') return;
@@ -183,10 +183,10 @@ export class Calls {
       call.onProgress?.(said);
       prolong();
     };
-    await readEvents(response.body, attempt, (events) => events.forEach(take));
+    await readEvents(response.body, attempt, take);
     if (hasEvents || !ride || loss?.aborted) return outcome;
     loss?.addEventListener('abort', attempt.end);
-    await readEvents(ride, attempt, (events) => events.forEach(take));
+    await readEvents(ride, attempt, take);
     return outcome;
   }
 }

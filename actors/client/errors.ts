@@ -56,7 +56,7 @@ export class GatewayError extends Error {
 export async function problemIn(response: Response): Promise<Problem> {
   const [{ status, url, headers }, text] = [response, await response.text()];
   const wait = headers.get('retry-after') ?? '';
-  const retryAfter = Math.max(0, (isNaN(Number(wait)) ? Date.parse(wait) - Date.now() : 1000 * Number(wait)) || 0);
+  const retryAfter = Math.max(0, (+wait >= 0 ? 1000 * +wait : Date.parse(wait) - Date.now()) || 0);
   if (hasType(response, 'application/problem+json')) return { ...(JSON.parse(text) as Problem), status, retryAfter };
   return {
     status,

@@ -15,8 +15,8 @@ export type Chunk = Uint8Array | string;
 export interface Tap {
   /** Options for `fetch`. */
   readonly init: object;
-  /** Once the body has given all that it got, `reader` gets the further text. */
-  noteRead(chunk: Chunk, reader: (text: string) => void): void;
+  /** Once the body has given all that it got, `reader` gets the further pieces. */
+  noteRead(chunk: Chunk, reader: (chunk: Chunk) => void): void;
 }
 
 /** The key of the global function that makes taps, where there is one. */
@@ -26,7 +26,7 @@ export const tapKey: unique symbol = Symbol.for('nact-groups.tap');
 export function eventReader(): (chunk: Chunk) => ServerEvent[] {
   const decoder = new TextDecoder();
   let rest = '';
-  let open: ServerEvent = {};
+  let open: ServerEvent | undefined;
   return (chunk) => {
     const events: ServerEvent[] = [];
     const lines = (typeof chunk === 'string' ? chunk : decoder.decode(chunk, { stream: true })).split('\n');
@@ -34,10 +34,10 @@ export function eventReader(): (chunk: Chunk) => ServerEvent[] {
     rest = lines.pop() as string;
     for (const line of lines) {
       const field = /^(event|id|data): ?/.exec(line);
-      if (field) open[field[1] as keyof ServerEvent] = line.slice(field[0].length);
+      if (field) (open ??= {})[field[1] as keyof ServerEvent] = line.slice(field[0].length);
       if (line !== '') continue;
-      if (open.data !== undefined) events.push(open);
-      open = {};
+      if (open?.data !== undefined) events.push(open);
+      open = undefined;
     }
     return events;
   };
@@ -48,11 +48,12 @@ export function hasType(response: Response, type: string): boolean | undefined {
   return response.headers.get('content-type')?.startsWith(type);
 }
 
-/** Gives `take` the events of each piece, until the body or the attempt ends. If `take` throws, the attempt ends. */
+/** Gives `take` each event, until the body or the attempt ends. If `take` throws, the attempt ends. */
 export async function readEvents(
   body: ReadableStream<Chunk> | null,
   attempt: Attempt,
-  take: (events: ServerEvent[]) => void,
+  take: (event: ServerEvent) => void,
+  tabs?: { prolong(): void },
   tap?: Tap,
 ): Promise<void> {
   const reader = (body as ReadableStream<Chunk>).getReader();
@@ -60,7 +61,8 @@ export async function readEvents(
   const read = (chunk: Chunk): void => {
     attempt.hear();
     try {
-      take(eventsIn(chunk));
+      tabs?.prolong();
+      for (const event of eventsIn(chunk)) if (!attempt.isOver) take(event);
     } catch {
       attempt.end();
     }

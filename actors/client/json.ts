@@ -14,7 +14,7 @@ function plain(this: Record<string, unknown>, name: string, part: unknown): unkn
   let original = this[name];
   if (typeof part === 'number' && !Number.isFinite(part) && !hasWarned) {
     hasWarned = true;
-    console.warn(`nact-groups: JSON lacks ${part}, so the gateway gets null`);
+    console.warn(`an argument has ${part}, which JSON lacks: the gateway gets null`);
   }
   if (original instanceof ArrayBuffer) original = new Uint8Array(original);
   if (original instanceof DataView)

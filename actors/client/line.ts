@@ -1,5 +1,5 @@
 /** Reads one stream after the other: over a connection of its own, or in a browser with many tabs as a ride. */
-import { type Attempt, patienceMillis } from './attempt.js';
+import { type Attempt, beatsMax, patienceMillis } from './attempt.js';
 import { type Problem, problemIn } from './errors.js';
 import { hasType, readEvents, type ServerEvent, type Tap, tapKey } from './events.js';
 import type { Gateways, Question } from './gateways.js';
@@ -56,7 +56,6 @@ export class Line {
       void this.post(`watch?via=${hello?.address as string}&end=${id}`).catch(attempt.end);
     const carry = tabs && carrierOf(signal, dismiss);
     const take = (event: ServerEvent): void => {
-      signal.throwIfAborted();
       if (hello) {
         // it reads on to the end, since an abort makes Node.js open a connection that it may never use
         if (event.event === 'renew') end = 'renew';
@@ -66,16 +65,12 @@ export class Line {
       }
       if (event.event !== 'hello') return attempt.end();
       hello = JSON.parse(event.data as string) as Hello;
-      const silence = hello.beat ? 2 * hello.beat : patienceMillis;
+      const silence = hello.beat ? beatsMax * hello.beat : patienceMillis;
       this.gateways.allow(attempt, silence);
       if (tabs) tabs.leaseMillis = silence;
       if (hello.address) tabs?.announce(hello.address);
       else tabs?.leave();
       reader.greet(hello);
-    };
-    const takeAll = (events: ServerEvent[]): void => {
-      tabs?.prolong();
-      events.forEach(take);
     };
     if (tabs)
       tabs.onLoss = () => {
@@ -91,10 +86,10 @@ export class Line {
       const isStream = hasType(response, 'text/event-stream');
       if (tabs && ride && response.status === 204) {
         tabs.rider = attempt;
-        await readEvents(ride.body, attempt, takeAll);
+        await readEvents(ride.body, attempt, take, tabs);
       } else if (!isStream) return await problemIn(response);
       // release 0.4.0 gives no rides
-      else if (!ride) await readEvents(response.body, attempt, takeAll, tap);
+      else if (!ride) await readEvents(response.body, attempt, take, tabs, tap);
     } catch (error) {
       if (!end) throw error;
     }

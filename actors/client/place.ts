@@ -17,6 +17,6 @@ export const place = Symbol();
 /** Throws `TypeError` for what is no ref. */
 export function placeOf(ref: unknown): Place {
   const found = (ref as { [place]?: Place } | undefined)?.[place];
-  if (!found) throw new TypeError(`give a ref such as client.rooms.of(key), not ${String(ref)}`);
+  if (!found) throw new TypeError(`a ref must be a result of of(key), not ${String(ref)}`);
   return found;
 }

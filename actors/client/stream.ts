@@ -216,7 +216,7 @@ export class Stream {
       } catch (thrown) {
         if (isOfHeaders(thrown)) error = thrown;
       }
-      const wasSilent = attempt.signal.aborted;
+      const wasSilent = attempt.isOver && Date.now() > since + 1000;
       attempt.end();
       if (signal.aborted) return;
       const { state } = this.status.value as ClientStatus;
@@ -229,10 +229,9 @@ export class Stream {
       if (refused.length > 0) return;
       this.#tell({ state: state === 'live' ? 'reconnecting' : state, ...(error && { error }) });
       this.#retryAt = performance.now() + this.gateways.avoid(used, end);
-      await pause(this.#retryAt - performance.now() + backoff(failures), [signal]);
       // a silence has been a pause already
       if (wasSilent) this.#silences += 1;
-      else failures += 1;
+      else await pause(backoff(failures++), [signal]);
     }
   }
 
