@@ -34,7 +34,7 @@ export class EventSubscription implements Part {
   }
 
   catchUp(): void {
-    const { exposure, key = '' } = this.target;
+    const { exposure, key } = this.target;
     this.#listener ??= inEmptyContext(() =>
       listen(exposure.objectAt(key), {
         after: this.#cursor,
@@ -89,10 +89,10 @@ export class EventSubscription implements Part {
 
   /** What the user may see of an event, as JSON. The rule may be a filter, or pick fields, or both. */
   #shown(event: unknown): string | undefined {
-    const { exposure, key = '', jsonOf } = this.target;
+    const { exposure, key } = this.target;
     freeze(event);
     const shown = exposure.rules.events?.(event, this.stream.terms.user, key) ?? false;
-    return shown === false ? undefined : jsonOf(shown === true ? event : shown);
+    return shown === false ? undefined : this.target.jsonOf(shown === true ? event : shown);
   }
 
   /** A lost shard may come back, so the next mark tries again. */

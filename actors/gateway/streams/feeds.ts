@@ -132,7 +132,7 @@ export class Feed implements Observer<unknown> {
     for (const watcher of watchers) {
       if (!watcher.wants()) continue;
       try {
-        const json = watcher.context.runInAsyncScope(this.topic.viewOf, undefined, state, watcher.user);
+        const json = watcher.context.runInAsyncScope(this.topic.viewOf, this.topic, state, watcher.user);
         const frame = frames.get(json) ?? new Frame(this.path, json);
         frames.set(json, frame);
         shown.push([watcher, frame]);

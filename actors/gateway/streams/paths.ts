@@ -1,8 +1,10 @@
 /** What a client names to subscribe: `NAME/KEY`, `NAME:events:ID/KEY` or `NAME:presence:ENTRY/KEY`. */
+import type { User } from '../../objects/index.js';
 import type { Exposure } from '../exposing.js';
 import { split } from '../input.js';
 import { jsonOf } from '../json.js';
 import { Problem, quoted } from '../problem.js';
+import type { Topic } from './feeds.js';
 import type { StreamsHost } from './host.js';
 
 /** The parts of such a text. */
@@ -16,10 +18,39 @@ export interface Path {
   readonly key: string | undefined;
 }
 
-/** A path that leads to something. */
-export interface Target extends Path {
-  readonly exposure: Exposure;
-  readonly jsonOf: (value: unknown) => string;
+/** A path that leads to something. Each watched key keeps one, so it has methods and no closures. */
+export class Target implements Path, Topic {
+  readonly path: string;
+  readonly name: string;
+  readonly rule: Path['rule'];
+  readonly argument: string | undefined;
+  readonly key: string;
+
+  constructor(
+    path: Path,
+    readonly exposure: Exposure,
+    private readonly host: StreamsHost,
+  ) {
+    this.path = path.path;
+    this.name = path.name;
+    this.rule = path.rule;
+    this.argument = path.argument;
+    this.key = path.key ?? '';
+  }
+
+  get source(): Topic['source'] {
+    return this.exposure.source;
+  }
+
+  viewOf(state: unknown, user: User): string {
+    return this.jsonOf(this.exposure.rules.watch?.(state, user, this.key));
+  }
+
+  /** Warns once of a value that JSON changes. */
+  jsonOf(value: unknown): string {
+    const { rule, name, host } = this;
+    return jsonOf(value, (what) => host.onChangedIn(rule === 'watch' ? name : `the ${rule} of ${name}`)(what));
+  }
 }
 
 /** Takes any text. */
@@ -37,6 +68,5 @@ export function targetOf(host: StreamsHost, path: Path): Target {
   const exposure = host.exposures.get(name);
   const lack = rule === 'watch' ? 'cannot be read or watched' : `is not exposed with the rule '${rule}'`;
   if (!exposure?.rules[rule]) throw new Problem('not-found', `${quoted(name)} ${lack}`);
-  const onChanged = host.onChangedIn(rule === 'watch' ? name : `the ${rule} of ${name}`);
-  return { ...path, exposure, jsonOf: (value) => jsonOf(value, onChanged) };
+  return new Target(path, exposure, host);
 }

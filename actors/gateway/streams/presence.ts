@@ -31,13 +31,13 @@ export function entryIn(argument: string, depthMax: number): { version: number; 
 
 /** What the others see of the entry in the target's argument. */
 export async function entryOf(target: Target, user: User, id: string, depthMax: number): Promise<Entry> {
-  const { exposure, argument = '0.', key = '', jsonOf } = target;
+  const { exposure, argument = '0.', key } = target;
   const rules = exposure.rules.presence as NonNullable<typeof exposure.rules.presence>;
   const { version, args } = entryIn(argument, depthMax);
   const [value = null] = await validated([rules.input], args);
   const shown = await rules.user(user, key);
   const stamp = String(Date.now()).padStart(stampLength, '0');
-  return { id, version, json: stamp + jsonOf({ id, user: shown ?? null, value }) };
+  return { id, version, json: stamp + target.jsonOf({ id, user: shown ?? null, value }) };
 }
 
 /** What the board calls a presence. Another gateway of the domain may expose other objects under the same name. */

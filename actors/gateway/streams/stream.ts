@@ -65,7 +65,8 @@ export class Stream {
   /** Keeps a part until the stream ends. */
   add(part: Part): void {
     if (this.isOver) part.stop();
-    else this.#parts.push(part);
+    // push would leave room for sixteen more
+    else this.#parts = this.#parts.concat(part);
   }
 
   /** Ends a subscription, and tells the client why. If another gateway may do better, the whole stream ends. */

@@ -70,7 +70,9 @@ export class Subscriber {
       const release = peersOf(this.host.env).board.hold(topicOf(target), entry);
       stream.add({ stop: () => release(stream.isRenewed ? lingerMillis.renewed : lingerMillis.usual) });
     }
-    const feed = this.#feeds.get(path) ?? this.#feedOf(path, this.#sourceOf(target));
+    const feed =
+      this.#feeds.get(path) ??
+      this.#feedOf(path, entry ? listOf(peersOf(this.host.env).board, topicOf(target)) : target);
     stream.add(new ViewSubscription(stream, feed, this.#bases, wasDelayed));
   }
 
@@ -78,11 +80,5 @@ export class Subscriber {
     const feed = new Feed(topic, path, () => this.#feeds.delete(path));
     this.#feeds.set(path, feed);
     return feed;
-  }
-
-  #sourceOf(target: Target): Topic {
-    const { rule, exposure, key = '', jsonOf } = target;
-    if (rule === 'presence') return listOf(peersOf(this.host.env).board, topicOf(target));
-    return { key, source: exposure.source, viewOf: (state, user) => jsonOf(exposure.rules.watch?.(state, user, key)) };
   }
 }

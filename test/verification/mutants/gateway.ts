@@ -128,7 +128,7 @@ export const gatewayMutants: readonly Mutant[] = [
     rule: 'B7',
     why: 'A rule takes one user for another.',
     file: '../actors/gateway/streams/feeds.js',
-    find: 'watcher.context.runInAsyncScope(this.topic.viewOf, undefined, state, watcher.user)',
+    find: 'watcher.context.runInAsyncScope(this.topic.viewOf, this.topic, state, watcher.user)',
     replace: 'hit() && this.topic.viewOf(state, watcher.user)',
     foundBy: 'actors/gateway/isolation',
     title: 'each rule runs',

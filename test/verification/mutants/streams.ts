@@ -9,7 +9,7 @@ export const streamMutants: readonly Mutant[] = [
     why: 'Whispers are public.',
     file: '../actors/gateway/streams/events.js',
     find: 'shown === false ? undefined',
-    replace: 'shown === false ? hit() && jsonOf(event)',
+    replace: 'shown === false ? hit() && this.target.jsonOf(event)',
     foundBy: 'actors/gateway/emitted',
     title: 'each user gets',
   },
