@@ -196,7 +196,7 @@ for (const seed of upTo(4)) {
         domain.crash(dead);
       }
       await domain.until(Promise.all(calls));
-      await domain.start(dead ?? fail());
+      domain.start(dead ?? fail());
       dead = undefined;
       await domain.expectConverged();
     }
