@@ -75,7 +75,7 @@ export class Calls {
     let mayHaveTakenEffect = false;
     let cause: unknown;
     let silences = 0;
-    let mayRenew = typeof gateways.options.headers === 'function';
+    let expiry: Problem | undefined;
     this.#open.add(closing);
     try {
       for (let failures = 0; ; failures++) {
@@ -107,6 +107,7 @@ export class Calls {
             failures === 0,
             attempt.signal,
           );
+          silences = 0;
           if (gateways.identity) this.onUser(gateways.identity.tag);
           attempt.allow(() => patienceMillis * (1 + failures));
           const outcome = await this.#outcomeIn(response, call, attempt, prolong, ride?.body, loss);
@@ -123,12 +124,14 @@ export class Calls {
           page.removeEventListener?.('pagehide', attempt.end);
         }
         mayHaveTakenEffect ||= call.author !== undefined && own !== undefined && (problem?.mayHaveTakenEffect ?? true);
+        // the owner of an expired token may be unknown
+        if (problem?.code === 'other-user') problem = expiry ?? problem;
         if (problem) cause = new GatewayError({ ...problem, mayHaveTakenEffect });
         // a token may have expired on the way
-        if (problem?.status === 401 && mayRenew) mayRenew = false;
+        if (problem?.status === 401 && !expiry && typeof gateways.options.headers === 'function') expiry = problem;
         else if (problem && !isPassing(problem)) throw cause;
         if (mayHaveTakenEffect) call.headers['idempotency-repeated'] = 'true';
-        await pause(Math.min(left() + 1, gateways.avoid(used, problem) + backoff(failures - silences)), [
+        await pause(Math.min(left() + 1, gateways.avoid(used, problem) + backoff(silences ? 0 : failures)), [
           signal,
           closing.signal,
         ]);
@@ -170,12 +173,14 @@ export class Calls {
     // a page in the back/forward cache would keep the connection
     page.addEventListener?.('pagehide', attempt.end);
     let outcome: Outcome | undefined;
-    let hasEvents = false;
+    let isRiding = false;
     const take = ({ event, id, data }: ServerEvent): void => {
       const said = JSON.parse(data as string) as Outcome & Problem & { beat: number };
-      hasEvents = true;
       // a ride may wait behind others, and ends when the domain drops its gateway
-      if (event === 'hello' && !ride) this.gateways.allow(attempt, beatsMax * said.beat);
+      if (event === 'hello' && !isRiding) {
+        this.gateways.allow(attempt, beatsMax * said.beat);
+        ride = undefined;
+      }
       if (event === 'result') outcome = said;
       if (event === 'problem') outcome = { problem: said };
       if (event !== 'progress') return;
@@ -184,7 +189,8 @@ export class Calls {
       prolong();
     };
     await readEvents(response.body, attempt, take);
-    if (hasEvents || !ride || loss?.aborted) return outcome;
+    if (!ride || loss?.aborted) return outcome;
+    isRiding = true;
     loss?.addEventListener('abort', attempt.end);
     await readEvents(ride, attempt, take);
     return outcome;

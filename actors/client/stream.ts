@@ -231,7 +231,7 @@ export class Stream {
       this.#retryAt = performance.now() + this.gateways.avoid(used, end);
       // a silence has been a pause already
       if (wasSilent) this.#silences += 1;
-      else await pause(backoff(failures++), [signal]);
+      else await pause(this.#retryAt - performance.now() + backoff(failures++), [signal]);
     }
   }
 

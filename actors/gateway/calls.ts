@@ -9,6 +9,7 @@ import type { Outcome, Visit } from './exchange.js';
 import { type Exposure, readMillis } from './exposing.js';
 import { addressedIn, idempotencyKeyIn, validated, valuesIn } from './input.js';
 import { jsonOf } from './json.js';
+import type { LookUps } from './look-ups.js';
 import { otherUser, Problem, problemOfCall, quoted, unavailable } from './problem.js';
 import { Reply } from './reply.js';
 import { everybody } from './user-tag.js';
@@ -18,6 +19,7 @@ export interface CallsHost {
   readonly env: Environment;
   readonly exposures: ReadonlyMap<string, Exposure>;
   readonly limits: Limits;
+  readonly lookUps: LookUps;
   /** Logs an error that no client may see. */
   readonly problemOf: (error: unknown, where?: string, mayHaveTakenEffect?: boolean) => Problem;
   readonly onChangedIn: ChangeWarner;
@@ -39,7 +41,7 @@ export class Calls {
     const exposure = exposures.get(name);
     if (!exposure?.rules.watch) throw new Problem('not-found', `${quoted(name)} cannot be read or watched`);
     const addressed = await addressedIn(visit, limits);
-    const key = await reply.during(exposure.admit(visit.user, addressed.key));
+    const key = await this.host.lookUps.time(exposure.admit(visit.user, addressed.key));
     reply.expect();
     return new Promise((resolve) => {
       const cancel = env.after(readMillis, () => resolve(unavailable()));
@@ -66,13 +68,10 @@ export class Calls {
     const where = `${name}.${method}`;
     const caller = callerOf(visit);
     const addressed = await addressedIn(visit, limits, onChangedIn(where));
-    // a proxy may drop the rest of a body once the answer begins, so a retry relies on its client's growing patience
-    const isRetry = valuesIn(visit.exchange.query, 'call-by').length > 0;
-    const admission = exposure.admit(visit.user, addressed.key, rules);
-    const key = await (isRetry ? admission : reply.during(admission));
+    const key = await this.host.lookUps.time(exposure.admit(visit.user, addressed.key, rules));
     const sent = await addressed.args();
     // a server drops the body of a request that has its answer, which would look like a call without arguments
-    if (reply.isOver) throw unavailable();
+    if (visit.exchange.isAnswered) throw unavailable();
     reply.expect();
     // a schema may add a time or a random id
     const fingerprint = method + JSON.stringify(sent);

@@ -11,8 +11,6 @@ import type { Sink } from './sink.js';
 
 /** An answer begins within so many milliseconds, or within `heartbeatMillis` if that is less. */
 const silenceMillis = 750;
-/** Heartbeats keep a client for so long while `allow` runs. A look-up that hangs may succeed in the next try. */
-const admissionMillis = 12_000;
 /** While so many bytes wait for a reader, it misses progress. A retry gets all that it has missed in one burst. */
 const backlogBytes = 4 * 1024 * 1024;
 /** What a request counts for itself covers an answer of so many bytes. */
@@ -30,7 +28,6 @@ export class Reply {
   #sink: Sink | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isOver = false;
-  #admitBy = Infinity;
   #heldBytes = 0;
   /** The cursors of a restart that the reader has missed, and of the last item that it has missed since. */
   #missedRestart: string | undefined;
@@ -42,23 +39,6 @@ export class Reply {
     private readonly isCall: boolean,
   ) {
     this.mayStream = valuesIn(visit.exchange.query, 'v')[0] === '2';
-  }
-
-  /** True if no outcome can be sent any more, for example because a middleware has answered. */
-  get isOver(): boolean {
-    return this.#isOver || (!this.#sink && this.visit.exchange.isAnswered);
-  }
-
-  /** Awaits the verdict of `allow`, with heartbeats if that is slow. The body need not have been read. */
-  async during<Verdict>(admission: Promise<Verdict>): Promise<Verdict> {
-    this.#admitBy = performance.now() + admissionMillis;
-    this.expect();
-    try {
-      return await admission;
-    } finally {
-      this.#admitBy = Infinity;
-      if (!this.#sink) this.#timer = void clearTimeout(this.#timer);
-    }
   }
 
   /** Call it when the request has been read. */
@@ -128,7 +108,6 @@ export class Reply {
   #beat(): void {
     const { env } = this.host;
     if (env.isCutOff() && !env.isOnlyDelayed()) this.end(unavailable(this.isCall));
-    else if (performance.now() > this.#admitBy) this.end(unavailable());
     else this.#offer(':\n\n');
   }
 

@@ -10,6 +10,7 @@ import { Calls } from './calls.js';
 import { changeWarner } from './changed-values.js';
 import type { Exchange, Visit } from './exchange.js';
 import { hasKeyInBody, split } from './input.js';
+import { LookUps } from './look-ups.js';
 import { checkSite } from './origins.js';
 import { Problem, quoted, unavailable } from './problem.js';
 import { succeed } from './reloading.js';
@@ -20,8 +21,6 @@ import { everybody, tagOf, tellTag } from './user-tag.js';
 
 /** What a request counts towards `limits.bytesMax`. */
 const requestBytes = 12 * 1024;
-/** A call of `authenticate` is slow after so many milliseconds. */
-const slowMillis = 500;
 
 /** The checked options. */
 export interface Settings extends Pick<GatewayOptions<unknown, unknown>, 'authenticate' | 'name'> {
@@ -36,8 +35,7 @@ export class Server {
   readonly #streams: Streams;
   readonly #calls: Calls;
   #renewEarlier: (() => void) | undefined;
-  /** The calls of `authenticate` that are under way, with the oldest first. */
-  readonly #lookUps = new Set<{ readonly since: number }>();
+  readonly #lookUps = new LookUps();
   #isClosed = false;
 
   constructor(
@@ -49,6 +47,7 @@ export class Server {
       ...settings,
       env,
       isAble: () => this.#isAble,
+      lookUps: this.#lookUps,
       problemOf: this.#problemOf,
       onChangedIn: changeWarner(env),
     };
@@ -77,12 +76,12 @@ export class Server {
     try {
       checkSite(exchange, this.settings.origins);
       if (exchange.method === 'OPTIONS') return exchange.answer(undefined);
-      if (path === 'watch' && /^busy=?$/.test(exchange.query)) return exchange.answer(String(this.#isBusy));
+      if (path === 'watch' && /^busy=?$/.test(exchange.query)) return exchange.answer(String(this.#lookUps.isBusy));
       // also a gateway that is cut off names the user, so that a client's first call can go on elsewhere
       const asksForUser = path === 'watch' && /^user=?$/.test(exchange.query);
       const { connection } = exchange;
       if (!(this.#isAble || asksForUser) || !connection) throw unavailable();
-      const user = await this.#userOf(exchange, given);
+      const user = await this.#userOf(given);
       const tag = tagOf(user);
       tellTag(exchange, tag);
       if (asksForUser) return exchange.answer(undefined);
@@ -110,31 +109,13 @@ export class Server {
     return !this.#isClosed && !env.isLeaving() && (!env.isCutOff() || env.isOnlyDelayed());
   }
 
-  /** No heartbeat can precede `authenticate`, which may set cookies. So a client that hears nothing asks for this. */
-  get #isBusy(): boolean {
-    const [oldest] = this.#lookUps;
-    return oldest !== undefined && performance.now() > oldest.since + slowMillis;
-  }
-
-  async #userOf(exchange: Exchange, given: readonly unknown[]): Promise<User> {
+  async #userOf(given: readonly unknown[]): Promise<User> {
     const { authenticate } = this.settings;
     if (authenticate === 'public') return everybody;
-    const found = authenticate(...(given as [unknown]));
-    const user = await (typeof (found as { then?: unknown } | undefined)?.then === 'function'
-      ? this.#timed(exchange, Promise.resolve(found))
-      : found);
+    const user = await this.#lookUps.time(authenticate(...(given as [unknown])));
     if (user === undefined || user === null) throw new Problem('unauthenticated', 'sign in first');
     if (typeof user.id === 'string' && user.id !== '') return user;
     throw invalid('the id of the user that authenticate returns', 'a string that is not empty', user.id);
-  }
-
-  #timed<T>(exchange: Exchange, work: Promise<T>): Promise<T> {
-    const lookUp = { since: performance.now() };
-    const forget = (): void => void this.#lookUps.delete(lookUp);
-    this.#lookUps.add(lookUp);
-    // it may never settle
-    exchange.onClose(forget);
-    return work.finally(forget);
   }
 
   async #route(visit: Visit, path: string): Promise<void> {

@@ -3,6 +3,7 @@ import type { Environment } from '../../index.js';
 import type { Limits } from '../budget.js';
 import type { ChangeWarner } from '../changed-values.js';
 import type { Exposure } from '../exposing.js';
+import type { LookUps } from '../look-ups.js';
 import type { Problem } from '../problem.js';
 
 /** Its settings and its services. */
@@ -10,6 +11,7 @@ export interface StreamsHost {
   readonly env: Environment;
   readonly exposures: ReadonlyMap<string, Exposure>;
   readonly limits: Limits;
+  readonly lookUps: LookUps;
   readonly name?: string | undefined;
   /** False while the gateway is closed, leaving or cut off. */
   readonly isAble: () => boolean;

@@ -73,7 +73,7 @@ export class Streams {
   /** Changes a page's entry. The body has the page and the entry, as the request for its stream has them. */
   async setPresence(visit: Visit, name: string): Promise<void> {
     const { exchange, user } = visit;
-    const { env, limits } = this.host;
+    const { env, limits, lookUps } = this.host;
     const { key, args } = await addressedIn(visit, limits);
     const [page, argument] = await args();
     if (typeof page !== 'string' || typeof argument !== 'string')
@@ -85,8 +85,9 @@ export class Streams {
       argument,
       key,
     });
-    await target.exposure.admit(user, key);
-    peersOf(env).board.update(topicOf(target), await entryOf(target, user, idOfPage(user, page), limits.depthMax));
+    await lookUps.time(target.exposure.admit(user, key));
+    const entry = await lookUps.time(entryOf(target, user, idOfPage(user, page), limits.depthMax));
+    peersOf(env).board.update(topicOf(target), entry);
     exchange.answer(undefined);
   }
 

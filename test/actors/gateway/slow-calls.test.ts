@@ -1,6 +1,7 @@
 /** Calls that take long, in `allow` or in a method that streams. Their user is an instance of a class. */
 import { EventEmitter, once } from 'node:events';
 import { createServer } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { z } from 'zod';
 import { connect } from '../../../actors/client/index.js';
@@ -73,39 +74,41 @@ test('a streamed answer resumes after its connection has broken', async (t) => {
   t.is(await client.desks.of('k').read(), 'hello ann 1');
 });
 
-test('an allow that hangs keeps no client, and its call is not made later', async (t) => {
+test('an allow that hangs keeps no client, and its call is not made twice', async (t) => {
   const { waiting, allow } = heldAllow();
-  const { url } = await startDesks(t, allow);
-  const streams = [
-    new Reading(await begin(`${url}/desks?key=read&v=2`)),
-    new Reading(await begin(`${url}/desks/add?key-in-body&v=2`, { body: '["called",5]' })),
-  ];
-  for (const stream of streams) {
-    await stream.untilEnd();
-    t.like(JSON.parse(stream.events.at(-1)!.data!), { code: 'unavailable', mayHaveTakenEffect: false });
-  }
+  const { client } = await startDesks(t, allow);
+  const called = client.desks.of('called');
+  t.deepEqual(await Promise.all([client.desks.of('read').read(), called.add(5)]), ['hello ann 0', 5]);
   waiting.get('called')!(true);
-  t.is((await ask(`${url}/desks/add?key=called`, { body: '[0]' })).text, '0');
+  t.is(await called.add(0), 5);
 });
 
-test('a retry, and a call whose body is still on its way, get no early answer', async (t) => {
+test('no answer begins before its body has been read, not even one that may ride', async (t) => {
   const { waiting, allow } = heldAllow();
-  const { server, url } = await startDesks(t, (user, key) => key === 'quick' || allow(user, key));
-  const responses = responsesAt(server);
-  written(t, url, headOf('POST /api/desks/add?key=quick&v=2', 'content-length: 3'));
-  written(t, url, headOf('POST /api/desks/add?key=retry&v=2&call-by=headers', 'content-length: 0'));
-  await eventually(() => waiting.has('retry') && responses.length === 2, 'both requests');
-  await begin(`${url}/desks?key=later&v=2`);
-  t.false(responses.slice(0, 2).some((each) => each.headersSent && each.statusCode === 200));
+  const { url } = await startDesks(t, (user, key) => key === 'quick' || allow(user, key));
+  const carrier = new Reading(await begin(`${url}/watch?v=2&carry=1`, { body: '["desks/quick"]' }));
+  await carrier.untilValues(1);
+  const { address } = JSON.parse(carrier.events[0]!.data!) as { address: string };
+  const { socket } = written(
+    t,
+    url,
+    headOf(`POST /api/desks/add?key=k&v=2&via=${address}&ride=r`, 'content-length: 4'),
+  );
+  await eventually(() => waiting.has('k'), 'allow');
+  await sleep(1000);
+  t.is(socket.bytesRead, 0);
+  socket.write('[50]');
+  waiting.get('k')!(true);
+  await eventually(async () => (await ask(`${url}/desks?key=k`)).text === '"hello ann 50"', 'the whole amount');
 });
 
 test('a late refusal does not wait for the body, and ends the connection', async (t) => {
   const { waiting, allow } = heldAllow();
   const { url } = await startDesks(t, allow);
-  const { socket, heard } = written(t, url, headOf('POST /api/desks/add?key=k&v=2', 'content-length: 1000000000'));
-  await eventually(() => socket.bytesRead > 0, 'the head');
+  const { heard } = written(t, url, headOf('POST /api/desks/add?key=k&v=2', 'content-length: 1000000000'));
+  await eventually(() => waiting.has('k'), 'allow');
   waiting.get('k')!(false);
-  t.regex(await heard, /connection: close.*event: problem\ndata: [^\n]*"forbidden"/is);
+  t.regex(await heard, /connection: close.*"forbidden"/is);
 });
 
 test('a call that a middleware has answered is not made without its arguments', async (t) => {

@@ -167,16 +167,16 @@ test('a call whose headers fail at first goes on only for a user whom the client
 
 test('a call whose token expires on the way asks for headers once more, and runs for no other user', async (t) => {
   const { page, list, authors } = await startPage(t, 'a token');
-  await list.read();
   const addBefore = (next: string): Promise<number> => {
     page.expired = page.session;
     const call = list.add('tea');
     page.session = next;
     return call;
   };
+  await t.throwsAsync(addBefore('ann.0'), { code: 'unauthenticated' }, 'nobody knows whose token it was');
   await addBefore('ann.2');
   await t.throwsAsync(addBefore('ann.2'), { code: 'unauthenticated' });
-  await t.throwsAsync(addBefore('bob.1'), { code: 'other-user' });
+  await t.throwsAsync(addBefore('bob.1'), { code: 'unauthenticated' });
   t.deepEqual(await authors(), ['ann']);
 });
 

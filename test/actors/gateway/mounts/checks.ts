@@ -147,24 +147,22 @@ export const checks: Record<string, Check> = {
     ]);
   },
 
-  async 'a slow allow has heartbeats, and then its verdict'(t, ann) {
-    const allowed = await ann.read('rooms/echo?key=slow&v=2', { body: '["tea"]' });
-    const refused = await ann.read('rooms/echo?key=slow-private&v=2', { body: '[no JSON' });
+  async 'a slow allow makes the gateway busy, and then has its verdict'(t, ann) {
+    const allowed = ann.outcome('rooms/echo?key=slow&v=2', { body: '["tea"]' });
+    const refused = ann.outcome('rooms/echo?key=slow-private&v=2', { body: '[no JSON' });
     const open = await untilWaiting(ann, 2);
+    await eventually(async () => (await ann.ask('watch?busy')).text === 'true', 'a busy gateway');
     await open();
-    for (const stream of [allowed, refused]) await stream.untilEnd();
-    t.deepEqual(allowed.events.at(-1), { event: 'result', data: '{"value":"tea"}' });
-    t.regex(refused.events.at(-1)?.data ?? '', /"forbidden"/);
+    t.deepEqual([await allowed, await refused], ['200', '403 forbidden']);
   },
 
   async 'a slow allow leaves a late body whole'(t, ann) {
     const { sent, begun } = ann.open('rooms/echo?key=slow&v=2', { headers: { 'content-length': '7' } });
     sent.write('[');
-    const { body } = await begun;
     const open = await untilWaiting(ann);
     await open();
     sent.end('"tea"]');
-    t.regex(await text(body), /event: result\ndata: {"value":"tea"}/);
+    t.regex(await text((await begun).body), /"tea"/);
   },
 
   async 'a needless escape names nothing'(t, ann) {
