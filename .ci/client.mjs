@@ -29,5 +29,6 @@ export async function clientFrom(entry) {
     lineLimit: 500,
     mangleProps: new RegExp(`^(${internal.trim().split(/\s+/).join('|')})$`),
   });
-  return code;
+  // the loader for Jest needs the exports on a line of their own
+  return code.replace(/export\s*\{([^}]*)\};\s*$/, (_, names) => `\nexport {${names.replace(/\s+/g, ' ')}};\n`);
 }

@@ -28,7 +28,7 @@ export const tabMutants: readonly Mutant[] = [
     rule: 'B7',
     why: 'It stands still until the silence is too long.',
     file: '../actors/client/tabs.js',
-    find: 'seat.since === this.#carrier?.since',
+    find: 'isChanged && seat.since === this.#carrier?.since',
     replace: '!hit()',
     foundBy: 'actors/gateway/tabs',
     title: 'a rider learns at once',
