@@ -41,7 +41,7 @@ export class Calls {
     const exposure = exposures.get(name);
     if (!exposure?.rules.watch) throw new Problem('not-found', `${quoted(name)} cannot be read or watched`);
     const addressed = await addressedIn(visit, limits);
-    const key = await this.host.lookUps.time(exposure.admit(visit.user, addressed.key));
+    const key = await this.host.lookUps.time(visit.exchange, exposure.admit(visit.user, addressed.key));
     reply.expect();
     return new Promise((resolve) => {
       const cancel = env.after(readMillis, () => resolve(unavailable()));
@@ -68,7 +68,7 @@ export class Calls {
     const where = `${name}.${method}`;
     const caller = callerOf(visit);
     const addressed = await addressedIn(visit, limits, onChangedIn(where));
-    const key = await this.host.lookUps.time(exposure.admit(visit.user, addressed.key, rules));
+    const key = await this.host.lookUps.time(visit.exchange, exposure.admit(visit.user, addressed.key, rules));
     const sent = await addressed.args();
     // a server drops the body of a request that has its answer, which would look like a call without arguments
     if (visit.exchange.isAnswered) throw unavailable();

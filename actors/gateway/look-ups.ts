@@ -3,39 +3,49 @@
  * set cookies, and servers and proxies drop the body of a request whose answer has begun. So a client that hears nothing
  * asks whether the gateway is busy with these.
  */
+import { inEmptyContext } from '../common/async-context.js';
+import type { Exchange } from './exchange.js';
+import { unavailable } from './problem.js';
 
 /** A look-up is slow after so many milliseconds, and hangs after so many. */
 const slowMillis = 500;
-const hungMillis = 30_000;
+const hungMillis = 12_000;
+
+interface LookUp {
+  readonly since: number;
+  readonly exchange: Exchange;
+  readonly reject: (error: Error) => void;
+}
 
 /** Those of one gateway. */
 export class LookUps {
   /** With the oldest first. */
-  readonly #open = new Set<{ readonly since: number }>();
+  readonly #open = new Set<LookUp>();
+  #timer: NodeJS.Timeout | undefined;
 
   get isBusy(): boolean {
-    return this.#longestWait() > slowMillis;
+    const now = performance.now();
+    for (const { since } of this.#open) if (now - since < hungMillis) return now - since > slowMillis;
+    return false;
   }
 
-  /** Settles as the work does. */
-  async time<Result>(work: Result | Promise<Result>): Promise<Result> {
-    const lookUp = { since: performance.now() };
-    this.#longestWait();
-    this.#open.add(lookUp);
-    try {
-      return await work;
-    } finally {
-      this.#open.delete(lookUp);
-    }
+  /** Settles as the work does. If that hangs and the client has left, it rejects, so that the request holds and does nothing. */
+  time<Result>(exchange: Exchange, work: Result | Promise<Result>): Promise<Result> {
+    this.#timer ??= inEmptyContext(() => setInterval(this.#sweep, slowMillis).unref());
+    return new Promise((resolve, reject) => {
+      const lookUp = { since: performance.now(), exchange, reject };
+      this.#open.add(lookUp);
+      void Promise.resolve(work)
+        .then(resolve, reject)
+        .then(() => this.#open.delete(lookUp));
+    });
   }
 
-  /** Also forgets those that hang. */
-  #longestWait(): number {
+  readonly #sweep = (): void => {
     for (const each of this.#open) {
-      const wait = performance.now() - each.since;
-      if (wait < hungMillis) return wait;
-      this.#open.delete(each);
+      if (performance.now() - each.since < hungMillis) break;
+      if (each.exchange.isClosed && this.#open.delete(each)) each.reject(unavailable());
     }
-    return 0;
-  }
+    if (this.#open.size === 0) this.#timer = void clearInterval(this.#timer);
+  };
 }

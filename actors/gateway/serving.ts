@@ -81,7 +81,7 @@ export class Server {
       const asksForUser = path === 'watch' && /^user=?$/.test(exchange.query);
       const { connection } = exchange;
       if (!(this.#isAble || asksForUser) || !connection) throw unavailable();
-      const user = await this.#userOf(given);
+      const user = await this.#userOf(exchange, given);
       const tag = tagOf(user);
       tellTag(exchange, tag);
       if (asksForUser) return exchange.answer(undefined);
@@ -109,10 +109,10 @@ export class Server {
     return !this.#isClosed && !env.isLeaving() && (!env.isCutOff() || env.isOnlyDelayed());
   }
 
-  async #userOf(given: readonly unknown[]): Promise<User> {
+  async #userOf(exchange: Exchange, given: readonly unknown[]): Promise<User> {
     const { authenticate } = this.settings;
     if (authenticate === 'public') return everybody;
-    const user = await this.#lookUps.time(authenticate(...(given as [unknown])));
+    const user = await this.#lookUps.time(exchange, authenticate(...(given as [unknown])));
     if (user === undefined || user === null) throw new Problem('unauthenticated', 'sign in first');
     if (typeof user.id === 'string' && user.id !== '') return user;
     throw invalid('the id of the user that authenticate returns', 'a string that is not empty', user.id);

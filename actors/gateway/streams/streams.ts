@@ -85,8 +85,8 @@ export class Streams {
       argument,
       key,
     });
-    await lookUps.time(target.exposure.admit(user, key));
-    const entry = await lookUps.time(entryOf(target, user, idOfPage(user, page), limits.depthMax));
+    await lookUps.time(exchange, target.exposure.admit(user, key));
+    const entry = await lookUps.time(exchange, entryOf(target, user, idOfPage(user, page), limits.depthMax));
     peersOf(env).board.update(topicOf(target), entry);
     exchange.answer(undefined);
   }

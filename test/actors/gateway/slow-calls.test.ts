@@ -23,7 +23,11 @@ class Account {
   }
 }
 
-async function startDesks(t: ExecutionContext, allow: (user: User, key: string) => boolean | Promise<boolean>) {
+async function startDesks(
+  t: ExecutionContext,
+  allow: (user: User, key: string) => boolean | Promise<boolean>,
+  callsMax?: number,
+) {
   const gate = new EventEmitter();
   const desk = defineObject({
     state: () => 0,
@@ -45,7 +49,7 @@ async function startDesks(t: ExecutionContext, allow: (user: User, key: string) 
     watch: (sum, user) => `${(user as Account).greeting()} ${sum}`,
     methods: { add: { input: [z.number().optional()] }, answer: { input: [] } },
   });
-  const api = gateway(system, { authenticate: () => new Account(), expose: { desks: exposed } });
+  const api = gateway(system, { authenticate: () => new Account(), expose: { desks: exposed }, limits: { callsMax } });
   const server = createServer(api);
   const url = `${await listening(t, server)}/api`;
   const client = connect<typeof api>(url);
@@ -81,6 +85,18 @@ test('an allow that hangs keeps no client, and its call is not made twice', asyn
   t.deepEqual(await Promise.all([client.desks.of('read').read(), called.add(5)]), ['hello ann 0', 5]);
   waiting.get('called')!(true);
   t.is(await called.add(0), 5);
+});
+
+test('a call whose client has left while allow hangs gives its room back, and is not made later', async (t) => {
+  const { waiting, allow } = heldAllow();
+  const { url } = await startDesks(t, (user, key) => key === 'quick' || allow(user, key), 1);
+  const { socket } = written(t, url, `${headOf('POST /api/desks/add?key-in-body&v=2', 'content-length: 7')}["k",5]`);
+  await eventually(() => waiting.has('k'), 'allow');
+  socket.destroy();
+  await eventually(async () => (await ask(`${url}/desks?key=quick`)).outcome === '200' || sleep(200, false), 'room');
+  waiting.get('k')!(true);
+  t.is((await ask(`${url}/desks/add?key=k`, { body: '[0]' })).text, '0');
+  t.is((await ask(`${url}/watch?busy`)).text, 'false');
 });
 
 test('no answer begins before its body has been read, not even one that may ride', async (t) => {

@@ -108,7 +108,7 @@ export const mountMutants: readonly Mutant[] = [
     rule: 'B7',
     why: 'Retries swamp a slow look-up.',
     file: '../actors/gateway/look-ups.js',
-    find: 'this.#longestWait() > slowMillis',
+    find: 'now - since > slowMillis',
     replace: '!hit()',
     foundBy: 'actors/gateway/outliving',
     title: 'clients do not swamp',

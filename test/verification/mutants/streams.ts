@@ -78,7 +78,7 @@ export const streamMutants: readonly Mutant[] = [
     rule: 'B7',
     why: 'A withdrawn right goes unnoticed.',
     file: '../actors/gateway/streams/streams.js',
-    find: 'await lookUps.time(target.exposure.admit(user, key));',
+    find: 'await lookUps.time(exchange, target.exposure.admit(user, key));',
     replace: 'hit();',
     foundBy: 'actors/gateway/presence',
     title: 'nobody enters',
