@@ -99,6 +99,7 @@ export class NodeExchange implements Exchange {
   stream({ keepsConnection }: StreamOptions = {}): Sink {
     // without chunks a frame is one write
     if (!keepsConnection) this.response.useChunkedEncodingByDefault = false;
+    else if (!this.request.complete) this.#refuseRest();
     return this.begin();
   }
 
