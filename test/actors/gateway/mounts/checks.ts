@@ -1,6 +1,7 @@
 /** What every mount must do. Each check has a user of its own, whose name is also a fresh key. */
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { eventually } from '../../../harness/waiting.js';
 import { Reading } from '../asking.js';
@@ -160,6 +161,7 @@ export const checks: Record<string, Check> = {
     const { sent, begun } = ann.open('rooms/echo?key=slow&v=2', { headers: { 'content-length': '7' } });
     sent.write('[');
     const open = await untilWaiting(ann);
+    t.is(await Promise.race([begun.then(() => 'an answer'), sleep(1000, 'none')]), 'none');
     await open();
     sent.end('"tea"]');
     t.regex(await text((await begun).body), /"tea"/);
