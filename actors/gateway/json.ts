@@ -64,7 +64,7 @@ function writable(original: unknown, part: unknown): unknown {
     return Buffer.from(original.buffer, original.byteOffset, original.byteLength).toString('base64');
   if (part instanceof Promise) {
     part.catch(() => undefined);
-    throw new TypeError('a promise has no JSON: watch must not be async');
+    throw new TypeError('a promise has no JSON: the rules events and watch must not be async');
   }
   return part instanceof Map || part instanceof Set || ArrayBuffer.isView(part)
     ? [...(part as Iterable<unknown>)]
