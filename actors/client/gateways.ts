@@ -8,7 +8,7 @@ import type { ClientOptions } from './types.js';
 /** Even a poor network sends so many bytes in a millisecond. */
 const bytesPerMilli = 10;
 
-/** A gateway begins its answer within 750 ms, however slow the method is. So long a client waits at first, and after a silence. */
+/** A gateway begins its answer 750 ms after `allow` at the latest. So long a client waits at first, and after a silence. */
 const firstMillis = 2000;
 const laterMillis = 1200;
 /** After so many silent tries in a row, each gets much longer. */
