@@ -107,7 +107,10 @@ export class EventSubscription implements Part {
   }
 }
 
-/** All users' rules get the same event, so what one wrote into it would reach the next. */
+/**
+ * All users' rules get the same event, so what one wrote into it would reach the next. Unlike the `freeze` of packing.ts,
+ * this goes on behind a part that cannot be frozen.
+ */
 function freeze(value: unknown): void {
   if (Object.isFrozen(value) || !(Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype)) return;
   for (const part of Object.values(Object.freeze(value as object))) freeze(part);
