@@ -1,14 +1,14 @@
 /** Makes the client one small file, since pages download it. Tests load this file too. */
-import { transform } from 'esbuild';
+import { buildSync, transform } from 'esbuild';
 import { build } from 'rolldown';
 
 /** Properties that only the client's own code uses. None may be on the wire, in the API or of a built-in object. */
 const internal = `
-  allow announce argument author ask avoid begin channel choose credentialsNow current cursor dueAt end endIn expect finish
-  firstStream forgetUser gateways greet hasHiddenCookie hear identify identity inquire isAsleep isAwaited isClosed isOver isUsed last learn open post
-  leaseMillis leave live nameFor observe onLoss onProgress onSleep onUse onUser options others path problem
-  prolong put receive release request retryAfter revived setPresence storeOf tag take urls
-  number query rider riding send via yield`;
+  allow announce argument ask author avoid begin channel choose credentialsNow current cursor dueAt end endIn expect
+  finish firstStream forgetUser gateways greet hasHiddenCookie hear identify identity inquire isAsleep isAwaited
+  isClosed isOver isUsed last learn leaseMillis leave live nameFor number observe onLoss onProgress onSleep onUse
+  onUser open options others path post problem prolong put query receive release request retryAfter revived rider
+  riding send setPresence storeOf tag take urls via yield`;
 
 /** The text of the client whose compiled entry is this file. */
 export async function clientFrom(entry) {
@@ -31,4 +31,10 @@ export async function clientFrom(entry) {
   });
   // the loader for Jest needs the exports on a line of their own
   return code.replace(/export\s*\{([^}]*)\};\s*$/, (_, names) => `\nexport {${names.replace(/\s+/g, ' ')}};\n`);
+}
+
+/** The text of the entry for Node.js, which imports nothing but that client. */
+export function nodeEntryFrom(entry) {
+  const options = { entryPoints: [entry], bundle: true, format: 'esm', external: ['./index.js'], write: false };
+  return buildSync(options).outputFiles[0].text;
 }

@@ -47,9 +47,9 @@ function ignoreEmptyModules() {
   for (const [file, text] of texts) {
     for (const [, name] of text.matchAll(/['"](\.\.?\/[^'"]*\.js)['"]/g)) empty.delete(path.join(file, '..', name));
   }
-  // the client's index.js has all that a page needs
+  // the client's two entries have all its code
   for (const file of readdirSync('dist/actors/client'))
-    if (!/^(index|node|tap|events)\.js$/.test(file)) empty.add(path.join('dist/actors/client', file));
+    if (!/^(index|node)\.js$/.test(file)) empty.add(path.join('dist/actors/client', file));
   const lines = [...empty].map((file) => `/${path.relative('dist', file).replaceAll(path.sep, '/')}\n`);
   writeFileSync('dist/.npmignore', lines.join(''));
 }

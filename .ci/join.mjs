@@ -10,7 +10,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'rolldown';
-import { clientFrom } from './client.mjs';
+import { clientFrom, nodeEntryFrom } from './client.mjs';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const compiled = path.resolve('dist/modules');
@@ -110,5 +110,6 @@ for (const name of readdirSync(compiled, { recursive: true })) {
   // the compiler leaves the output of a source that is gone
   if (!/\.c?js$/.test(name) || !existsSync(name.replace(/js$/, 'ts')) || joined.has(file)) continue;
   if (name === path.normalize('actors/client/index.js') && !hasMaps) write(name, await clientFrom(file));
+  else if (name === path.normalize('actors/client/node.js') && !hasMaps) write(name, nodeEntryFrom(file));
   else write(name, shortened(file).replace(mapMark, `${mapMark}${pathToFileURL(path.dirname(file))}/`));
 }
