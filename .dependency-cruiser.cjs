@@ -42,6 +42,7 @@ module.exports = {
       'operating',
       'node',
       'inspector',
+      'api',
       '.',
     ]),
     ...upwards('actors/host', [

@@ -3,24 +3,24 @@
  *
  * @module nact-groups
  */
-import './nact-types.js';
+import './api/nact-types.js';
 
-export { domain, leaveDomain, ready } from './domain.js';
-export type { Domain, LeaveDomainOptions } from './domain.js';
-export { explain, flush, leave, multicast, read } from './members.js';
-export { isWritable, readiness } from './writable.js';
-export type { Readiness } from './writable.js';
-export { switchRelease, switchVersion, versions } from './versions.js';
+export { domain, leaveDomain, ready } from './api/domain.js';
+export type { Domain, LeaveDomainOptions } from './api/domain.js';
+export { explain, flush, leave, multicast, read } from './api/members.js';
+export { isWritable, readiness } from './api/writable.js';
+export type { Readiness } from './api/writable.js';
+export { switchRelease, switchVersion, versions } from './api/versions.js';
 export type * from './types/versions.js';
-export { deliveries, events, status, views } from './streams.js';
+export { deliveries, events, status, views } from './api/streams.js';
 export type { DomainKeys } from './node/domain-keys.js';
 export { ask } from './messages/asking.js';
-export { digestOf } from './digest-of.js';
-export { environment } from './environment.js';
-export type { Environment } from './environment.js';
-export { backup, restore } from './backups.js';
+export { digestOf } from './api/digest-of.js';
+export { environment } from './api/environment.js';
+export type { Environment } from './api/environment.js';
+export { backup, restore } from './api/backups.js';
 export type * from './types/backups.js';
-export { serveOperators } from './serve-operators.js';
+export { serveOperators } from './api/serve-operators.js';
 export type * from './types/operating.js';
 export { logFormat } from './host/logging/logging.js';
 export * from './types/errors/composing.js';

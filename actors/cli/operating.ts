@@ -1,7 +1,7 @@
 /** What the operator's commands share: the connection to the domain, the group names of tools, and tables. */
 import { hostname, userInfo } from 'node:os';
 import type { Config } from '../../lib/membership/configuration.js';
-import { digestOf } from '../digest-of.js';
+import { digestOf } from '../api/digest-of.js';
 import { ifPossible } from '../disk/failures.js';
 import { ObserverRunner } from '../inspector/observer-runner.js';
 import { jsonOf } from '../operating/json.js';

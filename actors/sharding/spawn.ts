@@ -9,7 +9,7 @@ import { asShard, nameClash } from '../host/shard-route.js';
 import { shardedStatuses } from '../host/shards/sharded-status.js';
 import { Reloads } from '../member/reloading.js';
 import { reloadMember, spawnReplicated } from '../member/spawn.js';
-import { multicast } from '../members.js';
+import { multicast } from '../api/members.js';
 import { KeyedRef, keyedRef, refToGroup } from '../messages/references.js';
 import { onLeave } from '../node/finishing.js';
 import { DuplicateMember, GroupFull, InvalidOption } from '../types/errors.js';

@@ -4,7 +4,7 @@
  */
 import { entryOf, listsBy } from '../../lib/lists.js';
 import { holding, lack } from '../../lib/inspection/inspect.js';
-import { statisticsOf } from '../domain.js';
+import { statisticsOf } from '../api/domain.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { foldedAt } from '../host/shards/shard-owners.js';
 import { allShardsOf, shardedStatuses } from '../host/shards/sharded-status.js';

@@ -5,7 +5,7 @@ import { between, fork, pick, shuffled } from '../../transport/simulation/random
 import { isCount } from '../codec/send-batch.js';
 import { hostOf } from '../host/registry.js';
 import { describeVersions } from '../operating/versions.js';
-import { readiness } from '../writable.js';
+import { readiness } from '../api/writable.js';
 import { MembersStopped, Misused, NotInTime, show } from './errors.js';
 import type { TestNode } from './node.js';
 import type { Simulation } from './simulation.js';

@@ -10,7 +10,7 @@ import { gauge } from '../../lib/inspection/inspect.js';
 import { check, type Report } from '../../lib/trace/check.js';
 import type { Traced } from '../../lib/trace/format.js';
 import { optionsFault } from '../../transport/options.js';
-import { leaveDomain, ready } from '../domain.js';
+import { leaveDomain, ready } from '../api/domain.js';
 import { hostOf } from '../host/registry.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { endHost } from '../node/leave-domain.js';

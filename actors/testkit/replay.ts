@@ -14,7 +14,7 @@ import { spies } from '../host/callbacks/calls.js';
 import type { NactRef } from '../host/nact/nact-internals.js';
 import { hosts, memberBehind } from '../host/registry.js';
 import { createRandom } from '../member/random.js';
-import { multicast } from '../members.js';
+import { multicast } from '../api/members.js';
 import { type ReplicatedContext, sendTo, type SendTarget } from '../types/composing.js';
 import type { Context } from '../types/context.js';
 import type { Member, View } from '../types/views.js';

@@ -3,7 +3,7 @@
  * Without messages it runs no timer and sends nothing.
  */
 import { outside } from '../../host/nact/nact-internals.js';
-import { multicast } from '../../members.js';
+import { multicast } from '../../api/members.js';
 import type { Context } from '../../types/context.js';
 import { busyKeysMax, isNews } from '../placement/busy-keys.js';
 import type { PlacementMessage } from '../placement/state.js';

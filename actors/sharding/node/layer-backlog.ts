@@ -2,7 +2,7 @@
 import { encodeValue } from '../../codec/values.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import type { LayerBacklog } from '../../host/shard-route.js';
-import { flush } from '../../members.js';
+import { flush } from '../../api/members.js';
 import { ask } from '../../messages/asking.js';
 import { keyedRef } from '../../messages/references.js';
 import type { LayerMonitor } from '../layer.js';

@@ -5,7 +5,7 @@ import type { LocalMember } from '../../host/host.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import { isFenced } from '../../host/shard-route.js';
 import { groupTimeOf } from '../../member/composing/group-time.js';
-import { multicast, readMember } from '../../members.js';
+import { multicast, readMember } from '../../api/members.js';
 import { ask } from '../../messages/asking.js';
 import { type ActorRow, type AdminActions, RequestFailed } from '../../operating/requests.js';
 import { offer } from '../../operating/serving.js';

@@ -12,7 +12,7 @@ import type { Timer } from '../../host/runtime/runtime.js';
 import { parseShardGroup, shardGroup } from '../../../lib/shard-names.js';
 import { nameClash } from '../../host/shard-route.js';
 import { beginLeave } from '../../member/lifecycle.js';
-import { multicast } from '../../members.js';
+import { multicast } from '../../api/members.js';
 import { storedGroups } from '../../operating/deleting.js';
 import { GroupRefused, NotAMember } from '../../types/errors.js';
 import { isLost, type PlacementState, type Report, type Slot } from '../placement/state.js';

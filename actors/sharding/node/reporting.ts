@@ -2,7 +2,7 @@
 import { holderWait } from '../../../lib/group/copies.js';
 import { isJoined } from '../../../lib/member/phase.js';
 import { outside } from '../../host/nact/nact-internals.js';
-import { flush } from '../../members.js';
+import { flush } from '../../api/members.js';
 import { storedGroups } from '../../operating/deleting.js';
 import { continues, endOf, type History, isInEpoch } from '../history.js';
 import type { PlacementState, Report, Slot, ReplicaStatus } from '../placement/state.js';

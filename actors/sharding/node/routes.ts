@@ -1,7 +1,7 @@
 /** What calls need to know of a shard: whether it is lost, and where to read (see host/shard-route.ts). */
 import { outside } from '../../host/nact/nact-internals.js';
 import type { LayerBacklog, ShardRoute } from '../../host/shard-route.js';
-import { readMember } from '../../members.js';
+import { readMember } from '../../api/members.js';
 import { ask } from '../../messages/asking.js';
 import { outsideOf, refToGroup } from '../../messages/references.js';
 import { send } from '../../messages/sending.js';

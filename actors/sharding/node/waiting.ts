@@ -6,7 +6,7 @@ import { hasState } from '../../../lib/member/phase.js';
 import { nodeOf } from '../../../lib/membership/configuration.js';
 import { mayHaveSuccessor } from '../../../lib/membership/last-copy.js';
 import { outside } from '../../host/nact/nact-internals.js';
-import { multicast, read } from '../../members.js';
+import { multicast, read } from '../../api/members.js';
 import { deleteGroup, storedGroups } from '../../operating/deleting.js';
 import { InvalidOption } from '../../types/errors.js';
 import { placementOf } from '../placement/describing.js';

@@ -5,7 +5,7 @@ import { sequencerOf } from '../../../lib/membership/shards.js';
 import type { LocalMember } from '../../host/host.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import { isFenced } from '../../host/shard-route.js';
-import { flush, readMember } from '../../members.js';
+import { flush, readMember } from '../../api/members.js';
 import { knownPlacement, type LocalShard, type Sharding } from '../node/sharding.js';
 import type { ShardState } from '../shard/state.js';
 

@@ -17,7 +17,7 @@ import { pageOf } from './listing.js';
 import { emptyShard, type KeyedMessage, type ShardCommand, type ShardState, snapshotOf } from './state.js';
 import { dropTimer, nameInShard, timersOf } from './timers.js';
 import { setKeysAside, unsendableOf } from './unsendable-keys.js';
-import { digestOf } from '../../digest-of.js';
+import { digestOf } from '../../api/digest-of.js';
 
 /** A message of a shard's group. */
 export type ShardMessage = KeyedMessage | ShardCommand;

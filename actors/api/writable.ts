@@ -1,15 +1,15 @@
 /** `isWritable` and `readiness`: the answers to probes. They ask the core, since the members' own statuses wait in mailboxes. */
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
-import { faultOf, isLeaving, isSending, isSettled } from '../lib/member/phase.js';
-import { isHeavy } from '../lib/membership/quorum.js';
-import { coreOf } from '../lib/state/node.js';
-import { followClock } from './host/clock.js';
-import type { Host, LocalMember } from './host/host.js';
-import { hostOf, memberBehind } from './host/registry.js';
-import { shardedStatuses } from './host/shards/sharded-status.js';
-import { unsendableStates } from './member/state-checks.js';
-import { InvalidOption } from './types/errors.js';
+import { faultOf, isLeaving, isSending, isSettled } from '../../lib/member/phase.js';
+import { isHeavy } from '../../lib/membership/quorum.js';
+import { coreOf } from '../../lib/state/node.js';
+import { followClock } from '../host/clock.js';
+import type { Host, LocalMember } from '../host/host.js';
+import { hostOf, memberBehind } from '../host/registry.js';
+import { shardedStatuses } from '../host/shards/sharded-status.js';
+import { unsendableStates } from '../member/state-checks.js';
+import { InvalidOption } from '../types/errors.js';
 
 /**
  * Tells at once whether this node takes writes. It sends nothing and waits for nothing. For a rolling restart, ask

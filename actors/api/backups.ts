@@ -1,8 +1,8 @@
 /** `backup` and `restore`. They load their code when they are called. */
 import type { Ref } from 'nact';
-import { hostOf } from './host/registry.js';
-import { operatorWithin } from './operating/admin-endpoint.js';
-import type { Backup, BackupOptions } from './types/backups.js';
+import { hostOf } from '../host/registry.js';
+import { operatorWithin } from '../operating/admin-endpoint.js';
+import type { Backup, BackupOptions } from '../types/backups.js';
 
 /**
  * Takes one consistent copy of all durable groups and shards of the running domain, into a new or empty directory.
@@ -16,7 +16,7 @@ import type { Backup, BackupOptions } from './types/backups.js';
  */
 export async function backup(system: Ref<never>, directory: string, options: BackupOptions = {}): Promise<Backup> {
   const host = hostOf(system);
-  const { takeBackup } = await import('./operating/backup/taking.js');
+  const { takeBackup } = await import('../operating/backup/taking.js');
   return takeBackup(() => operatorWithin(host), host.options.domain, directory, options);
 }
 
@@ -35,5 +35,5 @@ export async function restore(
   directory: string,
   options: Pick<BackupOptions, 'onProgress' | 'signal'> = {},
 ): Promise<Backup> {
-  return (await import('./operating/backup/restoring.js')).restoreBackup(from, directory, options);
+  return (await import('../operating/backup/restoring.js')).restoreBackup(from, directory, options);
 }

@@ -1,8 +1,8 @@
 /** The node's lease, judged by the clocks of this very moment: see lib/membership/lease.ts. */
-import { type ReadIndex, readIndexOf } from '../lib/group/leased-reads.js';
-import { hasLease as hasLeaseAt, wantLease } from '../lib/membership/lease.js';
-import type { Node } from '../lib/state/node.js';
-import type { Host } from './host/host.js';
+import { type ReadIndex, readIndexOf } from '../../lib/group/leased-reads.js';
+import { hasLease as hasLeaseAt, wantLease } from '../../lib/membership/lease.js';
+import type { Node } from '../../lib/state/node.js';
+import type { Host } from '../host/host.js';
 
 /** True if the domain cannot have gone on without this node. Keeps the lease renewed. */
 export function hasLease(host: Host): boolean {

@@ -1,16 +1,16 @@
 /** Functions that users call with a system: to wait for its domain, to leave it, and to look at it. */
 import type { Ref } from 'nact';
 import { filter, map, type Observable } from 'rxjs';
-import { statistics } from '../lib/inspection/inspect.js';
-import type { Config } from '../lib/membership/configuration.js';
-import { claimsFrom } from './host/options/claims.js';
-import type { Host } from './host/host.js';
-import { checkedFlag, checkKeys, optional } from './host/options/options.js';
-import { hostOf } from './host/registry.js';
-import { domainKeys, type DomainKeys } from './node/domain-keys.js';
-import { forceOn } from './node/forcing.js';
-import { finishAndLeave, graceMillis, reportOfLeave } from './node/finishing.js';
-import type { DomainGroup, DomainView, Leftover } from './types/domain.js';
+import { statistics } from '../../lib/inspection/inspect.js';
+import type { Config } from '../../lib/membership/configuration.js';
+import { claimsFrom } from '../host/options/claims.js';
+import type { Host } from '../host/host.js';
+import { checkedFlag, checkKeys, optional } from '../host/options/options.js';
+import { hostOf } from '../host/registry.js';
+import { domainKeys, type DomainKeys } from '../node/domain-keys.js';
+import { forceOn } from '../node/forcing.js';
+import { finishAndLeave, graceMillis, reportOfLeave } from '../node/finishing.js';
+import type { DomainGroup, DomainView, Leftover } from '../types/domain.js';
 
 /**
  * Resolves when the system is in its domain. Rejects if the system cannot join: with {@link DomainRefused}, or with the

@@ -1,10 +1,10 @@
 /** `versions`, `switchVersion` and `switchRelease`: where a deploy stands, and the word to finish it. */
 import type { Ref } from 'nact';
-import { hostOf, memberOf } from './host/registry.js';
-import { orderSwitch } from './operating/switching.js';
-import { describeVersions, switchNow } from './operating/versions.js';
-import type { GroupRef } from './types/group-ref.js';
-import type { Versions } from './types/versions.js';
+import { hostOf, memberOf } from '../host/registry.js';
+import { orderSwitch } from '../operating/switching.js';
+import { describeVersions, switchNow } from '../operating/versions.js';
+import type { GroupRef } from '../types/group-ref.js';
+import type { Versions } from '../types/versions.js';
 
 /**
  * Tells which version of its function a replicated actor runs, or sharded actors do. It sends nothing.

@@ -1,23 +1,23 @@
 /** What code on top of groups needs from its node: clocks, timers, the codec, the log, and notice of its stop. */
 import type { Ref } from 'nact';
-import { isOnlyDelayed } from '../lib/membership/sole-survivor.js';
-import { restoreClockOffset } from '../lib/group/clock.js';
-import { defaultCodec } from './codec/codec.js';
-import { applyingMember } from './host/callbacks/calls.js';
-import { followClock, clockOffsetIn, withGroup } from './host/clock.js';
-import type { Host } from './host/host.js';
+import { isOnlyDelayed } from '../../lib/membership/sole-survivor.js';
+import { restoreClockOffset } from '../../lib/group/clock.js';
+import { defaultCodec } from '../codec/codec.js';
+import { applyingMember } from '../host/callbacks/calls.js';
+import { followClock, clockOffsetIn, withGroup } from '../host/clock.js';
+import type { Host } from '../host/host.js';
 import { hasLease, readIndexFor } from './lease.js';
-import { inside, type NactParent, outside } from './host/nact/nact-internals.js';
-import { hostOf } from './host/registry.js';
-import { stopListenersOf } from './host/nact/stop-listeners.js';
-import { onLeave } from './node/finishing.js';
+import { inside, type NactParent, outside } from '../host/nact/nact-internals.js';
+import { hostOf } from '../host/registry.js';
+import { stopListenersOf } from '../host/nact/stop-listeners.js';
+import { onLeave } from '../node/finishing.js';
 import { probes } from './writable.js';
-import { isLegacy } from './member/views.js';
-import type { Codec } from './types/props.js';
-import type { View } from './types/views.js';
-import { entryOf } from '../lib/lists.js';
-import { nextRound } from './host/runtime/run-loop.js';
-import { delayMax } from './host/runtime/runtime.js';
+import { isLegacy } from '../member/views.js';
+import type { Codec } from '../types/props.js';
+import type { View } from '../types/views.js';
+import { entryOf } from '../../lib/lists.js';
+import { nextRound } from '../host/runtime/run-loop.js';
+import { delayMax } from '../host/runtime/runtime.js';
 
 /**
  * The surroundings of an actor or a system. In the test kit, the clock and the timers are the simulated ones.

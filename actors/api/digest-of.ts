@@ -1,6 +1,6 @@
 /** The digest function for users. It needs no node. */
-import { digestWith } from './codec/digest.js';
-import { anyRefs } from './messages/references.js';
+import { digestWith } from '../codec/digest.js';
+import { anyRefs } from '../messages/references.js';
 
 /**
  * SHA-256 of a value's canonical form, in hex. Values that cannot be sent in a message count as `undefined`.

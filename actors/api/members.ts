@@ -2,38 +2,38 @@
  * Functions that users call with the ref of a member: to send to its group, read its state, leave, and see why it
  * waits.
  */
-import { type ReadIndex, receivedIndexOf } from '../lib/group/leased-reads.js';
-import { explain as explainCore } from '../lib/inspection/explain.js';
-import { lack } from '../lib/inspection/inspect.js';
-import { nameOf } from '../lib/ids.js';
-import { endOf, hasState, isGone, isLeaving, isSending } from '../lib/member/phase.js';
-import { guard, isRepeating, spies, warnIfRepeated } from './host/callbacks/calls.js';
-import { type LocalMember, tell, type Waiter } from './host/host.js';
+import { type ReadIndex, receivedIndexOf } from '../../lib/group/leased-reads.js';
+import { explain as explainCore } from '../../lib/inspection/explain.js';
+import { lack } from '../../lib/inspection/inspect.js';
+import { nameOf } from '../../lib/ids.js';
+import { endOf, hasState, isGone, isLeaving, isSending } from '../../lib/member/phase.js';
+import { guard, isRepeating, spies, warnIfRepeated } from '../host/callbacks/calls.js';
+import { type LocalMember, tell, type Waiter } from '../host/host.js';
 import { readIndexFor, traceTime } from './lease.js';
-import { checkedFlag, checkKeys } from './host/options/options.js';
-import { memberOf } from './host/registry.js';
-import { ownerOfGroup, parseShardGroup } from '../lib/shard-names.js';
-import { shardedStatuses, shardedStatusOf } from './host/shards/sharded-status.js';
-import { summaryOf } from './host/reports/summaries.js';
-import { pendingOf } from './member/composing/describing.js';
-import { lend } from './member/mutation-guard.js';
-import { beginFlush } from './member/flushes.js';
-import { requestLeave } from './member/lifecycle.js';
-import { answerReads, traceLeasedRead, isWedged } from './member/reads.js';
-import { hold, holdMulticast, isBehindHeld, mustWait, ownCaller, whyHeld } from './messages/backpressure.js';
-import { keyedBehind, type KeyedRef, outsideOf } from './messages/references.js';
-import { multicastFromOutside, type OutsideGroup } from './messages/requesting.js';
-import { send, sendMarker } from './messages/sending.js';
-import { unwatched } from './queues/deferred.js';
-import { receiptFor, markSent, queuedBytes } from './queues/receipts.js';
-import type { Explanation } from './types/domain.js';
-import { InvalidOption, NotAMember } from './types/errors.js';
-import type { GroupRef } from './types/group-ref.js';
-import type { MulticastOptions, Receipt } from './types/multicasts.js';
-import type { ReadContext, ReadOptions } from './types/reading.js';
-import { coreOf } from '../lib/state/node.js';
-import { rollouts } from './member/versions/rollout.js';
-import { stateForReaders } from './member/versions/switching.js';
+import { checkedFlag, checkKeys } from '../host/options/options.js';
+import { memberOf } from '../host/registry.js';
+import { ownerOfGroup, parseShardGroup } from '../../lib/shard-names.js';
+import { shardedStatuses, shardedStatusOf } from '../host/shards/sharded-status.js';
+import { summaryOf } from '../host/reports/summaries.js';
+import { pendingOf } from '../member/composing/describing.js';
+import { lend } from '../member/mutation-guard.js';
+import { beginFlush } from '../member/flushes.js';
+import { requestLeave } from '../member/lifecycle.js';
+import { answerReads, traceLeasedRead, isWedged } from '../member/reads.js';
+import { hold, holdMulticast, isBehindHeld, mustWait, ownCaller, whyHeld } from '../messages/backpressure.js';
+import { keyedBehind, type KeyedRef, outsideOf } from '../messages/references.js';
+import { multicastFromOutside, type OutsideGroup } from '../messages/requesting.js';
+import { send, sendMarker } from '../messages/sending.js';
+import { unwatched } from '../queues/deferred.js';
+import { receiptFor, markSent, queuedBytes } from '../queues/receipts.js';
+import type { Explanation } from '../types/domain.js';
+import { InvalidOption, NotAMember } from '../types/errors.js';
+import type { GroupRef } from '../types/group-ref.js';
+import type { MulticastOptions, Receipt } from '../types/multicasts.js';
+import type { ReadContext, ReadOptions } from '../types/reading.js';
+import { coreOf } from '../../lib/state/node.js';
+import { rollouts } from '../member/versions/rollout.js';
+import { stateForReaders } from '../member/versions/switching.js';
 
 /**
  * Sends a message to the whole group, including the member on this node. If the ref comes from {@link groupRef}, the
