@@ -164,6 +164,11 @@ export const methods = {
       ...batches(night, { count: 200, size: 100 }, '--voters'),
     ],
   },
+  splits: {
+    what: 'tries every order of events in models of a group that splits, with all rules and without each',
+    program: 'dist/test/verification/splits/main.js',
+    steps: () => [computing('')],
+  },
   deploys: {
     what: 'deploys changed functions under load and kills, with versions and without',
     program: 'dist/test/verification/deploys/main.js',
