@@ -36,6 +36,8 @@ export interface ShardRoute {
   /** The requests that this node has made to the shard, and those of them that have ended. */
   begun: number;
   ended: number;
+  /** The group that holds the shard, if this node knows one. A split may just have taken the shard away from it. */
+  readonly group: string | undefined;
   /** The function of the shard's members; undefined once this node's part in it has ended. */
   readonly f: unknown;
   /** The class of the keyed refs, if a layer gives them methods. */

@@ -229,7 +229,9 @@ export type ObjectRef<State, Methods, Event = unknown> = Results<Methods> &
  * ```
  */
 export interface Objects<State, Methods, Event = unknown>
-  extends GroupRef<never>, Pick<Sharded<never>, 'shardOf' | 'ready' | 'placement' | 'count' | 'keys' | 'giveUp'> {
+  extends
+    GroupRef<never>,
+    Pick<Sharded<never>, 'shardOf' | 'ready' | 'placement' | 'count' | 'keys' | 'giveUp' | 'split'> {
   /** The ref to the object with this key, a string of up to 4,096 characters. */
   of(key: string): ObjectRef<State, Methods, Event>;
 }

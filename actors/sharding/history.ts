@@ -9,8 +9,16 @@
 /** An epoch, and the last view of it that is known. */
 export type Point = readonly [epoch: string, view: number];
 
+/** The shards that a state has (rule Z14). */
+export interface Range {
+  /** Their number. A group that was never packed has one, and does not say so. */
+  readonly width?: number;
+  /** True while it keeps a copy of the shards that it has last split off. */
+  readonly isParting?: true;
+}
+
 /** Where a state comes from. */
-export interface History {
+export interface History extends Range {
   /** Its first epoch. */
   readonly origin: string;
   /** Its last epochs, oldest first; never empty. */
@@ -20,7 +28,7 @@ export interface History {
 }
 
 /** What the placement knows of a shard's history. */
-export interface Recorded {
+export interface Recorded extends Range {
   readonly origin: string;
   readonly point: Point;
 }
@@ -52,4 +60,29 @@ export function continues(history: History, recorded: Recorded | undefined, isDu
   if (isDurable) return history.origin === recorded.origin;
   const [epoch, view] = recorded.point;
   return history.points.some((point) => point[0] === epoch && point[1] >= view);
+}
+
+/** The number of shards in a range. */
+export function widthOf({ width = 1 }: Range): number {
+  return width;
+}
+
+/** True if one range of a group has come after another. */
+export function isLaterRange(one: Range, other: Range): boolean {
+  return one.width === other.width ? !one.isParting && other.isParting === true : widthOf(one) < widthOf(other);
+}
+
+/** The record of a group after a holder has reported this history. Reports of one epoch may overtake each other. */
+export function recordOf(history: History, before: Recorded | undefined): Recorded {
+  const known = isInEpoch(history, before) ? before : undefined;
+  const [epoch, view] = endOf(history);
+  const { width, isParting } = known && isLaterRange(known, history) ? known : history;
+  const point: Point = [epoch, Math.max(view, known?.point[1] ?? 0)];
+  return { origin: history.origin, point, ...(width && { width }), ...(isParting && { isParting }) };
+}
+
+/** True if the placement lacks an epoch, a view or a split of this history. */
+export function isAhead(history: History, recorded: Recorded | undefined): boolean {
+  if (!recorded || !isInEpoch(history, recorded)) return true;
+  return endOf(history)[1] > recorded.point[1] || isLaterRange(history, recorded);
 }

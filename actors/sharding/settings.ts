@@ -24,6 +24,7 @@ export interface Settings
   readonly name: string;
   readonly isHost: boolean;
   readonly isImmutable: boolean;
+  readonly isPacked: boolean;
   readonly digests: number;
   readonly label: (key: string) => string;
   /** The failure domains of this node. */
@@ -46,6 +47,7 @@ const propNames = Object.keys({
   rebalanceAfter: 1,
   label: 1,
   layer: 1,
+  packed: 1,
   digests: 1,
   restore: 1,
   version: 1,
@@ -81,6 +83,7 @@ export function settingsOf(
     replicas: wholeNumber('replicas', props.replicas ?? 3, 1, replicasMax),
     isDurable: checkedFlag('durable', props.durable ?? false),
     isImmutable: checkedFlag('immutable', props.immutable ?? false),
+    isPacked: checkedFlag('packed', props.packed ?? false),
     waitsForHolders: checkedFlag('waitForHolders', props.waitForHolders ?? true),
     digests: wholeNumber('digests', props.digests ?? 0, 0, Number.MAX_SAFE_INTEGER),
     moves: wholeNumber('moves', props.moves ?? 4, 1, shardsMax),
@@ -89,8 +92,17 @@ export function settingsOf(
     machine: host.runtime.machine ?? hostname(),
   };
   checkDisk(host, settings);
+  if (settings.isPacked) checkPacked(settings, props);
   checkInitial(host, settings);
   return settings;
+}
+
+/** Both halves of a split share their states for a while, and comparisons know only groups of one shard. */
+function checkPacked({ name, versions, digests }: Settings, { compare }: ShardedProps<unknown>): void {
+  if (versions.every(({ immutable, restore }) => immutable && !restore) && compare === false && digests === 0) return;
+  throw new InvalidOption(
+    `'${name}' is packed: say immutable: true and compare: false, and remove restore and digests`,
+  );
 }
 
 function wholeNumber(prop: string, value: number, least: number, most: number): number {

@@ -20,7 +20,15 @@ import { KeyMeter } from './node/key-meter.js';
 import { offerActors, offerShards } from './node/operating.js';
 import { Reconciler } from './node/reconciling.js';
 import { command, Route } from './node/routes.js';
-import { currentPlacement, knownPlacement, labelOf, LocalShard, shardFor, type Sharding } from './node/sharding.js';
+import {
+  currentPlacement,
+  knownPlacement,
+  labelOf,
+  LocalShard,
+  partOf,
+  shardFor,
+  type Sharding,
+} from './node/sharding.js';
 import { takeSlowCall, timed } from './node/slow-keys.js';
 import { shardedStatus } from './node/status.js';
 import { giveUp, handOver, untilReady } from './node/waiting.js';
@@ -28,8 +36,8 @@ import { applyToPlacement, misdirected, placementProps } from './placement/actor
 import { placementOf, tablesOf } from './placement/describing.js';
 import { type Settings, settingsOf } from './settings.js';
 import type { KeysReply } from './shard/listing.js';
-import { shardFunction } from './shard/shard.js';
-import type { ShardCommand, ShardState } from './shard/state.js';
+import { shardFunction, type Watch } from './shard/shard.js';
+import type { ShardCommand } from './shard/state.js';
 import { traced } from './tracing.js';
 import type { KeyedFunc, Sharded, ShardedProps } from './types.js';
 import { Rollout, rollouts } from '../member/versions/rollout.js';
@@ -40,6 +48,8 @@ import type { NodeId } from '../../lib/ids.js';
 import { listenForLayer } from '../messages/remote.js';
 import type { Request } from '../types/props.js';
 import { services, servicesOf } from './serving/services.js';
+import { foundingState } from './node/founding.js';
+import { splitGroup } from './node/splits.js';
 
 const reloads = new Reloads<Settings>();
 
@@ -72,6 +82,7 @@ export function spawnSharded<State, Msg, Answer = unknown>(
     const group = shardGroup(name, number, settings.shards);
     if (host.members.has(group) && !host.routes.has(group)) throw new InvalidOption(nameClash(group));
   }
+  if (settings.isPacked) host.switching.isNeeded = true;
   // the logs tell of durable shards, so their placement need not wait for a node that is cut off
   const waitForHolders = settings.waitsForHolders && !settings.isDurable;
   const apply: typeof applyToPlacement = (state, message, ctx) => {
@@ -98,21 +109,24 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
     waitsForWord: settings.isHost && switchWhen === 'told',
     replicas: () => shards.flatMap(({ member }) => member ?? []),
     counts: (node) => knownPlacement(sharding)?.hosts.has(node) === true,
-    isIncomplete: () => knownPlacement(sharding)?.slots.some(({ holders }) => holders.length === 0) ?? true,
+    isIncomplete: () =>
+      knownPlacement(sharding)?.slots.some(({ holders, phase }) => holders.length === 0 && phase !== 'inside') ?? true,
     lacks: (needed) => reconciler.lacks(needed),
   });
-  const watch: Parameters<typeof shardFunction>[2] = (key, ctx) => {
-    services.get(sharding)?.touch(memberOfCall(ctx), key);
-    if (key === undefined) return;
+  const watch: Watch = (ctx, shard, key) => {
+    services.get(sharding)?.touch(memberOfCall(ctx).group, shard, key);
+    if (key === undefined) return sharding.wake();
     meter.count(key, ctx);
     noteKey(memberOfCall(ctx).membership.comparing, ctx.position, key);
     if (ctx.view.rank === 0 && !settings.layer) noteChanged(key);
   };
+  const initialStateFunc = (ctx: { name: string }): ReturnType<typeof foundingState> =>
+    foundingState(sharding, shards.find(({ group }) => group === ctx.name) as LocalShard);
   const self = (): Sharding => sharding;
   const code = (): Pick<Sharding, 'f' | 'props' | 'refClass'> => {
     const accept = settings.layer && (({ message }: Request) => admit(sharding, message));
     const plain = shardVersions(host, settings, (f, own) => traced(host, shardFunction(timed(f, self), own, watch)));
-    const versions = plain.map((each) => ({ ...each, accept }));
+    const versions = plain.map((each) => ({ ...each, accept, initialStateFunc }));
     const { f, ...newest } = versions.at(-1) as ShardVersion;
     const upgrade = upgradeShard.bind(undefined, host, settings);
     const props = { ...newest, version, compare, [asShard]: { versions, upgrade, first: () => rollout.first() } };
@@ -160,17 +174,17 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
 function admit(sharding: Sharding, message: unknown): true {
   const [key, given] = Array.isArray(message) ? (message as unknown[]) : [];
   if (typeof key !== 'string') return true;
-  const { member, group } = shardFor(sharding, key);
-  const shared = (member?.membership.state as ShardState | undefined)?.shared;
+  const shard = shardFor(sharding, key);
+  const shared = partOf(shard)?.shared;
   if (shared === undefined || !sharding.settings.layer?.isFull?.(shared, key, given)) return true;
   const why = `key '${labelOf(sharding, key)}' is full: try again later`;
-  throw Object.assign(new GroupFull(group, 0, 0), { message: why });
+  throw Object.assign(new GroupFull(shard.group, 0, 0), { message: why });
 }
 
 function handleOf(sharding: Sharding): Omit<Sharded<unknown>, keyof GroupRef<never>> {
   const { host, shards } = sharding;
-  const clear = ({ group }: LocalShard): Promise<number> =>
-    multicast(outside<ShardCommand>(refToGroup(host, group)), [null, 'clear']).delivered;
+  const clear = ({ group, number }: LocalShard): Promise<number> =>
+    multicast(outside<ShardCommand>(refToGroup(host, group)), [null, 'clear', number]).delivered;
   return {
     of: (key) => outside(keyedRef(host, shardFor(sharding, checkedKey(key)).group, key)),
     shardOf: (key) => shardFor(sharding, checkedKey(key)).number,
@@ -183,14 +197,20 @@ function handleOf(sharding: Sharding): Omit<Sharded<unknown>, keyof GroupRef<nev
       distinctUntilChanged((a, b) => JSON.stringify(a) === JSON.stringify(b)),
     ),
     async count() {
-      const counts = await Promise.all(shards.map((shard) => command(sharding, shard, [null, 'count'])));
+      const counts = await Promise.all(shards.map((shard) => command(sharding, shard, [null, 'count', shard.number])));
       return (counts as number[]).reduce((sum, count) => sum + count, 0);
     },
     async *keys(prefix = '') {
       checkedKey(prefix, 'prefix');
       for (const shard of shards) {
         for (let page: KeysReply = [[], true]; page[1];) {
-          page = (await command(sharding, shard, [null, 'keys', page[0].at(-1) ?? null, prefix])) as KeysReply;
+          page = (await command(sharding, shard, [
+            null,
+            'keys',
+            page[0].at(-1) ?? null,
+            prefix,
+            shard.number,
+          ])) as KeysReply;
           yield* page[0];
         }
       }
@@ -201,5 +221,6 @@ function handleOf(sharding: Sharding): Omit<Sharded<unknown>, keyof GroupRef<nev
       await Promise.all(shards.map(async (shard) => clear(shard)));
     },
     giveUp: (shard) => giveUp(sharding, shard),
+    split: (shard) => splitGroup(sharding, shard),
   };
 }

@@ -115,6 +115,11 @@ export interface ShardedProps<State> extends VersionProps<State> {
   readonly label?: ((key: string) => string) | undefined;
   /** Lets one holder of each shard do work for all. It is for authors of libraries. */
   readonly layer?: ShardLayer<State> | undefined;
+  /**
+   * With true, all shards begin in one group, which splits as it grows. It is for authors of libraries: one `await` then
+   * blocks all keys. It needs `immutable: true` and `compare: false`, and neither `restore` nor `digests`. Default false.
+   */
+  readonly packed?: boolean | undefined;
 }
 
 /**
@@ -153,6 +158,8 @@ export interface Placement {
   readonly nodes: readonly string[];
   readonly replicas: number;
   readonly shards: readonly ShardPlacement[];
+  /** The shards of each group. Those have the same status and the same holders. */
+  readonly groups: readonly { readonly first: number; readonly last: number }[];
   /** True if every shard works, and nothing moves or is going to. */
   readonly isSettled: boolean;
 }
@@ -191,8 +198,13 @@ export interface Sharded<Msg, State = unknown, Answer = unknown> extends GroupRe
   /** Removes all actors with their timers. Each shard does so at a moment of its own. */
   clear(): Promise<void>;
   /**
-   * Gives up a lost shard, for good. It begins anew, or from an older copy if a running process has one. Resolves when
-   * it works again. Rejects with `InvalidOption` if the shard is not lost.
+   * Gives up a lost shard and the others of its group, for good. It begins anew, or from an older copy if a running
+   * process has one. Resolves when it works again. Rejects with `InvalidOption` if the shard is not lost.
    */
   giveUp(shard: number): Promise<void>;
+  /**
+   * Splits the group that holds this shard into halves, and resolves when both work. Groups also split by themselves.
+   * Rejects with `InvalidOption` if the group has only this shard, and with `ShardLost`.
+   */
+  split(shard: number): Promise<void>;
 }

@@ -1,9 +1,8 @@
 /** The oldest holder of a shard checks in the background that the states of changed keys can be sent (rule Z8). */
 import { setRecent } from '../../../lib/lists.js';
 import { BackgroundCheck } from '../../member/state-checks.js';
-import type { ShardState } from '../shard/state.js';
 import { described, unsendableOf } from '../shard/unsendable-keys.js';
-import { shardFor, type Sharding } from './sharding.js';
+import { partOf, shardFor, type Sharding } from './sharding.js';
 
 /** The log names a key again when it has named so many others. */
 const reportedMax = 10_000;
@@ -30,7 +29,7 @@ export function watchKeys(sharding: Sharding): (key: string) => void {
 
 function* statesOf(sharding: Sharding, keys: Iterable<string>): Generator<[string, unknown]> {
   for (const key of keys) {
-    const state = shardFor(sharding, key).member?.membership.state as ShardState | undefined;
+    const state = partOf(shardFor(sharding, key));
     if (state?.actors.has(key)) yield [key, state.actors.get(key)];
   }
 }

@@ -1,34 +1,36 @@
-/** Shows `explain`, the metrics and operators the messages that a layer keeps in a shard. */
+/** Shows `explain`, the metrics and operators the messages that a layer keeps in a group of shards. */
 import { encodeValue } from '../../codec/values.js';
 import { outside } from '../../host/nact/nact-internals.js';
-import type { LayerBacklog } from '../../host/shard-route.js';
+import type { Failure, LayerBacklog } from '../../host/shard-route.js';
 import { flush } from '../../api/members.js';
 import { ask } from '../../messages/asking.js';
 import { keyedRef } from '../../messages/references.js';
-import type { LayerMonitor } from '../layer.js';
-import type { ShardState } from '../shard/state.js';
+import type { KeptMessage, LayerMonitor } from '../layer.js';
+import { partsOf, type ShardState } from '../shard/state.js';
 import type { LocalShard, Sharding } from './sharding.js';
+import type { LocalMember } from '../../host/host.js';
 
 /** Adding up takes time. So totals may be a second old for each so many messages in all shards. */
 const messagesPerSecond = 100_000;
 
-const known = new WeakMap<object, { readonly until: number; readonly totals: ReturnType<LayerMonitor['totals']> }>();
+type Totals = ReturnType<LayerMonitor['totals']>;
 
 /** See `ShardRoute.backlog`. */
-export function backlogOf(
-  { host, settings }: Sharding,
-  { member, number, group }: LocalShard,
-): LayerBacklog | undefined {
+export function backlogOf({ host, settings, shards }: Sharding, head: LocalShard): LayerBacklog | undefined {
+  const { member } = head;
   const monitor = settings.layer?.monitor;
-  const shared = (member?.membership.state as ShardState | undefined)?.shared;
-  if (!monitor || !member || shared === undefined) return undefined;
+  const state = member?.membership.state as ShardState | undefined;
+  if (!monitor || !member || state?.shared === undefined) return undefined;
+  const parts = partsOf(state);
   return {
     pending() {
-      const [last, now] = [known.get(member), host.runtime.now()];
-      const totals = last && now < last.until ? last.totals : monitor.totals(shared);
+      const last = head.totals;
+      const now = host.runtime.now();
+      const totals =
+        last && now < last.until ? last.totals : parts.map(({ shared }) => monitor.totals(shared)).reduce(sumOf);
       const { timers, inbox, failed, nextAt } = totals;
-      const seconds = Math.floor((settings.shards * (timers.count + inbox.count + failed.count)) / messagesPerSecond);
-      if (totals !== last?.totals) known.set(member, { totals, until: now + 1000 * seconds });
+      const inAll = (settings.shards / parts.length) * (timers.count + inbox.count + failed.count);
+      if (totals !== last?.totals) head.totals = { totals, until: now + 1000 * Math.floor(inAll / messagesPerSecond) };
       return {
         ...(timers.count > 0 && { timers: { ...timers, nextIn: Math.round(nextAt - host.runtime.wall()) } }),
         ...(inbox.count > 0 && { inbox }),
@@ -36,22 +38,49 @@ export function backlogOf(
       };
     },
     failed: () =>
-      monitor.list(shared, 'failed').map(({ id, key, name, at, why = '', message }) => ({
-        id: `${number}-${id}`,
-        row: () => ({
-          time: at,
-          why: name ? `timer '${name}': ${why}` : why,
-          wasAsked: false,
-          message: encodeValue([key, message()], host.refs),
-        }),
-        async settle(step) {
-          const ref = keyedRef(host, group, key);
-          const word =
-            step === 'afresh' ? (monitor.afresh?.(id) ?? monitor.settling(id, 'retry')) : monitor.settling(id, step);
-          const [reply] = await ask(outside(ref), word, { replies: 'one' });
-          if (member.isDurable) await flush(outside(member.ref));
-          return reply?.value === true ? 'done' : 'unknown';
-        },
-      })),
+      parts.flatMap(({ shared }, offset) => {
+        const shard = shards[head.number + offset] as LocalShard;
+        return monitor.list(shared, 'failed').map((kept) => failureOf(member, monitor, shard, kept));
+      }),
+  };
+}
+
+function sumOf(one: Totals, other: Totals): Totals {
+  const add = (box: 'timers' | 'inbox' | 'failed'): Totals['timers'] => ({
+    count: one[box].count + other[box].count,
+    bytes: one[box].bytes + other[box].bytes,
+  });
+  return {
+    timers: add('timers'),
+    inbox: add('inbox'),
+    failed: add('failed'),
+    nextAt: Math.min(one.nextAt, other.nextAt),
+  };
+}
+
+function failureOf(
+  member: LocalMember,
+  monitor: LayerMonitor,
+  { number, group }: LocalShard,
+  kept: KeptMessage,
+): Failure {
+  const { host } = member;
+  const { id, key, name, at, why = '', message } = kept;
+  return {
+    id: `${number}-${id}`,
+    row: () => ({
+      time: at,
+      why: name ? `timer '${name}': ${why}` : why,
+      wasAsked: false,
+      message: encodeValue([key, message()], host.refs),
+    }),
+    async settle(step) {
+      const ref = keyedRef(host, group, key);
+      const word =
+        step === 'afresh' ? (monitor.afresh?.(id) ?? monitor.settling(id, 'retry')) : monitor.settling(id, step);
+      const [reply] = await ask(outside(ref), word, { replies: 'one' });
+      if (member.isDurable) await flush(outside(member.ref));
+      return reply?.value === true ? 'done' : 'unknown';
+    },
   };
 }

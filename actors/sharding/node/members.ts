@@ -28,7 +28,7 @@ export function follow(sharding: Sharding, shard: LocalShard, slot: Slot): void 
   if (!member) {
     if (isWanted && !sharding.isLeaving && !awaitsGiveUp(sharding, shard, slot)) spawnWhenDue(sharding, shard, slot);
   } else if (isJoined(member)) {
-    if (historyOf(shard)) member.waitsForHolders = settings.waitsForHolders;
+    if (historyOf(shard)) member.waitsForHolders = settings.waitsForHolders && !isRepeatable(sharding, slot);
     resumeEffects(shard, member);
     if (isInTheWay(member, slot) || (!isWanted && isSpare(member, slot))) beginLeave(member);
   }
@@ -61,18 +61,24 @@ function isInTheWay(member: LocalMember, { phase }: Slot): boolean {
  * True if the shard loses nothing with this member. Without holders it may have the last copy, as when its node comes
  * back from a partition. And a holder that has just died may be missing from its view before the placement knows.
  */
-function isSpare({ membership: { view } }: LocalMember, { holders }: Slot): boolean {
+function isSpare({ membership: { view } }: LocalMember, { holders, phase, isGathering }: Slot): boolean {
+  if (phase === 'inside' || isGathering) return true;
   return holders.length > 0 && holders.every((node) => view?.members.some(({ id }) => id === node) ?? true);
 }
 
-function spawnWhenDue(sharding: Sharding, shard: LocalShard, { phase }: Slot): void {
+/** True for a child in memory that may just begin again from its parent. */
+function isRepeatable({ settings }: Sharding, { isGathering }: Slot): boolean {
+  return isGathering === true && !settings.isDurable;
+}
+
+function spawnWhenDue(sharding: Sharding, shard: LocalShard, slot: Slot): void {
   const { host, settings, f, props } = sharding;
   const pause = shard.pausedUntil - host.runtime.now();
   if (pause > 0) return sharding.wake(pause);
   // a member of earlier actors of this name may still be there
   const earlier = host.successors.get(shard.group) ?? host.members.get(shard.group);
   if (earlier && !isLeaving(earlier)) return sharding.wake(retryMillis);
-  const waitForHolders = settings.waitsForHolders && phase !== 'given-up';
+  const waitForHolders = settings.waitsForHolders && slot.phase !== 'given-up' && !isRepeatable(sharding, slot);
   const member = memberOf(
     spawnReplicated(outside(host.system.reference), f, shard.group, { ...props, waitForHolders }),
   );
@@ -80,7 +86,7 @@ function spawnWhenDue(sharding: Sharding, shard: LocalShard, { phase }: Slot): v
   changesOf(member.stream).subscribe({
     next: () => sharding.wake(),
     complete() {
-      shard.member = shard.flushed = shard.running = undefined;
+      shard.member = shard.flushed = shard.running = shard.totals = undefined;
       const hasFailed = member.phase.kind === 'gone' && (member.phase.fault ?? '') !== '';
       const why = nameClash(shard.group);
       const cause = host.refusals.get(shard.group) ?? host.faults.get(shard.group);

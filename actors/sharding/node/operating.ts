@@ -14,11 +14,12 @@ import type { LayerMonitor } from '../layer.js';
 import { countsOf, namesOf, placementOf } from '../placement/describing.js';
 import { emptyPlacement } from '../placement/state.js';
 import { pageOf } from '../shard/listing.js';
-import type { ShardState } from '../shard/state.js';
+import { type Part, partAt, type ShardState } from '../shard/state.js';
 import { nameInShard, timersOf } from '../shard/timers.js';
 import type { Sharded } from '../types.js';
 import { currentPlacement, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
 import { giveUp } from './waiting.js';
+import { slotsByShard } from '../placement/table.js';
 
 /** `actor.get` shows so many sends of an inbox. */
 const inboxShownMax = 100;
@@ -38,10 +39,11 @@ export function offerShards(sharding: Sharding): () => void {
 function listOf(sharding: Sharding): AdminActions['shards.list']['answer'] {
   const state = knownPlacement(sharding) ?? emptyPlacement();
   const { nodes, replicas, shards } = placementOf(state);
+  const slots = slotsByShard(state.slots);
   return {
     isCurrent: currentPlacement(sharding) !== undefined && sharding.placement.stream.status !== 'wedged',
     ...{ nodes, replicas, counts: countsOf(state) },
-    shards: shards.map((each) => ({ ...each, last: namesOf(state.slots[each.shard]?.last ?? []).sort() })),
+    shards: shards.map((each) => ({ ...each, last: namesOf(slots[each.shard]?.last ?? []).sort() })),
   };
 }
 
@@ -67,22 +69,28 @@ export function offerActors(sharding: Sharding): () => void {
 
 /** `missing` sends the operator on to the next holder. */
 async function readShard(
-  { member, group }: LocalShard,
-  f: (state: ShardState, member: LocalMember) => object,
+  { head, number, group }: LocalShard,
+  f: (state: Part, member: LocalMember) => object,
 ): Promise<object> {
+  const { member } = head;
   const missing = new RequestFailed('missing', `no holder of '${group}' is ready; try again`);
   if (!member || isFenced(member)) throw missing;
   const isCurrent = member.host.incarnation.core?.quorate !== false;
-  const read = readMember(member, (state: ShardState) => ({ isCurrent, ...f(state, member) }), undefined, isCurrent);
+  const readPart = (state: ShardState): object => {
+    const part = partAt(state, number - head.number);
+    if (!part) throw missing;
+    return { isCurrent, ...f(part, member) };
+  };
+  const read = readMember(member, readPart, undefined, isCurrent);
   return read.catch((error: Error) => Promise.reject(error instanceof NotAMember ? missing : error));
 }
 
-function keysIn({ actors }: ShardState, { after, prefix }: AdminActions['actor.keys']['args']): object {
+function keysIn({ actors }: Part, { after, prefix }: AdminActions['actor.keys']['args']): object {
   const [keys, hasMore] = pageOf(actors, after, prefix);
   return { keys, hasMore };
 }
 
-function actorIn(member: LocalMember, state: ShardState, key: string): ActorRow | null {
+function actorIn(member: LocalMember, state: Part, key: string): ActorRow | null {
   if (!state.actors.has(key)) return null;
   const { systemState, version } = member.membership;
   const timers = [...timersOf(state.timers, key)].flatMap((name) => {
@@ -95,7 +103,7 @@ function actorIn(member: LocalMember, state: ShardState, key: string): ActorRow 
   return { version, state: encodeValue(state.actors.get(key), member.host.refs), timers };
 }
 
-function layeredIn(monitor: LayerMonitor, { host }: LocalMember, shard: ShardState, key: string): ActorRow | null {
+function layeredIn(monitor: LayerMonitor, { host }: LocalMember, shard: Part, key: string): ActorRow | null {
   if (shard.shared === undefined) return null;
   const encode = (value: unknown): Uint8Array => encodeValue(value, host.refs);
   const timers = monitor.list(shard.shared, 'timers', key).map(({ name, at, message }) => {

@@ -22,6 +22,7 @@ import { follow } from './members.js';
 import { reportOf } from './reporting.js';
 import { currentPlacement, historyOf, isOnDisk, type LocalShard, type Sharding } from './sharding.js';
 import { lackOf } from '../../host/callbacks/versioning.js';
+import { Splits } from './splits.js';
 
 /** Calls to a lost shard wait this long before they fail: a node may be just about to report it. In milliseconds. */
 const graceMillis = 2000;
@@ -33,6 +34,7 @@ const retryMillis = 100;
 /** The rounds of one node. */
 export class Reconciler {
   readonly #logs: ShardLogs;
+  readonly #splits: Splits;
   #isDue = false;
   #isReporting = false;
   #hosts = 0;
@@ -40,6 +42,7 @@ export class Reconciler {
 
   constructor(private readonly sharding: Sharding) {
     this.#logs = new ShardLogs(sharding);
+    this.#splits = new Splits(sharding);
     const { placement } = sharding;
     const { stream, group } = placement;
     eventsOf<Partial<Report> | undefined>(stream).subscribe({
@@ -81,6 +84,7 @@ export class Reconciler {
       const why = disagreement(sharding, state);
       if (why !== undefined) return this.#refuse(why);
       sharding.isAccepted = true;
+      followTable(sharding, state);
       // while hosts keep coming, the next may bring the disk
       if (state.hosts.size > this.#hosts) for (const shard of sharding.shards) shard.lostSince = undefined;
       this.#hosts = state.hosts.size;
@@ -94,7 +98,9 @@ export class Reconciler {
   #act(state: PlacementState): void {
     const { sharding } = this;
     if (state.terms) for (const shard of sharding.shards) follow(sharding, shard, slotFor(sharding, state, shard));
+    if (state.name !== undefined) for (const shard of sharding.shards) this.#splits.advance(state, shard);
     this.#logs.review(state);
+    if (this.#splits.awaitsSwitch(state)) return;
     const report = this.#logs.found && reportOf(sharding, state, this.#logs.found);
     if (report) void this.#send(report);
   }
@@ -142,6 +148,16 @@ export class Reconciler {
       if (shard.member) beginLeave(shard.member);
     }
     sharding.rounds.complete();
+  }
+}
+
+/** Notes which group holds each shard, since calls ask for that too often to search the table. */
+function followTable(sharding: Sharding, { slots }: PlacementState): void {
+  const { shards } = sharding;
+  sharding.knowsTable = slots.length > 0;
+  for (const shard of shards) {
+    const { number } = shard;
+    shard.head = slots[number]?.phase === 'inside' ? (shards[number - 1] as LocalShard).head : shard;
   }
 }
 

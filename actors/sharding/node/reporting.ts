@@ -4,7 +4,7 @@ import { isJoined } from '../../../lib/member/phase.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import { flush } from '../../api/members.js';
 import { storedGroups } from '../../operating/deleting.js';
-import { continues, endOf, type History, isInEpoch } from '../history.js';
+import { continues, type History, isAhead } from '../history.js';
 import type { PlacementState, Report, Slot, ReplicaStatus } from '../placement/state.js';
 import { traceGivenUp } from '../tracing.js';
 import { awaitsGiveUp } from './members.js';
@@ -26,6 +26,7 @@ export function reportOf(sharding: Sharding, state: PlacementState, logs: readon
   if (!known) return { kind: 'report', node, hello: helloOf(sharding), isLeaving, logs, shards: [] };
   const shards = sharding.shards.flatMap((shard) => {
     const slot = state.slots[shard.number] as Slot;
+    if (slot.phase === 'inside' || slot.clearer !== undefined) return [];
     const news = newsOf(sharding, shard, slot);
     if (slot.phase === 'given-up' && news && news !== 'stuck') traceGivenUp(host, shard.group, news);
     return news === undefined ? [] : [[shard.number, news] as const];
@@ -52,7 +53,13 @@ function helloOf({ host, settings, shards: all }: Sharding): NonNullable<Report[
   const { shards, isDurable, replicas, waitsForHolders, moves, rebalanceAfter, zone, machine } = settings;
   const stored = new Set(storedGroups(host));
   const begun = all.flatMap(({ group, number }) => (stored.has(group) ? [number] : []));
-  return { terms: { shards, isDurable, replicas, waitsForHolders, moves, rebalanceAfter }, zone, machine, begun };
+  const exists = ({ group, member }: LocalShard): boolean =>
+    member !== undefined || stored.has(group) || host.incarnation.domain?.groups.has(group) === true;
+  // a program that does not say `packed` may still meet such groups on disk
+  const hasTable = host.switching.isDone && (settings.isPacked || (begun.length > 0 && begun.length < shards));
+  const table = { name: settings.name, firsts: all.filter(exists).map(({ number }) => number) };
+  const terms = { shards, isDurable, replicas, waitsForHolders, moves, rebalanceAfter };
+  return { terms, zone, machine, begun, ...(hasTable && { table }) };
 }
 
 /** The replica status of this node in a shard, if the placement has another. */
@@ -61,9 +68,10 @@ function newsOf(sharding: Sharding, shard: LocalShard, slot: Slot): ReplicaStatu
   const history = historyOf(shard);
   const isHolder = slot.holders.includes(node);
   if (history && continues(history, slot.recorded, sharding.settings.isDurable)) {
-    const isAhead = !isInEpoch(history, slot.recorded) || endOf(history)[1] > (slot.recorded?.point[1] ?? 0);
     const isOldest = shard.member?.membership.view?.rank === 0;
-    return !isHolder || (isAhead && isOldest) ? flushedHistory(sharding, shard, history) : undefined;
+    return !isHolder || (isAhead(history, slot.recorded) && isOldest)
+      ? flushedHistory(sharding, shard, history)
+      : undefined;
   }
   if (awaitsGiveUp(sharding, shard, slot)) return undefined;
   const isStuck = history !== undefined || isWaiting(sharding, shard) || isAvoiding(sharding, shard, slot);

@@ -11,7 +11,7 @@ import { isInEpoch } from '../history.js';
 import { namesOf } from '../placement/describing.js';
 import { isLost } from '../placement/state.js';
 import { initialOf, type ReadReply } from '../shard/shard.js';
-import type { ShardCommand, ShardState } from '../shard/state.js';
+import { partAt, type ShardCommand, type ShardState } from '../shard/state.js';
 import { backlogOf } from './layer-backlog.js';
 import { historyOf, isOnDisk, knownPlacement, labelOf, type LocalShard, type Sharding } from './sharding.js';
 import { whyLate } from './slow-keys.js';
@@ -41,6 +41,12 @@ export async function command({ host }: Sharding, { group }: LocalShard, message
   return reply?.value;
 }
 
+/** A group's state serves calls only in an epoch that the placement has on record (rules Z6 and Z16). */
+function isOpen(sharding: Sharding, head: LocalShard): boolean {
+  const slot = knownPlacement(sharding)?.slots[head.number];
+  return isInEpoch(historyOf(head), slot?.recorded) && !slot?.isGathering && !slot?.overreaches;
+}
+
 /** The route to one shard. */
 export class Route implements ShardRoute {
   begun = 0;
@@ -59,18 +65,24 @@ export class Route implements ShardRoute {
     return this.sharding.refClass;
   }
 
+  get group(): string | undefined {
+    const { settings, knowsTable, end } = this.sharding;
+    return (knowsTable && !end) || !settings.isPacked ? this.shard.head.group : undefined;
+  }
+
   backlog(): LayerBacklog | undefined {
     return backlogOf(this.sharding, this.shard);
   }
 
   refusal(): Error | undefined {
-    return this.shard.isRefusing ? this.failure(false) : this.shard.clash;
+    const { head } = this.shard;
+    return head.isRefusing ? this.failure(false) : head.clash;
   }
 
   failure(maybeDone: boolean): Error | undefined {
     const { end, settings } = this.sharding;
     if (end instanceof GroupRefused) return end;
-    const slot = knownPlacement(this.sharding)?.slots[this.shard.number];
+    const slot = knownPlacement(this.sharding)?.slots[this.shard.head.number];
     if (end || !slot || !isLost(slot)) return undefined;
     return new ShardLost(settings.name, this.shard.number, namesOf(slot.last), maybeDone, isOnDisk(this.sharding));
   }
@@ -99,9 +111,8 @@ export class Route implements ShardRoute {
     return knownPlacement(this.sharding)?.slots[this.shard.number]?.recorded !== undefined;
   }
 
-  /** A state serves calls only in an epoch that the placement has on record (rule Z6). */
   isOpen(): boolean {
-    return isInEpoch(historyOf(this.shard), knownPlacement(this.sharding)?.slots[this.shard.number]?.recorded);
+    return isOpen(this.sharding, this.shard);
   }
 
   read(key: string, f: Reader, options?: ReadOptions): Promise<unknown> {
@@ -121,18 +132,20 @@ export class Route implements ShardRoute {
    * confirmed: calls are uniform, so this node's replica has received them (rule L7).
    */
   async #read(key: string, f: Finder, options?: ReadOptions): Promise<unknown> {
-    const { member } = this.shard;
+    const { head, number } = this.shard;
+    const { member } = head;
     const hasCalls = this.begun > this.ended;
     const isWedged = this.sharding.host.incarnation.core?.quorate === false;
-    if (!member || !this.isOpen() || (hasCalls && !isWedged)) return this.#fetch(key, f);
+    if (!member || !isOpen(this.sharding, head) || (hasCalls && !isWedged)) return this.#fetch(key, f);
     let isRead = false;
     const own = (state: unknown, at: ReadContext): unknown => {
-      // the member may have lost its state while the read waited
-      if (!this.isOpen()) return undefined;
+      // the member may have lost its state or the shard while the read waited
+      const part = isOpen(this.sharding, head) && partAt(state as ShardState, number - head.number);
+      if (!part) return undefined;
       // a lease can outlast the quorum, and the quorum can return while a plain read waits
       if (options?.lease || options?.linearizable ? hasCalls : isWedged && !at.wedged) return undefined;
       isRead = true;
-      const { actors } = state as ShardState;
+      const { actors } = part;
       return f({ hasBegun: actors.has(key), state: actors.get(key), version: member.membership.version }, at);
     };
     try {

@@ -1,5 +1,7 @@
 /** One node's part in the sharded actors of one name. */
+import { inspect } from 'node:util';
 import type { Subject } from 'rxjs';
+import { must } from '../../../lib/assert.js';
 import { isSettled } from '../../../lib/member/phase.js';
 import type { Host, LocalMember } from '../../host/host.js';
 import type { Timer } from '../../host/runtime/runtime.js';
@@ -10,7 +12,9 @@ import { shardOf } from '../keys.js';
 import type { PlacementState, SlowCall } from '../placement/state.js';
 import type { Settings } from '../settings.js';
 import type { ShardMessage } from '../shard/shard.js';
-import type { ShardState } from '../shard/state.js';
+import { type Part, partAt, type ShardState } from '../shard/state.js';
+import { InvalidOption } from '../../types/errors.js';
+import type { LayerMonitor } from '../layer.js';
 
 const labelCharsMax = 80;
 
@@ -33,6 +37,8 @@ export interface Sharding {
   wake(millis?: number): void;
   /** True once the node has found that its settings fit the placement's. */
   isAccepted?: true;
+  /** True if the last round has found which group holds each shard. */
+  knowsTable?: boolean;
   /** True once the node hands its shards over. */
   isLeaving: boolean;
   leavingSince?: number;
@@ -47,8 +53,13 @@ export interface Sharding {
   end: Error | undefined;
 }
 
-/** A shard, as this node sees it. */
+/** A shard as this node sees it, and the group that begins at it, if one does. */
 export class LocalShard {
+  /** The first shard of the group that holds this one, as of the last round. A split may have taken it away since. */
+  head: LocalShard = this;
+  /** True if this process has given it up with another shard of its group, and has not been asked to since. */
+  isGivenUp = false;
+  givingUp: Promise<void> | undefined;
   /** This node's member, until it has ended. */
   member: LocalMember | undefined;
   /** The history of the member's state as of its last flush, which all members have and cannot lose. */
@@ -69,6 +80,8 @@ export class LocalShard {
   /** Since when the placement says that the shard is lost, and whether calls fail for that. */
   lostSince: number | undefined;
   isRefusing = false;
+  /** What a layer keeps in the group, and until when that figure will do. */
+  totals?: { readonly until: number; readonly totals: ReturnType<LayerMonitor['totals']> } | undefined;
   /** The call that awaits something, with the time that it had taken when it was last noted as slow. */
   running?: { readonly key: string; readonly since: number; noted: number } | undefined;
   /** The holders' last slow calls, the latest first, and when this node has heard of each. */
@@ -117,4 +130,32 @@ export function labelOf({ settings }: Sharding, key: string): string {
   } catch {
     return '(label has thrown)';
   }
+}
+
+/** This node's replica of a shard, if it has one. */
+export function partOf({ head, number }: LocalShard): Part | undefined {
+  const state = head.member?.membership.state as ShardState | undefined;
+  return state && partAt(state, number - head.number);
+}
+
+/** The shard with a number that a user has given. Throws {@link InvalidOption}. */
+export function checkedShard({ shards, settings }: Sharding, number: number): LocalShard {
+  const shard = Number.isInteger(number) ? shards[number] : undefined;
+  if (shard) return shard;
+  throw new InvalidOption(`'${settings.name}' has the shards 0 to ${settings.shards - 1}, not ${inspect(number)}`);
+}
+
+/** Resolves after the first round in which the condition holds. Rejects if the node's part ends first. */
+export function until(sharding: Sharding, holds: () => boolean): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const polling = sharding.rounds.subscribe({
+      next() {
+        if (!holds()) return;
+        polling.unsubscribe();
+        resolve();
+      },
+      complete: () => reject(must(sharding.end, 'the cause of the end')),
+    });
+    sharding.wake();
+  });
 }

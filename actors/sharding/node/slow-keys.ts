@@ -78,7 +78,8 @@ function pollSoon(sharding: Sharding): void {
 /** Notes each running call whose time has doubled, and reports what is new. */
 function poll(sharding: Sharding): void {
   const { host, shards, unreported } = sharding;
-  for (const { running, member } of shards) {
+  for (const { running, head } of shards) {
+    const { member } = head;
     if (!running || !member) continue;
     const millis = host.runtime.now() - running.since;
     const isNews = millis >= running.noted + Math.min(running.noted, shownMillis / 2);
@@ -118,8 +119,8 @@ export function takeSlowCall(sharding: Sharding, call: SlowCall): void {
   shard.slow = [{ ...call, at: sharding.host.runtime.now() }, ...others];
 }
 
-function shownOf(sharding: Sharding, { slow = [], number }: LocalShard): NonNullable<LocalShard['slow']> {
-  const holders = knownPlacement(sharding)?.slots[number]?.holders;
+function shownOf(sharding: Sharding, { slow = [], head }: LocalShard): NonNullable<LocalShard['slow']> {
+  const holders = knownPlacement(sharding)?.slots[head.number]?.holders;
   return slow.filter(({ at, node }) => sharding.host.runtime.now() - at < shownMillis && holders?.includes(node));
 }
 

@@ -1,6 +1,6 @@
 /** Tells `explain`, the metrics and the test kit what this node knows of its sharded actors (see host/shards/sharded-status.ts). */
 import type { ShardedStatus } from '../../host/shards/sharded-status.js';
-import { endOf, isInEpoch } from '../history.js';
+import { isAhead } from '../history.js';
 import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus, statusOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
 import { serverOf } from '../serving/servers.js';
@@ -8,6 +8,7 @@ import { backlogOf } from './layer-backlog.js';
 import { currentPlacement, historyOf, knownPlacement, labelOf, type LocalShard, type Sharding } from './sharding.js';
 import { slowCallOf, spelled } from './slow-keys.js';
 import { lastCopiesOf } from './waiting.js';
+import { firstOf, slotsByShard } from '../placement/table.js';
 
 /** A sentence names so many shards or nodes, and so many lost shards get a sentence of their own. */
 const namedMax = 8;
@@ -31,7 +32,7 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
     },
     shard(number) {
       const state = known();
-      const slot = state?.slots[number];
+      const slot = state?.slots[firstOf(state.slots, number)];
       if (!state || !slot) return undefined;
       return {
         status: statusOf(slot, state.terms?.replicas ?? 0),
@@ -56,11 +57,12 @@ function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']>
   const active = new Set(activeHosts(state));
   const wanted = Math.min(state.terms?.replicas ?? 0, active.size);
   const linesOf = (fits: (slot: Slot) => boolean, what: string): string[] => {
-    const shards = state.slots.flatMap((slot, shard) => (fits(slot) ? [shard] : []));
+    const shards = slotsByShard(state.slots).flatMap((slot, shard) => (fits(slot) ? [shard] : []));
     return shards.length > 0 ? [`'${name}': ${shardsThat(shards, 'is', 'are')} ${what}`] : [];
   };
+  // the parent of a group that gathers still has its copies
   const isShort = (slot: Slot): boolean =>
-    !isLost(slot) && slot.holders.filter((node) => active.has(node)).length < wanted;
+    !isLost(slot) && !slot.isGathering && slot.holders.filter((node) => active.has(node)).length < wanted;
   const [short, lost] = [linesOf(isShort, 'short of a copy'), linesOf(isLost, 'lost')];
   short.push(...sharding.shards.flatMap(({ clash }) => clash?.message ?? []));
   return isHost ? { awaited: short, others: lost } : { awaited: [], others: [...short, ...lost] };
@@ -78,7 +80,7 @@ function shardsThat(shards: readonly number[], singular: string, plural: string)
 
 /** The nodes that are getting one of these shards. */
 function receiversOf({ slots }: PlacementState, shards: readonly number[]): string[] {
-  return namesOf(new Set(shards.flatMap((shard) => incomingOf(slots[shard] as Slot)))).sort();
+  return namesOf(new Set(shards.flatMap((shard) => incomingOf(slots[firstOf(slots, shard)] as Slot)))).sort();
 }
 
 function troublesOf(
@@ -88,10 +90,11 @@ function troublesOf(
 ): string[] {
   const { name } = sharding.settings;
   const all = shardsByStatus(state);
+  const slots = slotsByShard(state.slots);
   const [lost, starting, short] = [all.lost.filter(isMeant), all.starting.filter(isMeant), all.short.filter(isMeant)];
   const replicas = state.terms?.replicas ?? 0;
   const lines = lost.slice(0, namedMax).map((shard) => {
-    const last = namesOf((state.slots[shard] as Slot).last).sort();
+    const last = namesOf((slots[shard] as Slot).last).sort();
     const where = last.length > 0 ? `; it was last on ${last.join(', ')}` : '';
     const how = state.terms?.isDurable ? 'with its directory' : `or run nact-groups shards give-up ${name} ${shard}`;
     return `shard ${shard} is lost${where}: bring back a node that has it, ${how}`;
@@ -99,7 +102,7 @@ function troublesOf(
   if (lost.length > namedMax) lines.push(`${shardsThat(lost.slice(namedMax), 'is', 'are')} lost too`);
   const remedyFor = (shards: readonly number[]): string => {
     const [receivers, hosts] = [receiversOf(state, shards), activeHosts(state).length];
-    const stuck = namesOf(new Set(shards.flatMap((shard) => state.slots[shard]?.stuck ?? [])));
+    const stuck = namesOf(new Set(shards.flatMap((shard) => slots[shard]?.stuck ?? [])));
     if (receivers.length > 0) return `waiting for ${listed(receivers)}`;
     if (stuck.length > 0) return `${listed(stuck)} has failed to get it: see the log there`;
     return hosts < replicas
@@ -128,7 +131,9 @@ function backlogsOf(sharding: Sharding): string[] {
 function handOversOf(state: PlacementState): string[] {
   const leavers = [...state.hosts].flatMap(([node, { isLeaving }]) => (isLeaving ? [node] : []));
   return leavers.slice(0, namedMax).flatMap((node) => {
-    const held = [...state.slots.entries()].flatMap(([shard, { holders }]) => (holders.includes(node) ? [shard] : []));
+    const held = [...slotsByShard(state.slots).entries()].flatMap(([shard, { holders }]) =>
+      holders.includes(node) ? [shard] : [],
+    );
     const receivers = receiversOf(state, held);
     const to = receivers.length > 0 ? listed(receivers) : 'other processes';
     const what = shardsThat(held, 'waits', 'wait');
@@ -149,11 +154,13 @@ function unrestOf(sharding: Sharding): string | undefined {
       settings.layer?.monitor?.unrest(number, serverOf(sharding, shard, 'term')?.node === node);
     if (what !== undefined) return `shard ${number} ${what}`;
   }
+  if (state.slots.some(({ recorded }) => recorded?.isParting) && !state.slots.some(isLost)) return 'a group splits';
   const isCalmFar = state.isRestarting && state.calmAt !== 0;
   return state.isBalanced || isCalmFar || state.hosts.size === 0 ? undefined : 'shards may still move for balance';
 }
 
 function unrestOfShard(node: string, shard: LocalShard, slot: Slot, hasHosts: boolean): string | undefined {
+  if (slot.phase === 'inside') return shard.member && 'has a member to end';
   if (isLost(slot)) return shard.isRefusing ? undefined : 'has no replica';
   if (slot.holders.length === 0) return hasHosts ? 'has not begun' : undefined;
   const incoming = incomingOf(slot);
@@ -162,7 +169,6 @@ function unrestOfShard(node: string, shard: LocalShard, slot: Slot, hasHosts: bo
     return `has a member to ${shard.member ? 'end' : 'spawn'}`;
   if (shard.pausedUntil === Infinity) return 'has a log to remove';
   const history = historyOf(shard);
-  const isRecorded =
-    !history || (isInEpoch(history, slot.recorded) && endOf(history)[1] <= (slot.recorded?.point[1] ?? 0));
-  return isRecorded ? undefined : 'has a view that the placement does not know yet';
+  if (history && isAhead(history, slot.recorded)) return 'has a view that the placement does not know yet';
+  return undefined;
 }

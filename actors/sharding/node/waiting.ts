@@ -1,6 +1,4 @@
 /** Waits for the placement to reach a state: for a node that leaves (rule Z4), and for an operator who gives a shard up. */
-import { inspect } from 'node:util';
-import { must } from '../../../lib/assert.js';
 import { incarnationOf, nameOf, type NodeId } from '../../../lib/ids.js';
 import { hasState } from '../../../lib/member/phase.js';
 import { nodeOf } from '../../../lib/membership/configuration.js';
@@ -11,28 +9,14 @@ import { deleteGroup, storedGroups } from '../../operating/deleting.js';
 import { InvalidOption } from '../../types/errors.js';
 import { placementOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isLost, type PlacementMessage, type PlacementState } from '../placement/state.js';
-import { currentPlacement, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
+import { checkedShard, currentPlacement, knownPlacement, type LocalShard, type Sharding, until } from './sharding.js';
+import { groupsIn } from '../placement/table.js';
 
 /** A node that leaves polls this often for what no event tells: its open calls, and its quorum. In milliseconds. */
 const pollMillis = 10;
 /** The longest wait for a successor, and how long a node counts as a newcomer. In milliseconds. */
 const successorMillisMax = 3000;
 const newMillis = 1000;
-
-/** Resolves after the first round in which the condition holds. Rejects if the node's part ends first. */
-function until(sharding: Sharding, holds: () => boolean): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const polling = sharding.rounds.subscribe({
-      next() {
-        if (!holds()) return;
-        polling.unsubscribe();
-        resolve();
-      },
-      complete: () => reject(must(sharding.end, 'the cause of the end')),
-    });
-    sharding.wake();
-  });
-}
 
 /** Resolves when every shard has begun or is lost. Rejects if another group has the name of one. */
 export async function untilReady(sharding: Sharding): Promise<void> {
@@ -42,7 +26,7 @@ export async function untilReady(sharding: Sharding): Promise<void> {
 
 function hasBegun(state: PlacementState | undefined): boolean {
   const slots = state?.slots ?? [];
-  return slots.length > 0 && slots.every((slot) => slot.holders.length > 0 || isLost(slot));
+  return slots.length > 0 && groupsIn(slots).every(([, slot]) => slot.holders.length > 0 || isLost(slot));
 }
 
 /**
@@ -118,18 +102,31 @@ function isHandedOver({ host }: Sharding, state: PlacementState): boolean {
 /** See `Sharded.giveUp`. A durable shard's group is deleted first, so that no log of it counts when its disk turns up. */
 export async function giveUp(sharding: Sharding, number: number): Promise<void> {
   const { host, settings } = sharding;
-  const shard = Number.isInteger(number) ? sharding.shards[number] : undefined;
-  if (!shard)
-    throw new InvalidOption(`'${settings.name}' has the shards 0 to ${settings.shards - 1}, not ${inspect(number)}`);
+  const named = checkedShard(sharding, number);
   const placement = outside<PlacementMessage>(sharding.placement.ref);
-  const { shards, nodes } = await read(placement, (state) => placementOf(state as PlacementState), {
+  const { shards, nodes, groups } = await read(placement, (state) => placementOf(state as PlacementState), {
     linearizable: true,
   });
   const { status = 'starting', holders = [] } = shards[number] ?? {};
   const what = `shard ${number} of '${settings.name}'`;
   const where = holders.length > 0 ? `it is on ${holders.join(', ')}` : 'it is starting';
+  // a program may give up each of the shards that it has found lost
+  const { isGivenUp } = named;
+  named.isGivenUp = false;
+  if (status !== 'lost' && isGivenUp) return;
   if (status !== 'lost') throw new InvalidOption(`${what} is not lost: ${where}`);
   if (nodes.length === 0) throw new InvalidOption(`no process could hold ${what}: start one first`);
+  const { first = number, last = number } = groups.find((each) => each.last >= number) ?? {};
+  const head = sharding.shards[first] as LocalShard;
+  const all = first === last ? what : `the group of the shards ${first} to ${last} of '${settings.name}'`;
+  await (head.givingUp ??= giveUpGroup(sharding, head, all).finally(() => (head.givingUp = undefined)));
+  for (const each of sharding.shards.slice(first, last + 1)) each.isGivenUp = each !== named;
+}
+
+async function giveUpGroup(sharding: Sharding, shard: LocalShard, what: string): Promise<void> {
+  const { host } = sharding;
+  const { number } = shard;
+  const placement = outside<PlacementMessage>(sharding.placement.ref);
   sharding.placement.log.error(`an operator gives up ${what}, with all its keys`);
   if (storedGroups(host).includes(shard.group)) await deleteGroup(host, shard.group);
   await multicast(placement, { kind: 'give-up', shard: number }, { uniform: true }).delivered;

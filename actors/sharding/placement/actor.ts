@@ -5,7 +5,7 @@ import { asPlacement } from '../../host/shard-route.js';
 import type { Context } from '../../types/context.js';
 import { InvalidOption } from '../../types/errors.js';
 import type { ReplicatedProps } from '../../types/props.js';
-import { continues, endOf, type History, isInEpoch } from '../history.js';
+import { continues, type History, isInEpoch, recordOf } from '../history.js';
 import { withReport } from './busy-keys.js';
 import { plan } from './planning.js';
 import {
@@ -19,11 +19,13 @@ import {
   type Terms,
   without,
 } from './state.js';
+import { followRange, takeCleared } from './splits.js';
+import { carve } from './table.js';
 
 /** Processes that start together get their shards in one go: balance waits this long for more. In milliseconds. */
 const gatherMillis = 1000;
 
-const kinds: readonly unknown[] = ['report', 'busy', 'tick', 'give-up'] satisfies PlacementMessage['kind'][];
+const kinds: readonly unknown[] = ['report', 'busy', 'tick', 'give-up', 'cleared'] satisfies PlacementMessage['kind'][];
 
 /** The error for a message that a user sends to the sharded actors as a whole. */
 export function misdirected(name: string, message: unknown): InvalidOption {
@@ -50,6 +52,9 @@ export function applyToPlacement(
       if (slot?.phase === 'begun' && slot.holders.length === 0) giveUp(slot);
       break;
     }
+    case 'cleared':
+      takeCleared(state, message.shard, message.node);
+      break;
     case 'busy':
       state.busy = withReport(state, ctx.from.id, message);
       return state;
@@ -73,6 +78,7 @@ export function takeMembers(state: PlacementState, members: ReadonlySet<string>)
       slot.staying = without(slot.staying, node);
       slot.outgoing = without(slot.outgoing, node);
       slot.stuck = without(slot.stuck, node);
+      if (slot.clearer === node) delete slot.clearer;
     }
   }
   for (const node of gone) state.hosts.delete(node);
@@ -111,10 +117,10 @@ function takeReport(state: PlacementState, { node, hello, isLeaving, logs, shard
   for (const shard of logs ?? []) markBegun(state.slots[shard]);
   for (const [shard, status] of shards) {
     const slot = state.slots[shard];
-    if (!slot) continue;
+    if (!slot || slot.phase === 'inside' || slot.clearer !== undefined) continue;
     noteStuck(state, slot, node, status === 'stuck');
     if (status === null || status === 'stuck') dropHolders(state, slot, [node]);
-    else addHolder(state, slot, node, status);
+    else addHolder(state, shard, node, status);
   }
 }
 
@@ -127,8 +133,13 @@ function noteStuck(state: PlacementState, slot: Slot, node: string, isStuck: boo
 }
 
 function admit(state: PlacementState, node: string, hello: NonNullable<Report['hello']>): void {
-  const { terms, zone, machine, begun } = hello;
+  const { terms, zone, machine, begun, table } = hello;
   if (state.terms === undefined) state.slots = Array.from({ length: terms.shards }, emptySlot);
+  if (state.terms === undefined && table) {
+    state.name = table.name;
+    for (const slot of state.slots.slice(1)) slot.phase = 'inside';
+  }
+  for (const first of table?.firsts ?? []) carve(state.slots, first);
   state.terms = terms;
   state.hosts.set(node, { zone, machine, isLeaving: false, isCache: !terms.waitsForHolders, logs: [] });
   for (const shard of begun) markBegun(state.slots[shard]);
@@ -140,14 +151,15 @@ function markBegun(slot: Slot | undefined): void {
   if (slot?.phase === 'new') slot.phase = 'begun';
 }
 
-function addHolder(state: PlacementState, slot: Slot, node: string, history: History): void {
+function addHolder(state: PlacementState, shard: number, node: string, history: History): void {
+  const slot = state.slots[shard] as Slot;
   const { recorded } = slot;
   if (!continues(history, recorded, state.terms?.isDurable === true)) return;
   // balance has left the shard out so far
   if (slot.holders.length === 0) state.isBalanced = false;
   const isSame = isInEpoch(history, recorded);
-  const [epoch, view] = endOf(history);
-  slot.recorded = { origin: history.origin, point: [epoch, Math.max(view, (isSame && recorded?.point[1]) || 0)] };
+  slot.recorded = recordOf(history, recorded);
+  followRange(state, shard, recorded);
   slot.holders = [...(isSame ? without(slot.holders, node) : []), node];
   slot.phase = 'begun';
   slot.last = [];
@@ -162,11 +174,12 @@ function dropHolders({ hosts }: PlacementState, slot: Slot, nodes: readonly stri
   slot.holders = before.filter((node) => !nodes.includes(node));
   if (before.length === 0 || slot.holders.length > 0) return;
   slot.last = before;
-  if ([...hosts.values()].every(({ isCache }) => isCache)) giveUp(slot);
+  if (!slot.isGathering && [...hosts.values()].every(({ isCache }) => isCache)) giveUp(slot);
 }
 
 function giveUp(slot: Slot): void {
   Object.assign(slot, emptySlot(), { phase: 'given-up' });
+  delete slot.isGathering;
 }
 
 /** A host has come or gone, so balance waits. */

@@ -2,7 +2,7 @@
  * Moves replicas for a better spread or a more even load (rule Z2).
  *
  * Each move lowers the crowding of its shard. Or it keeps that, and goes to a node with at least two shards fewer, which
- * lowers the sum of the squares of the loads. So the moves come to an end.
+ * lowers the sum of the squares of the loads. Or it keeps both, and goes to a preferred node. So the moves come to an end.
  */
 import { listsBy } from '../../../lib/lists.js';
 import { cheapest, type Layout } from './layout.js';
@@ -23,7 +23,8 @@ export function balance(layout: Layout, slots: readonly Slot[], { moves }: Terms
   const byLoad = (a: string, b: string): number => layout.load(a) - layout.load(b);
   const targets = layout.active.filter((node) => layout.receiving(node) < moves).sort(byLoad);
   const sources = [...byNode.keys()];
-  const sortSources = (): unknown => sources.sort((a, b) => byLoad(b, a) || layout.giving(a) - layout.giving(b));
+  const sortSources = (): unknown =>
+    sources.sort((a, b) => byLoad(b, a) || layout.rank(b) - layout.rank(a) || layout.giving(a) - layout.giving(b));
   sortSources();
   for (let to = targets[0]; to !== undefined; to = targets[0]) {
     const best = toSpread(layout, crowded, to) ?? toEven(layout, sources, byNode, to);
@@ -67,7 +68,8 @@ function toEven(
   to: string,
 ): Replica | undefined {
   for (const from of sources) {
-    if (layout.load(from) < layout.load(to) + 2) return undefined;
+    const gap = layout.rank(to) < layout.rank(from) ? 1 : 2;
+    if (layout.load(from) < layout.load(to) + gap) return undefined;
     const found = byNode.get(from)?.find((replica) => changeOf(layout, replica, to) === 0);
     if (found) return found;
   }

@@ -5,6 +5,7 @@ import type { SummaryTable } from '../../types/summary.js';
 import type { Placement } from '../types.js';
 import { busyKeysOf } from './busy-keys.js';
 import { activeHosts, incomingOf, isLost, type PlacementState, type Slot } from './state.js';
+import { firstOf, groupsIn, nextOf, slotsByShard } from './table.js';
 
 /** The names of nodes. */
 export function namesOf(nodes: Iterable<string>): string[] {
@@ -14,7 +15,7 @@ export function namesOf(nodes: Iterable<string>): string[] {
 /** The placement for users. */
 export function placementOf(state: PlacementState): Placement {
   const replicas = state.terms?.replicas ?? 0;
-  const shards = state.slots.map((slot, shard) => ({
+  const shards = slotsByShard(state.slots).map((slot, shard) => ({
     shard,
     status: statusOf(slot, replicas),
     holders: namesOf(slot.holders).sort(),
@@ -26,13 +27,18 @@ export function placementOf(state: PlacementState): Placement {
     nodes: namesOf(activeHosts(state)),
     replicas,
     shards,
-    isSettled: isWorking && state.isBalanced && state.slots.every(({ stuck }) => stuck.length === 0),
+    groups: groupsIn(state.slots).map(([first]) => ({ first, last: nextOf(state.slots, first) - 1 })),
+    isSettled: isWorking && state.isBalanced && state.slots.every(isQuiet),
   };
+}
+
+function isQuiet({ stuck, recorded }: Slot): boolean {
+  return stuck.length === 0 && !recorded?.isParting;
 }
 
 /** The status of a shard. */
 export function statusOf(slot: Slot, replicas: number): ShardStatus {
-  if (slot.holders.length === 0) return isLost(slot) ? 'lost' : 'starting';
+  if (slot.holders.length === 0 || slot.isGathering) return isLost(slot) ? 'lost' : 'starting';
   if (slot.holders.length < replicas) return 'short';
   return slot.outgoing.length > 0 ? 'moving' : 'ok';
 }
@@ -40,7 +46,7 @@ export function statusOf(slot: Slot, replicas: number): ShardStatus {
 /** The numbers of the shards that have each status. */
 export function shardsByStatus({ slots, terms }: PlacementState): Record<ShardStatus, number[]> {
   const all: Record<ShardStatus, number[]> = { lost: [], starting: [], short: [], moving: [], ok: [] };
-  for (const [shard, slot] of slots.entries()) all[statusOf(slot, terms?.replicas ?? 0)].push(shard);
+  for (const [shard, slot] of slotsByShard(slots).entries()) all[statusOf(slot, terms?.replicas ?? 0)].push(shard);
   return all;
 }
 
@@ -56,7 +62,7 @@ export function tablesOf(state: PlacementState): SummaryTable[] {
   const all = shardsByStatus(state);
   const restless = shardStatuses.flatMap((status) => (status === 'ok' ? [] : all[status]));
   const statuses = shardStatuses.toReversed();
-  const holdersOf = (shard: number): string => spelled(state.slots[shard]?.holders);
+  const holdersOf = (shard: number): string => spelled(state.slots[firstOf(state.slots, shard)]?.holders);
   return [
     {
       title: 'Shards',
@@ -84,7 +90,7 @@ export const shardColumns = ['shard', 'status', 'holders', 'to', 'from'];
 /** A row for each of these shards. */
 export function* shardRows({ slots, terms }: PlacementState, shards: readonly number[]): Iterable<(string | number)[]> {
   for (const shard of shards) {
-    const slot = slots[shard] as Slot;
+    const slot = slots[firstOf(slots, shard)] as Slot;
     const holders =
       slot.holders.length === 0 && slot.last.length > 0 ? `last on ${spelled(slot.last)}` : spelled(slot.holders);
     yield [shard, statusOf(slot, terms?.replicas ?? 0), holders, spelled(incomingOf(slot)), spelled(slot.outgoing)];
@@ -101,7 +107,7 @@ function hostTable({ hosts, slots }: PlacementState): SummaryTable {
   const count = (nodes: readonly string[], field: 'held' | 'getting' | 'giving'): void => {
     for (const load of nodes.flatMap((node) => loads.get(node) ?? [])) load[field] += 1;
   };
-  for (const slot of slots) {
+  for (const slot of slotsByShard(slots)) {
     count(slot.holders, 'held');
     count(incomingOf(slot), 'getting');
     count(slot.outgoing, 'giving');

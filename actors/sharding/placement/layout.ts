@@ -1,13 +1,18 @@
 /** The figures by which planning.ts chooses nodes: their loads, their moves, and how close they are to each other. */
+import { nameOf, type NodeId } from '../../../lib/ids.js';
+import { shardOf } from '../keys.js';
 import { activeHosts, incomingOf, type PlacementState, type ShardHost, type Slot, without } from './state.js';
+import { groupsIn } from './table.js';
 
 /** Two replicas in one zone are worse than any number on one machine. */
 const zoneWeight = 100;
 
 /** The placement during one round of planning. All changes of `staying` and `outgoing` go through it. */
 export class Layout {
-  /** The hosts that do not leave, oldest first. */
+  /** The hosts that do not leave, the preferred ones first. Without a preference those are the oldest. */
   readonly active: readonly string[];
+  /** True if the actors have few groups. Actors of each name then prefer other hosts, by rendezvous hashing. */
+  readonly #hasPreference: boolean;
   readonly #hosts: PlacementState['hosts'];
   readonly #zones: number;
   readonly #machines: number;
@@ -17,7 +22,10 @@ export class Layout {
 
   constructor(state: PlacementState) {
     this.#hosts = state.hosts;
-    this.active = activeHosts(state);
+    this.#hasPreference = state.name !== undefined && groupsIn(state.slots).length < state.hosts.size;
+    const scoreOf = (node: string): number => shardOf(`${String(state.name)}/${nameOf(node as NodeId)}`, 2 ** 32);
+    const active = activeHosts(state);
+    this.active = this.#hasPreference ? active.sort((one, other) => scoreOf(one) - scoreOf(other)) : active;
     this.#zones = new Set(this.active.map((node) => this.host(node).zone)).size;
     this.#machines = new Set(this.active.map((node) => this.host(node).machine)).size;
     for (const slot of state.slots) this.#count(slot, 1);
@@ -36,6 +44,11 @@ export class Layout {
   /** The shards that are on their way from a node. */
   giving(node: string): number {
     return this.#giving.get(node) ?? 0;
+  }
+
+  /** Lower for a node that is preferred. */
+  rank(node: string): number {
+    return this.#hasPreference ? this.active.indexOf(node) : 0;
   }
 
   host(node: string): ShardHost {

@@ -7,6 +7,8 @@
 import { balance } from './balancing.js';
 import { cheapest, Layout } from './layout.js';
 import { incomingOf, isAssigned, isLost, type PlacementState, type Slot, type Terms } from './state.js';
+import { startChild } from './splits.js';
+import { groupsIn } from './table.js';
 
 /** Brings the placement a step closer to its goal. */
 export function plan(state: PlacementState): void {
@@ -14,10 +16,10 @@ export function plan(state: PlacementState): void {
   if (!terms) return;
   const layout = new Layout(state);
   const wanted = Math.min(terms.replicas, layout.active.length);
-  for (const [shard, slot] of slots.entries()) {
+  for (const [shard, slot] of groupsIn(slots)) {
     for (const node of slot.staying) if (layout.host(node).isLeaving) layout.assign(slot, node, 'outgoing');
-    if (slot.holders.length === 0) start(layout, slot, shard, wanted);
-    else trim(layout, slot, terms);
+    if (slot.holders.length > 0) trim(layout, slot, terms);
+    else if (!startChild(state, layout, shard)) start(layout, slot, shard, wanted);
   }
   const isShort = ({ holders, staying }: Slot): boolean => holders.length > 0 && staying.length < wanted;
   const short = [...slots.entries()].filter(([, slot]) => isShort(slot));
@@ -27,6 +29,9 @@ export function plan(state: PlacementState): void {
     for (const [shard, slot] of short) if (isShort(slot)) repair(layout, slot, shard, terms);
   const canGrow = ({ staying, stuck }: Slot): boolean =>
     layout.active.some((node) => !staying.includes(node) && !stuck.includes(node));
+  const hasGathered = (slot: Slot): boolean =>
+    slot.holders.length > 0 && incomingOf(slot).length === 0 && !(isShort(slot) && canGrow(slot));
+  for (const slot of slots) if (slot.isGathering && hasGathered(slot)) delete slot.isGathering;
   if (short.some(([, slot]) => !isShort(slot) || canGrow(slot))) state.isBalanced = false;
   else if (!state.isBalanced && state.calmAt === null && layout.active.length === state.hosts.size)
     state.isBalanced = balance(layout, slots, terms);

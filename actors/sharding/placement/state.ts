@@ -26,7 +26,7 @@ export interface ShardHost {
   logs: readonly number[];
 }
 
-/** The placement of one shard. A node is a member of the shard's group while it is `staying` or `outgoing`. */
+/** The placement of the group that begins at one shard. A node is its member while it is `staying` or `outgoing`. */
 export interface Slot {
   staying: string[];
   /** These leave when all that stay have the state. */
@@ -38,8 +38,17 @@ export interface Slot {
   /** The last holders, while there are none. */
   last: string[];
   recorded: Recorded | undefined;
-  /** `begun`: it has had a state, so it must not begin empty. `given-up`: it begins without waiting for anybody. */
-  phase: 'new' | 'begun' | 'given-up';
+  /**
+   * `begun`: it has had a state, so it must not begin empty. `given-up`: it begins without waiting for anybody.
+   * `inside`: the group of an earlier slot holds the shard, and this one is empty.
+   */
+  phase: 'new' | 'begun' | 'given-up' | 'inside';
+  /** True from a split until all members of this new group have the state. It serves nothing meanwhile. */
+  isGathering?: true;
+  /** True while its state holds shards of the next group, as when it was forced back before a split. It serves nothing. */
+  overreaches?: true;
+  /** The node that deletes such a group, since it waits for a founder that has gone. */
+  clearer?: string;
 }
 
 /** The state of the placement. */
@@ -48,7 +57,10 @@ export interface PlacementState {
   terms: Terms | undefined;
   /** Oldest first. */
   readonly hosts: Map<string, ShardHost>;
+  /** By shard. */
   slots: Slot[];
+  /** The name of the actors, if their groups may hold several shards: see table.ts. */
+  name?: string;
   /** When shards may move for balance: null if they may, and 0 until a message has set the time. */
   calmAt: number | null;
   /** True from a host's departure until the calm. */
@@ -64,7 +76,14 @@ export interface Report {
   readonly kind: 'report';
   readonly node: string;
   /** With its first report: also the shards that the domain's ledger knows. */
-  readonly hello?: { terms: Terms; zone: string; machine: string; begun: readonly number[] };
+  readonly hello?: {
+    terms: Terms;
+    zone: string;
+    machine: string;
+    begun: readonly number[];
+    /** If groups may hold several shards: the first shard of each that the host knows of. */
+    table?: { name: string; firsts: readonly number[] };
+  };
   readonly isLeaving: boolean;
   readonly logs?: readonly number[];
   readonly shards: readonly (readonly [shard: number, status: ReplicaStatus])[];
@@ -89,6 +108,7 @@ export type PlacementMessage =
   | Report
   | BusyReport
   | { readonly kind: 'tick'; readonly slow?: readonly SlowCall[] }
+  | { readonly kind: 'cleared'; readonly shard: number; readonly node: string }
   | { readonly kind: 'give-up'; readonly shard: number };
 
 /** The state before any host has reported. */

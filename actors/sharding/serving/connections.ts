@@ -23,7 +23,7 @@ const retryMillis = 10;
  */
 type Frame = Cells[number][];
 
-/** `hello` has the shard and the service, and `close` may have a refusal. */
+/** `hello` has the shard, the service and the first shard of the group, and `close` may have a refusal. */
 const Step = { message: 0, hello: 1, open: 2, close: 3 } as const;
 
 /** A client's wish for a connection. */
@@ -32,7 +32,12 @@ interface Dialer {
   readonly service: ServiceName;
   readonly onOpen: (connection: Connection) => void;
   readonly onError: (error: Error) => void;
-  attempt?: { readonly end: End; readonly server: Server } | undefined;
+  attempt?: { readonly end: End; readonly server: Server; readonly head: LocalShard } | undefined;
+}
+
+/** Names a service. A connection is made with one group, whose view tells its client when it has ended. */
+function nameOfService(service: unknown, shard: unknown, first = shard): string {
+  return `${String(service)} ${String(shard)} ${String(first)}`;
 }
 
 /** Another node, or this one. */
@@ -73,7 +78,7 @@ class End implements Connection {
     private readonly peer: Peer,
     private readonly number: number,
     readonly client: string,
-    readonly to: Dialer | Pick<Dialer, 'shard' | 'service'>,
+    readonly to: Dialer | { readonly name: string },
   ) {
     peer.ends.set(number, this);
   }
@@ -108,7 +113,7 @@ const numbers = new WeakMap<object, number>();
 export class Connections {
   readonly #peers = new Map<NodeId, Peer>();
   readonly #dialers = new Set<Dialer>();
-  /** The services that run here, by their name and shard. */
+  /** The services that run here, by their names. */
   readonly #services = new Map<string, (connection: Connection) => void>();
   #self: NodeId | undefined;
 
@@ -125,12 +130,19 @@ export class Connections {
   }
 
   /** Runs a service until the signal aborts. */
-  serve(shard: LocalShard, service: ServiceName, signal: AbortSignal, accept: (connection: Connection) => void): void {
-    const isServed = ({ to }: End): boolean => !('onOpen' in to) && to.shard === shard && to.service === service;
+  serve(
+    shard: number,
+    first: number,
+    service: ServiceName,
+    signal: AbortSignal,
+    accept: (connection: Connection) => void,
+  ): void {
+    const name = nameOfService(service, shard, first);
+    const isServed = ({ to }: End): boolean => 'name' in to && to.name === name;
     const ends = (): End[] => [...this.#peers.values()].flatMap((peer) => [...peer.ends.values()].filter(isServed));
-    this.#services.set(service + shard.number, accept);
+    this.#services.set(name, accept);
     signal.addEventListener('abort', () => {
-      this.#services.delete(service + shard.number);
+      this.#services.delete(name);
       for (const end of ends()) end.close();
     });
     for (const end of ends()) end.open(accept);
@@ -152,7 +164,7 @@ export class Connections {
       const cells = frame.slice(at, (at += count >>> 0));
       const shard = step === Step.hello && shards[Number(cells[0])];
       const end = shard
-        ? new End(peer, number, from, { shard, service: cells[1] as ServiceName })
+        ? new End(peer, number, from, { name: nameOfService(cells[1], cells[0], cells[2]) })
         : peer.ends.get(number);
       if (!end) continue;
       const { to } = end;
@@ -163,7 +175,7 @@ export class Connections {
         end.close();
         if ('onOpen' in to) this.#dial(to, cells[0] ? new RequestRefused(settings.name, String(cells[0])) : undefined);
       } else {
-        const accept = 'onOpen' in to ? to.onOpen : this.#services.get(to.service + to.shard.number);
+        const accept = 'onOpen' in to ? to.onOpen : this.#services.get(to.name);
         if (accept) end.open(accept);
       }
     }
@@ -177,14 +189,14 @@ export class Connections {
     const error = refusal ?? sharding.end ?? host.routes.get(shard.group)?.refusal();
     const server = error ? undefined : serverOf(sharding, shard, service);
     const isWanted = attempt && !error && (attempt.end.isOpen || attempt.server.node === server?.node);
-    if (isWanted && isAmong(sharding, shard, attempt.server)) return;
+    if (isWanted && attempt.head === shard.head && isAmong(sharding, shard.head, attempt.server)) return;
     attempt?.end.close();
     if (error && this.#dialers.delete(dialer)) dialer.onError(error);
     if (!server) return;
     const [peer, number] = [this.#peerOf(server.node), (numbers.get(host) ?? 0) + 1];
     numbers.set(host, number);
-    dialer.attempt = { server, end: new End(peer, number, host.incarnation.id, dialer) };
-    peer.put(-number, Step.hello, [shard.number, service]);
+    dialer.attempt = { server, head: shard.head, end: new End(peer, number, host.incarnation.id, dialer) };
+    peer.put(-number, Step.hello, [shard.number, service, shard.head.number]);
   }
 
   #peerOf(node: NodeId): Peer {

@@ -7,7 +7,7 @@ import { outside } from '../../host/nact/nact-internals.js';
 import { isFenced } from '../../host/shard-route.js';
 import { flush, readMember } from '../../api/members.js';
 import { knownPlacement, type LocalShard, type Sharding } from '../node/sharding.js';
-import type { ShardState } from '../shard/state.js';
+import { partAt, type ShardState } from '../shard/state.js';
 
 export type ServiceName = 'watch' | 'term';
 
@@ -15,7 +15,8 @@ export type ServiceName = 'watch' | 'term';
 export type Server = GroupState['members'][number];
 
 /** The sequencer saves a hop, and a watcher's own replica saves all. */
-export function serverOf(sharding: Sharding, { group, number }: LocalShard, service: ServiceName): Server | undefined {
+export function serverOf(sharding: Sharding, { head }: LocalShard, service: ServiceName): Server | undefined {
+  const { group, number } = head;
   const { incarnation } = sharding.host;
   const state = incarnation.domain?.groups.get(group);
   if (!incarnation.domain || !state) return undefined;
@@ -37,23 +38,31 @@ export function canServe(member: LocalMember): boolean {
   return isSettled(member) && isJoined(member) && !isFenced(member);
 }
 
-/** A service of one membership. It ends with that, or when the member cannot serve. */
+/** A service of one membership for one shard. It ends with the membership, or when the member cannot serve the shard. */
 export class Service {
   readonly #ending = new AbortController();
   readonly signal: AbortSignal = this.#ending.signal;
   protected readonly membership: LocalMember['membership'];
 
   constructor(
-    protected readonly sharding: Sharding,
-    protected readonly member: LocalMember,
+    readonly sharding: Sharding,
+    readonly member: LocalMember,
+    /** The shard's place in the group. */
+    protected readonly offset = 0,
   ) {
     this.membership = member.membership;
+  }
+
+  /** The group's state. */
+  get state(): ShardState {
+    return this.membership.state as ShardState;
   }
 
   /** Ends the service unless it may go on, and tells whether it does. */
   check(isWanted = true): boolean {
     if (this.signal.aborted) return false;
-    if (isWanted && this.member.membership === this.membership && canServe(this.member)) return true;
+    const isServing = isWanted && this.member.membership === this.membership && canServe(this.member);
+    if (isServing && partAt(this.state, this.offset)) return true;
     this.#ending.abort(new Error(`this process no longer serves '${this.member.group}'`));
     this.sharding.wake();
     return false;

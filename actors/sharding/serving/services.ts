@@ -1,24 +1,33 @@
 /** Begins and ends what this node serves over connections: its watchers, and the terms of a layer. */
 import { entryOf } from '../../../lib/lists.js';
-import type { LocalMember } from '../../host/host.js';
 import type { LayerPort } from '../layer.js';
-import type { ShardState } from '../shard/state.js';
-import { type LocalShard, shardFor, type Sharding } from '../node/sharding.js';
+import { partsOf, type ShardState } from '../shard/state.js';
+import { type LocalShard, partOf, shardFor, type Sharding } from '../node/sharding.js';
 import { timeRun } from '../node/slow-keys.js';
 import { Connections } from './connections.js';
 import { canServe, serverOf } from './servers.js';
 import { OwnTerm } from './term.js';
 import { Watched } from './watched.js';
 import { Watching } from './watching.js';
+import { Tenure } from './tenure.js';
 
 /** A shard's services begin at most this often, so that two nodes that disagree do not race. In milliseconds. */
 const pauseMillis = 50;
 
+/** The services of one group, by the places of their shards in it. */
+interface Running {
+  readonly first: number;
+  watched: Watched[];
+  tenure?: Tenure;
+  terms: OwnTerm[];
+  begunAt: number;
+}
+
 /** Sharded actors get this with their layer, or with their first watcher. */
 export class Services implements LayerPort {
   readonly connections: Connections;
-  /** By the shard's group. */
-  readonly #running = new Map<string, { watched?: Watched; term?: OwnTerm; begunAt: number }>();
+  /** By group. */
+  readonly #running = new Map<string, Running>();
   readonly #watching = new Map<LocalShard, Watching>();
 
   constructor(private readonly sharding: Sharding) {
@@ -38,12 +47,13 @@ export class Services implements LayerPort {
   }
 
   appliesSafely(number: number): boolean {
-    const member = this.sharding.shards[number]?.member;
+    const member = this.sharding.shards[number]?.head.member;
     return member !== undefined && !member.isDurable && canServe(member);
   }
 
   sharedOf(number: number): unknown {
-    return (this.sharding.shards[number]?.member?.membership.state as ShardState | undefined)?.shared;
+    const shard = this.sharding.shards[number];
+    return shard && partOf(shard)?.shared;
   }
 
   whenWatched(key: string, then: () => void): void {
@@ -66,36 +76,55 @@ export class Services implements LayerPort {
   }
 
   /** Called as a member begins to apply a message for a key, or a command that may concern all. */
-  touch({ group }: LocalMember, key: string | undefined): void {
-    const { watched, term } = this.#running.get(group) ?? {};
-    watched?.touch(key);
-    if (key === undefined) this.sharding.wake();
-    else if (term?.signal.aborted === false) term.onApply?.(key);
+  touch(group: string, shard: number, key: string | undefined): void {
+    const running = this.#running.get(group);
+    if (!running) return;
+    if (key === undefined) return running.watched.forEach((each) => each.touch(undefined));
+    const term = running.terms[shard - running.first];
+    running.watched[shard - running.first]?.touch(key);
+    if (term?.signal.aborted === false) term.onApply?.(key);
   }
 
   #poll(shard: LocalShard): void {
-    const { sharding, connections } = this;
+    const { sharding } = this;
     const { host, settings } = sharding;
-    const { member } = shard;
-    const running = this.#running.get(shard.group) ?? { begunAt: -Infinity };
+    const { member, group, number: first } = shard;
+    if (!member && !this.#running.has(group)) return;
+    const running = entryOf(this.#running, group, (): Running => ({
+      first,
+      watched: [],
+      terms: [],
+      begunAt: -Infinity,
+    }));
     const isChosen = !!settings.layer && serverOf(sharding, shard, 'term')?.node === host.incarnation.id;
-    const lacksWatched = !running.watched?.check(!sharding.end);
-    const lacksTerm = !running.term?.check(isChosen && !sharding.end) && isChosen;
-    if (!member || sharding.end || !canServe(member) || !(lacksWatched || lacksTerm)) return;
+    const lacksTerm = !running.tenure?.check(isChosen && !sharding.end) && isChosen;
+    running.terms = running.terms.filter((term) => term.check());
+    const lacking = running.watched.map((each) => !each.check(!sharding.end));
+    if (!member || sharding.end || !canServe(member)) return void (running.watched = []);
+    const { length } = partsOf(member.membership.state as ShardState);
+    const unwatched = Array.from({ length }, (_, offset) => offset).filter((offset) => lacking[offset] ?? true);
+    if (unwatched.length === 0 && !lacksTerm) return;
     const pause = running.begunAt + pauseMillis - host.runtime.now();
     if (pause > 0) return sharding.wake(pause);
-    this.#running.set(shard.group, Object.assign(running, { begunAt: host.runtime.now() }));
-    if (lacksWatched) {
-      const watched = (running.watched = new Watched(sharding, member));
-      connections.serve(shard, 'watch', watched.signal, (connection) => watched.accept(connection));
+    running.begunAt = host.runtime.now();
+    for (const offset of unwatched) {
+      const watched = (running.watched[offset] = new Watched(sharding, member, offset));
+      this.connections.serve(first + offset, first, 'watch', watched.signal, (each) => watched.accept(each));
     }
-    if (lacksTerm) void this.#coordinate(shard, (running.term = new OwnTerm(sharding, member, shard.number)));
+    if (lacksTerm) void this.#coordinate(running, (running.tenure = new Tenure(sharding, member)));
   }
 
-  async #coordinate(shard: LocalShard, term: OwnTerm): Promise<void> {
-    if (!(await term.claim()) || !term.check()) return;
-    this.sharding.settings.layer?.coordinate(term);
-    if (term.check()) this.connections.serve(shard, 'term', term.signal, (each) => term.onConnection?.(each));
+  async #coordinate(running: Running, tenure: Tenure): Promise<void> {
+    if (!(await tenure.claim()) || !tenure.check()) return;
+    const { first } = running;
+    const terms = partsOf(tenure.state).map((_, offset) => new OwnTerm(tenure, first + offset, offset));
+    running.terms = terms;
+    tenure.signal.addEventListener('abort', () => terms.forEach((term) => term.check()));
+    for (const term of terms) {
+      if (term.check()) this.sharding.settings.layer?.coordinate(term);
+      if (term.check())
+        this.connections.serve(term.shard, first, 'term', term.signal, (each) => term.onConnection?.(each));
+    }
   }
 }
 

@@ -6,7 +6,7 @@ import { messageOf } from '../../../transport/errors.js';
 import { encodeValue } from '../../codec/values.js';
 import { MessageTooLarge } from '../../types/errors.js';
 import type { Connection } from '../layer.js';
-import type { ShardState } from '../shard/state.js';
+import { type Part, partAt } from '../shard/state.js';
 import { Service } from './servers.js';
 
 /** What a watching process says. `want` asks for a key's present state, and for later ones. */
@@ -66,11 +66,14 @@ export class Watched extends Service {
   async #update({ connection, changed, wants }: Subscriber): Promise<void> {
     const keys = [...changed];
     changed.clear();
-    const states = await this.readSafely((state) => keys.map((key): ToWatcher => [key, this.#encoded(state, key)]));
+    const states = await this.readSafely((state) => {
+      const part = partAt(state, this.offset);
+      return part ? keys.map((key): ToWatcher => [key, this.#encoded(part, key)]) : [];
+    });
     if (this.check()) for (const cells of [...states, [wants]]) connection.send(cells);
   }
 
-  #encoded({ actors }: ShardState, key: string): Uint8Array | string {
+  #encoded({ actors }: Part, key: string): Uint8Array | string {
     try {
       const state = actors.has(key) ? [actors.get(key), this.membership.version] : [];
       const bytes = encodeValue(state, this.member.host.refs);

@@ -9,7 +9,7 @@ import type { ReplicatedContext } from '../../types/composing.js';
 import { EffectRefused } from '../../types/errors.js';
 import type { KeyedContext } from '../types.js';
 import { noteAdded } from './listing.js';
-import type { KeyedMessage, ShardState } from './state.js';
+import type { KeyedMessage, Part, ShardState } from './state.js';
 import { addTimer, dropTimer, nameInShard, type TimerName, timersOf } from './timers.js';
 import { memberOfCall } from '../../member/context.js';
 
@@ -30,6 +30,7 @@ export class KeyedCall implements KeyedContext<unknown> {
   declare readonly me: KeyedContext['me'];
   declare readonly mine: KeyedContext['mine'];
   readonly #state: ShardState;
+  readonly #part: Part;
   readonly #ctx: ReplicatedContext<KeyedMessage>;
   #phase: 'open' | 'removed' | 'ended' = 'open';
   /** The timers that the call has set (true) or cancelled (false). */
@@ -37,12 +38,14 @@ export class KeyedCall implements KeyedContext<unknown> {
 
   constructor(
     state: ShardState,
+    part: Part,
     ctx: ReplicatedContext<KeyedMessage>,
     readonly key: string,
     /** True for a timer or a commit. */
     private readonly isOwn = false,
   ) {
     this.#state = state;
+    this.#part = part;
     this.#ctx = ctx;
   }
 
@@ -59,7 +62,7 @@ export class KeyedCall implements KeyedContext<unknown> {
   /** Stores what the function has returned, or the state before the call if that is nothing. */
   static commit(call: KeyedCall, before: unknown, result: unknown): ShardState {
     const { key } = call;
-    const { actors, timers } = call.#state;
+    const { actors, timers } = call.#part;
     for (const [name, isSet] of call.#timers ?? []) (isSet ? addTimer : dropTimer)(timers, key, name);
     if (call.#phase === 'removed') {
       for (const name of timersOf(timers, key)) call.#ctx.cancel(nameInShard(key, name));
@@ -105,7 +108,7 @@ export class KeyedCall implements KeyedContext<unknown> {
   }
 
   get shared(): unknown {
-    return this.#state.shared;
+    return this.#part.shared;
   }
 
   get source(): string {

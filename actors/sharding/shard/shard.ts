@@ -1,10 +1,10 @@
-/** A shard is a replicated actor. Its function hands each message to the keyed actor that it is for. */
+/** A group of shards is a replicated actor. Its function hands each message to the keyed actor that it is for. */
 import { inspect } from 'node:util';
 import { must } from '../../../lib/assert.js';
 import { copyOfValue } from '../../codec/copying.js';
 import { isPromise } from '../../host/callbacks/calls.js';
 import { nextRound } from '../../host/runtime/run-loop.js';
-import { cancelAll, cancelTimer, systemStateOf } from '../../member/composing/effects.js';
+import { cancelTimer, systemStateOf } from '../../member/composing/effects.js';
 import { memberOfCall } from '../../member/context.js';
 import type { ReplicatedContext, ReplicatedFunc } from '../../types/composing.js';
 import { InvalidOption } from '../../types/errors.js';
@@ -14,10 +14,23 @@ import type { Settings } from '../settings.js';
 import type { KeyedFunc } from '../types.js';
 import { KeyedCall } from './context.js';
 import { pageOf } from './listing.js';
-import { emptyShard, type KeyedMessage, type ShardCommand, type ShardState, snapshotOf } from './state.js';
-import { dropTimer, nameInShard, timersOf } from './timers.js';
+import {
+  emptyShard,
+  type KeyedMessage,
+  type Part,
+  partAt,
+  partsOf,
+  type ShardCommand,
+  type ShardState,
+  snapshotOf,
+} from './state.js';
+import { dropTimer, nameInShard, namesInShard, timersOf } from './timers.js';
 import { setKeysAside, unsendableOf } from './unsendable-keys.js';
 import { digestOf } from '../../api/digest-of.js';
+import { entryOf } from '../../../lib/lists.js';
+import { parseShardGroup, type ShardName } from '../../../lib/shard-names.js';
+import { shardOf } from '../keys.js';
+import { dropParting, split, takeBequest, withRange } from './splitting.js';
 
 /** A message of a shard's group. */
 export type ShardMessage = KeyedMessage | ShardCommand;
@@ -41,32 +54,49 @@ export function initialOf({ initialState, initialStateFunc, isImmutable }: Setti
   return isImmutable ? state : copyOfValue(state);
 }
 
-/** The function of every shard of these actors. */
+/** Is told as a member begins to apply a message for a key of a shard, or a command that may concern all keys. */
+export type Watch = (ctx: ReplicatedContext<ShardMessage>, shard: number, key?: string) => void;
+
+const watchedCommands: readonly unknown[] = ['clear', 'purge', 'claim', 'split', 'parted'];
+
+/** The function of every group of these actors. */
 export function shardFunction(
   f: KeyedFunc<unknown, unknown>,
   settings: Settings,
-  watch?: (key: string | undefined, ctx: ReplicatedContext<ShardMessage>) => void,
+  watch?: Watch,
 ): ReplicatedFunc<ShardState, ShardMessage> {
+  const names = new Map<string, ShardName>();
+  const { layer } = settings;
   return (state, message, ctx) => {
-    if (settings.layer) state.shared ??= settings.layer.shared();
+    const { group } = memberOfCall(ctx);
+    const name = names.get(group) ?? entryOf(names, group, () => must(parseShardGroup(group), 'the name of a shard'));
+    if (layer && state.shared === undefined) for (const part of partsOf(state)) part.shared ??= layer.shared();
     if (!isKeyed(message)) {
-      if (Array.isArray(message) && ['clear', 'purge', 'claim'].includes(message[1])) watch?.(undefined, ctx);
-      return obey(state, message, ctx, settings);
+      if (Array.isArray(message) && watchedCommands.includes(message[1])) watch?.(ctx, name.shard);
+      return obey(state, message, ctx, settings, name);
     }
-    const [key, given, timer, termId, number] = message;
+    const [key, given, timer, termId, number, committedAt = 0] = message;
     const { term } = state;
     const isCommit = term !== undefined && termId === term.id && ctx.from.id === term.node && ctx.client === null;
     if (termId !== undefined && !(isCommit && number === term.commits + 1)) return state;
+    const offset = isCommit ? committedAt : shardOf(key, name.shards) - name.shard;
+    const part = partAt(state, offset);
+    if (!part) {
+      // the terms of the other shards go on
+      if (isCommit) term.commits += 1;
+      else refuseAsMoved(ctx);
+      return state;
+    }
     if (timer !== undefined && !memberOfCall(ctx).membership.systemState?.timers.named(nameInShard(key, timer))?.every)
-      dropTimer(state.timers, key, timer);
+      dropTimer(part.timers, key, timer);
     state.isWritten = true;
-    watch?.(key, ctx);
+    watch?.(ctx, name.shard + offset, key);
     if (settings.digests > 0) touched.get(state.timers)?.add(key);
-    let actor = state.actors.get(key);
-    if (actor === undefined && !state.actors.has(key)) actor = initialOf(settings, key);
-    const call = new KeyedCall(state, ctx, key, message.length > 2);
+    let actor = part.actors.get(key);
+    if (actor === undefined && !part.actors.has(key)) actor = initialOf(settings, key);
+    const call = new KeyedCall(state, part, ctx, key, message.length > 2);
     if (isCommit) {
-      const committed = settings.layer?.commit(actor, given, call as never);
+      const committed = layer?.commit(actor, given, call as never);
       term.commits += 1;
       return KeyedCall.commit(call, actor, committed);
     }
@@ -74,12 +104,17 @@ export function shardFunction(
       const called = new Promise((resolve) => resolve(f.call(call, actor, given, call)));
       // a function that throws may have changed the state in place
       return commitLater(call, actor, called).finally(() =>
-        purge(state, [[key, state.actors.get(key)]], ctx, settings),
+        purge(state, part, [[key, part.actors.get(key)]], ctx, settings),
       );
     }
     const result = f.call(call, actor, given, call);
     return isPromise(result) ? commitLater(call, actor, result) : KeyedCall.commit(call, actor, result);
   };
+}
+
+/** Tells a client that this group does not hold the shard of its request. */
+function refuseAsMoved(ctx: ReplicatedContext<ShardMessage>): void {
+  throw new InvalidOption(`'${ctx.name}' does not hold the shard of this message`);
 }
 
 function isKeyed(message: unknown): message is KeyedMessage {
@@ -93,6 +128,7 @@ async function commitLater(call: KeyedCall, before: unknown, result: unknown): P
 /** Removes those of these actors whose states cannot be sent. Each later message is checked too, until a joiner has come. */
 async function purge(
   state: ShardState,
+  part: Part,
   actors: Iterable<readonly [string, unknown]>,
   ctx: ReplicatedContext<ShardMessage>,
   settings: Settings,
@@ -103,8 +139,8 @@ async function purge(
   for (; !step.done; step = search.next()) await nextRound(member.host.runtime.scheduler);
   if (step.value.size === 0) return state;
   for (const key of step.value.keys()) {
-    for (const name of timersOf(state.timers, key)) cancelTimer(member, nameInShard(key, name));
-    const call = new KeyedCall(state, ctx, key);
+    for (const name of timersOf(part.timers, key)) cancelTimer(member, nameInShard(key, name));
+    const call = new KeyedCall(state, part, ctx, key);
     call.remove();
     KeyedCall.commit(call, undefined, undefined);
   }
@@ -113,16 +149,38 @@ async function purge(
   return state;
 }
 
+async function purgeAll(
+  state: ShardState,
+  ctx: ReplicatedContext<ShardMessage>,
+  settings: Settings,
+): Promise<ShardState> {
+  for (const part of partsOf(state)) await purge(state, part, part.actors, ctx, settings);
+  return state;
+}
+
+/** The shard that a command is for. */
+function addresseeOf(command: ShardCommand, { shard, shards }: ShardName): number {
+  if (command[1] === 'read') return shardOf(command[2], shards);
+  if (command[1] === 'keys') return command[4] ?? shard;
+  return (command[1] === 'count' || command[1] === 'clear' ? command[2] : undefined) ?? shard;
+}
+
 function obey(
   state: ShardState,
   command: ShardCommand,
   ctx: ReplicatedContext<ShardMessage>,
   settings: Settings,
+  name: ShardName,
 ): ShardState | Promise<ShardState> {
-  const { actors } = state;
   const misfit = () => new InvalidOption(`a shard takes messages through .of(key), not ${inspect(command)}`);
   // anybody can send to the group by its name
   if ((command as Partial<ShardCommand> | null)?.[0] !== null) throw misfit();
+  const part = partAt(state, addresseeOf(command, name) - name.shard);
+  if (!part) {
+    refuseAsMoved(ctx);
+    return state;
+  }
+  const { actors } = part;
   switch (command[1]) {
     case 'read':
       ctx.reply(actors.has(command[2]) ? [ctx.position, actors.get(command[2]), ctx.version] : [ctx.position]);
@@ -135,19 +193,34 @@ function obey(
       break;
     case 'clear':
       if (settings.layer) throw misfit();
-      cancelAll(memberOfCall(ctx));
-      state.timers.clear();
+      for (const timer of namesInShard(part.timers)) cancelTimer(memberOfCall(ctx), timer);
+      part.timers.clear();
       actors.clear();
       break;
     case 'claim':
       state.term = { id: (state.term?.id ?? 0) + 1, node: ctx.from.id, commits: 0 };
       break;
+    case 'split':
+      split(memberOfCall(ctx), state, name, command[2]);
+      ctx.reply(undefined);
+      break;
+    case 'parted':
+      if (ctx.client !== null) throw misfit();
+      dropParting(state, command[2]);
+      break;
     case 'purge':
-      return purge(state, actors, ctx, settings);
+      return purgeAll(state, ctx, settings);
     default:
       throw misfit();
   }
   return state;
+}
+
+/** The actors of all parts; undefined if there are none. */
+function actorsIn(state: ShardState): Part['actors'] | undefined {
+  const parts = [...partsOf(state), ...(state.parting?.parts ?? [])];
+  const actors = parts.length > 1 ? new Map(parts.flatMap((part) => [...part.actors])) : state.actors;
+  return actors.size > 0 ? actors : undefined;
 }
 
 /** The props of every shard of these actors. */
@@ -160,12 +233,13 @@ export function shardProps(settings: Settings): ReplicatedProps<ShardState, Shar
       const { id } = must(member.membership.viewInfo, 'the view of a call');
       // a joiner knows no earlier keys
       if (digests > 0) touched.set(state.timers, new Set());
-      const history = afterView(state.history, systemStateOf(member).epoch, id);
+      takeBequest(member, state);
+      const history = withRange(afterView(state.history, systemStateOf(member).epoch, id), state);
       state.history = state.history?.isPurging && joined.length === 0 ? { ...history, isPurging: true } : history;
       return state;
     },
     isEmpty: ({ isWritten }) => !isWritten,
-    setAside: ({ actors }) => (actors.size > 0 ? actors : undefined),
+    setAside: actorsIn,
     ...(digests > 0 && { digests, digest: digestOfTouched }),
     ...(isDurable && { durable: true, snapshotEvery }),
     ...(isImmutable && !settings.layer && { snapshot: snapshotOf }),

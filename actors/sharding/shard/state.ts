@@ -1,47 +1,89 @@
-/** The replicated state of a shard, and the messages of its group. */
+/** The replicated state of a group of shards, and its messages. */
+import type { Bequest } from '../../member/composing/bequest.js';
 import type { History } from '../history.js';
 import type { TimerIndex, TimerName } from './timers.js';
 
-/** A shard's state. Snapshots on disk hold it in this form. */
-export interface ShardState {
-  /** Undefined before its first view. */
-  history: History | undefined;
+/** What a group has of one shard. */
+export interface Part {
   /** The state of each actor, by key. */
   readonly actors: Map<string, unknown>;
   readonly timers: TimerIndex;
+  /** With a layer: what the keys share. */
+  shared?: unknown;
+}
+
+/** The shards that a group has split off, as they were then. It never changes. */
+export interface Parting extends Readonly<Pick<ShardState, 'lastTimer' | 'lastStamp' | 'isWritten'>> {
+  readonly first: number;
+  readonly parts: readonly Part[];
+  readonly bequest: Bequest;
+  readonly epoch: string;
+}
+
+/** A group's state, which is also the part of its first shard. Snapshots on disk hold it in this form. */
+export interface ShardState extends Part {
+  /** Undefined before its first view. */
+  history: History | undefined;
+  /** In a packed group: the parts of the shards that follow the first. */
+  readonly others?: Part[];
+  parting?: Parting;
+  /** In a group that was split off: what its first view takes over, and the epoch that it continues. */
+  bequest?: Bequest;
+  readonly parentEpoch?: string;
   /** The number of the last timer without a name. */
   lastTimer: number;
   /** The last result of `ctx.stamp`. */
   lastStamp: number;
   /** True once an actor has had a message. */
   isWritten: boolean;
-  /** With a layer: what the keys share, and the last claim with the number of its commits. */
-  shared?: unknown;
+  /** With a layer: the last claim, with the number of its commits. */
   term?: { readonly id: number; readonly node: string; commits: number };
 }
 
-/** A message to one actor. That of a timer ends with the timer's name, and a commit with its term and number. */
+/** A message to one actor. That of a timer ends with the timer's name, and a commit with its term, number and part. */
 export type KeyedMessage = readonly [
   key: string,
   message: unknown,
   timer?: TimerName | undefined,
   term?: number,
   commit?: number,
+  offset?: number,
 ];
 
-/** A message to the shard itself. */
+/** A message to a shard itself, by default the group's first, or to the group. */
 export type ShardCommand =
   | readonly [null, 'read', key: string]
-  | readonly [null, 'keys', after: string | null, prefix?: string]
-  | readonly [null, 'count' | 'clear' | 'purge' | 'claim'];
+  | readonly [null, 'keys', after: string | null, prefix?: string, shard?: number]
+  | readonly [null, 'count' | 'clear', shard?: number]
+  | readonly [null, 'split' | 'parted', at: number]
+  | readonly [null, 'purge' | 'claim'];
 
 /** The state with which a shard begins. */
 export function emptyShard(): ShardState {
   return { history: undefined, actors: new Map(), timers: new Map(), lastTimer: 0, lastStamp: 0, isWritten: false };
 }
 
-/** A copy that stays as it is while the shard goes on, if the actors' states are immutable. */
+/** The part of a shard that has had no message. */
+export function emptyPart(): Part {
+  return { actors: new Map(), timers: new Map() };
+}
+
+/** The parts of the shards that a group serves, in their order. */
+export function partsOf(state: ShardState): Part[] {
+  return [state, ...(state.others ?? [])];
+}
+
+/** The part of the shard that is so far behind the group's first; undefined if the group does not serve that. */
+export function partAt(state: ShardState, offset: number): Part | undefined {
+  return offset === 0 ? state : state.others?.[offset - 1];
+}
+
+/** A copy that stays as it is while the group goes on, if the actors' states are immutable. */
 export function snapshotOf(state: ShardState): ShardState {
-  const timers = [...state.timers].map(([key, names]) => [key, names instanceof Set ? new Set(names) : names] as const);
-  return { ...state, actors: new Map(state.actors), timers: new Map(timers) };
+  return { ...state, ...copyOfPart(state), ...(state.others && { others: state.others.map(copyOfPart) }) };
+}
+
+function copyOfPart(part: Part): Part {
+  const timers = [...part.timers].map(([key, names]) => [key, names instanceof Set ? new Set(names) : names] as const);
+  return { actors: new Map(part.actors), timers: new Map(timers) };
 }

@@ -24,6 +24,11 @@ export function timersOf(index: TimerIndex, key: string): Iterable<TimerName> {
   return names instanceof Set ? names : names === undefined ? [] : [names];
 }
 
+/** The pending timers of all actors, by their names in the shard. */
+export function namesInShard(index: TimerIndex): string[] {
+  return [...index.keys()].flatMap((key) => Array.from(timersOf(index, key), (name) => nameInShard(key, name)));
+}
+
 /** Notes a timer as pending. */
 export function addTimer(index: TimerIndex, key: string, name: TimerName): void {
   const names = index.get(key);

@@ -9,7 +9,7 @@ import type { Previous } from '../../types/versions.js';
 import type { Settings } from '../settings.js';
 import type { KeyedFunc } from '../types.js';
 import { type ShardMessage, shardProps } from './shard.js';
-import type { ShardState } from './state.js';
+import type { Part, ShardState } from './state.js';
 
 /** The function and the props of a shard in one version. */
 export type ShardVersion = Version<ReplicatedProps<ShardState, ShardMessage>>;
@@ -44,13 +44,30 @@ export function upgradeShard(
   return converted(host, settings, state, (actor, key) => upgraded(settings.versions, actor, key, from, to));
 }
 
-/** A shard with a new state for each actor. The event loop goes on meanwhile. */
-async function converted(
+type Convert = (actor: unknown, key: string) => unknown;
+
+/** A group with a new state for each actor. Those of a parting count too, since the child takes its parent's version. */
+async function converted(host: Host, settings: Settings, state: ShardState, convert: Convert): Promise<ShardState> {
+  const { others, parting } = state;
+  const convertAll = async (parts: readonly Part[]): Promise<Part[]> => {
+    const done: Part[] = [];
+    for (const part of parts) done.push(await convertedPart(host, settings, part, convert));
+    return done;
+  };
+  return {
+    ...(await convertedPart(host, settings, state, convert)),
+    ...(others && { others: await convertAll(others) }),
+    ...(parting && { parting: { ...parting, parts: await convertAll(parting.parts) } }),
+  };
+}
+
+/** The event loop goes on meanwhile. */
+async function convertedPart<Own extends Part>(
   { runtime: { scheduler } }: Host,
   { label }: Settings,
-  state: ShardState,
-  convert: (actor: unknown, key: string) => unknown,
-): Promise<ShardState> {
+  state: Own,
+  convert: Convert,
+): Promise<Own> {
   const actors = new Map<string, unknown>();
   let budget = new Budget(scheduler);
   for (const [key, actor] of state.actors) {

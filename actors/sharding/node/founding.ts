@@ -1,0 +1,69 @@
+/**
+ * The state with which a group begins if no member has one (rule Z16).
+ *
+ * Invariant: it never begins empty, in a way that counts, while the group before it may have its shards.
+ */
+import { isJoined } from '../../../lib/member/phase.js';
+import { nextRound } from '../../host/runtime/run-loop.js';
+import { holdOn } from '../../member/composing/transmitting.js';
+import { isInEpoch } from '../history.js';
+import type { PlacementState, Slot } from '../placement/state.js';
+import { firstOf, nextOf, parentOf } from '../placement/table.js';
+import { childOf } from '../shard/splitting.js';
+import { emptyPart, emptyShard, type Parting, type ShardState } from '../shard/state.js';
+import { currentPlacement, historyOf, knownPlacement, type LocalShard, type Sharding, until } from './sharding.js';
+import { adoptVersion } from '../../member/versions/switching.js';
+
+/** A founder that waits looks again this often, in milliseconds. */
+const pollMillis = 50;
+
+/** The `initialStateFunc` of the group that begins at this shard. */
+export function foundingState(sharding: Sharding, shard: LocalShard): ShardState | Promise<ShardState> {
+  const state = knownPlacement(sharding);
+  return state && state.name === undefined ? emptyShard() : foundInTable(sharding, shard);
+}
+
+async function foundInTable(sharding: Sharding, shard: LocalShard): Promise<ShardState> {
+  const { member, group } = shard;
+  const { host } = sharding;
+  const { incarnation } = host;
+  let source = undefined as Source | undefined;
+  const isDecided = (): boolean => {
+    const state = currentPlacement(sharding);
+    if (!member || !isJoined(member) || host.incarnation !== incarnation) source = 'none';
+    else source = state?.terms && sourceOf(sharding, state, shard.number);
+    if (!source) sharding.wake(pollMillis);
+    return source !== undefined;
+  };
+  await until(sharding, isDecided);
+  if (!member || source === undefined || source === 'none') throw new Error(`another process has to begin '${group}'`);
+  if (!('version' in source)) return source;
+  adoptVersion(member, source.version);
+  return childOf(source.parting, () => nextRound(host.runtime.scheduler));
+}
+
+/** `none`: this member cannot begin the group. */
+type Source = { readonly parting: Parting; readonly version: number } | ShardState | 'none';
+
+/** Undefined while that is not clear. */
+function sourceOf(sharding: Sharding, { slots, name }: PlacementState, first: number): Source | undefined {
+  const { host, settings, shards } = sharding;
+  const { phase, recorded, isGathering } = slots[first] as Slot;
+  if (name === undefined) return emptyShard();
+  if (phase === 'inside') return 'none';
+  const length = nextOf(slots, first) - first - 1;
+  const empty = { ...emptyShard(), ...(settings.isPacked && { others: Array.from({ length }, emptyPart) }) };
+  // the record fences such a state (rule Z6)
+  if (first === 0 || (recorded && !isGathering)) return empty;
+  const before = shards[firstOf(slots, first - 1)] as LocalShard;
+  const parent = parentOf(slots, first);
+  const isCurrent = isInEpoch(historyOf(before), parent?.recorded);
+  const { state, version = 0 } = before.member?.membership ?? {};
+  const parting = isCurrent ? (state as ShardState).parting : undefined;
+  // a backup must not get the child without the parent's split
+  if (parting?.first === first)
+    return holdOn({ host, isDurable: settings.isDurable }) ? undefined : { parting, version };
+  if (phase === 'given-up') return empty;
+  if (parent) return before.member ? undefined : 'none';
+  return slots[before.number]?.recorded && !slots[before.number]?.overreaches ? empty : undefined;
+}

@@ -1,0 +1,121 @@
+/** What a node does to begin a split, and to bring it to its end (rules Z15 and Z16). */
+import { isFormerNode } from '../../../lib/wire/capabilities.js';
+import { multicast } from '../../api/members.js';
+import { ifPossible } from '../../disk/failures.js';
+import { outside } from '../../host/nact/nact-internals.js';
+import { send } from '../../messages/sending.js';
+import { deleteGroup, storedGroups } from '../../operating/deleting.js';
+import { InvalidOption } from '../../types/errors.js';
+import { type History, isInEpoch, widthOf } from '../history.js';
+import type { PlacementMessage, PlacementState, Slot } from '../placement/state.js';
+import { firstOf, nextOf } from '../placement/table.js';
+import type { ShardCommand } from '../shard/state.js';
+import { command } from './routes.js';
+import { checkedShard, currentPlacement, historyOf, type LocalShard, type Sharding, until } from './sharding.js';
+
+/** A step that has had no effect is tried again after so many milliseconds. */
+const retryMillis = 500;
+/** New actors wait so long for a switch that no running node holds up, in milliseconds. */
+const switchMillisMax = 5000;
+
+/** The steps of one node. */
+export class Splits {
+  /** By group: the history in which this node has last taken a step, and when it may take that again. */
+  readonly #taken = new Map<LocalShard, { readonly history: History | undefined; readonly until: number }>();
+  #waitsUntil: number | undefined;
+
+  constructor(private readonly sharding: Sharding) {}
+
+  /** True while the first host should not report yet: before the switch each shard would get a group of its own, for good. */
+  awaitsSwitch({ terms }: PlacementState): boolean {
+    const { host, settings, shards } = this.sharding;
+    if (terms || !settings.isPacked || host.switching.isDone) return false;
+    if (host.incarnation.domain?.nodes.some((node) => isFormerNode(node) || node.capabilities.holdsSwitch))
+      return false;
+    this.#waitsUntil ??= host.runtime.now() + switchMillisMax;
+    if (host.runtime.now() >= this.#waitsUntil || storedGroups(host).includes(shards[0]?.group ?? '')) return false;
+    this.sharding.wake(retryMillis / 10);
+    return true;
+  }
+
+  /** Takes the step that is due in the group that begins at this shard, if it is this node's. */
+  advance({ slots }: PlacementState, shard: LocalShard): void {
+    const { host } = this.sharding;
+    const { member, number } = shard;
+    const history = historyOf(shard);
+    if (slots[number]?.clearer === host.incarnation.id) {
+      if (this.#isDue(shard, undefined)) void this.#clear(shard);
+      return;
+    }
+    const step = history && member?.membership.view?.rank === 0 && stepOf(slots, number, history);
+    if (step && this.#isDue(shard, history)) ifPossible(() => send(member, step, 'total', true));
+  }
+
+  #isDue(shard: LocalShard, history: History | undefined): boolean {
+    const now = this.sharding.host.runtime.now();
+    const taken = this.#taken.get(shard);
+    this.sharding.wake(retryMillis);
+    if (taken && taken.history === history && now < taken.until) return false;
+    this.#taken.set(shard, { history, until: now + retryMillis });
+    return true;
+  }
+
+  /** Deletes a child that waits for the log of a founder that has gone. It has never served. */
+  async #clear(shard: LocalShard): Promise<void> {
+    const { host, placement } = this.sharding;
+    const node = host.incarnation.id;
+    this.#taken.set(shard, { history: undefined, until: Infinity });
+    try {
+      if (storedGroups(host).includes(shard.group)) await deleteGroup(host, shard.group);
+      const word: PlacementMessage = { kind: 'cleared', shard: shard.number, node };
+      await multicast(outside<PlacementMessage>(placement.ref), word, { uniform: true }).delivered;
+    } catch (error) {
+      placement.log.debug(`'${shard.group}' cannot begin again yet: ${String(error)}`);
+    }
+    this.#taken.set(shard, { history: undefined, until: host.runtime.now() + retryMillis });
+  }
+}
+
+/** The command that brings a group's state in line with the table. */
+function stepOf(slots: readonly Slot[], first: number, history: History): ShardCommand | undefined {
+  const { recorded, holders, staying } = slots[first] as Slot;
+  if (!isInEpoch(history, recorded)) return undefined;
+  const end = first + widthOf(history);
+  if (!history.isParting) return end > nextOf(slots, first) ? [null, 'split', nextOf(slots, first)] : undefined;
+  const child = slots[end];
+  // a group from before the switch is nobody's child
+  if (child?.recorded?.width === undefined || child.isGathering) return undefined;
+  const needed = Math.max(1, Math.min(holders.length, staying.length));
+  return child.holders.length >= needed ? [null, 'parted', end] : undefined;
+}
+
+/** See `Sharded.split`. */
+export async function splitGroup(sharding: Sharding, number: number): Promise<void> {
+  const { host, settings, shards } = sharding;
+  const shard = checkedShard(sharding, number);
+  let slots: readonly Slot[] = [];
+  const untilTable = async (holds: () => boolean, concerned: readonly LocalShard[]): Promise<void> => {
+    let refusal = undefined as Error | undefined;
+    await until(sharding, () => {
+      slots = currentPlacement(sharding)?.slots ?? [];
+      refusal = concerned.map(({ group }) => host.routes.get(group)?.refusal()).find(Boolean);
+      return refusal !== undefined || (slots.length > 0 && holds());
+    });
+    if (refusal) throw refusal;
+  };
+  const isAtRest = (each: number): boolean => {
+    const { recorded, isGathering } = slots[firstOf(slots, each)] as Slot;
+    return recorded !== undefined && !recorded.isParting && !isGathering;
+  };
+  await untilTable(() => isAtRest(number), [shard]);
+  const parent = shards[firstOf(slots, number)] as LocalShard;
+  const at = (parent.number + nextOf(slots, number)) >> 1;
+  if (at === parent.number)
+    throw new InvalidOption(`shard ${number} of '${settings.name}' has a group to itself, which cannot split`);
+  const origin = slots[parent.number]?.recorded?.origin;
+  const isAnew = (): boolean => slots[parent.number]?.recorded?.origin !== origin;
+  await command(sharding, parent, [null, 'split', at]);
+  const isDone = (): boolean => firstOf(slots, at) === at && isAtRest(at) && isAtRest(at - 1);
+  await untilTable(() => isDone() || isAnew(), [parent, shards[at] as LocalShard]);
+  if (firstOf(slots, at) !== at) await splitGroup(sharding, number);
+}

@@ -1,0 +1,54 @@
+/**
+ * The placement's part in a split (rule Z16). It learns of one from the parent's holders, and makes them the child's members.
+ *
+ * Invariant: a child that *gathers* has never served. So it may begin again from its parent as often as need be.
+ */
+import { isLaterRange, type Recorded, widthOf } from '../history.js';
+import type { Layout } from './layout.js';
+import { emptySlot, isAssigned, isLost, type PlacementState, type Slot } from './state.js';
+import { carve, firstOf, nextOf, parentOf } from './table.js';
+
+/** Gives the shards behind a group's range a slot of their own. `before` is the group's last record. */
+export function followRange({ slots, hosts }: PlacementState, first: number, before: Recorded | undefined): void {
+  const slot = slots[first] as Slot;
+  const recorded = slot.recorded as Recorded;
+  const next = first + widthOf(recorded);
+  if (next > nextOf(slots, first)) slot.overreaches = true;
+  else if (slot.overreaches) delete slot.overreaches;
+  const child = carve(slots, next);
+  if (!child) return;
+  // only a placement that has seen the split knows that the child has not served
+  if (before && isLaterRange(recorded, before) && recorded.isParting) child.isGathering = true;
+  else if ([...hosts.values()].some(({ logs }) => logs.includes(next))) child.phase = 'begun';
+}
+
+/** Finds the members of a group without a holder among those of its parent. True if no others will do. */
+export function startChild(state: PlacementState, layout: Layout, first: number): boolean {
+  const { slots, terms } = state;
+  const slot = slots[first] as Slot;
+  const before = slots[firstOf(slots, first - 1)];
+  if (state.name === undefined || !before || slot.phase === 'given-up') return false;
+  if (slot.isGathering) slot.recorded = undefined;
+  if (slot.recorded) return false;
+  // its shards may be in that group's state, so they are lost too
+  if (isLost(before)) slot.phase = 'begun';
+  const parent = parentOf(slots, first);
+  if (!parent) {
+    delete slot.isGathering;
+    return slot.clearer !== undefined;
+  }
+  if (slot.isGathering && terms?.isDurable && parent.holders.length > 0 && slot.stuck[0] !== undefined)
+    slot.clearer ??= slot.stuck[0];
+  const founders = slot.clearer === undefined ? parent.holders : [];
+  for (const node of founders) if (!isAssigned(slot, node)) layout.assign(slot, node, 'staying');
+  if (!slot.isGathering) return slot.phase === 'new';
+  if (parent.holders.length > 0) slot.phase = 'new';
+  for (const node of [...slot.staying, ...slot.outgoing])
+    if (!founders.includes(node)) layout.assign(slot, node, 'none');
+  return true;
+}
+
+/** Takes the word of a node that it has deleted the group of a child whose founder has gone. */
+export function takeCleared({ slots }: PlacementState, first: number, node: string): void {
+  if (slots[first]?.clearer === node) slots[first] = { ...emptySlot(), isGathering: true };
+}

@@ -1,0 +1,119 @@
+/**
+ * The time for which this node coordinates a group's shards (rule Z12). It begins with a claim in the group's order, which
+ * voids all later commits of earlier ones. Commits have consecutive numbers, so one that is left out voids those that were
+ * built on it.
+ *
+ * Packets and syncs cost the same for one commit as for many. So in a packed group the commits of all shards wait until the
+ * last *round* is confirmed, and then leave together.
+ */
+import { Queue } from '../../../lib/queue.js';
+import { send } from '../../messages/sending.js';
+import { type Deferred, deferred } from '../../queues/deferred.js';
+import { queuedBytes, receiptFor } from '../../queues/receipts.js';
+import type { ShardMessage } from '../shard/shard.js';
+import { Service } from './servers.js';
+
+/** A round with so many commits gains nothing by waiting. */
+const roundCommits = 256;
+
+/** A tenure of this node. */
+export class Tenure extends Service {
+  /** 0 until the claim is confirmed. */
+  #id = 0;
+  #commits = 0;
+  readonly #unsent = new Queue<ShardMessage>();
+  /** The number of the last multicast, while it is sure not to have left. */
+  #fresh = 0;
+  /** The round that has not begun, and whether it is about to. */
+  #next: Deferred<boolean> | undefined;
+  #isDue = false;
+  #underway = 0;
+  #confirmed = Promise.resolve(true);
+
+  /** Resolves with true if the tenure has begun. */
+  async claim(): Promise<boolean> {
+    this.#send([null, 'claim']);
+    if (!(await this.#round())) return false;
+    const { term } = this.state;
+    this.#id = term?.id ?? 0;
+    return this.check(term?.node === this.member.host.incarnation.id);
+  }
+
+  override check(isWanted = true): boolean {
+    return super.check(isWanted) && super.check(this.#id === 0 || this.state.term?.id === this.#id);
+  }
+
+  /** See `Term.commit`. `offset` is the shard's place in the group. */
+  commit(offset: number, key: string, commit: unknown): void {
+    const number = ++this.#commits;
+    const message: ShardMessage =
+      offset > 0 ? [key, commit, undefined, this.#id, number, offset] : [key, commit, undefined, this.#id, number];
+    if (!this.sharding.settings.isPacked) return this.#send(message);
+    this.#unsent.push(message);
+    void this.confirmed();
+  }
+
+  /** See `Term.confirmed`. */
+  confirmed(): Promise<boolean> {
+    if (!this.sharding.settings.isPacked) return this.#round();
+    this.#next ??= deferred();
+    this.#pace();
+    return this.#next.promise;
+  }
+
+  #pace(): void {
+    const next = this.#next;
+    if (!next || this.#isDue || (this.#underway > 0 && (this.#unsent.length < roundCommits || !this.#hasRoom))) return;
+    this.#isDue = true;
+    this.member.host.loop.beforeSend(() => {
+      this.#next = undefined;
+      this.#isDue = false;
+      void this.#round().then(next.resolve);
+    });
+  }
+
+  #round(): Promise<boolean> {
+    const commits = this.#commits;
+    const end = (isProven: boolean): boolean => {
+      this.#underway -= 1;
+      this.#pace();
+      return this.check(isProven) && this.check((this.state.term?.commits ?? 0) >= commits);
+    };
+    this.#underway += 1;
+    this.#confirmed = Promise.all([this.#confirmed, this.#prove(commits)]).then(
+      () => end(true),
+      () => end(false),
+    );
+    return this.#confirmed;
+  }
+
+  /** Sends the commits up to this one. One that leaves now proves the tenure. Without one, a lease or a round trip has to. */
+  #prove(commits: number): Promise<unknown> {
+    const { outbox, isDurable } = this.member;
+    const unsent = this.#unsent;
+    for (let each = unsent.shift(); each; each = this.#hasRoom ? unsent.shift() : undefined) this.#send(each);
+    if (this.signal.aborted) return Promise.resolve();
+    const receipt = this.#fresh > 0 ? receiptFor(outbox, this.#fresh) : undefined;
+    this.#fresh = 0;
+    const proof = receipt?.[isDurable ? 'durable' : 'delivered'] ?? this.readSafely(() => undefined);
+    return this.#commits - unsent.length >= commits ? proof : proof.then(() => this.#prove(commits));
+  }
+
+  /** Most of the member's queue stays for requests and sends. */
+  get #hasRoom(): boolean {
+    const { outbox, queueLengthMax, host } = this.member;
+    return 4 * (outbox.last - outbox.accepted) < queueLengthMax && 4 * queuedBytes(outbox) < host.options.queueBytesMax;
+  }
+
+  #send(message: ShardMessage): void {
+    if (this.#fresh === 0 && !this.check()) return;
+    if (this.#fresh === 0) void Promise.resolve().then(() => (this.#fresh = 0));
+    try {
+      this.#fresh = send(this.member, message, 'total', true, true);
+    } catch (error) {
+      this.#fresh = 0;
+      this.member.log.warn(`the coordinator of '${this.member.group}' begins anew: ${String(error)}`);
+      this.check(false);
+    }
+  }
+}

@@ -1,0 +1,68 @@
+/**
+ * What the replicas do in a split (rule Z15). At one position the parent freezes its last shards as a *parting*. The child
+ * begins from a copy of that, and then the parent drops it.
+ */
+import { shardGroup, type ShardName } from '../../../lib/shard-names.js';
+import { copyOfValue } from '../../codec/copying.js';
+import type { LocalMember } from '../../host/host.js';
+import { bequeath, inherit } from '../../member/composing/bequest.js';
+import { systemStateOf } from '../../member/composing/effects.js';
+import { endOf, type History } from '../history.js';
+import { emptyShard, type Part, type Parting, type ShardState } from './state.js';
+import { namesInShard } from './timers.js';
+
+/** A history that tells which shards the state has now. */
+export function withRange({ origin, points, isPurging }: History, { others, parting }: ShardState): History {
+  return {
+    origin,
+    points,
+    ...(isPurging && { isPurging }),
+    ...(others && { width: 1 + others.length }),
+    ...(parting && { isParting: true }),
+  };
+}
+
+/** Gives up the shards from `at` on. Does nothing unless the group has those, others too, and no parting. */
+export function split(member: LocalMember, state: ShardState, { name, shard, shards }: ShardName, at: number): void {
+  const { others, history, lastTimer, lastStamp, isWritten } = state;
+  const kept = at - shard - 1;
+  if (!Number.isInteger(at) || !others?.[kept] || !history || state.parting) return;
+  const parts = others.splice(kept);
+  const addresses = parts.map((_, i) => shardGroup(name, at + i, shards));
+  const timers = parts.flatMap((part) => namesInShard(part.timers));
+  const bequest = bequeath(member, addresses, timers);
+  state.parting = { first: at, parts, bequest, lastTimer, lastStamp, isWritten, epoch: epochOf(member, state) };
+  state.history = withRange(history, state);
+}
+
+/** Drops the parting, since the group that begins at this shard has it. */
+export function dropParting(state: ShardState, at: number): void {
+  if (state.parting?.first !== at || !state.history) return;
+  delete state.parting;
+  state.history = withRange(state.history, state);
+}
+
+/** The state with which the child begins. It shares nothing with the parting that either could change. */
+export async function childOf(parting: Parting, pause: () => Promise<void>): Promise<ShardState> {
+  const { bequest, lastTimer, lastStamp, isWritten, epoch } = parting;
+  const parts: Part[] = [];
+  for (const { actors, ...rest } of parting.parts) {
+    parts.push({ actors: new Map(actors), ...copyOfValue(rest) });
+    await pause();
+  }
+  const [first, ...others] = parts;
+  return { ...emptyShard(), ...first, others, lastTimer, lastStamp, isWritten, bequest, parentEpoch: epoch };
+}
+
+/** In its first view the child takes over its share of the parent's system state. */
+export function takeBequest(member: LocalMember, state: ShardState): void {
+  if (!state.bequest) return;
+  inherit(member, state.bequest);
+  delete state.bequest;
+}
+
+/** Names the unbroken run of the group's shards. A split does not break it. */
+export function epochOf(member: LocalMember, { history, parentEpoch }: ShardState): string {
+  const isFirst = history !== undefined && endOf(history)[0] === history.origin;
+  return (isFirst ? parentEpoch : undefined) ?? systemStateOf(member).epoch;
+}
