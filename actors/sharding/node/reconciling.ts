@@ -102,7 +102,7 @@ export class Reconciler {
     this.#logs.review(state);
     if (this.#splits.awaitsSwitch(state)) return;
     const report = this.#logs.found && reportOf(sharding, state, this.#logs.found);
-    if (report) void this.#send(report);
+    if (report) void this.#send({ ...report, ...(state.clearings && { clearings: state.clearings }) });
   }
 
   async #send(report: Report): Promise<void> {

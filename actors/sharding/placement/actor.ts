@@ -44,7 +44,7 @@ export function applyToPlacement(
   switch (message.kind) {
     case 'report':
       // a node sends what its last incarnation has left unsent
-      if (message.node === ctx.from.id) takeReport(state, message);
+      if (message.node === ctx.from.id && message.clearings === state.clearings) takeReport(state, message);
       break;
     case 'give-up': {
       const slot = state.slots[message.shard];
@@ -159,7 +159,7 @@ function addHolder(state: PlacementState, shard: number, node: string, history: 
   if (slot.holders.length === 0) state.isBalanced = false;
   const isSame = isInEpoch(history, recorded);
   slot.recorded = recordOf(history, recorded);
-  followRange(state, shard, recorded);
+  followRange(state, shard);
   slot.holders = [...(isSame ? without(slot.holders, node) : []), node];
   slot.phase = 'begun';
   slot.last = [];

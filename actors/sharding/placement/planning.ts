@@ -7,7 +7,7 @@
 import { balance } from './balancing.js';
 import { cheapest, Layout } from './layout.js';
 import { incomingOf, isAssigned, isLost, type PlacementState, type Slot, type Terms } from './state.js';
-import { startChild } from './splits.js';
+import { hasGathered, startChild } from './splits.js';
 import { groupsIn } from './table.js';
 
 /** Brings the placement a step closer to its goal. */
@@ -29,9 +29,8 @@ export function plan(state: PlacementState): void {
     for (const [shard, slot] of short) if (isShort(slot)) repair(layout, slot, shard, terms);
   const canGrow = ({ staying, stuck }: Slot): boolean =>
     layout.active.some((node) => !staying.includes(node) && !stuck.includes(node));
-  const hasGathered = (slot: Slot): boolean =>
-    slot.holders.length > 0 && incomingOf(slot).length === 0 && !(isShort(slot) && canGrow(slot));
-  for (const slot of slots) if (slot.isGathering && hasGathered(slot)) delete slot.isGathering;
+  for (const [first, slot] of slots.entries())
+    if (slot.isGathering && hasGathered(slots, first)) delete slot.isGathering;
   if (short.some(([, slot]) => !isShort(slot) || canGrow(slot))) state.isBalanced = false;
   else if (!state.isBalanced && state.calmAt === null && layout.active.length === state.hosts.size)
     state.isBalanced = balance(layout, slots, terms);

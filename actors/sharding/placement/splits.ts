@@ -3,13 +3,13 @@
  *
  * Invariant: a child that *gathers* has never served. So it may begin again from its parent as often as need be.
  */
-import { isLaterRange, type Recorded, widthOf } from '../history.js';
+import { type Recorded, widthOf } from '../history.js';
 import type { Layout } from './layout.js';
-import { emptySlot, isAssigned, isLost, type PlacementState, type Slot } from './state.js';
+import { emptySlot, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from './state.js';
 import { carve, firstOf, nextOf, parentOf } from './table.js';
 
-/** Gives the shards behind a group's range a slot of their own. `before` is the group's last record. */
-export function followRange({ slots, hosts }: PlacementState, first: number, before: Recorded | undefined): void {
+/** Gives the shards behind a group's range a slot of their own. */
+export function followRange({ slots, hosts }: PlacementState, first: number): void {
   const slot = slots[first] as Slot;
   const recorded = slot.recorded as Recorded;
   const next = first + widthOf(recorded);
@@ -17,9 +17,9 @@ export function followRange({ slots, hosts }: PlacementState, first: number, bef
   else if (slot.overreaches) delete slot.overreaches;
   const child = carve(slots, next);
   if (!child) return;
-  // only a placement that has seen the split knows that the child has not served
-  if (before && isLaterRange(recorded, before) && recorded.isParting) child.isGathering = true;
-  else if ([...hosts.values()].some(({ logs }) => logs.includes(next))) child.phase = 'begun';
+  // the ledger would have named a child that has served. If that is damaged, its logs do
+  if ([...hosts.values()].some(({ logs }) => logs.includes(next))) child.phase = 'begun';
+  else if (recorded.isParting) child.isGathering = true;
 }
 
 /** Finds the members of a group without a holder among those of its parent. True if no others will do. */
@@ -49,6 +49,16 @@ export function startChild(state: PlacementState, layout: Layout, first: number)
 }
 
 /** Takes the word of a node that it has deleted the group of a child whose founder has gone. */
-export function takeCleared({ slots }: PlacementState, first: number, node: string): void {
-  if (slots[first]?.clearer === node) slots[first] = { ...emptySlot(), isGathering: true };
+export function takeCleared(state: PlacementState, first: number, node: string): void {
+  if (state.slots[first]?.clearer !== node) return;
+  state.slots[first] = { ...emptySlot(), isGathering: true };
+  state.clearings = (state.clearings ?? 0) + 1;
+}
+
+/** True if all members of a child have its state, and one crash cannot lose it unless it could lose the parent. */
+export function hasGathered(slots: readonly Slot[], first: number): boolean {
+  const slot = slots[first] as Slot;
+  const { holders = [], staying = [] } = parentOf(slots, first) ?? {};
+  const least = holders.length > 1 && staying.length > 1 ? 2 : 1;
+  return slot.holders.length >= least && incomingOf(slot).length === 0;
 }

@@ -61,6 +61,8 @@ export interface PlacementState {
   slots: Slot[];
   /** The name of the actors, if their groups may hold several shards: see table.ts. */
   name?: string;
+  /** How often a child was deleted. A report from before that may tell of its state, and so does not count. */
+  clearings?: number;
   /** When shards may move for balance: null if they may, and 0 until a message has set the time. */
   calmAt: number | null;
   /** True from a host's departure until the calm. */
@@ -85,6 +87,7 @@ export interface Report {
     table?: { name: string; firsts: readonly number[] };
   };
   readonly isLeaving: boolean;
+  readonly clearings?: number;
   readonly logs?: readonly number[];
   readonly shards: readonly (readonly [shard: number, status: ReplicaStatus])[];
   /** For node/hurrying.ts. The placement ignores it. */
