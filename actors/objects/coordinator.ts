@@ -19,6 +19,7 @@ import type { Room } from './receipts/room.js';
 import { encodeEffect, type ObjectTerm } from './replica/codec.js';
 import { type Effect, weightOf } from './replica/records.js';
 import { failure, type Outcome, type Run, type Runner } from './run/run.js';
+import { turnMillis, type Turns } from './turns.js';
 
 /** What the coordinators of one kind share in a process. */
 export interface Site {
@@ -29,6 +30,7 @@ export interface Site {
   readonly quota: Quota;
   readonly room: Room;
   readonly notices: Notices;
+  readonly turns: Turns;
   /** The size of the transcripts that are kept after their runs. */
   transcriptBytes: number;
   refOf(key: string): unknown;
@@ -39,9 +41,8 @@ export interface Site {
 /** Work that has its key to itself. It never throws or rejects. */
 export type Task = (activation: Activation) => Promise<void> | void;
 
-/** A key has so many runs in a turn, and a shard so many milliseconds. Then others come first. */
+/** A key has so many runs in a turn. Then others come first. */
 const runsMax = 64;
-const turnMillis = 5;
 /** For so long after another key's call, a key with a long queue pauses after so many runs. In milliseconds. */
 const pace = { memory: 100, runs: 8, pause: 1 };
 
@@ -109,6 +110,10 @@ export class Coordinator implements Runner {
 
   warn(topic: string, text: string): void {
     this.site.notices.warn(topic, text);
+  }
+
+  spend(millis: number): void {
+    this.site.port.spend(this.term.shard, millis);
   }
 
   traceOf(method: string): Uint8Array | undefined {
@@ -194,12 +199,11 @@ export class Coordinator implements Runner {
 
   #wake(activation?: Activation): void {
     if (activation) this.#runnable.add(activation);
-    if (!this.#isDue) this.env.beforeSend(() => this.#turn());
+    if (!this.#isDue) this.site.turns.take((until) => this.#turn(until));
     this.#isDue = true;
   }
 
-  #turn(): void {
-    const until = this.env.elapsed() + turnMillis;
+  #turn(until: number): void {
     for (const activation of [...this.#runnable]) {
       this.#runnable.delete(activation);
       if (!this.#work(activation, until)) break;

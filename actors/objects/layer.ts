@@ -31,6 +31,7 @@ import { promiseFor } from './run/context.js';
 import { whyFull } from './run/run.js';
 import { Sweeper } from './sweeper.js';
 import { takeOver } from './takeover.js';
+import { Turns } from './turns.js';
 import type { Caller } from './types.js';
 
 /** An object's state as its keyed actor has it. */
@@ -54,6 +55,7 @@ export class ObjectLayer implements ShardLayer<Stored, Shared, Commit>, Site {
   readonly quota: Quota;
   readonly room: Room;
   readonly notices: Notices;
+  readonly turns: Turns;
   transcriptBytes = 0;
   actors!: Sharded<unknown, Stored>;
   port!: LayerPort;
@@ -64,6 +66,7 @@ export class ObjectLayer implements ShardLayer<Stored, Shared, Commit>, Site {
     readonly kind: Kind,
     private readonly registry: Registry,
   ) {
+    this.turns = new Turns(env);
     this.slots = new Slots(kind);
     this.quota = new Quota(kind);
     this.room = new Room(this, registry.layers);

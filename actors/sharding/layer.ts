@@ -101,6 +101,8 @@ export interface LayerPort {
         end: (error?: unknown) => void;
       }
     | undefined;
+  /** Tells for how many milliseconds users' code has computed for a shard. A packed group splits if that stays high. */
+  spend(shard: number, millis: number): void;
   /** Call it when a run first awaits something, and at its end. It names slow ones. `since` is by `Environment.elapsed`. */
   timeRun(run: { readonly key: string; readonly method: string; readonly since: number }, isOver: boolean): void;
 }

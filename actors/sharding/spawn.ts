@@ -50,6 +50,7 @@ import type { Request } from '../types/props.js';
 import { services, servicesOf } from './serving/services.js';
 import { foundingState } from './node/founding.js';
 import { splitGroup } from './node/splits.js';
+import { Growth } from './node/growth.js';
 
 const reloads = new Reloads<Settings>();
 
@@ -118,7 +119,9 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
     if (key === undefined) return sharding.wake();
     meter.count(key, ctx);
     noteKey(memberOfCall(ctx).membership.comparing, ctx.position, key);
-    if (ctx.view.rank === 0 && !settings.layer) noteChanged(key);
+    if (ctx.view.rank !== 0) return;
+    growth?.noteChange(shard);
+    if (!settings.layer) noteChanged(key);
   };
   const initialStateFunc = (ctx: { name: string }): ReturnType<typeof foundingState> =>
     foundingState(sharding, shards.find(({ group }) => group === ctx.name) as LocalShard);
@@ -138,11 +141,13 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
     ...{ host, settings, placement, shards, ...code() },
     rounds: new Subject(),
     wake: (millis) => reconciler.wake(millis),
+    spend: (shard, millis) => growth?.spend(shard, millis),
     isLeaving: false,
     reports: 0,
     unreported: new Map(),
     end: undefined,
   };
+  const growth = settings.isPacked ? new Growth(sharding) : undefined;
   const meter = new KeyMeter(sharding);
   const noteChanged = watchKeys(sharding);
   const reconciler = new Reconciler(sharding);

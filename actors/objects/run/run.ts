@@ -20,6 +20,7 @@ import type { Origin } from '../origin.js';
 import { isStream, pump } from '../progress/pump.js';
 import { Transcript } from '../progress/transcript.js';
 import { type Effect, weightOf } from '../replica/records.js';
+import { AwaitSampler, type Spender } from './await-sampler.js';
 import { type Guarded, RejectionGuard } from './rejection-guard.js';
 
 /** How a run has ended. One that has failed, or has changed nothing, has no effects. */
@@ -80,7 +81,7 @@ export interface InnerCalls {
 }
 
 /** What a run needs of its coordinator. */
-export interface Runner extends Pick<Term<never, never, never>, 'addressOf' | 'confirmed' | 'version'> {
+export interface Runner extends Spender, Pick<Term<never, never, never>, 'addressOf' | 'confirmed' | 'version'> {
   readonly kind: Kind;
   /** The runs that await something. */
   readonly runs: Set<Run>;
@@ -117,6 +118,10 @@ export interface Scope {
 export const scopes = new AsyncLocalStorage<Scope | undefined>();
 
 const guard = new RejectionGuard(() => scopes.getStore()?.run);
+const sampler = new AwaitSampler(() => {
+  const run = scopes.getStore()?.run;
+  return run?.isOpen ? run.runner : undefined;
+});
 
 /** The outcome of a call that has failed. */
 export function failure({ env }: Kind, error: unknown): Outcome {
@@ -232,6 +237,7 @@ export class Run implements Guarded {
       this.state = kind.stateIn(this.before, this.key, this.code);
       args[0] = context;
       const result: unknown = scopes.run({ run: this }, Reflect.apply, method, this.code.methods, args);
+      this.runner.spend?.(kind.env.elapsed() - this.since);
       this.isAsync = typeof (result as PromiseLike<unknown> | undefined)?.then === 'function' || isStream(result);
       return this.isAsync ? this.#await(result) : this.#returned(result);
     } catch (error) {
@@ -345,6 +351,7 @@ export class Run implements Guarded {
   }
 
   #await(result: unknown): Promise<Outcome> {
+    sampler.poll();
     return new Promise((resolve) => {
       this.#resolve = resolve;
       this.#follow(result);

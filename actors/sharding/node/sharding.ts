@@ -35,6 +35,8 @@ export interface Sharding {
   readonly rounds: Subject<void>;
   /** Asks for a round, at once or after so many milliseconds. */
   wake(millis?: number): void;
+  /** See `LayerPort.spend`. */
+  spend(shard: number, millis: number): void;
   /** True once the node has found that its settings fit the placement's. */
   isAccepted?: true;
   /** True if the last round has found which group holds each shard. */

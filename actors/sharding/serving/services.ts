@@ -65,6 +65,10 @@ export class Services implements LayerPort {
     return this.sharding.host.tracing?.call(this.sharding.settings.name, method, context);
   }
 
+  spend(shard: number, millis: number): void {
+    this.sharding.spend(shard, millis);
+  }
+
   timeRun(run: Parameters<LayerPort['timeRun']>[0], isOver: boolean): void {
     timeRun(this.sharding, run, isOver);
   }

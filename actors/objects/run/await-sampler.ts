@@ -1,0 +1,54 @@
+/**
+ * Estimates the time for which methods compute after an `await`. Only a hook on each callback of the process can see that.
+ * So the hook runs for a small share of the time, and only while the process is busy.
+ */
+import { createHook } from 'node:async_hooks';
+
+/** A sample lasts so many milliseconds, and one begins this often. */
+const sampleMillis = 20;
+const periodMillis = 250;
+/** No sample is taken below this utilization of the event loop. */
+const utilizationMin = 1 / 2;
+
+/** Whose code runs, by its own clock. */
+export interface Spender {
+  readonly kind: { readonly env: { elapsed(): number } };
+  /** Takes the milliseconds for which a method has computed. */
+  spend?(millis: number): void;
+}
+
+/** The sampler of a process. */
+export class AwaitSampler {
+  /** Bun and Deno have no such hooks. */
+  #dueAt = 'bun' in process.versions || 'deno' in process.versions ? Infinity : 0;
+  #usage: ReturnType<typeof performance.eventLoopUtilization> | undefined;
+
+  /** `current` gives the owner of the running code, if that is a method's. */
+  constructor(private readonly current: () => Spender | undefined) {}
+
+  /** Call it when a method has given a promise. */
+  poll(): void {
+    const now = performance.now();
+    if (now < this.#dueAt) return;
+    this.#dueAt = now + periodMillis;
+    const { utilization } = performance.eventLoopUtilization(this.#usage);
+    this.#usage = performance.eventLoopUtilization();
+    if (utilization >= utilizationMin) this.#sample(now);
+  }
+
+  #sample(begunAt: number): void {
+    const spent = new Map<Spender, number>();
+    let spender: Spender | undefined;
+    let since = 0;
+    const goOnWith = (next: Spender | undefined): void => {
+      if (spender) spent.set(spender, (spent.get(spender) ?? 0) + spender.kind.env.elapsed() - since);
+      spender = next;
+      since = next?.kind.env.elapsed() ?? 0;
+      const millis = performance.now() - begunAt;
+      if (millis < sampleMillis) return;
+      hook.disable();
+      for (const [each, own] of spent) if (own > 0) each.spend?.(own * Math.max(1, periodMillis / millis));
+    };
+    const hook = createHook({ before: () => goOnWith(this.current()), after: () => goOnWith(undefined) }).enable();
+  }
+}
