@@ -1,29 +1,63 @@
 /** Writes what keyed actors do to the protocol trace, for the checker's properties KEY-HISTORY and KEY-KEPT. */
 import { createHash } from 'node:crypto';
-import type { Host } from '../host/host.js';
+import { must } from '../../lib/assert.js';
+import { parseShardGroup } from '../../lib/shard-names.js';
+import type { Host, LocalMember } from '../host/host.js';
 import { placeOf } from '../member/composing/tracing.js';
 import { memberOfCall } from '../member/context.js';
 import type { ReplicatedFunc } from '../types/composing.js';
 import { endOf, type History } from './history.js';
-import type { ShardMessage } from './shard/shard.js';
-import type { ShardState } from './shard/state.js';
+import { shardOf } from './keys.js';
+import {
+  type KeyedMessage,
+  type Part,
+  partAt,
+  type Parting,
+  partsOf,
+  type ShardCommand,
+  type ShardState,
+} from './shard/state.js';
 
-type ShardFunc = ReplicatedFunc<ShardState, ShardMessage>;
+type ShardFunc = ReplicatedFunc<ShardState, KeyedMessage | ShardCommand>;
 
-/** A shard's function that notes the key of each message. Without a trace, the function itself. */
+/** A group's function that notes each message for a key that it holds. Without a trace, the function itself. */
 export function traced({ incarnation }: Host, f: ShardFunc): ShardFunc {
   if (!incarnation.trace) return f;
   return (state, message, ctx) => {
-    const [first, command, read] = Array.isArray(message) ? (message as readonly unknown[]) : [];
+    const [first, command, read, term, , committedAt = 0] = Array.isArray(message)
+      ? (message as readonly unknown[])
+      : [];
     const key = first === null && command === 'read' ? read : first;
     if (typeof key === 'string') {
       const member = memberOfCall(ctx);
-      // a key may be a secret
-      const k = createHash('sha256').update(key).digest('hex').slice(0, 16);
-      member.host.incarnation.trace?.record({ e: 'keyed', ...placeOf(member), k });
+      const { shard, shards } = must(parseShardGroup(member.group), 'the name of a shard');
+      const offset = term === undefined ? shardOf(key, shards) - shard : Number(committedAt);
+      const other = offset > 0 && { s: shard + offset };
+      if (partAt(state, offset))
+        member.host.incarnation.trace?.record({ e: 'keyed', ...placeOf(member), k: hashOf(key), ...other });
     }
     return f(state, message, ctx);
   };
+}
+
+/** A key may be a secret. */
+function hashOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 16);
+}
+
+function hashOfKeys(parts: readonly Part[]): string {
+  return hashOf(JSON.stringify(parts.map(({ actors }) => [...actors.keys()])));
+}
+
+/** Notes that a replica has split shards off for the group `to`. */
+export function traceSplit(member: LocalMember, to: string, { epoch, parts }: Parting): void {
+  member.host.incarnation.trace?.record({ e: 'split', ...placeOf(member), to, f: epoch, h: hashOfKeys(parts) });
+}
+
+/** Notes that a replica begins with what another group has split off. */
+export function traceSplitOff(member: LocalMember, state: ShardState): void {
+  const { parentEpoch: f = '', parentPosition: n = 0 } = state;
+  member.host.incarnation.trace?.record({ e: 'split-off', ...placeOf(member), f, n, h: hashOfKeys(partsOf(state)) });
 }
 
 /** Notes that this node offers its state for a shard that was given up. */

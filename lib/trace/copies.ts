@@ -10,7 +10,7 @@ import type { Violation } from './finding.js';
 import type { Traced } from './format.js';
 import type { History, Of } from './history.js';
 
-const stepKinds = ['posted', 'taken', 'timer', 'outbox', 'entered', 'keyed'] as const;
+const stepKinds = ['posted', 'taken', 'timer', 'outbox', 'entered', 'keyed', 'split', 'split-off'] as const;
 /** A record of something that happens to a copy. */
 export type Step = Of<(typeof stepKinds)[number]>;
 

@@ -230,8 +230,12 @@ export type TraceRecord = {
     })
   /** The copy of a system state goes on in view `v`. `prev`: its member's view before. */
   | (CallPlace & { readonly e: 'entered'; readonly prev: string | null })
-  /** A shard's replica hands a message or a read to a keyed actor. `k` is a hash of the key. */
-  | (CallPlace & { readonly e: 'keyed'; readonly k: string })
+  /** A replica hands a message or a read to a keyed actor. `k` is a hash of the key; `s` its shard, if not the group's first. */
+  | (CallPlace & { readonly e: 'keyed'; readonly k: string; readonly s?: number })
+  /** In the epoch `f` the replica gives up its last shards to the group `to`. `h` is a hash of their keys. */
+  | (CallPlace & { readonly e: 'split'; readonly to: string; readonly f: string; readonly h: string })
+  /** The replica begins with the shards that another group has given up in the epoch `f`, at position `n`. */
+  | (CallPlace & { readonly e: 'split-off'; readonly f: string; readonly n: number; readonly h: string })
   /** An actor that states a version takes the message or the view at this position with version `n`. */
   | (Omit<CallPlace, 'c' | 'i' | 'time'> & { readonly e: 'version'; readonly n: number })
   /** The shard was given up, and the node offers the state of the epoch `f` in its place. */

@@ -23,7 +23,7 @@ export function withPositions(copies: readonly Copy[]): Copy[] {
   return placed.map((copy) => {
     const { loaded, steps } = copy;
     if (!loaded || !steps[0]) return copy;
-    const last = steps[0].e === 'entered' ? steps[0].pos : steps[0].pos - 1;
+    const last = steps[0].e === 'entered' || steps[0].e === 'split-off' ? steps[0].pos : steps[0].pos - 1;
     const all = positions.get(keyOf(loaded.g, loaded.h)) ?? [];
     const earlier = all.filter((pos) => pos <= last);
     // positions begin anew in a group that resumes from a copy in memory

@@ -8,6 +8,7 @@ import type { LocalMember } from '../../host/host.js';
 import { bequeath, inherit } from '../../member/composing/bequest.js';
 import { systemStateOf } from '../../member/composing/effects.js';
 import { endOf, type History } from '../history.js';
+import { traceSplit, traceSplitOff } from '../tracing.js';
 import { emptyShard, type Part, type Parting, type ShardState } from './state.js';
 import { namesInShard } from './timers.js';
 
@@ -31,7 +32,18 @@ export function split(member: LocalMember, state: ShardState, { name, shard, sha
   const addresses = parts.map((_, i) => shardGroup(name, at + i, shards));
   const timers = parts.flatMap((part) => namesInShard(part.timers));
   const bequest = bequeath(member, addresses, timers);
-  state.parting = { first: at, parts, bequest, lastTimer, lastStamp, isWritten, epoch: epochOf(member, state) };
+  const { position } = member.membership.call ?? member.membership;
+  state.parting = {
+    first: at,
+    parts,
+    bequest,
+    lastTimer,
+    lastStamp,
+    isWritten,
+    epoch: epochOf(member, state),
+    position,
+  };
+  traceSplit(member, shardGroup(name, at, shards), state.parting);
   state.history = withRange(history, state);
 }
 
@@ -44,14 +56,14 @@ export function dropParting(state: ShardState, at: number): void {
 
 /** The state with which the child begins. It shares nothing with the parting that either could change. */
 export async function childOf(parting: Parting, pause: () => Promise<void>): Promise<ShardState> {
-  const { bequest, lastTimer, lastStamp, isWritten, epoch } = parting;
+  const { bequest, lastTimer, lastStamp, isWritten, epoch: parentEpoch, position: parentPosition } = parting;
   const parts: Part[] = [];
   for (const { actors, ...rest } of parting.parts) {
     parts.push({ actors: new Map(actors), ...copyOfValue(rest) });
     await pause();
   }
   const [first, ...others] = parts;
-  return { ...emptyShard(), ...first, others, lastTimer, lastStamp, isWritten, bequest, parentEpoch: epoch };
+  return { ...emptyShard(), ...first, others, lastTimer, lastStamp, isWritten, bequest, parentEpoch, parentPosition };
 }
 
 /** In its first view the child takes over its share of the parent's system state. */
@@ -59,6 +71,7 @@ export function takeBequest(member: LocalMember, state: ShardState): void {
   if (!state.bequest) return;
   inherit(member, state.bequest);
   delete state.bequest;
+  traceSplitOff(member, state);
 }
 
 /** Names the unbroken run of the group's shards. A split does not break it. */

@@ -18,6 +18,7 @@ export interface Parting extends Readonly<Pick<ShardState, 'lastTimer' | 'lastSt
   readonly parts: readonly Part[];
   readonly bequest: Bequest;
   readonly epoch: string;
+  readonly position: number;
 }
 
 /** A group's state, which is also the part of its first shard. Snapshots on disk hold it in this form. */
@@ -30,6 +31,8 @@ export interface ShardState extends Part {
   /** In a group that was split off: what its first view takes over, and the epoch that it continues. */
   bequest?: Bequest;
   readonly parentEpoch?: string;
+  /** The position of that split in its parent. */
+  readonly parentPosition?: number;
   /** The number of the last timer without a name. */
   lastTimer: number;
   /** The last result of `ctx.stamp`. */

@@ -4,14 +4,17 @@
  * A confirmed message *follows* the last confirmed one that its state had been through. If two follow the same, the
  * history *forks*: the later one has met a state without the earlier one. Each loss that is allowed excuses one fork,
  * between a message from before that loss and one of a later send epoch.
+ *
+ * A group that is split off goes on with its parent's past. So the history of a key or a shard runs through several groups.
  */
-import { ownerOfGroup } from '../../shard-names.js';
-import { entryOf } from '../../lists.js';
-import { type Copies, type Copy, follow, keyOf } from '../copies.js';
+import { ownerOfGroup, parseShardGroup, shardGroup } from '../../shard-names.js';
+import { entryOf, listsBy } from '../../lists.js';
+import { type Copies, type Copy, follow, keyOf, type Step } from '../copies.js';
 import { violate, type Finding } from '../finding.js';
 import type { Traced } from '../format.js';
 import { type History, type Of, only, type TracedView } from '../history.js';
 import { withPositions } from '../keyed-copies.js';
+import { Splits } from './splits.js';
 
 type Keyed = Of<'keyed'>;
 
@@ -21,27 +24,33 @@ interface Message {
   readonly step: Keyed;
 }
 
-/** What a shard's state has been through. Null stands for no message, and undefined for one that no trace shows. */
+/** What a group's state has been through. Null stands for no message, and undefined for one that no trace shows. */
 interface Past {
-  readonly start: null | undefined;
+  start: null | undefined;
+  /** True if it began empty. */
+  isBlank: boolean;
+  /** Its last split. */
+  split: Of<'split'> | null;
   /** The last message, and its number among those of its position. */
   last: Keyed | null;
   turn: number;
   /** The last confirmed message. */
   confirmed: Message | null | undefined;
   /** By key: the last message, and the last confirmed one. */
-  readonly keys: Map<string, { readonly last: Message; readonly confirmed: Message | null | undefined }>;
+  keys: Map<string, { readonly last: Message; readonly confirmed: Message | null | undefined }>;
+  /** By shard: the last confirmed message. */
+  shards: Map<number, Message>;
 }
 
 /**
  * KEY-HISTORY: a key is in one shard, its messages come in one order at all replicas, and the confirmed ones lie in one
- * history.
+ * history. It changes its group only by a split, after which the parent applies nothing for it.
  *
  * KEY-KEPT: a shard confirms a message, or answers a read through a contact, only in a state that has all that it has
  * confirmed before. Only a shard that is given up or forced, or that is in memory and loses its placement, may lack some.
  */
 export function keys(one: Finding, kept: Finding, history: History, copies: Copies): void {
-  const all = copies.all.filter(({ steps }) => steps.some(({ e }) => e === 'keyed'));
+  const all = copies.all.filter(({ steps }) => steps.some(({ e }) => e === 'keyed' || e === 'split'));
   if (all.length === 0) return;
   const groups = new Set(all.map(({ group }) => group));
   const confirmed = confirmedIn(copies.records, groups);
@@ -50,10 +59,15 @@ export function keys(one: Finding, kept: Finding, history: History, copies: Copi
   const ofKey = new Forks(history, losses, (first, second, loss) => {
     if (!loss) violate(one, `key ${second.k} of ${second.g} has two histories`, first, second);
   });
-  const ofShard = new Forks(history, losses, (first, second, loss) => {
+  const lacks: Report = (first, second, loss) => {
     if (loss) (kept.excused ??= []).push({ property: kept.property, sentence: loss.why, events: [first, second] });
     else violate(kept, `${second.g} confirms two messages, each in a state that lacks the other`, first, second);
+  };
+  const ofGroup = new Forks(history, losses, lacks);
+  const ofShard = new Forks(history, losses, (first, second, loss) => {
+    if (first.g !== second.g) lacks(first, second, loss);
   });
+  const splits = new Splits<Pick<Past, 'start' | 'keys' | 'shards'>>(one);
   const isAgreed = agreementIn(durable, all);
   const homes = new Map<string, Keyed>();
   const befores = new Map<string, { readonly step: Keyed; readonly before: string }>();
@@ -64,8 +78,15 @@ export function keys(one: Finding, kept: Finding, history: History, copies: Copi
     const message = { name: keyOf(placeOf(step), past.turn), step };
     const key = past.keys.get(k) ?? { last: past.start, confirmed: past.start };
     const home = entryOf(homes, keyOf(ownerOfGroup(g), k), () => step);
-    if (home.g !== g && isOfOneLife(history, home, step))
-      violate(one, `key ${k} is in ${[home.g, g].sort().join(' and ')}`, home, step);
+    const shard = shardOf(step);
+    const address = addressOf(g, shard);
+    const homeAddress = addressOf(home.g, shardOf(home));
+    if (homeAddress !== address && isOfOneLife(history, home, step))
+      violate(one, `key ${k} is in ${[homeAddress, address].sort().join(' and ')}`, home, step);
+    else if (home.g !== g && past.isBlank && splits.hasMade(g) && lossesBetween(losses, home.g, g).length === 0)
+      violate(one, `key ${k} has come from ${home.g} to ${g} without its past`, home, step);
+    if (past.split && shard >= firstOf(past.split.to))
+      violate(one, `${g} applies a message for key ${k}, which it has split off`, past.split, step);
     one.held += 1;
     if (key.last !== undefined && isAgreed(step) && !copies.diverged.has(g)) {
       const before = keyOf(k, key.last?.name ?? '');
@@ -77,20 +98,61 @@ export function keys(one: Finding, kept: Finding, history: History, copies: Copi
     past.keys.set(k, { last: message, confirmed: isConfirmed ? message : key.confirmed });
     if (!isConfirmed) return;
     kept.held += 1;
-    ofKey.add(k, key.confirmed, message);
-    ofShard.add('', past.confirmed, message);
+    ofKey.add(keyOf(address, k), key.confirmed, message);
+    ofShard.add(address, past.shards.get(shard) ?? past.start, message);
+    ofGroup.add(g, past.confirmed, message);
+    past.shards.set(shard, message);
     past.confirmed = message;
   };
-  const shards = { ...copies, all: withPositions(copies.all.filter(({ group }) => groups.has(group))) };
-  follow<Past>(shards, {
-    begin(isKnown) {
-      const start = isKnown ? null : undefined;
-      return { start, last: null, turn: 0, confirmed: start, keys: new Map() };
-    },
-    step: (past, step) => (step.e === 'keyed' ? take(past, step) : undefined),
-  });
+  const advance = (past: Past, step: Step): void => {
+    if (step.e === 'keyed') take(past, step);
+    else if (step.e === 'split') {
+      past.split = step;
+      splits.add(step, { start: past.start, keys: new Map(past.keys), shards: new Map(past.shards) });
+    } else if (step.e === 'split-off') {
+      const parent = splits.pastOf(step, copies.diverged);
+      past.isBlank = false;
+      past.start = parent?.start;
+      past.keys = new Map(parent?.keys);
+      past.shards = new Map(parent?.shards);
+    }
+  };
+  const placed = withPositions(copies.all.filter(({ group }) => groups.has(group)));
+  // parents come first
+  const byFirst = [...listsBy(placed, ({ group }) => firstOf(group))].sort(([a], [b]) => a - b);
+  for (const [, some] of byFirst) follow({ ...copies, all: some }, { begin, step: advance });
   ofKey.judge();
   ofShard.judge();
+  ofGroup.judge();
+}
+
+function begin(isKnown: boolean): Past {
+  const start = isKnown ? null : undefined;
+  return {
+    start,
+    isBlank: isKnown,
+    split: null,
+    last: null,
+    turn: 0,
+    confirmed: start,
+    keys: new Map(),
+    shards: new Map(),
+  };
+}
+
+/** The first shard of a group. */
+function firstOf(group: string): number {
+  return parseShardGroup(group)?.shard ?? 0;
+}
+
+function shardOf({ g, s }: Keyed): number {
+  return s ?? firstOf(g);
+}
+
+/** The address of another shard of the same actors. */
+function addressOf(group: string, shard: number): string {
+  const parts = parseShardGroup(group);
+  return parts ? shardGroup(parts.name, shard, parts.shards) : group;
 }
 
 /** An event at which a shard may lose messages, with the number of the configuration at that time. */
@@ -103,20 +165,29 @@ interface AllowedLoss {
 
 type Losses = (shard: string) => readonly AllowedLoss[];
 
-/** Finds the forks of a key or a shard, each with the loss that excuses it. */
+/** The losses of two groups, and of those through which a shard can have gone from one to the other. */
+function lossesBetween(lossesOf: Losses, one: string, other: string): AllowedLoss[] {
+  const first = Math.min(firstOf(one), firstOf(other));
+  const length = Math.abs(firstOf(one) - firstOf(other)) + 1;
+  return Array.from({ length }, (_, i) => lossesOf(addressOf(one, first + i))).flat();
+}
+
+type Report = (first: Keyed, second: Keyed, loss: AllowedLoss | undefined) => void;
+
+/** Finds the forks of a key, a shard or a group, each with the loss that excuses it. */
 class Forks {
-  /** By shard and key, and by message: the messages that follow it. */
+  /** By subject, and by message: the messages that follow it. */
   readonly #followers = new Map<string, Map<string, Message[]>>();
 
   constructor(
     private readonly history: History,
     private readonly lossesOf: Losses,
-    private readonly report: (first: Keyed, second: Keyed, loss: AllowedLoss | undefined) => void,
+    private readonly report: Report,
   ) {}
 
-  add(key: string, before: Message | null | undefined, message: Message): void {
+  add(subject: string, before: Message | null | undefined, message: Message): void {
     if (before === undefined) return;
-    const links = entryOf(this.#followers, keyOf(message.step.g, key), () => new Map<string, Message[]>());
+    const links = entryOf(this.#followers, subject, () => new Map<string, Message[]>());
     const followers = entryOf(links, before?.name ?? '', () => []);
     if (!followers.some(({ name }) => name === message.name)) followers.push(message);
   }
@@ -124,14 +195,18 @@ class Forks {
   /** Reports each fork. */
   judge(): void {
     for (const links of this.#followers.values()) {
-      let count = 0;
+      const counts = new Map<string, number>();
       for (const followers of links.values()) {
         const steps = followers.map(({ step }) => step);
         steps.sort((a, b) => (a.dom === b.dom ? Number(a.v) - Number(b.v) : a.t - b.t));
         for (const [i, second] of steps.slice(1).entries()) {
-          const [first, losses] = [steps[i]!, this.lossesOf(second.g)];
+          const first = steps[i]!;
+          const losses = lossesBetween(this.lossesOf, first.g, second.g);
           const loss = losses.find((each) => this.#parts(each, first, second));
-          this.report(first, second, loss && ++count <= losses.length ? loss : undefined);
+          const pair = keyOf(first.g, second.g);
+          const count = (counts.get(pair) ?? 0) + (loss ? 1 : 0);
+          counts.set(pair, count);
+          this.report(first, second, count <= losses.length ? loss : undefined);
         }
       }
     }
@@ -144,7 +219,7 @@ class Forks {
     if (one.dom !== other.dom)
       return t <= other.t && (dom === other.dom || t >= one.t || epochs.flat().some((view) => timeOf(view) <= t));
     const epochOf = ({ v }: Keyed) => epochs.find((views) => views.some(({ id }) => id === v));
-    return dom === one.dom && k > Number(one.v) && epochOf(one) !== epochOf(other);
+    return dom === one.dom && k > Number(one.v) && (one.g !== other.g || epochOf(one) !== epochOf(other));
   }
 }
 

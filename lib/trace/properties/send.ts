@@ -116,7 +116,7 @@ function nameOf(step: Posted | Taken | Of<'outbox'>, n = step.n): string {
 }
 
 function gatherStep(judging: Judging, { isFinal }: Copy, step: Step): void {
-  if (step.e === 'timer' || step.e === 'entered' || step.e === 'keyed') return;
+  if (step.e !== 'posted' && step.e !== 'taken' && step.e !== 'outbox') return;
   const stream = streamOf(judging, step);
   if (step.e === 'posted') {
     addVariant(stream.posted, step);

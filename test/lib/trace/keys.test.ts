@@ -33,10 +33,15 @@ class Run {
     });
   }
 
+  /** The key `zoe` is of the second shard. */
   apply(p: string, pos: number, k: string): this {
+    return this.step(p, pos, { e: 'keyed', k, ...(k === 'zoe' && { s: 1 }) });
+  }
+
+  step(p: string, pos: number, fields: object): this {
     const i = this.#counts.get(p) ?? 0;
     this.#counts.set(p, i + 1);
-    return this.add(p, { e: 'keyed', c: p, i, dom: 'd', pos, time: 0, k });
+    return this.add(p, { c: p, i, dom: 'd', pos, time: 0, ...fields });
   }
 
   /** The process applies a request, whose client gets this outcome. */
@@ -148,6 +153,44 @@ test('a copy in memory that resumes gives its undelivered messages positions of 
 test('a state from before the traces is judged only by what follows', (t) => {
   const run = begun().found('b#1', 2).add('b#1', { e: 'loaded', c: 'b#1', h: 'of an old snapshot' });
   t.deepEqual(run.serve('b#1', 1, 'ann').faults, []);
+});
+
+const child = 'carts+1of2';
+const split = { e: 'split', to: child, f: 'f', h: 'keys' };
+const splitOff = { e: 'split-off', f: 'f', n: 3, h: 'keys' };
+const parted = (): Run => begun().serve('a#1', 2, 'zoe').step('a#1', 3, split).found('b#1', 2, child);
+const lostInSplit = [`KEY-HISTORY: key zoe of ${child} has two histories`, lost.replace(shard, child)];
+
+test('a key changes its group by a split, and the parent goes on with the others', (t) => {
+  t.deepEqual(parted().step('b#1', 0, splitOff).serve('b#1', 1, 'zoe').serve('a#1', 4, 'ann').faults, []);
+  t.deepEqual(begun().serve('a#1', 2, 'zoe').found('b#1', 2, child).serve('b#1', 1, 'zoe').faults, lostInSplit);
+});
+
+test('the parent applies nothing for a key that it has split off', (t) => {
+  t.deepEqual(parted().apply('a#1', 4, 'zoe').faults, [
+    `KEY-HISTORY: ${shard} applies a message for key zoe, which it has split off`,
+  ]);
+});
+
+test('a child begins empty only if it is given up', (t) => {
+  t.deepEqual(parted().apply('b#1', 1, 'zoe').faults, [
+    `KEY-HISTORY: key zoe has come from ${shard} to ${child} without its past`,
+  ]);
+  t.deepEqual(parted().add('b#1', { e: 'given-up', f: 'f' }).serve('b#1', 1, 'zoe').faults, []);
+});
+
+test('a child begins with the keys and the confirmed messages of its parent', (t) => {
+  const other = parted().step('b#1', 0, { ...splitOff, h: 'other keys' });
+  t.deepEqual(other.apply('b#1', 1, 'zoe').faults, [
+    `KEY-HISTORY: ${child} does not begin with what ${shard} has split off`,
+  ]);
+  const stale = begun().found('c#1', 2).copy('a#1', 'c#1').serve('a#1', 2, 'zoe').step('c#1', 3, split);
+  t.deepEqual(stale.found('b#1', 3, child).step('b#1', 0, splitOff).serve('b#1', 1, 'zoe').faults, lostInSplit);
+});
+
+test('a child that has served does not begin from the split again', (t) => {
+  const run = parted().step('b#1', 0, splitOff).serve('b#1', 1, 'zoe');
+  t.deepEqual(run.found('c#1', 3, child).step('c#1', 0, splitOff).serve('c#1', 1, 'zoe').faults, lostInSplit);
 });
 
 test('the parser takes the records, and names a missing field', (t) => {

@@ -211,6 +211,8 @@ function goldenLine(stage: Stage, record: Traced): string | undefined {
     case 'outbox':
     case 'entered':
     case 'keyed':
+    case 'split':
+    case 'split-off':
     case 'version':
     case 'given-up':
     case 'saved':
