@@ -2,15 +2,18 @@
  * Makes the JavaScript that users and tests load, from the compiler's output in dist/modules.
  *
  * Node.js takes about a millisecond for each module, and the library has some five hundred. So this joins those that
- * the larger entries always load, to one `joined.js` for each layer. It copies the others.
+ * the larger entries always load, to one `joined.js` for each layer. Of the others it joins those that are only
+ * loaded together (see companions.mjs), since each file takes at least 4 KiB on disk. It copies the rest.
+ *
  * In the place of a joined module it writes one that exports the same names from `joined.js`. So whoever imports
  * that path, a test or a module that is loaded later, gets the very classes and state that the public API uses.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'rolldown';
 import { clientFrom, nodeEntryFrom } from './client.mjs';
+import { companionsOf, reach } from './companions.mjs';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const compiled = path.resolve('dist/modules');
@@ -26,6 +29,8 @@ const apart = [
   // finds that program by its own URL
   'actors/toolkit/jobs/pool/options.js',
 ];
+/** These get no companions: they need a browser to load, and tests load the page's other modules in Node.js. */
+const forBrowsers = ['actors/inspector/page/overview.js'];
 
 const textOf = (file) => readFileSync(file, 'utf8');
 
@@ -37,27 +42,42 @@ function write(name, text) {
   writeFileSync(file, text);
 }
 
-/** The paths of these ES modules and of all that they import, but not by `import()`. The compiler writes an import on one line. */
-function reach(files) {
-  const found = new Set(files.map((file) => path.join(compiled, file)));
-  for (const file of found) {
-    const imports = textOf(file).matchAll(/^(?:import |(?:import|export) .* from )['"](\..*\.js)['"];$/gm);
-    for (const [, name] of imports) found.add(path.join(file, '..', name));
-  }
-  return found;
+const pathOf = (name) => path.join(compiled, name);
+const stemOf = (file) => path.relative(compiled, file).replaceAll(path.sep, '/').slice(0, -'.js'.length);
+const isIn = (folder, file) => file.startsWith(pathOf(`${folder}/`));
+
+const tops = ['lib', 'transport', 'actors', 'bench'];
+const compiledNames = readdirSync(compiled, { recursive: true })
+  // the compiler leaves the output of a source that is gone
+  .filter((name) => /\.c?js$/.test(name) && existsSync(name.replace(/js$/, 'ts')))
+  .sort();
+
+/** For each module that is joined, the name of the file that gets its code, without `.js`. */
+function plan() {
+  const places = new Map();
+  const alone = reach(apart.map(pathOf));
+  for (const file of reach(roots.map(pathOf)))
+    if (!alone.has(file)) places.set(file, `${layers.findLast((layer) => isIn(layer, file))}/joined`);
+
+  const all = compiledNames.filter((name) => name.endsWith('.js')).map(pathOf);
+  const entries = Object.values(JSON.parse(textOf('package.json')).exports)
+    .filter((conditions) => typeof conditions === 'object')
+    .map((conditions) => pathOf(path.relative('dist', conditions.default)))
+    .concat(forBrowsers.map(pathOf));
+  const others = all.filter((file) => !places.has(file) && !alone.has(file) && !isIn('actors/client', file));
+  const byTop = tops.map((top) => others.filter((file) => isIn(top, file)));
+  for (const [file, head] of companionsOf(all, entries, byTop)) places.set(file, `${stemOf(head)}-joined`);
+  return places;
 }
 
-const joined = reach(roots);
-for (const file of reach(apart)) joined.delete(file);
+const joined = plan();
 
 /** What `tsc -b --sourceMap` writes before the name of a map. */
 const mapMark = '\n//# sourceMappingURL=';
 const hasMaps = textOf(path.join(compiled, roots[0])).includes(mapMark);
 
-const layerOf = (file) => layers.findLast((layer) => file.startsWith(path.join(compiled, layer, path.sep)));
-
 const { output } = await build({
-  input: Object.fromEntries([...joined].map((file) => [path.relative(compiled, file).slice(0, -'.js'.length), file])),
+  input: Object.fromEntries([...joined.keys()].map((file) => [stemOf(file), file])),
   external: (name, importer = '') => !joined.has(path.resolve(importer, '..', name)),
   plugins: hasMaps ? [{ name: 'maps', load: (file) => ({ code: textOf(file), map: textOf(`${file}.map`) }) }] : [],
   // the bundler adds no helper, and leaves no code out
@@ -69,14 +89,23 @@ const { output } = await build({
   write: false,
   output: {
     dir: 'dist',
-    chunkFileNames: '[name]/joined.js',
-    codeSplitting: { groups: [{ name: layerOf, debugName: 'layers', includeDependenciesRecursively: false }] },
+    chunkFileNames: '[name].js',
+    codeSplitting: {
+      groups: [{ name: (file) => joined.get(file), debugName: 'layers', includeDependenciesRecursively: false }],
+    },
     minify: false,
     minifyInternalExports: false,
     sourcemap: hasMaps,
   },
 });
 for (const { fileName, code, source } of output) write(fileName, code ?? source);
+
+// the package must not get what an earlier build has joined under another name
+for (const top of tops) {
+  const names = readdirSync(`dist/${top}`, { recursive: true }).map((name) => path.join(top, name));
+  for (const name of names.filter((each) => each.endsWith('joined.js')))
+    if (!output.some(({ fileName }) => path.normalize(fileName) === name)) rmSync(path.join('dist', name));
+}
 
 /** Each name in a list such as `a, b as c`, with what it is called there. */
 const pairsIn = (list) => [...list.matchAll(/([\w$]+)(?: as ([\w$]+))?/g)].map(([, name, as = name]) => [name, as]);
@@ -93,7 +122,7 @@ for (const { facadeModuleId, code } of output.filter(({ isEntry }) => isEntry)) 
 
 /** A module's text, with imports straight from `joined.js`. That spares Node.js and the package the files between. */
 function shortened(file) {
-  return textOf(file).replace(/^import \{(.+)\} from '(\..*)';$/gm, (line, list, from) => {
+  return textOf(file).replace(/^(import|export) \{(.+)\} from '(\..*)';$/gm, (line, verb, list, from) => {
     const names = pairsIn(list).map(([name, as]) => [as, ...(homes.get(path.join(file, '..', from))?.get(name) ?? [])]);
     const home = names[0]?.[1];
     if (home === undefined || names.some(([, other]) => other !== home)) return line;
@@ -101,14 +130,13 @@ function shortened(file) {
       .relative(path.dirname(file), home)
       .replaceAll(path.sep, '/')
       .replace(/^(?!\.)/, './');
-    return `import { ${names.map(([as, , name]) => (as === name ? as : `${name} as ${as}`)).join(', ')} } from '${way}';`;
+    return `${verb} { ${names.map(([as, , name]) => (as === name ? as : `${name} as ${as}`)).join(', ')} } from '${way}';`;
   });
 }
 
-for (const name of readdirSync(compiled, { recursive: true })) {
-  const file = path.join(compiled, name);
-  // the compiler leaves the output of a source that is gone
-  if (!/\.c?js$/.test(name) || !existsSync(name.replace(/js$/, 'ts')) || joined.has(file)) continue;
+for (const name of compiledNames) {
+  const file = pathOf(name);
+  if (joined.has(file)) continue;
   if (name === path.normalize('actors/client/index.js') && !hasMaps) write(name, await clientFrom(file));
   else if (name === path.normalize('actors/client/node.js') && !hasMaps) write(name, nodeEntryFrom(file));
   else write(name, shortened(file).replace(mapMark, `${mapMark}${pathToFileURL(path.dirname(file))}/`));
