@@ -646,3 +646,6 @@ export const backlogBytesHigh = sendsBytesMax / 16;
 /** The failed messages that a group keeps, and their bytes. */
 export const failedMax = 100_000;
 export const failedBytesMax = 128 * 1024 * 1024;
+
+/** Most shards of the actors of one name. Each may become a group. */
+export const shardsMax = 4096;

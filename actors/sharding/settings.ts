@@ -10,8 +10,8 @@ import { InvalidOption } from '../types/errors.js';
 import type { Terms } from './placement/state.js';
 import type { KeyedFunc, ShardedProps } from './types.js';
 import { type Version, versionsIn } from '../host/callbacks/versioning.js';
+import { shardsMax } from '../../lib/limits.js';
 
-const shardsMax = 4096;
 const replicasMax = 9;
 /** Leaves room for a shard's number and a deletion marker in the name of a group. */
 const nameLengthMax = 200;

@@ -13,6 +13,7 @@ import { versionAfter } from './protocol.js';
 import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
 import { membershipIn, profileOf, sameSettings } from './configuration.js';
 import type { Change, ConfigChange, Config, GroupState, Holder, LeaveCause, NodeInfo } from './configuration.js';
+import { turnsAfter } from './sequencers.js';
 
 /** The next configuration, while single changes are applied to it. */
 export class Draft {
@@ -48,7 +49,8 @@ export function applyConfigChange(config: Config, configChange: ConfigChange): C
   const { id, rules } = config;
   const next = { id, number: configChange.number, rules, version: versionAfter(config.nodes, nodes), nodes, groups };
   const roster = rosterAfter(config, nodes, draft.holders ?? []);
-  return { ...next, ...(roster && { roster }), ...(isSwitched && { isSwitched }) };
+  const turns = isSwitched && turnsAfter(config, groups);
+  return { ...next, ...(roster && { roster }), ...(isSwitched && { isSwitched }), ...(turns && { turns }) };
 }
 
 /** Applies one change; false if it changes nothing. */

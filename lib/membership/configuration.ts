@@ -142,6 +142,8 @@ export interface Config {
   readonly roster?: Roster | undefined;
   /** Set from the switch on: see `switching.ts`. */
   readonly isSwitched?: true;
+  /** After the switch: the first turn of sharded actors, by their name. See `sequencers.ts`. Never empty. */
+  readonly turns?: ReadonlyMap<string, number> | undefined;
 }
 
 /**

@@ -102,11 +102,12 @@ const group = struct({
 });
 const rosterFlag = 2;
 const switchedFlag = 4;
-/** A configuration. `form` is its kind of quorum, plus the flags that a roster follows and that it is switched. */
+const turnsFlag = 8;
+/** A configuration. `form` is its kind of quorum, plus the flags for a roster, the switch and turns. */
 const table = struct({
   id: domain,
   number,
-  form: uint(2 * switchedFlag - 1),
+  form: uint(2 * turnsFlag - 1),
   rules: struct(otherRules),
   version,
   nodes: list(node, nodesMax),
@@ -149,16 +150,21 @@ function readRoster(r: Reader, groups: readonly { readonly name: string }[]): Ro
   };
 }
 
+const spelledTurns = list(struct({ name: groupName, turn: uint(groupsMax) }), groupsMax);
+
 const config: WireCodec<Config> = {
   write: (w, value) => {
     const ranks = new Map(value.nodes.map((info, rank) => [info.id, rank]));
     const spell = ({ members }: GroupState) =>
       members.map(({ node, joined }) => ({ rank: ranks.get(node) ?? 0, joined }));
     const groups = [...value.groups.values()].map((one) => ({ ...one, members: spell(one) }));
-    const flags = (value.roster ? rosterFlag : 0) | (value.isSwitched ? switchedFlag : 0);
+    const flags =
+      (value.roster ? rosterFlag : 0) | (value.isSwitched ? switchedFlag : 0) | (value.turns ? turnsFlag : 0);
     const form = quorums.indexOf(value.rules.quorum) | flags;
     table.write(w, { ...value, form, groups });
     if (value.roster) writeRoster(w, value.roster, value.groups);
+    const turns = value.turns && Array.from(value.turns, ([name, turn]) => ({ name, turn }));
+    if (turns) spelledTurns.write(w, turns);
   },
   read: (r) => {
     const { groups, form, ...rest } = table.read(r);
@@ -175,6 +181,7 @@ const config: WireCodec<Config> = {
       groups: new Map(groups.map((one) => [one.name, readGroup(one, nodes)])),
       ...(form & switchedFlag ? { isSwitched: true } : {}),
       ...(form & rosterFlag ? { roster: readRoster(r, groups) } : {}),
+      ...(form & turnsFlag ? { turns: new Map(spelledTurns.read(r).map(({ name, turn }) => [name, turn])) } : {}),
     };
   },
 };

@@ -6,7 +6,7 @@
  */
 import type { NodeId, Rank, ViewId, DomainId } from '../ids.js';
 import type { Config, GroupMember, GroupState } from '../membership/configuration.js';
-import { sequencerOf } from '../membership/shards.js';
+import { sequencerOf } from '../membership/sequencers.js';
 
 /** The agreed members of a group, oldest first. */
 export interface AgreedView {

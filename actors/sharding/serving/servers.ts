@@ -1,7 +1,7 @@
 /** Which holder serves a shard's watchers, and which coordinates it. Nodes may disagree for a moment, without harm. */
 import { isJoined, isSettled } from '../../../lib/member/phase.js';
 import type { GroupState } from '../../../lib/membership/configuration.js';
-import { sequencerOf } from '../../../lib/membership/shards.js';
+import { sequencerOf } from '../../../lib/membership/sequencers.js';
 import type { LocalMember } from '../../host/host.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import { isFenced } from '../../host/shard-route.js';

@@ -577,7 +577,7 @@ export const shardMutants: readonly Mutant[] = [
     name: 'all shards have the same sequencer',
     rule: 'Z9',
     why: 'One holder orders all messages.',
-    file: 'membership/shards.js',
+    file: 'membership/sequencers.js',
     find: 'holders.length < 2',
     replace: 'hit()',
     foundBy: 'actors/sharding/sequencers',

@@ -1,0 +1,91 @@
+/**
+ * Who orders the messages of a group (rule Z9). The holders of shards take turns.
+ *
+ * Invariant: while its placement lasts, every configuration gives a view the same sequencer. Coordinators and clients go by
+ * the latest configuration, and members by the one that made their view.
+ */
+import type { Rank } from '../ids.js';
+import { entryOf } from '../lists.js';
+import { shardsMax } from '../limits.js';
+import { isSharded } from '../wire/capabilities.js';
+import { type Config, type GroupState, membershipIn } from './configuration.js';
+import { placedShard } from './shards.js';
+
+/** The rank of a group's sequencer. In a group that is no shard it is the oldest member. */
+export function sequencerOf({ groups, nodes, turns }: Config, group: GroupState): Rank {
+  const placed = placedShard(groups, group.name);
+  const holders = placed ? nodes.filter(({ id }) => membershipIn(group, id)) : [];
+  if (!placed || holders.length < 2) return 0;
+  const { name, shard, shards } = placed;
+  const first = turns?.get(name);
+  const turn =
+    first === undefined ? turnByDigits(shard, holders.length) : first + turnByHalving(shard, shards, holders.length);
+  return group.members.findIndex(({ node }) => node === holders[turn % holders.length]?.id);
+}
+
+/**
+ * The turns of a switched configuration with these groups. New actors get the lowest free one. Actors whose shards have
+ * views from before the switch get none.
+ */
+export function turnsAfter(before: Config, groups: Config['groups']): Config['turns'] {
+  const turns = new Map([...(before.turns ?? [])].filter(([name]) => groups.has(name)));
+  const taken = new Set(turns.values());
+  const older = before.isSwitched
+    ? before.groups
+    : new Set(Array.from(before.groups.keys(), (group) => placedShard(before.groups, group)?.name));
+  let free = 0;
+  for (const { name, settings } of groups.values()) {
+    if (older.has(name) || !isSharded(settings)) continue;
+    while (taken.has(free)) free += 1;
+    taken.add(free);
+    turns.set(name, free);
+  }
+  return turns.size > 0 ? turns : undefined;
+}
+
+/** The sum of the number's digits, since the same three nodes may hold every third shard, or every ninth. */
+function turnByDigits(shard: number, holders: number): number {
+  let turn = 0;
+  for (let rest = shard >>> 0; rest > 0; rest = Math.floor(rest / holders)) turn += rest;
+  return turn;
+}
+
+/** The results of {@link dealTurns}, by its arguments. It is emptied when it is full. */
+const dealt = new Map<string, Uint16Array>();
+const dealtMax = 64;
+
+function turnByHalving(shard: number, shards: number, holders: number): number {
+  // any program can give a group such a name
+  if (shards > shardsMax) return 0;
+  if (dealt.size >= dealtMax) dealt.clear();
+  return entryOf(dealt, `${shards} ${holders}`, () => dealTurns(shards, holders))[shard] ?? 0;
+}
+
+/**
+ * The turn of each shard. In the order in which halving makes the groups, each gets the least used turn that is not its
+ * parent's. A tie goes to the turn that is least used by every n-th shard, since the same n nodes may hold just those.
+ */
+function dealTurns(shards: number, holders: number): Uint16Array {
+  const turns = new Uint16Array(shards);
+  const uses = new Uint16Array(holders);
+  const usesInStride = new Uint16Array(holders * holders);
+  const cellOf = (shard: number, turn: number): number => (shard % holders) * holders + turn;
+  const costOf = (shard: number, turn: number): number =>
+    (uses[turn] as number) * shards + (usesInStride[cellOf(shard, turn)] as number);
+  const give = (shard: number, turn: number): void => {
+    turns[shard] = turn;
+    (uses[turn] as number) += 1;
+    (usesInStride[cellOf(shard, turn)] as number) += 1;
+  };
+  give(0, 0);
+  const ranges = [{ parent: 0, end: shards }];
+  for (const { parent, end } of ranges) {
+    const child = (parent + end) >> 1;
+    if (child === parent) continue;
+    const others = Array.from({ length: holders - 1 }, (_, i) => ((turns[parent] as number) + 1 + i) % holders);
+    const cheapest = others.reduce((best, turn) => (costOf(child, turn) < costOf(child, best) ? turn : best));
+    give(child, cheapest);
+    ranges.push({ parent, end: child }, { parent: child, end });
+  }
+  return turns;
+}
