@@ -93,13 +93,15 @@ export interface Ask {
   readonly until: Millis;
   /** If set, the request gets this much time again after a process of this machine has held up its node. */
   readonly renewal?: Millis | undefined;
+  /** True if a member has to answer even if no reply is wanted: the group may not hold the request's shard (Z17). */
+  readonly needsVerdict?: boolean;
 }
 
 /** A request on its way through a group. */
 export interface RequestHead extends RequestId {
   /** The lowest number that members must remember (R4); 0 for a member's own question, which members do not remember. */
   readonly lowest: number;
-  /** True if the client waits for replies; and if that of its contact will probably do (R11). */
+  /** True if the client waits for replies; and if its contact's reply, or else verdict, will probably do (R11, Z17). */
   readonly wantsReply: boolean;
   readonly wantsOne: boolean;
   /** True if the request takes no effect, because its client or its contact was gone when it was sent. */

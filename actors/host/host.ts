@@ -35,7 +35,7 @@ import { GroupStream } from './replica/observables.js';
 import type { ResolvedOptions } from './options/options.js';
 import type { RunLoop } from './runtime/run-loop.js';
 import type { Runtime, Timer } from './runtime/runtime.js';
-import type { ShardRoute } from './shard-route.js';
+import type { ShardLane, ShardRoute } from './shard-route.js';
 import type { Ticker } from './runtime/ticker.js';
 import type { Disk } from './journal/journal.js';
 import type { Merging } from './replica/merging.js';
@@ -156,6 +156,8 @@ export interface Host {
   readonly members: Map<string, LocalMember>;
   /** The shards of all sharded actors that this node has spawned, by group. */
   readonly routes: Map<string, ShardRoute>;
+  /** By the address of the shard. */
+  readonly lanes: Map<string, ShardLane>;
   /** The reasons why members of this node have stopped by themselves, by group. A new member of the group removes the entry. */
   readonly faults: Map<string, string>;
   /** The same for spawns that were refused. */

@@ -1,5 +1,8 @@
 /** What the runtime knows of sharded actors. The rest is in sharding/, which only their users load. */
-import { ownerOfGroup } from '../../lib/shard-names.js';
+import { groupsMax } from '../../lib/limits.js';
+import type { Config } from '../../lib/membership/configuration.js';
+import { placedShard } from '../../lib/membership/shards.js';
+import { ownerOfGroup, parseShardGroup, shardGroup } from '../../lib/shard-names.js';
 import type { Explanation } from '../types/domain.js';
 import type { ReadContext, ReadOptions } from '../types/reading.js';
 
@@ -60,6 +63,41 @@ export interface ShardRoute {
   whyLate(key: string | undefined, isDelivered: boolean): string | undefined;
   /** `read` for a keyed actor. */
   read(key: string, f: (state: unknown, at: ReadContext) => unknown, options?: ReadOptions): Promise<unknown>;
+}
+
+/** This node's requests to a shard that another group than its address may hold: see messages/lanes.ts. */
+export interface ShardLane {
+  /** Soon sends those that need wait no longer. */
+  review(): void;
+}
+
+/** What {@link groupHolding} needs of a host. */
+interface Whereabouts {
+  readonly routes: ReadonlyMap<string, ShardRoute>;
+  readonly incarnation: { readonly domain: Config | undefined };
+}
+
+/**
+ * The group for a message to this name; undefined while this node knows none (rule Z17). A name that no shard can have is
+ * its own group. Any other result than the name may be outdated or a guess, so that group checks its range.
+ */
+export function groupHolding({ routes, incarnation }: Whereabouts, address: string): string | undefined {
+  const route = routes.get(address);
+  const groups = incarnation.domain?.groups;
+  // release 0.4.0 checks no range, and a node that is joining may be about to meet it (rule V14)
+  const checksRanges = groups !== undefined && incarnation.domain?.isSwitched === true;
+  const listed = route?.group;
+  if (listed === address || (listed !== undefined && checksRanges)) return listed;
+  if (groups?.has(address)) return address;
+  const parts = parseShardGroup(address);
+  if (!parts || parts.shard === 0 || parts.shard >= parts.shards) return address;
+  // a node that runs the actors is about to get their table
+  if (!checksRanges || route?.f || !placedShard(groups, address)) return undefined;
+  for (let shard = Math.min(parts.shard, groupsMax) - 1; shard >= 0; shard--) {
+    const group = shardGroup(parts.name, shard, parts.shards);
+    if (groups.has(group)) return group;
+  }
+  return undefined;
 }
 
 /** True if a member has a state of a shard that must not count: it lets no request in, fires no timer and sends nothing. */

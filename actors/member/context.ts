@@ -80,6 +80,10 @@ class CallContext implements ReplicatedContext<unknown> {
     return ctx.#member;
   }
 
+  static requestOf(ctx: CallContext): RequestHead | null {
+    return requestOf(ctx.#reason);
+  }
+
   get parent(): Ref<unknown> {
     const { actor, ref } = this.#member;
     return outside(actor.parent?.reference ?? (ref.parent as NactRef));
@@ -216,6 +220,11 @@ export function directOf({ group, mailbox, membership }: LocalMember): Direct {
  */
 export function memberOfCall(ctx: Pick<Context, 'self'>): LocalMember {
   return CallContext.memberOf(ctx as CallContext);
+}
+
+/** The request or question that a call is for; null for any other call. */
+export function requestOfCall(ctx: Pick<Context, 'self'>): RequestHead | null {
+  return CallContext.requestOf(ctx as CallContext);
 }
 
 /** Makes the context for one call of a function. The call is open until `endCall` or `abortCall`. */

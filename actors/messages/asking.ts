@@ -18,7 +18,7 @@ import { memberMaker, outsideOf } from './references.js';
 import { readReply } from './replies.js';
 import { checkOptions, checkRoom, noGroup, payloadFor, sendRequest, type OutsideGroup } from './requesting.js';
 import { deferred } from '../queues/deferred.js';
-import { endRequest, openRequest, type RequestEnd, type PendingRequest } from '../queues/requests.js';
+import { endRequest, openRequest, type Passage, type RequestEnd, type PendingRequest } from '../queues/requests.js';
 import { delayMax, type Timer } from '../host/runtime/runtime.js';
 import { commit } from './sending.js';
 import type { AskOptions, Asked, Replies, Reply, Unanswered } from '../types/questions.js';
@@ -93,6 +93,7 @@ function wanted(replies: unknown): Wanted {
 
 /** An `ask` that has begun. It settles the promise and the stream together. */
 class RunningAsk implements PendingRequest {
+  declare passage?: Passage;
   bytes = 0;
   readonly asked: Asked;
   /** The trace span from the question to the end of the replies. */
@@ -120,7 +121,7 @@ class RunningAsk implements PendingRequest {
     const { host, group } = target;
     checkKeys('ask', options, ['replies', 'timeout', 'order', 'uniform']);
     const fail = (error: Error) => this.finish(error);
-    const refused = guard(host, group, 'an ask', fail);
+    const refused = guard(host, (target as OutsideGroup).route?.group ?? group, 'an ask', fail);
     if (refused) throw refused;
     if (typeof timeout !== 'number' || !(timeout > 0) || timeout === Infinity) {
       throw new InvalidOption(`timeout must be a number of milliseconds above 0, not ${String(timeout)}`);
@@ -203,7 +204,8 @@ class RunningAsk implements PendingRequest {
   private viewMember(id: NodeId): ViewMember {
     const { target } = this;
     const members = isMember(target) ? target.membership.view?.members : undefined;
-    return members?.find((each) => each.id === id) ?? memberAt(target.host, target.group, id);
+    const group = this.passage?.event.group ?? target.group;
+    return members?.find((each) => each.id === id) ?? memberAt(target.host, group, id);
   }
 
   /** Undefined if the request's end is a success. */
@@ -225,7 +227,7 @@ class RunningAsk implements PendingRequest {
     if (failure) return failure;
     if (outcome === 'refused') return new RequestRefused(group, why);
     if (outcome === 'failed') return new AskFailed(group, why, replies, missing, maybeDone);
-    const late = noGroup(target) ?? route?.whyLate(key, silent.length > 0 && replies.length === 0);
+    const late = noGroup(target, this.passage) ?? route?.whyLate(key, silent.length > 0 && replies.length === 0);
     return new AskTimedOut(group, timeout, replies, missing, maybeDone, late);
   }
 

@@ -4,7 +4,7 @@
  * A member sends such a reason if its function threw, if its reply cannot be sent, or if it cannot read the message. Without it the asker
  * would go on waiting, because the member is still in the group.
  */
-import type { RequestId } from '../../lib/events.js';
+import type { RequestHead, RequestId } from '../../lib/events.js';
 import { replyBytesMax, replyReasonLengthMax } from '../../lib/limits.js';
 import { isGone } from '../../lib/member/phase.js';
 import { messageOf } from '../../transport/errors.js';
@@ -15,6 +15,10 @@ import type { Codec } from '../types/props.js';
 
 const valueMark = 0;
 const failureMark = 1;
+const movedMark = 2;
+const heldMark = 3;
+
+const verdicts = { moved: Uint8Array.of(movedMark), held: Uint8Array.of(heldMark) };
 
 /**
  * Replies to a request, and returns the payload. `me` is the node's id when it delivered the request. In a later incarnation the reply is too
@@ -43,6 +47,26 @@ export function sendReply(
 /** Tells the asker why this member does not reply. */
 export function sendFailure(member: LocalMember, me: string, request: RequestId, why: string): void {
   send(member, me, request, withFirst(failureMark, Buffer.from(why.slice(0, replyReasonLengthMax))));
+}
+
+/**
+ * Tells a client whether the group holds the shard of its request (rule Z17). *Moved* is never a spare reply, so no
+ * later reply of this member overtakes it.
+ */
+export function sendVerdict(
+  member: LocalMember,
+  request: RequestHead,
+  verdict: keyof typeof verdicts,
+  isContact: boolean,
+): void {
+  const { me, isRecovering } = member.membership;
+  const isSpare = verdict === 'held' && request.wantsOne && !isContact;
+  if (me && !isRecovering) send(member, me.id, request, verdicts[verdict], isSpare);
+}
+
+/** True for the reply of a group that does not hold the request's shard. */
+export function isMoved(payload: Uint8Array): boolean {
+  return payload[0] === movedMark;
 }
 
 /** The bytes of a reply. Throws if it cannot be sent. */
@@ -79,6 +103,7 @@ export function readReply(codec: Codec, payload: Uint8Array): { readonly value: 
   const mark = payload[0];
   const rest = payload.subarray(1);
   if (mark === failureMark) return { why: Buffer.from(rest).toString() };
+  if (mark === movedMark) return { why: 'the message is for another shard: send it through .of(key)' };
   if (mark !== valueMark) return { why: 'its reply is malformed' };
   try {
     return { value: codec.decode(rest) };

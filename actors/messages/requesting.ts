@@ -5,7 +5,7 @@
  * or leaves, the core sends the message to another member. The message takes effect once, however often the core sends it.
  */
 import { mayBeDone, type OpenRequests } from '../../lib/state/asks.js';
-import type { Wanted } from '../../lib/events.js';
+import type { Effect, Wanted } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { parseShardGroup } from '../../lib/shard-names.js';
 import { guardOf, isInTarget, warnIfRepeated } from '../host/callbacks/calls.js';
@@ -14,10 +14,11 @@ import { tell, type Host } from '../host/host.js';
 import type { ShardRoute } from '../host/shard-route.js';
 import { guarded, internal, kindOf, kindProbe } from '../codec/internal.js';
 import { ProbeQuestion } from '../codec/send-batch.js';
+import { laneFor } from './lanes.js';
 import { finished, renewedRequest } from './payload.js';
 import { inSpan } from './sending.js';
 import { notDurable, OwnReceipt } from '../queues/own-receipt.js';
-import { endRequest, openRequest, type RequestEnd, type PendingRequest } from '../queues/requests.js';
+import { endRequest, openRequest, type Passage, type RequestEnd, type PendingRequest } from '../queues/requests.js';
 import type { Codec } from '../types/props.js';
 import type { MulticastOptions, Receipt } from '../types/multicasts.js';
 import { codecName } from '../codec/values.js';
@@ -78,7 +79,10 @@ export function payloadFor(target: RequestTarget, message: unknown, context?: Ui
   return finished(host, codec.name === codecName ? encoded : guarded(encoded), context);
 }
 
-/** Hands a request to the core and returns its number. Throws {@link NotInDomain}, {@link GroupFull}, {@link ShardLost}. */
+/**
+ * Opens a request and returns its first number. A user's message to a shard goes to the group that holds it. Probes and
+ * the batches of a relay go to the group that they name. Throws {@link NotInDomain}, {@link GroupFull}, {@link ShardLost}.
+ */
 export function sendRequest(
   outside: OutsideGroup,
   pending: PendingRequest,
@@ -97,10 +101,14 @@ export function sendRequest(
   if (isOfUser) checkRoom(outside, payload.length);
   pending.route = route;
   if (route) route.begun += 1;
-  const number = openRequest(host.incarnation.requests, group, pending);
+  const lane = isOfUser ? laneFor(host, group) : undefined;
+  const holder = lane?.destination() ?? group;
+  const number = openRequest(host.incarnation.requests, holder, pending);
   const until = host.runtime.now() + timeout;
-  const event = { kind: 'request', group, number, payload, replies, until, renewal } as const;
-  tell(host, event);
+  const needsVerdict = holder !== group;
+  const event = { kind: 'request', group: holder, number, payload, replies, until, renewal, needsVerdict } as const;
+  if (lane) lane.add(pending, event);
+  else tell(host, event);
   // probes and the batches of a relay hold in this incarnation only
   if (!isOfUser) return number;
   pending.codec = outside.codec.name;
@@ -114,16 +122,25 @@ function urge(outside: OutsideGroup, pending: PendingRequest, pause: number): vo
   const { host, route } = outside;
   const poll = (): void => {
     if (pending.phase === 'over' || !pending.event || host.phase !== 'running' || route?.refusal()) return;
-    const { number } = pending.event;
+    const { passage } = pending;
+    const event = passage ? passage.blocker() : pending.event;
     const { core, requests } = host.incarnation;
-    if (core?.asks.open.get(number)?.expected) return;
     const end = () => urge(outside, pending, Math.min(2 * pause, urgeMillisMax));
+    // the next group may hold it back too
+    if (!event || core?.asks.open.get(event.number)?.expected) return passage && end();
+    const { group, number } = event;
     // in a burst, probes would take the room of the program's requests
     if (2 * requests.open.size > host.options.queueLengthMax && pause < urgeMillisMax) return end();
     const body = Uint8Array.of(ProbeQuestion.urgent, ...Buffer.from(String(number)));
-    sendRequest(outside, { bytes: 0, end }, internal(kindProbe, body), 0);
+    sendRequest({ ...outside, group }, { bytes: 0, end }, internal(kindProbe, body), 0);
   };
   host.runtime.after(pause, poll, 'background');
+}
+
+/** Hands a member's reply to its request. */
+export function noteAnswer({ incarnation }: Host, { number, from, payload }: Effect & { kind: 'answer' }): void {
+  const pending = incarnation.requests.open.get(number);
+  if (!pending?.passage?.intercepts(payload)) pending?.answer?.(from, payload);
 }
 
 /**
@@ -134,9 +151,10 @@ export function noteEnded(
   { incarnation, phase, options }: Host,
   ended: RequestEnd & { readonly number: number },
 ): void {
+  const pending = incarnation.requests.open.get(ended.number);
+  if (pending?.passage?.outlives(ended)) return;
   const isUntold = ended.outcome === 'failed' && !ended.maybeDone;
-  const isKept =
-    isUntold && phase === 'running' && options.rejoin && incarnation.requests.open.get(ended.number)?.event;
+  const isKept = isUntold && phase === 'running' && options.rejoin && pending?.event;
   if (!isKept) endRequest(incarnation.requests, ended.number, ended);
 }
 
@@ -156,7 +174,7 @@ export function askAnew(host: Host, former: Host['incarnation'], asks: OpenReque
     try {
       const payload = codec === codecName ? renewedRequest(host, event.payload, former.id) : event.payload;
       pending.event = { ...event, number, payload };
-      host.inbox.push(pending.event);
+      if (!pending.passage?.renew(pending.event)) host.inbox.push(pending.event);
     } catch (error) {
       endRequest(requests, number, { outcome: 'failed', missing: [], maybeDone: false, why: String(error) });
     }
@@ -164,9 +182,9 @@ export function askAnew(host: Host, former: Host['incarnation'], asks: OpenReque
 }
 
 /** An error text if this node knows that its domain has no such group; undefined if there is one, or if the node is still joining. */
-export function noGroup({ host, group }: RequestTarget): string | undefined {
+export function noGroup({ host, group, route }: RequestTarget, passage?: Passage): string | undefined {
   const groups = host.domain.value?.groups;
-  if (!groups || groups.has(group)) return undefined;
+  if (!groups || groups.has(route?.group ?? passage?.event.group ?? group)) return undefined;
   const parts = parseShardGroup(group);
   if (parts)
     return `no process holds shard ${parts.shard} of '${parts.name}': start one that spawns them with shards: ${parts.shards}, without replica: false`;
@@ -176,8 +194,9 @@ export function noGroup({ host, group }: RequestTarget): string | undefined {
 }
 
 /** The reason why a request failed. For one that timed out, this may be that the group does not exist. */
-function whyNot(outside: OutsideGroup, { outcome, why, maybeDone }: RequestEnd): string {
-  const late = outcome === 'timeout' ? (noGroup(outside) ?? outside.route?.whyLate(outside.key, false)) : undefined;
+function whyNot(outside: OutsideGroup, { outcome, why, maybeDone }: RequestEnd, passage?: Passage): string {
+  const late =
+    outcome === 'timeout' ? (noGroup(outside, passage) ?? outside.route?.whyLate(outside.key, false)) : undefined;
   return outside.route?.failure(maybeDone)?.message ?? late ?? why;
 }
 
@@ -206,7 +225,7 @@ export function dispatchFromOutside(outside: OutsideGroup, message: unknown): vo
   inSpan(outside, (span) => {
     const payload = payloadFor(outside, message, span?.context);
     try {
-      const number = sendRequest(outside, { bytes: payload.length, end: reporterFor(outside) }, payload, 0);
+      const number = sendRequest(outside, new Dispatched(outside, payload.length), payload, 0);
       span?.sent(`${outside.host.incarnation.id}:${number}`);
     } catch (error) {
       if (!(error instanceof GroupFull || error instanceof NotInDomain || error instanceof ShardLost)) throw error;
@@ -215,12 +234,20 @@ export function dispatchFromOutside(outside: OutsideGroup, message: unknown): vo
   });
 }
 
-/** What ends a `dispatch`. A function of its own, because a closure beside the message would keep that in memory. */
-function reporterFor(outside: OutsideGroup): PendingRequest['end'] {
-  return (ended) => {
+/** The request of a `dispatch`. */
+class Dispatched implements PendingRequest {
+  declare passage?: Passage;
+
+  constructor(
+    private readonly outside: OutsideGroup,
+    readonly bytes: number,
+  ) {}
+
+  end(ended: RequestEnd): void {
     if (ended.outcome === 'ok') return;
-    lost(outside, `${whyNot(outside, ended)}; the message ${ended.maybeDone ? 'may have' : 'has not'} arrived`);
-  };
+    const why = whyNot(this.outside, ended, this.passage);
+    lost(this.outside, `${why}; the message ${ended.maybeDone ? 'may have' : 'has not'} arrived`);
+  }
 }
 
 /**
@@ -236,6 +263,7 @@ function lost({ host, group }: OutsideGroup, why: string): void {
 
 /** The receipt of a request. */
 class RequestReceipt extends OwnReceipt implements PendingRequest {
+  declare passage?: Passage;
   private isOnDisk = false;
   private letIn: Promise<void> | undefined;
 
@@ -243,7 +271,8 @@ class RequestReceipt extends OwnReceipt implements PendingRequest {
     private readonly outside: OutsideGroup,
     readonly bytes: number,
   ) {
-    super({ node: outside.host.incarnation.id, group: outside.group, guard: guardOf(outside.host) }, 0);
+    const { host, group, route } = outside;
+    super({ node: host.incarnation.id, group: route?.group ?? group, guard: guardOf(host) }, 0);
   }
 
   /** One promise for all looks, so that none rejects after one has resolved. */
@@ -271,11 +300,12 @@ class RequestReceipt extends OwnReceipt implements PendingRequest {
     const { outcome, maybeDone } = ended;
     const { host, group, route } = this.outside;
     if (outcome === 'ok') {
-      this.isOnDisk = host.incarnation.core?.membership.ledger.groupRecords.has(group) ?? false;
+      const holder = this.passage?.event.group ?? group;
+      this.isOnDisk = host.incarnation.core?.membership.ledger.groupRecords.has(holder) ?? false;
       this.settleAccepted();
       return this.settleDelivered(0);
     }
-    const why = whyNot(this.outside, ended);
+    const why = whyNot(this.outside, ended, this.passage);
     const error =
       route?.failure(maybeDone) ??
       (outcome === 'refused' ? new RequestRefused(group, why) : new MulticastFailed(this.id, maybeDone, why));

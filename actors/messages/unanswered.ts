@@ -5,6 +5,7 @@
  * `length`, which hides rest and default parameters: it only decides how an ask ends when its time is up.
  */
 import type { Delivery } from '../../lib/events.js';
+import { isAwaited } from '../../lib/multicasts/request-head.js';
 import { seemsMute } from '../../lib/requests/answers.js';
 import { AskFailed } from '../types/errors.js';
 import { tell, type LocalMember } from '../host/host.js';
@@ -18,7 +19,7 @@ export function mayReply(f: (...all: never[]) => unknown): boolean {
 
 /** Tells the asker that this member will not reply, and why. Has no effect if the member has replied already. */
 export function excuse(member: LocalMember, { request }: Delivery, why: string): void {
-  if (request?.wantsReply && member.membership.me) sendFailure(member, member.membership.me.id, request, why);
+  if (request && isAwaited(request) && member.membership.me) sendFailure(member, member.membership.me.id, request, why);
 }
 
 /** Tells the asker that this member's function has returned and will probably not reply. */

@@ -13,7 +13,8 @@ import { nameClash } from '../host/shard-route.js';
 import { enqueue } from '../member/group-actor.js';
 import { finish } from '../member/lifecycle.js';
 import { followDomain, receiveRemote } from '../messages/remote.js';
-import { noteEnded } from '../messages/requesting.js';
+import { reviewLanes } from '../messages/lanes.js';
+import { noteAnswer, noteEnded } from '../messages/requesting.js';
 import { followDeletions } from '../operating/deleting.js';
 import { takeAdminRpc } from '../operating/admin-endpoint.js';
 import { forgetRanges } from '../queues/requests.js';
@@ -101,6 +102,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         warnOfSetup(host, config, host.domain.value);
         followDeletions(host, config, host.domain.value);
         forgetRanges(host.incarnation.requests, config.groups);
+        reviewLanes(host);
         host.domain.next(config);
         break;
       case 'joined':
@@ -124,7 +126,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         void conclude(host, 'left');
         return;
       case 'answer':
-        host.incarnation.requests.open.get(effect.number)?.answer?.(effect.from, effect.payload);
+        noteAnswer(host, effect);
         break;
       case 'answered':
         noteEnded(host, effect);

@@ -93,6 +93,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       skipped: new Map(),
       setAside: new Map(),
       refs: { isRef: () => false, pack: () => undefined, unpack: () => undefined },
+      lanes: new Map(),
       switching: { isNeeded: false, orders: 0, isDone: false },
       watcher: undefined,
       meter: undefined,

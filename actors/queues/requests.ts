@@ -2,6 +2,7 @@
  * This node's unanswered asks and requests, by number. Each group has a range of numbers, so that the requests
  * to it are consecutive and can travel as a batch. Each request ends exactly once.
  */
+import { must } from '../../lib/assert.js';
 import type { Effect, NodeEvent } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { Queue } from '../../lib/queue.js';
@@ -16,10 +17,30 @@ const windowRequests = 1024;
 /** The end of a request, as the core reports it. */
 export type RequestEnd = Omit<Extract<Effect, { kind: 'answered' }>, 'kind' | 'number' | 'got'>;
 
+/** A request as the core gets it. */
+export type RequestEvent = Extract<NodeEvent, { kind: 'request' }>;
+
+/** The way of a request to a shard that another group than its address may hold: see messages/lanes.ts. */
+export interface Passage {
+  /** Its last hop. While it waits, this names the shard's address. */
+  readonly event: RequestEvent;
+  /** What a group has to let in so that it gets on: itself, or the request behind which it waits. */
+  blocker(): RequestEvent | undefined;
+  /** True for a reply that is not for the caller. */
+  intercepts(reply: Uint8Array): boolean;
+  /** True if it stays open although the core has ended this hop. */
+  outlives(ended: RequestEnd): boolean;
+  /** A new incarnation has opened it. False if it goes straight to its address. */
+  renew(event: RequestEvent): boolean;
+  /** Returns its end as the caller sees it. */
+  close(ended: RequestEnd): RequestEnd;
+}
+
 /** A request that has not ended. */
 export interface PendingRequest {
   /** Set if a new incarnation of the node may send it: a user's message from outside the group. */
-  event?: Extract<NodeEvent, { kind: 'request' }> | undefined;
+  event?: RequestEvent | undefined;
+  passage?: Passage;
   /** The name of the codec that encoded its payload. */
   codec?: string;
   /** Set for a request to a shard, which counts those that have ended. */
@@ -84,6 +105,14 @@ export function openRequest(requests: Requests, group: string, pending: PendingR
   return number;
 }
 
+/** Gives an open request the next number of a group, and returns that. */
+export function moveRequest(requests: Requests, old: number, group: string): number {
+  const number = rangeOf(requests, group).next++;
+  requests.open.set(number, must(requests.open.get(old), 'an open request'));
+  requests.open.delete(old);
+  return number;
+}
+
 function proceed(requests: Requests): void {
   while (requests.underway < windowRequests) {
     const next = requests.waiting.shift();
@@ -104,7 +133,7 @@ export function endRequest(requests: Requests, number: number, ended: RequestEnd
   if (pending.phase === 'underway') requests.underway -= 1;
   pending.phase = 'over';
   if (pending.route) pending.route.ended += 1;
-  pending.end(ended);
+  pending.end(pending.passage?.close(ended) ?? ended);
   proceed(requests);
 }
 

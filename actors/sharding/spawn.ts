@@ -10,6 +10,7 @@ import { shardedStatuses } from '../host/shards/sharded-status.js';
 import { Reloads } from '../member/reloading.js';
 import { reloadMember, spawnReplicated } from '../member/spawn.js';
 import { multicast } from '../api/members.js';
+import { reviewLanes } from '../messages/lanes.js';
 import { KeyedRef, keyedRef, refToGroup } from '../messages/references.js';
 import { onLeave } from '../node/finishing.js';
 import { DuplicateMember, GroupFull, InvalidOption } from '../types/errors.js';
@@ -155,6 +156,7 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
   sharding.rounds.subscribe({ complete: onLeave(host, () => handOver(sharding)) });
   sharding.rounds.subscribe({ complete: offerShards(sharding) });
   sharding.rounds.subscribe({ complete: offerActors(sharding) });
+  sharding.rounds.subscribe({ next: () => reviewLanes(host), complete: () => reviewLanes(host) });
   sharding.rounds.subscribe(() => rollout.poll());
   const receive = (from: NodeId, frame: never): void => servicesOf(sharding).connections.receive(from, frame);
   sharding.rounds.subscribe({ complete: listenForLayer(host, name, receive) });

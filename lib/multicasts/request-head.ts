@@ -65,3 +65,8 @@ export function mayShareHead(
   if (number !== before.number + 1 || client !== before.client || lowest !== before.lowest) return false;
   return wantsReply === before.wantsReply && wantsOne === before.wantsOne && isVoid === before.isVoid;
 }
+
+/** True if the client waits for a word of the actor: its reply, or only its verdict (rule Z17). */
+export function isAwaited({ wantsReply, wantsOne, isVoid }: RequestHead): boolean {
+  return wantsReply || (wantsOne && !isVoid);
+}

@@ -45,13 +45,14 @@ export function openAsk(
   payload: Uint8Array | null,
   message: MessageNumber,
 ): OpenRequest {
-  const { number, replies, until, renewal } = ask;
+  const { number, replies, until, renewal, needsVerdict = false } = ask;
   const asking: OpenRequest = {
     number,
     group,
     replies,
     until,
     renewal,
+    needsVerdict,
     payload,
     message,
     contact: null,
@@ -165,7 +166,8 @@ function mayAnswer({ got, silent }: OpenRequest, member: NodeId): boolean {
 }
 
 /** True if enough members have replied. Only expected members count towards all, or towards a majority. */
-function hasEnough({ replies, got }: OpenRequest, expected: readonly GroupMember[]): boolean {
+function hasEnough({ replies, got, needsVerdict }: OpenRequest, expected: readonly GroupMember[]): boolean {
+  if (needsVerdict && got.length === 0) return false;
   if (typeof replies === 'number') return got.length >= replies;
   let count = 0;
   for (const { node } of expected) if (got.includes(node)) count++;

@@ -86,7 +86,8 @@ function sendToContact(node: Node, batch: readonly OpenRequest[]): void {
   // this node's own member may refuse at once
   for (const ask of batch) ask.contact = member;
   const payloads = batch.map(({ payload }) => payload as Uint8Array);
-  if (sendBatch(node, member.node, first, payloads, replies === 1 && contact.isOfShard && lowest === awaited)) return;
+  const wantsOne = replies === 1 || (replies === 0 && batch.some(({ needsVerdict }) => needsVerdict));
+  if (sendBatch(node, member.node, first, payloads, wantsOne && contact.isOfShard && lowest === awaited)) return;
   for (const ask of batch) ask.contact = null;
   dropContact(node, contact);
 }

@@ -9,7 +9,7 @@ import type { Deliveries, NodeEvent, RequestHead, RequestId } from '../events.js
 import type { Millis, NodeId } from '../ids.js';
 import { spareReplyDelay } from '../limits.js';
 import type { CallMessage } from '../links/messages.js';
-import { headAfter } from '../multicasts/request-head.js';
+import { headAfter, isAwaited } from '../multicasts/request-head.js';
 import type { Group } from '../state/group.js';
 import { type Node, trace } from '../state/node.js';
 import { membersOf, receiveAnswers } from './answers.js';
@@ -85,14 +85,14 @@ export function admitRequest(group: Group, request: RequestHead): RequestHead {
 export function serve(node: Node, group: Group, item: Deliveries): void {
   const request = item.request as RequestHead;
   noteServed(group, request, item.count);
-  const { client, number, lowest, wantsReply, isVoid, repeated } = request;
+  const { client, number, lowest, isVoid, repeated } = request;
   if (lowest === 0) return;
   // a void request has taken no effect here: the client hears of the delivery that did, or is told to ask again
   if (item.fromRank === item.view.rank && !isVoid) {
     const payloads = new Array<Uint8Array>(item.count).fill(nothing);
     answerClient(node, group, client, { kind: 'applied', number, members: membersOf(item.view) }, payloads);
   }
-  if (!repeated || !wantsReply) return;
+  if (!repeated || !isAwaited(request)) return;
   const reply = replyIn(group.served.get(client), number);
   // if the actor is still at work on it, the reply follows later
   if (reply === 'open') return;

@@ -11,6 +11,7 @@ export interface OpenRequest {
   readonly replies: Wanted;
   readonly until: Millis;
   readonly renewal?: Millis | undefined;
+  readonly needsVerdict?: boolean;
   /** The bytes that a contact must multicast; null if this node's own member has asked, by the multicast `message`. */
   readonly payload: Uint8Array | null;
   readonly message: MessageNumber;

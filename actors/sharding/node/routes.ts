@@ -66,8 +66,8 @@ export class Route implements ShardRoute {
   }
 
   get group(): string | undefined {
-    const { settings, knowsTable, end } = this.sharding;
-    return (knowsTable && !end) || !settings.isPacked ? this.shard.head.group : undefined;
+    const { knowsTable, end } = this.sharding;
+    return knowsTable && !end ? this.shard.head.group : undefined;
   }
 
   backlog(): LayerBacklog | undefined {

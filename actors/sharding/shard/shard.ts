@@ -5,7 +5,8 @@ import { copyOfValue } from '../../codec/copying.js';
 import { isPromise } from '../../host/callbacks/calls.js';
 import { nextRound } from '../../host/runtime/run-loop.js';
 import { cancelTimer, systemStateOf } from '../../member/composing/effects.js';
-import { memberOfCall } from '../../member/context.js';
+import { memberOfCall, requestOfCall } from '../../member/context.js';
+import { sendVerdict } from '../../messages/replies.js';
 import type { ReplicatedContext, ReplicatedFunc } from '../../types/composing.js';
 import { InvalidOption } from '../../types/errors.js';
 import type { ReplicatedProps } from '../../types/props.js';
@@ -87,6 +88,7 @@ export function shardFunction(
       else refuseAsMoved(ctx);
       return state;
     }
+    confirmAsHeld(ctx, offset);
     if (timer !== undefined && !memberOfCall(ctx).membership.systemState?.timers.named(nameInShard(key, timer))?.every)
       dropTimer(part.timers, key, timer);
     state.isWritten = true;
@@ -114,7 +116,16 @@ export function shardFunction(
 
 /** Tells a client that this group does not hold the shard of its request. */
 function refuseAsMoved(ctx: ReplicatedContext<ShardMessage>): void {
-  throw new InvalidOption(`'${ctx.name}' does not hold the shard of this message`);
+  const request = requestOfCall(ctx);
+  if (!request) throw new InvalidOption(`'${ctx.name}' does not hold the shard of this message`);
+  sendVerdict(memberOfCall(ctx), request, 'moved', ctx.mine);
+}
+
+/** Tells a client that wants no reply that its request is at the right group, whatever the function then does. */
+function confirmAsHeld(ctx: ReplicatedContext<ShardMessage>, offset: number): void {
+  const request = requestOfCall(ctx);
+  if (request && !request.wantsReply && (request.wantsOne || offset > 0))
+    sendVerdict(memberOfCall(ctx), request, 'held', ctx.mine);
 }
 
 function isKeyed(message: unknown): message is KeyedMessage {
@@ -175,11 +186,13 @@ function obey(
   const misfit = () => new InvalidOption(`a shard takes messages through .of(key), not ${inspect(command)}`);
   // anybody can send to the group by its name
   if ((command as Partial<ShardCommand> | null)?.[0] !== null) throw misfit();
-  const part = partAt(state, addresseeOf(command, name) - name.shard);
+  const offset = addresseeOf(command, name) - name.shard;
+  const part = partAt(state, offset);
   if (!part) {
     refuseAsMoved(ctx);
     return state;
   }
+  confirmAsHeld(ctx, offset);
   const { actors } = part;
   switch (command[1]) {
     case 'read':

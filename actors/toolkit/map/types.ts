@@ -211,4 +211,9 @@ export interface ShardedMap<Value> extends RemoteMap<Value> {
   watch(key: string): Observable<Value | undefined>;
   /** Gives up a lost shard with its entries, for good. Rejects with `InvalidOption` if the shard is not lost. */
   giveUp(shard: number): Promise<void>;
+  /**
+   * Splits the group that holds this shard into halves, and resolves when both work. Groups also split by themselves.
+   * Rejects with `InvalidOption` if the group has only this shard, and with `ShardLost`.
+   */
+  split(shard: number): Promise<void>;
 }

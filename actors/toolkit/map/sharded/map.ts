@@ -112,4 +112,9 @@ export class InShards<Value> extends Remote<Value> implements ShardedMap<Value> 
     await this.call(null, none);
     await this.link.entries.giveUp(shard);
   }
+
+  async split(shard: number): Promise<void> {
+    await this.call(null, none);
+    await this.link.entries.split(shard);
+  }
 }
