@@ -2,6 +2,7 @@
  * The names of the groups that are shards of keyed actors. Any program may give a group such a name, so the name alone
  * makes no shard (rule Z1). A member knows what it is. Others go by the domain's groups, or by its ledger.
  */
+import { groupsMax } from './limits.js';
 
 /** What the name of a shard's group says. */
 export interface ShardName {
@@ -27,4 +28,24 @@ export function parseShardGroup(group: string): ShardName | undefined {
 /** The name of the actors to which a shard belongs. The caller must know that the group is a shard. */
 export function ownerOfGroup(group: string): string {
   return parseShardGroup(group)?.name ?? group;
+}
+
+/** How many shards an address is behind the first shard of a group. It is 0 for the group's own name. */
+export function partIn(group: string, address: string): number {
+  return group === address ? 0 : (parseShardGroup(address)?.shard ?? 0) - (parseShardGroup(group)?.shard ?? 0);
+}
+
+/** The address of the shard that is so far behind the first shard of a group. */
+export function addressOfPart(group: string, part: number): string {
+  const first = part === 0 ? undefined : parseShardGroup(group);
+  return first ? shardGroup(first.name, first.shard + part, first.shards) : group;
+}
+
+/** Among the groups for which `has` holds, the one of this name, or else the nearest that begins below its shard. */
+export function groupAtOrBelow(address: string, has: (group: string) => boolean): string | undefined {
+  if (has(address)) return address;
+  const { name = '', shard = 0, shards = 0 } = parseShardGroup(address) ?? {};
+  for (let first = Math.min(shard, groupsMax) - 1; first >= 0; first--)
+    if (has(shardGroup(name, first, shards))) return shardGroup(name, first, shards);
+  return undefined;
 }

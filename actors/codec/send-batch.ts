@@ -38,6 +38,8 @@ export interface BatchHeader {
    */
   readonly origin?: number | string;
   readonly inherited?: number;
+  /** Their shard is so far behind the group's first (rule M13). */
+  readonly part?: number;
 }
 
 /** A contact answers a probe by refusing it with one of these reasons. */
@@ -45,13 +47,15 @@ export const probeAnswers = { backlogged: 'its sends pile up', free: 'its sends 
 
 /**
  * The first byte of a leaving node's probe: does a replica stay, or how many sends has the target applied? The latter goes
- * on with the source's name and epoch, as text. A probe without a body asks whether sends pile up.
+ * on with the key of the source's counters and its epoch, as text. A probe without a body asks whether sends pile up.
  */
 export const ProbeQuestion = {
   stays: 1,
   applied: 2,
   /** Admit my requests up to the number that follows, in decimal. */
   urgent: 3,
+  /** Which of the sends that follow are confirmed? See precedents.ts. */
+  confirmed: 4,
 } as const;
 
 /** A batch that has been read. */
@@ -74,8 +78,8 @@ export function writeLength(bytes: Uint8Array, at: number, length: number): void
 
 /** Encodes a header. */
 export function packHeader(header: BatchHeader): Uint8Array {
-  const { source, epoch, isDurable, floor, first, count, origin, inherited } = header;
-  return encode([source, epoch, isDurable, floor, first, count, origin, inherited], noRefs);
+  const { source, epoch, isDurable, floor, first, count, origin, inherited, part } = header;
+  return encode([source, epoch, isDurable, floor, first, count, origin, inherited, ...(part ? [part] : [])], noRefs);
 }
 
 /** No name of a group or an epoch is longer. */
@@ -84,12 +88,12 @@ const nameLengthMax = 2048;
 /** Decodes a header. Throws {@link NotDecodable}. */
 export function unpackHeader(bytes: Uint8Array): Required<BatchHeader> {
   const said = decode(bytes, noRefs);
-  const [source, epoch, isDurable, floor, first, count, origin = 0, inherited = 0] = Array.isArray(said)
+  const [source, epoch, isDurable, floor, first, count, origin = 0, inherited = 0, part = 0] = Array.isArray(said)
     ? (said as unknown[])
     : [];
   if (isName(source) && isName(epoch) && typeof isDurable === 'boolean' && (isCount(origin) || isName(origin))) {
-    if (isCount(floor) && isCount(first) && isCount(count) && isCount(inherited))
-      return { source, epoch, isDurable, floor, first, count, origin, inherited };
+    if (isCount(floor) && isCount(first) && isCount(count) && isCount(inherited) && isCount(part))
+      return { source, epoch, isDurable, floor, first, count, origin, inherited, part };
   }
   throw new NotDecodable('malformed header of sends');
 }

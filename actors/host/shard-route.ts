@@ -55,6 +55,8 @@ export interface ShardRoute {
   isOpen(): boolean;
   /** True if the placement knows of a state of the shard, so that no initial state can replace it. */
   isRecorded(): boolean;
+  /** True while the shard's group can begin from the one that has split it off. */
+  isSplittingOff(): boolean;
   /** Makes all replicas drop the keys whose states cannot be sent. False if they cannot. */
   purge(): boolean;
   /** A key as logs may show it. */

@@ -22,7 +22,7 @@ import { isFenced } from '../host/shard-route.js';
 import { bodyOf, kindBatch, kindOf, kindProbe } from '../codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../codec/send-batch.js';
 import { admitUrgent, hold, isCongested, mustWait, returnRequests } from './backpressure.js';
-import { AdmittedBatch, judgeBatch, passOnBatch } from './batch-admission.js';
+import { AdmittedBatch, answerInquiry, judgeBatch, passOnBatch } from './batch-admission.js';
 import { textOf } from '../host/logging/logging.js';
 import { decodeRequest } from './payload.js';
 import { checkLength, passOn } from './sending.js';
@@ -132,6 +132,7 @@ function answerProbe(member: LocalMember, client: RequestItem['request']['client
     asked.set(client, count);
     return count % 3 === 0 ? contactLeft : new Later(contactLeft);
   }
+  if (body[0] === ProbeQuestion.confirmed) return answerInquiry(systemState, body);
   const text = Buffer.from(body).toString('utf8', 1);
   if (body[0] === ProbeQuestion.urgent) {
     admitUrgent(member, client, Number(text));

@@ -13,7 +13,7 @@ import { applyingMember, isInTarget } from '../host/callbacks/calls.js';
 import type { Gate, HeldCall } from '../host/replica/effect-state.js';
 import { isBacklogged, isSource } from '../host/replica/system-state.js';
 import type { LocalMember } from '../host/host.js';
-import { isFenced } from '../host/shard-route.js';
+import { groupHolding, isFenced } from '../host/shard-route.js';
 import { OwnReceipt, Failure } from '../queues/own-receipt.js';
 import { markSent, queuedBytes, sentBefore } from '../queues/receipts.js';
 import { GroupFull, NotAMember } from '../types/errors.js';
@@ -44,7 +44,12 @@ export function isCongested({ membership: { systemState, failed }, host }: Local
   let [count, bytes] = [0, 0];
   for (const [target, logs] of systemState.outboxes) {
     // the callers may be the ones who spawn the target later, so they go on until a message fails
-    if (logs[0]?.confirmed === 0 && !host.domain.value?.groups.has(target) && !failed?.messages.size) continue;
+    if (
+      logs[0]?.confirmed === 0 &&
+      !host.domain.value?.groups.has(groupHolding(host, target) ?? target) &&
+      !failed?.messages.size
+    )
+      continue;
     for (const log of logs) [count, bytes] = [count + log.count, bytes + log.weight];
     if (count >= backlogHigh || bytes >= backlogBytesHigh) return true;
   }

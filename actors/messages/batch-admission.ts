@@ -6,13 +6,16 @@ import type { RequestHead } from '../../lib/events.js';
 import { nameOf, type NodeId } from '../../lib/ids.js';
 import { messageOf } from '../../transport/errors.js';
 import { internal, kindClose, kindOpen, kindSent } from '../codec/internal.js';
+import { unpackInquiry } from '../codec/precedents.js';
 import { packHeader, prefixBytes, type SendBatch, unpackBatch } from '../codec/send-batch.js';
 import { messageAt } from '../codec/trace-context.js';
 import { decodePart } from '../codec/values.js';
+import { ifPossible } from '../disk/failures.js';
 import { apart, isPromise } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
 import { textOf } from '../host/logging/logging.js';
 import { noteOf } from '../host/registry.js';
+import type { SystemState } from '../host/replica/system-state.js';
 import { queuedBytes } from '../queues/receipts.js';
 import { GroupFull } from '../types/errors.js';
 import { roomOf, sendInMembership } from './sending.js';
@@ -30,7 +33,11 @@ const nothing = new Uint8Array(0);
 export function judgeBatch(member: LocalMember, client: NodeId, payload: Uint8Array): BatchVerdict {
   if (member.merging) return "a group with whenCut: 'both' takes no sends";
   try {
-    return judgeRest(member, client, new AdmittedBatch(unpackBatch(payload)));
+    const batch = unpackBatch(payload);
+    // this only saves work, and keeps `accept` from seeing them: the replicas decide in their order
+    if ((batch.header.part ?? 0) >= (member.membership.systemState?.width ?? 1))
+      return `'${member.group}' does not hold that shard`;
+    return judgeRest(member, client, new AdmittedBatch(batch));
   } catch (error) {
     return messageOf(error);
   }
@@ -98,4 +105,16 @@ export function passOnBatch(member: LocalMember, request: RequestHead, { batch, 
   sendInMembership(member, internal(kindOpen, packHeader({ ...batch.header, count })));
   for (let i = 0; i < count; i++) sendInMembership(member, payloads[i] as Uint8Array);
   sendInMembership(member, internal(kindClose, nothing), request);
+}
+
+/** Tells a group that was split off which of the sends from before that are confirmed (rule M14). */
+export function answerInquiry(systemState: SystemState | undefined, body: Uint8Array): string {
+  const inquiry = ifPossible(() => unpackInquiry(body));
+  if (!inquiry) return 'it is malformed';
+  // a replica that lags may not even have made them
+  if (!systemState || inquiry.part < systemState.width) return 'its contact has not applied the split';
+  const marks = inquiry.precedents.map(([target, , epoch, number]) =>
+    systemState.outboxes.get(target)?.some((log) => log.epoch === epoch && log.confirmed < number) ? '0' : '1',
+  );
+  return marks.join('');
 }

@@ -9,7 +9,7 @@ import { isBacklogged, outlineOf } from '../host/replica/system-state.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { shardedStatuses } from '../host/shards/sharded-status.js';
 import { sendsOf } from '../member/composing/describing.js';
-import { absenceOf } from '../member/composing/transmitting.js';
+import { absenceOf } from '../member/composing/obstacles.js';
 import { renewRecord } from '../member/mutation-guard.js';
 import { ShardLost } from '../types/errors.js';
 

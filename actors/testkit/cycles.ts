@@ -5,7 +5,7 @@
  * backlog of any size is one round, and so is a target that confirms nothing.
  */
 import type { Host, LocalMember } from '../host/host.js';
-import { absenceOf } from '../member/composing/transmitting.js';
+import { absenceOf } from '../member/composing/obstacles.js';
 import { membersByGroup, missingNode, unrestOf } from './convergence.js';
 
 /** Sends that go on for more rounds count as endless. */

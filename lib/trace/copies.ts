@@ -147,7 +147,7 @@ export function follow<State extends object>({ all }: Copies, follower: Follower
 }
 
 /** A state with maps and sets of its own. It shares their entries and its other fields, which never change in place. */
-function clone<State extends object>(state: State): State {
+export function clone<State extends object>(state: State): State {
   const own = (field: unknown) =>
     field instanceof Map ? new Map(field) : field instanceof Set ? new Set(field) : field;
   return Object.fromEntries(Object.entries(state).map(([name, field]) => [name, own(field)])) as State;

@@ -206,6 +206,8 @@ export type TraceRecord = {
   | (CallPlace & {
       readonly e: 'taken';
       readonly from: string;
+      /** The address of its shard, unless that is the group's name. */
+      readonly to?: string;
       readonly f: string;
       readonly n: number;
       readonly h: string;

@@ -118,7 +118,7 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, FieldType>>
     shard: 'boolean?',
   },
   posted: { ...callPlace, to: 'string', f: 'string', n: 'number', h: 'string' },
-  taken: { ...callPlace, from: 'string', f: 'string', n: 'number', h: 'string' },
+  taken: { ...callPlace, from: 'string', to: 'string?', f: 'string', n: 'number', h: 'string' },
   timer: { ...callPlace, op: 'string', n: 'number', at: 'number' },
   outbox: { ...callPlace, op: 'string', to: 'string', f: 'string', n: 'number' },
   entered: { ...callPlace, prev: 'string|null' },

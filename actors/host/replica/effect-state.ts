@@ -3,6 +3,7 @@
  * the relay, and its alarm. None of it is replicated, so a successor begins without it. system-state.ts has the rest.
  */
 import type { Queue } from '../../../lib/queue.js';
+import type { Precedent } from '../../codec/precedents.js';
 import type { Outbox, ReadMark } from '../../queues/receipts.js';
 import type { SendLog } from '../../queues/send-log.js';
 import type { PendingTimer } from '../../queues/timers.js';
@@ -90,7 +91,11 @@ export class Relay {
   /** True while a timer waits to send the next marker, and while one waits to look for vanished sources. */
   isDelaying = false;
   isSweeping = false;
-  /** The sources that the next marker tells the group to forget. */
+  /** The precedents that are known to be confirmed. */
+  readonly cleared = new Set<Precedent>();
+  /** True once the relay has begun to ask about them. */
+  isAsking = false;
+  /** The keys of the counters that the next marker tells the group to forget. */
   vanished: readonly string[] = [];
   /** The group that the relay probes, and the same once it has said that its sends pile up. */
   suspect?: string | undefined;

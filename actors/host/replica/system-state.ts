@@ -7,6 +7,8 @@
  */
 import type { ViewInfo } from '../../../lib/events.js';
 import { backlogBytesHigh, backlogHigh } from '../../../lib/limits.js';
+import { entryOf } from '../../../lib/lists.js';
+import type { Precedent } from '../../codec/precedents.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { Timers } from '../../queues/timers.js';
 
@@ -27,7 +29,11 @@ export class SystemState {
   /** The number of all unconfirmed sends, and the sum of their logs' weights. */
   unconfirmed = 0;
   unconfirmedWeight = 0;
-  /** By source, the latest epoch last. */
+  /** By target: the sends of ancestors that must arrive before this group's (rule M14). No list is empty. */
+  readonly precedents = new Map<string, Precedent[]>();
+  /** The number of addresses for which the group takes sends: its name, and the shards behind that (rule M13). */
+  width = 1;
+  /** By {@link counterKey}, the latest epoch last. */
   readonly counters = new Map<string, Counter[]>();
   /** The last batch that each member has begun to multicast, by the member's id. */
   readonly cursors = new Map<string, BatchCursor>();
@@ -46,9 +52,11 @@ export interface ViewPlace {
   readonly id: number;
 }
 
-/** What a target has received from one epoch of a source. */
+/** What a target has received from one epoch of a source, for one shard. */
 export interface Counter {
   readonly source: string;
+  /** The shard is so far behind the group's first. */
+  readonly part: number;
   readonly epoch: string;
   readonly isDurable: boolean;
   /** The number of the last send. */
@@ -57,6 +65,27 @@ export interface Counter {
   time: number;
   /** Where the sends came from, oldest first. Release 0.3.0 keeps none, so digests leave them out. */
   readonly spans: Span[];
+}
+
+/** Names the counters of a source for one of the group's shards. */
+export function counterKey({ source, part }: Pick<Counter, 'source' | 'part'>): string {
+  return part === 0 ? source : `${source}\0${part}`;
+}
+
+/** Adds a counter behind those of the earlier epochs. */
+export function addCounter({ counters }: SystemState, counter: Counter): void {
+  entryOf(counters, counterKey(counter), () => []).push(counter);
+}
+
+/** Ends the batches whose counters are gone, so that the rest of their sends do not count. */
+export function dropStaleCursors({ counters, cursors }: SystemState): void {
+  for (const [id, { counter }] of cursors)
+    if (!counters.get(counterKey(counter))?.includes(counter)) cursors.delete(id);
+}
+
+/** Makes the group's sends to a target wait for one of an ancestor. */
+export function addPrecedent({ precedents }: SystemState, precedent: Precedent): void {
+  entryOf(precedents, precedent[0], () => []).push(precedent);
 }
 
 /** The sends from `first` on came with this origin in their header. See member/composing/forks.ts. */
@@ -137,7 +166,7 @@ export function hasPending(systemState: SystemState | undefined): boolean {
 
 /** A small value that is equal for equal system states, for digests. */
 export function outlineOf({ timers, epoch, numbers, counters, ...systemState }: SystemState): unknown {
-  const received = [...counters.values()].flat().map((counter) => [counter.source, counter.epoch, counter.last]);
+  const received = [...counters.values()].flat().map((counter) => [counterKey(counter), counter.epoch, counter.last]);
   const sent = [epoch, [...numbers], systemState.unconfirmed, systemState.unconfirmedWeight];
-  return [timers.made, timers.size, timers.weight, timers.checksum, sent, received];
+  return [timers.made, timers.size, timers.weight, timers.checksum, sent, received, ...systemState.precedents.values()];
 }

@@ -3,7 +3,7 @@ import type { LocalMember } from '../../host/host.js';
 import { type PendingReport, targetsMax } from '../../host/reports/pending-report.js';
 import type { Explanation, PendingSends, PendingTimers } from '../../types/domain.js';
 import { groupTimeOf } from './group-time.js';
-import { absenceOf } from './transmitting.js';
+import { obstacleBefore } from './obstacles.js';
 
 /** A target counts as slow if it has confirmed nothing for this long, in milliseconds. */
 const slowMillis = 1000;
@@ -53,7 +53,7 @@ export function sendsOf(member: LocalMember): PendingSends[] {
     const link = logs[0] && relay?.links.get(logs[0]);
     const waited = link ? member.host.runtime.now() - link.since : 0;
     const silence = waited >= slowMillis ? `it has confirmed nothing for ${Math.floor(waited / 1000)} s` : undefined;
-    const why = absenceOf(member, target) ?? link?.why ?? silence;
+    const why = obstacleBefore(member, target) ?? link?.why ?? silence;
     const count = logs.reduce((sum, log) => sum + log.count, 0);
     const bytes = logs.reduce((sum, log) => sum + log.weight, 0);
     return { target, count, bytes, ...(why !== undefined && { why }) };

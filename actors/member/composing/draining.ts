@@ -1,14 +1,16 @@
 /** Lets a node that leaves its domain wait for the sends of its groups: it may have their last replica. */
 import { waitsForAbsent } from '../../../lib/group/leaving.js';
 import { isJoined, isLeaving, isSettled } from '../../../lib/member/phase.js';
+import { partIn } from '../../../lib/shard-names.js';
 import { internal, kindProbe } from '../../codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../../codec/send-batch.js';
-import { hasPending } from '../../host/replica/system-state.js';
+import { counterKey, hasPending } from '../../host/replica/system-state.js';
 import type { LocalMember } from '../../host/host.js';
 import { hold, ownCaller, ownHeld } from '../../messages/backpressure.js';
 import { markSent, sentBefore } from '../../queues/receipts.js';
 import type { SendLog } from '../../queues/send-log.js';
-import { absenceOf, relayRequest } from './transmitting.js';
+import { absenceOf, holderOf } from './obstacles.js';
+import { relayRequest } from './transmitting.js';
 
 /** The wait polls this often, in milliseconds. */
 const pollMillis = 5;
@@ -115,7 +117,9 @@ function unapplied(member: LocalMember, ends: ReturnType<typeof endsOf>): number
     sum += Math.max(0, last - Math.max(log.confirmed, probe.applied));
     if (runtime.now() < probe.at) continue;
     probe.at = Infinity;
-    ask(member, target, [ProbeQuestion.applied, ...Buffer.from(`${member.group}\n${log.epoch}`)], (answer) => {
+    const holder = holderOf(member.host, target);
+    const key = counterKey({ source: member.group, part: partIn(holder, target) });
+    ask(member, holder, [ProbeQuestion.applied, ...Buffer.from(`${key}\n${log.epoch}`)], (answer) => {
       probe.applied = Math.max(probe.applied, Number(answer) || 0);
       probe.at = runtime.now() + probeMillis;
     });

@@ -8,7 +8,8 @@ import { internal, kindProbe } from '../../codec/internal.js';
 import { probeAnswers } from '../../codec/send-batch.js';
 import type { Relay } from '../../host/replica/effect-state.js';
 import type { LocalMember } from '../../host/host.js';
-import { absenceOf, relayRequest } from './transmitting.js';
+import { isAbsent } from './obstacles.js';
+import { relayRequest } from './transmitting.js';
 
 /** The longest pause between two probes, in milliseconds. The pauses double up to it. */
 const pauseMillisMax = 250;
@@ -20,8 +21,7 @@ export function probe(member: LocalMember, state: Relay, wake: () => void, pause
   relayRequest(member, suspect, internal(kindProbe, new Uint8Array(0)), ({ outcome, why }) => {
     if (member.membership.relay !== state || isGone(member)) return;
     if (why === probeAnswers.backlogged) state.heldBy = suspect;
-    else if (outcome !== 'timeout' || absenceOf(member, suspect) !== undefined)
-      state.heldBy = state.suspect = undefined;
+    else if (outcome !== 'timeout' || isAbsent(member.host, suspect)) state.heldBy = state.suspect = undefined;
     const again = () => probe(member, state, wake, Math.min(2 * pause, pauseMillisMax));
     if (state.suspect !== undefined) member.host.runtime.after(pause, again, 'background');
     wake();

@@ -14,7 +14,7 @@ import { isCount, prefixBytes, unpackHeader } from '../../codec/send-batch.js';
 import { messageAt } from '../../codec/trace-context.js';
 import { decodePart } from '../../codec/values.js';
 import { Marker, noRefs } from '../../codec/wire-format.js';
-import type { BatchCursor, SystemState } from '../../host/replica/system-state.js';
+import { type BatchCursor, counterKey, dropStaleCursors, type SystemState } from '../../host/replica/system-state.js';
 import { isCongested } from '../../messages/backpressure.js';
 import { type LocalMember, tell } from '../../host/host.js';
 import type { SendLog } from '../../queues/send-log.js';
@@ -106,15 +106,17 @@ export function takeBookkeeping(member: LocalMember, kind: number, item: Deliver
 }
 
 /** Takes the header of a batch. Throws {@link NotDecodable}. */
-export function openBatch({ counters, cursors }: SystemState, { payload, from, message, view, time }: Delivery): void {
-  const { source, epoch, isDurable, floor, first, count, origin, inherited } = unpackHeader(bodyOf(payload));
-  const known = counters.get(source) ?? [];
+export function openBatch(systemState: SystemState, { payload, from, message, view, time }: Delivery): void {
+  const { counters, cursors } = systemState;
+  const { source, epoch, isDurable, floor, first, count, origin, inherited, part } = unpackHeader(bodyOf(payload));
+  if (part >= systemState.width) return void cursors.delete(from.id);
+  const key = counterKey({ source, part });
+  const known = counters.get(key) ?? [];
   let counter = known.find((each) => each.epoch === epoch);
   if (!counter) {
-    counter = { source, epoch, isDurable, last: 0, time, spans: [] };
-    counters.set(source, [...known, counter].slice(-epochsKept));
-    for (const [id, cursor] of cursors)
-      if (!counters.get(cursor.counter.source)?.includes(cursor.counter)) cursors.delete(id);
+    counter = { source, part, epoch, isDurable, last: 0, time, spans: [] };
+    counters.set(key, [...known, counter].slice(-epochsKept));
+    dropStaleCursors(systemState);
   }
   const cursor = { counter, offset: first - message - 1, closing: message + count + 1, origin, inherited };
   if (floor > Math.max(counter.last, inherited)) noteOrigin(cursor);
@@ -133,7 +135,8 @@ export function answerBatch(member: LocalMember, item: Delivery): void {
   const { request } = item;
   if (!request || me?.id !== host.incarnation.id) return;
   const cursor = systemState && cursorAt(systemState, item);
-  const last = cursor?.counter.last ?? 0;
+  // not 0 for a shard that has left: the relay would conclude that no other history has used its numbers (rule M10)
+  const last = cursor?.counter.last;
   const spans =
     typeof cursor?.origin === 'string' ? spansFrom(cursor.counter.spans, cursor.closing + cursor.offset) : [];
   const report = [last, isCongested(member) ? group : heldBy, spans];
@@ -149,6 +152,7 @@ export function answerBatch(member: LocalMember, item: Delivery): void {
  * What a marker says: up to which number targets have confirmed an epoch, and which sources are gone for good. The
  * relay's counts (warnings.ts) and the result of its probes (probing.ts) follow, which change no state. Then come the
  * listings of the sends that it releases, the relay's epoch, and the position that it has settled (aligning.ts).
+ * Each further cell is a target whose precedents are confirmed (ancestors.ts).
  */
 export type MarkerBody = readonly [
   confirmed: readonly (readonly [target: string, epoch: string, number: number])[],
@@ -168,7 +172,7 @@ export function applyMarker(
   const said = decode(body, noRefs);
   if (!isMarkerBody(said)) throw new NotDecodable('malformed marker of sends');
   const [confirmed, vanished] = said;
-  const [listings, present, settled] = (said as readonly unknown[]).slice(4);
+  const [listings, present, settled, ...cleared] = (said as readonly unknown[]).slice(4);
   adoptEpoch(systemState, present);
   const misfits = [listings]
     .flat()
@@ -181,12 +185,13 @@ export function applyMarker(
     told(target, log);
   }
   if (isCount(settled)) misfits.push(...dropUnlisted(systemState, settled));
-  for (const source of vanished) {
+  for (const key of vanished) {
     // it may have come back since the relay looked
-    if (!isSilent(systemState.counters.get(source) ?? [], time)) continue;
-    systemState.counters.delete(source);
-    for (const [id, { counter }] of systemState.cursors) if (counter.source === source) systemState.cursors.delete(id);
+    if (!isSilent(systemState.counters.get(key) ?? [], time)) continue;
+    systemState.counters.delete(key);
+    dropStaleCursors(systemState);
   }
+  for (const target of cleared) systemState.precedents.delete(target as string);
   return misfits[0];
 }
 

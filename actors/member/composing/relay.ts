@@ -20,6 +20,7 @@ import { isFenced } from '../../host/shard-route.js';
 import { sendInMembership } from '../../messages/sending.js';
 import { causeIn, type SendLog } from '../../queues/send-log.js';
 import { GroupFull, MessageTooLarge } from '../../types/errors.js';
+import { askAncestors, clearedTargets } from './ancestors.js';
 import { probe } from './probing.js';
 import type { MarkerBody } from './receiving.js';
 import { transmit } from './transmitting.js';
@@ -57,6 +58,7 @@ export function relay(member: LocalMember, isDelayOver = false): void {
   agreedPosition(member, state);
   if (systemState.counters.size > 0 && !state.isSweeping) sweepLater(member, systemState, state);
   let need: Need = state.vanished.length > 0 || state.heldBy !== membership.heldBy ? Need.now : Need.none;
+  if (systemState.precedents.size > 0) need = Math.max(need, followAncestors(member, systemState, state));
   for (const [target, [log]] of systemState.outboxes) if (log) need = Math.max(need, serve(member, state, target, log));
   askMarker(member, state, isDelayOver && need === Need.soon ? Need.now : need);
 }
@@ -64,6 +66,11 @@ export function relay(member: LocalMember, isDelayOver = false): void {
 /** How soon a log needs a marker. */
 const Need = { none: 0, soon: 1, now: 2 } as const;
 type Need = number;
+
+function followAncestors(member: LocalMember, systemState: SystemState, state: Relay): Need {
+  askAncestors(member, systemState, state, () => relay(member));
+  return clearedTargets(systemState, state).length > 0 ? Need.soon : Need.none;
+}
 
 function serve(member: LocalMember, state: Relay, target: string, log: SendLog): Need {
   const link = linkOf(member, state, log);
@@ -125,11 +132,18 @@ function sendMarker(member: LocalMember, systemState: SystemState, state: Relay)
     if ((room -= Buffer.byteLength(target + log.epoch) + 16) < 0 && confirmed.length > 0) break;
     confirmed.push([target, log.epoch, number]);
   }
+  const cleared: string[] = [];
+  for (const target of clearedTargets(systemState, state)) {
+    if (room < 0) break;
+    room -= Buffer.byteLength(target) + 4;
+    cleared.push(target);
+  }
   const body: MarkerBody = [confirmed, state.vanished];
   const aligning = [
     list(member, systemState, state, room),
     systemState.epoch,
     settledAt(systemState, confirmed, state.agreed),
+    ...cleared,
   ];
   try {
     state.marker = sendInMembership(

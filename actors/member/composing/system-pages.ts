@@ -12,7 +12,10 @@ import { pageMark as mark } from '../../codec/page-mark.js';
 import { blocksOf, isCount, lengthAt, lengthBytes, prefixBytes } from '../../codec/send-batch.js';
 import { noRefs } from '../../codec/wire-format.js';
 import {
+  addCounter,
   addFailed,
+  addPrecedent,
+  counterKey,
   type FailedMessage,
   FailedMessages,
   SystemState,
@@ -23,7 +26,17 @@ import { PendingTimer } from '../../queues/timers.js';
 import { NotDecodable } from '../../types/errors.js';
 import { areSpans } from './forks.js';
 
-const Page = { start: 0, numbers: 1, counters: 2, cursors: 3, sends: 4, timers: 5, failed: 6, dropped: 7 } as const;
+const Page = {
+  start: 0,
+  numbers: 1,
+  counters: 2,
+  cursors: 3,
+  sends: 4,
+  timers: 5,
+  failed: 6,
+  dropped: 7,
+  precedents: 8,
+} as const;
 /** A page is full at about this size. One row may be larger, and then takes several chunks. */
 const pageBytes = 128 * 1024;
 
@@ -40,24 +53,32 @@ export function pagesOf(systemState: SystemState | undefined, failed?: FailedMes
 }
 
 function tablesOf(systemState: SystemState): Table[] {
-  const { view, epoch, timers } = systemState;
+  const { view, epoch, timers, width } = systemState;
   const counters = [...systemState.counters.values()].flat();
   const logs = [...systemState.outboxes].flatMap(([target, all]) =>
     all.map((log) => [target, log.epoch, log.confirmed, log.entries, log.end, log.tagsAfter(log.confirmed)] as const),
   );
   const spansOf = ({ spans }: { spans: Span[] }) => spans.map(([origin, first, sums]) => [origin, first, [...sums]]);
   return [
-    [Page.start, [[view.domain, view.groupId, view.id, epoch, timers.made]]],
+    [Page.start, [[view.domain, view.groupId, view.id, epoch, timers.made, ...unlessZero(width - 1)]]],
     [Page.numbers, [...systemState.numbers]],
     [
       Page.counters,
-      counters.map((each) => [each.source, each.epoch, each.isDurable, each.last, each.time, spansOf(each)]),
+      counters.map((each) => [
+        each.source,
+        each.epoch,
+        each.isDurable,
+        each.last,
+        each.time,
+        spansOf(each),
+        ...unlessZero(each.part),
+      ]),
     ],
     [
       Page.cursors,
       [...systemState.cursors].map(([id, { counter, offset, closing, origin, inherited }]) => [
         id,
-        counter.source,
+        counterKey(counter),
         counter.epoch,
         offset,
         closing,
@@ -67,7 +88,13 @@ function tablesOf(systemState: SystemState): Table[] {
     ],
     [Page.sends, rowsOfSends(logs)],
     [Page.timers, rowsOfTimers(timers.all())],
+    [Page.precedents, [...systemState.precedents.values()].flat()],
   ];
+}
+
+/** A last cell that only a group of several shards needs. */
+function unlessZero(cell: number): number[] {
+  return cell === 0 ? [] : [cell];
 }
 
 function* rowsOfSends(
@@ -160,42 +187,48 @@ const { isInteger, isFinite } = Number;
 
 /** What the cells of a row must be, by the kind of page. */
 const cellTests: readonly (readonly CellTest[])[] = [
-  [isText, isFinite, isFinite, isText, isCount],
+  [isText, isFinite, isFinite, isText, isCount, optional(isCount)],
   [isText, isCount],
-  [isText, isText, isFlag, isInteger, isFinite, optional(areSpans)],
+  [isText, isText, isFlag, isInteger, isFinite, optional(areSpans), optional(isCount)],
   [isText, isText, isText, isInteger, isInteger, optional((cell) => isCount(cell) || isText(cell)), optional(isCount)],
   [isText, isText, isCount, isBytes, optional(isFinite), optional(isText), optional(areCounts)],
   [isFinite, isCount, optional((cell) => isText(cell) || fits(cell, [isText, isPeriod])), isText],
   [isText, isFinite, isText, isFlag, isBytes],
   [isCount],
+  [isText, isText, isText, isCount],
 ];
 
 function fits(row: unknown, tests: readonly CellTest[]): boolean {
   return Array.isArray(row) && tests.every((test, i) => test(row[i]));
 }
 
-function startOf([domain, groupId, id, epoch, made]: [string, number, number, string, number]): SystemState {
+type StartRow = [string, number, number, string, number, number?];
+
+function startOf([domain, groupId, id, epoch, made, others = 0]: StartRow): SystemState {
   const systemState = new SystemState({ domain, groupId, id });
   systemState.epoch = epoch;
   systemState.timers.made = made;
+  systemState.width = 1 + others;
   return systemState;
 }
 
+type CounterRow = [string, string, boolean, number, number, Span[]?, number?];
 type SendsRow = [string, string, number, Uint8Array, number?, string?, number[]?];
 
 const loaders = {
+  [Page.precedents]: addPrecedent,
   [Page.numbers]({ numbers }: SystemState, [target, number]: [string, number]): void {
     numbers.set(target, number);
   },
   [Page.counters](
-    { counters }: SystemState,
-    [source, epoch, isDurable, last, time, spans = []]: [string, string, boolean, number, number, Span[]?],
+    systemState: SystemState,
+    [source, epoch, isDurable, last, time, spans = [], part = 0]: CounterRow,
   ): void {
-    counters.set(source, [...(counters.get(source) ?? []), { source, epoch, isDurable, last, time, spans }]);
+    addCounter(systemState, { source, part, epoch, isDurable, last, time, spans });
   },
   [Page.cursors](
     { counters, cursors }: SystemState,
-    [id, source, epoch, offset, closing, origin = 0, inherited = 0]: [
+    [id, key, epoch, offset, closing, origin = 0, inherited = 0]: [
       string,
       string,
       string,
@@ -205,7 +238,7 @@ const loaders = {
       number?,
     ],
   ): void {
-    const counter = counters.get(source)?.find((each) => each.epoch === epoch);
+    const counter = counters.get(key)?.find((each) => each.epoch === epoch);
     if (!counter) throw malformed();
     cursors.set(id, { counter, offset, closing, origin, inherited });
   },

@@ -2,6 +2,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import { must } from '../../../lib/assert.js';
 import type { Delivery, ViewInfo } from '../../../lib/events.js';
+import { addressOfPart } from '../../../lib/shard-names.js';
 import type { CallPlace } from '../../../lib/trace/format.js';
 import { prefixBytes } from '../../codec/send-batch.js';
 import { isTraced, tracedBytes } from '../../codec/trace-context.js';
@@ -65,11 +66,12 @@ export function traceSend(member: LocalMember, to: string, { epoch, last }: Send
 }
 
 /** Notes the send that a counter has just counted. */
-export function traceReceived(member: LocalMember, { source, epoch, last }: Counter, item: Delivery): void {
+export function traceReceived(member: LocalMember, { source, part, epoch, last }: Counter, item: Delivery): void {
   member.host.incarnation.trace?.record({
     e: 'taken',
     ...placeOf(member, item),
     from: source,
+    ...(part > 0 && { to: addressOfPart(member.group, part) }),
     f: epoch,
     n: last,
     h: hashOf(item.payload.subarray(prefixBytes)),

@@ -5,6 +5,7 @@
  * replies only when its disks have them, so one reply is enough.
  */
 import { requestsMax } from '../../../lib/limits.js';
+import { partIn } from '../../../lib/shard-names.js';
 import { forkMark } from '../../../lib/trace/format.js';
 import { codecOf } from '../../codec/codec.js';
 import { decode } from '../../codec/decoder.js';
@@ -20,6 +21,7 @@ import { sendRequest } from '../../messages/requesting.js';
 import { type PendingRequest, rangeOf, type RequestEnd } from '../../queues/requests.js';
 import { causeIn, type SendLog } from '../../queues/send-log.js';
 import { areSpans, compare } from './forks.js';
+import { holderOf, obstacleBefore } from './obstacles.js';
 import { traceOutbox } from './tracing.js';
 
 /** The bytes of a batch, and the batches of one log that may be under way. */
@@ -55,20 +57,14 @@ export function holdOn({
   return isDurable ? holds.get(host)?.values().next().value : undefined;
 }
 
-/** Why sends cannot go to a group; undefined if it has a member. */
-export function absenceOf({ host }: LocalMember, target: string): string | undefined {
-  const members = host.domain.value?.groups.get(target)?.members.length ?? 0;
-  return members > 0 ? undefined : `no node of domain '${host.options.domain}' has a member of it`;
-}
-
 /** Fills the window. Calls `wake` whenever the link has changed. */
 export function transmit(member: LocalMember, target: string, log: SendLog, link: RelayLink, wake: Wake): void {
   const channel = { member, membership: member.membership, target, log, link, wake };
   while (!link.isPaused && link.sent < link.released && link.underway < windowOf(member, link)) {
     const hold = holdOn(member);
     if (hold) return void hold.set(link, () => member.membership === channel.membership && wake(member, target, log));
-    const absence = absenceOf(member, target);
-    if (absence !== undefined) return goBack(channel, absence);
+    const obstacle = obstacleBefore(member, target);
+    if (obstacle !== undefined) return goBack(channel, obstacle);
     try {
       sendBatch(channel);
     } catch (error) {
@@ -104,6 +100,7 @@ function sendBatch(channel: Channel): void {
   // during a comparison only displaced sends leave, and an empty batch asks about the next ones
   const end = link.isCompared ? link.released : Math.min(link.released, link.displaced);
   const { bytes, count } = log.after(link.sent, link.failures > 0 ? Math.min(end, trialEnd(log, link)) : end, bytesMax);
+  const holder = holderOf(host, target);
   const header = {
     source: group,
     epoch: link.isCompared || count === 0 ? log.epoch : `${log.epoch}${forkMark}${String(log.end?.successor)}`,
@@ -111,6 +108,7 @@ function sendBatch(channel: Channel): void {
     floor: link.confirmed,
     first: link.sent + 1,
     count,
+    part: partIn(holder, target),
     ...originOf(channel),
   };
   const payload = packBatch(header, bytes);
@@ -125,7 +123,7 @@ function sendBatch(channel: Channel): void {
     if (hold) hold.set(header, () => hear(ended, reply));
     else if (link.round === round) batchEnded(channel, header, reply, ended);
   };
-  relayRequest(member, target, payload, hear);
+  relayRequest(member, holder, payload, hear);
   link.sent = last;
   link.underway += 1;
 }
@@ -172,7 +170,7 @@ function batchEnded(channel: Channel, header: BatchHeader, reply: readonly unkno
   const { member, membership, target, log, link, wake } = channel;
   if (member.membership !== membership) return;
   link.underway -= 1;
-  if (outcome === 'timeout' && !maybeDone) clearWay(member, target);
+  if (outcome === 'timeout' && !maybeDone) clearWay(member, holderOf(member.host, target));
   const [taken, reported, spans] = reply;
   if (typeof reported === 'string') link.reported = reported;
   // the target has more than this relay has sent if its predecessor came further

@@ -18,8 +18,8 @@ export function isSilent(counters: readonly Counter[], now: number): boolean {
 }
 
 /**
- * The silent sources that have no member, and whose state no excluded node may hold. A durable one may come back from
- * any disk, so it counts only once an operator has deleted it.
+ * The counters' keys of the silent sources that have no member, and whose state no excluded node may hold. A durable
+ * one may come back from any disk, so it counts only once an operator has deleted it.
  */
 export function vanishedSources(member: LocalMember, { counters }: SystemState): string[] {
   const { domain, incarnation } = member.host;
@@ -28,10 +28,7 @@ export function vanishedSources(member: LocalMember, { counters }: SystemState):
   if (!config || !ledger) return [];
   const now = groupTimeOf(member);
   const isHeld = (source: string) => config.roster?.holders.some(({ groups }) => groups.includes(source)) === true;
-  return [...counters]
-    .filter(([source]) => !config.groups.has(source) && !isHeld(source))
-    .filter(
-      ([source, all]) => isSilent(all, now) && all.every(({ isDurable }) => !isDurable || tombstoneOf(ledger, source)),
-    )
-    .map(([source]) => source);
+  const isGone = ({ source, isDurable }: Counter) =>
+    !config.groups.has(source) && !isHeld(source) && (!isDurable || tombstoneOf(ledger, source));
+  return [...counters].filter(([, all]) => isSilent(all, now) && all.every(isGone)).map(([key]) => key);
 }

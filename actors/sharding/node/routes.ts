@@ -10,6 +10,7 @@ import type { ReadContext, ReadOptions } from '../../types/reading.js';
 import { isInEpoch } from '../history.js';
 import { namesOf } from '../placement/describing.js';
 import { isLost } from '../placement/state.js';
+import { parentOf } from '../placement/table.js';
 import { initialOf, type ReadReply } from '../shard/shard.js';
 import { partAt, type ShardCommand, type ShardState } from '../shard/state.js';
 import { backlogOf } from './layer-backlog.js';
@@ -109,6 +110,12 @@ export class Route implements ShardRoute {
 
   isRecorded(): boolean {
     return knownPlacement(this.sharding)?.slots[this.shard.number]?.recorded !== undefined;
+  }
+
+  isSplittingOff(): boolean {
+    const slots = knownPlacement(this.sharding)?.slots ?? [];
+    const { number } = this.shard.head;
+    return slots[number]?.isGathering === true && Boolean(parentOf(slots, number)?.holders.length);
   }
 
   isOpen(): boolean {

@@ -247,6 +247,7 @@ export function shardProps(settings: Settings): ReplicatedProps<ShardState, Shar
       // a joiner knows no earlier keys
       if (digests > 0) touched.set(state.timers, new Set());
       takeBequest(member, state);
+      systemStateOf(member).width = partsOf(state).length;
       const history = withRange(afterView(state.history, systemStateOf(member).epoch, id), state);
       state.history = state.history?.isPurging && joined.length === 0 ? { ...history, isPurging: true } : history;
       return state;

@@ -9,6 +9,7 @@ import { bequeath, inherit } from '../../member/composing/bequest.js';
 import { systemStateOf } from '../../member/composing/effects.js';
 import { endOf, type History } from '../history.js';
 import { traceSplit, traceSplitOff } from '../tracing.js';
+import { shardOf } from '../keys.js';
 import { emptyShard, type Part, type Parting, type ShardState } from './state.js';
 import { namesInShard } from './timers.js';
 
@@ -29,9 +30,8 @@ export function split(member: LocalMember, state: ShardState, { name, shard, sha
   const kept = at - shard - 1;
   if (!Number.isInteger(at) || !others?.[kept] || !history || state.parting) return;
   const parts = others.splice(kept);
-  const addresses = parts.map((_, i) => shardGroup(name, at + i, shards));
   const timers = parts.flatMap((part) => namesInShard(part.timers));
-  const bequest = bequeath(member, addresses, timers);
+  const bequest = bequeath(member, at - shard, timers, (key) => shardOf(key, shards) >= at);
   const { position } = member.membership.call ?? member.membership;
   state.parting = {
     first: at,

@@ -1,9 +1,11 @@
 /**
  * Checks the messages of `ctx.send`, along the history of each replica's state (../copies.ts). A *stream* is the sends
- * of one epoch of a source to one target.
+ * of one epoch of a source to one target. A target is an address: in a split it may pass to another group.
  */
 import { entryOf } from '../../lists.js';
-import { Agreement, type Copies, type Copy, follow, keyOf, mayBeLost, type Step } from '../copies.js';
+import { groupAtOrBelow, ownerOfGroup, partIn } from '../../shard-names.js';
+import { followSplits } from '../bequests.js';
+import { Agreement, type Copies, type Copy, keyOf, mayBeLost, type Step } from '../copies.js';
 import { violate, type Finding, type Violation } from '../finding.js';
 import { forkMark, retrySource } from '../format.js';
 import type { Of } from '../history.js';
@@ -27,6 +29,8 @@ interface Stream {
   first: number;
   /** The source's last send to the target before this stream. */
   after: Posted | null;
+  /** The last sends of the source's ancestors to the target, as of their splits. */
+  precedents: readonly Posted[];
 }
 
 /** What a state has posted and taken. */
@@ -42,8 +46,14 @@ class Mail {
   last: Taken | null = null;
   /** The last displaced send that it has taken, by source and epoch. Such numbers may have gaps. */
   readonly retaken = new Map<string, Taken>();
+  /** The last send of each stream that had to come before one which it has taken of a descendant. */
+  readonly overtaken = new Map<Stream, { readonly n: number; readonly by: Taken }>();
+  /** Its last split. */
+  split: Of<'split'> | null = null;
+  /** The group in which the state began empty. */
+  founder: string | undefined;
 
-  constructor(readonly isKnown: boolean) {}
+  constructor(public isKnown: boolean) {}
 }
 
 interface Judging {
@@ -53,41 +63,47 @@ interface Judging {
   /** The streams whose relay waits at the end. */
   readonly held: Set<Stream>;
   readonly excused: Map<Step, Violation>;
+  /** The types of which a group is seen to hold several shards. */
+  readonly packed: Set<string>;
 }
 
 /**
  * SEND: a state of the target takes a send at most once, in order, with the content that was posted, and at the same
  * position in all replicas. The source keeps the cause of a send that was taken, and forgets no send that was not. At
- * the end of a quiesced run a send waits only if its target is absent or holds it up.
+ * the end of a quiesced run a send waits only if its target is absent or holds it up. A split changes none of
+ * this for a shard, and the sends of a new group follow those that its ancestors made before.
  *
  * A group that has lost a part of its history may lack causes, and sends that it once took. Only those from before
  * the loss are excused, and the finding names each.
  */
 export function send(found: Finding, copies: Copies): void {
-  const judging: Judging = { found, copies, streams: new Map(), held: new Set(), excused: new Map() };
+  const judging: Judging = {
+    found,
+    copies,
+    streams: new Map(),
+    held: new Set(),
+    excused: new Map(),
+    packed: new Set(),
+  };
   for (const copy of copies.all) for (const step of copy.steps) gatherStep(judging, copy, step);
-  // a pass of its own, because a target may be followed before its source
-  follow(copies, {
-    begin: () => ({ latest: new Map<string, Posted>() }),
-    step({ latest }, step) {
-      if (step.e !== 'posted') return;
-      if (step.n === 1) streamOf(judging, step).after ??= latest.get(step.to) ?? null;
-      latest.set(step.to, step);
-    },
-  });
+  orderStreams(judging);
   const agreement = new Agreement(
     copies,
-    (step) => (step.e === 'taken' ? keyOf(step.from, step.f, step.n, step.h) : ''),
+    (step) => (step.e === 'taken' ? keyOf(step.from, targetOf(step), step.f, step.n, step.h) : ''),
     (one, other) => violate(found, `the replicas of ${one.g} differ in where they take send ${one.n}`, other, one),
   );
-  follow<Mail>(copies, {
+  followSplits<Mail>(copies, {
     begin: (isKnown) => new Mail(isKnown),
+    inherit,
     step(mail, step) {
+      mail.founder ??= step.g;
       if (step.e === 'entered' && mail.isKnown) agreement.meet(step, 'entry', mail.last);
+      else if (step.e === 'split') mail.split = step;
       else if (step.e === 'posted') post(judging, mail, step);
       else if (step.e === 'outbox' && step.op === 'confirmed') forget(judging, mail, step);
       else if (step.e === 'taken') {
         agreement.place(step);
+        checkSplits(judging, mail, step);
         if (step.f.includes(forkMark)) retake(found, mail, step);
         else if (step.from !== retrySource) take(judging, mail, step);
         mail.last = step;
@@ -104,18 +120,68 @@ export function send(found: Finding, copies: Copies): void {
   found.excused = [...judging.excused.values(), ...agreement.excused('SEND')];
 }
 
+/** Finds what comes before each stream. A pass of its own, because a target may be followed before its source. */
+function orderStreams(judging: Judging): void {
+  followSplits(judging.copies, {
+    begin: (isKnown) => ({ isKnown, latest: new Map<string, Posted>(), precedents: new Map<string, Posted[]>() }),
+    inherit({ precedents }, parent) {
+      for (const [to, all] of parent?.precedents ?? []) precedents.set(to, all);
+      for (const [to, last] of parent?.latest ?? []) precedents.set(to, [...(precedents.get(to) ?? []), last]);
+    },
+    step({ latest, precedents }, step) {
+      if (step.e !== 'posted') return;
+      if (step.n === 1) {
+        const stream = streamOf(judging, step);
+        stream.after ??= latest.get(step.to) ?? null;
+        stream.precedents = precedents.get(step.to) ?? stream.precedents;
+      }
+      latest.set(step.to, step);
+    },
+  });
+}
+
+/** A new group has taken what its parent had. The entries of the shards that stay behind do no harm. */
+function inherit(mail: Mail, parent: Mail | undefined): void {
+  mail.isKnown &&= parent?.isKnown === true;
+  if (!parent) return;
+  mail.founder = parent.founder;
+  for (const [stream, step] of parent.taken) mail.taken.set(stream, step);
+  for (const [stream, step] of parent.closed) mail.closed.set(stream, step);
+  for (const [stream, last] of parent.overtaken) mail.overtaken.set(stream, last);
+  for (const [key, step] of parent.retaken) mail.retaken.set(key, step);
+}
+
+function checkSplits(judging: Judging, { split, overtaken }: Mail, step: Taken): void {
+  const { found } = judging;
+  const stream = streamOf(judging, step);
+  if (split && partIn(split.to, targetOf(step)) >= 0)
+    violate(found, `${nameOf(step)} is taken by ${step.g}, which has given that shard up`, split, step);
+  const last = overtaken.get(stream);
+  if (last && step.n <= last.n && !isExcused(judging, stream.posted.get(last.n)))
+    violate(found, `${nameOf(step)} is taken after a later send of ${last.by.from}`, last.by, step);
+  for (const precedent of stream.precedents) {
+    const earlier = streamOf(judging, precedent);
+    if (precedent.n > (overtaken.get(earlier)?.n ?? 0)) overtaken.set(earlier, { n: precedent.n, by: step });
+  }
+}
+
+function targetOf({ to, g }: Taken): string {
+  return to ?? g;
+}
+
 function streamOf({ streams }: Judging, step: Posted | Taken | Of<'outbox'>): Stream {
-  const [source, target] = step.e === 'taken' ? [step.from, step.g] : [step.g, step.to];
+  const [source, target] = step.e === 'taken' ? [step.from, targetOf(step)] : [step.g, step.to];
   return entryOf(streams, keyOf(source, target, step.f.split(forkMark)[0]!), () => {
-    return { source, posted: new Map(), taken: new Map(), first: Infinity, after: null };
+    return { source, posted: new Map(), taken: new Map(), first: Infinity, after: null, precedents: [] };
   });
 }
 
 function nameOf(step: Posted | Taken | Of<'outbox'>, n = step.n): string {
-  return step.e === 'taken' ? `send ${n} of ${step.from} to ${step.g}` : `send ${n} of ${step.g} to ${step.to}`;
+  return step.e === 'taken' ? `send ${n} of ${step.from} to ${targetOf(step)}` : `send ${n} of ${step.g} to ${step.to}`;
 }
 
 function gatherStep(judging: Judging, { isFinal }: Copy, step: Step): void {
+  if (step.e === 'split' || (step.e === 'taken' && step.to)) judging.packed.add(ownerOfGroup(step.g));
   if (step.e !== 'posted' && step.e !== 'taken' && step.e !== 'outbox') return;
   const stream = streamOf(judging, step);
   if (step.e === 'posted') {
@@ -141,10 +207,11 @@ function isExcused({ excused, copies }: Judging, steps: readonly (Posted | Taken
 }
 
 function retake(found: Finding, { retaken }: Mail, step: Taken): void {
-  const before = retaken.get(keyOf(step.from, step.f));
+  const key = keyOf(step.from, targetOf(step), step.f);
+  const before = retaken.get(key);
   found.held += 1;
   if (before && step.n <= before.n) violate(found, `${nameOf(step)} is taken after send ${before.n}`, before, step);
-  retaken.set(keyOf(step.from, step.f), step);
+  retaken.set(key, step);
 }
 
 /** True if the traces would show it if anybody had taken this send, and they do not. */
@@ -199,8 +266,26 @@ function isGapExcused(judging: Judging, mail: Mail, stream: Stream, step: Taken)
   if ((before?.v === v && before.dom === dom) || isUntaken(judging, stream, n - 1)) return false;
   const isShown = judging.copies.isComplete && n > stream.first && (before !== undefined || mail.isKnown);
   for (let missing = Math.max(stream.first, (before?.n ?? 0) + 1); isShown && missing < n; missing++)
-    if (!isExcused(judging, stream.taken.get(missing), step)) return false;
+    if (
+      !isExcused(judging, stream.taken.get(missing), step) &&
+      !isLeftBehind(judging, mail, stream.taken.get(missing), step)
+    )
+      return false;
   return true;
+}
+
+/** True if an ancestor has taken a send, and the shard has begun empty since, because one of the two groups was lost. */
+function isLeftBehind(judging: Judging, { founder }: Mail, steps: readonly Taken[] | undefined, later: Taken): boolean {
+  const heir = founder ?? later.g;
+  const before = steps?.filter(({ g }) => partIn(g, heir) > 0) ?? [];
+  const handed = before.map((step) => ({ ...step, g: heir }));
+  return isExcused(judging, before) || isExcused(judging, handed, later);
+}
+
+/** True if the group that holds an address has a member at the end. */
+function isLiving({ copies: { all, living }, packed }: Judging, address: string): boolean {
+  const isGroup = (name: string): boolean => all.some(({ group }) => group === name);
+  return living.has((packed.has(ownerOfGroup(address)) ? groupAtOrBelow(address, isGroup) : undefined) ?? address);
 }
 
 function checkContent({ found, copies }: Judging, stream: Stream, taken: Taken): void {
@@ -231,7 +316,7 @@ function checkNothingWaits(judging: Judging, mail: Mail): void {
     // an epoch leaves a moment after the one before it is confirmed
     if (busy.has(last.to) || mail.confirmed.get(stream) === last.n) continue;
     busy.add(last.to);
-    if (judging.copies.living.has(last.to) && !judging.held.has(stream) && isUntaken(judging, stream, last.n))
+    if (isLiving(judging, last.to) && !judging.held.has(stream) && isUntaken(judging, stream, last.n))
       violate(judging.found, `${nameOf(last)} is never taken`, last);
   }
 }

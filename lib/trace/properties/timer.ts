@@ -1,5 +1,6 @@
 /** Checks the timers of `ctx.after`, along the history of each replica's state (../copies.ts). */
-import { Agreement, type Copies, follow, type Step } from '../copies.js';
+import { followSplits } from '../bequests.js';
+import { Agreement, type Copies, type Step } from '../copies.js';
 import { omits, violate, type Finding } from '../finding.js';
 import type { Of } from '../history.js';
 
@@ -14,11 +15,14 @@ interface Clock {
   readonly ended: Set<number>;
   fires: number;
   fired: Timer | null;
+  /** The cancels at the position of its last step. */
+  readonly cancels: Set<Timer>;
 }
 
 /**
  * TIMER: a timer fires at most once, not after a cancel, and not before its deadline. Timers fire by deadline, then by
- * creation, and at the same positions in all replicas. At the end of a quiesced run none is long overdue.
+ * creation, and at the same positions in all replicas. At the end of a quiesced run none is long overdue. A group
+ * that is split off begins with the timers that its parent has given up.
  */
 export function timer(found: Finding, copies: Copies): void {
   const agreement = new Agreement(
@@ -26,10 +30,12 @@ export function timer(found: Finding, copies: Copies): void {
     ({ n }) => String(n),
     (one, other) => violate(found, `the replicas of ${one.g} differ in where timer ${one.n} fires`, other, one),
   );
-  follow<Clock>(copies, {
-    begin: (isKnown) => ({ isKnown, pending: new Map(), ended: new Set(), fires: 0, fired: null }),
+  followSplits<Clock>(copies, {
+    begin: (isKnown) => ({ isKnown, pending: new Map(), ended: new Set(), fires: 0, fired: null, cancels: new Set() }),
+    inherit: (clock, parent, step) => parent && checkInherited(found, clock, parent, step),
     step(clock, step) {
       if (step.e === 'entered' && clock.isKnown) agreement.meet(step, 'entry', clock.fired);
+      noteCancel(clock, step);
       if (step.e !== 'timer') return;
       if (step.op === 'set') return void clock.pending.set(step.n, { set: step, fires: clock.fires });
       if (step.op === 'fire') {
@@ -46,6 +52,19 @@ export function timer(found: Finding, copies: Copies): void {
     },
   });
   found.excused = agreement.excused('TIMER');
+}
+
+function noteCancel({ cancels }: Clock, step: Step): void {
+  const [first] = cancels;
+  if (first && (first.pos !== step.pos || first.v !== step.v)) cancels.clear();
+  if (step.e === 'timer' && step.op === 'cancel') cancels.add(step);
+}
+
+function checkInherited(found: Finding, { pending, isKnown }: Clock, { cancels }: Clock, step: Step): void {
+  const given = [...cancels].sort((one, other) => one.n - other.n).map(({ at }) => at);
+  const got = [...pending.values()].map(({ set }) => set.at);
+  if (isKnown && given.join() !== got.join())
+    violate(found, `${step.g} begins with other timers than its parent has given up`, step);
 }
 
 /** A group that works fires a due timer within this time, in milliseconds. */

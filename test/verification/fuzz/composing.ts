@@ -32,7 +32,7 @@ function logOf(epoch: string, confirmed: number): SendLog {
 function fullState(): SystemState {
   const systemState = new SystemState({ domain: 'd', groupId: 1, id: 2 });
   const logs = [logOf('e', 4), logOf(systemState.epoch, 0)];
-  const counter = { source: 's', epoch: 'f', isDurable: true, last: 3, time: 9, spans: [[1, 1, [7]] as Span] };
+  const counter = { source: 's', part: 0, epoch: 'f', isDurable: true, last: 3, time: 9, spans: [[1, 1, [7]] as Span] };
   systemState.outboxes.set('t', logs);
   systemState.numbers.set('t', 3);
   systemState.unconfirmed = 6;
