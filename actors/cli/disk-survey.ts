@@ -130,7 +130,7 @@ async function checkLog(found: Survey, path: string, tails: Map<string, SharedTa
     return tails.get(key);
   };
   const identity = { domain: (found.domain ??= head.domain), group: head.group, incarnation, tailOf };
-  const [cursor, reader, modified] = [new Cursor(), new SendsReader(), statSync(path).mtimeMs];
+  const [cursor, reader, modified] = [new Cursor(), new SendsReader(head.group), statSync(path).mtimeMs];
   let bytes = recordsOffset;
   try {
     for await (const batch of readLog(files, path, identity)) {

@@ -75,7 +75,8 @@ export function takeHead({ membership, merging }: LocalMember, chunk: Uint8Array
   return state;
 }
 
-function firstBlock(chunk: Uint8Array): [block: Uint8Array, rest: Uint8Array] {
+/** Divides a chunk behind the block with which it begins. Throws {@link NotDecodable}. */
+export function firstBlock(chunk: Uint8Array): [block: Uint8Array, rest: Uint8Array] {
   const view = new DataView(chunk.buffer, chunk.byteOffset, chunk.length);
   const end = lengthBytes + (chunk.length < lengthBytes ? Infinity : view.getUint32(0));
   if (end > chunk.length) throw new NotDecodable('the head of the state is cut off');

@@ -9,22 +9,26 @@ import type { Delivery, ViewInfo } from '../../../lib/events.js';
 import type { DomainId } from '../../../lib/ids.js';
 import { type ConfigId, isBefore, momentOf } from '../../../lib/membership/restart/ledger.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
+import { addressOfPart, parseShardGroup } from '../../../lib/shard-names.js';
 import { decode } from '../../codec/decoder.js';
 import { bodyOf, kindOf, kindOpen, kindRelayed, kindSent } from '../../codec/internal.js';
 import { isPage } from '../../codec/page-mark.js';
 import { versionIn } from '../../codec/version-marks.js';
 import { noRefs } from '../../codec/wire-format.js';
 import { ifPossible } from '../../disk/failures.js';
-import { followView, SystemState, epochAt } from '../../host/replica/system-state.js';
+import { counterKey, followView, SystemState, epochAt } from '../../host/replica/system-state.js';
 import { isListing } from '../../member/composing/aligning.js';
 import { PageReader } from '../../member/composing/system-pages.js';
 import { countSent, type MarkerBody, openBatch } from '../../member/composing/receiving.js';
 import { isInternal } from '../../messages/payload.js';
+import { takeFounding } from './founding-state.js';
 
 /** What a log says about sends at its end. */
 export interface Sends {
   view?: LoggedView;
   counters?: SystemState['counters'] | undefined;
+  /** The group holds at most so many shards. Only its function knows of the splits since the snapshot. */
+  width?: number | undefined;
   /** The names that the present epoch may have: only the function knows in which view it first sent. */
   readonly epochs: Set<string>;
   /** By target: the last send that is known to be made, and to be confirmed. */
@@ -46,6 +50,10 @@ export class SendsReader {
   readonly #pages = new PageReader();
   readonly #stepsOf = replayOf('');
   #hasPages = false;
+  /** The snapshot, if the group may be one of shards that has had no view yet. */
+  #founding: Uint8Array[] | undefined;
+
+  constructor(private readonly group: string) {}
 
   take(record: LogRecord): void {
     for (const step of this.#stepsOf(record)) {
@@ -57,14 +65,17 @@ export class SendsReader {
   }
 
   end(): Sends {
-    return { ...this.#sends, counters: this.#pages.systemState?.counters };
+    const { counters, width } = this.#pages.systemState ?? {};
+    return { ...this.#sends, counters, width };
   }
 
   #takeChunk(chunk: Uint8Array): void {
     const { systemState } = this.#pages;
+    this.#founding?.push(new Uint8Array(chunk));
     if (this.#hasPages || versionIn(chunk) > 0) return;
     if (isPage(chunk)) return this.#pages.push(chunk);
     this.#hasPages = true;
+    if (!systemState && parseShardGroup(this.group)) this.#founding = [new Uint8Array(chunk)];
     for (const [target, last] of systemState?.numbers ?? []) {
       const pending = systemState?.outboxes.get(target)?.find(({ epoch }) => epoch === systemState.epoch);
       this.#sends.made.set(target, last);
@@ -74,6 +85,8 @@ export class SendsReader {
 
   #enter(view: LoggedView, info: ViewInfo): void {
     const systemState = (this.#pages.systemState ??= new SystemState(view));
+    if (this.#founding) takeFounding(systemState, this.#founding);
+    this.#founding = undefined;
     const { epoch } = systemState;
     followView(systemState, info);
     if (systemState.epoch !== epoch) this.#sends = noSends();
@@ -103,13 +116,25 @@ function beginningOf(epoch = ''): ConfigId | undefined {
   return domain === undefined ? undefined : momentOf(domain as DomainId, Number(view));
 }
 
+/** Each address whose counters a log shows, with that log. */
+function targetsIn(all: ReadonlyMap<string, Sends>): { target: string; part: number; log: Sends }[] {
+  return [...all].flatMap(([group, log]) => {
+    const targets = [{ target: group, part: 0, log }];
+    for (let part = 1; part < (log.width ?? 1) && !all.has(addressOfPart(group, part)); part++)
+      targets.push({ target: addressOfPart(group, part), part, log });
+    return targets;
+  });
+}
+
 /** Compares the logs of all groups. `doubts` are differences that the directory of a healthy node may have too. */
 export function compareSends(all: ReadonlyMap<string, Sends>): Record<'misfits' | 'doubts', string[]> {
   const [misfits, doubts]: [string[], string[]] = [[], []];
+  const targets = targetsIn(all);
   for (const [source, { view, epochs, made, confirmed, isListed }] of all) {
-    for (const [target, { view: theirs, counters }] of all) {
-      if (!view || !theirs || !(counters?.has(source) || confirmed.has(target))) continue;
-      const known = counters?.get(source) ?? [];
+    for (const { target, part, log } of targets) {
+      const theirs = log.view;
+      const known = log.counters?.get(counterKey({ source, part })) ?? [];
+      if (!view || !theirs || !(known.length > 0 || confirmed.has(target))) continue;
       const taken = known.find(({ epoch }) => epochs.has(epoch))?.last ?? 0;
       const least = confirmed.get(target) ?? 0;
       const most = Math.max(least, made.get(target) ?? 0);

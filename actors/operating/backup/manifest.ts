@@ -108,7 +108,7 @@ export async function checkLogs(
   const meter = new Meter('checking', logs, options);
   const all = new Map<string, Sends>();
   for (const entry of logs) {
-    const reader = new SendsReader();
+    const reader = new SendsReader(entry.group);
     for await (const records of recordsOf(directory, { ...entry, domain }, meter))
       for (const record of records) reader.take(readRecord(record));
     all.set(entry.group, reader.end());
