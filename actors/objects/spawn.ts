@@ -49,7 +49,7 @@ export function spawnObjects<State, Methods extends object, Event>(
     previous,
   }: Code): Omit<Previous<never>, 'f'> & { previous?: Previous<never> | undefined } => ({
     version,
-    previous: previous && { f, ...versionOf(previous) },
+    previous: previous && { f, immutable: true, ...versionOf(previous) },
   });
   const given = Object.fromEntries(Object.entries(props).filter(([prop]) => shardProps.includes(prop)));
   const { version, previous } = versionOf(definition);
@@ -59,6 +59,8 @@ export function spawnObjects<State, Methods extends object, Event>(
       version,
       previous,
       layer,
+      packed: true,
+      immutable: true,
       compare: false,
     });
   } catch (error) {
@@ -66,7 +68,6 @@ export function spawnObjects<State, Methods extends object, Event>(
     Object.assign(layer.kind, earlier);
     throw error;
   }
-  env.needSwitch();
   if (known.get(name) !== layer) {
     known.set(name, layer);
     const following = layer.actors.placement.subscribe();

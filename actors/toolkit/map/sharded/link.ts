@@ -154,7 +154,7 @@ export class ShardedLink extends ToolLink<MapState> {
     const { spawnSharded, watch } = await env.inRealTime(import('../../../sharding/index.js'));
     await leavingOf(env.system).get(group);
     if (this.over) return;
-    this.member = spawnSharded(env.system, applyToEntry, group, { ...props, compare: false });
+    this.member = spawnSharded(env.system, applyToEntry, group, { ...props, packed: true, compare: false });
     this.watch = (key) => (checkLength(key), watch(this.entries.of(key)));
     this.follow(this.member);
   }
