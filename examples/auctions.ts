@@ -75,8 +75,8 @@ export function auctionHouse(system: Ref<never>, sendMail: SendMail, step = 1) {
       },
     },
   });
-  const wallets = spawnObjects(system, wallet, 'wallets', { shards: 6 });
-  const auctions = spawnObjects(system, auction, 'auctions', { shards: 6 });
+  const wallets = spawnObjects(system, wallet, 'wallets');
+  const auctions = spawnObjects(system, auction, 'auctions');
   return { wallets, auctions };
 }
 

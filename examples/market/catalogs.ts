@@ -21,4 +21,4 @@ const catalog = defineObject({
 });
 
 /** There is one, with the key `all`. */
-export const catalogs = spawnObjects(system, catalog, 'catalogs', { ...stored, shards: 1 });
+export const catalogs = spawnObjects(system, catalog, 'catalogs', stored);

@@ -11,4 +11,4 @@ export const system = start(
 );
 
 /** The options of objects that outlive all processes. A larger site keeps the default of 64 shards. */
-export const stored = { durable: true, shards: 3 };
+export const stored = { durable: true };
