@@ -10,5 +10,5 @@ export const system = start(
   groups({ domain: DOMAIN, directory: path.resolve(DIRECTORY), detector: { timeout: 5000 } }),
 );
 
-/** The options of objects that outlive all processes. A larger site keeps the default of 64 shards. */
+/** The options of objects that outlive all processes. */
 export const stored = { durable: true };
