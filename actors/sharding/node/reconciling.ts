@@ -98,7 +98,7 @@ export class Reconciler {
   #act(state: PlacementState): void {
     const { sharding } = this;
     if (state.terms) for (const shard of sharding.shards) follow(sharding, shard, slotFor(sharding, state, shard));
-    if (state.name !== undefined) for (const shard of sharding.shards) this.#splits.advance(state, shard);
+    if (state.terms) for (const shard of sharding.shards) this.#splits.advance(state, shard);
     this.#logs.review(state);
     if (this.#splits.awaitsSwitch(state)) return;
     const report = this.#logs.found && reportOf(sharding, state, this.#logs.found);

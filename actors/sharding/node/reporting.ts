@@ -10,6 +10,7 @@ import { traceGivenUp } from '../tracing.js';
 import { awaitsGiveUp } from './members.js';
 import { smallAmong } from './hurrying.js';
 import { historyOf, type LocalShard, type Sharding } from './sharding.js';
+import type { ShardState } from '../shard/state.js';
 
 /** A member without a state is looked at this often, since nothing tells when it is stuck. In milliseconds. */
 const pollMillis = 250;
@@ -23,7 +24,7 @@ export function reportOf(sharding: Sharding, state: PlacementState, logs: readon
   const known = state.hosts.get(node);
   // a leaver that was excluded meanwhile comes back for the sake of its copies
   if (!known && isLeaving && sharding.shards.every(({ member }) => !member)) return undefined;
-  if (!known) return { kind: 'report', node, hello: helloOf(sharding), isLeaving, logs, shards: [] };
+  if (!known) return { kind: 'report', node, hello: helloOf(sharding, state), isLeaving, logs, shards: [] };
   const shards = sharding.shards.flatMap((shard) => {
     const slot = state.slots[shard.number] as Slot;
     if (slot.phase === 'inside' || slot.clearer !== undefined) return [];
@@ -35,7 +36,23 @@ export function reportOf(sharding: Sharding, state: PlacementState, logs: readon
   if (shards.length === 0 && !hasOtherLogs && known.isLeaving === isLeaving && !isPulseDue(sharding, state))
     return undefined;
   const small = smallAmong(sharding, state, shards);
-  return { kind: 'report', node, isLeaving, shards, ...(hasOtherLogs && { logs }), ...(small.length > 0 && { small }) };
+  const intact = state.name === undefined ? [] : shards.flatMap(([first]) => (isIntact(sharding, first) ? first : []));
+  return {
+    kind: 'report',
+    node,
+    isLeaving,
+    shards,
+    ...(hasOtherLogs && { logs }),
+    ...(small.length > 0 && { small }),
+    ...(intact.length > 0 && { intact }),
+  };
+}
+
+/** See `Report.intact`. An empty state may itself be from a lineage that has given way. */
+function isIntact({ host, shards }: Sharding, first: number): boolean {
+  const { group, member } = shards[first] as LocalShard;
+  const isWritten = (member?.membership.state as ShardState | undefined)?.isWritten === true;
+  return isWritten && host.disk?.journals.get(group)?.current?.cursor.view?.history.forced === 0;
 }
 
 /** A leaver's shards may wait their turn behind transfers that it cannot see. An empty report tells it that those move. */
@@ -49,7 +66,7 @@ function isPulseDue(sharding: Sharding, { hosts }: PlacementState): boolean {
   return pulse !== undefined && pulse.steps !== host.transferSteps;
 }
 
-function helloOf({ host, settings, shards: all }: Sharding): NonNullable<Report['hello']> {
+function helloOf({ host, settings, shards: all }: Sharding, state: PlacementState): NonNullable<Report['hello']> {
   const { shards, isDurable, replicas, waitsForHolders, moves, rebalanceAfter, zone, machine } = settings;
   const stored = new Set(storedGroups(host));
   const begun = all.flatMap(({ group, number }) => (stored.has(group) ? [number] : []));
@@ -59,7 +76,8 @@ function helloOf({ host, settings, shards: all }: Sharding): NonNullable<Report[
   const hasTable = host.switching.isDone && (settings.isPacked || (begun.length > 0 && begun.length < shards));
   const table = { name: settings.name, firsts: all.filter(exists).map(({ number }) => number) };
   const terms = { shards, isDurable, replicas, waitsForHolders, moves, rebalanceAfter };
-  return { terms, zone, machine, begun, ...(hasTable && { table }) };
+  const dropsTable = state.name !== undefined && !host.switching.isDone;
+  return { terms, zone, machine, begun, ...(hasTable && { table }), ...(dropsTable && { dropsTable }) };
 }
 
 /** The replica status of this node in a shard, if the placement has another. */
@@ -67,7 +85,9 @@ function newsOf(sharding: Sharding, shard: LocalShard, slot: Slot): ReplicaStatu
   const node = sharding.host.incarnation.id;
   const history = historyOf(shard);
   const isHolder = slot.holders.includes(node);
-  if (history && continues(history, slot.recorded, sharding.settings.isDurable)) {
+  // a group from before the switch is nobody's child
+  const isStray = slot.isGathering && history?.width === undefined;
+  if (history && !isStray && continues(history, slot.recorded, sharding.settings.isDurable)) {
     const isOldest = shard.member?.membership.view?.rank === 0;
     return !isHolder || (isAhead(history, slot.recorded) && isOldest)
       ? flushedHistory(sharding, shard, history)

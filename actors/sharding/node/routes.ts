@@ -20,6 +20,7 @@ import { lackOf, upgraded } from '../../host/callbacks/versioning.js';
 import { map, Observable } from 'rxjs';
 import { decodeValue } from '../../codec/values.js';
 import { servicesOf } from '../serving/services.js';
+import type { LocalMember } from '../../host/host.js';
 
 type Reader = (state: unknown, at: ReadContext) => unknown;
 
@@ -44,8 +45,13 @@ export async function command({ host }: Sharding, { group }: LocalShard, message
 
 /** A group's state serves calls only in an epoch that the placement has on record (rules Z6 and Z16). */
 function isOpen(sharding: Sharding, head: LocalShard): boolean {
-  const slot = knownPlacement(sharding)?.slots[head.number];
-  return isInEpoch(historyOf(head), slot?.recorded) && !slot?.isGathering && !slot?.overreaches;
+  const { slots, name } = knownPlacement(sharding) ?? {};
+  const slot = slots?.[head.number];
+  if (!slot || !isInEpoch(historyOf(head), slot.recorded) || slot.isGathering || slot.overreaches) return false;
+  if (name === undefined || slot.recorded?.width !== undefined) return true;
+  // an empty group from before the switch may be a stray, which only the first group can tell
+  const { isWritten } = (head.member as LocalMember).membership.state as ShardState;
+  return isWritten || slots?.[0]?.recorded !== undefined || sharding.shards[0]?.isRefusing === true;
 }
 
 /** The route to one shard. */

@@ -9,7 +9,7 @@ import { InvalidOption } from '../../types/errors.js';
 import { type History, isInEpoch, widthOf } from '../history.js';
 import type { PlacementMessage, PlacementState, Slot } from '../placement/state.js';
 import { firstOf, nextOf } from '../placement/table.js';
-import type { ShardCommand } from '../shard/state.js';
+import type { ShardCommand, ShardState } from '../shard/state.js';
 import { command } from './routes.js';
 import { checkedShard, currentPlacement, historyOf, type LocalShard, type Sharding, until } from './sharding.js';
 
@@ -27,13 +27,13 @@ export class Splits {
   constructor(private readonly sharding: Sharding) {}
 
   /** True while the first host should not report yet: before the switch each shard would get a group of its own, for good. */
-  awaitsSwitch({ terms }: PlacementState): boolean {
+  awaitsSwitch({ terms, name }: PlacementState): boolean {
     const { host, settings, shards } = this.sharding;
-    if (terms || !settings.isPacked || host.switching.isDone) return false;
+    if ((terms && name === undefined) || !settings.isPacked || host.switching.isDone) return false;
     if (host.incarnation.domain?.nodes.some((node) => isFormerNode(node) || node.capabilities.holdsSwitch))
       return false;
     this.#waitsUntil ??= host.runtime.now() + switchMillisMax;
-    if (host.runtime.now() >= this.#waitsUntil || storedGroups(host).includes(shards[0]?.group ?? '')) return false;
+    if (host.runtime.now() >= this.#waitsUntil || storedGroups(host).includes(shards.at(-1)?.group ?? '')) return false;
     this.sharding.wake(retryMillis / 10);
     return true;
   }
@@ -47,7 +47,10 @@ export class Splits {
       if (this.#isDue(shard, undefined)) void this.#clear(shard);
       return;
     }
-    const step = history && member?.membership.view?.rank === 0 && stepOf(slots, number, history);
+    const step =
+      history &&
+      member?.membership.view?.rank === 0 &&
+      stepOf(slots, number, history, member.membership.state as ShardState);
     if (step && this.#isDue(shard, history)) ifPossible(() => send(member, step, 'total', true));
   }
 
@@ -77,14 +80,20 @@ export class Splits {
 }
 
 /** The command that brings a group's state in line with the table. */
-function stepOf(slots: readonly Slot[], first: number, history: History): ShardCommand | undefined {
+function stepOf(
+  slots: readonly Slot[],
+  first: number,
+  history: History,
+  { parting }: ShardState,
+): ShardCommand | undefined {
   const { recorded, holders, staying } = slots[first] as Slot;
   if (!isInEpoch(history, recorded)) return undefined;
   const end = first + widthOf(history);
   if (!history.isParting) return end > nextOf(slots, first) ? [null, 'split', nextOf(slots, first)] : undefined;
   const child = slots[end];
   // a group from before the switch is nobody's child
-  if (child?.recorded?.width === undefined || child.isGathering) return undefined;
+  if (!child?.recorded || child.isGathering || (child.recorded.width === undefined && parting?.isWritten))
+    return undefined;
   const needed = Math.max(1, Math.min(holders.length, staying.length));
   return child.holders.length >= needed ? [null, 'parted', end] : undefined;
 }

@@ -19,7 +19,7 @@ import {
   type Terms,
   without,
 } from './state.js';
-import { followRange, takeCleared } from './splits.js';
+import { absorbStrays, followRange, takeCleared } from './splits.js';
 import { carve } from './table.js';
 
 /** Processes that start together get their shards in one go: balance waits this long for more. In milliseconds. */
@@ -107,7 +107,7 @@ export function agrees(terms: Terms | undefined, own: Pick<Terms, 'shards' | 'is
   return terms === undefined || (terms.shards === own.shards && terms.isDurable === own.isDurable);
 }
 
-function takeReport(state: PlacementState, { node, hello, isLeaving, logs, shards }: Report): void {
+function takeReport(state: PlacementState, { node, hello, isLeaving, logs, shards, intact }: Report): void {
   if (hello && agrees(state.terms, hello.terms)) admit(state, node, hello);
   const host = state.hosts.get(node);
   if (!host) return;
@@ -120,7 +120,7 @@ function takeReport(state: PlacementState, { node, hello, isLeaving, logs, shard
     if (!slot || slot.phase === 'inside' || slot.clearer !== undefined) continue;
     noteStuck(state, slot, node, status === 'stuck');
     if (status === null || status === 'stuck') dropHolders(state, slot, [node]);
-    else addHolder(state, shard, node, status);
+    else addHolder(state, shard, node, status, intact?.includes(shard) === true);
   }
 }
 
@@ -133,7 +133,11 @@ function noteStuck(state: PlacementState, slot: Slot, node: string, isStuck: boo
 }
 
 function admit(state: PlacementState, node: string, hello: NonNullable<Report['hello']>): void {
-  const { terms, zone, machine, begun, table } = hello;
+  const { terms, zone, machine, begun, table, dropsTable } = hello;
+  if (dropsTable && state.name !== undefined) {
+    delete state.name;
+    state.terms = undefined;
+  }
   if (state.terms === undefined) state.slots = Array.from({ length: terms.shards }, emptySlot);
   if (state.terms === undefined && table) {
     state.name = table.name;
@@ -151,7 +155,7 @@ function markBegun(slot: Slot | undefined): void {
   if (slot?.phase === 'new') slot.phase = 'begun';
 }
 
-function addHolder(state: PlacementState, shard: number, node: string, history: History): void {
+function addHolder(state: PlacementState, shard: number, node: string, history: History, isIntact: boolean): void {
   const slot = state.slots[shard] as Slot;
   const { recorded } = slot;
   if (!continues(history, recorded, state.terms?.isDurable === true)) return;
@@ -159,7 +163,8 @@ function addHolder(state: PlacementState, shard: number, node: string, history: 
   if (slot.holders.length === 0) state.isBalanced = false;
   const isSame = isInEpoch(history, recorded);
   slot.recorded = recordOf(history, recorded);
-  followRange(state, shard);
+  if (isIntact) absorbStrays(state.slots, shard);
+  followRange(state, shard, recorded);
   slot.holders = [...(isSame ? without(slot.holders, node) : []), node];
   slot.phase = 'begun';
   slot.last = [];

@@ -8,8 +8,17 @@ import type { Layout } from './layout.js';
 import { emptySlot, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from './state.js';
 import { carve, firstOf, nextOf, parentOf } from './table.js';
 
-/** Gives the shards behind a group's range a slot of their own. */
-export function followRange({ slots, hosts }: PlacementState, first: number): void {
+/**
+ * Takes the groups within this one's range out of the table. The ledger has their names from a lineage that had no writes,
+ * and has given way before it switched.
+ */
+export function absorbStrays(slots: Slot[], first: number): void {
+  const end = first + widthOf(slots[first]?.recorded ?? {});
+  for (let shard = first + 1; shard < end; shard++) slots[shard] = { ...emptySlot(), phase: 'inside' };
+}
+
+/** Gives the shards behind a group's range a slot of their own. `before` is the group's last record. */
+export function followRange({ slots, hosts }: PlacementState, first: number, before: Recorded | undefined): void {
   const slot = slots[first] as Slot;
   const recorded = slot.recorded as Recorded;
   const next = first + widthOf(recorded);
@@ -18,7 +27,7 @@ export function followRange({ slots, hosts }: PlacementState, first: number): vo
   const child = carve(slots, next);
   if (!child) return;
   // the ledger would have named a child that has served. If that is damaged, its logs do
-  if ([...hosts.values()].some(({ logs }) => logs.includes(next))) child.phase = 'begun';
+  if (!before && [...hosts.values()].some(({ logs }) => logs.includes(next))) child.phase = 'begun';
   else if (recorded.isParting) child.isGathering = true;
 }
 

@@ -85,9 +85,13 @@ export interface Report {
     begun: readonly number[];
     /** If groups may hold several shards: the first shard of each that the host knows of. */
     table?: { name: string; firsts: readonly number[] };
+    /** Set if the host has forgotten the switch with its lineage (rule V14), and has brought a table along. */
+    dropsTable?: true;
   };
   readonly isLeaving: boolean;
   readonly clearings?: number;
+  /** Those of `shards` whose logs cannot have lost a split, since no operator has ever forced them on. */
+  readonly intact?: readonly number[];
   readonly logs?: readonly number[];
   readonly shards: readonly (readonly [shard: number, status: ReplicaStatus])[];
   /** For node/hurrying.ts. The placement ignores it. */

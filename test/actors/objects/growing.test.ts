@@ -31,7 +31,12 @@ test('a group splits once it has 32 MiB, and not before', async (t) => {
 test('only sustained work in several shards splits a group, and only as far as the hosts can use', async (t) => {
   const ports: LayerPort[] = [];
   const nothing = (): undefined => undefined;
-  const layer = { shared: () => ({}), commit: nothing, coordinate: nothing, attach: (port: LayerPort) => void ports.push(port) };
+  const layer = {
+    shared: () => ({}),
+    commit: nothing,
+    coordinate: nothing,
+    attach: (port: LayerPort) => void ports.push(port),
+  };
   const props = { layer, packed: true, immutable: true, compare: false, shards: 16 } as const;
   const domain = await testDomain({ nodes: 2, spawn: (system) => spawnSharded(system, nothing, 'work', props) });
   t.teardown(() => domain.stop());
@@ -50,7 +55,7 @@ test('only sustained work in several shards splits a group, and only as far as t
 });
 
 function compute(): void {
-  for (const until = performance.now() + 2; performance.now() < until; );
+  for (const until = performance.now() + 2; performance.now() < until;);
 }
 
 const worker = defineObject({

@@ -37,7 +37,8 @@ async function started(t: ExecutionContext, props: ObjectProps) {
     let isDone = false;
     const calls = keys.map(async (key) => {
       const results: number[] = [];
-      for (let isLast = false; !isLast; results.push(await counters.of(key).add())) isLast = isDone || results.length > 30;
+      for (let isLast = false; !isLast; results.push(await counters.of(key).add()))
+        isLast = isDone || results.length > 30;
       return results;
     });
     return work.finally(() => (isDone = true)).then(() => Promise.all(calls));
