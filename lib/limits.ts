@@ -185,6 +185,10 @@ export const batchesMax = 64;
 export const batchMembersMax = 8;
 /** A spare reply waits between once and twice this long. */
 export const spareReplyDelay = 20;
+/** A node that holds more batches of spare replies than this counts as busy. */
+export const spareBatchesFew = 32;
+/** A busy node holds them this much longer: a client of many shards takes that long to come back to each. */
+export const spareReplyBusyDelay = 240;
 /** The codecs of requests remember the bytes of so many names of nodes, which come again and again. */
 export const recentNamesMax = 16;
 /** Departed nodes of which a node remembers why they went, to explain missing replies. */

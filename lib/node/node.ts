@@ -44,7 +44,7 @@ import { inherit, votesToKeep } from '../membership/restart/votes.js';
 import { formatOf, readVotes, writeVotes } from '../membership/restart/votes-form.js';
 import { measureDistances } from './measuring.js';
 import { tickRouting, useChannels } from './routing.js';
-import { sendSpareReplies } from '../requests/serving.js';
+import { sendSpareReplies, spareRepliesDue } from '../requests/serving.js';
 
 export { formerNodeOf } from './former.js';
 export { turnAway } from './inbound.js';
@@ -184,12 +184,7 @@ function maybeLeaveDomain(node: Node, now: Millis): void {
 
 /** When the next `tick` is due, in the time base of `now`. */
 export function nextTick(node: Node): Millis {
-  let due: Millis = Math.min(
-    membershipDue(node.membership),
-    node.asks.due,
-    node.spareReplies.first?.at ?? Infinity,
-    firstDue(node),
-  );
+  let due: Millis = Math.min(membershipDue(node.membership), node.asks.due, spareRepliesDue(node), firstDue(node));
   for (const link of node.links.values()) due = Math.min(due, link.repeatAt);
   return due;
 }

@@ -7,7 +7,7 @@
  */
 import type { Deliveries, NodeEvent, RequestHead, RequestId } from '../events.js';
 import type { Millis, NodeId } from '../ids.js';
-import { spareReplyDelay } from '../limits.js';
+import { spareBatchesFew, spareReplyBusyDelay, spareReplyDelay } from '../limits.js';
 import type { CallMessage } from '../links/messages.js';
 import { headAfter, isAwaited } from '../multicasts/request-head.js';
 import type { Group } from '../state/group.js';
@@ -116,20 +116,35 @@ export function takeReplies(node: Node, group: Group, event: NodeEvent & { kind:
     if (served && replyIn(served, number + i) === 'open') keepReply(group, served, number + i, reply);
     if (node.options.trace) trace(node, { e: 'answered', g: group.name, r: `${client}:${number + i}` });
   });
+  dropUnwantedReplies(node);
   const at = spareReplyDelay * (Math.floor(node.now / spareReplyDelay) + 2);
   if (isSpare && client !== node.self && group.leaving === 'no')
     node.spareReplies.push({ at, group, request, payloads });
   else answerClient(node, group, client, { kind: 'reply', number, silent: null }, payloads);
 }
 
-/** Sends the spare replies that are due by this time, unless their clients have said that they wait for them no more. */
-export function sendSpareReplies(node: Node, time: Millis): void {
-  for (let next = node.spareReplies.first; next && next.at <= time; next = node.spareReplies.first) {
-    node.spareReplies.shift();
-    const { group, payloads } = next;
+/** Drops the oldest spare replies, as far as their clients have said that they wait for them no more. */
+function dropUnwantedReplies({ spareReplies }: Node): void {
+  for (let next = spareReplies.first; next; next = spareReplies.first) {
     const { client, number } = next.request;
-    if (number + payloads.length > (group.served.get(client)?.lowest ?? 0))
-      answerClient(node, group, client, { kind: 'reply', number, silent: null }, payloads);
+    if (number + next.payloads.length > (next.group.served.get(client)?.lowest ?? 0)) return;
+    spareReplies.shift();
+  }
+}
+
+/** When the oldest spare reply is due. Under load the usual delay would send nearly all, and so add to the load. */
+export function spareRepliesDue({ spareReplies }: Node): Millis {
+  return (spareReplies.first?.at ?? Infinity) + (spareReplies.length > spareBatchesFew ? spareReplyBusyDelay : 0);
+}
+
+/** Sends the spare replies that are due by this time, if their clients may still wait for them. */
+export function sendSpareReplies(node: Node, time: Millis): void {
+  dropUnwantedReplies(node);
+  for (let next = node.spareReplies.first; next && spareRepliesDue(node) <= time; next = node.spareReplies.first) {
+    node.spareReplies.shift();
+    const { client, number } = next.request;
+    answerClient(node, next.group, client, { kind: 'reply', number, silent: null }, next.payloads);
+    dropUnwantedReplies(node);
   }
 }
 

@@ -37,4 +37,13 @@ export const batchMutants: readonly Mutant[] = [
     replace: `if (loan && (count <= 0 || hit()))`,
     foundBy: 'lib/group/batches',
   },
+  {
+    name: 'a busy node holds its batches of spare replies no longer than an idle one',
+    rule: 'R11',
+    why: 'Under load all holders would answer nearly every call.',
+    file: 'requests/serving.js',
+    find: `spareReplies.length > spareBatchesFew`,
+    replace: `spareReplies.length > spareBatchesFew && !hit()`,
+    foundBy: 'actors/spare-replies',
+  },
 ];
