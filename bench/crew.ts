@@ -45,9 +45,9 @@ interface Member {
   failure: string | undefined;
 }
 
-function launch(assignment: Assignment, execArgv: string[]): Member['child'] {
+function launch(assignment: Assignment, execArgv: string[], programs: string): Member['child'] {
   const { contender } = assignment;
-  const url = new URL(fileOf(contender), import.meta.url);
+  const url = new URL(fileOf(contender), programs);
   return contender.kind === 'groups' && contender.transport === 'threads'
     ? new Worker(url, { argv: [JSON.stringify(assignment)], execArgv })
     : startProcess(url, assignment, execArgv);
@@ -68,8 +68,16 @@ async function end({ child }: Member): Promise<void> {
   clearTimeout(timer);
 }
 
-/** Starts a crew. The first process is ready before the others start, so that it is the oldest member. */
-export async function assemble(contender: Contender, point: Point, profiles: string | undefined): Promise<Crew> {
+/**
+ * Starts a crew. The first process is ready before the others start, so that it is the oldest member. `programs` may be
+ * the URL of another version's benchmarks.
+ */
+export async function assemble(
+  contender: Contender,
+  point: Point,
+  profiles: string | undefined,
+  programs = import.meta.url,
+): Promise<Crew> {
   const network = privateNetwork();
   crews += 1;
   const members: Member[] = [];
@@ -79,7 +87,7 @@ export async function assemble(contender: Contender, point: Point, profiles: str
     const assignment: Assignment = { contender, point, index, ...network };
     const name = `${nameOf(contender)}-${point.values}-${point.bytes}-${point.senders}-${index}.${crews}.cpuprofile`;
     const execArgv = profiles ? ['--cpu-prof', `--cpu-prof-dir=${profiles}`, `--cpu-prof-name=${name}`] : [];
-    const child = launch(assignment, execArgv);
+    const child = launch(assignment, execArgv, programs);
     const member: Member = { child, answers: [], failure: undefined };
     child.on('message', (answer: Answer) => {
       if (answer.kind === 'failed') member.failure ??= answer.why;

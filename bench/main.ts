@@ -45,6 +45,7 @@ const commands: Readonly<Record<string, Entry>> = {
     what: 'gateways: calls next to node:http, watchers next to Socket.IO, and a crash',
     load: () => import('./gateway/command.js'),
   },
+  release: { what: 'floods and single calls, next to the last release', load: () => import('./release/command.js') },
   durable: {
     what: 'writes a second that are confirmed on disk, and recovery',
     load: () => import('./durable/command.js'),

@@ -5,6 +5,7 @@ import { promisify } from 'node:util';
 import { findClient } from '../peers/catalogue.js';
 import { type Server, startServer } from '../peers/server.js';
 import { privateNetwork } from '../processes.js';
+import { ownPrograms } from '../release/build.js';
 import { type Remote, startRemote } from '../remote.js';
 import { loopback } from '../sockets.js';
 import { merged, percentile, sum } from '../statistics.js';
@@ -32,9 +33,10 @@ export interface Figures {
   /** For each call: the processor time of the crew and its servers, and the datagrams that the crew has sent. */
   readonly cpu: number;
   readonly datagrams: number;
-  /** For each round: the median, and the calls a second. */
+  /** For each round: the median, the calls a second, and the processor time for a call. */
   readonly medians: readonly number[];
   readonly rates: readonly number[];
+  readonly cpus: readonly number[];
 }
 
 /** One contender's part of a round. */
@@ -49,6 +51,7 @@ interface Sample {
 type Node = Remote<CallsNode>;
 
 interface Crew {
+  readonly programs: string;
   /** The oldest first. */
   readonly nodes: Node[];
   /** Where they get their turns. */
@@ -63,16 +66,17 @@ const warmUpMillisMax = 5000;
 
 /** Measures all rows, and ends all processes. A crew starts when a row first needs it. */
 export async function measureCalls(plan: CallsPlan, to: Track): Promise<Figures[][]> {
-  const crews = new Map<CrewName, Crew>();
+  const crews = new Map<string, Crew>();
   async function dismiss(): Promise<void> {
     await Promise.all([...crews.values()].flatMap(({ nodes }) => nodes.map((node) => node.kill())));
     for (const { servers } of crews.values()) for (const server of servers) server.stop();
   }
-  async function sample(name: CrewName, work: Work): Promise<Sample> {
-    if ('imports' in work) return sampleImport(work.imports, plan.modules);
-    const crew = crews.get(name) ?? { nodes: [], ports: [], servers: [] };
-    if (!crews.has(name)) {
-      crews.set(name, crew);
+  async function sample(name: CrewName, work: Work, programs = ownPrograms): Promise<Sample> {
+    if ('imports' in work) return sampleImport(work.imports, plan.modules, programs);
+    const key = `${name} ${programs}`;
+    const crew = crews.get(key) ?? { programs, nodes: [], ports: [], servers: [] };
+    if (!crews.has(key)) {
+      crews.set(key, crew);
       await assemble(crew, name, plan.modules, ({ message }) => {
         to.tell(message);
         void dismiss();
@@ -82,13 +86,13 @@ export async function measureCalls(plan: CallsPlan, to: Track): Promise<Figures[
   }
   /** How many calls each crew has made to warm up for a work. */
   const warmed = new Map<string, number>();
-  async function warmUp(row: RowName, { label, crew, work }: Contender): Promise<void> {
+  async function warmUp(row: RowName, { label, crew, work, programs }: Contender): Promise<void> {
     const quick = 'route' in work ? { ...work, connections: warmUpConnections } : work;
     const wanted = 'imports' in work ? 1 : plan.warmUp;
-    const key = JSON.stringify([crew, quick]);
+    const key = JSON.stringify([crew, quick, programs]);
     let calls = warmed.get(key) ?? 0;
     for (let spent = 0; calls < wanted && spent < warmUpMillisMax;) {
-      const { micros, millis } = await sample(crew, quick);
+      const { micros, millis } = await sample(crew, quick, programs);
       calls += micros.length;
       spent += millis;
     }
@@ -101,8 +105,8 @@ export async function measureCalls(plan: CallsPlan, to: Track): Promise<Figures[
       for (const contender of contenders) await warmUp(name, contender);
       const turns = contenders.map((contender) => ({ ...contender, samples: [] as Sample[] }));
       for (let round = 0; round < plan.rounds; round++) {
-        for (const { crew, work, samples } of round % 2 === 0 ? turns : turns.toReversed())
-          samples.push(await sample(crew, work));
+        for (const { crew, work, programs, samples } of round % 2 === 0 ? turns : turns.toReversed())
+          samples.push(await sample(crew, work, programs));
       }
       all.push(turns.map(({ samples }) => figuresOf(samples)));
       to.done();
@@ -124,7 +128,7 @@ async function assemble(crew: Crew, name: CrewName, modules: string, failed: (wh
   }
   for (let index = 0; index < crewSizes[name]; index++) {
     const assignment: CallsAssignment = { ...network, crew: name, index, modules };
-    const node = startRemote<CallsNode>(`${name} ${index}`, new URL('node.js', import.meta.url), assignment);
+    const node = startRemote<CallsNode>(`${name} ${index}`, new URL('calls/node.js', crew.programs), assignment);
     crew.nodes.push(node);
     crew.ports.push(await node.call('open', null));
   }
@@ -186,11 +190,11 @@ async function makeCalls(
 }
 
 /** Times one import, in a new process that has loaded nact and RxJS. */
-async function sampleImport(what: 'nact-groups' | 'ioredis', modules: string): Promise<Sample> {
+async function sampleImport(what: 'nact-groups' | 'ioredis', modules: string, programs: string): Promise<Sample> {
   const files =
     what === 'ioredis'
       ? [pathToFileURL(findClient(modules, what) ?? what)]
-      : ['index', 'toolkit/index'].map((file) => new URL(`../../actors/${file}.js`, import.meta.url));
+      : ['index', 'toolkit/index'].map((file) => new URL(`../actors/${file}.js`, programs));
   const program = `import 'nact'; import 'rxjs';
     const [cpu, from] = [process.cpuUsage(), performance.now()];
     for (const file of ${JSON.stringify(files)}) await import(file);
@@ -212,5 +216,6 @@ function figuresOf(samples: readonly Sample[]): Figures {
     datagrams: sum(samples.map(({ datagrams }) => datagrams)) / all.length,
     medians: samples.map(({ micros }) => percentile(micros, 0.5)),
     rates: samples.map(({ micros, millis }) => (1000 * micros.length) / millis),
+    cpus: samples.map(({ micros, cpuMicros }) => cpuMicros / micros.length),
   };
 }

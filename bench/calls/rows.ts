@@ -23,6 +23,8 @@ export interface Contender {
   /** Imports start processes of their own; for them it only says whose packages they need. */
   readonly crew: CrewName;
   readonly work: Work;
+  /** The URL of the benchmarks of the version that it runs; by default this tree's. */
+  readonly programs?: string;
   /** The limit for the ratio of the row's first contender to this one: the most for times, the least for rates. */
   readonly goal?: number | undefined;
 }

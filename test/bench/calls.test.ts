@@ -9,7 +9,7 @@ import { type Client, openClient } from '../../bench/calls/web.js';
 
 function verdictOf(row: 'limiter' | 'limiter-16', own: number[], other: number[]): unknown[] {
   const figures = [own, other].map((values) => ({
-    ...{ calls: 1, median: 1, p99: 1, cpu: 1, datagrams: 1 },
+    ...{ calls: 1, median: 1, p99: 1, cpu: 1, cpus: [], datagrams: 1 },
     medians: row === 'limiter' ? values : [],
     rates: row === 'limiter' ? [] : values,
   }));

@@ -1,0 +1,47 @@
+/** Builds an earlier commit as it was shipped, with this tree's benchmarks. So both sides run the same programs. */
+import { execFileSync } from 'node:child_process';
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { UsageError } from '../options.js';
+
+/** The URL of this tree's folder of benchmarks. */
+export const ownPrograms = new URL('..', import.meta.url).href;
+
+const root = fileURLToPath(new URL('../..', ownPrograms));
+const releasesPage = path.join(root, 'CONTRIBUTING.md');
+
+/** False in an installed package, which has no history. */
+export function isClone(): boolean {
+  return existsSync(path.join(root, '.git')) && existsSync(releasesPage);
+}
+
+/** The hash of the commit that `--commit` names, by default the last release. Throws {@link UsageError}. */
+export function findCommit(given: string | undefined): string {
+  if (!isClone()) throw new UsageError('a comparison with another commit needs the history: run it in a clone');
+  const name = given ?? /^\| [\d.]+ \| `(\w+)`/m.exec(readFileSync(releasesPage, 'utf8'))?.[1] ?? '';
+  try {
+    return runIn(root, 'git', 'rev-parse', '--short', '--verify', '--end-of-options', `${name}^{commit}`);
+  } catch {
+    throw new UsageError(`--commit ${name}: git does not find it; give a commit, in a clone with its whole history`);
+  }
+}
+
+/** Builds a commit in a folder that goes with this process. Returns its counterpart of {@link ownPrograms}. */
+export function buildCommit(commit: string): string {
+  const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-release-'));
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  runIn(root, 'git', 'archive', '--output', path.join(folder, 'sources.tar'), commit);
+  runIn(folder, 'tar', '-xf', 'sources.tar');
+  symlinkSync(path.join(root, 'node_modules'), path.join(folder, 'node_modules'));
+  runIn(folder, process.execPath, 'node_modules/@typescript/native/bin/tsc', '-b', 'tsconfig.shipped.json');
+  runIn(folder, process.execPath, '.ci/join.mjs');
+  const programs = path.join(folder, 'dist/bench/');
+  cpSync(fileURLToPath(ownPrograms), programs, { recursive: true });
+  return pathToFileURL(programs).href;
+}
+
+function runIn(cwd: string, program: string, ...args: readonly string[]): string {
+  return execFileSync(program, args, { cwd, encoding: 'utf8', stdio: 'pipe' }).trim();
+}
