@@ -45,6 +45,10 @@ const commands: Readonly<Record<string, Entry>> = {
     what: 'gateways: calls next to node:http, watchers next to Socket.IO, and a crash',
     load: () => import('./gateway/command.js'),
   },
+  app: {
+    what: 'objects with the default options: calls next to PostgreSQL, many types, busy methods',
+    load: () => import('./app/command.js'),
+  },
   release: { what: 'floods and single calls, next to the last release', load: () => import('./release/command.js') },
   durable: {
     what: 'writes a second that are confirmed on disk, and recovery',

@@ -1,7 +1,7 @@
 /** The command `gateway`: what gateways cost, beside their goals. */
 import { type Outcome, perform } from '../command.js';
 import { MeasurementFailed } from '../crew.js';
-import type { Results } from '../objects/command.js';
+import type { Results } from '../objects/run.js';
 import { judge, tableOf } from '../objects/report.js';
 import { commandLine, jsonHelp, list, number, oneOf, readArgs } from '../options.js';
 import { defaultModules } from '../peers/command.js';

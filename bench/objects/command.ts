@@ -1,14 +1,12 @@
 /** The command `objects`: what objects cost, beside their goals. */
-import { type Outcome, perform } from '../command.js';
-import { MeasurementFailed } from '../crew.js';
+import { perform } from '../command.js';
 import { commandLine, jsonHelp, list, number, oneOf, readArgs } from '../options.js';
 import { defaultModules } from '../peers/command.js';
 import { connections } from '../shards/counters/rows.js';
 import { outstanding } from '../shards/work.js';
-import type { Track } from '../track.js';
 import type { ObjectsPlan } from './measure.js';
-import { judge, type Line, tableOf } from './report.js';
-import { type Row, rows } from './rows.js';
+import { rows } from './rows.js';
+import { runRows } from './run.js';
 import { sized, slow, stateBytes } from './work.js';
 
 type RowName = keyof typeof rows;
@@ -21,7 +19,7 @@ ${commandLine('objects')} [options]
   --only rate,hot        rows; by default all
   --seconds 1            length of a measurement; half of it in 'sizes'
   --rounds 3             measurements of each side
-  --warm-up 4            seconds for each set of processes before that
+  --warm-up 20           seconds for each set of processes before that
   --objects 1000000      objects whose memory is measured
   --shards 64
   --modules FOLDER       folder with Restate's npm packages, by default ${defaultModules}
@@ -50,7 +48,7 @@ const spec = {
   only: { type: 'string', default: names.join() },
   seconds: { type: 'string', default: '1' },
   rounds: { type: 'string', default: '3' },
-  'warm-up': { type: 'string', default: '4' },
+  'warm-up': { type: 'string', default: '20' },
   objects: { type: 'string', default: '1000000' },
   shards: { type: 'string', default: '64' },
   modules: { type: 'string', default: defaultModules },
@@ -61,13 +59,6 @@ const spec = {
 
 interface Plan extends ObjectsPlan {
   readonly rows: readonly RowName[];
-}
-
-/** What was measured, and why the rest was not. */
-export interface Results {
-  readonly lines: Line[];
-  readonly skipped: string[];
-  readonly failed: string[];
 }
 
 function readPlan(args: readonly string[]): { plan: Plan; json: string | undefined } | null {
@@ -86,26 +77,6 @@ function readPlan(args: readonly string[]): { plan: Plan; json: string | undefin
   return { plan, json: values.json };
 }
 
-/** A row that fails leaves the rest standing. */
-async function measure(plan: Plan, to: Track): Promise<Outcome> {
-  const { lines, skipped, failed }: Results = { lines: [], skipped: [], failed: [] };
-  for (const name of plan.rows) {
-    const row: Row = rows[name];
-    const from = performance.now();
-    try {
-      const sides = await row.measure(plan, (why) => skipped.push(why));
-      lines.push(...row.claims.map((claim) => judge(name, claim, sides)));
-    } catch (error) {
-      if (!(error instanceof MeasurementFailed)) throw error;
-      failed.push(`error: ${name}: ${error.message}`);
-    }
-    to.tell(`${name} took ${Math.round((performance.now() - from) / 1000)} s`);
-    to.done();
-  }
-  const tables = [tableOf(lines), ...skipped, ...failed].join('\n\n');
-  return { tables, figures: { lines, skipped, failed }, isPartial: failed.length > 0 };
-}
-
 /** Runs the measurement. Resolves with the exit status: 1 if a measurement failed. */
 export function run(args: readonly string[]): Promise<number> {
   return perform(args, {
@@ -114,6 +85,6 @@ export function run(args: readonly string[]): Promise<number> {
     readPlan,
     subject: (plan) => `processes on loopback, ${plan.shards} shards, ${plan.rounds} rounds`,
     parts: (plan) => plan.rows.length,
-    measure,
+    measure: (plan, to) => runRows(rows, plan.rows, plan, to),
   });
 }

@@ -13,21 +13,14 @@ import {
   measureSlow,
   type ObjectsPlan,
 } from './measure.js';
-import type { Claim } from './report.js';
+import type { Row } from './run.js';
 import { sized, slow, stateBytes } from './work.js';
-
-/** A measurement, and its lines in the report. */
-export interface Row {
-  /** Resolves with the values of each side. Tells `skip` why a side is missing. */
-  readonly measure: (plan: ObjectsPlan, skip: (why: string) => void) => Promise<(readonly number[])[]>;
-  readonly claims: readonly Claim[];
-}
 
 const objects: Contender = { label: 'objects', system: 'objects' };
 const keyed: Contender = { label: 'keyed actors', system: 'keyed' };
 
 /** Each side has its own processes: the context of a method makes all promises of its process slower. */
-function against(other: Contender, kind: Contest['kind']): Row['measure'] {
+function against(other: Contender, kind: Contest['kind']): Row<ObjectsPlan>['measure'] {
   return async (plan, skip) => {
     const needs = needsOf(other, plan.modules, 'objects');
     if (needs.length > 0) skip([`Skipped: ${other.label}. It needs`, ...needs].join('\n  '));
@@ -38,7 +31,7 @@ function against(other: Contender, kind: Contest['kind']): Row['measure'] {
   };
 }
 
-function beside(trouble: 'hot' | 'hung'): Row {
+function beside(trouble: 'hot' | 'hung'): Row<ObjectsPlan> {
   return {
     measure: (plan) => measureBeside(plan, trouble),
     claims: [{ what: `µs beside a ${trouble} key, against usual`, sides: [0, 1], goal: ['<', 2] }],
@@ -88,4 +81,4 @@ export const rows = {
   },
   inner: { measure: (plan) => measureInner(plan, false), claims: innerClaims },
   'inner-disk': { measure: (plan) => measureInner(plan, true), claims: innerClaims },
-} satisfies Record<string, Row>;
+} satisfies Record<string, Row<ObjectsPlan>>;

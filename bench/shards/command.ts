@@ -102,7 +102,7 @@ ${commandLine('shards')} [options]
   --shards 64            for the parts
   --rounds 3             measurements of each contender
   --seconds 2            length of a measurement
-  --warm-up 5            seconds for each contender of a row before that; four times as many for 12 hosts
+  --warm-up 15           seconds for each contender of a row before that; four times as many for 12 hosts
   --modules FOLDER       folder with the peers' npm packages, by default ${defaultModules}
 ${jsonHelp}
   --help
@@ -141,7 +141,7 @@ const spec = {
   shards: { type: 'string', default: '64' },
   rounds: { type: 'string', default: '3' },
   seconds: { type: 'string', default: '2' },
-  'warm-up': { type: 'string', default: '5' },
+  'warm-up': { type: 'string', default: '15' },
   modules: { type: 'string', default: defaultModules },
   json: { type: 'string' },
   help: { type: 'boolean' },

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { rows } from '../../bench/gateway/rows.js';
-import type { Results } from '../../bench/objects/command.js';
+import type { Results } from '../../bench/objects/run.js';
 import { runBench } from './run.js';
 
 const briefly = ['--rounds', '1', '--seconds', '0.05', '--warm-up', '0', '--watchers', '150', '--clients', '60'];

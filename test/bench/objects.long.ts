@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import type { Results } from '../../bench/objects/command.js';
+import type { Results } from '../../bench/objects/run.js';
 import { rows } from '../../bench/objects/rows.js';
 import { runBench } from './run.js';
 

@@ -1,0 +1,90 @@
+/** The processes and files of one side: three servers, and their clients. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { MeasurementFailed } from '../crew.js';
+import { privateNetwork } from '../processes.js';
+import { ownPrograms } from '../release/build.js';
+import { type Remote, startRemote } from '../remote.js';
+import { loopback } from '../sockets.js';
+import type { ClientsNode } from './clients-node.js';
+import type { ServerAssignment, ServerNode } from './node.js';
+import type { Setup } from './work.js';
+
+/** The indices of the servers. */
+export const everyServer: readonly number[] = [0, 1, 2];
+
+const patienceMillis = 180_000;
+
+/** One side. Whoever makes it has to {@link Deployment.dismiss} it. */
+export class Deployment {
+  readonly #network = privateNetwork();
+  readonly #folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-bench-'));
+  readonly #servers = new Map<number, Remote<ServerNode>>();
+  readonly #ports: number[] = [];
+  #clients: Remote<ClientsNode> | undefined;
+  #sweeps = 0;
+
+  /** `programs` is the URL of the benchmarks of the version that the servers run. */
+  constructor(
+    private readonly setup: Setup,
+    private readonly programs = ownPrograms,
+  ) {}
+
+  /** Starts the servers that do not run. Resolves when all copies are in place. */
+  async start(): Promise<void> {
+    await Promise.all(everyServer.filter((index) => !this.#servers.has(index)).map((index) => this.#launch(index)));
+    await Promise.all(this.#running.map((server) => server.call('settled', null, patienceMillis)));
+  }
+
+  /** Kills these servers. Their files stay. */
+  async kill(indices: readonly number[]): Promise<void> {
+    await Promise.all(indices.flatMap((index) => this.#servers.get(index)?.kill() ?? []));
+    for (const index of indices) this.#servers.delete(index);
+  }
+
+  /** Resolves when objects of all types have answered each running server. Rejects if one has lost a call. */
+  async sweep(): Promise<void> {
+    const counts = await Promise.all(this.#running.map((server) => server.call('sweep', null, patienceMillis)));
+    const least = Math.min(...counts);
+    if (least <= this.#sweeps) throw new MeasurementFailed(`an object counts ${least} after ${this.#sweeps + 1} calls`);
+    this.#sweeps += counts.length;
+  }
+
+  /** Puts the servers under load for so long. Resolves with the calls a second. */
+  rate(millis: number): Promise<number> {
+    this.#clients ??= startRemote<ClientsNode>('the clients', new URL('clients-node.js', import.meta.url), this.#ports);
+    return this.#clients.call('rate', millis, patienceMillis);
+  }
+
+  /** A text that changes whenever a group splits or a shard moves. */
+  async layout(): Promise<string | undefined> {
+    return await this.#running[0]?.call('layout', null);
+  }
+
+  /** Rejects unless each call of the clients has counted once. */
+  async audit(): Promise<void> {
+    await this.#clients?.call('audit', this.setup.system);
+  }
+
+  /** Ends all processes, and removes the files. */
+  async dismiss(): Promise<void> {
+    await this.#clients?.kill();
+    await this.kill(everyServer);
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+
+  get #running(): Remote<ServerNode>[] {
+    return [...this.#servers.values()];
+  }
+
+  async #launch(index: number): Promise<void> {
+    const { domain, port } = this.#network;
+    const seeds = everyServer.map((each) => `${loopback}:${port + each}`);
+    const directory = path.join(this.#folder, String(index));
+    const assignment: ServerAssignment = { setup: this.setup, domain, index, seeds, directory };
+    const server = startRemote<ServerNode>(`server ${index}`, new URL('app/node.js', this.programs), assignment);
+    this.#servers.set(index, server);
+    this.#ports[index] = await server.call('listen', null, patienceMillis);
+  }
+}

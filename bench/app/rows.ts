@@ -1,0 +1,36 @@
+/** The rows of the benchmark, with their goals. */
+import type { Row } from '../objects/run.js';
+import { type AppPlan, measureComputing, measureServed, measureTypes, steps } from './measure.js';
+import { computeMillis } from './work.js';
+
+const cold = { what: '  in the first seconds', sides: [1, 3] } as const;
+
+/** All rows, in the order of the report. */
+export const rows = {
+  http: {
+    measure: (plan, skip) => measureServed('objects', plan, skip),
+    claims: [
+      { what: 'durable calls/s, against PostgreSQL', sides: [0, 2], goal: ['>=', 2] },
+      { ...cold, goal: ['>=', 1.2] },
+    ],
+  },
+  gateway: {
+    measure: (plan, skip) => measureServed('gateway', plan, skip),
+    claims: [{ what: 'durable calls/s, against PostgreSQL', sides: [0, 2], goal: ['>=', 1.2] }, cold],
+  },
+  types: {
+    measure: measureTypes,
+    claims: steps.map(({ what }, step) => ({
+      what: `s for ${what}, against one type`,
+      sides: [step, steps.length + step],
+      goal: ['<=', 1.5],
+    })),
+  },
+  computing: {
+    measure: measureComputing,
+    claims: [
+      { what: `calls/s of ${computeMillis} ms, against the other commit`, sides: [0, 2], goal: ['>=', 1] },
+      cold,
+    ],
+  },
+} satisfies Record<string, Row<AppPlan>>;

@@ -1,0 +1,57 @@
+/** The app that all sides run, and its load. */
+import { pbkdf2Sync } from 'node:crypto';
+
+/** The keys that the clients call. */
+export const keys = 10_000;
+
+/** The objects that must answer after a start or a crash, of all types together. */
+export const sweptKeys = 300;
+
+/** The processor time of a method that computes. */
+export const computeMillis = 2;
+
+/** Counters in objects. All that is not named here has its default. */
+export interface ObjectsSetup {
+  /** `objects` are behind a plain handler. */
+  readonly system: 'objects' | 'gateway';
+  readonly types: number;
+  readonly durable: boolean;
+  /** What each call has to {@link compute}. */
+  readonly iterations?: number;
+}
+
+/** Counters in a table. */
+export interface PostgresSetup {
+  readonly system: 'postgres';
+  readonly url: string;
+  /** The folder with the package `pg`. */
+  readonly modules: string;
+}
+
+/** Where a server keeps the counters. */
+export type Setup = ObjectsSetup | PostgresSetup;
+
+/** A server's place among the three. */
+export interface Place {
+  readonly domain: string;
+  readonly index: number;
+  /** Where the nodes listen to each other. */
+  readonly seeds: readonly string[];
+  readonly directory: string;
+}
+
+/** A fixed amount of work. A loop that watched the clock would also advance while its process waits for a core. */
+export function compute(iterations: number): void {
+  pbkdf2Sync('word', 'salt', iterations, 32, 'sha256');
+}
+
+/** The iterations that take {@link computeMillis} on this machine. */
+export function calibrate(): number {
+  const iterations = 2000;
+  const times = Array.from({ length: 100 }, () => {
+    const from = performance.now();
+    compute(iterations);
+    return performance.now() - from;
+  });
+  return Math.ceil((iterations * computeMillis) / Math.min(...times));
+}
