@@ -18,6 +18,7 @@ import type { Quota } from './quota.js';
 import type { Room } from './receipts/room.js';
 import { encodeEffect, type ObjectTerm } from './replica/codec.js';
 import { type Effect, weightOf } from './replica/records.js';
+import type { Later, Rows, RowStore } from './rows/rows.js';
 import { failure, type Outcome, type Run, type Runner } from './run/run.js';
 import { turnMillis, type Turns } from './turns.js';
 
@@ -26,6 +27,7 @@ export interface Site {
   readonly env: Environment;
   readonly kind: Kind;
   readonly port: LayerPort;
+  readonly store: RowStore;
   readonly slots: Slots;
   readonly quota: Quota;
   readonly room: Room;
@@ -68,6 +70,10 @@ export class Activation {
 export class Coordinator implements Runner {
   readonly env: Environment;
   readonly kind: Kind;
+  /** As far as this replica has applied them. */
+  readonly rows: Rows;
+  /** The loads that wait for rows. */
+  loads = 0;
   readonly runs = new Set<Run>();
   readonly activations = new Map<string, Activation>();
   /** Gets each event when it is confirmed, in the order in which the replicas have it. */
@@ -89,6 +95,7 @@ export class Coordinator implements Runner {
   ) {
     this.env = site.env;
     this.kind = site.kind;
+    this.rows = site.store.rowsOf(term.shared);
     term.signal.addEventListener('abort', () => {
       this.isOver = true;
       for (const run of this.runs) run.replace();
@@ -122,13 +129,18 @@ export class Coordinator implements Runner {
     return span?.context;
   }
 
+  /** As `Rows.load`, but `then` is not called once the term is over. A task that returns the result keeps its key. */
+  load<T>(trial: () => unknown, then: () => Later<T>): Later<T | undefined> {
+    this.loads += 1;
+    return this.rows.load<T | undefined>(trial, () => {
+      this.loads -= 1;
+      return this.isOver ? undefined : then();
+    });
+  }
+
   /** Puts a task behind those of its key. */
   enqueue(key: string, task: Task): Activation {
-    let activation = this.activations.get(key);
-    if (!activation) {
-      activation = new Activation(key, this.term.stateOf(key));
-      this.activations.set(key, activation);
-    }
+    const activation = this.activations.get(key) ?? this.#activate(key);
     if (key !== this.#lastKey) this.#sharedAt = this.env.elapsed();
     this.#lastKey = key;
     activation.tasks.push(task);
@@ -195,6 +207,21 @@ export class Coordinator implements Runner {
       this.#refusals.add(resolve);
       this.whenConfirmed(() => resolve(this.#refusals.delete(resolve)));
     });
+  }
+
+  /** A key is busy until its state is there. No commit can change that meanwhile, since only its tasks make any. */
+  #activate(key: string): Activation {
+    const { states } = this.rows;
+    const activation = new Activation(key, states ? undefined : this.term.stateOf(key));
+    this.activations.set(key, activation);
+    if (!states) return activation;
+    const read = (): Packed | undefined => states.get(key);
+    activation.isBusy = true;
+    void this.load(read, () => {
+      activation.stored = read();
+      this.#wake(activation);
+    });
+    return activation;
   }
 
   #wake(activation?: Activation): void {

@@ -20,6 +20,7 @@ import { recover } from './journal/recovery.js';
 import type { Backpressure } from './mailboxes/backpressure.js';
 import { isOfEarlierUse, type Origin } from './origin.js';
 import { RecentTranscripts, type Transcript } from './progress/transcript.js';
+import { journalIn } from './replica/journals.js';
 import { type Memo, ticksFor } from './replica/records.js';
 import { RunContext } from './run/context.js';
 import { failure, type InnerCalls, methodOf, type Outcome, Run } from './run/run.js';
@@ -53,16 +54,20 @@ export class Executor {
     readonly coordinator: Coordinator,
     private readonly backpressure: Backpressure,
   ) {
-    this.journals = new Drafts(coordinator, (id) => {
-      const { journals } = coordinator.term.shared;
-      return journals?.size ? journals.get(id) : undefined;
-    });
+    this.journals = new Drafts(coordinator, (id) => journalIn(coordinator.rows, id));
     this.transcripts = new RecentTranscripts(coordinator.site);
     this.#tickets = new Tickets(coordinator.env.now);
   }
 
   /** Runs a job as a task of its key. Never throws or rejects. */
   run(activation: Activation, job: Job): Promise<void> | void {
+    return this.coordinator.load(
+      () => this.journals.get(job.origin.id),
+      () => this.#begin(activation, job),
+    );
+  }
+
+  #begin(activation: Activation, job: Job): Promise<void> | void {
     this.transcripts.drop(job.origin.id);
     const record = this.journals.get(job.origin.id);
     if (record) return this.#continue(activation, job, record);
@@ -87,7 +92,7 @@ export class Executor {
   /** Tells later coordinators that this one may still be calling without a ticket. */
   #markNumberedCalls(activation: Activation): Promise<unknown> {
     const { coordinator } = this;
-    const { tick } = coordinator.term.shared;
+    const { tick } = coordinator.rows.counters;
     if (this.#mark?.tick !== tick) {
       const { timeLimit, timeout } = coordinator.kind.limits;
       const ticks = ticksFor(timeLimit + 2 * timeout);
@@ -156,6 +161,13 @@ export class Executor {
 
   /** Ends a run when there is room for its effects. */
   #admit(activation: Activation, job: Job, run: Run, outcome: Outcome, waited = 0): Promise<void> | void {
+    return this.coordinator.rows.load(
+      () => this.backpressure.hasTooManyTimers(run),
+      () => this.#endOrWait(activation, job, run, outcome, waited),
+    );
+  }
+
+  #endOrWait(activation: Activation, job: Job, run: Run, outcome: Outcome, waited: number): Promise<void> | void {
     const { coordinator } = this;
     const { env, kind } = coordinator;
     if (coordinator.isOver || outcome.effects.length === 0) return this.#end(job, run, outcome);

@@ -5,6 +5,7 @@ import { invalid } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';
 import { callFor } from './call-as.js';
 import { KeyedCalls } from './calls/keyed-calls.js';
+import { Lobby } from './calls/lobby.js';
 import { Memos } from './calls/memos.js';
 import { type Services, Session } from './calls/session.js';
 import { type CallCounter, ShardClient } from './calls/shard-client.js';
@@ -24,13 +25,14 @@ import { Notices } from './notices.js';
 import { Quota } from './quota.js';
 import { Receipts } from './receipts/receipts.js';
 import { Room } from './receipts/room.js';
-import { commit } from './replica/apply.js';
+import { commit, receive } from './replica/apply.js';
 import { type Commit, decodeEffect, type ObjectTerm } from './replica/codec.js';
-import { type Control, emptyShared, type Shared } from './replica/records.js';
+import type { Control } from './replica/records.js';
+import type { RowStore } from './rows/rows.js';
 import { promiseFor } from './run/context.js';
 import { whyFull } from './run/run.js';
 import { Sweeper } from './sweeper.js';
-import { takeOver } from './takeover.js';
+import { readForTakeover, takeOver } from './takeover.js';
 import { Turns } from './turns.js';
 import type { Caller } from './types.js';
 
@@ -48,8 +50,7 @@ export interface Registry {
 export const clientOf = Symbol('clientOf');
 
 /** One layer. */
-export class ObjectLayer implements ShardLayer<Stored, Shared, Commit>, Site {
-  readonly shared = emptyShared;
+export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
   readonly monitor: Monitor;
   readonly slots: Slots;
   readonly quota: Quota;
@@ -65,6 +66,7 @@ export class ObjectLayer implements ShardLayer<Stored, Shared, Commit>, Site {
     readonly env: Environment,
     readonly kind: Kind,
     private readonly registry: Registry,
+    readonly store: RowStore,
   ) {
     this.turns = new Turns(env);
     this.slots = new Slots(kind);
@@ -109,18 +111,29 @@ export class ObjectLayer implements ShardLayer<Stored, Shared, Commit>, Site {
     return layer && layer.#clientFor(key);
   }
 
+  shared(): object {
+    return this.store.empty();
+  }
+
+  /** The function of the keyed actors. */
+  receive(state: Stored, message: unknown, ctx: KeyedContext): void {
+    receive(this.env.codec, state, message, ctx, this.store.rowsOf(ctx.shared as object));
+  }
+
   commit(state: Stored, encoded: Commit, ctx: KeyedContext): Stored {
     const effects = encoded.map(decodeEffect);
-    const next = commit(this.env.codec, state, effects, ctx);
+    const next = commit(this.env.codec, state, effects, ctx, this.store.rowsOf(ctx.shared as object));
     for (const effect of effects)
       if (effect.kind === 'answer' && effect.client === ctx.me.id)
         this.#clients[this.actors.shardOf(ctx.key)]?.overhear(effect);
     return next;
   }
 
-  isFull(shared: Shared, key: string, message: unknown): boolean {
+  isFull(shared: object, key: string, message: unknown): boolean {
     const control = (message as Control | undefined)?.$object;
-    return (control ?? 'send') === 'send' && isFull(this.kind, shared, key, control ? inboxReserve : 0);
+    return (
+      (control ?? 'send') === 'send' && isFull(this.kind, this.store.rowsOf(shared), key, control ? inboxReserve : 0)
+    );
   }
 
   present(state: Stored, key: string): unknown {
@@ -137,7 +150,17 @@ export class ObjectLayer implements ShardLayer<Stored, Shared, Commit>, Site {
 
   coordinate(term: ObjectTerm): void {
     const coordinator = new Coordinator(this, term);
-    const backpressure = new Backpressure(this.kind, term);
+    const lobby = new Lobby();
+    term.onConnection = (connection) => lobby.add(connection);
+    void coordinator.load(
+      () => readForTakeover(coordinator.rows),
+      () => this.#begin(coordinator, lobby),
+    );
+  }
+
+  #begin(coordinator: Coordinator, lobby: Lobby): void {
+    const { term, rows } = coordinator;
+    const backpressure = new Backpressure(this.kind, term, rows);
     const executor = new Executor(coordinator, backpressure);
     const receipts = new Receipts(coordinator);
     const delivery = new Delivery(executor, receipts);
@@ -150,6 +173,7 @@ export class ObjectLayer implements ShardLayer<Stored, Shared, Commit>, Site {
     takeOver(services, delivery);
     new Scheduler(coordinator, delivery, backpressure, () => sweeper.wake());
     term.onConnection = (connection) => serve(services, feed, connection);
+    lobby.admit(term.onConnection);
   }
 
   /** Resolves when this process's calls so far have ended. Undefined if they have. */

@@ -1,33 +1,17 @@
 /** What operators and the test kit see of objects. */
 import type { Codec } from '../index.js';
 import type { KeptMessage, LayerMonitor } from '../sharding/index.js';
-import { type Packed, sizeOf, unpack } from '../common/packing.js';
+import { type Packed, unpack } from '../common/packing.js';
 import type { ShardClient } from './calls/shard-client.js';
 import type { Coordinator, Site } from './coordinator.js';
 import type { Backpressure } from './mailboxes/backpressure.js';
 import type { Control, Letter, Shared, Slot } from './replica/records.js';
+import { MemoryRows } from './rows/memory.js';
+import type { Rows } from './rows/rows.js';
 import type { Run } from './run/run.js';
 
-/** The size of some boxes, and the time of their first letter. */
-function survey(boxes: Iterable<ReadonlyMap<Slot, Letter>>): {
-  total: { count: number; bytes: number };
-  first: number;
-} {
-  let count = 0;
-  let bytes = 0;
-  let first = Infinity;
-  for (const box of boxes) {
-    count += box.size;
-    for (const { call, at } of box.values()) {
-      bytes += sizeOf(call);
-      first = Math.min(first, at);
-    }
-  }
-  return { total: { count, bytes }, first };
-}
-
 /** The monitor of one process. It runs no user's code, so it also serves for logs on disk. */
-export class Monitor implements LayerMonitor<Packed | undefined, Shared> {
+export class Monitor implements LayerMonitor<Packed | undefined, object> {
   readonly #terms = new Map<number, { readonly coordinator: Coordinator; readonly backpressure: Backpressure }>();
 
   constructor(
@@ -43,13 +27,20 @@ export class Monitor implements LayerMonitor<Packed | undefined, Shared> {
     signal.addEventListener('abort', () => this.#terms.delete(shard));
   }
 
-  totals({ timers, inboxes, failed }: Shared): ReturnType<LayerMonitor['totals']> {
-    const { total, first } = survey(timers.values());
-    return { timers: total, nextAt: first, inbox: survey(inboxes.values()).total, failed: survey([failed]).total };
+  #rowsOf(shared: object): Rows {
+    return this.site?.store.rowsOf(shared) ?? new MemoryRows(shared as Shared);
   }
 
-  list({ timers, inboxes, failed }: Shared, box: 'timers' | 'inbox' | 'failed', key = ''): KeptMessage[] {
-    const letters: Iterable<[Slot, Letter]> = { timers: timers.get(key), inbox: inboxes.get(key), failed }[box] ?? [];
+  totals(shared: object): ReturnType<LayerMonitor['totals']> {
+    const { totals, indexes } = this.#rowsOf(shared).derived;
+    const { timers, inboxes, failed } = totals;
+    return { timers: { ...timers }, nextAt: indexes.timers.firstAt, inbox: { ...inboxes }, failed: { ...failed } };
+  }
+
+  list(shared: object, box: 'timers' | 'inbox' | 'failed', key = ''): KeptMessage[] {
+    const { timers, inboxes: inbox, failed } = this.#rowsOf(shared);
+    const letters: Iterable<readonly [Slot, Letter]> =
+      box === 'failed' ? failed.range() : { timers, inbox }[box].range(key);
     return Array.from(letters, ([slot, letter]) => {
       const name = typeof slot === 'string' ? slot : null;
       return { key, name, ...letter, message: () => unpack(this.codec, letter.call) };
@@ -90,6 +81,7 @@ export class Monitor implements LayerMonitor<Packed | undefined, Shared> {
     if (run) return `runs ${run.title}`;
     if (isChosen && !coordinator) return 'has no coordinator yet';
     if (coordinator?.activations.size) return 'has calls, sends or timers to commit';
+    if (coordinator?.loads) return 'waits for rows';
     const key = this.clients[shard]?.oldestKey;
     return key === undefined ? undefined : `has not answered a call of '${key}'`;
   }

@@ -8,7 +8,8 @@ import type { ShardClient } from './calls/shard-client.js';
 import { type Code, Kind, limitsIn } from './definition.js';
 import type { Listener, Listening } from './events/types.js';
 import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
-import { receive } from './replica/apply.js';
+import { MemoryStore } from './rows/memory.js';
+import { type RowStore, rowStore } from './rows/rows.js';
 import type { Emitted, ObjectDefinition, ObjectProps, ObjectRef, Objects } from './types.js';
 
 const shardProps =
@@ -40,10 +41,11 @@ export function spawnObjects<State, Methods extends object, Event>(
   const registry: Registry = registries.get(env) ?? { layers: new Map(), calls: { last: 0 } };
   registries.set(env, registry);
   const known = registry.layers;
-  const layer = (env.reload && known.get(name)) || new ObjectLayer(env, new Kind(env, name), registry);
+  const layer =
+    (env.reload && known.get(name)) || new ObjectLayer(env, new Kind(env, name), registry, storeFor(env, props));
   const earlier = { ...layer.kind };
   layer.kind.load(definition, props);
-  const f = receive.bind(undefined, env.codec);
+  const f = layer.receive.bind(layer);
   const versionOf = ({
     version = 0,
     previous,
@@ -75,6 +77,10 @@ export function spawnObjects<State, Methods extends object, Event>(
     following.add(() => known.get(name) === layer && known.delete(name));
   }
   return layer.actors as unknown as Objects<State, Methods, Event>;
+}
+
+function storeFor(env: Environment, props: ObjectProps & { [rowStore]?: (env: Environment) => RowStore }): RowStore {
+  return props[rowStore]?.(env) ?? new MemoryStore();
 }
 
 /**

@@ -3,7 +3,8 @@ import { ask, domain, type GroupRef } from '../index.js';
 import type { Packed } from '../common/packing.js';
 import type { Coordinator } from './coordinator.js';
 import { dependentsIn } from './replica/codec.js';
-import { type Control, tickMillis } from './replica/records.js';
+import { type Control, type KeptMemo, tickMillis } from './replica/records.js';
+import type { Mark } from './rows/rows.js';
 
 /** So many questions about dependents are under way at a time. */
 const questionsMax = 64;
@@ -26,33 +27,43 @@ export class Sweeper {
 
   /** Asks for a sweep, if there is anything to sweep. */
   wake(): void {
-    const { env, term, isOver } = this.coordinator;
+    const { env, rows, isOver } = this.coordinator;
     if (this.#cancel || isOver) return;
-    const { memos, receipts, journals } = term.shared;
-    if (memos.size + (receipts?.bytes ?? 0) + (journals?.size ?? 0) + this.#absent.length === 0) return;
+    const { memos, accounts, journals } = rows;
+    if (memos.size + accounts.size + journals.size + this.#absent.length === 0) return;
     this.#cancel = env.after(tickMillis, () => void this.#sweep());
   }
 
   /** The nodes that have a session and have left. */
   get #absent(): string[] {
-    return [...this.coordinator.term.shared.sessions.keys()].filter((client) => !this.#nodes.includes(client));
+    const clients = Array.from(this.coordinator.rows.sessions.range(), ([client]) => client);
+    return clients.filter((client) => !this.#nodes.includes(client));
   }
 
   async #sweep(): Promise<void> {
     const { coordinator } = this;
-    const { memos, tick } = coordinator.term.shared;
-    const due = [...memos].filter(([, { root, until }]) => root !== undefined && until <= tick).values();
-    const release = async (): Promise<void> => {
-      for (const [id, memo] of due) {
-        const isNeeded = await this.#hasDependent(memo.root ?? '');
-        if (coordinator.isOver) return;
-        if (!isNeeded && memos.get(id) === memo) coordinator.stageForShard({ kind: 'release', id });
-      }
-    };
+    const { derived, counters } = coordinator.rows;
+    const { tick } = counters;
     coordinator.stageForShard({ kind: 'tick', absent: this.#absent });
+    const read = (): readonly Mark[] => derived.indexes.neededMemos.upTo(tick);
+    const due = ((await coordinator.load(read, read)) ?? []).values();
+    const release = async (): Promise<void> => {
+      for (const mark of due) await this.#releaseIfUnneeded(mark);
+    };
     await Promise.allSettled(Array.from({ length: questionsMax }, release));
     this.#cancel = undefined;
     this.wake();
+  }
+
+  #releaseIfUnneeded({ name: id, at }: Mark): Promise<void> | void {
+    const { coordinator } = this;
+    const read = (): KeptMemo | undefined => coordinator.rows.memos.get(id);
+    return coordinator.load(read, async () => {
+      const root = read()?.root;
+      if (root === undefined || (await this.#hasDependent(root)) || coordinator.isOver) return;
+      // one that was written again meanwhile has a later tick
+      if (read()?.until === at) coordinator.stageForShard({ kind: 'release', id });
+    });
   }
 
   /** A dependent that does not answer may come back. */

@@ -8,22 +8,33 @@ import { assert, assertNever, must } from './assert.js';
 import type { Resumption, Services } from './calls/session.js';
 import { notToOverhear } from './calls/wire.js';
 import type { Activation } from './coordinator.js';
-import type { JournalRecord, Source } from './journal/records.js';
+import type { JournalRow, Source } from './journal/records.js';
 import { resendStraggler } from './journal/stragglers.js';
 import type { Delivery } from './mailboxes/delivery.js';
 import type { Origin } from './origin.js';
 import type { Transcript } from './progress/transcript.js';
+import type { Rows } from './rows/rows.js';
 import type { Outcome } from './run/run.js';
+
+function openJournalsIn({ derived, journals }: Rows): JournalRow[] {
+  return derived.indexes.openJournals.upTo(Infinity).flatMap(({ name }) => journals.get(name) ?? []);
+}
+
+/** Reads the rows that {@link takeOver} needs: see `Rows.load`. */
+export function readForTakeover(rows: Rows): void {
+  for (const { key, head } of openJournalsIn(rows))
+    if (head.source.kind === 'letter') rows[head.source.box].get(key, head.source.slot);
+}
 
 /** Call it before the term takes any other work. */
 export function takeOver(services: Services, delivery: Delivery): void {
   const { coordinator } = services;
-  const { journals, stragglers } = coordinator.term.shared;
-  for (const journal of journals?.values() ?? []) if (!journal.failure) resume(services, delivery, journal);
-  for (const straggler of stragglers?.values() ?? []) resendStraggler(coordinator, straggler.key, straggler);
+  const { rows } = coordinator;
+  for (const journal of openJournalsIn(rows)) resume(services, delivery, journal);
+  for (const [, straggler] of rows.stragglers.range()) resendStraggler(coordinator, straggler.key, straggler);
 }
 
-function resume(services: Services, delivery: Delivery, { key, head }: JournalRecord): void {
+function resume(services: Services, delivery: Delivery, { key, head }: JournalRow): void {
   const { coordinator, memos } = services;
   const { call, source } = head;
   const origin = { ...(unpack(coordinator.env.codec, head.origin) as Origin), isFirst: false };
@@ -35,11 +46,11 @@ function resume(services: Services, delivery: Delivery, { key, head }: JournalRe
     case 'method':
       // its caller asks again, and finds the memo
       return void coordinator.enqueue(key, (activation) =>
-        memos.run(activation, { call, origin, end: (_, effects) => coordinator.stage(activation, effects) }),
+        memos.resume(activation, { call, origin, end: (_, effects) => coordinator.stage(activation, effects) }),
       );
     case 'letter': {
       const { box, slot } = source;
-      const letter = must(coordinator.term.shared[box].get(key)?.get(slot), 'a letter outlasts its journal');
+      const letter = must(coordinator.rows[box].get(key, slot), 'a letter outlasts its journal');
       return void coordinator.enqueue(key, (activation) => delivery.run(activation, { box, slot, letter }));
     }
     default:

@@ -77,7 +77,11 @@ export class KeyedCalls {
     const fingerprint = fingerprintOf(first.call, first.origin);
     const flight = { first, tries: [first], fingerprint, since: this.#coordinator.env.elapsed() };
     if (!this.#flights.has(first.origin.id)) this.#flights.set(first.origin.id, flight);
-    this.#coordinator.enqueue(key, (activation) => this.#begin(activation, flight));
+    const read = (): void => {
+      this.executor.journals.get(first.origin.id);
+      this.receipts.readFor(first.origin);
+    };
+    this.#coordinator.enqueue(key, (activation) => this.#coordinator.load(read, () => this.#begin(activation, flight)));
   }
 
   #begin(activation: Activation, flight: Flight): Promise<void> | void {

@@ -52,11 +52,31 @@ export class Memos {
 
   constructor(private readonly executor: Executor) {
     this.#coordinator = executor.coordinator;
-    this.#memos = new Drafts<Memo>(this.#coordinator, (id) => this.#coordinator.term.shared.memos.get(id));
+    this.#memos = new Drafts<Memo>(this.#coordinator, (id) => this.#coordinator.rows.memos.get(id));
   }
 
   /** Answers a call from its memo, or runs it. */
   take(activation: Activation, incoming: Incoming): Promise<void> | void {
+    return this.#withMemos(incoming.origin, () => this.#answer(activation, incoming));
+  }
+
+  /** Goes on with a call whose journal is open. */
+  resume(activation: Activation, incoming: Incoming): Promise<void> | void {
+    return this.#withMemos(incoming.origin, () => this.#run(activation, incoming));
+  }
+
+  #withMemos(origin: Origin, then: () => Promise<void> | void): Promise<void> | void {
+    const read = (): void => {
+      const { series } = partsOf(origin.id);
+      // the end of the run needs these, when no draft may stand for them any more
+      for (const id of [origin.id, series, `${series}.1`]) this.#coordinator.rows.memos.get(id);
+      this.executor.journals.get(origin.id);
+      this.#ruleOn(origin, this.#memoFor(origin));
+    };
+    return this.#coordinator.load(read, then);
+  }
+
+  #answer(activation: Activation, incoming: Incoming): Promise<void> | void {
     const { origin, end } = incoming;
     const title = (): string => this.#coordinator.kind.title(activation.key);
     const known = this.#memoFor(origin);
@@ -92,11 +112,11 @@ export class Memos {
       const busy = new CallFailed('busy', `${title()} is busy: ${tooManyRemembered}`, true);
       return end(this.#refusal(busy, verdictIn(known)), []);
     }
-    return this.run(activation, incoming);
+    return this.#run(activation, incoming);
   }
 
   /** Runs a call that no memo answers. */
-  run(activation: Activation, incoming: Incoming): Promise<void> | void {
+  #run(activation: Activation, incoming: Incoming): Promise<void> | void {
     const end = (ending: Ending, run: Run): void => this.#ended(incoming, ending, run);
     return this.executor.run(activation, { ...incoming, source: { kind: 'method' }, end });
   }

@@ -77,14 +77,14 @@ export class Session {
   /** Answers a call, now or after its run. */
   take(message: CallMessage): void {
     const { number, key, call, timesSent, trace } = message;
-    const { term, env } = this.#coordinator;
+    const { rows, env } = this.#coordinator;
     const { client } = this.connection;
     this.#lowest = message.lowest;
     if (message.had > this.#had) this.#forget(message.had);
     const until = env.elapsed() + message.timeout;
     const given = message.origin === undefined ? undefined : (unpack(env.codec, message.origin) as Origin);
     const resumption = timesSent > 1 ? this.services.resumed.get(`${client}:${number}`) : undefined;
-    const known = term.shared.sessions.get(client)?.answers.get(number) ?? resumption?.answer;
+    const known = rows.answers.get(client, number) ?? resumption?.answer;
     if (known) return this.#repeat(message, known, until, given);
     if (resumption) {
       resumption.waiter = this.#waiterFor(message, until);
@@ -107,7 +107,7 @@ export class Session {
     const { client } = this.connection;
     this.#forget(had);
     this.#unwritten.clear();
-    if (this.#hasWritten || this.#coordinator.term.shared.sessions.has(client))
+    if (this.#hasWritten || this.#coordinator.rows.sessions.get(client))
       this.#coordinator.stageForShard({ kind: 'forget', client, lowest });
     this.#lowest = lowest;
     this.#hasWritten = false;
@@ -142,7 +142,11 @@ export class Session {
     const { coordinator, executor } = this.services;
     const { id = `${this.connection.client}:${number}`, keep = 0 } = given;
     const adoption = (): Effect[] => adoptionOf(executor.journals.get(id), { id, keep });
-    if (adoption().length > 0) coordinator.enqueue(key, (activation) => coordinator.stage(activation, adoption()));
+    // if the journal has to be fetched, the task takes its place among the key's calls now
+    if (coordinator.load(adoption, () => adoption().length > 0) !== false)
+      coordinator.enqueue(key, (activation) =>
+        coordinator.load(adoption, () => coordinator.stage(activation, adoption())),
+      );
     // another try with the same key may have run since, so only this call's own run is sure to fit the answer
     const resumed = this.services.resumed.get(`${this.connection.client}:${number}`);
     this.#follow(message, until, given.id === undefined ? executor.transcripts.get(id) : resumed?.transcript);

@@ -16,7 +16,9 @@ export class Feed {
   #isTelling = false;
 
   constructor(private readonly coordinator: Coordinator) {
-    this.#recent = new RecentEvents(coordinator.term.shared.events);
+    const { events, counters } = coordinator.rows;
+    const last = Array.from(events.range(), ([, event]) => event);
+    this.#recent = new RecentEvents({ last, count: counters.eventCount });
     coordinator.onEvent = (key, event) => this.#publish(key, event);
   }
 

@@ -6,7 +6,7 @@
  */
 import type { Packed } from '../../common/packing.js';
 import { bytesOfEvent, eventBytesMax } from '../replica/apply.js';
-import type { Shared } from '../replica/records.js';
+import type { KeptEvent } from '../replica/records.js';
 
 /** An event, and the shard's count with it. */
 export interface Numbered {
@@ -30,7 +30,7 @@ export class RecentEvents {
   readonly #floors = new Map<string, number>();
   #floor: number;
 
-  constructor({ last, count }: Shared['events']) {
+  constructor({ last, count }: { readonly last: readonly KeptEvent[]; readonly count: number }) {
     this.#floor = count - last.length;
     this.#count = this.#floor;
     for (const [key, event] of last) this.add(key, event);

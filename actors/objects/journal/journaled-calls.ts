@@ -15,7 +15,6 @@ import { isDeparture } from '../calls/shard-client.js';
 import type { Reply } from '../calls/wire.js';
 import type { Kind } from '../definition.js';
 import { CallFailed, failedAfter, listed } from '../errors.js';
-import { numberedCallsMark } from '../former/memo-rules.js';
 import { addressOf } from '../origin.js';
 import type { InnerCall, InnerCalls, InnerStep, Run } from '../run/run.js';
 import { AnswerOrder } from './answer-order.js';
@@ -341,7 +340,7 @@ export class JournaledCalls implements InnerCalls {
     const { client, origin } = inner;
     const { coordinator } = this.journal;
     const { id, ticket } = entry;
-    const followsNumberedCalls = !origin.isFirst && coordinator.term.shared.memos.has(numberedCallsMark);
+    const followsNumberedCalls = !origin.isFirst && coordinator.rows.derived.totals.hasNumberedCalls;
     const isSole = this.#fresh.has(entry) && !followsNumberedCalls && !(reply instanceof CallFailed);
     const release = (): void => {
       if (isSole && takesTickets(entry, inner)) this.releases.add(() => client.release(id, ticket));

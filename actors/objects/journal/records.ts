@@ -108,15 +108,19 @@ export interface Failure {
 }
 
 /** The journal of one call, send or timer. It is *open* unless it has a failure. */
-export interface JournalRecord {
+export interface JournalRow {
   readonly key: string;
-  head: Head;
-  readonly entries: Map<string, Entry>;
-  failure?: Failure | undefined;
+  readonly head: Head;
+  readonly failure?: Failure | undefined;
   /** The tick at which it ends. Without one it ends with its letter or its memo. */
-  until?: number | undefined;
+  readonly until?: number | undefined;
   /** The letter that stands for it, since its caller has gone. */
-  orphan?: number | undefined;
+  readonly orphan?: number | undefined;
+}
+
+/** A journal with its entries. */
+export interface JournalRecord extends JournalRow {
+  readonly entries: Map<string, Entry>;
 }
 
 /** An inner call that was still under way when its method ended. Each coordinator sends it until it has an outcome. */

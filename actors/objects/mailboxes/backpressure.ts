@@ -10,7 +10,7 @@ import type { Packed } from '../../common/packing.js';
 import { encode } from '../calls/wire.js';
 import type { Kind } from '../definition.js';
 import type { ObjectTerm } from '../replica/codec.js';
-import type { Shared } from '../replica/records.js';
+import type { Rows } from '../rows/rows.js';
 import { methodOf, type Run, whyFull } from '../run/run.js';
 
 /** From this backlog on, the sends of calls wait. Those of letters go on up to the next, so that a cycle can drain. */
@@ -29,8 +29,8 @@ export interface Obstacle {
 }
 
 /** True if so many sends more than `inboxMax` wait for a key. */
-export function isFull({ limits }: Kind, { inboxes }: Shared, key: string, reserve = 0): boolean {
-  return (inboxes.get(key)?.size ?? 0) >= limits.inboxMax + reserve;
+export function isFull({ limits }: Kind, { inboxes }: Rows, key: string, reserve = 0): boolean {
+  return inboxes.sizeOf(key) >= limits.inboxMax + reserve;
 }
 
 /** The full inboxes of one term. */
@@ -42,7 +42,10 @@ export class Backpressure {
   constructor(
     private readonly kind: Kind,
     private readonly term: ObjectTerm,
-  ) {}
+    private readonly rows: Rows,
+  ) {
+    for (const key of rows.inboxes.owners()) this.check(key);
+  }
 
   /** The key whose inbox has been full for longest. */
   get firstFull(): string | undefined {
@@ -58,7 +61,7 @@ export class Backpressure {
 
   /** Call it when a key's inbox may have changed. */
   check(key: string): void {
-    const is = isFull(this.kind, this.term.shared, key);
+    const is = isFull(this.kind, this.rows, key);
     if (is === this.#full.has(key)) return;
     if (is) this.#full.set(key, new Map());
     else this.#full.delete(key);
@@ -70,7 +73,7 @@ export class Backpressure {
     const { env, limits } = this.kind;
     const fedAt = this.#full.get(key)?.get(methodOf(env.codec, call));
     if (fedAt === undefined) return undefined;
-    const hasRoom = !isFull(this.kind, this.term.shared, key, Math.min(limits.inboxMax, inboxReserve / 2));
+    const hasRoom = !isFull(this.kind, this.rows, key, Math.min(limits.inboxMax, inboxReserve / 2));
     if (hasRoom && env.elapsed() >= fedAt + feedMillis) return undefined;
     return `${limits.inboxMax} sends wait; try again later, or raise inboxMax`;
   }
@@ -78,13 +81,13 @@ export class Backpressure {
   /** Undefined if the effects of a run can commit now. */
   obstacleTo(run: Run, hasTime: boolean, isAwaited: boolean): Obstacle | undefined {
     const { key, origin, effects, targets = [] } = run;
-    const { shared, backlog } = this.term;
-    if (this.#hasTooManyTimers(run))
+    const { backlog } = this.term;
+    if (this.hasTooManyTimers(run))
       return { why: `it may have ${this.kind.limits.inboxMax} timers; raise inboxMax`, waits: false };
     if (!effects.some(({ kind }) => kind === 'send')) return undefined;
     const isCall = !origin.root;
     // a key that other objects may wait for does not wait itself, so no cycle stands still
-    const isWanted = isAwaited || isFull(this.kind, shared, key);
+    const isWanted = isAwaited || isFull(this.kind, this.rows, key);
     if (backlog >= backlogHigh[isCall && !isAwaited ? 'calls' : 'letters'])
       return { why: 'its shard has too many unconfirmed sends', waits: isCall && hasTime && !isWanted };
     const why = targets.map((target) => target[whyFull]?.()).find(Boolean);
@@ -93,10 +96,11 @@ export class Backpressure {
     return !isWanted && (isCall || hasTime) ? { why, waits: hasTime } : undefined;
   }
 
-  #hasTooManyTimers({ key, origin, effects }: Run): boolean {
-    const timers = this.term.shared.timers.get(key);
-    const added = effects.filter((effect) => effect.kind === 'after' && !timers?.has(effect.name ?? '')).length;
+  /** Of all obstacles, only this one needs rows that are not resident. */
+  hasTooManyTimers({ key, origin, effects }: Run): boolean {
+    const { timers } = this.rows;
+    const added = effects.filter((effect) => effect.kind === 'after' && !timers.get(key, effect.name ?? '')).length;
     // a timer may always set its successor
-    return added > (origin.isTimer ? 1 : 0) && added + (timers?.size ?? 0) > this.kind.limits.inboxMax;
+    return added > (origin.isTimer ? 1 : 0) && added + timers.sizeOf(key) > this.kind.limits.inboxMax;
   }
 }

@@ -28,19 +28,26 @@ export interface Watcher {
 /** Runs the letters of one term. */
 export class Delivery {
   /** Letters up to this id may have run in an earlier term. */
-  readonly #inherited: number = 0;
+  readonly #inherited: number;
 
   constructor(
     private readonly executor: Executor,
     private readonly receipts: Receipts,
   ) {
-    const { inboxes, timers } = executor.coordinator.term.shared;
-    for (const box of [...inboxes.values(), ...timers.values()])
-      for (const { id } of box.values()) this.#inherited = Math.max(this.#inherited, id);
+    this.#inherited = executor.coordinator.rows.derived.totals.highestLetter;
   }
 
   /** Runs a letter as a task of its key. */
   run(activation: Activation, found: Found, watcher?: Watcher): Promise<void> | void {
+    const { coordinator, journals } = this.executor;
+    const { journal } = found.letter;
+    return coordinator.load(
+      () => journal && journals.get(journal),
+      () => this.#attempt(activation, found, watcher),
+    );
+  }
+
+  #attempt(activation: Activation, found: Found, watcher: Watcher | undefined): Promise<void> | void {
     const { coordinator } = this.executor;
     const { box, slot, letter } = found;
     const { call, generation } = letter;

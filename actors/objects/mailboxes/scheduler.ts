@@ -6,9 +6,9 @@
  */
 import { assert } from '../assert.js';
 import type { Activation, Coordinator } from '../coordinator.js';
-import { quietUntil } from '../replica/mailboxes.js';
 import type { BoxName, Effect, Slot } from '../replica/records.js';
 import { methodOf } from '../run/run.js';
+import { Alarm } from './alarm.js';
 import type { Backpressure } from './backpressure.js';
 import type { Delivery, Found } from './delivery.js';
 
@@ -16,6 +16,8 @@ import type { Delivery, Found } from './delivery.js';
 const slice = { factor: 4, least: 100, shareOfTimeout: 1 / 6 };
 /** After so many milliseconds they let the event loop go on. */
 const turnMillis = 5;
+
+const boxes = ['timers', 'inboxes'] as const;
 
 /** One turn of a key's letters. */
 interface Drain {
@@ -26,12 +28,16 @@ interface Drain {
 
 /** The letters of one shard. */
 export class Scheduler {
-  /** The keys that may have new letters. */
+  /** The keys whose letters may have changed, or become due. */
   readonly #touched = new Set<string>();
   readonly #drains = new Map<string, Drain>();
   /** By key: the methods for whose slots it is queued. */
   readonly #queued = new Map<string, Set<string>>();
-  readonly #alarms = new Map<string, { readonly at: number; readonly cancel: () => void }>();
+  /** The keys that may have a letter that is due. No other key's letters are read. */
+  readonly #ripe = { timers: new Set<string>(), inboxes: new Set<string>() };
+  /** The first time of the letters that were put for later. An alarm is set only outside the replica's function. */
+  readonly #soonest = { timers: Infinity, inboxes: Infinity };
+  readonly #alarms: Readonly<Record<BoxName, Alarm>>;
 
   constructor(
     private readonly coordinator: Coordinator,
@@ -39,13 +45,27 @@ export class Scheduler {
     private readonly backpressure: Backpressure,
     private readonly afterApplying: () => void,
   ) {
-    const { term } = coordinator;
+    const { term, env } = coordinator;
+    const { derived } = coordinator.rows;
+    const alarmOf = (box: BoxName): Alarm =>
+      new Alarm(coordinator, derived.indexes[box], (key) => this.#ripen(box, key));
+    this.#alarms = { timers: alarmOf('timers'), inboxes: alarmOf('inboxes') };
     term.onApply = (key) => this.#touch(key);
+    derived.onLetter = (box, key, at) => {
+      if (at <= env.now()) this.#ripe[box].add(key);
+      else this.#soonest[box] = Math.min(this.#soonest[box], at);
+      this.#touch(key);
+    };
     term.signal.addEventListener('abort', () => {
-      for (const { cancel } of this.#alarms.values()) cancel();
+      derived.onLetter = undefined;
       for (const drain of this.#drains.values()) this.#giveBack(drain);
     });
-    for (const key of [...term.shared.inboxes.keys(), ...term.shared.timers.keys()]) this.#touch(key);
+    for (const box of boxes) this.#alarms[box].ring();
+  }
+
+  #ripen(box: BoxName, key: string): void {
+    this.#ripe[box].add(key);
+    this.#touch(key);
   }
 
   #touch(key: string): void {
@@ -56,47 +76,45 @@ export class Scheduler {
   #poll(): void {
     const { coordinator } = this;
     if (coordinator.isOver) return;
-    const { inboxes, timers } = coordinator.term.shared;
+    for (const box of boxes) {
+      this.#alarms[box].expect(this.#soonest[box]);
+      this.#alarms[box].check();
+      this.#soonest[box] = Infinity;
+    }
+    const { inboxes, timers } = this.#ripe;
     for (const key of this.#touched) {
       this.backpressure.check(key);
-      if ((inboxes.has(key) || timers.has(key) || this.#alarms.has(key)) && !this.#drains.has(key)) this.#schedule(key);
+      if ((inboxes.has(key) || timers.has(key)) && !this.#drains.has(key)) this.#schedule(key);
     }
     this.#touched.clear();
     this.afterApplying();
   }
 
   #schedule(key: string): void {
-    const { env } = this.coordinator;
-    const timers = this.#due(key, 'timers');
-    const sends = this.#due(key, 'inboxes');
-    if (timers.due.length + sends.due.length > 0) return this.#beginDrain(key, new Set());
-    const at = Math.min(timers.next, sends.next);
-    const alarm = this.#alarms.get(key);
-    if (at !== Infinity && at >= (alarm?.at ?? Infinity)) return;
-    alarm?.cancel();
-    const ring = (): void => {
-      this.#alarms.delete(key);
-      this.#touch(key);
-    };
-    if (at === Infinity) this.#alarms.delete(key);
-    else this.#alarms.set(key, { at, cancel: env.after(Math.max(1, at - env.now()), ring) });
+    void this.#withLetters(key, () => {
+      if (this.#drains.has(key)) return;
+      if (boxes.some((box) => this.#due(key, box).length > 0)) this.#beginDrain(key, new Set());
+    });
+  }
+
+  #withLetters(key: string, then: () => Promise<void> | void): Promise<void> | void {
+    const { coordinator } = this;
+    const read = (): unknown => boxes.map((box) => this.#ripe[box].has(key) && [...coordinator.rows[box].range(key)]);
+    return coordinator.load(read, then);
   }
 
   /**
-   * The letters of a box that may run now, in their order, and the time of the next. A send that pauses holds back its
-   * source, and a letter that is queued for a slot holds back its box.
+   * The letters of a box that may run now, in their order. A send that pauses holds back its source, and a letter that
+   * is queued for a slot holds back its box.
    */
-  #due(key: string, box: BoxName): { due: Found[]; next: number } {
-    const { term, env } = this.coordinator;
-    const letters = term.shared[box].get(key);
-    if (!letters) return { due: [], next: Infinity };
+  #due(key: string, box: BoxName): Found[] {
+    if (!this.#ripe[box].has(key)) return [];
+    const { rows, env } = this.coordinator;
     const now = env.now();
-    const quiet = quietUntil.get(letters) ?? -Infinity;
-    if (quiet > now) return { due: [], next: quiet };
     const due: Found[] = [];
     const held = new Set<string | null>();
     let next = Infinity;
-    for (const [slot, letter] of letters) {
+    for (const [slot, letter] of rows[box].range(key)) {
       if (letter.source !== null && held.has(letter.source)) continue;
       if (letter.at <= now) due.push({ box, slot, letter });
       else {
@@ -104,11 +122,12 @@ export class Scheduler {
         held.add(letter.source);
       }
     }
-    quietUntil.set(letters, due.length > 0 ? -Infinity : next);
+    if (due.length === 0) this.#ripe[box].delete(key);
+    this.#alarms[box].expect(next);
     if (box === 'timers') due.sort(({ letter: one }, { letter: other }) => one.at - other.at || one.id - other.id);
     const queued = this.#queued.get(key);
     const [first] = due;
-    return first && queued?.has(methodOf(env.codec, first.letter.call)) ? { due: [], next } : { due, next };
+    return first && queued?.has(methodOf(env.codec, first.letter.call)) ? [] : due;
   }
 
   #beginDrain(key: string, slots: Set<string>): void {
@@ -123,13 +142,18 @@ export class Scheduler {
   /** Once the key's commits are confirmed, the replica shows its true letters. */
   async #drain(activation: Activation, drain: Drain, waited: number): Promise<void> {
     const { coordinator } = this;
-    const { key } = activation;
-    const { lastLetter } = coordinator.term.shared;
+    const { lastLetter } = coordinator.rows.counters;
     if (!(await coordinator.confirmed()) || coordinator.isOver) return;
     const most = slice.shareOfTimeout * coordinator.kind.limits.timeout;
     const millis = Math.min(Math.max(slice.factor * waited, slice.least), most);
-    const timers = this.#due(key, 'timers').due;
-    const sends = this.#due(key, 'inboxes').due.filter(({ letter }) => letter.id <= lastLetter);
+    await this.#withLetters(activation.key, () => this.#runDue(activation, drain, lastLetter, millis));
+  }
+
+  async #runDue(activation: Activation, drain: Drain, lastLetter: number, millis: number): Promise<void> {
+    const { coordinator } = this;
+    const { key } = activation;
+    const timers = this.#due(key, 'timers');
+    const sends = this.#due(key, 'inboxes').filter(({ letter }) => letter.id <= lastLetter);
     // each box has a slice of its own, so that a timer that is always due cannot starve the sends
     await this.#runAll(activation, drain, timers, millis);
     await this.#runAll(activation, drain, sends, millis);

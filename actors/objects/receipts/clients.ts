@@ -5,16 +5,10 @@
  * Invariant: a record outlasts the time of each receipt that it has dropped, and never opens a call again.
  */
 import { assert } from '../assert.js';
+import type { Rows } from '../rows/rows.js';
+import type { ClientRecord, SerialEffect } from './records.js';
 import { isClosed, merged, type Progress, type Serial } from './serial.js';
-import { charge, type ClientRecord, dropReceipt, type ReceiptTable } from './table.js';
-
-/** Notes a client's progress. With `kept`, the same commit has this call's receipt. */
-export interface SerialEffect {
-  readonly kind: 'serial';
-  readonly user: string;
-  readonly serial: Serial;
-  readonly kept?: { readonly id: string | null; readonly ticks: number };
-}
+import { charge, dropReceipt } from './table.js';
 
 /** What a record and each call in it count, beside their user's id. */
 const weights = { record: 500, held: 150 };
@@ -24,15 +18,15 @@ export function callName({ client }: Pick<Serial, 'client'>, number: number): st
   return `${client}:${number}`;
 }
 
-/** The record of a call's user and client. */
-export function recordOf(table: ReceiptTable | undefined, user: string, { client }: Serial): ClientRecord | undefined {
-  return table?.clients?.records.get(client + user);
+/** The id of the record of a call's user and client. */
+export function recordId(user: string, { client }: Serial): string {
+  return client + user;
 }
 
-/** The held calls that this progress closes. One that was overtaken may have to wait for the next. */
-export function closedBy({ held }: ClientRecord, progress: Progress): number[] {
+/** The held calls of a record that this progress closes. One that was overtaken may have to wait for the next. */
+export function closedBy({ held }: Rows, id: string, progress: Progress): number[] {
   const closed: number[] = [];
-  for (const number of held.keys()) {
+  for (const [number] of held.range(id)) {
     if (number >= progress.openFrom) break;
     if (isClosed(progress, number)) closed.push(number);
   }
@@ -40,43 +34,43 @@ export function closedBy({ held }: ClientRecord, progress: Progress): number[] {
 }
 
 /** Applies the effect. */
-export function noteSerial(table: ReceiptTable, { user, serial, kept }: SerialEffect, tick: number): void {
+export function noteSerial(rows: Rows, { user, serial, kept }: SerialEffect): void {
   const { client, number } = serial;
-  table.clients ??= { records: new Map(), authors: new Map() };
-  let record = recordOf(table, user, serial);
-  if (!record) {
-    record = { client, user, progress: serial, until: tick, held: new Map() };
-    table.clients.records.set(client + user, record);
-    charge(table, user, weights.record + 2 * user.length);
+  const { tick } = rows.counters;
+  const id = recordId(user, serial);
+  const known = rows.clients.get(id);
+  if (!known) charge(rows, user, weights.record + 2 * user.length);
+  const record = known ?? { client, user, progress: serial, until: tick };
+  const progress = merged(record.progress, serial);
+  const until = kept ? Math.max(record.until, tick + kept.ticks) : record.until;
+  rows.clients.put(id, { ...record, progress, until });
+  for (const closed of closedBy(rows, id, progress)) {
+    const receipt = rows.held.get(id, closed);
+    if (receipt) dropReceipt(rows, user, receipt);
+    release(rows, id, record, closed);
   }
-  record.progress = merged(record.progress, serial);
-  for (const closed of closedBy(record, record.progress)) {
-    const id = record.held.get(closed);
-    if (id) dropReceipt(table, user, id);
-    release(table, record, closed);
-  }
-  if (!kept) return;
-  record.until = Math.max(record.until, tick + kept.ticks);
-  if (record.held.has(number)) return;
-  record.held.set(number, kept.id);
-  table.clients.authors.set(callName(serial, number), record.user);
-  charge(table, user, weights.held);
+  if (!kept || rows.held.get(id, number) !== undefined) return;
+  rows.held.put(id, number, kept.id);
+  rows.authors.put(callName(serial, number), record.user);
+  charge(rows, user, weights.held);
 }
 
 /** Removes the records whose time is up. */
-export function expireClients(table: ReceiptTable, tick: number): void {
-  for (const [name, record] of table.clients?.records ?? []) {
-    if (record.until > tick) continue;
-    for (const number of record.held.keys()) release(table, record, number);
-    table.clients?.records.delete(name);
-    charge(table, record.user, -(weights.record + 2 * record.user.length));
+export function expireClients(rows: Rows, tick: number): void {
+  for (const { name: id } of rows.derived.indexes.clients.upTo(tick)) {
+    const record = rows.clients.get(id);
+    // a trial goes on, so that all records are fetched together
+    if (!record) continue;
+    for (const [number] of rows.held.range(id)) release(rows, id, record, number);
+    rows.clients.delete(id);
+    charge(rows, record.user, -(weights.record + 2 * record.user.length));
   }
 }
 
-function release(table: ReceiptTable, record: ClientRecord, number: number): void {
-  assert(record.held.has(number), 'a held call is released once');
-  record.held.delete(number);
+function release(rows: Rows, id: string, record: ClientRecord, number: number): void {
+  assert(rows.held.get(id, number) !== undefined, 'a held call is released once');
+  rows.held.delete(id, number);
   const name = callName(record, number);
-  if (table.clients?.authors.get(name) === record.user) table.clients.authors.delete(name);
-  charge(table, record.user, -weights.held);
+  if (rows.authors.get(name) === record.user) rows.authors.delete(name);
+  charge(rows, record.user, -weights.held);
 }

@@ -10,9 +10,10 @@ import { CallFailed } from '../errors.js';
 import { digestOf, type Origin } from '../origin.js';
 import { type Effect, tickMillis } from '../replica/records.js';
 import { failure, type Outcome } from '../run/run.js';
-import { callName, closedBy, recordOf } from './clients.js';
+import { callName, closedBy, recordId } from './clients.js';
+import type { Receipt } from './records.js';
 import { isClosed } from './serial.js';
-import { bytesOf, type Receipt, receiptIn, uncommittedPrefix } from './table.js';
+import { bytesOf, receiptIn, uncommittedPrefix } from './table.js';
 
 /** The receipts of calls that have not committed get only so much of the room. */
 const uncommittedShare = 1 / 8;
@@ -33,27 +34,36 @@ export class Receipts {
   /** Those whose commits are not confirmed yet. */
   readonly #drafted = new Map<string, Receipt>();
   #draftedBytes = 0;
-  /** See `Clients.authors`. */
+  /** See `Tables.authors`. */
   readonly #authors: Drafts<string>;
 
   constructor(private readonly coordinator: Coordinator) {
-    const { term } = coordinator;
-    this.#authors = new Drafts(coordinator, (name) => term.shared.receipts?.clients?.authors.get(name));
+    const { term, rows } = coordinator;
+    this.#authors = new Drafts(coordinator, (name) => rows.authors.get(name));
     term.signal.addEventListener('abort', () => this.#draft(-this.#draftedBytes));
+  }
+
+  /** Reads all rows that the other methods may need for a call: see `Rows.load`. */
+  readFor({ id, owner = '', serial }: Origin): void {
+    const { rows } = this.coordinator;
+    receiptIn(rows, owner, id);
+    if (!serial) return;
+    rows.authors.get(callName(serial, serial.number));
+    rows.clients.get(recordId(owner, serial));
+    closedBy(rows, recordId(owner, serial), serial);
   }
 
   /** The receipt of an earlier try. */
   find({ id, owner = '' }: Origin): Receipt | undefined {
-    const { receipts } = this.coordinator.term.shared;
-    return this.#drafted.get(id) ?? (receipts && receiptIn(receipts, owner, id));
+    return this.#drafted.get(id) ?? receiptIn(this.coordinator.rows, owner, id);
   }
 
   /** The outcome of a try without a receipt that must never run: a late duplicate, or the call of another user. */
   barred(key: string, { owner = '', serial, onlyRecalls }: Origin): Outcome | undefined {
-    const { kind, term } = this.coordinator;
+    const { kind, rows } = this.coordinator;
     const author = serial && this.#authors.get(callName(serial, serial.number));
     if (onlyRecalls || (author ?? owner) !== owner) return failure(kind, ofOtherUser(kind.title(key)));
-    const record = serial && recordOf(term.shared.receipts, owner, serial);
+    const record = serial && rows.clients.get(recordId(owner, serial));
     if (!record || !isClosed(record.progress, serial.number)) return undefined;
     const why = `this call of ${kind.title(key)} is a late duplicate: its client has closed it`;
     return failure(kind, new CallFailed('conflict', why, false, { cause: 'closed' }));
@@ -62,10 +72,9 @@ export class Receipts {
   /** The outcome of a call without room. It still drops what its client has closed, so the next try may find some. */
   refusal(key: string, { owner = '', serial }: Origin, why: string): Outcome {
     const { coordinator } = this;
-    const { kind, site, term } = coordinator;
+    const { kind, site, rows } = coordinator;
     site.notices.warn('receipts', `${kind.title(key)} has refused a call: ${why}`);
-    const record = serial && recordOf(term.shared.receipts, owner, serial);
-    const frees = record && closedBy(record, serial).length > 0;
+    const frees = serial && closedBy(rows, recordId(owner, serial), serial).length > 0;
     return { ...coordinator.busy(key, why), effects: frees ? [{ kind: 'serial', user: owner, serial }] : [] };
   }
 
@@ -74,13 +83,13 @@ export class Receipts {
    * share. One large answer counts for half of that at most.
    */
   hasRoomForUncommitted({ owner = '' }: Origin): boolean {
-    const { kind, term, site } = this.coordinator;
+    const { kind, rows, site } = this.coordinator;
     const holder = uncommittedPrefix + owner;
     const share = uncommittedShare * site.room.bytesMax;
     if (site.room.usageFor(holder).bytes < share) return true;
     const most = share / kind.shards;
     let taken = 0;
-    for (const [each, { bytes }] of term.shared.receipts?.byUser ?? [])
+    for (const [each, { bytes }] of rows.accounts.range())
       if (each.startsWith(uncommittedPrefix)) taken += Math.min(bytes, most / 2) * (each === holder ? 2 : 1);
     return taken < most;
   }

@@ -9,7 +9,7 @@ import type { LayerPort } from '../../sharding/index.js';
 import { assert } from '../assert.js';
 import type { Kind } from '../definition.js';
 import { tooManyRemembered } from '../quota.js';
-import type { Shared } from '../replica/records.js';
+import type { RowStore } from '../rows/rows.js';
 import { heapBytesOf, heapPerByte } from './table.js';
 
 /** The rest is for states, for snapshots, and for what other coordinators let in. */
@@ -41,7 +41,12 @@ export class Room {
 
   /** `sites` has all kinds of the system, this one too. */
   constructor(
-    private readonly site: { readonly env: Environment; readonly kind: Kind; readonly port: LayerPort },
+    private readonly site: {
+      readonly env: Environment;
+      readonly kind: Kind;
+      readonly port: LayerPort;
+      readonly store: RowStore;
+    },
     private readonly sites: ReadonlyMap<string, { readonly room: Room }>,
   ) {}
 
@@ -77,14 +82,15 @@ export class Room {
 
   /** The usage of this kind, in which that of one user counts twice. */
   usageFor(user: string): Usage {
-    const { kind, port } = this.site;
+    const { kind, port, store } = this.site;
     const usage = { bytes: this.#draftedBytes, heap: heapPerByte * this.#draftedBytes };
     for (let shard = 0; shard < kind.shards; shard++) {
-      const table = (port.sharedOf(shard) as Shared | undefined)?.receipts;
-      if (!table) continue;
-      const own = table.byUser.get(user)?.bytes ?? 0;
-      usage.bytes += table.bytes + own;
-      usage.heap += heapBytesOf(table) + heapPerByte * own;
+      const shared = port.sharedOf(shard);
+      if (!shared) continue;
+      const rows = store.rowsOf(shared);
+      const own = rows.accounts.get(user)?.bytes ?? 0;
+      usage.bytes += rows.counters.receiptBytes + own;
+      usage.heap += heapBytesOf(rows) + heapPerByte * own;
     }
     return usage;
   }

@@ -1,46 +1,9 @@
 /** The receipts of a shard, as the replicas keep them. */
 import { sizeOf } from '../../common/packing.js';
-import { type Answer, dataIn } from '../answer.js';
+import { dataIn } from '../answer.js';
 import { assert } from '../assert.js';
-import type { Progress } from './serial.js';
-
-/** A call with an idempotency key that has committed or was repeated. It is kept `until` a tick; a commit counts that from its own. */
-export interface Receipt {
-  readonly digest: string;
-  readonly answer: Answer;
-  readonly until: number;
-}
-
-/** The receipts of one user, the oldest first. `bytes` also counts that user's records of clients. */
-interface Account {
-  bytes: number;
-  readonly calls: Map<string, Receipt>;
-}
-
-/** One user at one client. */
-export interface ClientRecord {
-  readonly client: string;
-  readonly user: string;
-  progress: Progress;
-  /** It is kept until this tick. */
-  until: number;
-  /** By number, in the order of their commits: the ids of the calls' receipts. Null for one that stays for its whole time. */
-  readonly held: Map<number, string | null>;
-}
-
-/** The records, and the user of each call that they hold. */
-export interface Clients {
-  readonly records: Map<string, ClientRecord>;
-  readonly authors: Map<string, string>;
-}
-
-/** The accounts, and the sum of their bytes. */
-export interface ReceiptTable {
-  bytes: number;
-  readonly byUser: Map<string, Account>;
-  /** Absent until the domain has switched. */
-  clients?: Clients;
-}
+import type { Rows } from '../rows/rows.js';
+import type { Receipt } from './records.js';
 
 /** The receipts of calls that have not committed are in an account of their own, whose name has this prefix. */
 export const uncommittedPrefix = '\0';
@@ -54,53 +17,51 @@ export function bytesOf({ answer }: Receipt): number {
   return 200 + sizeOf(dataIn(answer));
 }
 
-/** The most that a table takes of the heap. */
-export function heapBytesOf({ bytes, byUser }: ReceiptTable): number {
-  return heapPerByte * bytes + heapPerAccount * byUser.size;
+/** The most that a shard's receipts take of the heap. */
+export function heapBytesOf({ counters, accounts }: Rows): number {
+  return heapPerByte * counters.receiptBytes + heapPerAccount * accounts.size;
 }
 
 /** Counts more bytes for a user, or fewer. An account lasts while it has any. */
-export function charge(table: ReceiptTable, user: string, bytes: number): Account {
-  const account = table.byUser.get(user) ?? { bytes: 0, calls: new Map<string, Receipt>() };
-  account.bytes += bytes;
-  table.bytes += bytes;
-  assert(account.bytes >= account.calls.size, 'an account counts each of its receipts');
-  if (account.bytes === 0) table.byUser.delete(user);
-  else table.byUser.set(user, account);
-  return account;
+export function charge({ counters, accounts }: Rows, user: string, more: number): void {
+  const bytes = (accounts.get(user)?.bytes ?? 0) + more;
+  assert(bytes >= 0, 'an account counts each of its receipts');
+  counters.receiptBytes += more;
+  if (bytes === 0) accounts.delete(user);
+  else accounts.put(user, { bytes });
 }
 
 /** A user's receipt, whether or not its call has committed. */
-export function receiptIn({ byUser }: ReceiptTable, user: string, id: string): Receipt | undefined {
-  return byUser.get(user)?.calls.get(id) ?? byUser.get(uncommittedPrefix + user)?.calls.get(id);
+export function receiptIn({ receipts }: Rows, user: string, id: string): Receipt | undefined {
+  return receipts.get(user, id) ?? receipts.get(uncommittedPrefix + user, id);
 }
 
 /** Keeps a receipt. It replaces one with the same id, as after an operator's retry. */
-export function putReceipt(table: ReceiptTable, holder: string, id: string, receipt: Receipt): void {
-  remove(table, holder, id);
-  charge(table, holder, bytesOf(receipt)).calls.set(id, receipt);
+export function putReceipt(rows: Rows, holder: string, id: string, receipt: Receipt): void {
+  remove(rows, holder, id);
+  charge(rows, holder, bytesOf(receipt));
+  rows.receipts.put(holder, id, receipt);
 }
 
 /** Removes a user's receipt, if it is still there. */
-export function dropReceipt(table: ReceiptTable, user: string, id: string): void {
-  remove(table, user, id);
-  remove(table, uncommittedPrefix + user, id);
+export function dropReceipt(rows: Rows, user: string, id: string): void {
+  remove(rows, user, id);
+  remove(rows, uncommittedPrefix + user, id);
 }
 
-/** Removes the receipts whose time is up. */
-export function expireReceipts(table: ReceiptTable, tick: number): void {
-  for (const [holder, { calls }] of table.byUser) {
-    for (const [id, { until }] of calls) {
+/** Removes the receipts whose time is up. As in release 0.4.0, none goes before an older one of its account. */
+export function expireReceipts(rows: Rows, tick: number): void {
+  for (const { name: holder } of rows.derived.indexes.receipts.upTo(tick)) {
+    for (const [id, { until }] of rows.receipts.range(holder)) {
       if (until > tick) break;
-      remove(table, holder, id);
+      remove(rows, holder, id);
     }
   }
 }
 
-function remove(table: ReceiptTable, holder: string, id: string): void {
-  const calls = table.byUser.get(holder)?.calls;
-  const receipt = calls?.get(id);
-  if (!calls || !receipt) return;
-  calls.delete(id);
-  charge(table, holder, -bytesOf(receipt));
+function remove(rows: Rows, holder: string, id: string): void {
+  const receipt = rows.receipts.get(holder, id);
+  if (!receipt) return;
+  rows.receipts.delete(holder, id);
+  charge(rows, holder, -bytesOf(receipt));
 }

@@ -2,46 +2,49 @@
 import { type Codec, sendTo } from '../../index.js';
 import type { KeyedContext } from '../../sharding/index.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
-import type { Answer } from '../answer.js';
 import { assertNever, must } from '../assert.js';
 import { partsOf } from '../origin.js';
 import { expireClients, noteSerial } from '../receipts/clients.js';
 import { expireReceipts, putReceipt } from '../receipts/table.js';
+import { MemoryRows } from '../rows/memory.js';
+import type { Rows } from '../rows/rows.js';
 import { applyToJournals, dropFailedJournal, expireJournals, hasJournal } from './journals.js';
-import {
-  discardFailed,
-  endLetter,
-  failLetter,
-  hasLetter,
-  put,
-  removeTimers,
-  retryFailed,
-  setTimer,
-} from './mailboxes.js';
+import { discardFailed, endLetter, failLetter, hasLetter, removeTimers, retryFailed, setTimer } from './mailboxes.js';
 import type { Control, Effect, EffectOf, Shared } from './records.js';
 
 /** A shard keeps about so many bytes of events. */
 export const eventBytesMax = 256 * 1024;
 
+/** The rows for a caller without a running system. */
+function rowsIn({ shared }: KeyedContext): Rows {
+  return new MemoryRows(shared as Shared);
+}
+
 /** Applies a message that is no commit. */
-export function receive(codec: Codec, state: Packed | undefined, message: unknown, ctx: KeyedContext): void {
-  const shared = ctx.shared as Shared;
+export function receive(
+  codec: Codec,
+  state: Packed | undefined,
+  message: unknown,
+  ctx: KeyedContext,
+  rows = rowsIn(ctx),
+): void {
   const control = message as Control | undefined;
   if (state === undefined) ctx.remove();
   if (control?.$object === 'has') {
     const { id } = control;
-    ctx.reply(typeof id === 'string' ? hasJournal(shared, id) : hasLetter(shared, ctx.key, id));
+    ctx.reply(typeof id === 'string' ? hasJournal(rows, id) : hasLetter(rows, ctx.key, id));
   } else if (control?.$object === 'retry') {
-    ctx.reply(retryFailed(shared, control.id, control.isAfresh ? ctx.stamp() : undefined));
+    ctx.reply(retryFailed(rows, control.id, control.isAfresh ? ctx.stamp() : undefined));
   } else if (control?.$object === 'discard') {
-    ctx.reply(discardFailed(shared, control.id));
+    ctx.reply(discardFailed(rows, control.id));
   } else {
     // anybody can send this form, so its call is packed here
     const sent = control?.$object === 'send' ? control : { source: ctx.source, call: message, trace: undefined };
     const { source, call, trace } = sent;
-    shared.lastLetter = ctx.stamp();
-    put(shared.inboxes, ctx.key, {
-      id: shared.lastLetter,
+    const id = ctx.stamp();
+    rows.counters.lastLetter = id;
+    rows.inboxes.add(ctx.key, id, {
+      id,
       call: pack(codec, call),
       source: typeof source === 'string' ? source : '',
       at: 0,
@@ -52,18 +55,19 @@ export function receive(codec: Codec, state: Packed | undefined, message: unknow
   }
 }
 
-/** Applies a commit. Only a send can throw, so the sends come before any change. */
+/** Applies a commit, and returns the keyed actor's state. Only a send can throw, so the sends come before any change. */
 export function commit(
   codec: Codec,
   state: Packed | undefined,
   effects: readonly Effect[],
   ctx: KeyedContext,
+  rows = rowsIn(ctx),
 ): Packed | undefined {
   for (const effect of effects) if (effect.kind === 'send') send(effect.group, unpack(codec, effect.message), ctx);
   for (const effect of effects) {
-    if (effect.kind === 'state') state = effect.data;
+    if (effect.kind === 'state' && !rows.states) state = effect.data;
     else if (effect.kind === 'remove') state = undefined;
-    apply(ctx.shared as Shared, effect, ctx);
+    apply(rows, effect, ctx);
   }
   if (state === undefined) ctx.remove();
   return state;
@@ -74,42 +78,43 @@ function send(group: string, message: unknown, ctx: KeyedContext): void {
   else ctx.send({ [sendTo]: () => ({ group, message }) }, message);
 }
 
-function apply(shared: Shared, effect: Effect, ctx: KeyedContext): void {
+function apply(rows: Rows, effect: Effect, ctx: KeyedContext): void {
   switch (effect.kind) {
     case 'state':
+      return rows.states?.put(ctx.key, effect.data);
     case 'send':
       return;
     case 'answer':
-      return keepAnswer(shared, effect);
+      return keepAnswer(rows, effect);
     case 'forget':
-      return forgetAnswers(shared, effect);
+      return forgetAnswers(rows, effect.client, effect.lowest);
     case 'remove':
-      return removeTimers(shared, ctx.key);
+      rows.states?.delete(ctx.key);
+      return removeTimers(rows, ctx.key);
     case 'after':
-      return setTimer(shared, effect, ctx);
+      return setTimer(rows, effect, ctx);
     case 'take':
-      return endLetter(shared, effect, ctx.key);
+      return endLetter(rows, effect, ctx.key);
     case 'fail':
-      return failLetter(shared, effect, ctx);
+      return failLetter(rows, effect, ctx);
     case 'emit':
-      return keepEvent(shared, ctx.key, effect.event);
+      return keepEvent(rows, ctx.key, effect.event);
     case 'memo':
-      shared.memos.set(effect.id, { ...effect.memo, until: shared.tick + effect.memo.ticks });
-      return;
+      return rows.memos.put(effect.id, { ...effect.memo, until: rows.counters.tick + effect.memo.ticks });
     case 'release':
-      return releaseMemo(shared, effect.id);
+      return releaseMemo(rows, effect.id);
     case 'drop':
-      for (const id of effect.ids) if (dropMemo(shared, id)) shared.memos.delete(partsOf(id).series);
+      for (const id of effect.ids) if (dropMemo(rows, id)) rows.memos.delete(partsOf(id).series);
       return;
     case 'drop-tickets':
-      for (const [id, ticket] of effect.tickets) if (shared.memos.get(id)?.ticket === ticket) dropMemo(shared, id);
+      for (const [id, ticket] of effect.tickets) if (rows.memos.get(id)?.ticket === ticket) dropMemo(rows, id);
       return;
     case 'receipt':
-      return keepReceipt(shared, effect);
+      return keepReceipt(rows, effect);
     case 'serial':
-      return noteSerial(must(shared.receipts, 'a serial follows a receipt'), effect, shared.tick);
+      return noteSerial(rows, effect);
     case 'tick':
-      return sweep(shared, effect.absent);
+      return sweep(rows, effect.absent);
     case 'journal-open':
     case 'journal-entry':
     case 'journal-fail':
@@ -117,36 +122,39 @@ function apply(shared: Shared, effect: Effect, ctx: KeyedContext): void {
     case 'journal-close':
     case 'straggler':
     case 'straggler-end':
-      return applyToJournals(shared, effect, ctx);
+      return applyToJournals(rows, effect, ctx);
     default:
       return assertNever(effect);
   }
 }
 
-function keepAnswer({ sessions, tick }: Shared, { client, number, lowest, answer }: EffectOf<'answer'>): void {
-  const session = sessions.get(client) ?? { answers: new Map<number, Answer>(), tick };
-  for (const known of session.answers.keys()) {
+function keepAnswer(
+  { sessions, answers, counters }: Rows,
+  { client, number, lowest, answer }: EffectOf<'answer'>,
+): void {
+  const { tick } = counters;
+  if (sessions.get(client)?.tick !== tick) sessions.put(client, { tick });
+  for (const [known] of answers.range(client)) {
     if (known >= lowest) break;
-    session.answers.delete(known);
+    answers.delete(client, known);
   }
-  session.answers.set(number, answer);
-  session.tick = tick;
-  sessions.set(client, session);
+  answers.put(client, number, answer);
 }
 
-function forgetAnswers({ sessions }: Shared, { client, lowest }: EffectOf<'forget'>): void {
-  const answers = sessions.get(client)?.answers;
-  if (!answers) return;
-  for (const known of answers.keys()) if (known < lowest) answers.delete(known);
-  if (answers.size === 0) sessions.delete(client);
+function forgetAnswers({ sessions, answers }: Rows, client: string, lowest: number): void {
+  for (const [known] of answers.range(client)) if (known < lowest) answers.delete(client, known);
+  if (answers.sizeOf(client) === 0) sessions.delete(client);
 }
 
-function keepEvent({ events }: Shared, key: string, event: Packed): void {
-  events.count += 1;
-  events.last.push([key, event]);
-  events.bytes += bytesOfEvent(key, event);
-  while (events.bytes > eventBytesMax)
-    events.bytes -= bytesOfEvent(...must(events.last.shift(), 'bytes have an event'));
+function keepEvent({ events, counters }: Rows, key: string, event: Packed): void {
+  counters.eventCount += 1;
+  counters.eventBytes += bytesOfEvent(key, event);
+  events.put(counters.eventCount, [key, event]);
+  while (counters.eventBytes > eventBytesMax) {
+    const oldest = counters.eventCount - events.size + 1;
+    counters.eventBytes -= bytesOfEvent(...must(events.get(oldest), 'bytes have an event'));
+    events.delete(oldest);
+  }
 }
 
 /** What an event counts towards {@link eventBytesMax}. */
@@ -154,35 +162,34 @@ export function bytesOfEvent(key: string, event: Packed): number {
   return 64 + key.length + sizeOf(event);
 }
 
-function keepReceipt(shared: Shared, { user, id, receipt }: EffectOf<'receipt'>): void {
-  shared.receipts ??= { bytes: 0, byUser: new Map() };
-  putReceipt(shared.receipts, user, id, {
+function keepReceipt(rows: Rows, { user, id, receipt }: EffectOf<'receipt'>): void {
+  putReceipt(rows, user, id, {
     digest: receipt.digest,
     answer: receipt.answer,
-    until: shared.tick + receipt.until,
+    until: rows.counters.tick + receipt.until,
   });
 }
 
 /** Nobody depends on the memo any more. It still has to outlast the calls that are under way. */
-function releaseMemo({ memos, tick }: Shared, id: string): void {
+function releaseMemo({ memos, counters }: Rows, id: string): void {
   const memo = memos.get(id);
-  if (memo) memos.set(id, { ...memo, root: undefined, until: tick + (memo.lastTicks ?? memo.ticks) });
+  if (memo) memos.put(id, { ...memo, root: undefined, until: counters.tick + (memo.lastTicks ?? memo.ticks) });
 }
 
-function dropMemo(shared: Shared, id: string): boolean {
-  dropFailedJournal(shared, id);
-  return shared.memos.delete(id);
+function dropMemo(rows: Rows, id: string): boolean {
+  const isKept = rows.memos.get(id) !== undefined;
+  dropFailedJournal(rows, id);
+  rows.memos.delete(id);
+  return isKept;
 }
 
-function sweep(shared: Shared, absent: readonly string[]): void {
-  const { memos, sessions, receipts, tick } = shared;
-  for (const [id, { until, root }] of memos) if (until <= tick && root === undefined) dropMemo(shared, id);
-  for (const [client, session] of sessions)
-    if (session.tick < tick - 1 && absent.includes(client)) sessions.delete(client);
-  if (receipts) {
-    expireReceipts(receipts, tick);
-    expireClients(receipts, tick);
-  }
-  expireJournals(shared);
-  shared.tick += 1;
+function sweep(rows: Rows, absent: readonly string[]): void {
+  const { tick } = rows.counters;
+  for (const { name } of rows.derived.indexes.memos.upTo(tick)) dropMemo(rows, name);
+  for (const client of absent)
+    if ((rows.sessions.get(client)?.tick ?? tick) < tick - 1) forgetAnswers(rows, client, Infinity);
+  expireReceipts(rows, tick);
+  expireClients(rows, tick);
+  expireJournals(rows, tick);
+  rows.counters.tick += 1;
 }

@@ -5,8 +5,8 @@ import { pack, type Packed, unpack } from '../../common/packing.js';
 import type { Answer } from '../answer.js';
 import { assertNever } from '../assert.js';
 import type { Dependent, Origin } from '../origin.js';
-import type { Receipt } from '../receipts/table.js';
-import type { BoxName, Effect, EffectOf, Memo, Shared, Slot } from './records.js';
+import type { Receipt } from '../receipts/records.js';
+import type { BoxName, Effect, EffectOf, Memo, Slot } from './records.js';
 
 type Tuple =
   | ['state', data: Packed]
@@ -28,7 +28,7 @@ type Tuple =
 export type Commit = readonly (Tuple | Effect)[];
 
 /** A term of a shard of objects. */
-export type ObjectTerm = Term<Packed | undefined, Shared, Commit>;
+export type ObjectTerm = Term<Packed | undefined, object, Commit>;
 
 const encoders: { readonly [Kind in Tuple[0]]: (effect: EffectOf<Kind>) => Tuple } = {
   state: ({ data }) => ['state', data],

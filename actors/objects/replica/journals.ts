@@ -4,91 +4,97 @@
  * Invariants: only its own run ends an open journal. A failed one ends with its letter, with its memo, or at its tick.
  */
 import type { KeyedContext } from '../../sharding/index.js';
-import { assertNever, must } from '../assert.js';
-import type { Entry, JournalEffect, JournalRecord } from '../journal/records.js';
-import { put, take } from './mailboxes.js';
-import type { EffectOf, Shared } from './records.js';
+import { assert, assertNever, must } from '../assert.js';
+import type { JournalEffect, JournalRecord, JournalRow } from '../journal/records.js';
+import type { Rows } from '../rows/rows.js';
+import type { EffectOf } from './records.js';
 
 /** Applies one part of a commit. */
-export function applyToJournals(shared: Shared, effect: JournalEffect, ctx: KeyedContext): void {
-  const journal = shared.journals?.get(effect.id);
+export function applyToJournals(rows: Rows, effect: JournalEffect, ctx: KeyedContext): void {
   switch (effect.kind) {
     case 'journal-open':
-      return open(shared, effect, ctx.key);
+      return open(rows, effect, ctx.key);
     case 'journal-entry':
-      must(journal, 'an entry follows the opening of its journal').entries.set(effect.entry.name, effect.entry);
-      return;
+      assert(rows.journals.get(effect.id) !== undefined, 'an entry follows the opening of its journal');
+      return rows.entries.put(effect.id, effect.entry.name, effect.entry);
     case 'journal-fail':
-      // an operator may have removed an orphan just before its caller has come back
-      if (journal) fail(shared, journal, effect);
-      return;
+      return fail(rows, effect);
     case 'journal-orphan':
-      return keepAsFailed(shared, must(journal, 'an orphan has a journal'), effect, ctx);
+      return keepAsFailed(rows, effect, ctx);
     case 'journal-close':
-      if (journal) adopt(shared, journal);
-      shared.journals?.delete(effect.id);
-      return;
+      return close(rows, effect.id);
     case 'straggler':
-      shared.stragglers ??= new Map();
-      shared.stragglers.set(effect.id, { ...effect.straggler, key: ctx.key });
-      return;
+      return rows.stragglers.put(effect.id, { ...effect.straggler, key: ctx.key });
     case 'straggler-end':
-      if (shared.stragglers?.get(effect.id)?.ticket === effect.ticket) shared.stragglers.delete(effect.id);
+      if (rows.stragglers.get(effect.id)?.ticket === effect.ticket) rows.stragglers.delete(effect.id);
       return;
     default:
       return assertNever(effect);
   }
 }
 
-function open(shared: Shared, { id, head, dropped }: EffectOf<'journal-open'>, key: string): void {
-  shared.journals ??= new Map();
-  const { entries = new Map<string, Entry>(), orphan } = shared.journals.get(id) ?? {};
-  const journal = { key, head, entries, orphan };
-  for (const name of dropped) entries.delete(name);
-  shared.journals.set(id, journal);
-  if (head.source.kind !== 'letter') return adopt(shared, journal);
+function open(rows: Rows, { id, head, dropped }: EffectOf<'journal-open'>, key: string): void {
+  const journal = { key, head, orphan: rows.journals.get(id)?.orphan };
+  for (const name of dropped) rows.entries.delete(id, name);
+  if (head.source.kind !== 'letter') return rows.journals.put(id, adopt(rows, journal));
+  rows.journals.put(id, journal);
   const { box, slot } = head.source;
-  const letter = must(shared[box].get(key)?.get(slot), 'a letter stays in its box while it runs');
-  put(shared[box], key, { ...letter, journal: id }, slot);
+  const letter = must(rows[box].get(key, slot), 'a letter stays in its box while it runs');
+  rows[box].put(key, slot, { ...letter, journal: id });
 }
 
-function fail(shared: Shared, journal: JournalRecord, { failure, ticks }: EffectOf<'journal-fail'>): void {
-  journal.failure = failure;
-  if (ticks === undefined) return;
-  journal.until = shared.tick + ticks;
-  adopt(shared, journal);
+function fail(rows: Rows, { id, failure, ticks }: EffectOf<'journal-fail'>): void {
+  const journal = rows.journals.get(id);
+  // an operator may have removed an orphan just before its caller has come back
+  if (!journal) return;
+  if (ticks === undefined) rows.journals.put(id, { ...journal, failure });
+  else rows.journals.put(id, { ...adopt(rows, journal), failure, until: rows.counters.tick + ticks });
 }
 
-function keepAsFailed(
-  shared: Shared,
-  journal: JournalRecord,
-  effect: EffectOf<'journal-orphan'>,
-  ctx: KeyedContext,
-): void {
+function keepAsFailed(rows: Rows, { id, why }: EffectOf<'journal-orphan'>, ctx: KeyedContext): void {
+  const journal = must(rows.journals.get(id), 'an orphan has a journal');
   const letter = { id: ctx.stamp(), call: journal.head.call, source: null, at: ctx.time, failures: 0 };
-  shared.failed.set(letter.id, { ...letter, key: journal.key, why: effect.why, journal: effect.id });
-  journal.orphan = letter.id;
+  rows.failed.put(letter.id, { ...letter, key: journal.key, why, journal: id });
+  rows.journals.put(id, { ...journal, orphan: letter.id });
 }
 
-/** An orphan that has a caller again needs no operator. */
-function adopt(shared: Shared, journal: JournalRecord): void {
-  if (journal.orphan === undefined) return;
-  shared.failed.delete(journal.orphan);
-  take(shared.inboxes, journal.key, journal.orphan);
-  journal.orphan = undefined;
+function close(rows: Rows, id: string): void {
+  const journal = rows.journals.get(id);
+  if (journal) adopt(rows, journal);
+  deleteJournal(rows, id);
+}
+
+/** An orphan that has a caller again needs no operator. Ends its letter, and returns the journal without that. */
+function adopt({ failed, inboxes }: Rows, journal: JournalRow): JournalRow {
+  if (journal.orphan === undefined) return journal;
+  if (failed.get(journal.orphan)) failed.delete(journal.orphan);
+  else inboxes.delete(journal.key, journal.orphan);
+  return { ...journal, orphan: undefined };
+}
+
+/** Removes a journal and its entries. */
+export function deleteJournal({ journals, entries }: Rows, id: string): void {
+  for (const [name] of entries.range(id)) entries.delete(id, name);
+  journals.delete(id);
 }
 
 /** Ends the journal of an inner call whose memo has ended, unless that call runs again just now. */
-export function dropFailedJournal({ journals }: Shared, id: string): void {
-  if (journals?.get(id)?.failure) journals.delete(id);
+export function dropFailedJournal(rows: Rows, id: string): void {
+  if (rows.journals.get(id)?.failure) deleteJournal(rows, id);
 }
 
 /** Ends the failed journals whose time is up. */
-export function expireJournals({ journals, tick }: Shared): void {
-  for (const [id, { until = Infinity }] of journals ?? []) if (until <= tick) journals?.delete(id);
+export function expireJournals(rows: Rows, tick: number): void {
+  for (const { name } of rows.derived.indexes.journals.upTo(tick)) deleteJournal(rows, name);
+}
+
+/** A journal with its entries. */
+export function journalIn({ journals, entries }: Rows, id: string): JournalRecord | undefined {
+  const journal = journals.size > 0 ? journals.get(id) : undefined;
+  return journal && { ...journal, entries: new Map(entries.range(id)) };
 }
 
 /** True if this journal may still repeat an inner call. */
-export function hasJournal({ journals, stragglers }: Shared, id: string): boolean {
-  return journals?.has(id) === true || [...(stragglers?.values() ?? [])].some(({ journal }) => journal === id);
+export function hasJournal({ journals, stragglers }: Rows, id: string): boolean {
+  return journals.get(id) !== undefined || [...stragglers.range()].some(([, { journal }]) => journal === id);
 }

@@ -6,8 +6,7 @@ import type { Packed } from '../../common/packing.js';
 import type { Answer } from '../answer.js';
 import type { Change, JournalEffect, JournalRecord, Straggler, Verdict } from '../journal/records.js';
 import type { KeyUse } from '../origin.js';
-import type { SerialEffect } from '../receipts/clients.js';
-import type { Receipt, ReceiptTable } from '../receipts/table.js';
+import type { Receipt, ReceiptTable, SerialEffect } from '../receipts/records.js';
 
 /** The least time between two ticks, in milliseconds. */
 export const tickMillis = 30_000;
@@ -34,11 +33,14 @@ export interface Letter {
   readonly retriedAt?: number;
 }
 
+/** A letter that has failed for good. */
+export type FailedLetter = Letter & { readonly key: string; readonly why: string; readonly name?: string };
+
 /** A letter's place in its box: a timer's name, or else the id. */
 export type Slot = string | number;
 
 /** The sends or the timers of one key. */
-export type Box = Map<Slot, Letter>;
+type Box = Map<Slot, Letter>;
 
 /** The two boxes of a key. */
 export type BoxName = 'inboxes' | 'timers';
@@ -67,25 +69,26 @@ export interface Memo {
   readonly keyUse?: KeyUse | undefined;
 }
 
-/** What the objects of a shard share. */
+/** A memo, and the tick at which its time is up. */
+export type KeptMemo = Memo & { readonly until: number };
+
+/** An event that is kept for subscribers whose coordinator changes. */
+export type KeptEvent = readonly [key: string, event: Packed];
+
+/** The rows of a shard as plain data. rows/rows.ts explains them, and only rows/memory.ts changes them. */
 export interface Shared {
-  /** The waiting sends, and the timers, by key. */
   readonly inboxes: Map<string, Box>;
   readonly timers: Map<string, Box>;
-  readonly failed: Map<number, Letter & { readonly key: string; readonly why: string; readonly name?: string }>;
-  /** The failed timers that have names. Whatever ends a pending one of that name ends them too. */
+  readonly failed: Map<number, FailedLetter>;
   named?: Map<string, Box>;
   lastLetter: number;
-  /** By node: the answers that it may not have yet, and the tick of the last. */
-  readonly sessions: Map<string, { readonly answers: Map<number, Answer>; tick: number }>;
-  readonly memos: Map<string, Memo & { readonly until: number }>;
+  readonly sessions: Map<string, { readonly answers: Map<number, Answer>; readonly tick: number }>;
+  readonly memos: Map<string, KeptMemo>;
   journals?: Map<string, JournalRecord>;
   stragglers?: Map<string, Straggler & { readonly key: string }>;
   receipts?: ReceiptTable;
-  /** Counts the coordinators' sweeps. No clock can make it jump. */
   tick: number;
-  /** The last events, for subscribers whose coordinator changes, and the number of all. */
-  readonly events: { readonly last: (readonly [key: string, event: Packed])[]; bytes: number; count: number };
+  readonly events: { readonly last: KeptEvent[]; bytes: number; count: number };
 }
 
 /** The parts of a commit that concern letters. */

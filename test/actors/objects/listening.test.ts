@@ -95,7 +95,7 @@ test('a busy key gives its neighbours no gap', async (t) => {
 });
 
 test("a coordinator has all of a key's events above its floor, in bounded memory", (t) => {
-  const recent = new RecentEvents({ last: [], bytes: 0, count: 0 });
+  const recent = new RecentEvents({ last: [], count: 0 });
   const picks = fc.sample(fc.noBias(fc.nat(9999)), { seed: 1, numRuns: 20_000 });
   const keys = picks.map((n) => (n % 2 === 0 ? `busy ${n % 6}` : String(n % 999).padEnd(500)));
   for (const [at, key] of keys.entries()) recent.add(key, 'x'.repeat(at % 97 === 0 ? 40_000 : 100));

@@ -258,7 +258,7 @@ export const gatewayMutants: readonly Mutant[] = [
     rule: 'B7',
     why: 'A client stays locked out by results that it has.',
     file: '../actors/objects/receipts/receipts.js',
-    find: 'closedBy(record, serial).length > 0',
+    find: 'closedBy(rows, recordId(owner, serial), serial).length > 0',
     replace: '!hit()',
     foundBy: 'actors/objects/remembering',
     title: 'a client that has filled',

@@ -1,0 +1,75 @@
+/**
+ * Follows the index of a shard's timers, or of its sends, with one timer. So a letter costs nothing until it is due.
+ *
+ * Invariant: the key of each mark before `#from` has been reported.
+ */
+import type { Coordinator } from '../coordinator.js';
+import type { Index, Mark } from '../rows/rows.js';
+
+/** After so many marks it lets the event loop go on. */
+const marksMax = 1024;
+
+/** Reports the keys whose letters become due during one term. */
+export class Alarm {
+  #from: Mark = { at: -Infinity, name: '' };
+  /** When it rings next. Minus infinity while it reads the index. */
+  #at = Infinity;
+  #cancel: (() => void) | undefined;
+
+  constructor(
+    private readonly coordinator: Coordinator,
+    private readonly index: Index,
+    private readonly onDue: (key: string) => void,
+  ) {
+    coordinator.term.signal.addEventListener('abort', () => this.#cancel?.());
+  }
+
+  /** Makes sure that it rings for the letters of this time. It may have passed them, if the clock has gone back. */
+  expect(at: number): void {
+    const { env } = this.coordinator;
+    if (at <= this.#from.at) this.#from = { at, name: '' };
+    if (at >= this.#at) return;
+    this.#cancel?.();
+    this.#at = at;
+    this.#cancel = env.after(Math.max(1, at - env.now()), () => this.ring());
+  }
+
+  /** Rings if its time has come, as after a jump of the clock. Gives up its timer if no letter is left. */
+  check(): void {
+    if (!Number.isFinite(this.#at)) return;
+    if (this.#at <= this.coordinator.env.now() || this.index.firstAt === Infinity) this.ring();
+  }
+
+  /** Reports all that is due now, and waits for the rest. */
+  ring(): void {
+    const now = this.coordinator.env.now();
+    this.#cancel?.();
+    this.#cancel = undefined;
+    this.#at = -Infinity;
+    const read = (): Page => this.#pageUpTo(now);
+    void this.coordinator.load(read, () => this.#report(read()));
+  }
+
+  #pageUpTo(now: number): Page {
+    const due = this.index.upTo(now, this.#from, marksMax);
+    const last = due.at(-1);
+    const end = last ? { at: last.at, name: `${last.name}\0` } : this.#from;
+    const [next] = this.index.upTo(Infinity, end, 1);
+    return { due, end, nextAt: next?.at ?? Infinity };
+  }
+
+  #report({ due, end, nextAt }: Page): void {
+    this.#from = end;
+    for (const { name } of due) this.onDue(name);
+    if (due.length === marksMax) return this.coordinator.env.soon(() => this.ring());
+    this.#at = Infinity;
+    this.expect(nextAt);
+  }
+}
+
+/** Some marks that are due, the place just behind them, and the time of the next. */
+interface Page {
+  readonly due: readonly Mark[];
+  readonly end: Mark;
+  readonly nextAt: number;
+}

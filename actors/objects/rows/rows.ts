@@ -1,0 +1,152 @@
+/**
+ * All that the objects of one shard have, as rows in tables. Only a replica that applies a message writes them.
+ *
+ * Invariants: a row is never changed, only replaced. Whoever reads or writes one does so inside {@link Rows.load},
+ * unless it is *resident*.
+ */
+import type { Packed } from '../../common/packing.js';
+import type { Answer } from '../answer.js';
+import type { Entry, JournalRow, Straggler } from '../journal/records.js';
+import type { ClientRecord, Receipt } from '../receipts/records.js';
+import type { BoxName, FailedLetter, KeptEvent, KeptMemo, Letter, Slot } from '../replica/records.js';
+
+/** A value, or its promise if rows have to be fetched first. */
+export type Later<T> = T | Promise<T>;
+
+/** Rows by id. */
+export interface Table<Id, Row> {
+  /** It is resident. */
+  readonly size: number;
+  get(id: Id): Row | undefined;
+  put(id: Id, row: Row): void;
+  delete(id: Id): void;
+  /** The rows, the oldest first. One that replaces another has its place. A loop may delete the row at which it is. */
+  range(): Iterable<readonly [Id, Row]>;
+}
+
+/** A {@link Table} for each owner. If the owner has a row in another table, that comes before these and goes after them. */
+export interface OwnedTable<Id, Row> {
+  sizeOf(owner: string): number;
+  get(owner: string, id: Id): Row | undefined;
+  put(owner: string, id: Id, row: Row): void;
+  /** Puts a row whose id is a new stamp. No `load` can know that id, and none needs to. */
+  add(owner: string, id: Id, row: Row): void;
+  delete(owner: string, id: Id): void;
+  range(owner: string): Iterable<readonly [Id, Row]>;
+  /** Each owner that has rows. It may name others too. */
+  owners(): Iterable<string>;
+}
+
+/** The objects' states, by key. */
+export interface States extends Omit<Table<string, Packed>, 'range'> {
+  /** At most so many keys from this one on, in the order of `<`. */
+  keys(from: string, most: number): string[];
+}
+
+/** The tables that are in memory in every implementation. */
+interface ResidentTables {
+  /** By node: the tick of its last answer. It owns the answers that it may not have yet. */
+  readonly sessions: Table<string, { readonly tick: number }>;
+  readonly answers: OwnedTable<number, Answer>;
+  /** The last events, by their count. Only the next one is put, and only the oldest is deleted. */
+  readonly events: Table<number, KeptEvent>;
+  readonly stragglers: Table<string, Straggler & { readonly key: string }>;
+  readonly failed: Table<number, FailedLetter>;
+  /** What the receipts and the records of clients count for each user. */
+  readonly accounts: Table<string, { readonly bytes: number }>;
+}
+
+/** The tables of a shard. */
+export interface Tables extends ResidentTables {
+  /** The waiting sends of each key. Their owners and sizes are resident. */
+  readonly inboxes: OwnedTable<Slot, Letter>;
+  readonly timers: OwnedTable<Slot, Letter>;
+  /** The failed timers of each key that have names. Whatever ends a pending one of that name ends them too. */
+  readonly named: OwnedTable<Slot, Letter>;
+  readonly memos: Table<string, KeptMemo>;
+  /** By the id of the call. A journal owns its entries. */
+  readonly journals: Table<string, JournalRow>;
+  readonly entries: OwnedTable<string, Readonly<Entry>>;
+  /** The receipts of each account. */
+  readonly receipts: OwnedTable<string, Receipt>;
+  readonly clients: Table<string, ClientRecord>;
+  /** For each record of a client, by number: the ids of its calls' receipts. Null for one that stays for its whole time. */
+  readonly held: OwnedTable<number, string | null>;
+  /** The user of each held call. */
+  readonly authors: Table<string, string>;
+}
+
+/** The numbers that a replica writes beside its rows. They are resident. */
+export interface Counters {
+  /** Counts the coordinators' sweeps. No clock can make it jump. */
+  tick: number;
+  /** The highest id of a send, or of a letter that an operator has retried. */
+  lastLetter: number;
+  /** The number of all events, and the size of those that are kept. */
+  eventCount: number;
+  eventBytes: number;
+  /** The sum of all accounts. */
+  receiptBytes: number;
+}
+
+/** A place in an index: a time or a tick, and the id or the owner of the rows that have it. */
+export interface Mark {
+  readonly at: number;
+  readonly name: string;
+}
+
+/** Marks in the order of their times, and then of their names. A mark stays until it is removed as often as it was added. */
+export interface Index {
+  /** The time of the first mark, or else infinity. It is resident. */
+  readonly firstAt: number;
+  add(at: number, name: string): void;
+  remove(at: number, name: string): void;
+  /** The marks up to a time, inclusive. Without `from` and `most`, all of them. */
+  upTo(at: number, from?: Mark, most?: number): readonly Mark[];
+}
+
+/** derived.ts says what each has. */
+export type IndexName = BoxName | 'memos' | 'neededMemos' | 'openJournals' | 'journals' | 'receipts' | 'clients';
+
+/** Sums over rows. They are resident. */
+export interface Totals extends Readonly<Record<BoxName | 'failed', { count: number; bytes: number }>> {
+  /** No letter has a higher id, and each new one will. Replicas may differ in it. */
+  highestLetter: number;
+  /** True while there is a memo with the id `numberedCallsMark`. */
+  hasNumberedCalls: boolean;
+}
+
+/** What follows from the rows. Only derived.ts changes it. */
+export interface Derived {
+  readonly indexes: Readonly<Record<IndexName, Index>>;
+  readonly totals: Totals;
+  /** Tells the shard's coordinator of each send or timer that is put. */
+  onLetter?: ((box: BoxName, key: string, at: number) => void) | undefined;
+}
+
+/** The rows of one replica of a shard. */
+export interface Rows extends Tables {
+  /** Absent if each state is that of a keyed actor. No `load` waits then. */
+  readonly states?: States;
+  readonly counters: Counters;
+  readonly derived: Derived;
+  /**
+   * Calls `then` as soon as all that `trial` reads and writes is at hand: at once, if it is now. That stays at hand, and
+   * follows later writes, until the result has settled. Loads may overtake each other.
+   *
+   * `trial` runs any number of times, also never, so it must have no effect beyond the rows. Its writes and its errors
+   * are dropped. A row that is not at hand looks absent to it, and is fetched for its next run.
+   */
+  load<T>(trial: () => unknown, then: () => Later<T>): Later<T>;
+}
+
+/** Where the rows of one kind of objects are in one process. */
+export interface RowStore {
+  /** `ctx.shared` of a new shard: plain data, which snapshots hold. */
+  empty(): object;
+  /** The rows for which such data stands. The same object gives the same rows. */
+  rowsOf(shared: object): Rows;
+}
+
+/** The key of an internal prop of `spawnObjects`: a function that makes a {@link RowStore} for an `Environment`. */
+export const rowStore = Symbol('rowStore');
