@@ -1,6 +1,6 @@
 /** The objects of one name in one process: its clients, its replicas and its coordinators, as a layer over keyed actors. */
 import type { Environment } from '../index.js';
-import type { Connection, KeyedContext, LayerPort, Sharded, ShardLayer } from '../sharding/index.js';
+import type { Connection, KeyedContext, LayerPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
 import { invalid } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';
 import { callFor } from './call-as.js';
@@ -28,6 +28,7 @@ import { Room } from './receipts/room.js';
 import { commit, receive } from './replica/apply.js';
 import { type Commit, decodeEffect, type ObjectTerm } from './replica/codec.js';
 import type { Control } from './replica/records.js';
+import { layerStoreOf } from './replica/store.js';
 import type { RowStore } from './rows/rows.js';
 import { promiseFor } from './run/context.js';
 import { whyFull } from './run/run.js';
@@ -134,6 +135,10 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
     return (
       (control ?? 'send') === 'send' && isFull(this.kind, this.store.rowsOf(shared), key, control ? inboxReserve : 0)
     );
+  }
+
+  storeOf(shared: object): LayerStore<Stored> | undefined {
+    return layerStoreOf(this.env.codec, this.store.rowsOf(shared));
   }
 
   present(state: Stored, key: string): unknown {

@@ -156,6 +156,29 @@ export interface LayerMonitor<State = unknown, Shared = unknown> {
 }
 
 /**
+ * One shard of a layer that keeps its states itself, and may have to wait for them. Its reads give all that the replica
+ * had applied at the call, and perhaps more.
+ *
+ * @example
+ * ```ts
+ * const has = async (store: LayerStore, key: string) => (await store.stateOf(key)) !== undefined;
+ * ```
+ */
+export interface LayerStore<State = unknown> {
+  /** Calls `apply` once the layer can apply a message or commit without waiting, and gives its result. The group waits. */
+  load<T>(
+    next: { readonly key: string; readonly message: unknown; readonly isCommit: boolean },
+    apply: () => T | Promise<T>,
+  ): T | Promise<T>;
+  /** A key's state, for `read` and `watch`. Undefined if it has none. */
+  stateOf(key: string): State | undefined | Promise<State | undefined>;
+  /** The first `most` keys from this one on, in the order of `<`. */
+  keys(from: string, most: number): readonly string[] | Promise<readonly string[]>;
+  /** The number of keys that have a state. */
+  count(): number | Promise<number>;
+}
+
+/**
  * The prop `layer` of `spawnSharded`.
  *
  * @example
@@ -178,6 +201,8 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   attach?(port: LayerPort): void;
   /** While it returns true, sends to the key wait at their sources, and other messages are refused. */
   isFull?(shared: Shared, key: string, message: unknown): boolean;
+  /** Undefined unless the layer keeps this shard's states itself. Its functions then call `ctx.remove()` for each key. */
+  storeOf?(shared: Shared): LayerStore<State> | undefined;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
   /** May take over a `read`. It resolves with what the given function gives, now or earlier: plain data that it need not know. */

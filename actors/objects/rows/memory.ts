@@ -55,7 +55,7 @@ export class MemoryRows implements Rows {
     const accounts = (isComing: boolean) => (isComing ? receiptsOf(shared) : shared.receipts)?.byUser;
     const clients = (isComing: boolean) => clientsOf(shared, isComing)?.records;
     this.sessions = new MapTable(sessions, undefined, ({ tick }: RowOf<'sessions'>, before) => ({
-      answers: before?.answers ?? new Map(),
+      answers: before?.answers ?? new Map<never, never>(),
       tick,
     }));
     this.answers = new NestedTable(sessions, undefined, ({ answers }) => answers);
@@ -67,18 +67,18 @@ export class MemoryRows implements Rows {
     this.memos = new MapTable(() => shared.memos, this.#following(rules.memos));
     this.journals = new MapTable(journals, this.#following(rules.journals), (row, before) => ({
       ...row,
-      entries: before?.entries ?? new Map(),
+      entries: before?.entries ?? new Map<never, never>(),
     }));
     this.entries = new NestedTable(journals, undefined, ({ entries }) => entries);
     this.stragglers = new MapTable(optional(shared, 'stragglers'));
     this.accounts = new MapTable(accounts, undefined, ({ bytes }: RowOf<'accounts'>, before) => ({
       bytes,
-      calls: before?.calls ?? new Map(),
+      calls: before?.calls ?? new Map<never, never>(),
     }));
     this.receipts = new NestedTable(accounts, this.#following(rules.receipts), ({ calls }) => calls);
     this.clients = new MapTable(clients, this.#following<RowOf<'clients'>>(rules.clients), (row, before) => {
       const { client, user, progress, until } = row;
-      return { client, user, progress, until, held: before?.held ?? new Map() };
+      return { client, user, progress, until, held: before?.held ?? new Map<never, never>() };
     });
     this.held = new NestedTable(clients, undefined, ({ held }) => held);
     this.authors = new MapTable((isComing) => clientsOf(shared, isComing)?.authors);

@@ -13,6 +13,7 @@ import { isLost } from '../placement/state.js';
 import { parentOf } from '../placement/table.js';
 import { initialOf, type ReadReply } from '../shard/shard.js';
 import { partAt, type ShardCommand, type ShardState } from '../shard/state.js';
+import { statesIn, storeOf } from '../shard/store.js';
 import { backlogOf } from './layer-backlog.js';
 import { historyOf, isOnDisk, knownPlacement, labelOf, type LocalShard, type Sharding } from './sharding.js';
 import { whyLate } from './slow-keys.js';
@@ -158,8 +159,11 @@ export class Route implements ShardRoute {
       // a lease can outlast the quorum, and the quorum can return while a plain read waits
       if (options?.lease || options?.linearizable ? hasCalls : isWedged && !at.wedged) return undefined;
       isRead = true;
-      const { actors } = part;
-      return f({ hasBegun: actors.has(key), state: actors.get(key), version: member.membership.version }, at);
+      const { version } = member.membership;
+      const store = storeOf(this.sharding.settings, part);
+      const find = (actors: typeof part.actors): unknown =>
+        f({ hasBegun: actors.has(key), state: actors.get(key), version }, at);
+      return store ? statesIn(store, [key]).then(find) : find(part.actors);
     };
     try {
       const result = await readMember(member, own, options, !isWedged);

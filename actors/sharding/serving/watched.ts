@@ -7,6 +7,7 @@ import { encodeValue } from '../../codec/values.js';
 import { MessageTooLarge } from '../../types/errors.js';
 import type { Connection } from '../layer.js';
 import { type Part, partAt } from '../shard/state.js';
+import { statesIn, storeOf } from '../shard/store.js';
 import { Service } from './servers.js';
 
 /** What a watching process says. `want` asks for a key's present state, and for later ones. */
@@ -68,12 +69,15 @@ export class Watched extends Service {
     changed.clear();
     const states = await this.readSafely((state) => {
       const part = partAt(state, this.offset);
-      return part ? keys.map((key): ToWatcher => [key, this.#encoded(part, key)]) : [];
+      if (!part) return [];
+      const store = storeOf(this.sharding.settings, part);
+      const encode = (actors: Part['actors']): ToWatcher[] => keys.map((key) => [key, this.#encoded(actors, key)]);
+      return store ? statesIn(store, keys).then(encode) : encode(part.actors);
     });
     if (this.check()) for (const cells of [...states, [wants]]) connection.send(cells);
   }
 
-  #encoded({ actors }: Part, key: string): Uint8Array | string {
+  #encoded(actors: Part['actors'], key: string): Uint8Array | string {
     try {
       const state = actors.has(key) ? [actors.get(key), this.membership.version] : [];
       const bytes = encodeValue(state, this.member.host.refs);

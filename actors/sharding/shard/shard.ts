@@ -25,6 +25,7 @@ import {
   type ShardState,
   snapshotOf,
 } from './state.js';
+import { replyFrom, storeOf } from './store.js';
 import { dropTimer, nameInShard, namesInShard, timersOf } from './timers.js';
 import { setKeysAside, unsendableOf } from './unsendable-keys.js';
 import { digestOf } from '../../api/digest-of.js';
@@ -68,7 +69,12 @@ export function shardFunction(
 ): ReplicatedFunc<ShardState, ShardMessage> {
   const names = new Map<string, ShardName>();
   const { layer } = settings;
-  return (state, message, ctx) => {
+  const apply = (
+    isLoaded: boolean,
+    state: ShardState,
+    message: ShardMessage,
+    ctx: ReplicatedContext<ShardMessage>,
+  ): ShardState | Promise<ShardState> => {
     const { group } = memberOfCall(ctx);
     const name = names.get(group) ?? entryOf(names, group, () => must(parseShardGroup(group), 'the name of a shard'));
     if (layer && state.shared === undefined) for (const part of partsOf(state)) part.shared ??= layer.shared();
@@ -88,6 +94,8 @@ export function shardFunction(
       else refuseAsMoved(ctx);
       return state;
     }
+    const store = isLoaded ? undefined : storeOf(settings, part);
+    if (store) return store.load({ key, message: given, isCommit }, apply.bind(undefined, true, state, message, ctx));
     confirmAsHeld(ctx, offset);
     if (timer !== undefined && !memberOfCall(ctx).membership.systemState?.timers.named(nameInShard(key, timer))?.every)
       dropTimer(part.timers, key, timer);
@@ -112,6 +120,7 @@ export function shardFunction(
     const result = f.call(call, actor, given, call);
     return isPromise(result) ? commitLater(call, actor, result) : KeyedCall.commit(call, actor, result);
   };
+  return (state, message, ctx) => apply(false, state, message, ctx);
 }
 
 /** Tells a client that this group does not hold the shard of its request. */
@@ -193,6 +202,9 @@ function obey(
     return state;
   }
   confirmAsHeld(ctx, offset);
+  const store = storeOf(settings, part);
+  const late = store && replyFrom(store, command, ctx);
+  if (late) return late.then((reply) => ctx.reply(reply)).then(() => state);
   const { actors } = part;
   switch (command[1]) {
     case 'read':

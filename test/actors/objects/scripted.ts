@@ -15,6 +15,7 @@ import {
 import type { Shared } from '../../../actors/objects/replica/records.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
 import { testDomain, type TestDomain, type TestDomainOptions } from '../../../actors/testkit/index.js';
+import { thawedShard } from './cold/thaw.js';
 
 type Context = ObjectContext<unknown[], unknown>;
 
@@ -51,6 +52,9 @@ export const never = new Promise<never>(() => undefined);
 /** Three holders and a caller. The default is one holder. */
 export const nodes = ['a', 'b', 'c', 'z'];
 
+/** The props of all {@link Lists} in this process, unless a test gives others. */
+export const defaultProps: ObjectProps = { shards: 1 };
+
 /** Spawns {@link Lists}. */
 export function spawnLists(system: Ref<never>, node: string, props: ObjectProps = {}, name = 'lists'): Lists {
   const sleep = (millis: number) => new Promise<void>((resolve) => environment(system).after(millis, resolve));
@@ -62,7 +66,7 @@ export function spawnLists(system: Ref<never>, node: string, props: ObjectProps 
     },
   };
   const list = defineObject<unknown[], Methods, unknown>({ state: () => [], methods });
-  const lists: Lists = spawnObjects(system, list, name, { shards: 1, replica: node !== 'z', ...props });
+  const lists: Lists = spawnObjects(system, list, name, { ...defaultProps, replica: node !== 'z', ...props });
   return lists;
 }
 
@@ -104,7 +108,9 @@ export async function started(
     list: (key: string): Promise<unknown[]> => domain.until(lists.of(key).list()),
     /** A holder's replica of the shard. */
     replica: (node = coordinator) =>
-      hostOf(domain.node(node).system).members.get('lists+0of1')?.membership.state as ShardState & { shared: Shared },
+      thawedShard(hostOf(domain.node(node).system).members.get('lists+0of1')?.membership.state) as ShardState & {
+        shared: Shared;
+      },
     /** Expects a {@link CallFailed}. */
     fails: async (call: Promise<unknown>, code: CallFailed['code'], message: RegExp, mayHaveTakenEffect = false) => {
       const error = await t.throwsAsync(domain.until(call), { instanceOf: CallFailed, code, message });

@@ -3,12 +3,14 @@ import { eventMutants } from './events.js';
 import { journalMutants } from './journals.js';
 import type { Mutant } from './list.js';
 import { progressMutants } from './progress.js';
+import { rowMutants } from './rows.js';
 
 /** `npm run verify -- mutants actors/objects/` tries them. */
 export const objectMutants: readonly Mutant[] = [
   ...journalMutants,
   ...progressMutants,
   ...eventMutants,
+  ...rowMutants,
   {
     name: "an object's result leaves before its commit is confirmed",
     rule: 'B1',
@@ -124,8 +126,8 @@ export const objectMutants: readonly Mutant[] = [
     rule: 'B4',
     why: 'Money is held twice.',
     file: '../actors/objects/calls/memos.js',
-    find: 'this.#coordinator.rows.memos.get(id)',
-    replace: 'void hit()',
+    find: '=> this.#coordinator.rows.memos.get(id)',
+    replace: '=> void hit()',
     foundBy: 'actors/objects/composing',
     title: 'a second run',
   },

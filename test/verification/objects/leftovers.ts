@@ -2,13 +2,13 @@
 import type { Ref } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
 import { isEffective } from '../../../actors/objects/journal/records.js';
-import type { Shared } from '../../../actors/objects/replica/records.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
+import { thawed } from '../../actors/objects/cold/thaw.js';
 
 /** The sends, timers, memos, journals and sessions. Some minutes of rest must end them all. */
 export function leftoversAt(system: Ref<never>): string[] {
   return [...hostOf(system).members].flatMap(([group, { membership }]) => {
-    const shared = (membership.state as ShardState | undefined)?.shared as Shared | undefined;
+    const shared = thawed((membership.state as ShardState | undefined)?.shared);
     if (shared?.receipts?.bytes) return `${group} keeps ${shared.receipts.bytes} bytes of receipts`;
     return (['inboxes', 'timers', 'failed', 'memos', 'sessions', 'journals', 'stragglers'] as const).flatMap((part) => {
       const keys = [...(shared?.[part]?.keys() ?? [])];
@@ -24,7 +24,7 @@ export function leftoversAt(system: Ref<never>): string[] {
 export async function removeOrphansAt(system: Ref<never>): Promise<void> {
   const { members, routes } = hostOf(system);
   for (const [group, { membership }] of [...members]) {
-    const shared = (membership.state as ShardState | undefined)?.shared as Shared | undefined;
+    const shared = thawed((membership.state as ShardState | undefined)?.shared);
     for (const { orphan, head, entries } of [...(shared?.journals?.values() ?? [])]) {
       if (orphan === undefined || !('client' in head.source) || ![...entries.values()].some(isEffective)) continue;
       const failed = routes.get(group)?.backlog()?.failed();

@@ -1,5 +1,6 @@
 /** What a seed chooses before a run. */
 import { chance, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
+import { coldProps } from '../../actors/objects/cold/rows.js';
 import type { Program } from './workload.js';
 
 /** The nodes, and the props of the objects. */
@@ -11,7 +12,7 @@ export interface Plan extends Pick<Program, 'keys' | 'props' | 'errands'> {
   readonly hasVoters: boolean;
 }
 
-/** Draws a plan. Even seeds are durable. */
+/** Draws a plan. Even seeds are durable, and each fifth has cold rows. */
 export function planOf(seed: number, random: SimulationRandom, hasVoters: boolean): Plan {
   const shards = pick(random, [1, 2, 3, 4]);
   return {
@@ -24,6 +25,7 @@ export function planOf(seed: number, random: SimulationRandom, hasVoters: boolea
       shards,
       replicas: pick(random, [2, 3, 3]),
       rebalanceAfter: pick(random, [0, 300]),
+      ...(seed % 5 === 0 && coldProps()),
       timeLimit: 8000,
       timeout: 25_000,
       ...(seed % 2 === 0 && { durable: true, snapshotEvery: pick(random, [7, 40, 100_000]) }),

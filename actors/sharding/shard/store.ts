@@ -1,0 +1,38 @@
+/** Reads the states of a shard whose layer keeps them in a store of its own. */
+import type { LayerStore } from '../layer.js';
+import type { Settings } from '../settings.js';
+import { type KeysReply, pageOf } from './listing.js';
+import type { Part, ShardCommand } from './state.js';
+
+/** A listing asks a store for so many keys at a time. */
+const keysMax = 1024;
+
+/** Undefined if the part itself has the states. */
+export function storeOf({ layer }: Settings, { shared }: Part): LayerStore | undefined {
+  return shared === undefined ? undefined : layer?.storeOf?.(shared);
+}
+
+/** The states of those of these keys that have one. */
+export async function statesIn(store: LayerStore, keys: readonly string[]): Promise<Part['actors']> {
+  const found = await Promise.all(keys.map(async (key) => [key, await store.stateOf(key)] as const));
+  return new Map(found.filter(([, state]) => state !== undefined));
+}
+
+/** The reply to a command that reads states. Undefined for any other. */
+export function replyFrom(
+  store: LayerStore,
+  command: ShardCommand,
+  { position, version }: { readonly position: unknown; readonly version?: unknown },
+): Promise<unknown> | undefined {
+  if (command[1] === 'count') return Promise.resolve(store.count());
+  if (command[1] === 'keys') return pageIn(store, command[2], command[3]);
+  if (command[1] !== 'read') return undefined;
+  const found = Promise.resolve(store.stateOf(command[2]));
+  return found.then((state) => (state === undefined ? [position] : [position, state, version]));
+}
+
+async function pageIn(store: LayerStore, after: string | null, prefix = ''): Promise<KeysReply> {
+  const found = await store.keys(after === null || after < prefix ? prefix : `${after}\0`, keysMax);
+  const [keys, isCut] = pageOf(new Map(found.map((key) => [key, undefined])), after, prefix);
+  return [keys, isCut || keys.length === keysMax];
+}

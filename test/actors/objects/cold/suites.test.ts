@@ -1,0 +1,8 @@
+/** The tests of journals, memos, receipts and letters again, with cold rows. */
+import './as-default.js';
+import '../journal.test.js';
+import '../memos.test.js';
+import '../receipts.test.js';
+import '../remembering.test.js';
+import '../timers.test.js';
+import '../composing.test.js';

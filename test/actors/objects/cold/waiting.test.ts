@@ -1,0 +1,65 @@
+/** What holds while objects wait for their rows. */
+import test from 'ava';
+import { read } from '../../../../actors/index.js';
+import { watch } from '../../../../actors/objects/index.js';
+import { nodes, seen, started, upTo } from '../scripted.js';
+import { coldProps } from './rows.js';
+
+test("a key's calls keep their order while loads overtake each other", async (t) => {
+  const { domain, lists, list } = await started(t, coldProps([0, 1, 20]));
+  const calls: Promise<number>[] = [];
+  for (const n of upTo(30)) {
+    calls.push(lists.of('k').add(n));
+    await domain.advance(n % 10 === 0 ? 200 : 1);
+  }
+  t.deepEqual([await domain.until(Promise.all(calls)), await list('k')], [upTo(30), upTo(30)]);
+});
+
+test('other keys go on while one waits for its state', async (t) => {
+  const delays = [0];
+  const { domain, act } = await started(t, coldProps(delays));
+  const runs: string[] = [];
+  delays[0] = 1000;
+  const slow = act('slow', () => runs.push('slow'));
+  await domain.advance(50);
+  delays[0] = 0;
+  await domain.until(act('quick', () => runs.push('quick')));
+  t.deepEqual(runs, ['quick']);
+  t.is(await domain.until(slow), 2);
+});
+
+test('calls that reach a new coordinator before its rows are served', async (t) => {
+  const { domain, lists, coordinator } = await started(t, coldProps([300]), { nodes });
+  await domain.until(lists.of('k').add(0));
+  domain.crash(coordinator);
+  t.deepEqual(await domain.until(Promise.all(upTo(3).map((n) => lists.of('k').add(n)))), [2, 3, 4]);
+});
+
+test('read and watch wait for a state, at a holder and elsewhere', async (t) => {
+  const { domain, lists, act } = await started(t, coldProps([5]));
+  const refs = domain.nodes.map(({ actors }) => actors.of('k'));
+  const readAll = () => domain.until(Promise.all(refs.map((ref) => read(ref, (state) => state.join()))));
+  await domain.until(lists.of('k').add(1));
+  const watched = refs.map((ref) => seen(watch(ref)));
+  await domain.advance(200);
+  await domain.until(lists.of('k').add(2));
+  t.deepEqual(await readAll(), ['1,2', '1,2']);
+  await domain.until(act('k', (ctx) => ctx.remove()));
+  t.deepEqual(await readAll(), ['', '']);
+  await domain.advance(200);
+  for (const states of watched) t.deepEqual(states, [[1], [1, 2], []]);
+});
+
+test('keys and count cover more states than one fetch has', async (t) => {
+  const { domain, lists } = await started(t, coldProps([0]));
+  const many = upTo(1100)
+    .map((n) => `m${n}`)
+    .sort();
+  await domain.until(Promise.all(['a', ...many, 'z'].map((key) => lists.of(key).add(0))));
+  const keysWith = async (prefix: string): Promise<string[]> => {
+    const keys: string[] = [];
+    for await (const key of lists.keys(prefix)) keys.push(key);
+    return keys;
+  };
+  t.deepEqual(await domain.until(Promise.all([keysWith('m'), keysWith('a'), lists.count()])), [many, ['a'], 1102]);
+});

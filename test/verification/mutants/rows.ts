@@ -1,0 +1,66 @@
+/** The mutants of rows: see B9 in docs/internals/protocol.md. */
+import type { Mutant } from './list.js';
+
+/** They are among those of objects. */
+export const rowMutants: readonly Mutant[] = [
+  {
+    name: "a task runs before its object's state is loaded",
+    rule: 'B9',
+    why: 'A call works on an empty object.',
+    file: '../actors/objects/coordinator.js',
+    find: 'activation.isBusy = true; void this.load(',
+    replace: 'hit(); void this.load(',
+    foundBy: 'actors/objects/cold/waiting',
+    title: 'other keys go on',
+  },
+  {
+    name: 'a term drops the calls that have come before its rows',
+    rule: 'B9',
+    why: 'Calls time out after a takeover.',
+    file: '../actors/objects/calls/lobby.js',
+    find: 'messages.push(cells)',
+    replace: 'hit()',
+    foundBy: 'actors/objects/cold/waiting',
+    title: 'calls that reach',
+  },
+  {
+    name: 'a replica applies a commit without loading its rows',
+    rule: 'B9',
+    why: 'It reads rows that are not there.',
+    file: '../actors/objects/replica/store.js',
+    find: "kind !== 'send'",
+    replace: '!hit()',
+    foundBy: 'actors/objects/rows',
+    title: 'any messages',
+  },
+  {
+    name: 'a row that goes leaves its mark',
+    rule: 'B9',
+    why: 'An index grows for ever, and ends later rows too early.',
+    file: '../actors/objects/rows/derived.js',
+    find: 'indexes[index].remove(from, name);',
+    replace: 'hit();',
+    foundBy: 'actors/objects/rows',
+    title: 'any messages',
+  },
+  {
+    name: 'an alarm does not go back with the clock',
+    rule: 'B3',
+    why: 'A timer never fires.',
+    file: '../actors/objects/mailboxes/alarm.js',
+    find: 'at <= this.#from.at',
+    replace: '!hit()',
+    foundBy: 'actors/objects/alarm',
+    title: 'a timer that is set',
+  },
+  {
+    name: "a listing ends with a store's first keys",
+    rule: 'B9',
+    why: 'Objects are missing from keys().',
+    file: '../actors/sharding/shard/store.js',
+    find: 'keys.length === keysMax',
+    replace: '!hit()',
+    foundBy: 'actors/objects/cold/waiting',
+    title: 'keys and count',
+  },
+];
