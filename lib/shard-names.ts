@@ -2,7 +2,8 @@
  * The names of the groups that are shards of keyed actors. Any program may give a group such a name, so the name alone
  * makes no shard (rule Z1). A member knows what it is. Others go by the domain's groups, or by its ledger.
  */
-import { groupsMax } from './limits.js';
+import { groupsMax, shardsMax } from './limits.js';
+import { listsBy } from './lists.js';
 
 /** What the name of a shard's group says. */
 export interface ShardName {
@@ -23,6 +24,34 @@ export function shardGroup(name: string, shard: number, shards: number): string 
 export function parseShardGroup(group: string): ShardName | undefined {
   const [, name, shard, shards] = /^(.+)\+(\d+)of(\d+)$/.exec(group) ?? [];
   return name === undefined ? undefined : { name, shard: Number(shard), shards: Number(shards) };
+}
+
+/** A group, which holds the shards from `shard` to `last`. */
+export interface ShardRange extends ShardName {
+  readonly group: string;
+  readonly last: number;
+}
+
+/** The ranges of those of these groups that have a shard's name, if there were no other groups. The lowest come first. */
+export function rangesOf(groups: Iterable<string>): ShardRange[] {
+  const named = [...groups].flatMap((group) => {
+    const parts = parseShardGroup(group);
+    return parts ? { ...parts, group } : [];
+  });
+  return [...listsBy(named, ({ name, shards }) => shardGroup(name, 0, shards)).values()].flatMap((all) =>
+    all
+      .sort((one, other) => one.shard - other.shard)
+      .map((each, i) => {
+        const end = Math.min(all[i + 1]?.shard ?? each.shards, shardsMax);
+        return { ...each, last: Math.max(each.shard, end - 1) };
+      }),
+  );
+}
+
+/** True if an address is that of a shard in the range. */
+export function holds({ name, shard, last, shards }: ShardRange, address: string): boolean {
+  const parts = parseShardGroup(address);
+  return parts?.name === name && parts.shards === shards && parts.shard >= shard && parts.shard <= last;
 }
 
 /** The name of the actors to which a shard belongs. The caller must know that the group is a shard. */

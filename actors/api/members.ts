@@ -34,6 +34,7 @@ import type { ReadContext, ReadOptions } from '../types/reading.js';
 import { coreOf } from '../../lib/state/node.js';
 import { rollouts } from '../member/versions/rollout.js';
 import { stateForReaders } from '../member/versions/switching.js';
+import { groupHolding } from '../host/shard-route.js';
 
 /**
  * Sends a message to the whole group, including the member on this node. If the ref comes from {@link groupRef}, the
@@ -261,8 +262,17 @@ export function leave(ref: GroupRef<never>): Promise<void> {
 }
 
 /**
+ * With `groups: true` it also lists the groups of objects or sharded actors, with their shards, holders and coordinators.
+ *
+ * @example
+ * ```ts
+ * const coordinatorsOf = (type: GroupRef<never>) => explain(type, { groups: true }).groups?.map((each) => each.coordinator);
+ * ```
+ */
+export function explain(ref: GroupRef<never>, options: { readonly groups?: boolean }): Explanation;
+/**
  * Tells why a group makes no progress, as far as this node knows. Of sharded actors it shows the placement, and of a
- * keyed actor its shard.
+ * keyed actor the group that holds its shard.
  *
  * @example
  * ```ts
@@ -270,9 +280,21 @@ export function leave(ref: GroupRef<never>): Promise<void> {
  * console.log(status, waiting); // wedged [ 'a quorum: these cannot be heard: b#1, c#1, for 12 s' ]
  * ```
  */
-export function explain(ref: GroupRef<never>): Explanation {
+export function explain(ref: GroupRef<never>): Explanation;
+export function explain(ref: GroupRef<never>, options?: { readonly groups?: boolean }): Explanation {
+  // `refs.map(explain)` passes a number
+  if (typeof options === 'object') checkKeys('explain', options, ['groups']);
+  const withGroups = checkedFlag('groups', options?.groups ?? false);
   const shard = keyedBehind(ref) && outsideOf(ref);
-  return shard ? explainShard(shard) : explainMember(memberOf(ref));
+  if (shard) return explainShard(shard, withGroups);
+  const member = memberOf(ref);
+  const sharded = shardedStatuses.get(member);
+  const shards = sharded?.line();
+  return {
+    ...explainMember(member),
+    ...(shards && { shards }),
+    ...(sharded && withGroups && { groups: sharded.groups() }),
+  };
 }
 
 function explainMember(member: LocalMember): Explanation {
@@ -329,16 +351,19 @@ function explainMember(member: LocalMember): Explanation {
 }
 
 /** A holder explains its own member. Any other process goes by the domain, and by the placement if it has one. */
-function explainShard({ host, group, route }: OutsideGroup): Explanation {
-  const { name = group, shard = 0 } = parseShardGroup(group) ?? {};
-  const placed = shardedStatusOf(host, name)?.shard(shard);
+function explainShard({ host, group: address, route }: OutsideGroup, withGroups: boolean): Explanation {
+  const { name = address, shard = 0 } = parseShardGroup(address) ?? {};
+  const group = route?.group ?? groupHolding(host, address) ?? address;
+  const sharded = shardedStatusOf(host, name);
+  const placed = sharded?.shard(shard);
   const { core, domain } = host.incarnation;
   const { view, members = [] } = domain?.groups.get(group) ?? {};
   const waiting = [...(placed?.waiting ?? [])];
   if (!placed && members.length === 0) waiting.push(`no process has shard ${shard} of '${name}'`);
   const open = route ? route.begun - route.ended : 0;
   if (open > 0) waiting.push(`${open} calls of this process wait for the shard`);
-  const summary = placed && { summary: [placed.table] };
+  const groups = withGroups && sharded?.groups().filter((each) => each.group === group);
+  const summary = placed && { summary: [placed.table], ...(groups && { groups }) };
   const member = host.members.get(group);
   if (member) {
     // the name of the next timer holds another actor's key

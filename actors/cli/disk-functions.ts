@@ -21,8 +21,8 @@ export interface Functions {
   readonly codec?: Codec | undefined;
   /** For keyed actors: how each begins. */
   readonly initial?: Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc' | 'layer'> | undefined;
-  /** For objects, whose function serves all versions: the lines that show a shard's state. */
-  readonly linesOf?: ((state: unknown) => Iterable<object>) | undefined;
+  /** For objects, whose function serves all versions: the lines that show the first `width` shards of a state. */
+  readonly linesOf?: ((state: unknown, width?: number) => Iterable<object>) | undefined;
 }
 
 /** Loads a user's module. The function is the export `name`, or else the first of `guesses` that the module has. */
@@ -59,8 +59,8 @@ export function builtInFunction(snapshot: unknown): Apply | undefined {
     applyMessage(state as MemberState, message as MemberMessage, ctx.from.id, ctx.position);
 }
 
-/** The functions of a shard, from a module with the function of its keyed actors. */
-export function functionsOf(group: string, functions: Functions): Functions {
+/** The functions of a group of at most `width` shards, from a module with the function of its keyed actors. */
+export function functionsOf(group: string, functions: Functions, width: number): Functions {
   const { apply, initial, linesOf } = functions;
   if (!apply) return functions;
   if (!initial)
@@ -73,6 +73,6 @@ export function functionsOf(group: string, functions: Functions): Functions {
       return f(state, message, ctx);
     },
     onView: shardProps(settings).onView as Apply,
-    linesOf,
+    linesOf: linesOf && ((state) => linesOf(state, width)),
   };
 }

@@ -6,15 +6,22 @@ import { commit, receive } from '../objects/replica/apply.js';
 import { type Commit, decodeEffect } from '../objects/replica/codec.js';
 import { emptyShared, type Shared } from '../objects/replica/records.js';
 import type { KeyedContext } from '../sharding/index.js';
-import type { ShardState } from '../sharding/shard/state.js';
+import { type Part, partsOf, type ShardState } from '../sharding/shard/state.js';
 import { shownRefs } from './disk-effects.js';
 import type { Apply, Functions } from './disk-functions.js';
 
 const codec = defaultCodec(shownRefs);
 
-function* linesOf(state: unknown): Iterable<object> {
-  const { actors, term, isWritten, shared = emptyShared() } = state as ShardState & { shared?: Shared };
-  if (!actors || (isWritten && !term)) throw new Error('this log holds no objects: leave out --objects');
+/** The shards that a group has split off count as its own unless their new group has a state here. */
+function* linesOf(given: unknown, width?: number): Iterable<object> {
+  const state = given as ShardState;
+  if (!state.actors || (state.isWritten && !state.term && !(state.parentEpoch && state.shared)))
+    throw new Error('this log holds no objects: leave out --objects');
+  for (const part of [...partsOf(state), ...(state.parting?.parts ?? [])].slice(0, width)) yield* linesOfPart(part);
+}
+
+function* linesOfPart(part: Part): Iterable<object> {
+  const { actors, shared = emptyShared() } = part as Part & { shared?: Shared };
   const monitor = new Monitor(codec);
   for (const [key, data] of actors) yield { event: 'object', key, ...monitor.stored(data as Packed) };
   const keys = { timers: shared.timers.keys(), inbox: shared.inboxes.keys(), failed: [''] };

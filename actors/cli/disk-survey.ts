@@ -13,8 +13,7 @@ import type { Config, GroupMember } from '../../lib/membership/configuration.js'
 import { Malformed } from '../../lib/wire/bytes.js';
 import type { StateCopy } from '../../lib/wire/durable-messages.js';
 import { must } from '../../lib/assert.js';
-import { storedShard } from '../../lib/membership/shards.js';
-import { parseShardGroup } from '../../lib/shard-names.js';
+import { isShardMark } from '../../lib/membership/shards.js';
 import { dataIn, headOf, isNodeFolder, nestedCopies, nodeFolders, votesIn, type Listing } from '../disk/directory.js';
 import { damage, failure, guarded, ifPossible, lossRemedy } from '../disk/failures.js';
 import { checkDomain, frameBytes, recordsOffset } from '../disk/format.js';
@@ -160,7 +159,7 @@ function checkComplete({ path, folders, votes, faults }: Survey, paths: readonly
       // a node that was down has not heard of a deletion
       const deletion = tombstoneOf(own.ledger, name);
       if (votes.some(({ ledger }) => isBefore(deletion, tombstoneOf(ledger, name)))) continue;
-      if (logged.has(escapeName(name))) continue;
+      if (logged.has(escapeName(name)) || isShardMark(name)) continue;
       // the votes of a restore list its groups, and know no node
       if (!own.config && own.incarnations.length + members.length === 0)
         faults.push(new DiskFailed(dirname(file), `the log of '${name}' is missing; ${remedy}`));
@@ -204,19 +203,4 @@ export function newestLog(found: Survey, group: string): WholeLog | undefined {
   const last = lastVotes(found);
   const best = bestOf(copies, last?.ledger.groupRecords.get(group) ?? emptyGroupRecord, last?.config.id ?? latest);
   return found.logs.find(({ copy }) => copy === best);
-}
-
-/** The sharded actors of which the directory has a state. `here` are the numbers of the shards with one. */
-export function shardsIn({ logs }: Survey): { name: string; shards: number; here: number[] }[] {
-  const all = logs.flatMap(({ group, copy }) => (copy && parseShardGroup(group)) ?? []);
-  return [...new Map(all.map(({ name, shards }) => [name, shards]))].map(([name, shards]) => {
-    const here = new Set(all.flatMap((each) => (each.name === name && each.shards === shards ? each.shard : [])));
-    return { name, shards, here: [...here].sort((a, b) => a - b) };
-  });
-}
-
-/** True if a group is a shard. A log that comes without votes has only its name to tell. */
-export function isShardIn(found: Survey, group: string): boolean {
-  const stored = lastVotes(found)?.ledger.groupRecords;
-  return (stored ? storedShard((name) => stored.has(name), group) : parseShardGroup(group)) !== undefined;
 }

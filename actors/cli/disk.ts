@@ -2,10 +2,9 @@
 import { relative } from 'node:path';
 import { statSync } from 'node:fs';
 import { nameOf } from '../../lib/ids.js';
-import { ownerOfGroup, shardGroup } from '../../lib/shard-names.js';
+import { holds, ownerOfGroup } from '../../lib/shard-names.js';
 import { hasFolder } from '../../lib/membership/configuration.js';
 import { listsBy } from '../../lib/lists.js';
-import { storedShard } from '../../lib/membership/shards.js';
 import { readManifest, checkLogs } from '../operating/backup/manifest.js';
 import { failure } from '../disk/failures.js';
 import { compareSends } from '../operating/backup/fitting.js';
@@ -13,10 +12,11 @@ import { DiskFailed } from '../types/disk-failed.js';
 import { type Functions, loadFunctions, functionsOf } from './disk-functions.js';
 import { objectFunctions } from './disk-objects.js';
 import { printState } from './disk-state.js';
-import { isBackup, isShardIn, lastVotes, newestLog, setAsideIn, shardsIn, survey } from './disk-survey.js';
+import { isBackup, lastVotes, newestLog, setAsideIn, survey } from './disk-survey.js';
 import type { Survey, WholeLog } from './disk-survey.js';
 import { print, printEvent } from './output.js';
 import { paintFor, printable, sizeText, tableLines } from './terminal.js';
+import { rangesIn, shardsIn, shardsOf } from './disk-shards.js';
 
 /** The command's options. */
 export interface DiskOptions {
@@ -39,21 +39,29 @@ export async function runDisk(directory: string, options: DiskOptions): Promise<
   const found = await survey(directory);
   if (group === undefined) {
     const report = reportOf(found, options.partial && !isBackup(found.path) ? [] : await checkWhole(found));
-    printEvent(json, linesOf(found.path, report).join('\n'), report);
+    printEvent(json, linesOf(found, report).join('\n'), report);
   }
   for (const { message } of found.faults) process.stderr.write(`error: ${printable(message)}\n`);
   const isTrue = group === undefined || (await printGroup(found, group, functions, options.messages === true));
   return isTrue && found.faults.length === 0;
 }
 
-/** Prints a group's log. The name of sharded actors stands for all their shards here. */
+/** Prints a group's log. The name of sharded actors stands for all their groups here, and a shard for the one that holds it. */
 async function printGroup(found: Survey, name: string, functions: Functions, showsMessages: boolean): Promise<boolean> {
   let isTrue = true;
+  const here = rangesIn(found).filter(({ isHere }) => isHere);
   const sharded = newestLog(found, name) ? undefined : shardsIn(found).find((each) => each.name === name);
-  for (const group of sharded?.here.map((shard) => shardGroup(name, shard, sharded.shards)) ?? [name]) {
-    const isKeyed = !showsMessages && (sharded !== undefined || isShardIn(found, group));
+  const meant = here.filter((each) =>
+    sharded ? each.name === name && each.shards === sharded.shards : holds(each, name),
+  );
+  for (const range of meant.length > 0 ? meant : [undefined]) {
+    const group = range?.group ?? name;
+    const isKeyed = !showsMessages && (sharded !== undefined || range?.isShard === true);
     if (functions.linesOf && !isKeyed) throw new Error(`'${name}' names no objects here: leave out --objects`);
-    const [log, own] = [logOf(found, group), isKeyed ? functionsOf(group, functions) : functions];
+    const log = logOf(found, group);
+    const next = range && here.find((each) => each.name === range.name && each.shard > range.shard);
+    const width = next ? next.shard - range.shard : Infinity;
+    const own = isKeyed ? functionsOf(group, functions, width) : functions;
     if (sharded) await print(`${JSON.stringify({ event: 'shard', group })}\n`);
     isTrue = (await printState(log, own, showsMessages)) && isTrue;
   }
@@ -101,7 +109,7 @@ function reportOf(found: Survey, doubts: readonly string[]) {
   };
 }
 
-function linesOf(path: string, report: ReturnType<typeof reportOf>): string[] {
+function linesOf({ path, folders }: Survey, report: ReturnType<typeof reportOf>): string[] {
   const { ok, domain, lastView, absent, logs, sharded, doubts, backupTime, setAside, faults } = report;
   const rows = logs.toSorted(
     (a, b) => a.group.localeCompare(b.group, 'en', { numeric: true }) || Number(b.newest) - Number(a.newest),
@@ -128,6 +136,7 @@ function linesOf(path: string, report: ReturnType<typeof reportOf>): string[] {
     '',
     ...(rows.length > 0 ? table : [noLogs]),
     ...sharded.map(({ name, shards, here }) => {
+      if (folders.length === 0) return `'${name}' has ${shards} shards, and this log begins at shard ${here.join()}.`;
       const which = here.length === shards ? 'all are here' : `this directory has ${here.length} of them`;
       return `'${name}' has ${shards} shards, and ${which}.`;
     }),
@@ -153,10 +162,9 @@ async function checkWhole(found: Survey): Promise<string[]> {
   }
   const newest = [...new Set(logs.map(({ group }) => group))].flatMap((group) => newestLog(found, group) ?? []);
   const sends = new Map(newest.map((log) => [log.group, log.sends]));
-  const stored = new Set((lastVotes(found) ?? found.votes[0])?.ledger.groupRecords.keys());
-  const absent = [...stored].filter((group) => !sends.has(group) && storedShard((name) => stored.has(name), group));
-  for (const [name, { length }] of listsBy(absent, ownerOfGroup))
-    faults.push(new DiskFailed(path, `it lacks ${length} of the shards of '${name}'; ${remedy}`));
+  const absent = rangesIn(found).filter(({ isHere }) => !isHere);
+  for (const [name, ranges] of listsBy(absent, (range) => range.name))
+    faults.push(new DiskFailed(path, `it lacks ${shardsOf(ranges).length} of the shards of '${name}'; ${remedy}`));
   const { misfits, doubts } = compareSends(sends);
   if (misfits.length + doubts.length === 0) return [];
   if (newest.some((log) => statSync(log.path, { throwIfNoEntry: false })?.mtimeMs !== log.modified))

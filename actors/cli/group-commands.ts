@@ -3,7 +3,7 @@ import { nameOf } from '../../lib/ids.js';
 import { listsBy } from '../../lib/lists.js';
 import { hasFolder, type GroupState } from '../../lib/membership/configuration.js';
 import { isDurable } from '../../lib/wire/capabilities.js';
-import { placedShard, storedShard } from '../../lib/membership/shards.js';
+import { isShardMark, placedShard, storedShard } from '../../lib/membership/shards.js';
 import { ownerOfGroup } from '../../lib/shard-names.js';
 import { foldedName } from '../host/shards/sharded-status.js';
 import { valueIn } from '../operating/json-reading.js';
@@ -66,24 +66,23 @@ async function contentsOf({ ask }: CommandContext, kind: string, group: string):
   }
 }
 
-/** The groups that have members, and the durable ones that have none. */
-async function groupsOf({ config, ask }: CommandContext): Promise<ReturnType<typeof rowOf>[]> {
-  const stored = (await ask(null, 'groups.stored', null)).filter((group) => !config.groups.has(group));
-  const closed = stored.map((group) => ({ group, durable: true, nodes: [] }));
-  return [...[...config.groups.values()].map(rowOf), ...closed].sort(byGroup);
-}
-
-/** For a shard the name of its actors, and for any other group its own. Without a placement no shard has members. */
-function ownersOf({ config }: CommandContext, all: readonly { readonly group: string }[]): (group: string) => string {
-  const closed = new Set(all.flatMap(({ group }) => (config.groups.has(group) ? [] : group)));
-  return (group) =>
-    (placedShard(config.groups, group) ?? storedShard((name) => closed.has(name), group))?.name ?? group;
+/**
+ * The groups that have members, and the durable ones that have none. `ownerOf` gives for a shard the name of its actors,
+ * and for any other group its own. Without a placement no shard has members.
+ */
+async function groupsOf({ config, ask }: CommandContext) {
+  const entries = await ask(null, 'groups.stored', { withMarks: true });
+  const stored = new Set(entries.filter((entry) => !config.groups.has(entry)));
+  const closed = [...stored].flatMap((group) => (isShardMark(group) ? [] : { group, durable: true, nodes: [] }));
+  return {
+    groups: [...[...config.groups.values()].map(rowOf), ...closed].sort(byGroup),
+    ownerOf: (group: string) => (placedShard(config.groups, group) ?? storedShard(stored, group))?.name ?? group,
+  };
 }
 
 /** Prints all groups. The table has one row for all shards of the same actors. */
 export async function listGroups(context: CommandContext): Promise<void> {
-  const groups = await groupsOf(context);
-  const ownerOf = ownersOf(context, groups);
+  const { groups, ownerOf } = await groupsOf(context);
   const folded = [...listsBy(groups, ({ group }) => foldedName(group, ownerOf(group)))].map(([group, all]) => ({
     group,
     durable: all.some(({ durable }) => durable),
@@ -101,9 +100,8 @@ export async function listGroups(context: CommandContext): Promise<void> {
  */
 export async function deleteGroup(context: CommandContext, group: string): Promise<void> {
   const { domain, yes } = context.flags;
-  const all = await groupsOf(context);
+  const { groups: all, ownerOf } = await groupsOf(context);
   const named = all.find((each) => each.group === group);
-  const ownerOf = ownersOf(context, all);
   const isMeant = (name: string) =>
     ownerOf(name) === group || (!named && foldedName(name, ownerOfGroup(name)) === group);
   const shards = all.filter((each) => each !== named && isMeant(each.group));

@@ -29,6 +29,7 @@ export interface OperatorFlags extends NodeFlags {
   readonly force?: boolean;
   readonly leader?: boolean;
   readonly keep?: string;
+  readonly groups?: boolean;
 }
 
 /** A command's connection to its domain. */

@@ -1,7 +1,7 @@
 /** The arguments and the help of the commands with which an operator reads and changes data. */
 import { type Command, Option, Argument } from 'commander';
 import { jobStates, RequestFailed } from '../operating/requests.js';
-import { listActors, sendToActor, showActor, giveUp, listShards } from './shard-commands.js';
+import { listActors, sendToActor, showActor, giveUp, listShards, split } from './shard-commands.js';
 import { metadataOption, wholeNumber } from './arguments.js';
 import { deleteGroup, listDomains, listGroups, listTools, runAction } from './group-commands.js';
 import { changeFailed, listFailed, repair, showVersions, switchVersions } from './replica-commands.js';
@@ -41,7 +41,8 @@ with the initial state. A node that is down deletes its files when it is back.`;
 
 const giveUpHelp = `
 A shard is lost while no running process has it. It works again by itself when one of its last holders returns with its
-memory or its disk. Give it up only if none will: all its keys then begin anew.`;
+memory or its disk. Give it up only if none will: all its keys then begin anew. Objects and maps keep many shards in one
+group, and all shards of that group go with it.`;
 
 /** Adds the commands. */
 export function addOperatorCommands(cli: Command): void {
@@ -71,7 +72,7 @@ export function addOperatorCommands(cli: Command): void {
   addLock(family('lock', 'list locks and leaders, or release one'));
   addGroup(family('group', 'list groups, or delete one with its files'));
   addActor(family('actor', 'list keyed actors or objects, show one, or send it a message', actors));
-  addShards(family('shards', 'list the shards of sharded actors, or give up a lost one'));
+  addShards(family('shards', 'list the shards of sharded actors, split their groups, or give up a lost one'));
   for (const each of unfinished.splice(0)) {
     each
       .option('--domain <NAME>', 'domain to ask (required)')
@@ -235,8 +236,13 @@ function addActor(command: Asking): void {
 
 function addShards(command: Asking): void {
   const lists = 'count the shards of all sharded actors by status, or list where those of one name are';
-  command('list', lists, listShards).argument('[name]', 'name of the sharded actors');
-  command('give-up', 'give up a lost shard with all its keys, so that it begins anew; asks first', giveUp)
+  command('list', lists, listShards)
+    .argument('[name]', 'name of the sharded actors')
+    .option('--groups', 'list the groups of that name, with their coordinators and splits');
+  command('split', 'split a group of shards into two halves, which never join again', split)
+    .argument('<name>', 'name of the sharded actors')
+    .argument('[shard]', 'number of any shard of the group (default: the group with the most shards)', count(0));
+  command('give-up', 'give up a lost shard and the others of its group, with all their keys; asks first', giveUp)
     .argument('<name>', 'name of the sharded actors')
     .argument('<shard>', "number of the shard, or 'all' for all that are lost", (text) =>
       text === 'all' ? text : count(0)(text),

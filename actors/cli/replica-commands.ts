@@ -3,7 +3,6 @@
  * timers of objects, which version of its function a group runs, and replicas that differ.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ownerOfGroup } from '../../lib/shard-names.js';
 import { nameOf } from '../../lib/ids.js';
 import { placedShard } from '../../lib/membership/shards.js';
 import { jsonOf } from '../operating/json.js';
@@ -16,9 +15,13 @@ import { cutTo, printable } from './terminal.js';
 /** A list for people shows so many characters of a message. */
 const charsMax = 200;
 
+function groupsOfShards({ groups }: CommandContext['config'], name: string): string[] {
+  return [...groups.keys()].filter((group) => placedShard(groups, group)?.name === name);
+}
+
 /** The failed messages of a group, or of all shards of sharded actors. */
 async function* failedIn({ ask, config }: CommandContext, name: string): AsyncIterable<FailedRow & { group: string }> {
-  for (const group of new Set([name, ...[...config.groups.keys()].filter((each) => ownerOfGroup(each) === name)])) {
+  for (const group of [name, ...groupsOfShards(config, name)]) {
     for (let offset = 0, count = 1; offset < count;) {
       const page = await ask(group, 'failed.list', { offset });
       if (offset === 0 && page.dropped > 0)
@@ -94,7 +97,7 @@ export async function repair({ ask, say, config, flags: { keep } }: CommandConte
   const nodes = config.groups.get(name)?.members.map(({ node }) => nameOf(node)) ?? [];
   if (keep !== undefined && nodes.length > 0 && !nodes.includes(keep))
     throw new Error(`--keep takes one of ${nodes.join(', ')}, not '${keep}'`);
-  const shards = [...config.groups.keys()].filter((group) => placedShard(config.groups, group)?.name === name);
+  const shards = groupsOfShards(config, name);
   let count = 0;
   for (const group of shards.length > 0 ? shards : [name]) {
     if (keep !== undefined && config.groups.get(group)?.members.every(({ node }) => nameOf(node) !== keep)) {

@@ -1,4 +1,5 @@
-/** `nact-groups shards` and `actor`: shows shards and their keyed actors, gives up lost shards, and sends messages. */
+/** `nact-groups shards` and `actor`: shows shards and their keyed actors, splits groups, gives up lost ones, and sends messages. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeOf } from '../../lib/membership/configuration.js';
 import { placedShard } from '../../lib/membership/shards.js';
 import { shardGroup } from '../../lib/shard-names.js';
@@ -8,6 +9,8 @@ import { valueIn } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
 import { decodeShown } from '../operating/values.js';
 import { checkedKey, shardOf } from '../sharding/keys.js';
+import { spellRange } from '../sharding/placement/ranges.js';
+import type { GroupOfShards } from '../types/domain.js';
 import { confirm } from './confirming.js';
 import { type CommandContext, printTable, toolOfGroup } from './operating.js';
 import { printable } from './terminal.js';
@@ -38,7 +41,8 @@ async function namesIn({ config, operator, flags }: CommandContext): Promise<str
 /** Where the shards are. The error for an unknown name lists the known ones. */
 async function placementOf(context: CommandContext, name: string) {
   try {
-    return await context.ask(name, 'shards.list', null);
+    const listed = await context.ask(name, 'shards.list', null);
+    return { ...listed, groups: listed.groups ?? groupForEach(name, listed.shards) };
   } catch (error) {
     if (!(error instanceof RequestFailed) || error.code !== 'missing') throw error;
     const names = (await namesIn(context)).map((each) => `'${each}'`);
@@ -47,13 +51,38 @@ async function placementOf(context: CommandContext, name: string) {
   }
 }
 
+/** The groups at a node of release 0.4.0, which names no coordinators. */
+function groupForEach(name: string, shards: readonly ShardRow[]): GroupOfShards[] {
+  return shards.map(({ shard, status, holders }) => {
+    return {
+      group: shardGroup(name, shard, shards.length),
+      first: shard,
+      last: shard,
+      status,
+      holders,
+      coordinator: null,
+    };
+  });
+}
+
+/** Throws if the actors have no such shard. */
+function groupWith(groups: readonly GroupOfShards[], name: string, shard: number): GroupOfShards {
+  const found = groups.find(({ last }) => shard <= last);
+  if (found) return found;
+  throw new Error(`there is no shard ${shard} of '${name}': nact-groups shards list ${name} shows its shards`);
+}
+
+function shardsText({ first, last }: GroupOfShards): string {
+  return `${first === last ? 'shard' : 'shards'} ${spellRange(first, last)}`;
+}
+
 /** Prints a row for the sharded actors of each name. Those that `authorize` hides must not hide the others. */
 async function listSharded(context: CommandContext): Promise<void> {
   const rows = [];
   for (const name of await namesIn(context)) {
     try {
-      const { shards, replicas, nodes, counts } = await placementOf(context, name);
-      rows.push({ name, shards: shards.length, replicas, hosts: nodes.length, ...counts });
+      const { shards, groups, replicas, nodes, counts } = await placementOf(context, name);
+      rows.push({ name, shards: shards.length, replicas, hosts: nodes.length, ...counts, groups: groups.length });
     } catch (error) {
       if (!(error instanceof RequestFailed)) throw error;
       process.stderr.write(`${printable(`error: '${name}' is left out: ${error.message}`)}\n`);
@@ -61,7 +90,19 @@ async function listSharded(context: CommandContext): Promise<void> {
     }
   }
   if (rows.length === 0 && process.exitCode === 1) return;
-  const heads = ['name', 'shards', 'replicas', 'hosts', 'ok', 'moving', 'short', 'starting', 'lost'] as const;
+  const packed = rows.some(({ shards, groups }) => groups < shards) ? (['groups'] as const) : [];
+  const heads = [
+    'name',
+    'shards',
+    'replicas',
+    'hosts',
+    'ok',
+    'moving',
+    'short',
+    'starting',
+    'lost',
+    ...packed,
+  ] as const;
   const ifEmpty = `Domain '${context.flags.domain}' has no sharded actors.`;
   await printTable(context.flags, rows, ifEmpty, (row) => Object.fromEntries(heads.map((head) => [head, row[head]])));
 }
@@ -70,40 +111,71 @@ function holdersText({ holders, last }: ShardRow): string {
   return holders.length === 0 && last.length > 0 ? `last on ${last.join(', ')}` : holders.join(', ');
 }
 
-/** Prints a row for each shard of these actors. Without a name it counts those of all. */
+/** Prints a row for each group of these actors, or as JSON for each shard. Without a name it counts those of all. */
 export async function listShards(context: CommandContext, name?: string): Promise<void> {
+  const { flags } = context;
+  if (name === undefined && flags.groups)
+    throw new Error('--groups needs a name: nact-groups shards list shows the names');
   if (name === undefined) return listSharded(context);
-  const { shards } = await placementOf(context, name);
-  await printTable(context.flags, shards, `No process holds shards of '${name}' yet.`, (row) => {
-    const { shard, status, incoming, outgoing } = row;
-    return { shard, status, holders: holdersText(row), to: incoming.join(', '), from: outgoing.join(', ') };
+  const { shards, groups } = await placementOf(context, name);
+  const ifEmpty = `No process holds shards of '${name}' yet.`;
+  if (flags.json) return printTable<object>(flags, flags.groups ? groups : shards, ifEmpty, () => ({}));
+  await printTable(flags, groups, ifEmpty, ({ group, first, last, status, coordinator, split = '' }) => {
+    const row = shards[first] as ShardRow;
+    const cells = { shard: spellRange(first, last), status, holders: holdersText(row) };
+    if (flags.groups) return { group, ...cells, coordinator: coordinator ?? '', split };
+    return { ...cells, to: row.incoming.join(', '), from: row.outgoing.join(', ') };
   });
 }
 
-/** Gives up a lost shard, or all that are lost, after one confirmation. */
+/** Splits the group that holds a shard, or else the first of those with the most shards. */
+export async function split(context: CommandContext, name: string, shard?: number): Promise<void> {
+  const { groups } = await placementOf(context, name);
+  const [widest] = groups.toSorted((one, other) => other.last - other.first - (one.last - one.first));
+  if (!widest) throw new Error(`no process holds shards of '${name}' yet`);
+  const { first, last } = shard === undefined ? widest : groupWith(groups, name, shard);
+  if (first === last)
+    throw new Error(
+      `${shard === undefined ? 'each shard' : `shard ${shard}`} of '${name}' has a group to itself, which cannot split`,
+    );
+  await context.ask(name, 'shards.split', { shard: shard ?? first });
+  const halves = (await placementOf(context, name)).groups.filter((each) => each.first >= first && each.last <= last);
+  const event = { event: 'split', domain: context.flags.domain, name, groups: halves };
+  await context.say(`Split a group of '${name}' into ${halves.map(shardsText).join(' and ')}.`, event);
+}
+
+/** Gives up the group of a lost shard, or all that are lost, after one confirmation. */
 export async function giveUp(context: CommandContext, name: string, which: number | 'all'): Promise<void> {
-  const { shards } = await placementOf(context, name);
+  const { shards, groups } = await placementOf(context, name);
   const found = shards.find(({ shard }) => shard === which);
   const what = `shard ${which} of '${name}'`;
   if (found && found.status !== 'lost')
     throw new Error(`${what} is not lost: it is ${found.holders.length > 0 ? `on ${holdersText(found)}` : 'starting'}`);
-  if (!found && which !== 'all')
-    throw new Error(`there is no ${what}: nact-groups shards list ${name} shows its shards`);
-  const lost = found ? [found] : shards.filter(({ status }) => status === 'lost');
-  if (lost.length === 0) throw new Error(`no shard of '${name}' is lost`);
+  const lost = which === 'all' ? groups.filter(({ status }) => status === 'lost') : [groupWith(groups, name, which)];
+  if (!lost[0]) throw new Error(`no shard of '${name}' is lost`);
   if (!context.flags.yes) {
-    const last = found?.last.length ? ` It was ${holdersText(found)}.` : '';
+    const count = shards.filter(({ status }) => status === 'lost').length;
     const warning = found
-      ? `This gives up ${what} for good: its keys begin anew, also if a node with the shard returns.${last}`
-      : `This gives up all lost shards of '${name}', ${lost.length} now, for good: their keys begin anew.`;
+      ? warningFor(what, found, lost[0])
+      : `This gives up all lost shards of '${name}', ${count} now, for good: their keys begin anew.`;
     const undone = found ? `${what} is not given up` : `no shard of '${name}' is given up`;
     await confirm(`${printable(warning)}\nTo go on, type the name of the actors`, name, undone);
   }
-  for (const { shard } of lost) {
-    await context.ask(name, 'shards.give-up', { shard });
-    const event = { event: 'given-up', domain: context.flags.domain, name, shard };
-    await context.say(`Gave up shard ${shard} of '${name}'. It works again.`, event);
+  for (const group of lost) {
+    const { first, last } = group;
+    await context.ask(name, 'shards.give-up', { shard: first });
+    const text = `Gave up ${shardsText(group)} of '${name}'. ${first === last ? 'It works' : 'They work'} again.`;
+    // programs get a line for each shard
+    for (let shard = first; shard <= (context.flags.json ? last : first); shard++)
+      await context.say(text, { event: 'given-up', domain: context.flags.domain, name, shard });
   }
+}
+
+function warningFor(what: string, row: ShardRow, { first, last }: GroupOfShards): string {
+  const where = row.last.length > 0 ? ` It was ${holdersText(row)}.` : '';
+  const loss =
+    first === last ? 'for good: its keys' : `and all shards of its group, ${first} to ${last}, for good: their keys`;
+  return `This gives up ${what} ${loss} begin anew, also if a node with the shard returns.${where}`;
 }
 
 /** Keys are strings, so only the JSON of a string needs reading: `1.0` is another key than `1`. */
@@ -111,29 +183,44 @@ function keyIn(text: string): string {
   return text.startsWith('"') ? (ifPossible(() => valueIn(text) as string) ?? text) : text;
 }
 
-async function shardsOf(context: CommandContext, name: string): Promise<readonly ShardRow[]> {
-  if (toolOfGroup(name)?.kind === 'map') throw new Error(`'${name}' is a map: use nact-groups map`);
-  const { shards } = await placementOf(context, name);
-  if (shards.length === 0) throw new Error(`no process holds shards of '${name}' yet`);
-  return shards;
-}
+/** The pause before a read asks again where a shard is, in milliseconds. */
+const pauseMillis = 100;
 
-/** Throws for a shard that no process has. */
-function groupOf(name: string, shards: readonly ShardRow[], number: number): string {
-  const { holders, status } = shards[number] as ShardRow;
-  if (holders.length > 0) return shardGroup(name, number, shards.length);
-  throw new Error(`shard ${number} of '${name}' is ${status}: see nact-groups shards list ${name}`);
+/** The shards of some actors. `at` asks the group that holds one, also through a split, and throws if no process has it. */
+async function shardsOf(context: CommandContext, name: string) {
+  if (toolOfGroup(name)?.kind === 'map') throw new Error(`'${name}' is a map: use nact-groups map`);
+  let { shards, groups } = await placementOf(context, name);
+  if (shards.length === 0) throw new Error(`no process holds shards of '${name}' yet`);
+  const maySplit = groups.length < shards.length || groups.some((group) => group.split !== undefined);
+  async function at<Answer>(shard: number, ask: (group: string) => Promise<Answer>): Promise<Answer> {
+    for (const end = Date.now() + context.flags.wait * 1000; ;) {
+      const { group, holders, status } = groupWith(groups, name, shard);
+      try {
+        if (holders.length > 0) return await ask(group);
+        throw new RequestFailed(
+          'missing',
+          `shard ${shard} of '${name}' is ${status}: see nact-groups shards list ${name}`,
+        );
+      } catch (error) {
+        const isMissing = error instanceof RequestFailed && error.code === 'missing';
+        if (!isMissing || !maySplit || status === 'lost' || Date.now() >= end) throw error;
+      }
+      await sleep(pauseMillis);
+      ({ shards, groups } = await placementOf(context, name));
+    }
+  }
+  return { shards, at };
 }
 
 /** Prints the keys, shard by shard. Shards without a holder come last, so that they hide no others. */
 export async function listActors(context: CommandContext, name: string): Promise<void> {
-  const shards = await shardsOf(context, name);
+  const { shards, at } = await shardsOf(context, name);
   const { prefix = '' } = context.flags;
   let { limit = Infinity } = context.flags;
   for (const { shard } of shards.toSorted((one, other) => other.holders.length - one.holders.length)) {
     for (let page = { keys: [] as readonly string[], hasMore: true }; page.hasMore;) {
       const after = page.keys.at(-1) ?? null;
-      page = await context.ask(groupOf(name, shards, shard), 'actor.keys', { after, prefix });
+      page = await at(shard, (group) => context.ask(group, 'actor.keys', { after, prefix, shard }));
       for (const key of page.keys) {
         if (limit-- === 0) return void process.stderr.write('more keys follow: raise --limit\n');
         await context.say(key, { key });
@@ -144,8 +231,9 @@ export async function listActors(context: CommandContext, name: string): Promise
 
 /** Prints the state as JSON, and a line for each timer and waiting send. Throws if the actor has not begun. */
 export async function showActor(context: CommandContext, name: string, text: string): Promise<void> {
-  const [key, shards] = [checkedKey(keyIn(text)), await shardsOf(context, name)];
-  const { actor } = await context.ask(groupOf(name, shards, shardOf(key, shards.length)), 'actor.get', { key });
+  const key = checkedKey(keyIn(text));
+  const { shards, at } = await shardsOf(context, name);
+  const { actor } = await at(shardOf(key, shards.length), (group) => context.ask(group, 'actor.get', { key }));
   if (actor === null) throw new Error(`'${name}' has no actor with the key '${key}'`);
   const { version, failed } = actor;
   const stored = actor.state && { version, state: decodeShown(actor.state) };

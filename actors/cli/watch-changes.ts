@@ -61,9 +61,12 @@ function differing(before: Before, after: DomainSnapshot, partOf: (group: Partia
 
 /** The summaries that differ between two snapshots. */
 export function summaryChanges(before: Before, after: DomainSnapshot): Change[] {
-  return differing(before, after, ({ summary }) => summary).map(({ name: group, summary: tables = [] }) => [
-    printable(`summary of ${group}: ${tables.map(summaryText).join(' ') || 'none'}`),
-    { event: 'summary', group, tables },
+  const changed = differing(before, after, ({ summary, overview }) => (overview ? [overview, summary] : summary));
+  return changed.map(({ name: group, summary: tables = [], overview }) => [
+    printable(
+      `summary of ${group}: ${overview ? `${overview.title}. ` : ''}${tables.map(summaryText).join(' ') || 'none'}`,
+    ),
+    { event: 'summary', group, tables, ...(overview && { overview }) },
   ]);
 }
 

@@ -50,7 +50,8 @@ export function watchScreen(contents: ScreenContents, screen: Screen): { lines: 
     configNumber === 0 ? [] : groupLines(snapshot, rates, width),
     timerLines(groups, width),
     sendLines(groups, width),
-    ...groups.flatMap(({ name, summary = [] }) => summary.map((table) => summaryLines(name, table, width))),
+    typeLines(groups, width),
+    ...groups.flatMap((group) => tablesOf(group, groups).map((table) => summaryLines(group.name, table, width))),
   ].flatMap((lines, i): ScreenLine[] => (i > 0 && lines.length > 0 ? [{ text: '' }, ...lines] : lines));
   const room = Math.max(0, rows - top.length);
   const scrolledMax = Math.max(0, tables.length - room);
@@ -195,6 +196,22 @@ function sendLines(groups: readonly GroupSeen[], width: number): ScreenLine[] {
     ['UNCONFIRMED', 'figure', ({ count }) => whole.format(count)],
     ['STATE', 'text', ({ why }) => why ?? 'under way'],
   ]).concat(omitted > 0 ? { tone: 'soft', text: `and ${counted(omitted, 'more target')}` } : []);
+}
+
+/** One line for each type of object, and for each sharded map. */
+function typeLines(groups: readonly GroupSeen[], width: number): ScreenLine[] {
+  const types = groups.flatMap(({ name, overview }) => (overview ? { name, line: overview.title } : []));
+  if (types.length === 0) return [];
+  return tableOf(types, width, ({ line }) => line.includes('lost'), [
+    ['TYPE', 'name', ({ name }) => name],
+    ['STATE', 'text', ({ line }) => line],
+  ]);
+}
+
+/** Those show their tables only if `--shard` names one of their shards. */
+function tablesOf({ name, overview, summary = [] }: GroupSeen, all: readonly GroupSeen[]): readonly ShownTable[] {
+  if (!overview) return summary;
+  return all.some(({ shard }) => shard?.name === name) ? [{ ...overview, title: 'Groups' }, ...summary] : [];
 }
 
 /** One table of a group's summary, below its title. */

@@ -15,7 +15,12 @@ export function ownersIn(all: ReadonlyMap<string, GroupState> | undefined): Owne
 }
 
 /** Makes one entry of the shards that wait at a node. The group `looked` keeps its own. */
-export function foldWaits(waits: readonly MemberWaits[], looked: string | null, ownerOf: OwnerOf): MemberWaits[] {
+export function foldWaits(
+  waits: readonly MemberWaits[],
+  looked: string | null,
+  ownerOf: OwnerOf,
+  widthOf: (group: string) => number = () => 1,
+): MemberWaits[] {
   const alike = listsBy(waits, ({ group, node }) => {
     const owner = ownerOf(group);
     return JSON.stringify(group === looked || owner === group ? [node, group] : [node, owner, 'shards']);
@@ -29,7 +34,8 @@ export function foldWaits(waits: readonly MemberWaits[], looked: string | null, 
       const millis = same.reduce((most, each) => Math.max(most, each.millis), 0);
       return { what, who: [...new Set(same.flatMap(({ who }) => who))].sort(), millis };
     }).sort((a, b) => b.millis - a.millis);
-    return [{ ...first, group: ownerOf(first.group), shards: all.length, waiting: waiting.slice(0, waitsMax) }];
+    const shards = all.reduce((sum, { group }) => sum + widthOf(group), 0);
+    return [{ ...first, group: ownerOf(first.group), shards, waiting: waiting.slice(0, waitsMax) }];
   });
 }
 

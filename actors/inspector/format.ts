@@ -92,6 +92,8 @@ export interface GroupSeen {
    * `timers` and `sends` are those of all shards; at a node, of those that it holds.
    */
   readonly shards?: number;
+  /** Only for objects and sharded maps: their groups. The title is their state in one line. */
+  readonly overview?: ShownTable;
   /** Only for a shard: the name of its actors, and its number. */
   readonly shard?: ShardName;
   /** The tables of the group's prop `summary`, if any are known here. */

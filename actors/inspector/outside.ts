@@ -39,6 +39,7 @@ export function lookFromOutside(given: GroupsOptions): ObserverRunner & { readon
         const reports = said.flatMap(({ pending }) => pending ?? []);
         return {
           tables: said.find(({ tables }) => tables.length > 0)?.tables ?? [],
+          overview: said.find(({ overview }) => overview)?.overview,
           pending: isAllShards(group) ? sumOfReports(reports) : (reports.find(({ isRelay }) => isRelay) ?? reports[0]),
         };
       };

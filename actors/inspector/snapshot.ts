@@ -7,6 +7,8 @@ import type { StateReport } from '../host/reports/summaries.js';
 import { foldWaits, ownersIn } from './folding.js';
 import type { GroupSeen, MatrixSeen, NodeSeen, DomainSnapshot } from './format.js';
 import { groupsMax, type Monitor } from './monitor.js';
+import { groupAround } from '../../lib/inspection/group-rows.js';
+import { entryOf } from '../../lib/lists.js';
 
 /** The present snapshot. `group` is the group whose matrix to show; if it does not exist, the first one is taken. */
 export function snapshotOf(monitor: Monitor, monitors: readonly Monitor[], group: string | null): DomainSnapshot {
@@ -18,11 +20,11 @@ export function snapshotOf(monitor: Monitor, monitors: readonly Monitor[], group
   const folded = [...all.keys()].flatMap((name) => placedShard(all, name) ?? []);
   const shards = new Map(folded.map((each) => [each.name, each.shards]));
   const listed = groups.slice(0, groupsMax);
-  const shard = selectedShard(all, shards, group);
+  const stateOf = remembering(from.states());
+  const shard = selectedShard(all, shards, group === null ? null : holderOf(all, stateOf, group).group);
   const shown = shard ? [...listed, shard] : listed;
   const looked = shard ?? groups.find(({ name }) => name === group) ?? shown[0];
   const waits = from.waits().filter(({ waiting }) => waiting.length > 0);
-  const stateOf = from.states();
   return {
     domain: from.domain,
     self: from.id(),
@@ -33,11 +35,30 @@ export function snapshotOf(monitor: Monitor, monitors: readonly Monitor[], group
     lack: from.lack(),
     ...(component && { side: component.nodes.map(({ id }) => id) }),
     nodes: nodesOf(monitor),
-    waits: foldWaits(waits, group, ownersIn(domain?.groups)),
+    waits: foldWaits(
+      waits,
+      shard?.name ?? group,
+      ownersIn(domain?.groups),
+      (name) => holderOf(all, stateOf, name).width,
+    ),
     groups: shown.map((each) => groupOf(monitor, each, stateOf, shards.get(each.name))),
     groupsOmitted: groups.length - listed.length,
     matrix: looked ? matrixSeen(monitor, looked.name) : null,
   };
+}
+
+type StateOf = (group: string) => StateReport;
+
+/** Each of thousands of shards may ask for the report of its actors. */
+function remembering(stateOf: StateOf): StateOf {
+  const known = new Map<string, StateReport>();
+  return (group) => entryOf(known, group, () => stateOf(group));
+}
+
+/** The group that holds the shard of this address, and the number of its shards. */
+function holderOf(all: ReadonlyMap<string, GroupState>, stateOf: StateOf, address: string) {
+  const placed = placedShard(all, address);
+  return placed ? groupAround(stateOf(placed.name).overview, placed) : { group: address, width: 1 };
 }
 
 /** The group of the selected shard, if that is folded. One without members is shown too, as it may be lost. */
@@ -68,7 +89,7 @@ function nodesOf({ from, domain }: Monitor): NodeSeen[] {
 function groupOf(
   { from, views, shardViews, domain }: Monitor,
   { name, settings, view, members }: GroupState,
-  stateOf: (group: string) => StateReport,
+  stateOf: StateOf,
   shards: number | undefined,
 ): GroupSeen {
   const state = stateOf(name);
@@ -84,6 +105,7 @@ function groupOf(
     own: from.own(name),
     views: views.get(name) ?? shardViews.get(name) ?? [],
     ...(shards !== undefined && { shards }),
+    ...(state.overview && { overview: state.overview }),
     ...(shard && { shard }),
     ...(state.tables.length > 0 && { summary: state.tables }),
     ...(pending?.timers && { timers: pending.timers }),

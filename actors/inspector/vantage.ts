@@ -13,7 +13,7 @@ import type { Host, Watcher } from '../host/host.js';
 import { sumOfReports } from '../host/reports/shard-reports.js';
 import { foldedAt } from '../host/shards/shard-owners.js';
 import { isAllShards } from '../host/shards/sharded-status.js';
-import { type StateReport, summaryOf } from '../host/reports/summaries.js';
+import { overviewOf, type StateReport, summaryOf } from '../host/reports/summaries.js';
 import { reportOf } from '../member/composing/describing.js';
 import type { Operator } from '../operating/operator.js';
 import { operatorWithin } from '../operating/admin-endpoint.js';
@@ -97,7 +97,8 @@ function unstableBytes(core: Core): number {
 function stateOf(host: Host, group: string): StateReport {
   const { members } = host;
   const own = members.get(group);
-  if (own || !isAllShards(group)) return { tables: own ? summaryOf(own) : [], pending: own && reportOf(own) };
+  if (own) return { tables: summaryOf(own), pending: reportOf(own), overview: overviewOf(own) };
+  if (!isAllShards(group)) return { tables: [], pending: undefined };
   const reports = [...members.values()].flatMap(
     (each) => (foldedAt(host, each.group) === group && reportOf(each)) || [],
   );

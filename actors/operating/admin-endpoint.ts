@@ -9,7 +9,7 @@ import { objectionToOperator } from '../host/callbacks/authorizing.js';
 import type { Host, LocalMember } from '../host/host.js';
 import type { IncarnationState } from '../host/incarnation/incarnation-state.js';
 import { shardedStatusOf } from '../host/shards/sharded-status.js';
-import { confirmDeletion, deleteGroup, storedGroups } from './deleting.js';
+import { confirmDeletion, deleteGroup, shardMarks, storedGroups } from './deleting.js';
 import { AdminServer } from './admin-server.js';
 import { backupActions } from './backup/pinning.js';
 import { type AdminChannel, Operator } from './operator.js';
@@ -76,7 +76,7 @@ function createServer(host: Host): AdminServer {
   });
   const own: NodeActions = (group) => ({
     ...backups(group),
-    'groups.stored': { run: () => storedGroups(host) },
+    'groups.stored': { run: (args) => [...storedGroups(host), ...(args?.withMarks ? shardMarks(host) : [])] },
     'shards.names': { run: () => [...host.members.keys()].filter((name) => shardedStatusOf(host, name)) },
     'group.delete': { changes: () => `deletes the group '${group}'`, run: () => deleteGroup(host, group) },
     'group.confirm': { run: () => confirmDeletion(host, group) },

@@ -14,6 +14,7 @@ import { deletionOf, sweepLogs } from '../member/durable/dead-logs.js';
 import { beginLeave } from '../member/lifecycle.js';
 import { RequestFailed } from './requests.js';
 import { entryOf } from '../../lib/lists.js';
+import { isShardMark } from '../../lib/membership/shards.js';
 
 const markerSettings: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
 /** What `NotAMember` says. The toolkit recognizes it by its prefix. */
@@ -32,6 +33,11 @@ export function storedGroups({ incarnation }: Host): string[] {
   return [...(incarnation.core?.membership.ledger.groupRecords.keys() ?? [])].filter(
     (name) => deletedGroupOf(name) === undefined,
   );
+}
+
+/** The marks by which the ledger tells which of those are shards. */
+export function shardMarks({ incarnation }: Host): string[] {
+  return [...(incarnation.core?.membership.ledger.groupRecords.keys() ?? [])].filter(isShardMark);
 }
 
 /** True while a group is being deleted, and for a durable one until it has a member again. */

@@ -6,6 +6,7 @@
  */
 import type { NodeId } from '../../lib/ids.js';
 import type { ShardCounts, ShardStatus } from '../host/shards/sharded-status.js';
+import type { GroupOfShards } from '../types/domain.js';
 import type { Versions } from '../types/versions.js';
 
 /** A user's value in the library's codec. */
@@ -80,8 +81,8 @@ export interface FailedRow {
 
 /** The arguments and the answer of each action. */
 export interface AdminActions {
-  /** The durable groups that a node knows of, also those without members. It needs no group. */
-  'groups.stored': { args: null; answer: readonly string[] };
+  /** The durable groups that a node knows of, also those without members. It needs no group. For marks see `storedShard`. */
+  'groups.stored': { args: { readonly withMarks: true } | null; answer: readonly string[] };
 
   /** The domain's switch, as one node sees it. They need no group. */
   'release.show': { args: null; answer: { hasSwitched: boolean; isNeeded: boolean; waiting: readonly string[] } };
@@ -200,14 +201,18 @@ export interface AdminActions {
       readonly replicas: number;
       readonly counts: ShardCounts;
       readonly shards: readonly ShardRow[];
+      /** Release 0.4.0 has a group for each shard, and does not say so. */
+      readonly groups?: readonly GroupOfShards[];
     };
   };
   /** Answers when the shard works again. */
   'shards.give-up': { args: { readonly shard: number }; answer: null };
+  /** Halves the group that holds the shard, and answers when both halves work. */
+  'shards.split': { args: { readonly shard: number }; answer: null };
 
-  /** This and the next go to the group of a shard. */
+  /** This and the next go to the group that holds a shard. `shard` is by default its first. */
   'actor.keys': {
-    args: { readonly after: string | null; readonly prefix?: string };
+    args: { readonly after: string | null; readonly prefix?: string; readonly shard?: number };
     answer: AdminActions['map.keys']['answer'];
   };
   'actor.get': { args: { readonly key: string }; answer: AdminRead & { readonly actor: ActorRow | null } };

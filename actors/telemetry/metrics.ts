@@ -82,6 +82,8 @@ export const metrics = {
   failed: gauge('messages.failed', '{message}', 'Failed messages that wait for an operator', byGroup),
   shards: gauge('shards', '{shard}', 'Shards of the whole domain with this status', byStatus),
   shardsHeld: gauge('shards.held', '{shard}', 'Shards of which this node has a member', byGroup),
+  shardGroups: gauge('shards.groups', '{group}', 'Groups that hold the shards, in the whole domain', byGroup),
+  shardSplits: gauge('shards.splitting', '{group}', 'Groups of shards whose split is under way', byGroup),
   inbox: gauge('shards.inbox', '{message}', 'Sends that wait in the inboxes of objects', byGroup),
   nodes: gauge('nodes', '{node}', 'Nodes in the domain'),
   suspected: gauge('nodes.suspected', '{node}', 'Nodes that this node does not hear'),

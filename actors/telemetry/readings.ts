@@ -7,7 +7,7 @@ import { holding, lack } from '../../lib/inspection/inspect.js';
 import { statisticsOf } from '../api/domain.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { foldedAt } from '../host/shards/shard-owners.js';
-import { allShardsOf, shardedStatuses } from '../host/shards/sharded-status.js';
+import { shardedStatuses } from '../host/shards/sharded-status.js';
 import { pendingOf } from '../member/composing/describing.js';
 import { queuedBytes } from '../queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
@@ -68,7 +68,7 @@ export class Readings {
     this.#series.clear();
     this.#readNode();
     for (const [name, counted] of this.#tally.groups) this.#readGroup(counted, byName.get(name) ?? []);
-    for (const [name, all] of byName) for (const member of all) this.#readMember(member, name, byName);
+    for (const [name, all] of byName) for (const member of all) this.#readMember(member, name);
     // report 0 for members that have stopped: no alert notices a series that ends. Another node takes over a shard
     for (const group of faults.keys())
       if (foldedAt(this.host, group) === group) this.#put(attributesOf(this.host, group), { members: 0 });
@@ -119,7 +119,7 @@ export class Readings {
     this.#put(attributes, counts);
   }
 
-  #readMember(member: LocalMember, name: string, byName: ReadonlyMap<string, readonly LocalMember[]>): void {
+  #readMember(member: LocalMember, name: string): void {
     const { host, group, outbox, mailbox, membership } = member;
     const attributes = attributesOf(host, name);
     const { core } = host.incarnation;
@@ -134,12 +134,19 @@ export class Readings {
     });
     if (membership.systemState || this.#targets.has(member)) this.#readPending(member, name, attributes);
     // only the member of a placement has them
-    const counts = shardedStatuses.get(member)?.counts();
-    if (!counts) return;
+    const sharded = shardedStatuses.get(member);
+    const counts = sharded?.counts();
+    if (!sharded || !counts) return;
     const placement = attributesOf(host, group);
     for (const [status, shards] of Object.entries(counts))
       this.#put({ ...placement, 'nact_groups.status': status }, { shards });
-    this.#put(placement, { shardsHeld: byName.get(allShardsOf(group))?.length ?? 0 });
+    const groups = sharded.groups();
+    const held = groups.filter((each) => host.members.has(each.group));
+    this.#put(placement, {
+      shardsHeld: held.reduce((sum, { first, last }) => sum + last - first + 1, 0),
+      shardGroups: groups.length,
+      shardSplits: groups.filter(({ split }) => split !== undefined).length,
+    });
   }
 
   /** Only for a group that has had a timer or a send. A series goes to 0: an exporter may repeat the last value of one that ends. */

@@ -100,6 +100,30 @@ export interface Explanation {
   readonly versions?: Versions;
   /** The tables of the prop `summary`, if the member has that prop. */
   readonly summary?: readonly ShownTable[];
+  /** For objects and sharded actors: their state in one line, such as `64 shards in 2 groups: ok`. */
+  readonly shards?: string;
+  /** Their groups, with the option `groups`. */
+  readonly groups?: readonly GroupOfShards[];
+}
+
+/**
+ * A group that holds a range of shards. Nodes are given by their names.
+ *
+ * @example
+ * ```ts
+ * const spell = ({ first, last, coordinator }: GroupOfShards) => `${first} to ${last} at ${coordinator}`;
+ * ```
+ */
+export interface GroupOfShards {
+  readonly group: string;
+  readonly first: number;
+  readonly last: number;
+  readonly status: 'lost' | 'starting' | 'short' | 'moving' | 'ok';
+  readonly holders: readonly string[];
+  /** The holder that orders its messages, and runs the methods of its objects; null while none does. */
+  readonly coordinator: string | null;
+  /** While it splits: the shards that go, and what they wait for. */
+  readonly split?: string;
 }
 
 /**

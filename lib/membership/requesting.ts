@@ -17,7 +17,7 @@ import {
   configChangeBytesMax,
   groupNameBytesMax,
 } from '../limits.js';
-import { storedShard, unplaced } from './shards.js';
+import { hasStoredShards, unplaced } from './shards.js';
 import { codecOf, durableMark, isPartitionable, isSharded, isDurable, shardedMark } from '../wire/capabilities.js';
 import { utf8Length } from '../wire/utf8.js';
 import { log, unicast, isMember, lastResort, mayTryEveryWay, wake, type Control } from './control.js';
@@ -313,12 +313,8 @@ function refuseDifferentSettings(m: Control, config: Config, group: string): voi
 
 /** Durable shards keep the name of their actors while no process runs their placement. */
 function keptShards({ ledger }: Control, group: string, wanted: GroupSettings): GroupSettings | undefined {
-  if (isSharded(wanted)) return undefined;
-  for (const name of ledger.groupRecords.keys()) {
-    if (name.startsWith(`${group}+0of`) && storedShard((each) => ledger.groupRecords.has(each), name)?.name === group)
-      return { kind: 'replicated', order: 'total', codec: codecOf(wanted) + shardedMark };
-  }
-  return undefined;
+  if (isSharded(wanted) || !hasStoredShards(ledger.groupRecords, group)) return undefined;
+  return { kind: 'replicated', order: 'total', codec: codecOf(wanted) + shardedMark };
 }
 
 function remedyFor(agreed: GroupSettings, wanted: GroupSettings): string {

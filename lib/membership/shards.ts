@@ -13,11 +13,36 @@ export function placedShard(groups: Config['groups'] | undefined, group: string)
   return placement && isSharded(placement.settings) ? parts : undefined;
 }
 
-/** The shard that a durable group is, if all shards of its actors are stored. They begin together. */
-export function storedShard(isStored: (group: string) => boolean, group: string): ShardName | undefined {
+/** No program can give such a name. To all that know no marks it is the tombstone of a group that never was. */
+const markStart = '^^';
+
+/** The entry by which a ledger says that this group and its siblings are shards; undefined if the name is no shard's. */
+export function shardMarkOf(group: string): string | undefined {
   const parts = parseShardGroup(group);
-  if (!parts || parts.shard >= parts.shards) return undefined;
+  return parts && markStart + shardGroup(parts.name, 0, parts.shards);
+}
+
+/** True for such an entry. */
+export function isShardMark(entry: string): boolean {
+  return entry.startsWith(markStart);
+}
+
+/**
+ * The shard that a durable group is, by the entries of a ledger. Its actors have a mark there. Before the switch they have
+ * none, but then all their shards are groups, which begin together.
+ */
+export function storedShard(entries: { has(entry: string): boolean }, group: string): ShardName | undefined {
+  const parts = parseShardGroup(group);
+  if (!parts || parts.shard >= parts.shards || group.startsWith('^') || !entries.has(group)) return undefined;
+  if (entries.has(shardMarkOf(group) as string)) return parts;
   for (let shard = 0; shard < parts.shards; shard++)
-    if (!isStored(shardGroup(parts.name, shard, parts.shards))) return undefined;
+    if (!entries.has(shardGroup(parts.name, shard, parts.shards))) return undefined;
   return parts;
+}
+
+/** True if a ledger has shards of the actors of this name. */
+export function hasStoredShards(entries: ReadonlyMap<string, unknown>, name: string): boolean {
+  for (const entry of entries.keys())
+    if (entry.startsWith(name) && parseShardGroup(entry)?.name === name && storedShard(entries, entry)) return true;
+  return false;
 }

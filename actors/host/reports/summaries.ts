@@ -18,10 +18,13 @@ import { type PendingReport, readPendingReport } from './pending-report.js';
 import { sumOfReports } from './shard-reports.js';
 import { ownerOfGroup } from '../../../lib/shard-names.js';
 import { allShardsOf, shardedStatuses } from '../shards/sharded-status.js';
+import { groupColumns } from '../../../lib/inspection/group-rows.js';
 
 const tablesMax = 4;
 const columnsMax = 8;
 const rowsMax = 20;
+/** With the default number of shards, all groups of a type have a row. */
+const groupRowsMax = 64;
 const charsMax = 80;
 /** A placement may have a thousand members with the same tables. So many of them tell an observer. */
 const tellersMax = 8;
@@ -41,11 +44,29 @@ export function summaryOf(member: LocalMember): readonly ShownTable[] {
   }
 }
 
+/** For the placement of packed actors: a table of their groups, whose title is their state in one line. */
+export function overviewOf(member: LocalMember): ShownTable | undefined {
+  const sharded = shardedStatuses.get(member);
+  const title = sharded?.isPacked() && sharded.line();
+  if (!sharded || !title) return undefined;
+  const rows = sharded
+    .groups()
+    .map(({ first, last, status, holders, coordinator, split }) => [
+      first,
+      last,
+      status,
+      holders.join(' '),
+      coordinator,
+      split,
+    ]);
+  return cutTable({ title, columns: groupColumns, rows }, groupRowsMax);
+}
+
 /**
  * The summaries that an observer may see, as JSON; '' if there are none. When the room runs short, tables lose their
  * rows. With `rekey` there are none, since an observer has no group key.
  *
- * A group's entry ends with the report of its timers and sends, if it has one.
+ * A group's entry ends with the report of its timers and sends, and then its overview, if it has these.
  */
 export function writeSummaries(
   host: Host,
@@ -55,10 +76,11 @@ export function writeSummaries(
   if (host.options.rekey) return '';
   const entries: string[] = [];
   let room = summariesBytesMax - '[]'.length;
-  for (const [group, { tables, pending: report }] of reportsFor(host, observerIdentity, reportOf)) {
+  for (const [group, { tables, pending: report, overview }] of reportsFor(host, observerIdentity, reportOf)) {
     if (tables.length === 0 && !report) continue;
-    const entry = [tables, tables.map((table) => ({ ...table, rows: [] }))]
-      .map((each) => JSON.stringify(report ? [group, each, report] : [group, each]))
+    const entry = [(table: ShownTable) => table, (table: ShownTable) => ({ ...table, rows: [] })]
+      .map((fit) => [group, tables.map(fit), ...(overview ? [report, fit(overview)] : report ? [report] : [])])
+      .map((each) => JSON.stringify(each))
       .find((text) => Buffer.byteLength(text) < room);
     if (entry === undefined) break;
     entries.push(entry);
@@ -81,7 +103,8 @@ function* reportsFor(
       if (rank === 0) shards.push(member);
     } else if (mayEnter(host, observerIdentity, group)) {
       const isSilent = shardedStatuses.has(member) && rank >= tellersMax && member.stream.status !== 'wedged';
-      yield [group, { tables: isSilent ? [] : summaryOf(member), pending: reportOf(member) }];
+      const told = isSilent ? { tables: [] } : { tables: summaryOf(member), overview: overviewOf(member) };
+      yield [group, { ...told, pending: reportOf(member) }];
     }
   }
   for (const [name, members] of listsBy(shards, ({ group }) => ownerOfGroup(group))) {
@@ -95,16 +118,22 @@ function* reportsFor(
 export interface StateReport {
   readonly tables: readonly ShownTable[];
   readonly pending: PendingReport | undefined;
+  /** See {@link overviewOf}. */
+  readonly overview?: ShownTable | undefined;
 }
 
 /** Reads what another node's {@link writeSummaries} wrote, by group. Malformed text gives nothing. */
 export function readSummaries(text: string): ReadonlyMap<string, StateReport> {
   try {
-    const entries = JSON.parse(text) as readonly (readonly [unknown, unknown, unknown?])[];
+    const entries = JSON.parse(text) as readonly (readonly [unknown, unknown, unknown?, unknown?])[];
     return new Map(
-      entries.map(([group, tables, pending]) => [
+      entries.map(([group, tables, pending, overview]) => [
         String(group),
-        { tables: cutTables(tables), pending: readPendingReport(pending) },
+        {
+          tables: cutTables(tables),
+          pending: readPendingReport(pending),
+          ...(overview !== undefined && { overview: cutTable(overview, groupRowsMax) }),
+        },
       ]),
     );
   } catch {
@@ -113,17 +142,19 @@ export function readSummaries(text: string): ReadonlyMap<string, StateReport> {
 }
 
 function cutTables(tables: unknown): ShownTable[] {
-  return arrayOf(tables, 'the result').slice(0, tablesMax).map(cutTable);
+  return arrayOf(tables, 'the result')
+    .slice(0, tablesMax)
+    .map((table) => cutTable(table, rowsMax));
 }
 
-function cutTable(table: unknown): ShownTable {
+function cutTable(table: unknown, most: number): ShownTable {
   const { title, columns, rows, total = Array.isArray(rows) ? rows.length : 0 } = table as SummaryTable;
   const heads = arrayOf(columns, 'columns').slice(0, columnsMax).map(cutText);
   const shown: (string | number)[][] = [];
   for (const row of rows) {
     const cells = arrayOf(row, 'a row');
     shown.push(heads.map((_, i) => (Number.isFinite(cells[i]) ? (cells[i] as number) : cutText(cells[i] ?? ''))));
-    if (shown.length === rowsMax) break;
+    if (shown.length === most) break;
   }
   const all = Math.max(Number.isSafeInteger(total) ? total : 0, shown.length);
   return { title: cutText(title), columns: heads, rows: shown, total: all };

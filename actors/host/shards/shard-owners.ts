@@ -22,7 +22,9 @@ export function lastOwnerAt(host: Host, group: string): string {
   const owner = ownerAt(host, group);
   if (owner === ownerOfGroup(group) || host.members.has(group)) return owner;
   const { config, ledger } = host.incarnation.core?.membership ?? {};
-  const stored = new Set(Array.from(ledger?.groupRecords.keys() ?? [], (name) => deletedGroupOf(name) ?? name));
+  const stored = new Set(
+    [...(ledger?.groupRecords.keys() ?? [])].flatMap((name) => [name, deletedGroupOf(name) ?? name]),
+  );
   const isGone = !stored.has(group) && !config?.groups.has(group);
-  return isGone || storedShard((name) => stored.has(name), group) ? ownerOfGroup(group) : group;
+  return isGone || storedShard(stored, group) ? ownerOfGroup(group) : group;
 }

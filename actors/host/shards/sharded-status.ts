@@ -1,4 +1,5 @@
 /** How sharded actors tell `explain`, the metrics and the test kit about themselves. These load nothing of sharding/. */
+import type { GroupOfShards } from '../../types/domain.js';
 import type { ShownTable } from '../../types/summary.js';
 import type { Host, LocalMember } from '../host.js';
 
@@ -15,7 +16,13 @@ export type ShardCounts = Record<ShardStatus, number>;
 export interface ShardedStatus {
   /** Undefined until the node knows the placement. */
   counts(): ShardCounts | undefined;
-  /** Lost, short and slow shards, and hand-overs, in words. */
+  /** Shards, groups and status in one line; undefined until then too. */
+  line(): string | undefined;
+  /** The groups, in the order of their shards. */
+  groups(): GroupOfShards[];
+  /** True if a group may hold several shards. */
+  isPacked(): boolean;
+  /** Lost, short and slow shards, splits and hand-overs, in words. */
   waiting(): string[];
   /** The same for one shard, with its place. */
   shard(number: number): { status: ShardStatus; waiting: string[]; table: ShownTable } | undefined;

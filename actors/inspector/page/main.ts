@@ -20,6 +20,7 @@ import { provenanceOf, traceProvenance } from './provenance.js';
 import { showShardField } from './shards.js';
 import { counted } from './spelling.js';
 import { listenTo } from './stream.js';
+import { toggleGroups } from './summaries.js';
 
 /** How long events of a running domain are kept, in nanoseconds. */
 const keptNanos = 120e9;
@@ -110,7 +111,7 @@ function takeSnapshot(snapshot: DomainSnapshot): void {
   if (!groups.includes(page.group)) page.group = snapshot.matrix?.group ?? groups[0] ?? '';
   options('group', groups, page.group);
   const selected = snapshot.groups.find(({ name }) => name === page.group);
-  if (selected) showShardField(selected, setGroup);
+  if (selected) showShardField(selected, snapshot.groups, setGroup);
   options('looker', snapshot.lookers, snapshot.self, nameOf);
   byId('looker-field').hidden = snapshot.lookers.length < 2;
   document.body.classList.toggle('outside', snapshot.isOutside);
@@ -364,6 +365,7 @@ function listen(): void {
   });
   steadyGroups();
   onButton('groups', 'group', setGroup);
+  onButton('states', 'unfold', (name) => toggleGroups(name, page.snapshot?.groups ?? []));
   onButton('states', 'shard', (shard) => {
     setGroup(shard);
     byId('diagram-title').scrollIntoView({ block: 'nearest' });

@@ -53,6 +53,13 @@ export function comparedIn({ behavior, membership: { state }, host, group }: Loc
       : state;
 }
 
+/** As {@link comparedIn}, for a repair. Only that compares a group of several shards. */
+export function allComparedIn(member: LocalMember): unknown {
+  const { host, group, membership } = member;
+  const others = host.routes.has(group) && (membership.state as { others?: { actors: unknown }[] }).others;
+  return others ? [comparedIn(member), ...others.map(({ actors }) => actors)] : comparedIn(member);
+}
+
 /** What fingerprints of the state rest on. A deploy may change that, and leave the state as it is. */
 export function basisOf(member: LocalMember): number {
   return isOpaque(member) ? 2 : member.behavior.digest && !member.host.routes.has(member.group) ? 1 : 0;

@@ -3,14 +3,14 @@ import { hashOfText, mixed, printsOf } from '../../codec/fingerprint.js';
 import { contentOf } from '../../codec/snapshot.js';
 import type { LocalMember } from '../../host/host.js';
 import { Budget, nextRound } from '../../host/runtime/run-loop.js';
-import { comparedIn, isOpaque } from './recording.js';
+import { allComparedIn, isOpaque } from './recording.js';
 import { isSettled } from '../../../lib/member/phase.js';
 
 /** That of the state now. Unless that is opaque, the actor has to wait for it. Rejects as the user's functions throw. */
 export async function printOfWhole(member: LocalMember): Promise<number> {
   const { behavior, membership, host } = member;
   const { scheduler } = host.runtime;
-  const value = isOpaque(member) ? behavior.snapshot?.(membership.state) : comparedIn(member);
+  const value = isOpaque(member) ? behavior.snapshot?.(membership.state) : allComparedIn(member);
   const pieces = (isOpaque(member) ? contentOf(value) : undefined) ?? [value].values();
   let [sum, budget] = [0, new Budget(scheduler)];
   for await (const piece of { [Symbol.asyncIterator]: () => pieces as AsyncIterator<unknown> }) {

@@ -17,9 +17,11 @@ import { pageOf } from '../shard/listing.js';
 import { type Part, partAt, type ShardState } from '../shard/state.js';
 import { nameInShard, timersOf } from '../shard/timers.js';
 import type { Sharded } from '../types.js';
-import { currentPlacement, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
+import { currentPlacement, knownPlacement, type LocalShard, shardFor, type Sharding } from './sharding.js';
 import { giveUp } from './waiting.js';
 import { slotsByShard } from '../placement/table.js';
+import { groupsOf } from './overview.js';
+import { splitGroup } from './splits.js';
 
 /** `actor.get` shows so many sends of an inbox. */
 const inboxShownMax = 100;
@@ -30,10 +32,21 @@ export function offerShards(sharding: Sharding): () => void {
   return offer(host, settings.name, {
     'shards.list': { run: () => listOf(sharding) },
     'shards.give-up': {
-      changes: ({ shard }: { shard: number }) => `gives up shard ${shard} of '${settings.name}'`,
+      changes: ({ shard }: { shard: number }) => `gives up ${spellGroup(sharding, shard)}`,
       run: ({ shard }: { shard: number }) => giveUp(sharding, shard).then(() => null),
     },
+    'shards.split': {
+      changes: ({ shard }: { shard: number }) => `splits the group of ${spellGroup(sharding, shard)}`,
+      run: ({ shard }: { shard: number }) => splitGroup(sharding, shard).then(() => null),
+    },
   });
+}
+
+/** The shards of the group that holds this one, which may be any value. */
+function spellGroup(sharding: Sharding, shard: number): string {
+  const { groups } = placementOf(knownPlacement(sharding) ?? emptyPlacement());
+  const wide = groups.find(({ first, last }) => first < last && first <= shard && shard <= last);
+  return `${wide ? `shards ${wide.first} to ${wide.last}` : `shard ${shard}`} of '${sharding.settings.name}'`;
 }
 
 function listOf(sharding: Sharding): AdminActions['shards.list']['answer'] {
@@ -44,9 +57,11 @@ function listOf(sharding: Sharding): AdminActions['shards.list']['answer'] {
     isCurrent: currentPlacement(sharding) !== undefined && sharding.placement.stream.status !== 'wedged',
     ...{ nodes, replicas, counts: countsOf(state) },
     shards: shards.map((each) => ({ ...each, last: namesOf(slots[each.shard]?.last ?? []).sort() })),
+    groups: groupsOf(sharding, state),
   };
 }
 
+type Page = AdminActions['actor.keys']['args'];
 type Sent = AdminActions['actor.send']['args'];
 
 /** As {@link offerShards}, for the actions on keyed actors. Only a holder knows the timers, so reads go to a shard. */
@@ -55,10 +70,13 @@ export function offerActors(sharding: Sharding): () => void {
   // a map has actions of its own, and its entries trust their messages
   if (settings.name.startsWith('tools.map.')) return () => undefined;
   const rowOf = settings.layer?.monitor ? layeredIn.bind(undefined, settings.layer.monitor) : actorIn;
-  const ends = shards.map((shard) =>
-    offer(host, shard.group, {
-      'actor.keys': { run: (page) => readShard(shard, (state) => keysIn(state, page)) },
-      'actor.get': { run: ({ key }) => readShard(shard, (state, member) => ({ actor: rowOf(member, state, key) })) },
+  const ends = shards.map((head) =>
+    offer(host, head.group, {
+      'actor.keys': { run: (page: Page) => readShard(head, page.shard ?? head.number, (part) => keysIn(part, page)) },
+      'actor.get': {
+        run: ({ key }) =>
+          readShard(head, shardFor(sharding, key).number, (part, member) => ({ actor: rowOf(member, part, key) })),
+      },
     }),
   );
   const changes = ({ key }: Sent) => `sends a message to '${settings.label(key)}' of '${settings.name}'`;
@@ -69,10 +87,11 @@ export function offerActors(sharding: Sharding): () => void {
 
 /** `missing` sends the operator on to the next holder. */
 async function readShard(
-  { head, number, group }: LocalShard,
+  head: LocalShard,
+  number: number,
   f: (state: Part, member: LocalMember) => object,
 ): Promise<object> {
-  const { member } = head;
+  const { member, group } = head;
   const missing = new RequestFailed('missing', `no holder of '${group}' is ready; try again`);
   if (!member || isFenced(member)) throw missing;
   const isCurrent = member.host.incarnation.core?.quorate !== false;
@@ -85,7 +104,7 @@ async function readShard(
   return read.catch((error: Error) => Promise.reject(error instanceof NotAMember ? missing : error));
 }
 
-function keysIn({ actors }: Part, { after, prefix }: AdminActions['actor.keys']['args']): object {
+function keysIn({ actors }: Part, { after, prefix }: Page): object {
   const [keys, hasMore] = pageOf(actors, after, prefix);
   return { keys, hasMore };
 }

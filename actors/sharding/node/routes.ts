@@ -10,7 +10,7 @@ import type { ReadContext, ReadOptions } from '../../types/reading.js';
 import { isInEpoch } from '../history.js';
 import { namesOf } from '../placement/describing.js';
 import { isLost } from '../placement/state.js';
-import { parentOf } from '../placement/table.js';
+import { nextOf, parentOf } from '../placement/table.js';
 import { initialOf, type ReadReply } from '../shard/shard.js';
 import { partAt, type ShardCommand, type ShardState } from '../shard/state.js';
 import { statesIn, storeOf } from '../shard/store.js';
@@ -92,7 +92,16 @@ export class Route implements ShardRoute {
     if (end instanceof GroupRefused) return end;
     const slot = knownPlacement(this.sharding)?.slots[this.shard.head.number];
     if (end || !slot || !isLost(slot)) return undefined;
-    return new ShardLost(settings.name, this.shard.number, namesOf(slot.last), maybeDone, isOnDisk(this.sharding));
+    const first = this.shard.head.number;
+    const range = { first, last: nextOf(knownPlacement(this.sharding)?.slots ?? [], first) - 1 };
+    return new ShardLost(
+      settings.name,
+      this.shard.number,
+      namesOf(slot.last),
+      maybeDone,
+      isOnDisk(this.sharding),
+      range,
+    );
   }
 
   purge(): boolean {

@@ -8,10 +8,9 @@ import { backlogOf } from './layer-backlog.js';
 import { currentPlacement, historyOf, knownPlacement, labelOf, type LocalShard, type Sharding } from './sharding.js';
 import { slowCallOf, spelled } from './slow-keys.js';
 import { lastCopiesOf } from './waiting.js';
-import { firstOf, slotsByShard } from '../placement/table.js';
-
-/** A sentence names so many shards or nodes, and so many lost shards get a sentence of their own. */
-const namedMax = 8;
+import { firstOf, groupsIn, nextOf, parentOf, slotsByShard } from '../placement/table.js';
+import { listed, namedMax, shardsFrom, shardsThat } from '../placement/ranges.js';
+import { groupsOf, lineOf, splitOf } from './overview.js';
 
 /** The status of a node's sharded actors. */
 export function shardedStatus(sharding: Sharding): ShardedStatus {
@@ -24,10 +23,19 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
       const state = known();
       return state && countsOf(state);
     },
+    line() {
+      const state = known();
+      return state && lineOf(state);
+    },
+    groups() {
+      const state = known();
+      return state ? groupsOf(sharding, state) : [];
+    },
+    isPacked: () => sharding.settings.isPacked || known()?.name !== undefined,
     waiting() {
       const state = known();
       if (sharding.end) return [];
-      if (state) return [...troublesOf(sharding, state), ...handOversOf(state), ...backlogsOf(sharding)];
+      if (state) return [...troublesOf(sharding, state), ...handOversOf(state), ...backlogsOf(sharding, state)];
       return knownPlacement(sharding) ? ['no process holds shards yet: start one without replica: false'] : [];
     },
     shard(number) {
@@ -36,7 +44,7 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
       if (!state || !slot) return undefined;
       return {
         status: statusOf(slot, state.terms?.replicas ?? 0),
-        waiting: troublesOf(sharding, state, (each) => each === number),
+        waiting: troublesOf(sharding, state, number),
         table: { title: 'Shard', columns: shardColumns, rows: [...shardRows(state, [number])], total: 1 },
       };
     },
@@ -58,7 +66,7 @@ function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']>
   const wanted = Math.min(state.terms?.replicas ?? 0, active.size);
   const linesOf = (fits: (slot: Slot) => boolean, what: string): string[] => {
     const shards = slotsByShard(state.slots).flatMap((slot, shard) => (fits(slot) ? [shard] : []));
-    return shards.length > 0 ? [`'${name}': ${shardsThat(shards, 'is', 'are')} ${what}`] : [];
+    return shards.length > 0 ? [`'${name}': ${shardsThat(state.slots, shards, 'is', 'are')} ${what}`] : [];
   };
   // the parent of a group that gathers still has its copies
   const isShort = (slot: Slot): boolean =>
@@ -68,38 +76,29 @@ function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']>
   return isHost ? { awaited: short, others: lost } : { awaited: [], others: [...short, ...lost] };
 }
 
-function listed(items: readonly (string | number)[]): string {
-  const more = items.length > namedMax ? ` and ${items.length - namedMax} more` : '';
-  return items.slice(0, namedMax).join(', ') + more;
-}
-
-/** Such as `shard 3 is` or `shards 3, 5 are`. */
-function shardsThat(shards: readonly number[], singular: string, plural: string): string {
-  return shards.length === 1 ? `shard ${listed(shards)} ${singular}` : `shards ${listed(shards)} ${plural}`;
-}
-
 /** The nodes that are getting one of these shards. */
 function receiversOf({ slots }: PlacementState, shards: readonly number[]): string[] {
   return namesOf(new Set(shards.flatMap((shard) => incomingOf(slots[firstOf(slots, shard)] as Slot)))).sort();
 }
 
-function troublesOf(
-  sharding: Sharding,
-  state: PlacementState,
-  isMeant: (shard: number) => boolean = () => true,
-): string[] {
-  const { name } = sharding.settings;
+/** The troubles of all shards, or those that concern `only` this one. */
+function troublesOf(sharding: Sharding, state: PlacementState, only?: number): string[] {
   const all = shardsByStatus(state);
   const slots = slotsByShard(state.slots);
-  const [lost, starting, short] = [all.lost.filter(isMeant), all.starting.filter(isMeant), all.short.filter(isMeant)];
+  const isMeant = (shard: number): boolean => only === undefined || slots[shard] === slots[only];
+  const lost = all.lost.filter((shard) => isMeant(shard) && state.slots[shard]?.phase !== 'inside');
+  const starting = all.starting.filter(
+    (shard) => isMeant(shard) && !parentOf(state.slots, firstOf(state.slots, shard)),
+  );
+  const short = all.short.filter(isMeant);
   const replicas = state.terms?.replicas ?? 0;
-  const lines = lost.slice(0, namedMax).map((shard) => {
-    const last = namesOf((slots[shard] as Slot).last).sort();
-    const where = last.length > 0 ? `; it was last on ${last.join(', ')}` : '';
-    const how = state.terms?.isDurable ? 'with its directory' : `or run nact-groups shards give-up ${name} ${shard}`;
-    return `shard ${shard} is lost${where}: bring back a node that has it, ${how}`;
-  });
-  if (lost.length > namedMax) lines.push(`${shardsThat(lost.slice(namedMax), 'is', 'are')} lost too`);
+  const lines = lost.slice(0, namedMax).map((first) => lossOf(sharding, state, first));
+  const unnamed = lost.slice(namedMax).flatMap((first) => shardsFrom(state.slots, first));
+  if (unnamed.length > 0) lines.push(`${shardsThat(state.slots, unnamed, 'is', 'are')} lost too`);
+  const splits = groupsIn(state.slots).flatMap(
+    ([first]) => (isMeant(nextOf(state.slots, first)) && splitOf(state.slots, first)) || [],
+  );
+  lines.push(...splits.slice(0, namedMax));
   const remedyFor = (shards: readonly number[]): string => {
     const [receivers, hosts] = [receiversOf(state, shards), activeHosts(state).length];
     const stuck = namesOf(new Set(shards.flatMap((shard) => slots[shard]?.stuck ?? [])));
@@ -109,20 +108,32 @@ function troublesOf(
       ? `start ${replicas - hosts} more of the processes that hold shards`
       : 'other moves go first';
   };
-  if (starting.length > 0) lines.push(`${shardsThat(starting, 'has', 'have')} not begun: ${remedyFor(starting)}`);
+  if (starting.length > 0)
+    lines.push(`${shardsThat(state.slots, starting, 'has', 'have')} not begun: ${remedyFor(starting)}`);
   if (short.length > 0)
-    lines.push(`${shardsThat(short, 'has', 'have')} fewer than ${replicas} replicas: ${remedyFor(short)}`);
+    lines.push(`${shardsThat(state.slots, short, 'has', 'have')} fewer than ${replicas} replicas: ${remedyFor(short)}`);
   const slow = sharding.shards.flatMap((shard) => (isMeant(shard.number) && slowCallOf(sharding, shard)) || []);
   const slowest = slow.sort((a, b) => b.millis - a.millis).slice(0, namedMax);
   return [...lines, ...slowest.map((call) => `shard ${call.shard} is slow: ${spelled(call)}`)];
 }
 
-function backlogsOf(sharding: Sharding): string[] {
-  const shards = sharding.shards.flatMap((shard) => (backlogOf(sharding, shard)?.pending().failed ? shard.number : []));
+function lossOf({ settings: { name } }: Sharding, state: PlacementState, first: number): string {
+  const shards = shardsFrom(state.slots, first);
+  const isOne = shards.length === 1;
+  const last = namesOf((state.slots[first] as Slot).last).sort();
+  const where = last.length > 0 ? `; ${isOne ? 'it was' : 'they were'} last on ${last.join(', ')}` : '';
+  const giveUp = `or run nact-groups shards give-up ${name} ${first}${isOne ? '' : ', which gives up all of them'}`;
+  const how = state.terms?.isDurable ? 'with its directory' : giveUp;
+  return `${shardsThat(state.slots, shards, 'is', 'are')} lost${where}: bring back a node that has ${isOne ? 'it' : 'them'}, ${how}`;
+}
+
+function backlogsOf(sharding: Sharding, state: PlacementState): string[] {
+  const heads = sharding.shards.filter((shard) => backlogOf(sharding, shard)?.pending().failed);
+  const shards = heads.flatMap(({ number }) => shardsFrom(state.slots, number));
   const remedy = `see nact-groups failed list ${sharding.settings.name}`;
   const full = sharding.shards.flatMap(({ number }) => sharding.settings.layer?.monitor?.fullKey(number) ?? []);
   return [
-    ...(shards.length > 0 ? [`${shardsThat(shards, 'has', 'have')} failed messages: ${remedy}`] : []),
+    ...(shards.length > 0 ? [`${shardsThat(state.slots, shards, 'has', 'have')} failed messages: ${remedy}`] : []),
     ...full.slice(0, namedMax).map((key) => `the inbox of '${labelOf(sharding, key)}' is full, so its senders wait`),
     ...(sharding.settings.layer?.monitor?.warnings?.() ?? []),
   ];
@@ -136,7 +147,7 @@ function handOversOf(state: PlacementState): string[] {
     );
     const receivers = receiversOf(state, held);
     const to = receivers.length > 0 ? listed(receivers) : 'other processes';
-    const what = shardsThat(held, 'waits', 'wait');
+    const what = shardsThat(state.slots, held, 'waits', 'wait');
     return held.length === 0 ? [] : [`the hand-over of ${listed(namesOf([node]))}: ${what} for ${to}`];
   });
 }

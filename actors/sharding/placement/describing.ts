@@ -6,6 +6,7 @@ import type { Placement } from '../types.js';
 import { busyKeysOf } from './busy-keys.js';
 import { activeHosts, incomingOf, isLost, type PlacementState, type Slot } from './state.js';
 import { firstOf, groupsIn, nextOf, slotsByShard } from './table.js';
+import { spellRange } from './ranges.js';
 
 /** The names of nodes. */
 export function namesOf(nodes: Iterable<string>): string[] {
@@ -60,7 +61,9 @@ export function countsOf(state: PlacementState): ShardCounts {
 export function tablesOf(state: PlacementState): SummaryTable[] {
   if (!state.terms) return [];
   const all = shardsByStatus(state);
-  const restless = shardStatuses.flatMap((status) => (status === 'ok' ? [] : all[status]));
+  const restless = shardStatuses
+    .flatMap((status) => (status === 'ok' ? [] : all[status]))
+    .filter((shard) => state.slots[shard]?.phase !== 'inside');
   const statuses = shardStatuses.toReversed();
   const holdersOf = (shard: number): string => spelled(state.slots[firstOf(state.slots, shard)]?.holders);
   return [
@@ -87,13 +90,15 @@ export function tablesOf(state: PlacementState): SummaryTable[] {
 /** The heads of {@link shardRows}. */
 export const shardColumns = ['shard', 'status', 'holders', 'to', 'from'];
 
-/** A row for each of these shards. */
+/** A row for the group of each of these shards. */
 export function* shardRows({ slots, terms }: PlacementState, shards: readonly number[]): Iterable<(string | number)[]> {
   for (const shard of shards) {
-    const slot = slots[firstOf(slots, shard)] as Slot;
+    const first = firstOf(slots, shard);
+    const slot = slots[first] as Slot;
+    const range = spellRange(first, nextOf(slots, first) - 1);
     const holders =
       slot.holders.length === 0 && slot.last.length > 0 ? `last on ${spelled(slot.last)}` : spelled(slot.holders);
-    yield [shard, statusOf(slot, terms?.replicas ?? 0), holders, spelled(incomingOf(slot)), spelled(slot.outgoing)];
+    yield [range, statusOf(slot, terms?.replicas ?? 0), holders, spelled(incomingOf(slot)), spelled(slot.outgoing)];
   }
 }
 

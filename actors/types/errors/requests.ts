@@ -164,7 +164,7 @@ export class NotLocal extends Error {
 
 /**
  * No running process has a replica of the shard to which a key belongs. Calls work again when one returns, or when an
- * operator gives the shard up.
+ * operator gives the shard up, and with it all shards of its group.
  *
  * @example
  * ```ts
@@ -182,12 +182,14 @@ export class ShardLost extends Error {
     /** True if the shard may have applied the message before it was lost. */
     readonly maybeDone: boolean,
     isOnDisk = false,
+    { first, last } = { first: shard, last: shard },
   ) {
+    const keys = first === last ? 'its keys' : `the keys of all shards of its group, ${first} to ${last}`;
     super(
       `shard ${shard} of '${group}' has no replica${holders.length > 0 ? `; it was last on ${holders.join(', ')}` : ''}. ` +
         (isOnDisk
           ? 'Its keys are on disk: start the nodes that held it, with their directories'
-          : `Bring back a node that has it, or give up its keys: npx nact-groups shards give-up ${group} ${shard}`),
+          : `Bring back a node that has it, or give up ${keys}: npx nact-groups shards give-up ${group} ${shard}`),
     );
   }
 }

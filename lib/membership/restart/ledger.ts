@@ -16,6 +16,7 @@ import { endedDomainsMax, formerMembersMax, formerMembersMin, groupsMax, ledgerE
 import { isDurable } from '../../wire/capabilities.js';
 import { bootstrapperOf } from '../domain-ids.js';
 import { membershipIn, type Config, type GroupMember } from '../configuration.js';
+import { placedShard, shardMarkOf } from '../shards.js';
 
 /** A member that is out of its group. */
 export interface FormerMember extends GroupMember {
@@ -66,12 +67,26 @@ export function followInLedger(ledger: Ledger, before: Config, config: Config): 
     groupRecords.set(name, bounded({ ...groupRecord, former }, groupRecords.size));
   }
   for (const [name, { settings }] of config.groups) {
+    if (config.isSwitched && isDurable(settings) && !before.groups.has(name)) reviewShardMark(ledger, config, name);
     if (isDurable(settings) && !groupRecords.has(name) && groupRecords.size < groupsMax)
       groupRecords.set(name, emptyGroupRecord);
     const marked = markedBy(name);
     if (marked !== undefined && groupRecords.has(marked) && !config.groups.has(marked))
       addTombstone(ledger, marked, momentOf(config.id, config.number));
   }
+}
+
+/**
+ * Marks the actors of a durable shard (Z1). The mark outlasts their deletion, whose last steps `authorize` still sees under
+ * their name. It goes when a group that is no shard takes over such a name.
+ */
+function reviewShardMark({ groupRecords }: Ledger, { groups }: Config, group: string): void {
+  const mark = shardMarkOf(group);
+  if (mark === undefined) return;
+  if (placedShard(groups, group)) {
+    if (groupRecords.size < groupsMax - 1) groupRecords.set(mark, emptyGroupRecord);
+  } else if (groupRecords.has(mark) && ![...groupRecords.keys()].some((name) => shardMarkOf(name) === mark))
+    groupRecords.delete(mark);
 }
 
 function bounded(groupRecord: GroupRecord, groups: number): GroupRecord {
@@ -139,6 +154,10 @@ export function addUnknown(ledger: Ledger, other: Ledger, isRunning = false): bo
       name,
       bounded({ former: all, isWhole, forcedAt: own?.forcedAt ?? stillForced }, groupRecords.size + 1),
     );
+    // a mark comes only with a group, so one that has gone does not come back
+    const mark = own ? undefined : shardMarkOf(name);
+    if (mark !== undefined && other.groupRecords.has(mark) && groupRecords.size < groupsMax)
+      groupRecords.set(mark, emptyGroupRecord);
     isNews = true;
   }
   return isNews;

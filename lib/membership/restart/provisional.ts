@@ -9,6 +9,7 @@ import type { Config } from '../configuration.js';
 import type { Control } from '../control.js';
 import { scoreOf, type Precedence } from '../peers.js';
 import type { Ledger } from './ledger.js';
+import { isShardMark } from '../shards.js';
 
 /** The lowest precedence with writes. No other lineage states it while it has a quorum. */
 export const provisionalPrecedence: Precedence = { isWritten: true, isMajority: false, isComplete: false, nodes: 0 };
@@ -38,5 +39,7 @@ export function tellsOfWrites(
 /** True if a ledger is as a restore writes it: each group has had a state, but no member (P13). */
 function isOfRestore({ groupRecords, ended }: Ledger): boolean {
   if (groupRecords.size === 0 || ended.length > 0) return false;
-  return [...groupRecords.values()].every(({ former, isWhole }) => former.length === 0 && !isWhole);
+  return [...groupRecords].every(
+    ([name, { former, isWhole }]) => isShardMark(name) || (former.length === 0 && !isWhole),
+  );
 }
