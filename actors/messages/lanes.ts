@@ -30,15 +30,30 @@ const inquiryMillis = 5000;
 /** The least time between two searches for requests whose time is up, in milliseconds. */
 const sweepMillis = 10;
 
+/** As {@link groupHolding}, but no group that only the table has. If that is outdated, the group may never come. */
+function presentHolder(host: Host, address: string): string | undefined {
+  const group = groupHolding(host, address);
+  if (group === undefined || host.incarnation.domain?.groups.has(group)) return group;
+  return host.routes.get(address)?.group === undefined ? group : undefined;
+}
+
 /** The lane for the next request to this name. Undefined if that can go straight to the group of the name. */
 export function laneFor(host: Host, address: string): Lane | undefined {
   const known = host.lanes.get(address) as Lane | undefined;
   if (known && !known.isEmpty) return known;
-  if (groupHolding(host, address) === address) return undefined;
+  if (presentHolder(host, address) === address) return undefined;
   if (known) return known;
   const lane = new Lane(host, address);
   host.lanes.set(address, lane);
   return lane;
+}
+
+/** Sends a request that a new incarnation has taken over. Its shard may be in another group by now. */
+export function sendAnew(host: Host, pending: PendingRequest, event: RequestEvent): void {
+  if (pending.passage?.renew(event)) return;
+  const lane = laneFor(host, event.group);
+  if (lane) lane.add(pending, event, true);
+  else host.inbox.push(event);
 }
 
 /** Call it when {@link groupHolding} may have other results, or a shard may be lost. */
@@ -48,13 +63,12 @@ export function reviewLanes({ lanes }: Host): void {
 
 /** This node's requests to one shard that may still have to go to another group. */
 class Lane implements ShardLane {
-  /** In the order of their calls. */
   readonly #requests = new Set<RoutedRequest>();
   /** The number of those that are under way, and their group. */
   #underway = 0;
   #group = '';
   /** The last group that has said *moved*. Its range never grows, but a new group may get its name. */
-  #former: { readonly group: string; readonly id: number | undefined } | undefined;
+  #former: { readonly group: string; readonly id: string } | undefined;
   #alarm: { readonly at: number; readonly timer: Timer } | undefined;
   #isDue = false;
   #isInquiring = false;
@@ -80,8 +94,8 @@ class Lane implements ShardLane {
   }
 
   /** Takes a request that was opened for the {@link destination}, or for the address if there is none. */
-  add(pending: PendingRequest, event: RequestEvent): void {
-    const request = new RoutedRequest(this, pending, event);
+  add(pending: PendingRequest, event: RequestEvent, isOlder = false): void {
+    const request = new RoutedRequest(this, pending, event, isOlder);
     pending.passage = request;
     this.#requests.add(request);
     if (event.group === this.address) this.#watch(request);
@@ -118,7 +132,8 @@ class Lane implements ShardLane {
 
   /** The requests in this place, in the order of their calls. */
   those(place: RoutedRequest['place']): RoutedRequest[] {
-    return [...this.#requests].filter((request) => request.place === place);
+    const found = [...this.#requests].filter((request) => request.place === place);
+    return found.sort((a, b) => Number(b.isOlder) - Number(a.isOlder));
   }
 
   /** Asks a group whether it holds the shard, behind this node's other requests. `end` gets the answer, if one comes. */
@@ -134,15 +149,16 @@ class Lane implements ShardLane {
     tell(host, { kind: 'request', group, number, payload, replies: 1, until, renewal: undefined });
   }
 
-  #idOf(group: string): number | undefined {
-    return this.host.incarnation.domain?.groups.get(group)?.id;
+  /** Another incarnation may be in another domain, which numbers its groups anew. */
+  #idOf(group: string): string {
+    const { id, domain } = this.host.incarnation;
+    return `${id} ${domain?.groups.get(group)?.id ?? 'gone'}`;
   }
 
   #holder(): string | undefined {
-    const group = groupHolding(this.host, this.address);
+    const group = presentHolder(this.host, this.address);
     if (group === undefined || group !== this.#former?.group) return group;
-    const id = this.#idOf(group);
-    return id === undefined || id === this.#former.id ? undefined : group;
+    return this.#idOf(group) === this.#former.id ? undefined : group;
   }
 
   #send(request: RoutedRequest): void {
@@ -162,7 +178,7 @@ class Lane implements ShardLane {
     if (group === undefined || this.#underway > 0) return;
     this.#sweep();
     this.#stopAlarm();
-    for (const request of this.#requests) {
+    for (const request of this.those('waiting')) {
       request.readdress(group, moveRequest(host.incarnation.requests, request.event.number, group));
       this.#send(request);
       // a group always holds its first shard
@@ -227,6 +243,8 @@ class RoutedRequest implements Passage {
     private readonly lane: Lane,
     private readonly pending: PendingRequest,
     public event: RequestEvent,
+    /** True if it had gone straight to its address, before all those for which this is false. */
+    readonly isOlder: boolean,
   ) {}
 
   /** As the core reckons it. */

@@ -14,7 +14,7 @@ import { tell, type Host } from '../host/host.js';
 import type { ShardRoute } from '../host/shard-route.js';
 import { guarded, internal, kindOf, kindProbe } from '../codec/internal.js';
 import { ProbeQuestion } from '../codec/send-batch.js';
-import { laneFor } from './lanes.js';
+import { laneFor, sendAnew } from './lanes.js';
 import { finished, renewedRequest } from './payload.js';
 import { inSpan } from './sending.js';
 import { notDurable, OwnReceipt } from '../queues/own-receipt.js';
@@ -174,7 +174,7 @@ export function askAnew(host: Host, former: Host['incarnation'], asks: OpenReque
     try {
       const payload = codec === codecName ? renewedRequest(host, event.payload, former.id) : event.payload;
       pending.event = { ...event, number, payload };
-      if (!pending.passage?.renew(pending.event)) host.inbox.push(pending.event);
+      sendAnew(host, pending, pending.event);
     } catch (error) {
       endRequest(requests, number, { outcome: 'failed', missing: [], maybeDone: false, why: String(error) });
     }

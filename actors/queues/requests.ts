@@ -30,7 +30,7 @@ export interface Passage {
   intercepts(reply: Uint8Array): boolean;
   /** True if it stays open although the core has ended this hop. */
   outlives(ended: RequestEnd): boolean;
-  /** A new incarnation has opened it. False if it goes straight to its address. */
+  /** A new incarnation has opened it. False if it has left its lane. */
   renew(event: RequestEvent): boolean;
   /** Returns its end as the caller sees it. */
   close(ended: RequestEnd): RequestEnd;

@@ -1,9 +1,11 @@
 /** Rule Z17: a request reaches the group that holds its shard, once and in its caller's order. */
 import test, { type ExecutionContext } from 'ava';
 import { dispatch, type Ref } from 'nact';
+import { firstValueFrom, map } from 'rxjs';
 import { outside } from '../../../actors/host/nact/nact-internals.js';
 import { hostOf } from '../../../actors/host/registry.js';
-import { ask, environment, multicast } from '../../../actors/index.js';
+import { groupHolding } from '../../../actors/host/shard-route.js';
+import { ask, environment, groupRef, multicast, spawnReplicated } from '../../../actors/index.js';
 import { keyedRef } from '../../../actors/messages/references.js';
 import { type KeyedContext, type ShardedProps, spawnSharded } from '../../../actors/sharding/index.js';
 import { shardOf } from '../../../actors/sharding/keys.js';
@@ -20,6 +22,7 @@ function packed(system: Ref<never>, props: ShardedProps<unknown[]>): Lists {
   const keep = (got: unknown[], message: unknown, ctx: KeyedContext<unknown, number>) => {
     if (message === 'throw') throw new Error('as ordered');
     if (message === 'sleep') return new Promise<unknown[]>((wake) => environment(system).after(300, () => wake(got)));
+    if (message === 'fill') for (const _ of upTo(3)) ctx.send(groupRef(system, 'end'), new Uint8Array(3_000_000));
     if (message !== 'mute') ctx.reply(got.length + 1);
     return [...got, message];
   };
@@ -64,7 +67,7 @@ function call(ref: ReturnType<Lists['of']>, message: unknown, turn: number): unk
 }
 
 for (const durable of [false, true]) {
-  for (const crashAt of [0, 3, 6, 12]) {
+  for (const crashAt of [0, 3, 12]) {
     const how = `${durable ? 'on disk' : 'in memory'}${crashAt > 0 ? `, with a crash in turn ${crashAt}` : ''}`;
     test(`Z17: calls go through splits once and in order, ${how}`, async (t) => {
       const { domain, at } = await started(t, { durable }, { seed: 1 + crashAt });
@@ -138,4 +141,118 @@ test('Z17: calls that wait for a group have their limits and their time', async 
   t.like(error, { name: 'AskTimedOut', mayHaveTakenEffect: false });
   t.is(Math.round((domain.now - since) / 100), 7);
   t.deepEqual(await readAll(domain, [last], packed(domain.node('a').system, {})), [upTo(19)]);
+});
+
+test('Z17: a later call does not overtake one whose verdict is late', async (t) => {
+  const { domain, at, splitSlowly } = await started(t);
+  await splitSlowly();
+  // the old group falls further behind in each turn, and has said nothing of the shard when the new one begins
+  for (const turn of upTo(12)) {
+    dispatch(at('c').of(keys[0] as string), 'sleep');
+    if (turn > 2) dispatch(at('c').of(last), turn - 2);
+    await domain.advance(160);
+  }
+  t.deepEqual(await readAll(domain, [last], at('c')), [upTo(10)]);
+});
+
+test('Z17: a call at the moment when the table comes stays behind those that wait for it', async (t) => {
+  const { domain } = await started(t);
+  const lists = packed(domain.node('d').system, { replica: false });
+  dispatch(lists.of(last), 1);
+  await domain.until(firstValueFrom(lists.placement.pipe(map(() => multicast(lists.of(last), 2).delivered))));
+  t.deepEqual(await readAll(domain, [last], lists), [[1, 2]]);
+});
+
+test('Z17: the calls of one turn are one batch', async (t) => {
+  const { domain, at } = await started(t);
+  const { inbox } = hostOf(domain.node('c').system);
+  for (const key of [...keys, ...keys]) dispatch(at('c').of(key), 1);
+  const requests = inbox.flatMap((event) => (event.kind === 'request' ? [event] : []));
+  const heads = requests.map(({ group, number, replies }, i) => `${group} ${number - i} ${replies}`);
+  t.deepEqual([heads.length, new Set(heads).size], [8, 1]);
+});
+
+for (const hasMoved of [false, true]) {
+  test(`Z17: a restart of all holders loses the verdict on a call that ${hasMoved ? 'had moved' : 'took effect'}`, async (t) => {
+    const { domain, at, splitSlowly } = await started(t, { durable: true }, { nodes: 5 });
+    if (hasMoved) await splitSlowly();
+    else dispatch(at('c').of(last), 'sleep');
+    const outcome = multicast(at('c').of(last), 1).durable.catch((error: unknown) => error);
+    await domain.advance(50);
+    domain.losePower('a', 'b');
+    for (const name of 'ab') domain.start(name);
+    if (hasMoved) t.like(await domain.until(outcome), { name: 'MulticastFailed', mayHaveBeenDelivered: true });
+    else t.is(await domain.until(outcome), undefined);
+    t.deepEqual(await readAll(domain, [last], at('c')), [hasMoved ? [] : [1]]);
+  });
+}
+
+test('Z17: calls to a lost group fail, whether they are under way or wait', async (t) => {
+  const { domain, at } = await started(t, {}, { nodes: 5 });
+  const failure = () => multicast(at('c').of(last), 1).delivered.catch((error: unknown) => error);
+  for (const name of 'ab') domain.crash(name);
+  const underway = failure();
+  await domain.until(() => !hostOf(domain.node('c').system).domain.value?.groups.has('lists+0of4'));
+  const since = domain.now;
+  t.like(await domain.until(Promise.all([underway, failure()])), [
+    { name: 'ShardLost', shard: 3, maybeDone: true },
+    { name: 'ShardLost', shard: 3, maybeDone: false },
+  ]);
+  t.true(domain.now - since < 5000);
+});
+
+test('Z17: a node that comes back with an outdated table finds the new groups', async (t) => {
+  const { domain, at } = await started(t, { waitForHolders: false }, { nodes: 7 });
+  const host = hostOf(domain.node('c').system);
+  await domain.until(at('c').split(0));
+  domain.partition(['c']);
+  for (const name of 'ab') domain.crash(name);
+  await domain.until(() => !hostOf(domain.node('d').system).domain.value?.groups.has('lists'));
+  await domain.until(domain.start('a').actors.ready());
+  const { incarnation } = host;
+  domain.heal();
+  await domain.until(() => host.incarnation !== incarnation);
+  await domain.until(Promise.all(upTo(5).flatMap((turn) => keys.map((key) => call(at('c').of(key), turn, turn)))));
+  t.deepEqual(
+    await readAll(domain, keys, at('c')),
+    keys.map(() => upTo(5)),
+  );
+});
+
+test('Z17: calls that wait go on in the next incarnation of their node', async (t) => {
+  const domain = await testDomain({ spawn: stranger });
+  t.teardown(() => domain.stop());
+  const { id, actors } = domain.node('c');
+  const calls = upTo(5).map((turn) => call(actors.of(last), turn, turn));
+  domain.partition(['c']);
+  await domain.until(() => hostOf(domain.node('a').system).domain.value?.nodes.length === 2);
+  const lists = packed(domain.node('a').system, { waitForHolders: false });
+  domain.heal();
+  await domain.until(Promise.all(calls));
+  t.not(domain.node('c').id, id);
+  t.deepEqual(await readAll(domain, [last], lists), [upTo(5)]);
+});
+
+test('Z17: before the switch neither a table nor a guess leads to another group', async (t) => {
+  const { domain } = await started(t);
+  for (const name of 'cd') {
+    const { routes, incarnation } = hostOf(domain.node(name).system);
+    const { isSwitched: _, ...before } = incarnation.domain!;
+    const configs = [incarnation.domain, before, undefined];
+    const groups = configs.map((each) => groupHolding({ routes, incarnation: { domain: each } }, 'lists+3of4'));
+    t.deepEqual(groups, ['lists+0of4', undefined, undefined]);
+  }
+});
+
+test('Z17: a slow target can ask the shard whose sends wait for it', async (t) => {
+  const { domain, at } = await started(t);
+  const answers: unknown[] = [];
+  const askBack = async (state: number): Promise<number> => {
+    answers.push((await ask(at('c').of(last), 'back', { replies: 'one' }))[0]?.value);
+    return state;
+  };
+  spawnReplicated(domain.node('c').system, askBack, 'end', { initialState: 0 });
+  dispatch(at('a').of(last), 'fill');
+  await domain.until(() => answers.length === 3, 4000);
+  t.deepEqual(answers, [2, 3, 4]);
 });

@@ -31,6 +31,7 @@ import { chainMutants } from './chains.js';
 import { composingMutants } from './composing.js';
 import { deployMutants } from './deploying.js';
 import { switchMutants } from './switching.js';
+import { laneMutants } from './lanes.js';
 import { leaseMutants } from './leases.js';
 import { phaseMutants } from './phases.js';
 import { relayingMutants } from './relaying.js';
@@ -54,6 +55,7 @@ const mutants = [
   ...relayingMutants,
   ...aggregationMutants,
   ...historyMutants,
+  ...laneMutants,
   ...leaseMutants,
   ...audienceMutants,
   ...chainMutants,

@@ -15,6 +15,7 @@ import { chainMutants } from './chains.js';
 import { composingMutants } from './composing.js';
 import { deployMutants } from './deploying.js';
 import { switchMutants } from './switching.js';
+import { laneMutants } from './lanes.js';
 import { leaseMutants } from './leases.js';
 import { relayingMutants } from './relaying.js';
 import { tabMutants } from './tabs.js';
@@ -35,6 +36,7 @@ const mutants = [
   ...relayingMutants,
   ...aggregationMutants,
   ...historyMutants,
+  ...laneMutants,
   ...leaseMutants,
   ...audienceMutants,
   ...chainMutants,
