@@ -7,8 +7,8 @@ const internal = `
   allow announce argument ask author avoid begin channel choose credentialsNow current cursor dueAt end endIn expect
   finish firstStream forgetUser gateways greet hasHiddenCookie hear identify identity inquire isAsleep isAwaited
   isClosed isOver isUsed last learn leaseMillis leave live nameFor number observe onLoss onProgress onSleep onUse
-  onUser open options others path post problem prolong put query receive release request retryAfter revived rider
-  riding send setPresence storeOf tag take urls via yield`;
+  onUser open options others own path post problem prolong put query receive release request retryAfter revived rider
+  riding send setPresence storeOf suspect tag take urls via yield`;
 
 /** The text of the client whose compiled entry is this file. */
 export async function clientFrom(entry) {
@@ -18,15 +18,16 @@ export async function clientFrom(entry) {
     platform: 'neutral',
     tsconfig: false,
     write: false,
-    optimization: { inlineConst: { mode: 'all' } },
+    optimization: { inlineConst: { mode: 'all', pass: 3 } },
     output: { minify: { compress: { target: 'es2022' }, mangle: false } },
   });
   const { code } = await transform(output[0].code, {
     format: 'esm',
     target: 'es2022',
-    minify: true,
+    minifyIdentifiers: true,
+    minifyWhitespace: true,
     // Node.js prints the line of an uncaught error
-    lineLimit: 500,
+    lineLimit: 2000,
     mangleProps: new RegExp(`^(${internal.trim().split(/\s+/).join('|')})$`),
   });
   // the loader for Jest needs the exports on a line of their own

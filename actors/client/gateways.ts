@@ -8,13 +8,12 @@ import type { ClientOptions } from './types.js';
 /** Even a poor network sends so many bytes in a millisecond. */
 const bytesPerMilli = 10;
 
-/** A gateway begins its answer 750 ms after `allow` at the latest. So long a client waits at first, and after a silence. */
-const firstMillis = 2000;
-const laterMillis = 1200;
+/** A gateway begins its answer 750 ms after `allow` at the latest. So long a client waits while it suspects a freeze. */
+const shortMillis = 1200;
 /** After so many silent tries in a row, each gets much longer. */
 const shortTries = 5;
-/** After so many milliseconds without an answer, the client asks whether the gateways are only slow. */
-const probeMillis = 900;
+/** While an answer is overdue, the client looks this often for a sign of a freeze. */
+const probeMillis = 450;
 /** A silence may last so many times as long as answers have lately taken. */
 const slack = 2.5;
 
@@ -36,7 +35,11 @@ export class Gateways {
   #hasAsyncHeaders = false;
   /** How long answers have lately taken to begin, in milliseconds; 0 before the first. */
   #latency = 0;
-  #probing: unknown;
+  /** By `performance.now`: until when a server may be frozen, and when the last probe has left. */
+  #suspectsUntil = 0;
+  #probedAt = 0;
+  /** When each probe without an answer has left. */
+  readonly #probes = new Set<number>();
   #id: string | undefined;
   /** The carrier of the latest stream, if that is a ride, and the signal of its end. */
   riding: { readonly via: string | undefined; readonly signal: AbortSignal } | undefined;
@@ -85,19 +88,26 @@ export class Gateways {
     return own;
   }
 
-  /** Ends an attempt after so much silence, or after more while answers are slow. The body's way takes time too. */
-  allow(attempt: Attempt, millis: number, body = ''): void {
-    attempt.allow(() => Math.max(millis, slack * this.#latency) + body.length / bytesPerMilli);
+  /** Ends an attempt after so much silence, or after more while answers are slow. */
+  allow(attempt: Attempt, millis: number): void {
+    attempt.allow(() => Math.max(millis, slack * this.#latency));
   }
 
-  /**
-   * Bounds the wait for an answer's head, after so many tries that have ended in silence. A load balancer may pick a frozen
-   * server again, so the first tries stay short. But all servers may be slow, above all if none has answered yet.
-   */
-  expect(attempt: Attempt, silences: number, body?: string): void {
-    const long = silences + 1 - (this.#latency ? shortTries : 1);
-    const short = silences > 0 ? laterMillis : firstMillis;
-    this.allow(attempt, Math.max(short, long * patienceMillis), body);
+  /** Notes a sign that a server has failed. Silence alone is none: the program's look-ups may be slow. */
+  suspect(): void {
+    this.#suspectsUntil = performance.now() + patienceMillis;
+  }
+
+  /** Bounds the wait for an answer's head, after so many tries that have ended in silence. It is short only on suspicion. */
+  expect(attempt: Attempt, silences: number, body = ''): void {
+    const since = performance.now();
+    attempt.allow(() => {
+      const now = performance.now();
+      const isShort = now < this.#suspectsUntil && silences < shortTries;
+      const millis = Math.max(isShort ? shortMillis : patienceMillis * (1 + silences), slack * this.#latency);
+      // a suspicion may come at any time
+      return Math.min(millis + body.length / bytesPerMilli, now - since + probeMillis);
+    });
   }
 
   /** Sends one request to the present gateway, and notes its user. */
@@ -105,8 +115,9 @@ export class Gateways {
     this.#requests += 1;
     const number = this.#requests;
     const since = performance.now();
-    const timer = setTimeout(() => (this.#probing ??= this.#probe()), probeMillis);
-    const response = await this.send(question, own, signal).finally(() => clearTimeout(timer));
+    let ticks = 0;
+    const timer = setInterval(() => ticks++ && void this.#probe(), probeMillis);
+    const response = await this.send(question, own, signal).finally(() => clearInterval(timer));
     this.#latency = Math.max(performance.now() - since, this.#latency / 2);
     const identity = identityIn(response, own);
     if (number > this.#identified && (identity || response.ok)) {
@@ -117,21 +128,26 @@ export class Gateways {
   }
 
   /**
-   * Retries would swamp gateways that wait for the program's `authenticate`. This question needs no user, so it passes them.
-   * If a middleware or release 0.4.0 refuses it, the client stays patient too.
+   * Asks the gateways in turn whether their domain has dropped a process. That needs no user, so it passes slow look-ups.
+   * A probe that overtakes another is a sign too. A slow middleware delays all probes alike, and so gives none.
    */
   async #probe(): Promise<void> {
+    const now = performance.now();
+    if (now < this.#probedAt + 0.9 * probeMillis) return;
+    this.#probedAt = now;
+    this.#probes.add(now);
     try {
       const response = await this.send(
-        { path: 'watch?busy', headers: {}, options: { credentials: 'omit' } },
+        { path: 'watch?failed', headers: {}, options: { credentials: 'omit' } },
         {},
-        AbortSignal.timeout(firstMillis),
+        AbortSignal.timeout(shortMillis),
+        (this.current + this.#probes.size - 1) % this.urls.length,
       );
-      if ((await response.text()) !== 'false' && response.status < 500) this.#latency = patienceMillis / slack;
+      if ((await response.text()) === 'true' || Math.min(...this.#probes) < now) this.suspect();
     } catch {
-      // that is a silence too
+      // that is only a silence
     }
-    this.#probing = undefined;
+    this.#probes.delete(now);
   }
 
   /** Sends one request. */

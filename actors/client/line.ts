@@ -74,6 +74,8 @@ export class Line {
     };
     if (tabs)
       tabs.onLoss = () => {
+        // the riders' requests to a frozen server would take all connections, and leave none for a probe
+        this.gateways.suspect();
         end = 'renew';
         attempt.end();
       };

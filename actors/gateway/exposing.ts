@@ -32,7 +32,7 @@ export class Exposure {
   readonly methods: ReadonlyMap<string, Method>;
 
   constructor(
-    private readonly target: unknown,
+    readonly target: unknown,
     readonly source: Source,
     readonly rules: Rules,
   ) {

@@ -1,14 +1,13 @@
 /**
  * The calls of `authenticate` and `allow` that requests wait for. No heartbeat can go out meanwhile: the program may still
- * set cookies, and servers and proxies drop the body of a request whose answer has begun. So a client that hears nothing
- * asks whether the gateway is busy with these.
+ * set cookies, and servers and proxies drop the body of a request whose answer has begun.
  */
 import { inEmptyContext } from '../common/async-context.js';
 import type { Exchange } from './exchange.js';
 import { unavailable } from './problem.js';
 
-/** A look-up is slow after so many milliseconds, and hangs after so many. */
-const slowMillis = 500;
+/** The time between two sweeps, and after which a look-up hangs. In milliseconds. */
+const sweepMillis = 500;
 const hungMillis = 12_000;
 
 interface LookUp {
@@ -23,15 +22,9 @@ export class LookUps {
   readonly #open = new Set<LookUp>();
   #timer: NodeJS.Timeout | undefined;
 
-  get isBusy(): boolean {
-    const now = performance.now();
-    for (const { since } of this.#open) if (now - since < hungMillis) return now - since > slowMillis;
-    return false;
-  }
-
   /** Settles as the work does. If that hangs and the client has left, it rejects, so that the request holds and does nothing. */
   time<Result>(exchange: Exchange, work: Result | Promise<Result>): Promise<Result> {
-    this.#timer ??= inEmptyContext(() => setInterval(this.#sweep, slowMillis).unref());
+    this.#timer ??= inEmptyContext(() => setInterval(this.#sweep, sweepMillis).unref());
     return new Promise((resolve, reject) => {
       const lookUp = { since: performance.now(), exchange, reject };
       this.#open.add(lookUp);

@@ -10,6 +10,7 @@ import { Calls } from './calls.js';
 import { changeWarner } from './changed-values.js';
 import type { Exchange, Visit } from './exchange.js';
 import { hasKeyInBody, split } from './input.js';
+import { Failures } from './failures.js';
 import { LookUps } from './look-ups.js';
 import { checkSite } from './origins.js';
 import { Problem, quoted, unavailable } from './problem.js';
@@ -36,6 +37,7 @@ export class Server {
   readonly #calls: Calls;
   #renewEarlier: (() => void) | undefined;
   readonly #lookUps = new LookUps();
+  readonly #failures: Failures;
   #isClosed = false;
 
   constructor(
@@ -43,6 +45,10 @@ export class Server {
     private readonly settings: Settings,
   ) {
     this.#budget = new Budget(settings.limits);
+    this.#failures = new Failures(
+      env,
+      Array.from(settings.exposures.values(), ({ target }) => target),
+    );
     const host = {
       ...settings,
       env,
@@ -76,7 +82,8 @@ export class Server {
     try {
       checkSite(exchange, this.settings.origins);
       if (exchange.method === 'OPTIONS') return exchange.answer(undefined);
-      if (path === 'watch' && /^busy=?$/.test(exchange.query)) return exchange.answer(String(this.#lookUps.isBusy));
+      if (path === 'watch' && /^failed=?$/.test(exchange.query))
+        return exchange.answer(String(this.#failures.areRecent));
       // also a gateway that is cut off names the user, so that a client's first call can go on elsewhere
       const asksForUser = path === 'watch' && /^user=?$/.test(exchange.query);
       const { connection } = exchange;
@@ -101,6 +108,7 @@ export class Server {
   /** See `Gateway.close`. */
   close(): void {
     this.#isClosed = true;
+    this.#failures.close();
     this.#streams.poll();
   }
 

@@ -96,7 +96,6 @@ test('a call whose client has left while allow hangs gives its room back, and is
   await eventually(async () => (await ask(`${url}/desks?key=quick`)).outcome === '200' || sleep(200, false), 'room');
   waiting.get('k')!(true);
   t.is((await ask(`${url}/desks/add?key=k`, { body: '[0]' })).text, '0');
-  t.is((await ask(`${url}/watch?busy`)).text, 'false');
 });
 
 test('no answer begins before its body has been read, not even one that may ride', async (t) => {

@@ -148,11 +148,12 @@ export const checks: Record<string, Check> = {
     ]);
   },
 
-  async 'a slow allow makes the gateway busy, and then has its verdict'(t, ann) {
+  async 'a slow allow holds up no probe, and then has its verdict'(t, ann) {
     const allowed = ann.outcome('rooms/echo?key=slow&v=2', { body: '["tea"]' });
     const refused = ann.outcome('rooms/echo?key=slow-private&v=2', { body: '[no JSON' });
     const open = await untilWaiting(ann, 2);
-    await eventually(async () => (await ann.ask('watch?busy')).text === 'true', 'a busy gateway');
+    await sleep(600);
+    t.is((await ann.ask('watch?failed')).text, 'false');
     await open();
     t.deepEqual([await allowed, await refused], ['200', '403 forbidden']);
   },
