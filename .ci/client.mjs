@@ -1,6 +1,7 @@
 /** Makes the client one small file, since pages download it. Tests load this file too. */
 import { buildSync, transform } from 'esbuild';
 import { build } from 'rolldown';
+import { parseAst } from 'rolldown/parseAst';
 
 /** Properties that only the client's own code uses. None may be on the wire, in the API or of a built-in object. */
 const internal = `
@@ -9,6 +10,13 @@ const internal = `
   isClosed isOver isUsed last learn leaseMillis leave live nameFor number observe onLoss onProgress onSleep onUse
   onUser open options others own path post problem prolong put query receive release request retryAfter revived rider
   riding send setPresence storeOf suspect tag take urls via yield`;
+
+/** Functions are hoisted, and compress better side by side. Only the exports follow them. */
+function withFunctionsLast(code) {
+  const rankOf = ({ type }) => ['FunctionDeclaration', 'ExportNamedDeclaration'].indexOf(type);
+  const sorted = parseAst(code).body.toSorted((one, other) => rankOf(one) - rankOf(other));
+  return `${sorted.map(({ start, end }) => code.slice(start, end)).join('')}\n`;
+}
 
 /** The text of the client whose compiled entry is this file. */
 export async function clientFrom(entry) {
@@ -31,7 +39,10 @@ export async function clientFrom(entry) {
     mangleProps: new RegExp(`^(${internal.trim().split(/\s+/).join('|')})$`),
   });
   // the loader for Jest needs the exports on a line of their own
-  return code.replace(/export\s*\{([^}]*)\};\s*$/, (_, names) => `\nexport {${names.replace(/\s+/g, ' ')}};\n`);
+  return withFunctionsLast(code).replace(
+    /export\s*\{([^}]*)\};\s*$/,
+    (_, names) => `\nexport {${names.replace(/\s+/g, ' ')}};\n`,
+  );
 }
 
 /** The text of the entry for Node.js, which imports nothing but that client. */

@@ -14,6 +14,8 @@ const shortMillis = 1200;
 const shortTries = 5;
 /** While an answer is overdue, the client looks this often for a sign of a freeze. */
 const probeMillis = 450;
+/** More for one request would burden a slow middleware. */
+const probesMax = 4;
 /** A silence may last so many times as long as answers have lately taken. */
 const slack = 2.5;
 
@@ -96,6 +98,8 @@ export class Gateways {
   /** Notes a sign that a server has failed. Silence alone is none: the program's look-ups may be slow. */
   suspect(): void {
     this.#suspectsUntil = performance.now() + patienceMillis;
+    // a round robin would give the probes to one server, and the tries to the other
+    this.#probedAt = this.#suspectsUntil;
   }
 
   /** Bounds the wait for an answer's head, after so many tries that have ended in silence. It is short only on suspicion. */
@@ -104,7 +108,10 @@ export class Gateways {
     attempt.allow(() => {
       const now = performance.now();
       const isShort = now < this.#suspectsUntil && silences < shortTries;
-      const millis = Math.max(isShort ? shortMillis : patienceMillis * (1 + silences), slack * this.#latency);
+      const millis = Math.max(
+        isShort ? shortMillis : patienceMillis * (1 + (silences % shortTries)),
+        slack * this.#latency,
+      );
       // a suspicion may come at any time
       return Math.min(millis + body.length / bytesPerMilli, now - since + probeMillis);
     });
@@ -116,7 +123,7 @@ export class Gateways {
     const number = this.#requests;
     const since = performance.now();
     let ticks = 0;
-    const timer = setInterval(() => ticks++ && void this.#probe(), probeMillis);
+    const timer = setInterval(() => ticks++ && ticks <= probesMax + 1 && void this.#probe(), probeMillis);
     const response = await this.send(question, own, signal).finally(() => clearInterval(timer));
     this.#latency = Math.max(performance.now() - since, this.#latency / 2);
     const identity = identityIn(response, own);

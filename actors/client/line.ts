@@ -73,9 +73,9 @@ export class Line {
       reader.greet(hello);
     };
     if (tabs)
-      tabs.onLoss = () => {
+      tabs.onLoss = (hasFailed) => {
         // the riders' requests to a frozen server would take all connections, and leave none for a probe
-        this.gateways.suspect();
+        if (hasFailed) this.gateways.suspect();
         end = 'renew';
         attempt.end();
       };

@@ -223,8 +223,8 @@ export class Stream {
       if (end === 'renew' || (state === 'live' && Date.now() > since + 1000)) failures = 0;
       if (end === 'renew') continue;
       this.#line.yield();
-      if (state === 'live') this.gateways.suspect();
       if (end) error = new GatewayError(end);
+      if (state === 'live' && !error) this.gateways.suspect();
       const refused = end ? this.#refusedBy(end) : [];
       for (const store of refused) store.finish(error);
       if (refused.length > 0) return;

@@ -92,7 +92,8 @@ for (const [where, isBalanced] of [
     const { hooks, remote, tries } = await startTills(t, isBalanced);
     const { length } = tries;
     hooks.middleware = ({ server }) => server === tries[length]?.server && never;
-    t.is((await remote.add()).sum, 1);
+    // the later calls begin under suspicion
+    for (const sum of [1, 2, 3]) t.is((await remote.add()).sum, sum);
   });
 }
 
