@@ -40,6 +40,31 @@ export interface BatchHeader {
   readonly inherited?: number;
   /** Their shard is so far behind the group's first (rule M13). */
   readonly part?: number;
+  /** The sends for other shards of the same group, which follow these. */
+  readonly more?: readonly Section[];
+}
+
+/** The sends of a batch that are for one shard. */
+export type Section = Required<Pick<BatchHeader, 'part' | 'floor' | 'first' | 'count' | 'inherited'>>;
+
+const sectionCells = 5;
+/** The bytes of a further section in a header, at most. */
+export const sectionBytes = 9 * sectionCells;
+
+/** All sections of a batch, in their order. */
+export function sectionsOf(header: Required<BatchHeader>): Section[] {
+  return [header, ...header.more];
+}
+
+/** The header for the first so many sends of a batch. */
+export function shortened(header: Required<BatchHeader>, sends: number): BatchHeader {
+  const more: Section[] = [];
+  let left = sends - header.count;
+  for (const section of header.more) {
+    if (left > 0) more.push({ ...section, count: Math.min(left, section.count) });
+    left -= section.count;
+  }
+  return { ...header, count: Math.min(sends, header.count), more };
 }
 
 /** A contact answers a probe by refusing it with one of these reasons. */
@@ -60,7 +85,7 @@ export const ProbeQuestion = {
 
 /** A batch that has been read. */
 export interface SendBatch {
-  readonly header: BatchHeader;
+  readonly header: Required<BatchHeader>;
   readonly payloads: readonly Uint8Array[];
 }
 
@@ -78,8 +103,11 @@ export function writeLength(bytes: Uint8Array, at: number, length: number): void
 
 /** Encodes a header. */
 export function packHeader(header: BatchHeader): Uint8Array {
-  const { source, epoch, isDurable, floor, first, count, origin, inherited, part } = header;
-  return encode([source, epoch, isDurable, floor, first, count, origin, inherited, ...(part ? [part] : [])], noRefs);
+  const { source, epoch, isDurable, floor, first, count, origin, inherited, part = 0, more = [] } = header;
+  const cells = [source, epoch, isDurable, floor, first, count, origin, inherited];
+  if (part > 0 || more.length > 0) cells.push(part);
+  for (const each of more) cells.push(each.part, each.floor, each.first, each.count, each.inherited);
+  return encode(cells, noRefs);
 }
 
 /** No name of a group or an epoch is longer. */
@@ -88,14 +116,26 @@ const nameLengthMax = 2048;
 /** Decodes a header. Throws {@link NotDecodable}. */
 export function unpackHeader(bytes: Uint8Array): Required<BatchHeader> {
   const said = decode(bytes, noRefs);
-  const [source, epoch, isDurable, floor, first, count, origin = 0, inherited = 0, part = 0] = Array.isArray(said)
+  const [source, epoch, isDurable, floor, first, count, origin = 0, inherited = 0, part = 0, ...rest] = Array.isArray(
+    said,
+  )
     ? (said as unknown[])
     : [];
   if (isName(source) && isName(epoch) && typeof isDurable === 'boolean' && (isCount(origin) || isName(origin))) {
     if (isCount(floor) && isCount(first) && isCount(count) && isCount(inherited) && isCount(part))
-      return { source, epoch, isDurable, floor, first, count, origin, inherited, part };
+      return { source, epoch, isDurable, floor, first, count, origin, inherited, part, more: sectionsIn(rest) };
   }
   throw new NotDecodable('malformed header of sends');
+}
+
+function sectionsIn(cells: readonly unknown[]): Section[] {
+  if (cells.length % sectionCells !== 0 || !cells.every(isCount)) throw new NotDecodable('malformed header of sends');
+  const sections: Section[] = [];
+  for (let at = 0; at < cells.length; at += sectionCells) {
+    const [part = 0, floor = 0, first = 0, count = 0, inherited = 0] = cells.slice(at, at + sectionCells);
+    sections.push({ part, floor, first, count, inherited });
+  }
+  return sections;
 }
 
 function isName(value: unknown): value is string {
@@ -108,18 +148,19 @@ export function isCount(value: unknown): value is number {
 }
 
 /** The request for these entries. */
-export function packBatch(header: BatchHeader, entries: Uint8Array): Uint8Array {
+export function packBatch(header: BatchHeader, ...entries: Uint8Array[]): Uint8Array {
   const head = packHeader(header);
   const start = Uint8Array.of(Marker.internal, kindBatch, 0, 0, 0, 0);
   writeLength(start, prefixBytes, head.length);
-  return concat([start, head, entries]);
+  return concat([start, head, ...entries]);
 }
 
 /** Reads a request with a batch. The payloads share its bytes. Throws {@link NotDecodable}. */
 export function unpackBatch(bytes: Uint8Array): SendBatch {
   const [head, ...payloads] = blocksOf(bytes, prefixBytes);
   const header = unpackHeader(head ?? bytes.subarray(0, 0));
-  if (payloads.length !== header.count || !payloads.every(isSent)) throw new NotDecodable('malformed batch of sends');
+  const sends = sectionsOf(header).reduce((sum, { count }) => sum + count, 0);
+  if (payloads.length !== sends || !payloads.every(isSent)) throw new NotDecodable('malformed batch of sends');
   return { header, payloads };
 }
 

@@ -7,7 +7,7 @@ import { nameOf, type NodeId } from '../../lib/ids.js';
 import { messageOf } from '../../transport/errors.js';
 import { internal, kindClose, kindOpen, kindSent } from '../codec/internal.js';
 import { unpackInquiry } from '../codec/precedents.js';
-import { packHeader, prefixBytes, type SendBatch, unpackBatch } from '../codec/send-batch.js';
+import { packHeader, prefixBytes, sectionsOf, type SendBatch, shortened, unpackBatch } from '../codec/send-batch.js';
 import { messageAt } from '../codec/trace-context.js';
 import { decodePart } from '../codec/values.js';
 import { ifPossible } from '../disk/failures.js';
@@ -34,9 +34,9 @@ export function judgeBatch(member: LocalMember, client: NodeId, payload: Uint8Ar
   if (member.merging) return "a group with whenCut: 'both' takes no sends";
   try {
     const batch = unpackBatch(payload);
+    const width = member.membership.systemState?.width ?? 1;
     // this only saves work, and keeps `accept` from seeing them: the replicas decide in their order
-    if ((batch.header.part ?? 0) >= (member.membership.systemState?.width ?? 1))
-      return `'${member.group}' does not hold that shard`;
+    if (sectionsOf(batch.header).some(({ part }) => part >= width)) return `'${member.group}' does not hold that shard`;
     return judgeRest(member, client, new AdmittedBatch(batch));
   } catch (error) {
     return messageOf(error);
@@ -102,7 +102,7 @@ export function passOnBatch(member: LocalMember, request: RequestHead, { batch, 
     const { length } = payloads[count] as Uint8Array;
     if (length > messageBytesMax || queued + 2 * (bytes += length) > queueBytesMax) break;
   }
-  sendInMembership(member, internal(kindOpen, packHeader({ ...batch.header, count })));
+  sendInMembership(member, internal(kindOpen, packHeader(shortened(batch.header, count))));
   for (let i = 0; i < count; i++) sendInMembership(member, payloads[i] as Uint8Array);
   sendInMembership(member, internal(kindClose, nothing), request);
 }

@@ -77,10 +77,17 @@ export function addCounter({ counters }: SystemState, counter: Counter): void {
   entryOf(counters, counterKey(counter), () => []).push(counter);
 }
 
-/** Ends the batches whose counters are gone, so that the rest of their sends do not count. */
+/** Ends the batches of which a counter is gone, so that the rest of their sends do not count. */
 export function dropStaleCursors({ counters, cursors }: SystemState): void {
-  for (const [id, { counter }] of cursors)
-    if (!counters.get(counterKey(counter))?.includes(counter)) cursors.delete(id);
+  const isStale = ({ counter }: BatchCursor): boolean => !counters.get(counterKey(counter))?.includes(counter);
+  for (const [id, cursor] of cursors) if (chainOf(cursor).some(isStale)) cursors.delete(id);
+}
+
+/** The cursors of all sections of a batch. */
+export function chainOf(first: BatchCursor | undefined): BatchCursor[] {
+  const chain: BatchCursor[] = [];
+  for (let cursor = first; cursor; cursor = cursor.next) chain.push(cursor);
+  return chain;
 }
 
 /** Makes the group's sends to a target wait for one of an ancestor. */
@@ -96,11 +103,13 @@ export interface BatchCursor {
   readonly counter: Counter;
   /** Add this to a multicast's number. */
   readonly offset: number;
-  /** The number of the multicast that closes the batch. */
+  /** The number of the multicast that closes the batch, or with which the next section begins. */
   readonly closing: number;
   /** As in the batch's header. */
   readonly origin: number | string;
   readonly inherited: number;
+  /** The batch's section for the next shard. */
+  next?: BatchCursor | undefined;
 }
 
 /** A message that `BacklogFull` has stopped, with the payload that retries it. */

@@ -10,11 +10,18 @@ import { epochsKept } from '../../../lib/limits.js';
 import { decode } from '../../codec/decoder.js';
 import { encode } from '../../codec/encoder.js';
 import { bodyOf, kindFire, kindOpen, kindRelayed, kindSent } from '../../codec/internal.js';
-import { isCount, prefixBytes, unpackHeader } from '../../codec/send-batch.js';
+import { type BatchHeader, isCount, prefixBytes, sectionsOf, unpackHeader } from '../../codec/send-batch.js';
 import { messageAt } from '../../codec/trace-context.js';
 import { decodePart } from '../../codec/values.js';
 import { Marker, noRefs } from '../../codec/wire-format.js';
-import { type BatchCursor, counterKey, dropStaleCursors, type SystemState } from '../../host/replica/system-state.js';
+import {
+  type BatchCursor,
+  chainOf,
+  type Counter,
+  counterKey,
+  dropStaleCursors,
+  type SystemState,
+} from '../../host/replica/system-state.js';
 import { isCongested } from '../../messages/backpressure.js';
 import { type LocalMember, tell } from '../../host/host.js';
 import type { SendLog } from '../../queues/send-log.js';
@@ -69,9 +76,10 @@ function takeSent(member: LocalMember, systemState: SystemState, item: Delivery)
   return decodePart(among.bytes, member.host.refs, messageAt(among.bytes, start + prefixBytes, end), end);
 }
 
-/** The batch to which a multicast belongs, if its header has counted. */
+/** The section of a batch to which a multicast belongs, if its header has counted. */
 function cursorAt({ cursors }: SystemState, { from, message }: Delivery): BatchCursor | undefined {
-  const cursor = cursors.get(from.id);
+  let cursor = cursors.get(from.id);
+  while (cursor?.next && message >= cursor.closing) cursor = cursor.next;
   return cursor && message <= cursor.closing ? cursor : undefined;
 }
 
@@ -107,25 +115,44 @@ export function takeBookkeeping(member: LocalMember, kind: number, item: Deliver
 
 /** Takes the header of a batch. Throws {@link NotDecodable}. */
 export function openBatch(systemState: SystemState, { payload, from, message, view, time }: Delivery): void {
-  const { counters, cursors } = systemState;
-  const { source, epoch, isDurable, floor, first, count, origin, inherited, part } = unpackHeader(bodyOf(payload));
-  if (part >= systemState.width) return void cursors.delete(from.id);
-  const key = counterKey({ source, part });
-  const known = counters.get(key) ?? [];
-  let counter = known.find((each) => each.epoch === epoch);
-  if (!counter) {
-    counter = { source, part, epoch, isDurable, last: 0, time, spans: [] };
-    counters.set(key, [...known, counter].slice(-epochsKept));
-    dropStaleCursors(systemState);
+  const { cursors, width } = systemState;
+  const header = unpackHeader(bodyOf(payload));
+  const { origin } = header;
+  const sections = sectionsOf(header);
+  if (sections.some(({ part }) => part >= width)) return void cursors.delete(from.id);
+  let before: BatchCursor | undefined;
+  for (const { part, floor, first, count, inherited } of sections) {
+    const counter = counterFor(systemState, header, part);
+    const start = before?.closing ?? message + 1;
+    const cursor: BatchCursor = {
+      counter,
+      offset: first - start,
+      closing: start + count,
+      origin,
+      inherited,
+      next: undefined,
+    };
+    if (floor > Math.max(counter.last, inherited)) noteOrigin(cursor);
+    // this state lacks the sends below the floor if the group has begun anew since it confirmed them
+    counter.last = Math.max(counter.last, floor);
+    counter.time = time;
+    if (before) before.next = cursor;
+    else cursors.set(from.id, cursor);
+    before = cursor;
   }
-  const cursor = { counter, offset: first - message - 1, closing: message + count + 1, origin, inherited };
-  if (floor > Math.max(counter.last, inherited)) noteOrigin(cursor);
-  // this state lacks the sends below the floor if the group has begun anew since it confirmed them
-  counter.last = Math.max(counter.last, floor);
-  counter.time = time;
-  cursors.set(from.id, cursor);
   if (cursors.size > view.members.length)
     for (const id of cursors.keys()) if (!view.members.some((member) => member.id === id)) cursors.delete(id);
+}
+
+function counterFor(systemState: SystemState, { source, epoch, isDurable }: BatchHeader, part: number): Counter {
+  const key = counterKey({ source, part });
+  const known = systemState.counters.get(key) ?? [];
+  let counter = known.find((each) => each.epoch === epoch);
+  if (counter) return counter;
+  counter = { source, part, epoch, isDurable, last: 0, time: 0, spans: [] };
+  systemState.counters.set(key, [...known, counter].slice(-epochsKept));
+  if (known.length >= epochsKept) dropStaleCursors(systemState);
+  return counter;
 }
 
 /** Tells the source's relay how far the group has its sends. The core holds the reply until that is on all disks. */
@@ -134,12 +161,14 @@ export function answerBatch(member: LocalMember, item: Delivery): void {
   const { systemState, me, heldBy } = member.membership;
   const { request } = item;
   if (!request || me?.id !== host.incarnation.id) return;
-  const cursor = systemState && cursorAt(systemState, item);
+  const [cursor, ...more] = chainOf(
+    systemState && cursorAt(systemState, item) && systemState.cursors.get(item.from.id),
+  );
   // not 0 for a shard that has left: the relay would conclude that no other history has used its numbers (rule M10)
   const last = cursor?.counter.last;
   const spans =
     typeof cursor?.origin === 'string' ? spansFrom(cursor.counter.spans, cursor.closing + cursor.offset) : [];
-  const report = [last, isCongested(member) ? group : heldBy, spans];
+  const report = [last, isCongested(member) ? group : heldBy, spans, ...more.map(({ counter }) => counter.last)];
   tell(host, {
     kind: 'reply',
     group,

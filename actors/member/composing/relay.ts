@@ -23,7 +23,7 @@ import { GroupFull, MessageTooLarge } from '../../types/errors.js';
 import { askAncestors, clearedTargets } from './ancestors.js';
 import { probe } from './probing.js';
 import type { MarkerBody } from './receiving.js';
-import { transmit } from './transmitting.js';
+import { type OpenBatches, sendOpen, type Stream, transmit } from './transmitting.js';
 import { compareAtMarker } from './warnings.js';
 import { sweepMillis, vanishedSources } from './vanished.js';
 import { type Listing, listingOf, settledAt } from './aligning.js';
@@ -59,7 +59,10 @@ export function relay(member: LocalMember, isDelayOver = false): void {
   if (systemState.counters.size > 0 && !state.isSweeping) sweepLater(member, systemState, state);
   let need: Need = state.vanished.length > 0 || state.heldBy !== membership.heldBy ? Need.now : Need.none;
   if (systemState.precedents.size > 0) need = Math.max(need, followAncestors(member, systemState, state));
-  for (const [target, [log]] of systemState.outboxes) if (log) need = Math.max(need, serve(member, state, target, log));
+  const open: OpenBatches = new Map();
+  for (const [target, [log]] of systemState.outboxes)
+    if (log) need = Math.max(need, serve(member, state, { target, log }, open));
+  sendOpen(open);
   askMarker(member, state, isDelayOver && need === Need.soon ? Need.now : need);
 }
 
@@ -72,9 +75,10 @@ function followAncestors(member: LocalMember, systemState: SystemState, state: R
   return clearedTargets(systemState, state).length > 0 ? Need.soon : Need.none;
 }
 
-function serve(member: LocalMember, state: Relay, target: string, log: SendLog): Need {
+function serve(member: LocalMember, state: Relay, stream: Stream, open: OpenBatches): Need {
+  const { log } = stream;
   const link = linkOf(member, state, log);
-  transmit(member, target, log, link, resume);
+  transmit(member, stream, link, open, resume);
   if (link.reported !== undefined && link.reported !== member.group && state.suspect === undefined) {
     state.suspect = link.reported;
     probe(member, state, () => relay(member));
@@ -86,10 +90,15 @@ function serve(member: LocalMember, state: Relay, target: string, log: SendLog):
   return link.confirmed > log.confirmed ? Need.soon : Need.none;
 }
 
-/** Goes on with one log, whose target has answered or whose pause is over. A group may have thousands. */
-function resume(member: LocalMember, target: string, log: SendLog): void {
+/** Goes on with the logs whose target has answered or whose pause is over. A group may have thousands of others. */
+function resume(member: LocalMember, streams: readonly Stream[]): void {
   const state = member.membership.relay;
-  if (state && log.count > 0 && isOldest(member)) askMarker(member, state, serve(member, state, target, log));
+  if (!state || !isOldest(member)) return;
+  const open: OpenBatches = new Map();
+  let need: Need = Need.none;
+  for (const stream of streams) if (stream.log.count > 0) need = Math.max(need, serve(member, state, stream, open));
+  sendOpen(open);
+  askMarker(member, state, need);
 }
 
 function askMarker(member: LocalMember, state: Relay, need: Need): void {

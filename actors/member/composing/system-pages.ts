@@ -15,6 +15,8 @@ import {
   addCounter,
   addFailed,
   addPrecedent,
+  type BatchCursor,
+  chainOf,
   counterKey,
   type FailedMessage,
   FailedMessages,
@@ -74,22 +76,17 @@ function tablesOf(systemState: SystemState): Table[] {
         ...unlessZero(each.part),
       ]),
     ],
-    [
-      Page.cursors,
-      [...systemState.cursors].map(([id, { counter, offset, closing, origin, inherited }]) => [
-        id,
-        counterKey(counter),
-        counter.epoch,
-        offset,
-        closing,
-        origin,
-        inherited,
-      ]),
-    ],
+    [Page.cursors, [...systemState.cursors].flatMap(([id, first]) => rowsOfBatch(id, first))],
     [Page.sends, rowsOfSends(logs)],
     [Page.timers, rowsOfTimers(timers.all())],
     [Page.precedents, [...systemState.precedents.values()].flat()],
   ];
+}
+
+function rowsOfBatch(id: string, first: BatchCursor): Row[] {
+  return chainOf(first).map(({ counter, offset, closing, origin, inherited }) => {
+    return [id, counterKey(counter), counter.epoch, offset, closing, origin, inherited];
+  });
 }
 
 /** A last cell that only a group of several shards needs. */
@@ -240,7 +237,10 @@ const loaders = {
   ): void {
     const counter = counters.get(key)?.find((each) => each.epoch === epoch);
     if (!counter) throw malformed();
-    cursors.set(id, { counter, offset, closing, origin, inherited });
+    const cursor = { counter, offset, closing, origin, inherited, next: undefined };
+    const before = chainOf(cursors.get(id)).at(-1);
+    if (before) before.next = cursor;
+    else cursors.set(id, cursor);
   },
   [Page.sends](
     systemState: SystemState,

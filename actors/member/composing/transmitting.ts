@@ -1,5 +1,6 @@
 /**
- * Transmits the released sends of one log to their target, as requests: a sliding window with go-back-N.
+ * Transmits the released sends of one log to their target, as requests: a sliding window with go-back-N. The logs for
+ * the shards of one group share their requests.
  *
  * The target replies with the number up to which it has applied the sends. Requests are uniform, and a durable target
  * replies only when its disks have them, so one reply is enough.
@@ -9,7 +10,7 @@ import { partIn } from '../../../lib/shard-names.js';
 import { forkMark } from '../../../lib/trace/format.js';
 import { codecOf } from '../../codec/codec.js';
 import { decode } from '../../codec/decoder.js';
-import { type BatchHeader, isCount, packBatch } from '../../codec/send-batch.js';
+import { type BatchHeader, isCount, packBatch, type Section, sectionBytes } from '../../codec/send-batch.js';
 import { noRefs } from '../../codec/wire-format.js';
 import { messageOf } from '../../../transport/errors.js';
 import { ifPossible } from '../../disk/failures.js';
@@ -57,20 +58,22 @@ export function holdOn({
   return isDurable ? holds.get(host)?.values().next().value : undefined;
 }
 
-/** Fills the window. Calls `wake` whenever the link has changed. */
-export function transmit(member: LocalMember, target: string, log: SendLog, link: RelayLink, wake: Wake): void {
+/** Fills the window. The last batch stays in `open` until {@link sendOpen}. Calls `wake` whenever the link has changed. */
+export function transmit(member: LocalMember, stream: Stream, link: RelayLink, open: OpenBatches, wake: Wake): void {
+  const { target, log } = stream;
   const channel = { member, membership: member.membership, target, log, link, wake };
   while (!link.isPaused && link.sent < link.released && link.underway < windowOf(member, link)) {
     const hold = holdOn(member);
-    if (hold) return void hold.set(link, () => member.membership === channel.membership && wake(member, target, log));
+    if (hold) return void hold.set(link, () => member.membership === channel.membership && wake(member, [stream]));
     const obstacle = obstacleBefore(member, target);
     if (obstacle !== undefined) return goBack(channel, obstacle);
-    try {
-      sendBatch(channel);
-    } catch (error) {
-      return goBack(channel, messageOf(error));
-    }
+    load(channel, open);
   }
+}
+
+/** Sends the batches that have waited for the sends to further shards. */
+export function sendOpen(open: OpenBatches): void {
+  for (const batch of open.values()) sendBatch(batch);
 }
 
 /** The batches that may be under way. Half of the room for the node's requests stays for those of its program. */
@@ -80,52 +83,109 @@ function windowOf({ host }: LocalMember, { failures, isCompared }: RelayLink): n
     : windowBatches;
 }
 
-type Wake = (member: LocalMember, target: string, log: SendLog) => void;
-
-/** A log on its way to its target. */
-interface Channel {
-  readonly member: LocalMember;
-  readonly membership: LocalMember['membership'];
+/** The unconfirmed sends of one epoch to one address. */
+export interface Stream {
   readonly target: string;
   readonly log: SendLog;
+}
+
+type Wake = (member: LocalMember, streams: readonly Stream[]) => void;
+
+/** A log on its way to its target. */
+interface Channel extends Stream {
+  readonly member: LocalMember;
+  readonly membership: LocalMember['membership'];
   readonly link: RelayLink;
   readonly wake: Wake;
 }
 
-function sendBatch(channel: Channel): void {
+/** What a batch has of one channel. */
+interface Load extends Section {
+  readonly channel: Channel;
+  readonly round: number;
+  readonly entries: Uint8Array;
+}
+
+/** The sends of one request. */
+interface Batch extends Required<Pick<BatchHeader, 'epoch' | 'origin'>> {
+  readonly holder: string;
+  readonly loads: [Load, ...Load[]];
+  bytes: number;
+}
+
+/** By the group that gets it: a batch that may take the sends for its other shards too. */
+export type OpenBatches = Map<string, Batch>;
+
+/** Puts a channel's next sends into a batch. After a failure they go alone, so that one shard holds up no other. */
+function load(channel: Channel, open: OpenBatches): void {
   const { member, target, log, link } = channel;
-  const { host, group, isDurable } = member;
-  const { messageBytesMax, queueBytesMax } = host.options;
+  const { messageBytesMax, queueBytesMax } = member.host.options;
   const bytesMax = Math.min(batchBytes, messageBytesMax / 2, queueBytesMax / (2 * windowBatches));
   // during a comparison only displaced sends leave, and an empty batch asks about the next ones
   const end = link.isCompared ? link.released : Math.min(link.released, link.displaced);
   const { bytes, count } = log.after(link.sent, link.failures > 0 ? Math.min(end, trialEnd(log, link)) : end, bytesMax);
-  const holder = holderOf(host, target);
-  const header = {
-    source: group,
-    epoch: link.isCompared || count === 0 ? log.epoch : `${log.epoch}${forkMark}${String(log.end?.successor)}`,
-    isDurable,
-    floor: link.confirmed,
-    first: link.sent + 1,
-    count,
+  const holder = holderOf(member.host, target);
+  const epoch = link.isCompared || count === 0 ? log.epoch : `${log.epoch}${forkMark}${String(log.end?.successor)}`;
+  const { origin, inherited } = originOf(channel);
+  const { round, confirmed: floor, sent } = link;
+  const own = {
     part: partIn(holder, target),
-    ...originOf(channel),
+    floor,
+    first: sent + 1,
+    count,
+    inherited,
+    channel,
+    round,
+    entries: bytes,
   };
-  const payload = packBatch(header, bytes);
-  if (payload.length > messageBytesMax)
-    throw new Error(
-      `the next needs ${payload.length} bytes: raise limits.messageBytesMax from ${messageBytesMax} at all nodes`,
-    );
-  const { round } = link;
-  const last = link.sent + count;
+  const batch: Batch = { holder, epoch, origin, loads: [own], bytes: sectionBytes + bytes.length };
+  link.sent += count;
+  link.underway += 1;
+  if (link.failures > 0 || !link.isCompared) return sendBatch(batch);
+  const before = open.get(holder);
+  if (before && canShare(before, batch, bytesMax)) {
+    before.loads.push(own);
+    before.bytes += batch.bytes;
+    return;
+  }
+  if (before) sendBatch(before);
+  open.set(holder, batch);
+}
+
+/** Never for two of one shard: release 0.4.0 knows no further sections. */
+function canShare(one: Batch, next: Batch, bytesMax: number): boolean {
+  if (one.loads.at(-1)?.part === next.loads[0].part) return false;
+  return one.epoch === next.epoch && one.origin === next.origin && one.bytes + next.bytes <= bytesMax;
+}
+
+/** False once the relay has gone back. */
+function isCurrent({ channel, round }: Load): boolean {
+  return channel.link.round === round;
+}
+
+function sendBatch(batch: Batch): void {
+  const { holder, epoch, origin, loads } = batch;
+  if (!loads.some(isCurrent)) return;
+  const [{ channel, part, floor, first, count, inherited }, ...more] = loads;
+  const { member } = channel;
+  const { host, group: source, isDurable } = member;
+  const { messageBytesMax } = host.options;
+  const header = { source, epoch, isDurable, floor, first, count, origin, inherited, part, more };
   const hear = (ended: RequestEnd, reply: readonly unknown[]): void => {
     const hold = holdOn(member);
     if (hold) hold.set(header, () => hear(ended, reply));
-    else if (link.round === round) batchEnded(channel, header, reply, ended);
+    else if (member.membership === channel.membership && loads.some(isCurrent)) batchEnded(batch, reply, ended);
   };
-  relayRequest(member, holder, payload, hear);
-  link.sent = last;
-  link.underway += 1;
+  try {
+    const payload = packBatch(header, ...loads.map(({ entries }) => entries));
+    if (payload.length > messageBytesMax)
+      throw new Error(
+        `the next needs ${payload.length} bytes: raise limits.messageBytesMax from ${messageBytesMax} at all nodes`,
+      );
+    relayRequest(member, holder, payload, hear);
+  } catch (error) {
+    for (const each of loads) if (isCurrent(each)) goBack(each.channel, messageOf(error));
+  }
 }
 
 /** After a failure, the sends of one message find out how far the target is: it may only be slow. */
@@ -136,7 +196,7 @@ function trialEnd(log: SendLog, { sent }: RelayLink): number {
 }
 
 /** See forks.ts. A view's last multicasts may be applied when others are already out of it, so the domain's word counts. */
-function originOf({ member, membership, target, log }: Channel): Pick<BatchHeader, 'origin' | 'inherited'> {
+function originOf({ member, membership, target, log }: Channel): Required<Pick<BatchHeader, 'origin' | 'inherited'>> {
   if (log.end) return { origin: log.end.successor, inherited: log.last };
   const applied = membership.viewInfo?.id ?? 0;
   const origin = member.host.incarnation.core?.domain?.groups.get(member.group)?.view ?? applied;
@@ -165,24 +225,39 @@ function cellsIn(reply: Uint8Array): readonly unknown[] | undefined {
   return ifPossible(() => [decode(reply, noRefs)].flat());
 }
 
-function batchEnded(channel: Channel, header: BatchHeader, reply: readonly unknown[], ended: RequestEnd): void {
-  const { why, outcome, maybeDone } = ended;
-  const { member, membership, target, log, link, wake } = channel;
-  if (member.membership !== membership) return;
+function batchEnded(
+  { holder, loads }: Batch,
+  reply: readonly unknown[],
+  { why, outcome, maybeDone }: RequestEnd,
+): void {
+  const { member, wake } = loads[0].channel;
+  if (outcome === 'timeout' && !maybeDone) clearWay(member, holder);
+  const [first, reported, spans, ...more] = reply;
+  const taken = [first, ...more];
+  const changed: Channel[] = [];
+  for (const [i, each] of loads.entries()) {
+    if (!isCurrent(each)) continue;
+    if (typeof reported === 'string') each.channel.link.reported = reported;
+    // the contact has cut the batch short before it came to this shard
+    const isUntried = isCount(first) && i > taken.length;
+    loadEnded(each, taken[i], spans, isUntried ? undefined : why || 'it has not taken the last batch');
+    changed.push(each.channel);
+  }
+  // those come first now, so that each shard gets its turn
+  wake(member, [...changed.slice(taken.length), ...changed.slice(0, taken.length)]);
+}
+
+function loadEnded({ channel, first, count }: Load, taken: unknown, spans: unknown, why: string | undefined): void {
+  const { member, target, log, link } = channel;
   link.underway -= 1;
-  if (outcome === 'timeout' && !maybeDone) clearWay(member, holderOf(member.host, target));
-  const [taken, reported, spans] = reply;
-  if (typeof reported === 'string') link.reported = reported;
   // the target has more than this relay has sent if its predecessor came further
   let confirmed = isCount(taken) ? Math.min(taken, log.last) : 0;
-  if (isCount(taken) && header.count === 0) confirmed = compare(log, link, taken, areSpans(spans) ? spans : []);
+  if (isCount(taken) && count === 0) confirmed = compare(log, link, taken, areSpans(spans) ? spans : []);
   const hasMoved = confirmed > link.confirmed;
   if (hasMoved && link.failures > 0) traceOutbox(member, 'moving', target, log);
   if (hasMoved) Object.assign(link, { confirmed, failures: 0, why: undefined, since: member.host.runtime.now() });
   link.sent = Math.max(link.sent, link.confirmed);
-  if (header.count === 0 ? !isCount(taken) : link.confirmed < header.first + header.count - 1)
-    goBack(channel, hasMoved ? undefined : why || 'it has not taken the last batch');
-  wake(member, target, log);
+  if (count === 0 ? !isCount(taken) : link.confirmed < first + count - 1) goBack(channel, hasMoved ? undefined : why);
 }
 
 /**
@@ -209,7 +284,7 @@ function goBack({ member, membership, target, log, link, wake }: Channel, why: s
   link.isPaused = true;
   const resume = (): void => {
     link.isPaused = false;
-    if (member.membership === membership) wake(member, target, log);
+    if (member.membership === membership) wake(member, [{ target, log }]);
   };
   runtime.after(Math.min(pauseMillisMax, pauseMillisMin * 2 ** link.failures++), resume, 'background');
 }

@@ -39,6 +39,25 @@ export function spawnTypes(system: Ref<never>, propsOf: (type: Type) => Props): 
   return types;
 }
 
+/** Lets `left` split while it sends and `right` while it receives, and crashes holders so many milliseconds later. */
+export async function crashInSplit(
+  t: ExecutionContext,
+  durable: boolean,
+  millis: number,
+  victims: string,
+): Promise<void> {
+  const domain = await started(t, () => ({ durable }), millis + 1);
+  await pour(domain, 'right', 8);
+  const splits = Promise.allSettled(Object.values(domain.node('d').actors).map((type) => type.split(0)));
+  await domain.advance(millis);
+  if (durable) domain.losePower(...victims.split(''));
+  else domain.crash(victims);
+  if (victims.length > 1) for (const node of victims) domain.start(node);
+  await domain.until(splits);
+  await expectAll(t, domain, 'right', 8, `${victims} at ${millis} ms`);
+  domain.stop();
+}
+
 /** The nodes a to c hold both types by default, and d holds none. */
 export async function started(
   t: ExecutionContext,

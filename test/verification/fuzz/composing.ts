@@ -2,9 +2,17 @@
 import { deepStrictEqual, ok, strictEqual } from 'node:assert/strict';
 import { encode } from '../../../actors/codec/encoder.js';
 import { pageMark } from '../../../actors/codec/page-mark.js';
+import { packInquiry, precedentsMax, unpackInquiry } from '../../../actors/codec/precedents.js';
 import { packBatch, unpackBatch } from '../../../actors/codec/send-batch.js';
 import { noRefs } from '../../../actors/codec/wire-format.js';
-import { SystemState, outlineOf, type Span } from '../../../actors/host/replica/system-state.js';
+import {
+  addCounter,
+  addPrecedent,
+  chainOf,
+  SystemState,
+  outlineOf,
+  type Span,
+} from '../../../actors/host/replica/system-state.js';
 import { PageReader, pagesOf } from '../../../actors/member/composing/system-pages.js';
 import { applyMarker } from '../../../actors/member/composing/receiving.js';
 import { SendLog, tagOf } from '../../../actors/queues/send-log.js';
@@ -38,7 +46,11 @@ function fullState(): SystemState {
   systemState.unconfirmed = 6;
   systemState.unconfirmedWeight = logs.reduce((sum, { weight }) => sum + weight, 0);
   systemState.counters.set('s', [counter]);
-  systemState.cursors.set('a#1', { counter, offset: -2, closing: 6, origin: 1, inherited: 1 });
+  const next = { counter: { ...counter, part: 2 }, offset: -2, closing: 8, origin: 1, inherited: 0 };
+  systemState.width = 3;
+  addCounter(systemState, next.counter);
+  addPrecedent(systemState, ['t', 'p', 'e', 4]);
+  systemState.cursors.set('a#1', { counter, offset: -2, closing: 6, origin: 1, inherited: 1, next });
   systemState.timers.add(new PendingTimer(50, ++systemState.timers.made, 'x', 'a'));
   systemState.timers.add(new PendingTimer(-8, ++systemState.timers.made, undefined, 'b'));
   return systemState;
@@ -57,6 +69,8 @@ function checkSound({ outboxes, unconfirmed, unconfirmedWeight, timers, counters
   for (const { at } of timers.all()) ok(at >= timers.first!.at, 'the first timer is the earliest');
 }
 
+const section = { part: 2, floor: 0, first: 1, count: 1, inherited: 0 };
+
 const batches: Target = {
   name: 'batches',
   shows: 'batches of sends: one that is read has only sends, and is written and read again as the same',
@@ -64,6 +78,10 @@ const batches: Target = {
   words: [],
   seeds: () => [
     packBatch({ source: 's', epoch: 'f', isDurable: true, floor: 4, first: 5, count: 3 }, logOf('f', 4).entries),
+    packBatch(
+      { source: 's', epoch: 'f', isDurable: true, ...section, more: [section, section] },
+      logOf('f', 0).entries,
+    ),
   ],
   run(input) {
     const batch = unlessRefused(() => unpackBatch(input));
@@ -96,6 +114,7 @@ const markers: Target = {
         ],
         'd/1/3',
         1,
+        't',
       ],
       [
         [
@@ -150,9 +169,29 @@ const pages: Target = {
     const systemState = unlessRefused(() => read(chunksIn(input)));
     if (!systemState) return;
     checkSound(systemState);
-    deepStrictEqual(outlineOf(read(pagesOf(systemState))!), outlineOf(systemState));
+    const shown = (each: SystemState) => [
+      outlineOf(each),
+      each.width,
+      [...each.cursors.values()].flatMap(chainOf).length,
+    ];
+    deepStrictEqual(shown(read(pagesOf(systemState))!), shown(systemState));
+  },
+};
+
+const inquiries: Target = {
+  name: 'inquiries',
+  shows:
+    'the probes of a group that was split off: one that is read is bounded, and is written and read again as the same',
+  bytesMax: 256,
+  words: [],
+  seeds: () => [packInquiry({ part: 2, precedents: [['t', 'p', 'e', 4]] })],
+  run(input) {
+    const inquiry = unlessRefused(() => unpackInquiry(input));
+    if (!inquiry) return;
+    ok(inquiry.precedents.length <= precedentsMax, 'the answer is short');
+    deepStrictEqual(unpackInquiry(packInquiry(inquiry)), inquiry);
   },
 };
 
 /** All of them. */
-export const composingTargets: readonly Target[] = [batches, markers, pages];
+export const composingTargets: readonly Target[] = [batches, markers, pages, inquiries];

@@ -29,6 +29,7 @@ import { historyMutants } from './history.js';
 import { audienceMutants } from './audiences.js';
 import { chainMutants } from './chains.js';
 import { composingMutants } from './composing.js';
+import { shardSendMutants } from './shard-sends.js';
 import { deployMutants } from './deploying.js';
 import { switchMutants } from './switching.js';
 import { laneMutants } from './lanes.js';
@@ -60,6 +61,7 @@ const mutants = [
   ...audienceMutants,
   ...chainMutants,
   ...composingMutants,
+  ...shardSendMutants,
   ...deployMutants,
   ...switchMutants,
   ...shardMutants,

@@ -13,6 +13,7 @@ import { historyMutants } from './history.js';
 import { audienceMutants } from './audiences.js';
 import { chainMutants } from './chains.js';
 import { composingMutants } from './composing.js';
+import { shardSendMutants } from './shard-sends.js';
 import { deployMutants } from './deploying.js';
 import { switchMutants } from './switching.js';
 import { laneMutants } from './lanes.js';
@@ -41,6 +42,7 @@ const mutants = [
   ...audienceMutants,
   ...chainMutants,
   ...composingMutants,
+  ...shardSendMutants,
   ...deployMutants,
   ...switchMutants,
   ...shardMutants,
