@@ -20,7 +20,9 @@ const pollMillis = 50;
 /** The `initialStateFunc` of the group that begins at this shard. */
 export function foundingState(sharding: Sharding, shard: LocalShard): ShardState | Promise<ShardState> {
   const state = knownPlacement(sharding);
-  return state && state.name === undefined ? emptyShard() : foundInTable(sharding, shard);
+  // a member may outlast its placement, and the next has no table until a host has reported
+  const isKnown = state?.terms !== undefined || !sharding.settings.isPacked;
+  return state && isKnown && state.name === undefined ? emptyShard() : foundInTable(sharding, shard);
 }
 
 async function foundInTable(sharding: Sharding, shard: LocalShard): Promise<ShardState> {
@@ -39,11 +41,16 @@ async function foundInTable(sharding: Sharding, shard: LocalShard): Promise<Shar
   if (!member || source === undefined || source === 'none') throw new Error(`another process has to begin '${group}'`);
   if (!('version' in source)) return source;
   adoptVersion(member, source.version);
-  return childOf(source.parting, () => nextRound(host.runtime.scheduler));
+  const child = await childOf(source.parting, () => nextRound(host.runtime.scheduler));
+  // a child that is given up may have served, so its run is broken
+  return source.isGivenUp ? { ...child, parentEpoch: undefined } : child;
 }
 
 /** `none`: this member cannot begin the group. */
-type Source = { readonly parting: Parting; readonly version: number } | ShardState | 'none';
+type Source =
+  | { readonly parting: Parting; readonly version: number; readonly isGivenUp: boolean }
+  | ShardState
+  | 'none';
 
 /** Undefined while that is not clear. */
 function sourceOf(sharding: Sharding, { slots, name }: PlacementState, first: number): Source | undefined {
@@ -60,10 +67,11 @@ function sourceOf(sharding: Sharding, { slots, name }: PlacementState, first: nu
   const isCurrent = isInEpoch(historyOf(before), parent?.recorded);
   const { state, version = 0 } = before.member?.membership ?? {};
   const parting = isCurrent ? (state as ShardState).parting : undefined;
+  const isGivenUp = phase === 'given-up';
   // a backup must not get the child without the parent's split
   if (parting?.first === first)
-    return holdOn({ host, isDurable: settings.isDurable }) ? undefined : { parting, version };
-  if (phase === 'given-up') return empty;
+    return holdOn({ host, isDurable: settings.isDurable }) ? undefined : { parting, version, isGivenUp };
+  if (isGivenUp && !parent?.holders.includes(host.incarnation.id)) return empty;
   if (parent) return before.member ? undefined : 'none';
   return slots[before.number]?.recorded && !slots[before.number]?.overreaches ? empty : undefined;
 }

@@ -121,10 +121,14 @@ export async function splitGroup(sharding: Sharding, number: number): Promise<vo
   const at = (parent.number + nextOf(slots, number)) >> 1;
   if (at === parent.number)
     throw new InvalidOption(`shard ${number} of '${settings.name}' has a group to itself, which cannot split`);
-  const origin = slots[parent.number]?.recorded?.origin;
-  const isAnew = (): boolean => slots[parent.number]?.recorded?.origin !== origin;
-  await command(sharding, parent, [null, 'split', at]);
-  const isDone = (): boolean => firstOf(slots, at) === at && isAtRest(at) && isAtRest(at - 1);
-  await untilTable(() => isDone() || isAnew(), [parent, shards[at] as LocalShard]);
-  if (firstOf(slots, at) !== at) await splitGroup(sharding, number);
+  const isCarved = (): boolean => firstOf(slots, at) === at;
+  const isDone = (): boolean => isCarved() && isAtRest(at) && isAtRest(at - 1);
+  const pointOf = (): string => String(slots[parent.number]?.recorded?.point);
+  while (!isDone()) {
+    const point = pointOf();
+    await command(sharding, parent, [null, 'split', at]);
+    // a group that has resumed may have lost the command. A second one does nothing
+    await untilTable(() => (isCarved() ? isDone() : pointOf() !== point), [parent, shards[at] as LocalShard]);
+    if (!isCarved() && firstOf(slots, at) !== parent.number) return splitGroup(sharding, number);
+  }
 }

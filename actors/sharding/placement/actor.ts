@@ -70,6 +70,8 @@ export function applyToPlacement(
 
 /** Takes a view of the placement's group, by the ids of the members that were there before. */
 export function takeMembers(state: PlacementState, members: ReadonlySet<string>): PlacementState {
+  // it goes on from a copy, which may lack splits or say that a child has never served. The ledger and the logs know better
+  if (members.size === 0 && state.name !== undefined && state.terms?.isDurable) return emptyPlacement();
   const gone = [...state.hosts.keys()].filter((node) => !members.has(node));
   if (gone.length === 0) return state;
   for (const slot of state.slots) {

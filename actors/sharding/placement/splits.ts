@@ -36,12 +36,18 @@ export function startChild(state: PlacementState, layout: Layout, first: number)
   const { slots, terms } = state;
   const slot = slots[first] as Slot;
   const before = slots[firstOf(slots, first - 1)];
-  if (state.name === undefined || !before || slot.phase === 'given-up') return false;
+  if (state.name === undefined || !before) return false;
+  const parent = parentOf(slots, first);
+  if (slot.phase === 'given-up') {
+    // any other founder would begin empty
+    const founder = parent?.holders.find((node) => layout.active.includes(node));
+    if (founder !== undefined && slot.staying.length === 0) layout.assign(slot, founder, 'staying');
+    return false;
+  }
   if (slot.isGathering) slot.recorded = undefined;
   if (slot.recorded) return false;
   // its shards may be in that group's state, so they are lost too
   if (isLost(before)) slot.phase = 'begun';
-  const parent = parentOf(slots, first);
   if (!parent) {
     delete slot.isGathering;
     return slot.clearer !== undefined;
@@ -59,8 +65,10 @@ export function startChild(state: PlacementState, layout: Layout, first: number)
 
 /** Takes the word of a node that it has deleted the group of a child whose founder has gone. */
 export function takeCleared(state: PlacementState, first: number, node: string): void {
-  if (state.slots[first]?.clearer !== node) return;
-  state.slots[first] = { ...emptySlot(), isGathering: true };
+  const slot = state.slots[first];
+  if (slot?.clearer !== node) return;
+  // it may have been lost with its parent meanwhile
+  state.slots[first] = { ...emptySlot(), phase: slot.phase, isGathering: true };
   state.clearings = (state.clearings ?? 0) + 1;
 }
 

@@ -30,7 +30,7 @@ export interface ShardState extends Part {
   parting?: Parting;
   /** In a group that was split off: what its first view takes over, and the epoch that it continues. */
   bequest?: Bequest;
-  readonly parentEpoch?: string;
+  readonly parentEpoch?: string | undefined;
   /** The position of that split in its parent. */
   readonly parentPosition?: number;
   /** The number of the last timer without a name. */
