@@ -109,7 +109,7 @@ export class Gateways {
       const now = performance.now();
       const isShort = now < this.#suspectsUntil && silences < shortTries;
       const millis = Math.max(
-        isShort ? shortMillis : patienceMillis * (1 + (silences % shortTries)),
+        isShort ? shortMillis : patienceMillis * Math.min(1 + (silences % shortTries), 2),
         slack * this.#latency,
       );
       // a suspicion may come at any time

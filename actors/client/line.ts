@@ -98,9 +98,10 @@ export class Line {
     return end;
   }
 
-  /** After a failure, another tab may do better. */
-  yield(): void {
-    this.#tabs?.avoid();
+  /** After a failure or a refusal, another tab may do better. */
+  yield(hasFailed: boolean): void {
+    if (hasFailed) this.gateways.suspect();
+    this.#tabs?.avoid(hasFailed);
   }
 
   /** Call it when nothing is watched any more. */

@@ -222,9 +222,8 @@ export class Stream {
       const { state } = this.status.value as ClientStatus;
       if (end === 'renew' || (state === 'live' && Date.now() > since + 1000)) failures = 0;
       if (end === 'renew') continue;
-      this.#line.yield();
       if (end) error = new GatewayError(end);
-      if (state === 'live' && !error) this.gateways.suspect();
+      this.#line.yield(state === 'live' && !error);
       const refused = end ? this.#refusedBy(end) : [];
       for (const store of refused) store.finish(error);
       if (refused.length > 0) return;

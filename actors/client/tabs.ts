@@ -82,8 +82,8 @@ export class Tabs {
   }
 
   /** After a failure: gives the seat up, or forgets the carrier. If that lives, it answers the next claim and comes last. */
-  avoid(): void {
-    this.leave(NaN);
+  avoid(hasFailed: boolean): void {
+    this.leave(hasFailed ? NaN : 0);
     this.#seats.delete(this.#carrier?.since as number);
   }
 
