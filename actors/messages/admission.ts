@@ -27,6 +27,7 @@ import { textOf } from '../host/logging/logging.js';
 import { decodeRequest } from './payload.js';
 import { checkLength, passOn } from './sending.js';
 import { setRecent } from '../../lib/lists.js';
+import { queuedBytes } from '../queues/receipts.js';
 
 function admissionOf(member: LocalMember): RequestAdmission {
   return (member.admission ??= { waiting: new Queue(), waitingBytes: 0, busy: false, handled: new Map() });
@@ -161,6 +162,7 @@ function settle(member: LocalMember, item: RequestItem, verdict: unknown): void 
   // the member may have left while `accept` was running
   if (incarnation !== member.host.incarnation || !isJoined(member)) return refuse(member, item, contactLeft, true);
   try {
+    if (crowdsOutCommits(member)) return refuse(member, item, 'too many requests wait here', true);
     if (verdict !== true) passOnBatch(member, request, verdict);
     else if (mustWait(member) && !mayPass(member, item)) holdRequest(member, item);
     else passOn(member, request, payload);
@@ -170,6 +172,12 @@ function settle(member: LocalMember, item: RequestItem, verdict: unknown): void 
     if (!isForNow && !(error instanceof MessageTooLarge)) throw error;
     settle(member, item, isForNow ? new Later(error.message) : error.message);
   }
+}
+
+/** The shards of a group share one queue. Requests leave half of it, since a commit without room would end all terms. */
+function crowdsOutCommits({ membership, outbox, queueLengthMax, host }: LocalMember): boolean {
+  if ((membership.systemState?.width ?? 1) === 1) return false;
+  return 2 * (outbox.last - outbox.accepted) > queueLengthMax || 2 * queuedBytes(outbox) > host.options.queueBytesMax;
 }
 
 /** A command to a shard, such as a read, sends nothing. So it waits only behind its client's other calls. */

@@ -11,7 +11,7 @@ import { Queue } from '../../lib/queue.js';
 import { copyOf } from '../codec/pool.js';
 import { applyingMember, isInTarget } from '../host/callbacks/calls.js';
 import type { Gate, HeldCall } from '../host/replica/effect-state.js';
-import { isBacklogged, isSource } from '../host/replica/system-state.js';
+import { outboxSharesOf, isBacklogged, isSource } from '../host/replica/system-state.js';
 import type { LocalMember } from '../host/host.js';
 import { groupHolding, isFenced } from '../host/shard-route.js';
 import { OwnReceipt, Failure } from '../queues/own-receipt.js';
@@ -41,6 +41,7 @@ export function whyHeld(member: LocalMember): string | undefined {
 /** True if the group's own sends hold back callers, here and up the chain. */
 export function isCongested({ membership: { systemState, failed }, host }: LocalMember): boolean {
   if (!systemState || !isBacklogged(systemState)) return false;
+  const shares = outboxSharesOf(systemState);
   let [count, bytes] = [0, 0];
   for (const [target, logs] of systemState.outboxes) {
     // the callers may be the ones who spawn the target later, so they go on until a message fails
@@ -51,7 +52,7 @@ export function isCongested({ membership: { systemState, failed }, host }: Local
     )
       continue;
     for (const log of logs) [count, bytes] = [count + log.count, bytes + log.weight];
-    if (count >= backlogHigh || bytes >= backlogBytesHigh) return true;
+    if (count >= backlogHigh * shares || bytes >= backlogBytesHigh * shares) return true;
   }
   return false;
 }

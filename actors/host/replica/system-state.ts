@@ -135,12 +135,19 @@ export function isSource(systemState: SystemState | undefined): boolean {
   return systemState !== undefined && systemState.numbers.size + systemState.unconfirmed > 0;
 }
 
+/** More shards add nothing to a group's outbox, which travels whole to each new member. */
+const outboxSharesMax = 16;
+
+/** The factor for all limits of the outbox: each shard of a group brings its share. */
+export function outboxSharesOf(systemState: SystemState | undefined): number {
+  return Math.min(systemState?.width ?? 1, outboxSharesMax);
+}
+
 /** True if so many sends are unconfirmed that callers should wait. */
 export function isBacklogged(systemState: SystemState | undefined): boolean {
-  return (
-    systemState !== undefined &&
-    (systemState.unconfirmed >= backlogHigh || systemState.unconfirmedWeight >= backlogBytesHigh)
-  );
+  if (!systemState) return false;
+  const shares = outboxSharesOf(systemState);
+  return systemState.unconfirmed >= backlogHigh * shares || systemState.unconfirmedWeight >= backlogBytesHigh * shares;
 }
 
 /** The name of an epoch that begins in this view. */

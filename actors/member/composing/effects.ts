@@ -20,7 +20,7 @@ import { contextIfFits } from '../../codec/trace-context.js';
 import { encodeValue } from '../../codec/values.js';
 import { isWellFormed } from '../../codec/wire-format.js';
 import type { Staged, StagedEffect } from '../../host/replica/effect-state.js';
-import { followView, SystemState } from '../../host/replica/system-state.js';
+import { followView, outboxSharesOf, SystemState } from '../../host/replica/system-state.js';
 import type { Host, LocalMember } from '../../host/host.js';
 import { systemStateFormat, versionedFormat } from '../../host/journal/log-format.js';
 import { checkKeys } from '../../host/options/options.js';
@@ -127,7 +127,8 @@ export function stageSend(member: LocalMember, staged: Staged, to: unknown, give
   const message = checked(encodeValue(sent, host.refs));
   const count = (membership.systemState?.unconfirmed ?? 0) + staged.sends;
   const weight = (membership.systemState?.unconfirmedWeight ?? 0) + staged.sendsWeight;
-  if (count >= sendsMax || weight + message.length > sendsBytesMax)
+  const shares = outboxSharesOf(membership.systemState);
+  if (count >= sendsMax * shares || weight + message.length > sendsBytesMax * shares)
     throw noted(
       staged,
       new BacklogFull(group, 'sends', count, weight, slowestTarget(membership.systemState) ?? target),
@@ -161,7 +162,8 @@ function checkTarget({ group, membership }: LocalMember, staged: Staged, target:
     count += log.count;
     weight += log.weight;
   }
-  if (2 * count >= sendsMax || 2 * (weight + bytes) > sendsBytesMax)
+  const shares = outboxSharesOf(membership.systemState);
+  if (2 * count >= sendsMax * shares || 2 * (weight + bytes) > sendsBytesMax * shares)
     throw noted(staged, new BacklogFull(group, 'sends', count, weight, target));
 }
 

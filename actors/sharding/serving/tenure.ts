@@ -99,10 +99,13 @@ export class Tenure extends Service {
     return this.#commits - unsent.length >= commits ? proof : proof.then(() => this.#prove(commits));
   }
 
-  /** Most of the member's queue stays for requests and sends. */
+  /** Requests may take half of the member's queue. A quarter stays free. */
   get #hasRoom(): boolean {
     const { outbox, queueLengthMax, host } = this.member;
-    return 4 * (outbox.last - outbox.accepted) < queueLengthMax && 4 * queuedBytes(outbox) < host.options.queueBytesMax;
+    return (
+      4 * (outbox.last - outbox.accepted) < 3 * queueLengthMax &&
+      4 * queuedBytes(outbox) < 3 * host.options.queueBytesMax
+    );
   }
 
   #send(message: ShardMessage): void {

@@ -1,6 +1,7 @@
 /** One shard's share in a tenure, as its layer sees it. It ends with the tenure, or when a split takes the shard away. */
 import { must } from '../../../lib/assert.js';
 import { sendsBytesMax, sendsMax } from '../../../lib/limits.js';
+import { outboxSharesOf } from '../../host/replica/system-state.js';
 import { addressOf } from '../../member/composing/effects.js';
 import { isActor } from '../../messages/references.js';
 import type { Connection, Term } from '../layer.js';
@@ -44,7 +45,10 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
 
   get backlog(): number {
     const { unconfirmed = 0, unconfirmedWeight = 0 } = this.membership.systemState ?? {};
-    return 2 * Math.max(unconfirmed / sendsMax, unconfirmedWeight / sendsBytesMax);
+    return (
+      (2 * Math.max(unconfirmed / sendsMax, unconfirmedWeight / sendsBytesMax)) /
+      outboxSharesOf(this.membership.systemState)
+    );
   }
 
   override check(isWanted = true): boolean {

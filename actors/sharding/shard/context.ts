@@ -12,6 +12,7 @@ import { noteAdded } from './listing.js';
 import type { KeyedMessage, Part, ShardState } from './state.js';
 import { addTimer, dropTimer, nameInShard, type TimerName, timersOf } from './timers.js';
 import { memberOfCall } from '../../member/context.js';
+import { addressOfPart } from '../../../lib/shard-names.js';
 
 /** The fields that a keyed actor has in common with its shard. */
 const shared = ['parent', 'sender', 'log', 'view', 'from', 'client', 'position', 'time', 'rank', 'me', 'mine'] as const;
@@ -131,7 +132,8 @@ export class KeyedCall implements KeyedContext<unknown> {
 
   get #ref(): KeyedRef {
     const { host, group } = this.#member;
-    return new KeyedRef(host, group, this.key);
+    const offset = 1 + (this.#state.others?.indexOf(this.#part) ?? -1);
+    return new KeyedRef(host, addressOfPart(group, offset), this.key);
   }
 
   get path(): ActorPath {

@@ -172,6 +172,7 @@ test.serial('cut off, calls fail or wait as in a map without shards', async (t) 
 test.serial('a lost shard fails its keys, holds up no other, and can be given up', async (t) => {
   const { shop, c, now } = await opened(t, { replicas: 1 });
   const keys = times(20, (n) => `k${n}`);
+  await now(c.split(0));
   await shop.advance(3000);
   await now(c.setMany(keys.map((key) => [key, 1])));
   shop.crash('a');
@@ -314,6 +315,7 @@ test.serial('calls of an ended session that wait for a lost shard take no room f
   const options = { replicas: 1, durable: true, whileWedged: 'queue' } as const;
   const groups = { directory: 'data', limits: { messageBytesMax: 32 * 1024 * 1024 } };
   const { shop, c } = await opened<Uint8Array>(t, options, { nodes: 4, groups });
+  for (const shard of [0, 0, 2]) await shop.until(c.split(shard));
   await shop.advance(3000);
   shop.crash('a');
   await shop.advance(2000);

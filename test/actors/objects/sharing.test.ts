@@ -1,0 +1,37 @@
+/** Shards that share a group keep their own addresses, and meet its limits no sooner than they must. */
+import test from 'ava';
+import { dispatch } from 'nact';
+import { ask, groupRef } from '../../../actors/index.js';
+import { spawnSharded } from '../../../actors/sharding/index.js';
+import { keysUpTo } from '../sharding/kit.js';
+import { domainOf, started } from './scripted.js';
+
+test('a target that is away may owe a type more than it may owe one shard', async (t) => {
+  const { domain, act } = await started(t, { shards: 8 });
+  const letter = 'x'.repeat(1_000_000);
+  for (const key of keysUpTo(12))
+    await t.notThrowsAsync(domain.until(act(key, (ctx, { system }) => ctx.send(groupRef(system, 'mailer'), letter))));
+});
+
+test('a flood of messages ends no term', async (t) => {
+  const options = { nodes: ['a', 'b', 'c', 'z'], groups: { limits: { queueLengthMax: 64 } } };
+  const { domain, lists } = await started(t, { shards: 4, replicas: 2 }, options);
+  const item = 'x'.repeat(20_000);
+  for (const { actors } of domain.nodes)
+    for (const key of keysUpTo(60)) dispatch(actors.of(key), ['add', item] as never);
+  await domain.until(Promise.all(keysUpTo(200).map((key) => lists.of(key).add(1))));
+  t.notRegex(domain.log.join('\n'), /begins anew/);
+});
+
+test("ctx.self has the address of the key's shard", async (t) => {
+  const props = { packed: true, immutable: true, compare: false } as const;
+  const domain = await domainOf(t, {
+    nodes: 1,
+    spawn: (system) => spawnSharded(system, (_, __, ctx) => ctx.reply(ctx.self), 'selves', props),
+  });
+  for (const key of keysUpTo(4)) {
+    const ref = domain.node('a').actors.of(key);
+    const [reply] = await domain.until(ask(ref, 'who', { replies: 'one' }));
+    t.deepEqual(reply?.value, ref);
+  }
+});
