@@ -24,11 +24,10 @@ export function rangesIn(found: Survey): StoredRange[] {
   const isUnborn = ({ name, group, shard }: ShardRange): boolean =>
     packed.has(name) && shard > 0 && logged.has(group) && records?.get(group)?.isWhole === true;
   const begun = rangesOf(stored).flatMap((range) => (isUnborn(range) ? [] : range.group));
-  const ranges = rangesOf(new Set([...here, ...begun]));
-  const complete = new Set(ranges.flatMap(({ name, shard }) => (shard === 0 ? name : [])));
-  return ranges.map((range) => {
-    const isShard = !last || stored.has(range.group);
-    const isEndKnown = isShard && complete.has(range.name) && found.folders.length > 0;
+  const wide = new Set(found.logs.flatMap(({ group, sends }) => ((sends.width ?? 1) > 1 ? group : [])));
+  return rangesOf(new Set([...here, ...begun])).map((range) => {
+    const isShard = !last || stored.has(range.group) || wide.has(range.group);
+    const isEndKnown = stored.has(range.group) || (wide.has(range.group) && found.folders.length > 0);
     return { ...range, last: isEndKnown ? range.last : range.shard, isShard, isHere: here.has(range.group) };
   });
 }
