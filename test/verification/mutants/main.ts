@@ -43,6 +43,7 @@ import { gatewayMutants } from './gateway.js';
 import { streamMutants } from './streams.js';
 import { peersMutants } from './peers.js';
 import { objectMutants } from './objects.js';
+import { operatingShardMutants } from './operating-shards.js';
 import { shardMutants } from './shards.js';
 import { batchMutants } from './batches.js';
 
@@ -64,6 +65,7 @@ const mutants = [
   ...shardSendMutants,
   ...deployMutants,
   ...switchMutants,
+  ...operatingShardMutants,
   ...shardMutants,
   ...objectMutants,
   ...mountMutants,
