@@ -2,11 +2,13 @@
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { Registry } from 'prom-client';
+import { objectFunctions } from '../../../actors/cli/disk-objects.js';
 import { deleteGroup } from '../../../actors/cli/group-commands.js';
 import type { CommandContext } from '../../../actors/cli/operating.js';
 import { giveUp, listActors, split } from '../../../actors/cli/shard-commands.js';
 import { hostOf } from '../../../actors/host/registry.js';
 import { type AuthorizeRequest, explain, leave, multicast, read, spawnReplicated } from '../../../actors/index.js';
+import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { operatorWithin } from '../../../actors/operating/admin-endpoint.js';
 import { type ShardedProps, spawnSharded } from '../../../actors/sharding/index.js';
 import type { ShardState } from '../../../actors/sharding/shard/state.js';
@@ -103,6 +105,27 @@ test('a repair compares all shards of a group', async (t) => {
   const state = hostOf(system).members.get('x+0of64')?.membership.state as ShardState;
   state.others?.[9]?.actors.set('stray', 1);
   t.deepEqual(await askingAt(domain, 'b')('x+0of64', 'group.repair', { keep: undefined }), ['a']);
+});
+
+test('a state from the middle of a split shows all its objects, on disk and when it is set aside', async (t) => {
+  const till = defineObject({ state: () => 0, methods: { add: (ctx) => (ctx.state += 1) } });
+  const { domain, actors, system } = await started(t, { spawn: (each) => spawnObjects(each, till, 'x') });
+  const keys = keysUpTo(20).sort();
+  await domain.until(Promise.all(keys.map((key) => actors.of(key).add())));
+  const { membership, behavior } = hostOf(system).members.get('x+0of64')!;
+  const state = membership.state as ShardState;
+  const splitting = actors.split(0);
+  await domain.until(() => state.parting !== undefined);
+  const shown = (width: number) =>
+    Array.from(objectFunctions.linesOf!(state, width), (line) => (line as { key: string }).key).sort();
+  t.truthy(state.parting);
+  t.deepEqual(shown(Infinity), keys);
+  t.deepEqual(
+    shown(32),
+    keys.filter((key) => actors.shardOf(key) < 32),
+  );
+  t.deepEqual([...(behavior.setAside!(state) as Map<string, unknown>).keys()].sort(), keys);
+  await domain.until(splitting);
 });
 
 const onlyX = ({ node, ...request }: AuthorizeRequest) =>
