@@ -1,6 +1,8 @@
 /**
  * The names of the groups that are shards of keyed actors. Any program may give a group such a name, so the name alone
  * makes no shard (rule Z1). A member knows what it is. Others go by the domain's groups, or by its ledger.
+ *
+ * Only this file knows their form. Code with a shard's route asks that for its name and number.
  */
 import { groupsMax, shardsMax } from './limits.js';
 import { listsBy } from './lists.js';
@@ -24,6 +26,33 @@ export function shardGroup(name: string, shard: number, shards: number): string 
 export function parseShardGroup(group: string): ShardName | undefined {
   const [, name, shard, shards] = /^(.+)\+(\d+)of(\d+)$/.exec(group) ?? [];
   return name === undefined ? undefined : { name, shard: Number(shard), shards: Number(shards) };
+}
+
+/** The addresses of all shards of some actors. */
+export function addressesOf(name: string, shards: number): string[] {
+  return Array.from({ length: shards }, (_, shard) => shardGroup(name, shard, shards));
+}
+
+/** True if a name has the form of a shard's. */
+export function looksLikeShard(group: string): boolean {
+  return parseShardGroup(group) !== undefined;
+}
+
+/** True if some actors could have a shard of this name. */
+export function isAddress(group: string): boolean {
+  const parts = parseShardGroup(group);
+  return parts !== undefined && parts.shard < parts.shards;
+}
+
+/** The number of the shard at an address, which is the first shard of a group of that name. It is 0 for other names. */
+export function shardAt(address: string): number {
+  return parseShardGroup(address)?.shard ?? 0;
+}
+
+/** The address of another shard of the same actors. */
+export function siblingOf(address: string, shard: number): string {
+  const parts = parseShardGroup(address);
+  return parts ? shardGroup(parts.name, shard, parts.shards) : address;
 }
 
 /** A group, which holds the shards from `shard` to `last`. */
@@ -61,7 +90,7 @@ export function ownerOfGroup(group: string): string {
 
 /** How many shards an address is behind the first shard of a group. It is 0 for the group's own name. */
 export function partIn(group: string, address: string): number {
-  return group === address ? 0 : (parseShardGroup(address)?.shard ?? 0) - (parseShardGroup(group)?.shard ?? 0);
+  return group === address ? 0 : shardAt(address) - shardAt(group);
 }
 
 /** The address of the shard that is so far behind the first shard of a group. */

@@ -12,7 +12,7 @@ import { type LocalMember, tell, type Waiter } from '../host/host.js';
 import { readIndexFor, traceTime } from './lease.js';
 import { checkedFlag, checkKeys } from '../host/options/options.js';
 import { memberOf } from '../host/registry.js';
-import { ownerOfGroup, parseShardGroup } from '../../lib/shard-names.js';
+import { ownerOfGroup, shardAt } from '../../lib/shard-names.js';
 import { shardedStatuses, shardedStatusOf } from '../host/shards/sharded-status.js';
 import { summaryOf } from '../host/reports/summaries.js';
 import { pendingOf } from '../member/composing/describing.js';
@@ -352,7 +352,8 @@ function explainMember(member: LocalMember): Explanation {
 
 /** A holder explains its own member. Any other process goes by the domain, and by the placement if it has one. */
 function explainShard({ host, group: address, route }: OutsideGroup, withGroups: boolean): Explanation {
-  const { name = address, shard = 0 } = parseShardGroup(address) ?? {};
+  const name = ownerOfGroup(address);
+  const shard = shardAt(address);
   const group = route?.group ?? groupHolding(host, address) ?? address;
   const sharded = shardedStatusOf(host, name);
   const placed = sharded?.shard(shard);

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeOf } from '../../lib/membership/configuration.js';
 import { placedShard } from '../../lib/membership/shards.js';
-import { shardGroup } from '../../lib/shard-names.js';
+import { addressesOf } from '../../lib/shard-names.js';
 import { type AdminActions, RequestFailed, type ShardRow } from '../operating/requests.js';
 import { ifPossible } from '../disk/failures.js';
 import { valueIn } from '../operating/json-reading.js';
@@ -53,15 +53,9 @@ async function placementOf(context: CommandContext, name: string) {
 
 /** The groups at a node of release 0.4.0, which names no coordinators. */
 function groupForEach(name: string, shards: readonly ShardRow[]): GroupOfShards[] {
-  return shards.map(({ shard, status, holders }) => {
-    return {
-      group: shardGroup(name, shard, shards.length),
-      first: shard,
-      last: shard,
-      status,
-      holders,
-      coordinator: null,
-    };
+  return addressesOf(name, shards.length).map((group, shard) => {
+    const { status, holders } = shards[shard] as ShardRow;
+    return { group, first: shard, last: shard, status, holders, coordinator: null };
   });
 }
 

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { nameOf } from '../../lib/ids.js';
 import { isOverdue, spellDue } from '../../lib/inspection/due.js';
-import { parseShardGroup } from '../../lib/shard-names.js';
+import { looksLikeShard } from '../../lib/shard-names.js';
 import type { DomainSnapshot, GroupSeen } from '../inspector/format.js';
 import type { ShownTable } from '../types/summary.js';
 import { counted, printEvent } from './output.js';
@@ -126,7 +126,7 @@ export function lineOutput(isJson: boolean): Output {
       // print an idle domain's rates only once
       const isIdle = rates.multicasts === 0;
       const isListed = (group: string): boolean =>
-        !parseShardGroup(group) || last?.groups.some(({ name }) => name === group) === true;
+        !looksLikeShard(group) || last?.groups.some(({ name }) => name === group) === true;
       const byGroup = Object.fromEntries(Object.entries(rates.byGroup).filter(([group]) => isListed(group)));
       if (!isIdle || !wasIdle)
         printEvent(isJson, `${timeOfDay()} ${ratesLine(rates)}`, { event: 'rates', ...rates, byGroup });

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { PassThrough } from 'node:stream';
 import winston from 'winston';
 import { readShown } from '../../lib/trace/shown.js';
-import { parseShardGroup } from '../../lib/shard-names.js';
+import { isAddress } from '../../lib/shard-names.js';
 import { tokenVariable } from '../inspector/asking.js';
 import { openInspector } from '../inspector/inspector.js';
 import { lookFromOutside } from '../inspector/outside.js';
@@ -53,8 +53,7 @@ export async function runWatch(traces: readonly string[], options: WatchCommand)
 
 function checkShard(group: string, web: boolean): void {
   if (web) throw new Error('--shard is for the terminal: the page has a field for the shard');
-  const { shard = 0, shards = 0 } = parseShardGroup(group) ?? {};
-  if (shard >= shards)
+  if (!isAddress(group))
     throw new Error(`--shard takes the name of a shard's group, such as carts+7of64 for shard 7 of 64, not '${group}'`);
 }
 

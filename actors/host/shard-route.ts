@@ -1,8 +1,7 @@
 /** What the runtime knows of sharded actors. The rest is in sharding/, which only their users load. */
-import { groupsMax } from '../../lib/limits.js';
 import type { Config } from '../../lib/membership/configuration.js';
 import { placedShard } from '../../lib/membership/shards.js';
-import { ownerOfGroup, parseShardGroup, shardGroup } from '../../lib/shard-names.js';
+import { groupAtOrBelow, isAddress, ownerOfGroup, shardAt, type ShardName } from '../../lib/shard-names.js';
 import type { Explanation } from '../types/domain.js';
 import type { ReadContext, ReadOptions } from '../types/reading.js';
 
@@ -36,6 +35,8 @@ export interface LayerBacklog {
 
 /** A shard, as the calls of this node and the requests of others meet it. */
 export interface ShardRoute {
+  /** The name of the actors, and the shard's number. */
+  readonly address: ShardName;
   /** The requests that this node has made to the shard, and those of them that have ended. */
   begun: number;
   ended: number;
@@ -91,15 +92,10 @@ export function groupHolding({ routes, incarnation }: Whereabouts, address: stri
   const listed = route?.group;
   if (listed === address || (listed !== undefined && checksRanges)) return listed;
   if (groups?.has(address)) return address;
-  const parts = parseShardGroup(address);
-  if (!parts || parts.shard === 0 || parts.shard >= parts.shards) return address;
+  if (!isAddress(address) || shardAt(address) === 0) return address;
   // a node that runs the actors is about to get their table
   if (!checksRanges || route?.f || !placedShard(groups, address)) return undefined;
-  for (let shard = Math.min(parts.shard, groupsMax) - 1; shard >= 0; shard--) {
-    const group = shardGroup(parts.name, shard, parts.shards);
-    if (groups.has(group)) return group;
-  }
-  return undefined;
+  return groupAtOrBelow(address, (group) => groups.has(group));
 }
 
 /** True if a member has a state of a shard that must not count: it lets no request in, fires no timer and sends nothing. */

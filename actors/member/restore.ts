@@ -9,7 +9,7 @@
 import type { GroupItem, TransferToken } from '../../lib/events.js';
 import { hasState, isCurrent } from '../../lib/member/phase.js';
 import { isVolatile } from '../../lib/membership/roster.js';
-import { parseShardGroup } from '../../lib/shard-names.js';
+import { looksLikeShard } from '../../lib/shard-names.js';
 import { Feed } from '../codec/feed.js';
 import { isPage } from '../codec/page-mark.js';
 import { SnapshotDecoder, StateRefused } from '../codec/snapshot.js';
@@ -93,7 +93,7 @@ function takeChunk(member: LocalMember, chunk: Uint8Array, last: boolean): Promi
 
 /** A shard's settings are those of any group, so only the state shows that two processes mean different things. */
 function checkKind({ host, group, membership }: LocalMember, state: unknown): void {
-  if (membership.isRecovering || !parseShardGroup(group)) return;
+  if (membership.isRecovering || !looksLikeShard(group)) return;
   const isShard = ['history', 'actors', 'timers', 'lastTimer'].every((key) => key in Object(state));
   if (isShard !== host.routes.has(group)) throw new GroupRefused(group, nameClash(group));
 }

@@ -7,7 +7,7 @@
  */
 import type { NodeId } from '../../lib/ids.js';
 import { isSame } from '../../lib/requests/answers.js';
-import { parseShardGroup } from '../../lib/shard-names.js';
+import { shardAt } from '../../lib/shard-names.js';
 import { codecOf } from '../codec/codec.js';
 import { type Host, tell } from '../host/host.js';
 import { delayMax, type Timer } from '../host/runtime/runtime.js';
@@ -139,7 +139,7 @@ class Lane implements ShardLane {
   /** Asks a group whether it holds the shard, behind this node's other requests. `end` gets the answer, if one comes. */
   inquire(group: string, until: number, end: (answer?: { from: NodeId; holds: boolean }) => void): void {
     const { host, address } = this;
-    const payload = codecOf(undefined, host.refs).encode([null, 'count', parseShardGroup(address)?.shard]);
+    const payload = codecOf(undefined, host.refs).encode([null, 'count', shardAt(address)]);
     let answer: Parameters<typeof end>[0];
     const number = openRequest(host.incarnation.requests, group, {
       bytes: 0,

@@ -4,7 +4,7 @@ import { distinctUntilChanged, filter, map, startWith, Subject } from 'rxjs';
 import type { LocalMember } from '../host/host.js';
 import { outside } from '../host/nact/nact-internals.js';
 import { hostOf, memberOf } from '../host/registry.js';
-import { shardGroup } from '../../lib/shard-names.js';
+import { addressesOf } from '../../lib/shard-names.js';
 import { asShard, nameClash } from '../host/shard-route.js';
 import { shardedStatuses } from '../host/shards/sharded-status.js';
 import { Reloads } from '../member/reloading.js';
@@ -80,8 +80,7 @@ export function spawnSharded<State, Msg, Answer = unknown>(
   const settings = settingsOf(host, name, f as KeyedFunc<unknown, unknown>, props);
   const reloaded = reloads.reload(host, parent, name, props, settings);
   if (reloaded) return outside(reloaded.ref) as Sharded<Msg, State, Answer>;
-  for (let number = 0; number < settings.shards; number++) {
-    const group = shardGroup(name, number, settings.shards);
+  for (const group of addressesOf(name, settings.shards)) {
     if (host.members.has(group) && !host.routes.has(group)) throw new InvalidOption(nameClash(group));
   }
   if (settings.isPacked) host.switching.isNeeded = true;
@@ -105,7 +104,7 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
   const { host, actor } = placement;
   const { version, switchWhen, compare } = given;
   const { name, shards: length } = settings;
-  const shards = Array.from({ length }, (_, number) => new LocalShard(number, shardGroup(name, number, length)));
+  const shards = addressesOf(name, length).map((address, number) => new LocalShard(number, address));
   const rollout = new Rollout(placement, {
     runs: settings.versions.map((each) => each.version),
     waitsForWord: settings.isHost && switchWhen === 'told',

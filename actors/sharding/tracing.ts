@@ -1,7 +1,6 @@
 /** Writes what keyed actors do to the protocol trace, for the checker's properties KEY-HISTORY and KEY-KEPT. */
 import { createHash } from 'node:crypto';
 import { must } from '../../lib/assert.js';
-import { parseShardGroup } from '../../lib/shard-names.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { placeOf } from '../member/composing/tracing.js';
 import { memberOfCall } from '../member/context.js';
@@ -30,7 +29,7 @@ export function traced({ incarnation }: Host, f: ShardFunc): ShardFunc {
     const key = first === null && command === 'read' ? read : first;
     if (typeof key === 'string') {
       const member = memberOfCall(ctx);
-      const { shard, shards } = must(parseShardGroup(member.group), 'the name of a shard');
+      const { shard, shards } = must(member.host.routes.get(member.group), 'the route of a shard').address;
       const offset = term === undefined ? shardOf(key, shards) - shard : Number(committedAt);
       const other = offset > 0 && { s: shard + offset };
       if (partAt(state, offset))

@@ -15,7 +15,7 @@ import { serve } from '../requests/serving.js';
 import type { Group } from '../state/group.js';
 import { noteUnsynced } from '../durable/confirming.js';
 import { diskWait, spellWait } from '../durable/resuming.js';
-import { parseShardGroup } from '../shard-names.js';
+import { looksLikeShard } from '../shard-names.js';
 import { isPartitionable } from '../wire/capabilities.js';
 import { holderWait } from './copies.js';
 import { hasOneVerdict } from '../requests/sessions.js';
@@ -67,7 +67,7 @@ function traceView(node: Node, group: Group, view: ViewInfo): void {
   trace(node, {
     ...viewRecordOf(view),
     ...(isPartitionable(group.settings) ? { divisible: true } : {}),
-    ...(parseShardGroup(group.name) && { shard: group.isShard }),
+    ...(looksLikeShard(group.name) && { shard: group.isShard }),
   });
 }
 

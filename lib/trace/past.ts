@@ -12,7 +12,7 @@
  * the groups.
  */
 import { entryOf } from '../lists.js';
-import { parseShardGroup } from '../shard-names.js';
+import { looksLikeShard } from '../shard-names.js';
 import type {
   History,
   TracedP2pMessage,
@@ -208,7 +208,7 @@ function hear(found: Finding, walker: Walker, told: TracedP2pMessage, { tell, wr
   let isEarly = false;
   for (const said of writer.said.slice(from, upTo)) {
     const { view } = said;
-    const isShard = view.stays.some(({ record }) => record.shard ?? parseShardGroup(record.g));
+    const isShard = view.stays.some(({ record }) => record.shard ?? looksLikeShard(record.g));
     // L7: of a shard, a message follows only the view, and only at a member of that view
     if (isShard && !view.members.includes(walker.process.id)) continue;
     const causes = isShard ? new Int32Array(said.causes.length) : said.causes;

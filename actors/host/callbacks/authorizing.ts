@@ -7,14 +7,13 @@
 import type { Authorize } from '../../../lib/membership/authorizing.js';
 import { markedBy } from '../../../lib/membership/restart/ledger.js';
 import { unplaced } from '../../../lib/membership/shards.js';
-import { ownerOfGroup } from '../../../lib/shard-names.js';
 import type { ObserverIdentity } from '../../../lib/state/options.js';
 import { ifPossible } from '../../disk/failures.js';
 import type { AuthorizeRequest } from '../../types/options.js';
 import { type Claims, claimsFrom } from '../options/claims.js';
 import type { Host } from '../host.js';
 import { textOf } from '../logging/logging.js';
-import { lastOwnerAt, ownerAt } from '../shards/shard-owners.js';
+import { lastOwnerAt, mayBeUnplaced, ownerAt } from '../shards/shard-owners.js';
 
 /** Returns the function with which the core asks whether a node may join the domain or enter a group. */
 export function authorizeFor(host: Host): Authorize {
@@ -34,7 +33,7 @@ export function authorizeFor(host: Host): Authorize {
     // a shard may ask before its placement does, and then asks again
     const owner = ownerAt(host, group);
     const why = objectionToEntry(host, node, nameFor(claims, group, owner));
-    return why === null || owner === ownerOfGroup(group) ? why : unplaced + why;
+    return why !== null && mayBeUnplaced(host, group) ? unplaced + why : why;
   };
 }
 

@@ -16,9 +16,9 @@ import type { Host, LocalMember } from '../host.js';
 import { textOf } from '../logging/logging.js';
 import { type PendingReport, readPendingReport } from './pending-report.js';
 import { sumOfReports } from './shard-reports.js';
-import { ownerOfGroup } from '../../../lib/shard-names.js';
 import { allShardsOf, shardedStatuses } from '../shards/sharded-status.js';
 import { groupColumns } from '../../../lib/inspection/group-rows.js';
+import { ownerAt } from '../shards/shard-owners.js';
 
 const tablesMax = 4;
 const columnsMax = 8;
@@ -107,7 +107,7 @@ function* reportsFor(
       yield [group, { ...told, pending: reportOf(member) }];
     }
   }
-  for (const [name, members] of listsBy(shards, ({ group }) => ownerOfGroup(group))) {
+  for (const [name, members] of listsBy(shards, ({ group }) => ownerAt(host, group))) {
     if (!mayEnter(host, observerIdentity, name)) continue;
     const reports = members.flatMap((each) => reportOf(each) ?? []);
     yield [allShardsOf(name), { tables: [], pending: sumOfReports(reports, host) }];

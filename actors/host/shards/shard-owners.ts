@@ -7,9 +7,15 @@ import { foldedName } from './sharded-status.js';
 
 /** The name of the running actors of which a group is a shard. Any other group is its own owner. */
 export function ownerAt({ routes, members, incarnation }: Host, group: string): string {
-  if (routes.has(group)) return ownerOfGroup(group);
+  const route = routes.get(group);
+  if (route) return route.address.name;
   if (members.has(group)) return group;
   return placedShard(incarnation.core?.membership.config?.groups, group)?.name ?? group;
+}
+
+/** True if a group has the name of a shard, and this node knows of no running actors that own it. */
+export function mayBeUnplaced(host: Host, group: string): boolean {
+  return ownerAt(host, group) !== ownerOfGroup(group);
 }
 
 /** The name under which this node counts a group. */
@@ -20,7 +26,7 @@ export function foldedAt(host: Host, group: string): string {
 /** As {@link ownerAt}, for operators, who also delete the shards of actors that have ended. A shard in memory is gone by then. */
 export function lastOwnerAt(host: Host, group: string): string {
   const owner = ownerAt(host, group);
-  if (owner === ownerOfGroup(group) || host.members.has(group)) return owner;
+  if (!mayBeUnplaced(host, group) || host.members.has(group)) return owner;
   const { config, ledger } = host.incarnation.core?.membership ?? {};
   const stored = new Set(
     [...(ledger?.groupRecords.keys() ?? [])].flatMap((name) => [name, deletedGroupOf(name) ?? name]),

@@ -9,7 +9,6 @@
 import type { GroupItem, ViewInfo } from '../../../lib/events.js';
 import { incarnationOf, nameOf, type NodeId } from '../../../lib/ids.js';
 import { isSettled } from '../../../lib/member/phase.js';
-import { ownerOfGroup } from '../../../lib/shard-names.js';
 import { mayBeEqual, type Path, type Print, printAt, printsOf } from '../../codec/fingerprint.js';
 import { type LocalMember, tell } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
@@ -114,7 +113,7 @@ export function noteDifference(member: LocalMember, other: NodeId, where: string
   const why = `the replicas of '${group}' at ${[nameOf(id), nameOf(other)].sort().join(' and ')} differ in ${where}`;
   // the oldest process stays ready, so that the service does
   differences.set(other, { why, isNewer: incarnationOf(id) > incarnationOf(other) });
-  const name = host.routes.has(group) ? ownerOfGroup(group) : group;
+  const name = host.routes.get(group)?.address.name ?? group;
   const advice =
     'Suspect a changed function or initial state first: give the actor version and previous. Or the function depends on ' +
     `more than state, message and context. Then run nact-groups repair ${name}. If they differ on purpose, say compare: false`;

@@ -9,7 +9,7 @@ import type { Delivery, ViewInfo } from '../../../lib/events.js';
 import type { DomainId } from '../../../lib/ids.js';
 import { type ConfigId, isBefore, momentOf } from '../../../lib/membership/restart/ledger.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
-import { addressOfPart, parseShardGroup } from '../../../lib/shard-names.js';
+import { addressOfPart, looksLikeShard } from '../../../lib/shard-names.js';
 import { decode } from '../../codec/decoder.js';
 import { bodyOf, kindOf, kindOpen, kindRelayed, kindSent } from '../../codec/internal.js';
 import { isPage } from '../../codec/page-mark.js';
@@ -75,7 +75,7 @@ export class SendsReader {
     if (this.#hasPages || versionIn(chunk) > 0) return;
     if (isPage(chunk)) return this.#pages.push(chunk);
     this.#hasPages = true;
-    if (!systemState && parseShardGroup(this.group)) this.#founding = [new Uint8Array(chunk)];
+    if (!systemState && looksLikeShard(this.group)) this.#founding = [new Uint8Array(chunk)];
     for (const [target, last] of systemState?.numbers ?? []) {
       const pending = systemState?.outboxes.get(target)?.find(({ epoch }) => epoch === systemState.epoch);
       this.#sends.made.set(target, last);

@@ -9,7 +9,7 @@ import { tell } from '../../host/host.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import { eventsOf } from '../../host/replica/observables.js';
 import type { Timer } from '../../host/runtime/runtime.js';
-import { parseShardGroup, shardGroup } from '../../../lib/shard-names.js';
+import { rangesOf } from '../../../lib/shard-names.js';
 import { nameClash } from '../../host/shard-route.js';
 import { beginLeave } from '../../member/lifecycle.js';
 import { multicast } from '../../api/members.js';
@@ -165,13 +165,12 @@ function followTable(sharding: Sharding, { slots }: PlacementState): void {
 function disagreement({ host, settings }: Sharding, { terms, hosts }: PlacementState): string | undefined {
   const { name, shards, isDurable, isHost } = settings;
   if (hosts.has(host.incarnation.id)) return undefined;
-  const ofActors = (groups: Iterable<string>) =>
-    terms ? [] : Array.from(groups, parseShardGroup).filter((parts) => parts?.name === name);
+  const ofActors = (groups: Iterable<string>) => (terms ? [] : rangesOf(groups).filter((range) => range.name === name));
   const stored = ofActors(storedGroups(host));
   const others = [terms, ...stored, ...ofActors(host.domain.value?.groups.keys() ?? [])];
   const other = others.find((each) => each && each.shards !== shards);
   const sign = other ?? stored[0];
-  const orElse = sign && 'shard' in sign ? `. Or ${nameClash(shardGroup(name, sign.shard, sign.shards))}` : '';
+  const orElse = sign && 'shard' in sign ? `. Or ${nameClash(sign.group)}` : '';
   if (other)
     return `it has ${other.shards} shards, and this process says ${shards}; their number never changes, so say shards: ${other.shards}${orElse}`;
   const isStored = terms?.isDurable ?? (stored.length > 0 || isDurable);

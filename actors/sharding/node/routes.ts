@@ -59,11 +59,14 @@ function isOpen(sharding: Sharding, head: LocalShard): boolean {
 export class Route implements ShardRoute {
   begun = 0;
   ended = 0;
+  readonly address: ShardRoute['address'];
 
   constructor(
     private readonly sharding: Sharding,
     private readonly shard: LocalShard,
-  ) {}
+  ) {
+    this.address = { name: sharding.settings.name, shard: shard.number, shards: sharding.shards.length };
+  }
 
   get f(): unknown {
     return this.sharding.end && !this.shard.member ? undefined : this.sharding.f;

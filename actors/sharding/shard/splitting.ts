@@ -2,7 +2,7 @@
  * What the replicas do in a split (rule Z15). At one position the parent freezes its last shards as a *parting*. The child
  * begins from a copy of that, and then the parent drops it.
  */
-import { shardGroup, type ShardName } from '../../../lib/shard-names.js';
+import { type ShardName, siblingOf } from '../../../lib/shard-names.js';
 import { copyOfValue } from '../../codec/copying.js';
 import type { LocalMember } from '../../host/host.js';
 import { bequeath, inherit } from '../../member/composing/bequest.js';
@@ -25,7 +25,7 @@ export function withRange({ origin, points, isPurging }: History, { others, part
 }
 
 /** Gives up the shards from `at` on. Does nothing unless the group has those, others too, and no parting. */
-export function split(member: LocalMember, state: ShardState, { name, shard, shards }: ShardName, at: number): void {
+export function split(member: LocalMember, state: ShardState, { shard, shards }: ShardName, at: number): void {
   const { others, history, lastTimer, lastStamp, isWritten } = state;
   const kept = at - shard - 1;
   if (!Number.isInteger(at) || !others?.[kept] || !history || state.parting) return;
@@ -43,7 +43,7 @@ export function split(member: LocalMember, state: ShardState, { name, shard, sha
     epoch: epochOf(member, state),
     position,
   };
-  traceSplit(member, shardGroup(name, at, shards), state.parting);
+  traceSplit(member, siblingOf(member.group, at), state.parting);
   state.history = withRange(history, state);
 }
 

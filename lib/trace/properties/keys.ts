@@ -7,7 +7,7 @@
  *
  * A group that is split off goes on with its parent's past. So the history of a key or a shard runs through several groups.
  */
-import { ownerOfGroup, parseShardGroup, shardGroup } from '../../shard-names.js';
+import { ownerOfGroup, shardAt, siblingOf } from '../../shard-names.js';
 import { entryOf, listsBy } from '../../lists.js';
 import { type Copies, type Copy, follow, keyOf, type Step } from '../copies.js';
 import { violate, type Finding } from '../finding.js';
@@ -79,13 +79,13 @@ export function keys(one: Finding, kept: Finding, history: History, copies: Copi
     const key = past.keys.get(k) ?? { last: past.start, confirmed: past.start };
     const home = entryOf(homes, keyOf(ownerOfGroup(g), k), () => step);
     const shard = shardOf(step);
-    const address = addressOf(g, shard);
-    const homeAddress = addressOf(home.g, shardOf(home));
+    const address = siblingOf(g, shard);
+    const homeAddress = siblingOf(home.g, shardOf(home));
     if (homeAddress !== address && isOfOneLife(history, home, step))
       violate(one, `key ${k} is in ${[homeAddress, address].sort().join(' and ')}`, home, step);
     else if (home.g !== g && past.isBlank && splits.hasMade(g) && lossesBetween(losses, home.g, g).length === 0)
       violate(one, `key ${k} has come from ${home.g} to ${g} without its past`, home, step);
-    if (past.split && shard >= firstOf(past.split.to))
+    if (past.split && shard >= shardAt(past.split.to))
       violate(one, `${g} applies a message for key ${k}, which it has split off`, past.split, step);
     one.held += 1;
     if (key.last !== undefined && isAgreed(step) && !copies.diverged.has(g)) {
@@ -119,7 +119,7 @@ export function keys(one: Finding, kept: Finding, history: History, copies: Copi
   };
   const placed = withPositions(copies.all.filter(({ group }) => groups.has(group)));
   // parents come first
-  const byFirst = [...listsBy(placed, ({ group }) => firstOf(group))].sort(([a], [b]) => a - b);
+  const byFirst = [...listsBy(placed, ({ group }) => shardAt(group))].sort(([a], [b]) => a - b);
   for (const [, some] of byFirst) follow({ ...copies, all: some }, { begin, step: advance });
   ofKey.judge();
   ofShard.judge();
@@ -140,19 +140,8 @@ function begin(isKnown: boolean): Past {
   };
 }
 
-/** The first shard of a group. */
-function firstOf(group: string): number {
-  return parseShardGroup(group)?.shard ?? 0;
-}
-
 function shardOf({ g, s }: Keyed): number {
-  return s ?? firstOf(g);
-}
-
-/** The address of another shard of the same actors. */
-function addressOf(group: string, shard: number): string {
-  const parts = parseShardGroup(group);
-  return parts ? shardGroup(parts.name, shard, parts.shards) : group;
+  return s ?? shardAt(g);
 }
 
 /** An event at which a shard may lose messages, with the number of the configuration at that time. */
@@ -167,9 +156,9 @@ type Losses = (shard: string) => readonly AllowedLoss[];
 
 /** The losses of two groups, and of those through which a shard can have gone from one to the other. */
 function lossesBetween(lossesOf: Losses, one: string, other: string): AllowedLoss[] {
-  const first = Math.min(firstOf(one), firstOf(other));
-  const length = Math.abs(firstOf(one) - firstOf(other)) + 1;
-  return Array.from({ length }, (_, i) => lossesOf(addressOf(one, first + i))).flat();
+  const first = Math.min(shardAt(one), shardAt(other));
+  const length = Math.abs(shardAt(one) - shardAt(other)) + 1;
+  return Array.from({ length }, (_, i) => lossesOf(siblingOf(one, first + i))).flat();
 }
 
 type Report = (first: Keyed, second: Keyed, loss: AllowedLoss | undefined) => void;

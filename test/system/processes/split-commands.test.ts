@@ -62,7 +62,9 @@ test('the commands find each key after a split, in the domain and on disk', asyn
   const objectsIn = async (where: string, group: string): Promise<string[]> => {
     const text = await said('disk', where, '--group', group, '--objects');
     t.regex(text, /^0 \{/);
-    return Array.from(text.matchAll(/"key":"(\w+)","version":0,"state":(\d)/g), ([, key, n]) => `${key} ${n}`).sort();
+    return Array.from(text.matchAll(/"key":"(\w+)","version":0,"state":(\d)/g), ([, key, n]) =>
+      [key, n].join(' '),
+    ).sort();
   };
   for (const where of [directory, path.join(folder, 'copy')]) {
     t.regex(await said('disk', where), /^0 [^]*'tills' has 64 shards, and all are here/);
