@@ -10,6 +10,7 @@ import { chainOf } from '../../../actors/host/replica/system-state.js';
 import { groupRef, GroupFull, multicast, read } from '../../../actors/index.js';
 import { sendsOf } from '../../../actors/member/composing/describing.js';
 import { relayRequest } from '../../../actors/member/composing/transmitting.js';
+import { isCongested } from '../../../actors/messages/backpressure.js';
 import { answerInquiry } from '../../../actors/messages/batch-admission.js';
 import { send, sendInMembership } from '../../../actors/messages/sending.js';
 import { type KeyedContext, type ShardedProps, spawnSharded } from '../../../actors/sharding/index.js';
@@ -17,11 +18,19 @@ import { keysUpTo } from '../sharding/kit.js';
 import { messagesOf, recorder, started, upTo } from './kit.js';
 
 /** An actor keeps a number. For a list it sends these numbers to keys or groups. */
-type Message = number | 'flood' | readonly (readonly [to: string, number: number])[];
+type Message = number | 'flood' | 'heavy' | Uint8Array | readonly (readonly [to: string, number: number])[];
+
+/** Three such sends make callers wait. */
+const heavyBytes = 3_000_000;
 
 function spawnType(system: Ref<never>, props: ShardedProps<number[]>) {
   const f = (got: number[], message: Message, ctx: KeyedContext<Message>): number[] => {
     if (typeof message === 'number') return [...got, message];
+    if (message instanceof Uint8Array) return [...got, message.length];
+    if (message === 'heavy') {
+      for (let i = 0; i < 3; i++) ctx.send(type.of(ctx.key), new Uint8Array(heavyBytes));
+      return got;
+    }
     if (message === 'flood') for (;;) ctx.send(groupRef(system, 'absent'), new Uint8Array(4_000_000));
     for (const [to, number] of message) ctx.send(to.startsWith('k') ? type.of(to) : groupRef(system, to), number);
     return got;
@@ -221,3 +230,34 @@ test.serial(
     for (const ref of refs) t.deepEqual(await domain.until(read(ref, (all) => all)), upTo(3));
   },
 );
+
+test.serial('M11: a backlog for its own shards holds back the callers of a group, and then clears', async (t) => {
+  const { domain, member, tell, got } = await opened(t);
+  let isFull = true;
+  const accept = ({ message: [, given] }: { message: unknown[] }): true => {
+    if (isFull && given instanceof Uint8Array) throw new GroupFull('it', 0, 0);
+    return true;
+  };
+  Object.assign(member(0).behavior, { accept });
+  await tell(3, 'heavy');
+  await domain.until(() => isCongested(member(0)));
+  isFull = false;
+  await tell(2, 1);
+  await domain.expectConverged();
+  t.deepEqual([await got(2), await got(3)], [[1], [heavyBytes, heavyBytes, heavyBytes]]);
+});
+
+test.serial('M13: a new group that is given up takes the sends from there on', async (t) => {
+  const { domain, type, member, key, tell, got, split } = await opened(t, { replicas: 1, waitForHolders: true }, 3);
+  await tell(0, [[key(3), 1]]);
+  await domain.untilAtRest();
+  await split(0);
+  await domain.until(() => member(0).host !== member(2).host);
+  await domain.untilAtRest();
+  domain.crash(domain.nodes.find(({ system }) => hostOf(system) === member(2).host)!);
+  await domain.advance(15_000);
+  await tell(0, [[key(3), 2]]);
+  await domain.until(type().giveUp(3));
+  await domain.expectConverged();
+  t.deepEqual(await got(3), [2]);
+});

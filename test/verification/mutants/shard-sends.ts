@@ -1,7 +1,7 @@
 /** The mutants of sends into and out of groups of many shards. */
 import type { Mutant } from './list.js';
 
-/** `npm run verify -- mutants M13 M14` tries them. */
+/** `npm run verify -- mutants composing/shards` tries them. */
 export const shardSendMutants: readonly Mutant[] = [
   {
     name: 'a group counts sends for a shard that has left',
