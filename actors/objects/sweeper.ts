@@ -36,8 +36,10 @@ export class Sweeper {
 
   /** The nodes that have a session and have left. */
   get #absent(): string[] {
-    const clients = Array.from(this.coordinator.rows.sessions.range(), ([client]) => client);
-    return clients.filter((client) => !this.#nodes.includes(client));
+    const absent: string[] = [];
+    for (const [client] of this.coordinator.rows.sessions.range())
+      if (!this.#nodes.includes(client)) absent.push(client);
+    return absent;
   }
 
   async #sweep(): Promise<void> {

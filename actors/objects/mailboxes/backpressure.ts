@@ -61,6 +61,7 @@ export class Backpressure {
 
   /** Call it when a key's inbox may have changed. */
   check(key: string): void {
+    if (this.#full.size + this.rows.derived.totals.inboxes.count === 0) return;
     const is = isFull(this.kind, this.rows, key);
     if (is === this.#full.has(key)) return;
     if (is) this.#full.set(key, new Map());

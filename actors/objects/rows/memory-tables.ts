@@ -3,7 +3,7 @@ import { assert, must } from '../assert.js';
 import type { KeptEvent, Shared } from '../replica/records.js';
 import type { OwnedTable, Table } from './rows.js';
 
-/** Finds a map. Some are absent until their first row `isComing`, since release 0.4.0 has none of them. */
+/** Finds a map. Some are absent until their first row `isComing`, since release 0.4.0 has none of them. None is ever replaced. */
 type Finder<Id, Value> = (isComing: boolean) => Map<Id, Value> | undefined;
 
 /** Gets the owner or else the id of a row that changes. */
@@ -11,22 +11,29 @@ export type OnChange<Row> = (name: string, before: Row | undefined, after: Row |
 
 /** A map of rows. `formOf` gives the stored form of a row that owns others, which holds their map. */
 export class MapTable<Id, Row, Form extends Row = Row> implements Table<Id, Row> {
+  #found: Map<Id, Form> | undefined;
+
   constructor(
     private readonly find: Finder<Id, Form>,
     private readonly onChange?: OnChange<Row>,
     private readonly formOf = (row: Row, _before: Form | undefined): Form => row as Form,
   ) {}
 
+  get #map(): Map<Id, Form> | undefined {
+    this.#found ??= this.find(false);
+    return this.#found;
+  }
+
   get size(): number {
-    return this.find(false)?.size ?? 0;
+    return this.#map?.size ?? 0;
   }
 
   get(id: Id): Row | undefined {
-    return this.find(false)?.get(id);
+    return this.#map?.get(id);
   }
 
   put(id: Id, row: Row): void {
-    const map = must(this.find(true), 'a table has a map for its first row');
+    const map = must(this.#map ?? this.find(true), 'a table has a map for its first row');
     const before = map.get(id);
     map.set(id, this.formOf(row, before));
     this.onChange?.(String(id), before, row);
@@ -34,21 +41,28 @@ export class MapTable<Id, Row, Form extends Row = Row> implements Table<Id, Row>
 
   delete(id: Id): void {
     const before = this.get(id);
-    if (this.find(false)?.delete(id)) this.onChange?.(String(id), before, undefined);
+    if (this.#map?.delete(id)) this.onChange?.(String(id), before, undefined);
   }
 
   range(): Iterable<readonly [Id, Row]> {
-    return this.find(false) ?? [];
+    return this.#map ?? [];
   }
 }
 
 /** A map of rows inside the stored form of each owner. Without `mapIn` that form is the map, and lasts while it has rows. */
 export class NestedTable<Id, Row, Form = Map<Id, Row>> implements OwnedTable<Id, Row> {
+  #found: Map<string, Form> | undefined;
+
   constructor(
     private readonly find: Finder<string, Form>,
     private readonly onChange?: OnChange<Row>,
     private readonly mapIn?: (owner: Form) => Map<Id, Row>,
   ) {}
+
+  get #map(): Map<string, Form> | undefined {
+    this.#found ??= this.find(false);
+    return this.#found;
+  }
 
   sizeOf(owner: string): number {
     return this.#mapOf(owner)?.size ?? 0;
@@ -73,7 +87,7 @@ export class NestedTable<Id, Row, Form = Map<Id, Row>> implements OwnedTable<Id,
     if (!map) return;
     this.onChange?.(owner, map.get(id), undefined);
     map.delete(id);
-    if (map.size === 0 && !this.mapIn) this.find(false)?.delete(owner);
+    if (map.size === 0 && !this.mapIn) this.#map?.delete(owner);
   }
 
   range(owner: string): Iterable<readonly [Id, Row]> {
@@ -81,18 +95,18 @@ export class NestedTable<Id, Row, Form = Map<Id, Row>> implements OwnedTable<Id,
   }
 
   owners(): Iterable<string> {
-    return this.find(false)?.keys() ?? [];
+    return this.#map?.keys() ?? [];
   }
 
   #mapOf(owner: string): Map<Id, Row> | undefined {
-    const form = this.find(false)?.get(owner);
+    const form = this.#map?.get(owner);
     return form && this.mapIn ? this.mapIn(form) : (form as Map<Id, Row> | undefined);
   }
 
   #newMap(owner: string): Map<Id, Row> {
     assert(!this.mapIn, 'the row of an owner comes before those that it owns');
     const map = new Map<Id, Row>();
-    must(this.find(true), 'a table has a map for its first row').set(owner, map as Form);
+    must(this.#map ?? this.find(true), 'a table has a map for its first row').set(owner, map as Form);
     return map;
   }
 }
