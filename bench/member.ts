@@ -53,7 +53,12 @@ async function open({ contender, point, index, domain, address, port }: Assignme
     : udpMulticast({ address, port });
   const { keyed } = contender;
   const key = keyed ? { key: createHash('sha256').update(domain).digest(), rekey: keyed === 'rekey' } : {};
-  const system = start({ name: `bench-${index}` }, groups({ domain, name: `member-${index}`, transport, ...key }));
+  // on a busy machine, a sender's first burst can outlast the default timeout
+  const detector = { timeout: 20_000 };
+  const system = start(
+    { name: `bench-${index}` },
+    groups({ domain, name: `member-${index}`, transport, detector, ...key }),
+  );
   await ready(system);
   // a member delivers its own messages too
   const tally = createTally(point.members, point.bytes, -1);

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import type { Placement } from '../../actors/sharding/index.js';
 import { MeasurementFailed } from '../crew.js';
 import { privateNetwork } from '../processes.js';
 import { ownPrograms } from '../release/build.js';
@@ -57,9 +58,9 @@ export class Deployment {
     return this.#clients.call('rate', millis, patienceMillis);
   }
 
-  /** A text that changes whenever a group splits or a shard moves. */
-  async layout(): Promise<string | undefined> {
-    return await this.#running[0]?.call('layout', null);
+  /** Where the objects are; empty for PostgreSQL. */
+  async layout(): Promise<Partial<Placement>> {
+    return (await this.#running[0]?.call('layout', null)) ?? {};
   }
 
   /** Rejects unless each call of the clients has counted once. */

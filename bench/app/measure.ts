@@ -1,4 +1,5 @@
 /** The measurements of the app. Each resolves with the values of this tree, followed by those of the other side. */
+import { isDeepStrictEqual } from 'node:util';
 import { MeasurementFailed } from '../crew.js';
 import { inTurns, type Timing } from '../objects/measure.js';
 import { buildCommit } from '../release/build.js';
@@ -22,7 +23,7 @@ type Skip = (why: string) => void;
 /** The longest time for which groups may go on splitting. */
 const splitMillisMax = 180_000;
 
-/** For objects and then PostgreSQL: the warm rates, and the cold one. */
+/** The {@link rates} of durable objects and of PostgreSQL. */
 export function measureServed(system: ObjectsSetup['system'], plan: AppPlan, skip: Skip): Promise<number[][]> {
   const { modules } = plan;
   const setup: ObjectsSetup = { system, types: 1, durable: true };
@@ -36,7 +37,7 @@ export function measureServed(system: ObjectsSetup['system'], plan: AppPlan, ski
   );
 }
 
-/** For this tree and then the other version: the warm rates of a method that computes, and the cold one. */
+/** The {@link rates} of a method that computes, in this tree and in the other version. */
 export function measureComputing(plan: AppPlan, skip: Skip): Promise<number[][]> {
   const setup: ObjectsSetup = { system: 'objects', types: 1, durable: false, iterations: calibrate() };
   if (plan.commit === undefined) {
@@ -47,6 +48,7 @@ export function measureComputing(plan: AppPlan, skip: Skip): Promise<number[][]>
   return rates([new Deployment(setup), new Deployment(setup, programs)], plan);
 }
 
+/** For each side: the warm rates, the cold one, and the number of groups at the end. */
 async function rates(sides: readonly Deployment[], plan: AppPlan): Promise<number[][]> {
   try {
     const cold: number[] = [];
@@ -60,7 +62,9 @@ async function rates(sides: readonly Deployment[], plan: AppPlan): Promise<numbe
     const turns = sides.map((side) => (millis: number) => side.rate(millis));
     const warm = await inTurns({ ...plan, warmUpMillis: 0 }, turns);
     for (const side of sides) await side.audit();
-    return warm.flatMap((values, i) => [values, cold.slice(i, i + 1)]);
+    const layouts = await Promise.all(sides.map((side) => side.layout()));
+    const counts = layouts.map(({ groups, shards = [] }) => (groups ?? shards).length);
+    return warm.flatMap((values, i) => [values, cold.slice(i, i + 1), counts.slice(i, i + 1)]);
   } finally {
     await Promise.all(sides.map((side) => side.dismiss()));
   }
@@ -78,7 +82,7 @@ async function warmUp(side: Deployment, stillMillis: number, millisMin: number):
     await side.rate(stillMillis / 5);
     const before = layout;
     layout = await side.layout();
-    if (layout !== before) changedAt = performance.now();
+    if (!isDeepStrictEqual(layout, before)) changedAt = performance.now();
     if (changedAt > from + splitMillisMax)
       throw new MeasurementFailed(`shards still move after ${splitMillisMax} ms of load`);
   }

@@ -4,8 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { start } from 'nact';
 import { firstValueFrom } from 'rxjs';
 import { expose, gateway } from '../../actors/gateway/index.js';
-import { domain, groups, readiness, tcp } from '../../actors/index.js';
+import { groups, readiness, tcp } from '../../actors/index.js';
 import { defineObject, spawnObjects } from '../../actors/objects/index.js';
+import type { Placement } from '../../actors/sharding/index.js';
 import { compute, type ObjectsSetup, type Place, sweptKeys } from './work.js';
 
 /** The objects of all types. */
@@ -18,8 +19,8 @@ export interface App {
   sweep(): Promise<number>;
   /** Resolves when all servers hold their copies, and nothing moves. */
   settled(): Promise<void>;
-  /** A text that changes whenever a group splits or a shard of the first type moves. */
-  layout(): Promise<string>;
+  /** Where the first type is. Release 0.4.0 names no `groups`, since each shard is one. */
+  layout(): Promise<Partial<Placement>>;
 }
 
 const pollMillis = 50;
@@ -56,9 +57,14 @@ export function openApp({ types, durable, iterations }: ObjectsSetup, place: Pla
     }
   }
 
-  async function isSettled(): Promise<boolean> {
+  /** A placement's own `isSettled` would also wait out `rebalanceAfter`, once a server has been away. */
+  async function isWhole(): Promise<boolean> {
     const placements = await Promise.all(all.map(({ placement }) => firstValueFrom(placement)));
-    return placements.every((each) => each.isSettled && each.nodes.length === seeds.length) && readiness(system).isSafe;
+    const shards = placements.flatMap((placement) => placement.shards);
+    return (
+      shards.every(({ status, holders }) => status === 'ok' && holders.length === seeds.length) &&
+      readiness(system).isSafe
+    );
   }
 
   return {
@@ -70,8 +76,8 @@ export function openApp({ types, durable, iterations }: ObjectsSetup, place: Pla
       }),
     sweep: async () => Math.min(...(await Promise.all(Array.from({ length: sweptKeys }, (_, n) => insist(n))))),
     async settled() {
-      while (!(await isSettled())) await sleep(pollMillis);
+      while (!(await isWhole())) await sleep(pollMillis);
     },
-    layout: async () => JSON.stringify([await firstValueFrom(first.placement), domain(system).groups.length]),
+    layout: () => firstValueFrom(first.placement),
   };
 }

@@ -3,20 +3,20 @@ import type { Row } from '../objects/run.js';
 import { type AppPlan, measureComputing, measureServed, measureTypes, steps } from './measure.js';
 import { computeMillis } from './work.js';
 
-const cold = { what: '  in the first seconds', sides: [1, 3] } as const;
+const cold = { what: '  in the first seconds', sides: [1, 4] } as const;
 
 /** All rows, in the order of the report. */
 export const rows = {
   http: {
     measure: (plan, skip) => measureServed('objects', plan, skip),
     claims: [
-      { what: 'durable calls/s, against PostgreSQL', sides: [0, 2], goal: ['>=', 2] },
+      { what: 'durable calls/s, against PostgreSQL', sides: [0, 3], goal: ['>=', 2] },
       { ...cold, goal: ['>=', 1.2] },
     ],
   },
   gateway: {
     measure: (plan, skip) => measureServed('gateway', plan, skip),
-    claims: [{ what: 'durable calls/s, against PostgreSQL', sides: [0, 2], goal: ['>=', 1.2] }, cold],
+    claims: [{ what: 'durable calls/s, against PostgreSQL', sides: [0, 3], goal: ['>=', 1.2] }, cold],
   },
   types: {
     measure: measureTypes,
@@ -29,8 +29,9 @@ export const rows = {
   computing: {
     measure: measureComputing,
     claims: [
-      { what: `calls/s of ${computeMillis} ms, against the other commit`, sides: [0, 2], goal: ['>=', 1] },
+      { what: `calls/s of ${computeMillis} ms, against the other commit`, sides: [0, 3], goal: ['>=', 1] },
       cold,
+      { what: '  groups at the end', sides: [2, 5] },
     ],
   },
 } satisfies Record<string, Row<AppPlan>>;

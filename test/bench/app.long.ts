@@ -12,7 +12,6 @@ const briefly = ['--rounds', '1', '--seconds', '0.1', '--first', '0.1', '--warm-
 
 for (const [name, { claims }] of Object.entries(rows)) {
   needing(test.serial, lastRelease)(`row ${name} has a ratio in each line, or says what it lacks`, async (t) => {
-    t.timeout(300_000);
     const { code, stderr, report } = await runBench('app', '--only', name, ...briefly);
     t.is(code, 0, stderr);
     const { lines, skipped } = report as Results;

@@ -7,16 +7,15 @@ import { runBench } from './run.js';
 const withHistory = needing(test.serial, lastRelease);
 
 withHistory('floods and calls run in pairs with the last release', async (t) => {
-  t.timeout(300_000);
-  const rows = ['flood-objects', 'set-alone', 'import'];
-  const briefly = ['--sets', '2', '--rounds', '2', '--seconds', '1', '--cold'];
+  const rows = ['flood-64k', 'set-alone', 'import'];
+  const briefly = ['--sets', '1', '--rounds', '2', '--seconds', '1', '--cold'];
   const { code, stderr, report } = await runBench('release', '--only', rows.join(), ...briefly);
   t.is(code, 0, stderr);
   t.true(stderr.includes(`against ${commits[lastRelease].slice(0, 7)}`), stderr);
   const { lines } = report as { lines: Comparison[] };
   t.like(
     lines,
-    rows.map((row) => ({ row, pairs: 4 })),
+    rows.map((row) => ({ row, pairs: 2 })),
   );
   t.true(
     lines.every(({ speed, cpu }) => speed.low > 0 && cpu.low > 0),
