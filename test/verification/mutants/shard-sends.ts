@@ -11,7 +11,7 @@ export const shardSendMutants: readonly Mutant[] = [
     find: 'part >= width',
     replace: 'part >= width && !hit()',
     foundBy: 'actors/composing/shards',
-    title: 'a split cuts a batch',
+    title: 'M13: a split cuts a batch',
   },
   {
     name: 'a batch goes on behind a split',
@@ -21,7 +21,7 @@ export const shardSendMutants: readonly Mutant[] = [
     find: 'dropStaleCursors(systemState);',
     replace: 'hit();',
     foundBy: 'actors/composing/shards',
-    title: 'a split cuts a batch',
+    title: 'M13: a split cuts a batch',
   },
   {
     name: 'a new group has no counters',
@@ -31,7 +31,7 @@ export const shardSendMutants: readonly Mutant[] = [
     find: 'addCounter(systemState, copyOfValue(counter))',
     replace: 'hit()',
     foundBy: 'actors/composing/shards',
-    title: 'a split cuts a batch',
+    title: 'M13: a split cuts a batch',
   },
   {
     name: 'a group says 0 for a shard that has left',
@@ -41,7 +41,7 @@ export const shardSendMutants: readonly Mutant[] = [
     find: 'cursor?.counter.last;',
     replace: 'cursor?.counter.last ?? (hit() && 0);',
     foundBy: 'actors/composing/shards',
-    title: 'gives no number',
+    title: 'M13: a group gives no number',
   },
   {
     name: 'a snapshot lacks the shards of counters',
@@ -51,7 +51,7 @@ export const shardSendMutants: readonly Mutant[] = [
     find: 'unlessZero(each.part)',
     replace: 'unlessZero(hit() && 0)',
     foundBy: 'actors/composing/shards',
-    title: 'two ancestors',
+    title: 'M14: sends wait for two ancestors',
   },
   {
     name: 'a failed message stays with the parent',
@@ -61,7 +61,7 @@ export const shardSendMutants: readonly Mutant[] = [
     find: '!isLeaving(key)',
     replace: 'hit()',
     foundBy: 'actors/composing/shards',
-    title: 'follows its key',
+    title: 'M13: a failed message follows its key',
   },
   {
     name: 'each shard has requests of its own',
@@ -71,7 +71,7 @@ export const shardSendMutants: readonly Mutant[] = [
     find: 'before && canShare(',
     replace: 'before && !hit() && canShare(',
     foundBy: 'actors/composing/shards',
-    title: 'share a batch',
+    title: 'M13: the shards of a group share a batch',
   },
   {
     name: 'a new group sends at once',
@@ -81,7 +81,7 @@ export const shardSendMutants: readonly Mutant[] = [
     find: 'addPrecedent(systemState, precedent)',
     replace: 'hit()',
     foundBy: 'actors/composing/shards',
-    title: 'two ancestors',
+    title: 'M14: sends wait for two ancestors',
   },
   {
     name: 'a new group waits only for its parent',
@@ -91,7 +91,7 @@ export const shardSendMutants: readonly Mutant[] = [
     find: '...systemState.precedents.values()',
     replace: '...(hit() && [])',
     foundBy: 'actors/composing/shards',
-    title: 'two ancestors',
+    title: 'M14: sends wait for two ancestors',
   },
   {
     name: 'a snapshot lacks the precedents',
@@ -101,7 +101,7 @@ export const shardSendMutants: readonly Mutant[] = [
     find: '...systemState.precedents.values()',
     replace: '...(hit() && [])',
     foundBy: 'actors/composing/shards',
-    title: 'two ancestors',
+    title: 'M14: sends wait for two ancestors',
   },
   {
     name: 'no marker drops a precedent',
@@ -111,7 +111,7 @@ export const shardSendMutants: readonly Mutant[] = [
     find: 'systemState.precedents.delete(target)',
     replace: 'hit()',
     foundBy: 'actors/composing/shards',
-    title: 'two ancestors',
+    title: 'M14: sends wait for two ancestors',
   },
   {
     name: 'a replica answers before it has applied the split',
@@ -121,6 +121,6 @@ export const shardSendMutants: readonly Mutant[] = [
     find: 'inquiry.part < systemState.width',
     replace: '!hit()',
     foundBy: 'actors/composing/shards',
-    title: 'has applied the split',
+    title: 'M14: only a replica that has applied the split',
   },
 ];
