@@ -7,7 +7,7 @@ import { type Commit, decodeEffect } from '../objects/replica/codec.js';
 import { emptyShared, type Shared } from '../objects/replica/records.js';
 import type { KeyedContext } from '../sharding/index.js';
 import { type Part, partsOf, type ShardState } from '../sharding/shard/state.js';
-import { shownRefs } from './disk-effects.js';
+import { shownRefs } from '../operating/offline.js';
 import type { Apply, Functions } from './disk-functions.js';
 
 const codec = defaultCodec(shownRefs);

@@ -1,11 +1,9 @@
 /** Prints what a log holds: the final state if the actor's function is known, else the snapshot and what follows it. */
-import { Nobody } from 'nact';
 import { must } from '../../lib/assert.js';
 import { readRecord } from '../../lib/durable/records.js';
 import { replayOf, type Step } from '../../lib/durable/replay.js';
 import type { Delivery, TransferToken, ViewInfo } from '../../lib/events.js';
 import { takeOne } from '../../lib/multicasts/deliveries.js';
-import { codecOf } from '../codec/codec.js';
 import { Feed } from '../codec/feed.js';
 import { kindFire, kindOf, kindSent } from '../codec/internal.js';
 import { codecName } from '../codec/values.js';
@@ -14,17 +12,16 @@ import { systemFiles } from '../disk/system-files.js';
 import { followView } from '../host/replica/system-state.js';
 import type { LocalMember } from '../host/host.js';
 import { systemStateFormat } from '../host/journal/log-format.js';
-import { Membership } from '../host/replica/membership.js';
 import { registerMember } from '../host/registry.js';
 import { abortCall, endCall } from '../member/composing/effects.js';
 import { isIndirect, noMessage } from '../member/composing/receiving.js';
 import { contextOf } from '../member/context.js';
 import { applyInternal, messageIn } from '../member/replaying.js';
 import { restoreChunk } from '../member/restore.js';
-import { loggedReleases, viewOf } from '../member/views.js';
 import { isInternal } from '../messages/payload.js';
 import { jsonPieces } from '../operating/json.js';
-import { acceptAnyTarget, dropUnknownSends, pendingLines, shownRefs, standIn } from './disk-effects.js';
+import { acceptAnyTarget, dropUnknownSends, memberWithoutNode, setLoggedView } from '../operating/offline.js';
+import { pendingLines } from './disk-effects.js';
 import { builtInFunction, type Apply, type Functions } from './disk-functions.js';
 import type { WholeLog } from './disk-survey.js';
 import { print } from './output.js';
@@ -44,32 +41,6 @@ async function printLine(value: unknown): Promise<void> {
     text = '';
   }
   await print(`${text}\n`);
-}
-
-/** The parts of a member that restoring, decoding and contexts use. So the command reads a log with a node's own code. */
-function memberWithoutNode({ group, cursor }: WholeLog, { restore, codec }: Functions): LocalMember {
-  const nobody = new Nobody();
-  const asBytes = { decode: (bytes: Uint8Array) => bytes };
-  return {
-    group,
-    phase: { kind: 'transferring', replica: 'awaited', behind: 0 } satisfies LocalMember['phase'],
-    settings: { kind: 'replicated' },
-    order: 'total',
-    behavior: { restore },
-    codec: cursor.codec === codecName ? codecOf(undefined, shownRefs) : codec ? codecOf(codec, shownRefs) : asBytes,
-    membership: { ...new Membership(cursor.codec !== codecName), isRecovering: true },
-    host: {
-      runtime: { scheduler: { defer: setImmediate } },
-      refs: shownRefs,
-      beingSent: new Set(),
-      routes: new Map(),
-      incarnation: {},
-      system: { reference: nobody },
-    },
-    ref: standIn('group', group),
-    actor: { name: group, path: { parts: [group] }, parent: { reference: nobody }, childReferences: [] },
-    log: new Proxy({}, { get: () => () => undefined }),
-  } as unknown as LocalMember;
 }
 
 /** Prints the log as lines of JSON. With `showsMessages` it applies no function. False if the state is not true. */
@@ -104,7 +75,7 @@ class Playback {
   ) {
     this.#apply = functions.apply;
     const showing = { ...functions, restore: (snapshot: unknown) => this.#show(snapshot) };
-    this.#member = memberWithoutNode(log, this.#apply ? functions : showing);
+    this.#member = memberWithoutNode(log.group, log.cursor.codec, this.#apply ? functions : showing);
     // a shard's function finds its member by `ctx.self`
     registerMember(this.#member);
   }
@@ -134,11 +105,9 @@ class Playback {
   }
 
   async #takeView({ kind, info, position, release }: Extract<Step, { info: ViewInfo }>): Promise<void> {
-    const { membership, group } = this.#member;
+    const { membership } = this.#member;
     this.#position = position;
-    membership.viewInfo = info;
-    membership.view = viewOf(info, ({ name, id }) => ({ name, id, ref: standIn('member', group, id) }));
-    loggedReleases.set(membership.view, release);
+    setLoggedView(this.#member, info, release);
     if (kind === 'start') return;
     const { id, time, members } = info;
     const { onView } = this.functions;
