@@ -166,7 +166,7 @@ module.exports = {
       name: 'nodes-do-not-use-objects',
       comment: 'a process without objects loads nothing of them',
       severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/(objects/|gateway/|testkit/|cli/disk-objects)' },
+      from: { path: '^actors/', pathNot: '^actors/(objects/|gateway/|testkit/|packing/|cli/disk-objects)' },
       to: { path: '^actors/objects/' },
     },
     {
@@ -180,7 +180,7 @@ module.exports = {
       name: 'nodes-do-not-use-the-toolkit',
       comment: 'a process that uses no tool loads none',
       severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/(toolkit|adapters|gateway)/' },
+      from: { path: '^actors/', pathNot: '^actors/(toolkit|adapters|gateway|packing)/' },
       to: { path: '^actors/(toolkit|adapters)/' },
     },
     {
@@ -194,7 +194,7 @@ module.exports = {
       name: 'nodes-do-not-use-sharding',
       comment: 'a process without sharded actors loads nothing of them',
       severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/(sharding|objects|gateway|toolkit|adapters|cli|testkit)/' },
+      from: { path: '^actors/', pathNot: '^actors/(sharding|objects|gateway|toolkit|adapters|cli|testkit|packing)/' },
       to: { path: '^actors/sharding/' },
     },
     {
@@ -286,7 +286,20 @@ module.exports = {
       from: { pathNot: '^(bench|test)/' },
       to: { path: '^(dist/)?bench/' },
     },
-    { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
+    {
+      name: 'packing-is-loaded-late',
+      comment: 'it stands above objects and the toolkit, so only import() may name it',
+      severity: 'error',
+      from: { path: '^actors/', pathNot: '^actors/packing/' },
+      to: { path: '^actors/packing/', dependencyTypesNot: ['dynamic-import'] },
+    },
+    {
+      name: 'no-cycles',
+      comment: 'the import() by which restore loads the packer is the one way up',
+      severity: 'error',
+      from: {},
+      to: { circular: true, viaOnly: { pathNot: '^actors/packing/packer' } },
+    },
     { name: 'resolvable', severity: 'error', from: {}, to: { couldNotResolve: true } },
     {
       name: 'no-undeclared-packages',

@@ -2,7 +2,7 @@
 import type { Ref } from 'nact';
 import { hostOf } from '../host/registry.js';
 import { operatorWithin } from '../operating/admin-endpoint.js';
-import type { Backup, BackupOptions } from '../types/backups.js';
+import type { Backup, BackupOptions, Restored, RestoreOptions } from '../types/backups.js';
 
 /**
  * Takes one consistent copy of all durable groups and shards of the running domain, into a new or empty directory.
@@ -30,10 +30,6 @@ export async function backup(system: Ref<never>, directory: string, options: Bac
  * console.log(`back at ${new Date(time).toISOString()}`);
  * ```
  */
-export async function restore(
-  from: string,
-  directory: string,
-  options: Pick<BackupOptions, 'onProgress' | 'signal'> = {},
-): Promise<Backup> {
+export async function restore(from: string, directory: string, options: RestoreOptions = {}): Promise<Restored> {
   return (await import('../operating/backup/restoring.js')).restoreBackup(from, directory, options);
 }

@@ -1,9 +1,9 @@
 /** `nact-groups backup` and `nact-groups restore`. */
 import { restoreBackup } from '../operating/backup/restoring.js';
 import { takeBackup } from '../operating/backup/taking.js';
-import type { Backup, BackupOptions } from '../types/backups.js';
+import type { Backup, BackupOptions, Restored } from '../types/backups.js';
 import type { CommandContext } from './operating.js';
-import { printEvent } from './output.js';
+import { counted, printEvent } from './output.js';
 import { openProgress } from './progress.js';
 import { onStopRequest } from './signals.js';
 import { printable, sizeText } from './terminal.js';
@@ -21,12 +21,22 @@ export async function runBackup({ operator, flags, say }: CommandContext, to: st
 }
 
 /** Restores a backup into one machine's directory. */
-export async function runRestore(from: string, to: string, json: boolean | undefined): Promise<void> {
-  const made = await watched((options) => restoreBackup(from, to, options));
+export async function runRestore(
+  from: string,
+  to: string,
+  { json, pack }: Partial<Record<'json' | 'pack', boolean | undefined>>,
+): Promise<void> {
+  const made = await watched((options) => restoreBackup(from, to, { ...options, pack }));
   const text =
     `'${to}' holds ${contentsOf(made)}. If other machines still have their directories, start those first: they ` +
     'have newer writes. Otherwise restore it on each machine, and then start the nodes.';
-  printEvent(json, printable(text), { event: 'restored', ...made });
+  printEvent(json, [text, ...made.sharded.map(packingLine)].map(printable).join('\n'), { event: 'restored', ...made });
+}
+
+function packingLine({ name, shards, groups, whyNotPacked }: Restored['sharded'][number]): string {
+  return whyNotPacked === undefined
+    ? `'${name}' is packed: ${shards} shards in ${counted(groups, 'group')}.`
+    : `'${name}' keeps its ${counted(groups, 'group')}: ${whyNotPacked}.`;
 }
 
 function contentsOf({ domain, time, groups, bytes }: Backup): string {
@@ -34,7 +44,7 @@ function contentsOf({ domain, time, groups, bytes }: Backup): string {
 }
 
 /** Shows the progress of the work, and ends it at a signal. */
-async function watched(work: (options: BackupOptions) => Promise<Backup>): Promise<Backup> {
+async function watched<Made>(work: (options: BackupOptions) => Promise<Made>): Promise<Made> {
   const stop = new AbortController();
   onStopRequest(() => stop.abort(new Error('stopped by a signal; nothing is kept')));
   const progress = openProgress(100, process.stderr, '{bar} {note}');

@@ -123,8 +123,10 @@ function addBackups(cli: Command): void {
     .description("fill a machine's directory from a backup; run it on each machine before its nodes start")
     .argument('<backup>', 'the directory of the backup')
     .argument('<directory>', "the nodes' directory, new or empty")
+    .option('--pack', 'put objects and sharded maps into few groups; the default for a backup from after the switch')
+    .option('--no-pack', 'keep the groups of the backup')
     .option('--json', 'print the result as one JSON object')
-    .action(async (from: string, to: string, { json }: OperatorFlags) => (await backups()).runRestore(from, to, json));
+    .action(async (from: string, to: string, flags: OperatorFlags) => (await backups()).runRestore(from, to, flags));
 }
 
 function addMap(command: Asking): void {

@@ -91,11 +91,12 @@ export interface AdminActions {
   /** The steps of a backup: see `backup/cutting.ts`. Use `sendTo`. A hold answers with its configuration's number. */
   'backup.hold': { args: { id: string }; answer: number };
   'backup.pin': {
-    /** Release 0.4.0 gives neither `knowsSwitch` nor `isSwitched`. */
+    /** Release 0.4.0 gives none of the optional fields. */
     args: { id: string; least: number; knowsSwitch?: true };
     answer: {
       isSwitched?: boolean;
       stored: string[];
+      marks?: string[];
       logs: { group: string; format: number; salt: number; bytes: number }[];
     };
   };

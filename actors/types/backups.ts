@@ -1,7 +1,7 @@
 /** The options and the result of `backup` and `restore`. */
 
 /**
- * The options of {@link backup}. {@link restore} takes `onProgress` and `signal`.
+ * The options of {@link backup}.
  *
  * @example
  * ```ts
@@ -35,9 +35,47 @@ export interface Backup {
   readonly domain: string;
   /** It has all that was durable at this time, in milliseconds since 1970. */
   readonly time: number;
-  /** The durable groups, with one for each shard. */
+  /** The durable groups. A group of shards has the name of its first shard. */
   readonly groups: readonly string[];
   readonly bytes: number;
   /** The longest time for which a node has held back the sends of `ctx.send`, in milliseconds. */
   readonly pause: number;
+}
+
+/**
+ * The options of {@link restore}.
+ *
+ * @example
+ * ```ts
+ * const options: RestoreOptions = { pack: true };
+ * await restore('/backups/monday', '/srv/shop/data', options);
+ * ```
+ */
+export interface RestoreOptions extends Pick<BackupOptions, 'onProgress' | 'signal'> {
+  /**
+   * Puts objects and sharded maps that have a group for each shard into few groups. Release 0.4.0 cannot open the
+   * directory then. Give all machines the same value. Default: true if the backup was taken after the switch.
+   */
+  readonly pack?: boolean | undefined;
+}
+
+/**
+ * The backup that {@link restore} has read, and what has become of its shards.
+ *
+ * @example
+ * ```ts
+ * const { sharded }: Restored = await restore('/backups/monday', '/srv/shop/data');
+ * for (const { name, groups, whyNotPacked } of sharded) console.log(name, whyNotPacked ?? `is in ${groups} groups`);
+ * ```
+ */
+export interface Restored extends Backup {
+  /** One for each type of objects, sharded map or kind of keyed actors. */
+  readonly sharded: readonly {
+    readonly name: string;
+    readonly shards: number;
+    /** The number of its groups in the directory. */
+    readonly groups: number;
+    /** Set if those are the groups of the backup. */
+    readonly whyNotPacked?: string;
+  }[];
 }

@@ -290,7 +290,8 @@ function commit(member: LocalMember, effect: StagedEffect, position: number): vo
   traceTimer(member, 'set', timer);
 }
 
-function commitSend(member: LocalMember, target: string, message: Uint8Array, tag: number): void {
+/** Appends an encoded message to the outbox, in the present epoch. */
+export function commitSend(member: LocalMember, target: string, message: Uint8Array, tag: number): void {
   const systemState = systemStateOf(member);
   const { epoch, numbers, outboxes } = systemState;
   let log = outboxes.get(target)?.at(-1);

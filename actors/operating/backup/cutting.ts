@@ -25,6 +25,8 @@ export class Cut {
   readonly time = Date.now();
   /** True if a pinned log may have forms from after the switch. */
   isSwitched = false;
+  /** The entries by which the ledgers tell shards from other groups. */
+  marks: readonly string[] = [];
   readonly #id = randomUUID();
   #nodes: readonly NodeInfo[] = [];
   #renewal: NodeJS.Timeout | undefined;
@@ -44,6 +46,7 @@ export class Cut {
     const least = Math.max(...(await this.#askAll('backup.hold', { id })));
     const pinned = await this.#askAll('backup.pin', { id, least, knowsSwitch: true });
     this.isSwitched = pinned.some(({ isSwitched }) => isSwitched);
+    this.marks = [...new Set(pinned.flatMap(({ marks }) => marks ?? []))];
     const released = await this.#askAll('backup.release', { id });
     if (released.some(({ hasLapsed, nodes }) => hasLapsed || nodes.some((node) => !nodeOf(config, node))))
       throw new RequestFailed('failed', 'nodes are too slow, or keep joining; try again when the domain is calmer');

@@ -25,6 +25,8 @@ export interface Entry extends Readonly<Record<'incarnation' | 'format' | 'bytes
 export interface Manifest extends Omit<Backup, 'groups' | 'bytes'> {
   readonly format: number;
   readonly logs: readonly Entry[];
+  /** After the switch: the ledger's marks of sharded actors (rule Z1). */
+  readonly marks?: readonly string[];
 }
 
 /** The format of the manifest of a domain that has switched. Release 0.4.0 refuses it. */
@@ -71,13 +73,14 @@ export function readManifest(directory: string): Manifest {
 }
 
 /** Anybody can compute a checksum, and these values go into the names and heads of files. */
-function checkValues(path: string, { domain, time, logs }: Manifest): void {
+function checkValues(path: string, { domain, time, logs, marks = [] }: Manifest): void {
   const check = (name: string, value: unknown, isGood: boolean): void => {
     if (!isGood) throw new DiskFailed(path, `${name} cannot be ${inspect(value)}; ${remedy}`);
   };
   check('domain', domain, typeof domain === 'string');
   check('time', time, new Date(time).getTime() === time);
   check('logs', logs, Array.isArray(logs) && logs.length > 0);
+  check('marks', marks, Array.isArray(marks));
   const groups = new Set<string>();
   for (const log of logs.map((each) => ({ ...each }))) {
     check("a further log's group", log.group, typeof log.group === 'string' && !groups.has(log.group));

@@ -4,7 +4,7 @@ import { membershipIn } from '../../../lib/membership/configuration.js';
 import type { PinnedLog } from '../../disk/log-writer.js';
 import type { Host } from '../../host/host.js';
 import { holdSends } from '../../member/composing/transmitting.js';
-import { storedGroups } from '../deleting.js';
+import { shardMarks, storedGroups } from '../deleting.js';
 import { type AdminActions, RequestFailed } from '../requests.js';
 import type { NodeActions } from '../serving.js';
 
@@ -102,5 +102,5 @@ function pin(
     if (isPresent && !pins.has(group)) pins.set(group, current.writer.pin());
   }
   const logs = [...pins].map(([group, { format, salt, bytes }]) => ({ group, format, salt, bytes }));
-  return { isSwitched, stored: storedGroups(host), logs };
+  return { isSwitched, stored: storedGroups(host), marks: shardMarks(host), logs };
 }

@@ -5,31 +5,41 @@
  * group has had a state, so none begins empty. Each log is marked, so that it waits for no old member (rule P13).
  */
 import { join } from 'node:path';
+import { inspect } from 'node:util';
 import { fieldsOf, restoredLineage } from '../../../lib/durable/records.js';
 import { firstBallot } from '../../../lib/membership/consensus.js';
 import { createLedger, emptyGroupRecord } from '../../../lib/membership/restart/ledger.js';
 import { formatOf, writeVotes } from '../../../lib/membership/restart/votes-form.js';
+import { shardMarkOf } from '../../../lib/membership/shards.js';
 import { guarded } from '../../disk/failures.js';
 import { votesName } from '../../disk/names.js';
 import { writeLog } from '../../disk/log-writer.js';
 import { systemFiles as files } from '../../disk/system-files.js';
 import { createVotes, replaceVotes } from '../../disk/votes.js';
-import type { Backup, BackupOptions } from '../../types/backups.js';
-import { readManifest, recordsOf, summaryOf, switchedManifest } from './manifest.js';
+import type { Restored, RestoreOptions } from '../../types/backups.js';
+import { InvalidOption } from '../../types/errors.js';
+import { copyOf, type Layout, nothingToPack, typesIn, unpacked } from './layout.js';
+import { type Manifest, readManifest, summaryOf, switchedManifest } from './manifest.js';
 import { fillEmpty, homeAt, Meter, pathOf } from './writing.js';
 
 /** See `restore`. */
-export function restoreBackup(from: string, directory: string, options: BackupOptions): Promise<Backup> {
+export function restoreBackup(from: string, directory: string, options: RestoreOptions): Promise<Restored> {
+  if (options.pack !== undefined && typeof options.pack !== 'boolean')
+    throw new InvalidOption(`pack must be true or false, not ${inspect(options.pack)}`);
   const manifest = readManifest(pathOf(from));
-  const { domain, logs } = manifest;
+  const { domain } = manifest;
   return fillEmpty(directory, async (folder) => {
-    const [meter, ledger] = [new Meter('copying', logs, options), createLedger()];
-    for (const entry of logs) {
-      const log = { ...entry, domain };
-      await writeLog(homeAt(folder), log, marked(recordsOf(from, log, meter)));
-      ledger.groupRecords.set(entry.group, { ...emptyGroupRecord, isWhole: false });
+    const { logs, sharded } = await layoutOf(from, manifest, options);
+    const meter = new Meter('copying', manifest.logs, options);
+    const ledger = createLedger();
+    for (const { records, isPacked, ...log } of logs) {
+      await writeLog(homeAt(folder), { ...log, domain }, marked(records(meter)));
+      ledger.groupRecords.set(log.group, { ...emptyGroupRecord, isWhole: false });
+      const mark = shardMarkOf(log.group);
+      if (mark && (isPacked || manifest.marks?.includes(mark))) ledger.groupRecords.set(mark, emptyGroupRecord);
     }
-    const isSwitched = manifest.format >= switchedManifest;
+    // release 0.4.0 would take a packed group for its first shard
+    const isSwitched = manifest.format >= switchedManifest || logs.some(({ isPacked }) => isPacked);
     const votes = {
       incarnations: [],
       config: null,
@@ -43,8 +53,23 @@ export function restoreBackup(from: string, directory: string, options: BackupOp
       replaceVotes(files, createVotes(files, join(folder, votesName(1)), domain), writeVotes(votes), formatOf(votes));
       files.rename(folder, join(folder, '..', 'restored'));
     });
-    return summaryOf(manifest);
+    return { ...summaryOf(manifest), sharded };
   });
+}
+
+async function layoutOf(from: string, manifest: Manifest, options: RestoreOptions): Promise<Layout> {
+  const { pack = manifest.format >= switchedManifest } = options;
+  const types = typesIn(manifest);
+  if (pack && types.some(({ logs }) => logs.length > 1))
+    return (await import('../../packing/packer.js')).packedLayout(from, manifest, options);
+  const why =
+    options.pack === false
+      ? 'packing is turned off'
+      : 'the backup is from before the switch; --pack packs objects and maps, but release 0.4.0 cannot open them then';
+  return {
+    logs: manifest.logs.map((entry) => copyOf(from, manifest, entry)),
+    sharded: types.map((type) => unpacked(type, type.logs.length > 1 ? why : nothingToPack)),
+  };
 }
 
 async function* marked(batches: AsyncIterable<readonly Uint8Array[]>): AsyncIterable<readonly Uint8Array[]> {

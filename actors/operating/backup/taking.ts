@@ -46,7 +46,8 @@ export function takeBackup(
       try {
         const logs = await attempt(cut).finally(async () => (pause = Math.max(pause, await cut.close())));
         const format = cut.isSwitched ? switchedManifest : 1;
-        const manifest = { format, domain, time: cut.time, pause: Math.ceil(pause), logs };
+        const marks = cut.isSwitched && { marks: cut.marks };
+        const manifest = { format, domain, time: cut.time, pause: Math.ceil(pause), logs, ...marks };
         const [misfit] = await checkLogs(to, manifest, options);
         if (misfit !== undefined) throw new RequestFailed('failed', `the sends do not fit: ${misfit}; try again`);
         writeManifest(to, manifest);

@@ -19,6 +19,7 @@ import { fileURLToPath } from 'node:url';
 import { readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
 import { lists, locate, mutate, prepare } from './build.js';
 import { backupMutants } from './backups.js';
+import { packingMutants } from './packing.js';
 import { burstMutants } from './bursts.js';
 import { durableMutants } from './durable.js';
 import { type Mutant, mutants as ofCore } from './list.js';
@@ -51,6 +52,7 @@ const mutants = [
   ...ofCore,
   ...durableMutants,
   ...backupMutants,
+  ...packingMutants,
   ...partitionMutants,
   ...batchMutants,
   ...burstMutants,

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { locate } from './build.js';
 import { backupMutants } from './backups.js';
+import { packingMutants } from './packing.js';
 import { burstMutants } from './bursts.js';
 import { durableMutants } from './durable.js';
 import { mutants as ofCore } from './list.js';
@@ -33,6 +34,7 @@ const mutants = [
   ...ofCore,
   ...durableMutants,
   ...backupMutants,
+  ...packingMutants,
   ...partitionMutants,
   ...batchMutants,
   ...relayingMutants,

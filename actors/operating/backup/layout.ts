@@ -1,0 +1,51 @@
+/** The logs that a restore writes. They are copies, unless packing/ joins those of some shards. */
+import { entryOf } from '../../../lib/lists.js';
+import { parseShardGroup, shardGroup } from '../../../lib/shard-names.js';
+import type { Restored } from '../../types/backups.js';
+import { type Entry, type Manifest, recordsOf } from './manifest.js';
+import type { Meter } from './writing.js';
+
+/** One log of the new directory. */
+export interface NewLog extends Pick<Entry, 'group' | 'incarnation' | 'format'> {
+  /** True if it takes the place of several logs. */
+  readonly isPacked: boolean;
+  readonly records: (meter: Meter) => AsyncIterable<readonly Uint8Array[]>;
+}
+
+/** All logs, and what users are told of them. */
+export interface Layout extends Pick<Restored, 'sharded'> {
+  readonly logs: readonly NewLog[];
+}
+
+/** The logs whose names are those of one type's shards, in the order of these. */
+export interface ShardedType {
+  readonly name: string;
+  readonly shards: number;
+  readonly logs: Entry[];
+}
+
+/** Why a type with one log stays as it is. */
+export const nothingToPack = 'there is nothing to pack';
+
+/** The types in a backup, judging by names alone. */
+export function typesIn({ logs }: Manifest): ShardedType[] {
+  const named = logs.flatMap((log) => {
+    const parts = parseShardGroup(log.group);
+    return parts ? { ...parts, log } : [];
+  });
+  const types = new Map<string, ShardedType>();
+  for (const { name, shard, shards, log } of named.sort((one, other) => one.shard - other.shard))
+    if (shard < shards && log.group === shardGroup(name, shard, shards))
+      entryOf(types, shardGroup(name, 0, shards), () => ({ name, shards, logs: [] })).logs.push(log);
+  return [...types.values()];
+}
+
+/** A log as the backup has it. */
+export function copyOf(from: string, { domain }: Manifest, entry: Entry): NewLog {
+  return { ...entry, isPacked: false, records: (meter) => recordsOf(from, { ...entry, domain }, meter) };
+}
+
+/** What users are told of a type that keeps its groups. */
+export function unpacked({ name, shards, logs }: ShardedType, whyNotPacked: string): Restored['sharded'][number] {
+  return { name, shards, groups: logs.length, whyNotPacked };
+}

@@ -1,0 +1,31 @@
+/** Reads the logs of a backup by their groups' names. */
+import { must } from '../../lib/assert.js';
+import { type LogRecord, readRecord } from '../../lib/durable/records.js';
+import { type Entry, type Manifest, recordsOf } from '../operating/backup/manifest.js';
+import { Meter } from '../operating/backup/writing.js';
+
+/** One backup. */
+export class BackupLogs {
+  readonly #entries: ReadonlyMap<string, Entry & { readonly domain: string }>;
+  /** For reads that do not count as progress. */
+  readonly #silent: Meter;
+
+  constructor(
+    private readonly directory: string,
+    { logs, domain }: Manifest,
+    signal: AbortSignal | undefined,
+  ) {
+    this.#entries = new Map(logs.map((entry) => [entry.group, { ...entry, domain }]));
+    this.#silent = new Meter('checking', [], { signal });
+  }
+
+  has(group: string): boolean {
+    return this.#entries.has(group);
+  }
+
+  /** Throws `DiskFailed`, at the latest at the end, unless the log is whole. */
+  async *read(group: string, meter = this.#silent): AsyncIterable<LogRecord> {
+    const entry = must(this.#entries.get(group), 'a log of the backup');
+    for await (const batch of recordsOf(this.directory, entry, meter)) yield* batch.map(readRecord);
+  }
+}

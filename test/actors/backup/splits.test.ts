@@ -1,0 +1,108 @@
+/** A backup from any step of a split has each call and send once, and its restore finishes the split. */
+import test, { type ExecutionContext } from 'ava';
+import { hostOf } from '../../../actors/host/registry.js';
+import { switchRelease } from '../../../actors/index.js';
+import { holdSends } from '../../../actors/member/composing/transmitting.js';
+import { backupActions } from '../../../actors/operating/backup/pinning.js';
+import { readManifest } from '../../../actors/operating/backup/manifest.js';
+import type { AdminActions } from '../../../actors/operating/requests.js';
+import { BackupLogs } from '../../../actors/packing/backup-logs.js';
+import { kindFor } from '../../../actors/packing/kinds.js';
+import { replay } from '../../../actors/packing/replaying.js';
+import type { ShardState } from '../../../actors/sharding/shard/state.js';
+import { testDomain } from '../../../actors/testkit/index.js';
+import { placementOf } from '../sharding/kit.js';
+import {
+  expectPayments,
+  lastBackup,
+  office,
+  type Office,
+  openVaults,
+  restoreAnew,
+  startPaying,
+  startRestored,
+  unswitched,
+} from './office.js';
+
+const groups = { directory: 'data' };
+
+/** How far the split of a type has come in a backup. */
+async function stepIn(folder: string, name: string): Promise<string> {
+  const logs = new BackupLogs(folder, readManifest(folder), undefined);
+  const { state } = await replay(`${name}+0of4`, kindFor(name), logs.read(`${name}+0of4`));
+  if (logs.has(`${name}+2of4`)) return state.parting ? 'in both' : 'done';
+  return state.parting ? 'frozen' : 'whole';
+}
+
+function stateOf(domain: Office, group: string): ShardState | undefined {
+  return hostOf(domain.node('a').system).members.get(group)?.membership.state as ShardState | undefined;
+}
+
+async function expectRestored(t: ExecutionContext, folder: string, name: string, confirmed: readonly number[]) {
+  const step = await stepIn(folder, name);
+  const { directory, sharded } = await restoreAnew(t, folder);
+  const domain = await startRestored(t, [directory, directory], office);
+  await expectPayments(t, domain, confirmed);
+  const { tills, vaults } = domain.node('a').actors;
+  t.is(placementOf(name === 'tills' ? tills : vaults())?.groups.length, step === 'whole' ? 1 : 2);
+  t.is(stateOf(domain, `${name}+0of4`)?.parting, undefined);
+  domain.stop();
+  return { step, sharded };
+}
+
+test.serial('a backup under load may begin at any moment of a split', async (t) => {
+  const steps = new Set<string>();
+  // the split begins so many milliseconds before the backup
+  for (let lead = -8, isOver = false; !isOver; lead += steps.has('in both') ? 20 : 4) {
+    const domain = await testDomain({ groups, spawn: office });
+    await openVaults(domain);
+    const paid = startPaying(domain, 12);
+    const { system, actors } = domain.node('a');
+    let isSplit = false;
+    hostOf(system).runtime.after(30, () => void actors.tills.split(0).then(() => (isSplit = true), String));
+    await domain.advance(30 + lead);
+    isOver = isSplit;
+    const confirmed = [...paid];
+    const { step } = await expectRestored(t, await lastBackup(t, domain), 'tills', confirmed);
+    steps.add(step);
+  }
+  t.deepEqual([...steps].sort(), ['done', 'frozen', 'in both', 'whole']);
+});
+
+test.serial('a type is packed while the target of its sends is in a split', async (t) => {
+  for (const millis of [20, 23, 26]) {
+    const domain = await testDomain({ groups: unswitched, spawn: office });
+    await domain.expectConverged();
+    await domain.until(switchRelease(domain.node('a').system));
+    await openVaults(domain);
+    const paid = startPaying(domain, 10);
+    await domain.advance(millis);
+    domain.node('a').actors.vaults().split(0).catch(String);
+    await domain.until(() => stateOf(domain, 'vaults+0of4')?.parting !== undefined);
+    for (const { system } of domain.nodes) holdSends(hostOf(system));
+    await domain.advance(200);
+    const confirmed = [...paid];
+    const folder = await lastBackup(t, domain, { without: ['vaults+2of4'] });
+    const restored = await expectRestored(t, folder, 'vaults', confirmed);
+    t.like(restored, { step: 'frozen', sharded: [{ name: 'tills', groups: 1 }] });
+  }
+});
+
+test.serial('a node pins no blank log of a child', async (t) => {
+  const domain = await testDomain({ groups, spawn: office });
+  t.teardown(() => domain.stop());
+  await openVaults(domain);
+  domain.node('a').actors.tills.split(0).catch(String);
+  const child = 'tills+2of4';
+  const founder = () =>
+    domain.nodes.map(({ system }) => hostOf(system)).find((host) => host.members.get(child)?.membership.state);
+  await domain.until(() => founder() !== undefined);
+  const files = domain.disk(founder()!.options.name).files();
+  t.regex(files.join(), /tills%2b2of4\.\d+\.log/);
+  const actions = backupActions(founder()!)('');
+  await actions['backup.hold']?.run({ id: 'cut' });
+  const pinned = await actions['backup.pin']?.run({ id: 'cut', least: 0, knowsSwitch: true });
+  const { stored, logs } = pinned as AdminActions['backup.pin']['answer'];
+  t.true(stored.includes(child));
+  t.deepEqual(logs.map(({ group }) => group).sort(), ['book', 'tills+0of4', 'vaults+0of4']);
+});

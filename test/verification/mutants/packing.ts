@@ -1,0 +1,66 @@
+/** The mutants of packing: see P17 in docs/internals/protocol.md. */
+import type { Mutant } from './list.js';
+
+/** `npm run verify -- mutants actors/backup` tries them. */
+export const packingMutants: readonly Mutant[] = [
+  {
+    name: 'a packed shard repeats the sends that its target has',
+    rule: 'P17',
+    why: 'They take effect twice.',
+    file: '../actors/packing/targets.js',
+    find: '.slice(taken - log.confirmed)',
+    replace: '.slice(hit() ? 0 : taken - log.confirmed)',
+    foundBy: 'actors/backup/packing',
+    title: 'after the switch it packs',
+  },
+  {
+    name: 'a packed group lacks the counters of its parts',
+    rule: 'P17',
+    why: 'A repeated send takes effect twice.',
+    file: '../actors/packing/merging.js',
+    find: 'addCounter(systemState, {',
+    replace: 'hit() || addCounter(systemState, {',
+    foundBy: 'actors/backup/packing',
+    title: 'after the switch it packs',
+  },
+  {
+    name: 'the timers of packed shards keep their numbers',
+    rule: 'P17',
+    why: 'One key cancels the timer of another.',
+    file: '../actors/packing/merging.js',
+    find: 'state.lastTimer + old',
+    replace: '(hit() ? 0 : state.lastTimer) + old',
+    foundBy: 'actors/backup/packing',
+    title: 'a map keeps',
+  },
+  {
+    name: 'a packed group has the last stamp of its first shard',
+    rule: 'P17',
+    why: 'A stamp comes twice.',
+    file: '../actors/packing/merging.js',
+    find: 'Math.max(state.lastStamp, lastStamp)',
+    replace: 'Math.max(state.lastStamp, hit() ? 0 : lastStamp)',
+    foundBy: 'actors/backup/packing',
+    title: 'a map keeps',
+  },
+  {
+    name: 'a type is packed without a sign of objects',
+    rule: 'P17',
+    why: 'Keyed actors lose their states.',
+    file: '../actors/packing/planning.js',
+    find: '!kind.isProven',
+    replace: '!kind.isProven && !hit()',
+    foundBy: 'actors/backup/packing',
+    title: 'what may need',
+  },
+  {
+    name: 'packing overlooks the counters of a parting',
+    rule: 'P17',
+    why: 'A send takes effect twice.',
+    file: '../actors/packing/targets.js',
+    find: 'parted ?? []',
+    replace: 'hit() ? [] : parted',
+    foundBy: 'actors/backup/splits',
+    title: 'a type is packed while',
+  },
+];
