@@ -355,7 +355,7 @@ export const objectMutants: readonly Mutant[] = [
     name: 'a term without a commit needs no proof',
     rule: 'Z12',
     why: 'A deposed coordinator answers from an old state.',
-    file: '../actors/sharding/serving/term.js',
+    file: '../actors/sharding/serving/tenure.js',
     find: 'this.readSafely(() => undefined)',
     replace: 'hit()',
     foundBy: 'actors/objects/committing',

@@ -1,8 +1,10 @@
 /** The mutants of keyed actors, and of requests to many groups: see Z1 to Z10, T8, T9 and R1 to R6 in docs/internals/protocol.md. */
+import { handOverMutants } from './hand-over.js';
 import type { Mutant } from './list.js';
 
 /** `npm run verify -- mutants sharding/ requests-apart` tries them. */
 export const shardMutants: readonly Mutant[] = [
+  ...handOverMutants,
   {
     name: 'the hash of a key changes',
     rule: 'Z1',
@@ -38,8 +40,8 @@ export const shardMutants: readonly Mutant[] = [
     rule: 'Z2',
     why: 'It moves to and fro for ever.',
     file: '../actors/sharding/placement/balancing.js',
-    find: 'layout.load(to) + 2',
-    replace: 'layout.load(to) + (hit() ? 1 : 2)',
+    find: 'layout.load(to) + gap',
+    replace: 'layout.load(to) + (hit() ? 1 : gap)',
     foundBy: 'actors/sharding/planning',
     title: 'Z2: loads',
   },
@@ -88,8 +90,8 @@ export const shardMutants: readonly Mutant[] = [
     rule: 'Z4',
     why: 'They move twice, or go with it.',
     file: '../actors/sharding/placement/layout.js',
-    find: 'this.active = activeHosts(state);',
-    replace: 'this.active = hit() ? [...state.hosts.keys()] : activeHosts(state);',
+    find: 'const active = activeHosts(state);',
+    replace: 'const active = hit() ? [...state.hosts.keys()] : activeHosts(state);',
     foundBy: 'actors/sharding/planning',
     title: 'Z2, Z3, Z4',
   },
