@@ -6,13 +6,16 @@ import { versions } from '../../../actors/index.js';
 import { between, chance, integer, pick, shuffled } from '../../../transport/simulation/random.js';
 import { placementOf } from '../../actors/sharding/kit.js';
 import { versionOf } from './object.js';
+import { enterSplit, splitAll } from './splits.js';
 import type { World } from './world.js';
 
 type Fault = (world: World) => Promise<void>;
 
-/** Waits for a node that has just begun or ended a method, or has just been told something. */
+/** Waits for a node that has just taken a step of a split, begun or ended a method, or been told something. */
 async function aim(world: World): Promise<string> {
   const { domain, random, told } = world;
+  const seer = await enterSplit(world);
+  if (seer !== undefined) return chance(random, 0.7) ? seer : pick(random, world.running);
   const kind = pick(random, [
     'run',
     'run',
@@ -78,7 +81,7 @@ async function move(world: World): Promise<void> {
 }
 
 async function replace(world: World, node: string, release: number): Promise<void> {
-  await world.burst();
+  await (chance(world.random, 0.3) ? enterSplit(world) : world.burst());
   if (chance(world.random, 0.3)) world.kill(node);
   else await world.leave(node);
   world.release = release;
@@ -94,6 +97,7 @@ async function deploy(world: World): Promise<void> {
   if (chance(random, 0.3)) for (const each of [release + 1, release]) await replace(world, nodes[0]!, each);
   for (const node of nodes) await replace(world, node, release + 1);
   if (old === next) return;
+  await enterSplit(world);
   await world.linger(700);
   if (chance(random, 0.4)) await kill(world, [await aim(world)]);
   await world.rest();
@@ -139,6 +143,7 @@ async function inflict(world: World, faults: Readonly<Record<string, Fault>>): P
 /** Some rounds of faults, each up to the next rest. */
 export async function storm(world: World): Promise<void> {
   const { random, plan, domain } = world;
+  if (plan.isFullySplit) await splitAll(world);
   const hangsAt = integer(random, 1, 20);
   for (let left = integer(random, 4, 6); left > 0; left--) {
     if (left === hangsAt) pick(random, domain.nodes).actors.hang();

@@ -2,13 +2,25 @@
 import type { Ref } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
 import { isEffective } from '../../../actors/objects/journal/records.js';
-import type { ShardState } from '../../../actors/sharding/shard/state.js';
+import { partsOf, type ShardState } from '../../../actors/sharding/shard/state.js';
+import { parseShardGroup, shardGroup } from '../../../lib/shard-names.js';
 import { thawed } from '../../actors/objects/cold/thaw.js';
+
+/** The shards that a process holds, by their addresses. */
+function shardsAt(system: Ref<never>): [string, ReturnType<typeof thawed>][] {
+  return [...hostOf(system).members].flatMap(([group, { membership }]) => {
+    const first = parseShardGroup(group);
+    if (!first || !membership.state) return [];
+    return partsOf(membership.state as ShardState).map(({ shared }, offset): [string, ReturnType<typeof thawed>] => [
+      shardGroup(first.name, first.shard + offset, first.shards),
+      thawed(shared),
+    ]);
+  });
+}
 
 /** The sends, timers, memos, journals and sessions. Some minutes of rest must end them all. */
 export function leftoversAt(system: Ref<never>): string[] {
-  return [...hostOf(system).members].flatMap(([group, { membership }]) => {
-    const shared = thawed((membership.state as ShardState | undefined)?.shared);
+  return shardsAt(system).flatMap(([group, shared]) => {
     if (shared?.receipts?.bytes) return `${group} keeps ${shared.receipts.bytes} bytes of receipts`;
     return (['inboxes', 'timers', 'failed', 'memos', 'sessions', 'journals', 'stragglers'] as const).flatMap((part) => {
       const keys = [...(shared?.[part]?.keys() ?? [])];
@@ -22,9 +34,8 @@ export function leftoversAt(system: Ref<never>): string[] {
  * failed list. Any other failed message stays, and counts as left over.
  */
 export async function removeOrphansAt(system: Ref<never>): Promise<void> {
-  const { members, routes } = hostOf(system);
-  for (const [group, { membership }] of [...members]) {
-    const shared = thawed((membership.state as ShardState | undefined)?.shared);
+  const { routes } = hostOf(system);
+  for (const [group, shared] of shardsAt(system)) {
     for (const { orphan, head, entries } of [...(shared?.journals?.values() ?? [])]) {
       if (orphan === undefined || !('client' in head.source) || ![...entries.values()].some(isEffective)) continue;
       const failed = routes.get(group)?.backlog()?.failed();

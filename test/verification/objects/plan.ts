@@ -9,17 +9,21 @@ export interface Plan extends Pick<Program, 'keys' | 'props' | 'errands'> {
   readonly hosts: readonly string[];
   readonly callers: readonly string[];
   readonly release: number;
+  /** True if each shard gets a group of its own before the first fault. */
+  readonly isFullySplit: boolean;
   readonly hasVoters: boolean;
 }
 
 /** Draws a plan. Even seeds are durable, and each fifth has cold rows. */
 export function planOf(seed: number, random: SimulationRandom, hasVoters: boolean): Plan {
-  const shards = pick(random, [1, 2, 3, 4]);
+  const isFullySplit = chance(random, 0.25);
+  const shards = pick(random, isFullySplit ? [1, 2, 3, 4] : [3, 4, 6]);
   return {
     hosts: [...'abcde'].slice(0, pick(random, [3, 3, 4, 5])),
     callers: chance(random, 0.6) ? ['z'] : [],
     release: pick(random, [0, 1, 1]),
     keys: shards + 2,
+    isFullySplit,
     hasVoters,
     props: {
       shards,
@@ -32,7 +36,7 @@ export function planOf(seed: number, random: SimulationRandom, hasVoters: boolea
     },
     errands: {
       // four tries that time out fit into the time limit
-      props: { shards: pick(random, [1, 1, 2]), timeout: pick(random, [400, 1500]) },
+      props: { shards: pick(random, [1, 2, 2]), timeout: pick(random, [400, 1500]) },
       hasRelays: chance(random, 0.5),
       hasHolds: chance(random, 0.7),
     },

@@ -10,6 +10,7 @@ for (const [seed, hasVoters] of [
   test.serial(`npm run verify -- objects --seed ${seed}${hasVoters ? ' --voters' : ''}`, async (t) => {
     const { world, violation } = await play(seed, hasVoters);
     t.is(violation, undefined);
+    t.true(world.plan.isFullySplit || [...world.counts.keys()].some((what) => what.startsWith('splits with a fault')));
     for (const what of [
       'committed: send',
       'committed: timer',

@@ -22,6 +22,8 @@ export class World {
   hosts: readonly string[];
   /** The release of each node that starts from now on. */
   release: number;
+  /** The calls of `split` that have not ended. */
+  openSplits = 0;
   /** The promises of a killed process still settle, but it tells nothing. */
   readonly #killed = new Set<string>();
   #processes = 0;
@@ -159,6 +161,7 @@ export class World {
         if (!placement?.isSettled || placement.nodes.length !== hosts.length)
           return `${name} has the placement ${JSON.stringify(placement)}`;
     }
+    if (this.openSplits > 0) return 'a call of split has not ended';
     return domain.nodes.flatMap(({ system }) => readiness(system).reasons)[0];
   }
 }
