@@ -4,6 +4,7 @@ import { hostOf } from '../../../actors/host/registry.js';
 import { domain as domainOf, ShardLost, versions } from '../../../actors/index.js';
 import { rollouts } from '../../../actors/member/versions/rollout.js';
 import { defineObject } from '../../../actors/objects/index.js';
+import { testDomain } from '../../../actors/testkit/index.js';
 import { nameOf, type NodeId } from '../../../lib/ids.js';
 import { placementOf } from '../sharding/kit.js';
 import { counter, programOf, Stage } from './stage.js';
@@ -136,21 +137,29 @@ test.serial('a parent that is forced back before its split does not serve the sh
   await stage.expectSplit();
 });
 
-test.serial('a placement that goes on from an old copy does not take a child for new', async (t) => {
-  const stage = await Stage.open(t, 'abcz', { durable: true, replicas: 1 });
-  const { domain } = stage;
-  const { id } = domain.node('z');
+test.serial('a placement that goes on from an old copy learns of later splits from the ledger', async (t) => {
+  const domain = await testDomain({
+    seed: 1,
+    nodes: [...'abz'],
+    spawn: () => undefined,
+    groups: { directory: '/data' },
+  });
+  t.teardown(() => domain.stop());
+  const spawnAt = (node: string) => programOf({ durable: true })(domain.node(node).system, node);
+  const atHost = spawnAt('a');
+  const atCaller = spawnAt('z');
+  await domain.until(atCaller.of('k0').add());
   domain.partition(['z']);
-  await domain.until(domain.node('a').actors.split(0));
-  await domain.advance(5000);
-  const holder = await stage.until(({ child }) => child);
-  for (const node of 'abc') domain.crash(node);
+  await domain.until(atHost.split(0));
+  domain.crash('a');
+  await domain.join('a');
   domain.heal();
-  for (const node of 'abc') if (node !== holder) domain.start(node);
-  await domain.until(() => domain.node('z').id !== id && stage.holdersOf(0).length > 0);
-  await stage.count(0);
-  await t.throwsAsync(domain.until(stage.add(1)), lost);
-  await domain.join(holder);
-  await stage.rest();
-  await stage.expectSplit();
+  await domain.until(() => hostOf(domain.node('b').system).incarnation.domain?.groups.has('counters') === true);
+  await domain.advance(5000);
+  // this host has no log, so only the ledger tells of the child
+  spawnAt('b');
+  await domain.until(() => placementOf(atCaller)?.nodes.join() === 'b');
+  t.is(placementOf(atCaller)?.groups.length, 2);
+  spawnAt('a');
+  t.is(await domain.until(atCaller.of('k0').add()), 2);
 });
