@@ -9,7 +9,7 @@ import { keysUpTo, placementOf } from '../sharding/kit.js';
 
 const counter = defineObject({ state: () => 0, methods: { add: (ctx) => ++ctx.state } });
 const spawnCounters = (system: Ref<never>, durable: boolean) =>
-  spawnObjects(system, counter, 'counters', { shards: 4, durable });
+  spawnObjects(system, counter, 'counters', { shards: 4, replicas: 4, durable });
 type Counters = ReturnType<typeof spawnCounters>;
 
 /** The different results of a call to each of some keys. */

@@ -3,7 +3,7 @@ import test from 'ava';
 import { dispatch } from 'nact';
 import { ask, groupRef } from '../../../actors/index.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
-import { keysUpTo } from '../sharding/kit.js';
+import { keysUpTo, placementOf } from '../sharding/kit.js';
 import { domainOf, started } from './scripted.js';
 
 test('a target that is away may owe a type more than it may owe one shard', async (t) => {
@@ -14,12 +14,19 @@ test('a target that is away may owe a type more than it may owe one shard', asyn
 });
 
 test('a flood of messages ends no term', async (t) => {
-  const options = { nodes: ['a', 'b', 'c', 'z'], groups: { limits: { queueLengthMax: 64 } } };
-  const { domain, lists } = await started(t, { shards: 4, replicas: 2 }, options);
-  const item = 'x'.repeat(20_000);
-  for (const { actors } of domain.nodes)
-    for (const key of keysUpTo(60)) dispatch(actors.of(key), ['add', item] as never);
-  await domain.until(Promise.all(keysUpTo(200).map((key) => lists.of(key).add(1))));
+  const options = { nodes: ['a', 'b', 'c', 'd', 'z'], groups: { limits: { queueLengthMax: 32 } } };
+  const { domain, lists, coordinator } = await started(t, { shards: 4, replicas: 2 }, options);
+  const item = 'x'.repeat(100_000);
+  // flow control then lets nothing out of the coordinator's queue
+  const slow = placementOf(lists)?.shards[0]?.holders.find((name) => name !== coordinator) as string;
+  domain.pause(slow);
+  for (const { actors } of domain.nodes.filter(({ name }) => name !== slow))
+    for (const key of keysUpTo(30)) dispatch(actors.of(key), ['add', item] as never);
+  await domain.advance(200);
+  const call = lists.of('k').add(1);
+  await domain.advance(50);
+  domain.resume(slow);
+  await domain.until(call);
   t.notRegex(domain.log.join('\n'), /begins anew/);
 });
 

@@ -33,6 +33,7 @@ import { composingMutants } from './composing.js';
 import { shardSendMutants } from './shard-sends.js';
 import { deployMutants } from './deploying.js';
 import { switchMutants } from './switching.js';
+import { growingMutants } from './growing.js';
 import { laneMutants } from './lanes.js';
 import { leaseMutants } from './leases.js';
 import { phaseMutants } from './phases.js';
@@ -59,6 +60,7 @@ const mutants = [
   ...relayingMutants,
   ...aggregationMutants,
   ...historyMutants,
+  ...growingMutants,
   ...laneMutants,
   ...leaseMutants,
   ...audienceMutants,
