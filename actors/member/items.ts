@@ -4,7 +4,7 @@
  */
 import { assertNever } from '../../lib/assert.js';
 import type { Delivery } from '../../lib/events.js';
-import { hasState, isCurrent, isDiscarding, isJoined } from '../../lib/member/phase.js';
+import { hasState, isCurrent, isDiscarding, isJoined, isLeaving } from '../../lib/member/phase.js';
 import {
   kindCarried,
   kindClose,
@@ -174,7 +174,8 @@ export function crash(member: LocalMember, item: Taken, message: unknown, error:
   if (hasState(member)) return decided;
   return decided.then(() => {
     // a member without a state cannot go on, whatever the supervisor decided
-    if (member.phase.replica === 'awaited' && isJoined(member)) beginLeave(member, `it has no state: ${textOf(error)}`);
+    if (member.phase.replica === 'awaited' && (isJoined(member) || isLeaving(member)))
+      beginLeave(member, `it has no state: ${textOf(error)}`);
   });
 }
 

@@ -24,7 +24,11 @@ import { restartWait } from '../membership/restart/presence.js';
  * does not wait to hand over its state.
  */
 export function leaveGroup(node: Node, group: Group, abort: boolean): void {
-  if (group.leaving === 'draining' && abort) group.leaving = 'aborting';
+  // one that has asked would drain again after the next view, without an actor that could end that
+  if (abort && (group.leaving === 'draining' || group.leaving === 'asked')) {
+    group.leaving = 'aborting';
+    node.dirty.add(group);
+  }
   if (group.leaving !== 'no') return;
   group.leaving = abort ? 'aborting' : 'draining';
   sendSpareReplies(node, Infinity);

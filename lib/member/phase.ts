@@ -206,7 +206,8 @@ function stepLeave(phase: Living, { fault, dropsTransfer, isWithNode }: MemberEv
   if (discards) effects.push({ kind: 'abandon-transfer' });
   effects.push({ kind: 'detach' });
   if (phase.kind === 'waiting') effects.push({ kind: 'finish', why: 'it was stopped before it joined' });
-  else if (phase.kind !== 'rejoining' && !isWithNode) effects.push({ kind: 'leave-group', abort });
+  // the core may have all chunks already, and would wait for ever to see them on this member's disk
+  else if (phase.kind !== 'rejoining' && !isWithNode) effects.push({ kind: 'leave-group', abort: discards });
   const replica = discards ? 'discarded' : phase.replica;
   return { phase: { kind: 'leaving', replica, behind: phase.behind, fault }, effects };
 }
