@@ -52,6 +52,8 @@ export class Journal {
   resumptions = 0;
   isStrict = false;
   initial: Packed | undefined;
+  /** `Origin.attempt` of the last run, if this one is its retry. */
+  endedAttempt: number | undefined;
   /** True once the replicas have it, or will. */
   isStored = false;
   bytes: number;
@@ -92,7 +94,8 @@ export class Journal {
   }
 
   /** Takes on what earlier runs have left. All of it is written again, since a failed journal may expire meanwhile. */
-  load({ head, entries, failure }: JournalRecord, { keyUse }: Origin): void {
+  load({ head, entries, failure }: JournalRecord, { keyUse, attempt }: Origin): void {
+    if (failure && failure.next !== 'resume') this.endedAttempt = attempt;
     this.origin = { ...this.origin, keyUse };
     this.attempt = head.attempt;
     this.generation = head.generation;

@@ -76,7 +76,8 @@ function fence(journal: Journal, entry: Entry, client: ShardClient): Promise<Rep
     ...originOf(journal, entry),
     keep: keep + journal.coordinator.kind.limits.timeLimit + 2 * client.kind.limits.timeout,
     digest: entry.digest,
-    attempt,
+    // a conflict of the old call with a memo without a ticket must not stop the calls of the retry
+    attempt: journal.endedAttempt ?? attempt,
     root,
     isRepetition,
     chain: [],

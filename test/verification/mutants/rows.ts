@@ -63,4 +63,14 @@ export const rowMutants: readonly Mutant[] = [
     foundBy: 'actors/objects/cold/waiting',
     title: 'keys and count',
   },
+  {
+    name: 'a retry asks about an open call under its own attempt',
+    rule: 'I3',
+    why: 'A conflict whose reply has come late fails the retry too.',
+    file: '../actors/objects/journal/recovery.js',
+    find: 'journal.endedAttempt ?? attempt',
+    replace: 'hit() && attempt',
+    foundBy: 'actors/objects/cold/suites',
+    title: 'memos of before the switch book',
+  },
 ];

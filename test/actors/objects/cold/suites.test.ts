@@ -4,5 +4,6 @@ import '../journal.test.js';
 import '../memos.test.js';
 import '../receipts.test.js';
 import '../remembering.test.js';
+import '../retries.test.js';
 import '../timers.test.js';
 import '../composing.test.js';
