@@ -114,7 +114,7 @@ module.exports = {
       ...only(
         'toolkit',
         { path: '^actors/toolkit/' },
-        ['^actors/(toolkit/|common/|(sharding/)?index)', packages('nact', 'rxjs', 'croner')],
+        ['^actors/(toolkit/|common/|(api|sharding)/index)', packages('nact', 'rxjs', 'croner')],
         {
           builtins: true,
         },
@@ -134,7 +134,7 @@ module.exports = {
       ...only(
         'objects',
         { path: '^actors/(objects|common)/' },
-        ['^actors/(objects/|common/|(sharding/)?index)', packages('nact', 'rxjs')],
+        ['^actors/(objects/|common/|(api|sharding)/index)', packages('nact', 'rxjs')],
         { builtins: true },
       ),
       comment: 'objects use the public API alone, and so does what they share with the toolkit',
@@ -293,13 +293,7 @@ module.exports = {
       from: { path: '^actors/', pathNot: '^actors/packing/' },
       to: { path: '^actors/packing/', dependencyTypesNot: ['dynamic-import'] },
     },
-    {
-      name: 'no-cycles',
-      comment: 'the import() by which restore loads the packer is the one way up',
-      severity: 'error',
-      from: {},
-      to: { circular: true, viaOnly: { pathNot: '^actors/packing/packer' } },
-    },
+    { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
     { name: 'resolvable', severity: 'error', from: {}, to: { couldNotResolve: true } },
     {
       name: 'no-undeclared-packages',

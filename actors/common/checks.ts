@@ -1,6 +1,6 @@
 /** Checks of what users pass to the tools. Each throws {@link InvalidOption} with the value and what is wanted. */
 import { inspect } from 'node:util';
-import { InvalidOption } from '../index.js';
+import { InvalidOption } from '../api/index.js';
 
 /** The error for a value that is not what `name` takes. */
 export function invalid(name: string, wanted: string, value: unknown): InvalidOption {

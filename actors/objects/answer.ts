@@ -1,5 +1,5 @@
 /** A method's result or error as it is stored and sent. */
-import type { Codec } from '../index.js';
+import type { Codec } from '../api/index.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
 import { summaryOf, type Thrown, thrownOf } from '../common/thrown.js';
 import { CallFailed, errorOf } from './errors.js';

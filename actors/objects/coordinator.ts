@@ -4,7 +4,7 @@
  *
  * Invariant: nothing but progress leaves for a caller before its round is confirmed.
  */
-import type { Environment } from '../index.js';
+import type { Environment } from '../api/index.js';
 import type { LayerPort } from '../sharding/index.js';
 import type { Packed } from '../common/packing.js';
 import { assert } from './assert.js';

@@ -1,6 +1,6 @@
 /** Checks the code and the limits of a kind of objects, and converts their states to bytes and back. */
 import { types } from 'node:util';
-import { type Environment, InvalidOption, NotEncodable } from '../index.js';
+import { type Environment, InvalidOption, NotEncodable } from '../api/index.js';
 import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../common/checks.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
 import { CallFailed } from './errors.js';

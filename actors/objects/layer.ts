@@ -1,5 +1,5 @@
 /** The objects of one name in one process: its clients, its replicas and its coordinators, as a layer over keyed actors. */
-import type { Environment } from '../index.js';
+import type { Environment } from '../api/index.js';
 import type { Connection, KeyedContext, LayerPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
 import { invalid } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';

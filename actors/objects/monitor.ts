@@ -1,5 +1,5 @@
 /** What operators and the test kit see of objects. */
-import type { Codec } from '../index.js';
+import type { Codec } from '../api/index.js';
 import type { KeptMessage, LayerMonitor } from '../sharding/index.js';
 import { type Packed, unpack } from '../common/packing.js';
 import type { ShardClient } from './calls/shard-client.js';

@@ -1,7 +1,7 @@
 /** `spawnObjects`: puts a process's calls, its replicas and its coordinators on keyed actors. */
 import type { Ref } from 'nact';
 import { Observable } from 'rxjs';
-import { type Environment, environment, type Previous } from '../index.js';
+import { type Environment, environment, type Previous } from '../api/index.js';
 import { spawnSharded } from '../sharding/index.js';
 import { checkFunction, checkOptions, invalid } from '../common/checks.js';
 import type { ShardClient } from './calls/shard-client.js';

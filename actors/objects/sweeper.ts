@@ -1,5 +1,5 @@
 /** Removes the answers that nobody can ask for any more (rule B5). A shard without such answers runs no timer. */
-import { ask, domain, type GroupRef } from '../index.js';
+import { ask, domain, type GroupRef } from '../api/index.js';
 import type { Packed } from '../common/packing.js';
 import type { Coordinator } from './coordinator.js';
 import { dependentsIn } from './replica/codec.js';

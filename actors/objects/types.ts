@@ -1,6 +1,6 @@
 /** Objects as their users see them. */
 import type { Ref } from 'nact';
-import type { GroupRef, SendTarget, TimerOptions } from '../index.js';
+import type { GroupRef, SendTarget, TimerOptions } from '../api/index.js';
 import type { Sharded, ShardedProps } from '../sharding/index.js';
 
 declare const typesOf: unique symbol;

@@ -5,7 +5,7 @@
  */
 import { EventEmitter } from 'node:events';
 import { types } from 'node:util';
-import { type Codec, NotEncodable } from '../../index.js';
+import { type Codec, NotEncodable } from '../../api/index.js';
 import type { Kind } from '../definition.js';
 import type { User } from '../types.js';
 

@@ -1,5 +1,5 @@
 /** A process's calls to the objects of one shard. It sends the open ones, in their order, to each new coordinator. */
-import { type Environment, GroupRefused, RequestRefused, ShardLost } from '../../index.js';
+import { type Environment, GroupRefused, RequestRefused, ShardLost } from '../../api/index.js';
 import type { Connection, LayerPort } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
 import { assertNever } from '../assert.js';

@@ -1,5 +1,5 @@
 /** What a method of a ref does. That depends on who calls it: ordinary code, a run, or code that has outlived its run. */
-import { InvalidOption, NotEncodable } from '../../index.js';
+import { InvalidOption, NotEncodable } from '../../api/index.js';
 import { pack, type Packed, sizeOf } from '../../common/packing.js';
 import { errorIn, unwrap } from '../answer.js';
 import type { Kind } from '../definition.js';

@@ -3,7 +3,7 @@
  * cursor: a new one, and all after a break in the subscription. One `recall` at a time fetches what the waiting ones
  * have missed. Its answer comes in line with the live events, so they become live exactly where it ends.
  */
-import type { Codec } from '../../index.js';
+import type { Codec } from '../../api/index.js';
 import { type Packed, unpack } from '../../common/packing.js';
 import { must } from '../assert.js';
 import type { Emitted } from '../types.js';

@@ -5,7 +5,7 @@
  * The order only spares the run a conflict; rule I4 keeps it safe. So a run that leaves the script, as one does whose
  * cache is warm by now, gets its answers after a while all the same.
  */
-import type { Environment } from '../../index.js';
+import type { Environment } from '../../api/index.js';
 import type { Cue } from './plan.js';
 import type { Entry } from './records.js';
 

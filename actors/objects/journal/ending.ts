@@ -1,5 +1,5 @@
 /** What becomes of a journal at the end of a run, and what the caller learns (rules I4, I5, I7 and I8). */
-import { InvalidOption } from '../../index.js';
+import { InvalidOption } from '../../api/index.js';
 import { type Answer, errorAnswer, errorIn, isError, isTransient } from '../answer.js';
 import { assert } from '../assert.js';
 import { CallFailed, failedAfter, listed } from '../errors.js';

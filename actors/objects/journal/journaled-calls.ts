@@ -6,7 +6,7 @@
  * has made them. After `seal` the journal does not change.
  */
 import { once } from 'node:events';
-import type { Codec } from '../../index.js';
+import type { Codec } from '../../api/index.js';
 import { pack } from '../../common/packing.js';
 import { type Answer, errorAnswer, errorIn, resultAnswer, unwrap } from '../answer.js';
 import { assert } from '../assert.js';

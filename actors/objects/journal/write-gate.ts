@@ -4,7 +4,7 @@
  * A debt holds back every write. A leftover of a lenient retry only holds back a new call of the same object and method,
  * which may be the same call with other arguments.
  */
-import type { Environment } from '../../index.js';
+import type { Environment } from '../../api/index.js';
 import type { Plan } from './plan.js';
 import type { Entry } from './records.js';
 

@@ -1,5 +1,5 @@
 /** Sends a transcript to one caller, as fast as its connection takes it. */
-import type { Environment } from '../../index.js';
+import type { Environment } from '../../api/index.js';
 import type { Connection } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
 import { type CallMessage, encode } from '../calls/wire.js';

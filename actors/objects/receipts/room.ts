@@ -4,7 +4,7 @@
  */
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
-import type { Environment } from '../../index.js';
+import type { Environment } from '../../api/index.js';
 import type { LayerPort } from '../../sharding/index.js';
 import { assert } from '../assert.js';
 import type { Kind } from '../definition.js';

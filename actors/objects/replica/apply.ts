@@ -1,5 +1,5 @@
 /** What every replica of a shard does with its messages and commits. It is deterministic, and no user's code runs here. */
-import { type Codec, sendTo } from '../../index.js';
+import { type Codec, sendTo } from '../../api/index.js';
 import type { KeyedContext } from '../../sharding/index.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { assertNever, must } from '../assert.js';

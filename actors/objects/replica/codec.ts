@@ -1,5 +1,5 @@
 /** Effects as commits and logs hold them. Those that release 0.4.0 knows are tuples; later ones stay records. */
-import type { Codec } from '../../index.js';
+import type { Codec } from '../../api/index.js';
 import type { Term } from '../../sharding/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
 import type { Answer } from '../answer.js';

@@ -1,5 +1,5 @@
 /** Lets a shard wait for rows that are not in memory: before it applies a message, and when somebody reads a state. */
-import type { Codec } from '../../index.js';
+import type { Codec } from '../../api/index.js';
 import type { KeyedContext, LayerStore } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
 import type { Later, Rows } from '../rows/rows.js';

@@ -4,7 +4,7 @@
  * Invariant: once the run has ended, nothing here has an effect or throws. A callback that comes late has nobody to
  * catch its error.
  */
-import { InvalidOption } from '../../index.js';
+import { InvalidOption } from '../../api/index.js';
 import { checkName, checkOptions, invalid } from '../../common/checks.js';
 import { pack, type Packed } from '../../common/packing.js';
 import { assert } from '../assert.js';

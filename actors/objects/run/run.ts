@@ -5,7 +5,7 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { types } from 'node:util';
-import type { Codec } from '../../index.js';
+import type { Codec } from '../../api/index.js';
 import type { Term } from '../../sharding/index.js';
 import { invalid } from '../../common/checks.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';

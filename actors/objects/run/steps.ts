@@ -8,7 +8,7 @@
  * - An action that changes an object, or whose result cannot be kept, ends the run. No `catch` gets that error: it would
  *   take the step for one that has done nothing.
  */
-import { InvalidOption } from '../../index.js';
+import { InvalidOption } from '../../api/index.js';
 import { checkFunction, checkName } from '../../common/checks.js';
 import { summaryOf } from '../../common/thrown.js';
 import { type Answer, errorAnswer, resultAnswer } from '../answer.js';

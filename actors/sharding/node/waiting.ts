@@ -101,7 +101,7 @@ function isHandedOver({ host }: Sharding, state: PlacementState): boolean {
 
 /** See `Sharded.giveUp`. A durable shard's group is deleted first, so that no log of it counts when its disk turns up. */
 export async function giveUp(sharding: Sharding, number: number): Promise<void> {
-  const { host, settings } = sharding;
+  const { settings } = sharding;
   const named = checkedShard(sharding, number);
   const placement = outside<PlacementMessage>(sharding.placement.ref);
   const { shards, nodes, groups } = await read(placement, (state) => placementOf(state as PlacementState), {

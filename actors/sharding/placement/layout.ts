@@ -1,5 +1,5 @@
 /** The figures by which planning.ts chooses nodes: their loads, their moves, and how close they are to each other. */
-import { nameOf, type NodeId } from '../../../lib/ids.js';
+import { nameOf } from '../../../lib/ids.js';
 import { shardOf } from '../keys.js';
 import { activeHosts, incomingOf, type PlacementState, type ShardHost, type Slot, without } from './state.js';
 import { groupsIn } from './table.js';
@@ -23,7 +23,7 @@ export class Layout {
   constructor(state: PlacementState) {
     this.#hosts = state.hosts;
     this.#hasPreference = state.name !== undefined && groupsIn(state.slots).length < state.hosts.size;
-    const scoreOf = (node: string): number => shardOf(`${String(state.name)}/${nameOf(node as NodeId)}`, 2 ** 32);
+    const scoreOf = (node: string): number => shardOf(`${String(state.name)}/${nameOf(node)}`, 2 ** 32);
     const active = activeHosts(state);
     this.active = this.#hasPreference ? active.sort((one, other) => scoreOf(one) - scoreOf(other)) : active;
     this.#zones = new Set(this.active.map((node) => this.host(node).zone)).size;

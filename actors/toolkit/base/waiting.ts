@@ -1,5 +1,5 @@
 /** Promises that a signal or a timeout can end. */
-import type { Environment } from '../../index.js';
+import type { Environment } from '../../api/index.js';
 import { checkMillis, checkOptions, invalid } from '../../common/checks.js';
 import { WaitTimedOut } from './errors.js';
 import type { WaitOptions } from './types.js';

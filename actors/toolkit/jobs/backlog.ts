@@ -2,7 +2,7 @@
 import { Heap, place } from '../base/heap.js';
 import { type Packed, sizeOf } from '../../common/packing.js';
 import { type Full, nameOf, secondsSince } from '../link/machine.js';
-import type { SummaryTable } from '../../index.js';
+import type { SummaryTable } from '../../api/index.js';
 import {
   type AddJob,
   boundsDefault,

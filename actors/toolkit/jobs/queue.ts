@@ -1,7 +1,7 @@
 /** `jobs`, and the object that it returns. That turns a user's calls into operations of the queue's state machine. */
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
-import { domain, environment, NotAMember, type SendTarget, sendTo } from '../../index.js';
+import { domain, environment, NotAMember, type SendTarget, sendTo } from '../../api/index.js';
 import { checkChoice, checkCount, checkName, checkOptions, invalid, onlyGiven } from '../../common/checks.js';
 import { nextNumber, onePer } from '../base/one-per.js';
 import { pack, unpack } from '../../common/packing.js';

@@ -6,7 +6,7 @@ import type { Settler } from '../base/waiting.js';
 import type { ToolLink, ToolListener } from '../link/link.js';
 import { revive, stackOf, type Thrown } from '../../common/thrown.js';
 import { onePer } from '../base/one-per.js';
-import type { Codec } from '../../index.js';
+import type { Codec } from '../../api/index.js';
 import { cancelled, type Described, type Event, type JobNotice } from './records.js';
 import type { JobState } from './state.js';
 import type { JobEvent, JobInfo } from './types.js';

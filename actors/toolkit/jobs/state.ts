@@ -1,5 +1,5 @@
 /** The replicated state of one job queue. All replicas pick the same worker for a job, so that needs no message. */
-import type { Codec, SummaryTable } from '../../index.js';
+import type { Codec, SummaryTable } from '../../api/index.js';
 import { sizeOf, unpack } from '../../common/packing.js';
 import { dueMax, type Full, type Machine, nameOf, rowsOf, type Saved } from '../link/machine.js';
 import { bytesOf, copyOf, type JobExtras, JobTable } from './backlog.js';

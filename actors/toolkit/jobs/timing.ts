@@ -1,7 +1,7 @@
 /** Computes the ticks of schedules, when the group asks for them. */
 import { existsSync, readFileSync } from 'node:fs';
 import { Cron } from 'croner';
-import { InvalidOption } from '../../index.js';
+import { InvalidOption } from '../../api/index.js';
 import { checkChoice, invalid } from '../../common/checks.js';
 import type { ToolLink } from '../link/link.js';
 import { onePer } from '../base/one-per.js';

@@ -5,7 +5,7 @@ import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 import { checkWait, none, waitNames } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';
 import { type Full, skewMillisMax, timeOf } from '../link/machine.js';
-import { domain } from '../../index.js';
+import { domain } from '../../api/index.js';
 import type { ToolLink } from '../link/link.js';
 import { linksOf } from '../link/registry.js';
 import { onePer } from '../base/one-per.js';

@@ -13,7 +13,7 @@ import {
   RequestRefused,
   spawnMember,
   type View,
-} from '../../index.js';
+} from '../../api/index.js';
 import { nextNumber } from '../base/one-per.js';
 import { ignore } from '../base/waiting.js';
 import { BatchLink } from './batches.js';

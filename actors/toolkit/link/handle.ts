@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import { Observable, type Subscriber, type TeardownLogic } from 'rxjs';
-import { environment, type Environment, type Explanation, NotAMember, DiskFailed } from '../../index.js';
+import { environment, type Environment, type Explanation, NotAMember, DiskFailed } from '../../api/index.js';
 import { checkChoice, checkName, invalid } from '../../common/checks.js';
 import { ToolFull } from '../base/errors.js';
 import type { Tool, ToolOptions, ToolStatus, WaitOptions } from '../base/types.js';

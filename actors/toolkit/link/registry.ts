@@ -1,5 +1,5 @@
 /** The links of each system. A link is made when a tool first needs it, and all users of its group share it. */
-import { digestOf, environment, type Environment, InvalidOption } from '../../index.js';
+import { digestOf, environment, type Environment, InvalidOption } from '../../api/index.js';
 import { invalid } from '../../common/checks.js';
 import { onePer } from '../base/one-per.js';
 import { ClientLink } from './client.js';

@@ -21,7 +21,7 @@ import {
   read,
   spawnReplicated,
   type View,
-} from '../../index.js';
+} from '../../api/index.js';
 import { BatchLink } from './batches.js';
 import { post, updateFor } from './client-updates.js';
 import { type Machine, nodeOf, skewMillisMax, timeOf } from './machine.js';

@@ -1,7 +1,7 @@
 /** Leader election. The lead is a lock for which each candidate queues again and again, and which others watch. */
 import type { Ref } from 'nact';
 import { distinctUntilChanged, type Observable, type Subscriber } from 'rxjs';
-import { domain } from '../../index.js';
+import { domain } from '../../api/index.js';
 import { checkFunction, checkOptions } from '../../common/checks.js';
 import { Handle } from '../link/handle.js';
 import type { ToolLink } from '../link/link.js';

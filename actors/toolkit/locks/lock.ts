@@ -1,6 +1,6 @@
 /** `lock`, and a lock as its users see it. */
 import type { Ref } from 'nact';
-import { NotAMember, WouldDeadlock } from '../../index.js';
+import { NotAMember, WouldDeadlock } from '../../api/index.js';
 import { checkChoice, checkCount, checkFunction, checkOptions, invalid } from '../../common/checks.js';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 import { checkWait, ignore, none, waitNames } from '../base/waiting.js';

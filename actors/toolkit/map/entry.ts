@@ -1,5 +1,5 @@
 /** One entry of a shared map. */
-import type { Codec } from '../../index.js';
+import type { Codec } from '../../api/index.js';
 import { place } from '../base/heap.js';
 import { freeze, type Packed, sizeOf, unpack } from '../../common/packing.js';
 

@@ -1,7 +1,7 @@
 /** `sharedMap`, and the reads of a map with a replica. */
 import type { Ref } from 'nact';
 import type { Observable, Subscriber } from 'rxjs';
-import { GroupRefused } from '../../index.js';
+import { GroupRefused } from '../../api/index.js';
 import { checkOptions } from '../../common/checks.js';
 import { toolNames } from '../link/handle.js';
 import { serveMap, serveShardedMap } from '../operating/map.js';

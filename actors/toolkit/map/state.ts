@@ -1,5 +1,5 @@
 /** The replicated state of one shared map. */
-import type { Codec, SummaryTable } from '../../index.js';
+import type { Codec, SummaryTable } from '../../api/index.js';
 import { Heap, place } from '../base/heap.js';
 import { type Packed, sizeOf } from '../../common/packing.js';
 import { BoundsClaims } from '../link/bounds.js';

@@ -1,6 +1,6 @@
 /** The calls of a map that go through its group. */
 import type { Ref } from 'nact';
-import { type Codec, InvalidOption } from '../../index.js';
+import { type Codec, InvalidOption } from '../../api/index.js';
 import {
   checkChoice,
   checkCount,

@@ -1,5 +1,5 @@
 /** An operator's actions on a queue. They use an object that the program has opened, and so change no setting. */
-import { serveOperators } from '../../index.js';
+import { serveOperators } from '../../api/index.js';
 import { checkChoice, checkCount, checkName } from '../../common/checks.js';
 import { infoOf } from '../jobs/results.js';
 import { type Described, type Stage, stageNames } from '../jobs/records.js';

@@ -1,5 +1,5 @@
 /** What an operator can do to locks and leaders. */
-import { serveOperators } from '../../index.js';
+import { serveOperators } from '../../api/index.js';
 import { checkKey } from '../../common/checks.js';
 import type { ToolLink } from '../link/link.js';
 import { nameOf } from '../link/machine.js';

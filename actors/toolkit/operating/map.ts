@@ -1,5 +1,5 @@
 /** An operator's actions on a map. They use an object that the program has opened, and so change no setting. */
-import { domain, NotAMember, type OperatorAction, serveOperators } from '../../index.js';
+import { domain, NotAMember, type OperatorAction, serveOperators } from '../../api/index.js';
 import { checkCount, checkKey, checkMillis } from '../../common/checks.js';
 import { nextNumber } from '../base/one-per.js';
 import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';

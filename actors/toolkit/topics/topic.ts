@@ -1,7 +1,7 @@
 /** `topic`, and a topic as its users see it. */
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
-import { type SendTarget, sendTo } from '../../index.js';
+import { type SendTarget, sendTo } from '../../api/index.js';
 import { checkCount, checkFunction, checkOptions, invalid } from '../../common/checks.js';
 import { thrownText } from '../base/errors.js';
 import { pack, unpack } from '../../common/packing.js';

@@ -8,7 +8,7 @@ import { isAbsolute } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
-import { InvalidOption } from '../../../index.js';
+import { InvalidOption } from '../../../api/index.js';
 import { checkChoice, checkCount, invalid } from '../../../common/checks.js';
 import { ignore } from '../../base/waiting.js';
 import type { JobContext } from '../types.js';

@@ -7,7 +7,7 @@
  * writes.
  */
 import { inspect } from 'node:util';
-import { type Environment, InvalidOption, type View } from '../../../index.js';
+import { type Environment, InvalidOption, type View } from '../../../api/index.js';
 import { nextNumber } from '../../base/one-per.js';
 import type { ToolStatus } from '../../base/types.js';
 import { ReplicaLink } from '../../link/replica.js';

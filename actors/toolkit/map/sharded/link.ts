@@ -14,7 +14,7 @@ import {
   read,
   type Replies,
   type View,
-} from '../../../index.js';
+} from '../../../api/index.js';
 import type { Placement, Sharded, ShardedProps } from '../../../sharding/index.js';
 import { invalid } from '../../../common/checks.js';
 import { nextNumber, onePer } from '../../base/one-per.js';

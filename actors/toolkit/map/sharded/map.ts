@@ -8,7 +8,7 @@ import { type LeasedRow, Remote } from '../writer.js';
 import type { ShardedMap, ShardOptions, SharedMapOptions } from '../types.js';
 import { checkChoice, checkFunction, checkKey, checkName, invalid } from '../../../common/checks.js';
 import { unpack } from '../../../common/packing.js';
-import { type Environment, InvalidOption } from '../../../index.js';
+import { type Environment, InvalidOption } from '../../../api/index.js';
 import { type EntryProps, ShardedLink } from './link.js';
 
 /** The names in {@link ShardOptions}. */
