@@ -4,8 +4,9 @@
  *
  * Only this file knows their form. Code with a shard's route asks that for its name and number.
  */
+import { must } from './assert.js';
 import { groupsMax, shardsMax } from './limits.js';
-import { listsBy } from './lists.js';
+import { entryOf, listsBy } from './lists.js';
 
 /** What the name of a shard's group says. */
 export interface ShardName {
@@ -106,4 +107,80 @@ export function groupAtOrBelow(address: string, has: (group: string) => boolean)
   for (let first = Math.min(shard, groupsMax) - 1; first >= 0; first--)
     if (has(shardGroup(name, first, shards))) return shardGroup(name, first, shards);
   return undefined;
+}
+
+/** The range that holds a shard, given the first and the last shard of each. A shard that none holds stands alone. */
+export function rangeAround(
+  bounds: readonly (readonly [number, number])[],
+  { name, shard, shards }: ShardName,
+): ShardRange {
+  const [first, last] = bounds.find(([from, to]) => from <= shard && shard <= to) ?? [shard, shard];
+  return { name, shard: first, last, shards, group: shardGroup(name, first, shards) };
+}
+
+/** The shard that a group is, if the actors of which its name speaks exist (rule Z1). */
+export function shardOfExisting(
+  group: string,
+  exist: (name: string, shards: number) => boolean,
+): ShardName | undefined {
+  const parts = parseShardGroup(group);
+  return parts && exist(parts.name, parts.shards) ? parts : undefined;
+}
+
+/** True if each shard of some actors is among these groups. It stops at the first gap, since a name may state any number. */
+export function hasEveryShard(groups: { has(group: string): boolean }, name: string, shards: number): boolean {
+  for (let shard = 0; shard < shards; shard++) if (!groups.has(shardGroup(name, shard, shards))) return false;
+  return true;
+}
+
+/** Sorts items by the actors whose shards their groups could be, the lowest shard first. It leaves out all other items. */
+export function listsByActors<Item extends { readonly group: string }>(
+  items: readonly Item[],
+): { name: string; shards: number; items: Item[] }[] {
+  const named = items.flatMap((item) => {
+    const parts = parseShardGroup(item.group);
+    return parts ? { ...parts, item } : [];
+  });
+  const lists = new Map<string, { name: string; shards: number; items: Item[] }>();
+  for (const { name, shard, shards, item } of named.sort((one, other) => one.shard - other.shard))
+    if (shard < shards && item.group === shardGroup(name, shard, shards))
+      entryOf(lists, shardGroup(name, 0, shards), () => ({ name, shards, items: [] })).items.push(item);
+  return [...lists.values()];
+}
+
+/** Reads the names of groups that are known to be shards. It parses each once, so it may be asked for every message. */
+export class KnownShards {
+  readonly #names = new Map<string, ShardName>();
+
+  nameOf(group: string): ShardName {
+    return this.#names.get(group) ?? this.#read(group);
+  }
+
+  #read(group: string): ShardName {
+    const name = must(parseShardGroup(group), 'the name of a shard');
+    this.#names.set(group, name);
+    return name;
+  }
+}
+
+/** The error text for an address that no group holds; undefined if the name is no shard's. */
+export function noHolderOf(address: string): string | undefined {
+  const parts = parseShardGroup(address);
+  if (!parts) return undefined;
+  return `no process holds shard ${parts.shard} of '${parts.name}': start one that spawns them with shards: ${parts.shards}, without replica: false`;
+}
+
+/** The name for all shards of some actors together. */
+export function allShardsOf(name: string): string {
+  return `${name}+*`;
+}
+
+/** True for such a name. */
+export function isAllShards(name: string): boolean {
+  return name.endsWith(allShardsOf(''));
+}
+
+/** The name under which a group is counted: the shards of one owner are counted together. */
+export function foldedName(group: string, owner: string): string {
+  return owner === group ? group : allShardsOf(owner);
 }

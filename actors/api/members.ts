@@ -13,7 +13,6 @@ import { readIndexFor, traceTime } from './lease.js';
 import { checkedFlag, checkKeys } from '../host/options/options.js';
 import { memberOf } from '../host/registry.js';
 import { ownerOfGroup, shardAt } from '../../lib/shard-names.js';
-import { shardedStatuses, shardedStatusOf } from '../host/shards/sharded-status.js';
 import { summaryOf } from '../host/reports/summaries.js';
 import { pendingOf } from '../member/composing/describing.js';
 import { lend } from '../member/mutation-guard.js';
@@ -288,7 +287,7 @@ export function explain(ref: GroupRef<never>, options?: { readonly groups?: bool
   const shard = keyedBehind(ref) && outsideOf(ref);
   if (shard) return explainShard(shard, withGroups);
   const member = memberOf(ref);
-  const sharded = shardedStatuses.get(member);
+  const { sharded } = member;
   const shards = sharded?.line();
   return {
     ...explainMember(member),
@@ -320,7 +319,7 @@ function explainMember(member: LocalMember): Explanation {
   if (unstable > received) waiting.push(`${unstable - received} multicasts wait for all members to receive them`);
   if (received > 0)
     waiting.push(`${received} multicasts, which all members have received, wait for this member's own function`);
-  waiting.push(...(shardedStatuses.get(member)?.waiting() ?? []));
+  waiting.push(...(member.sharded?.waiting() ?? []));
   for (const { why } of member.membership.comparing.differences?.values() ?? []) waiting.push(why);
   const rollout = rollouts.get(member);
   const versions = rollout?.newest() ? rollout.describe() : undefined;
@@ -355,7 +354,7 @@ function explainShard({ host, group: address, route }: OutsideGroup, withGroups:
   const name = ownerOfGroup(address);
   const shard = shardAt(address);
   const group = route?.group ?? groupHolding(host, address) ?? address;
-  const sharded = shardedStatusOf(host, name);
+  const sharded = host.members.get(name)?.sharded;
   const placed = sharded?.shard(shard);
   const { core, domain } = host.incarnation;
   const { view, members = [] } = domain?.groups.get(group) ?? {};

@@ -7,7 +7,6 @@ import { coreOf } from '../../lib/state/node.js';
 import { followClock } from '../host/clock.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { hostOf, memberBehind } from '../host/registry.js';
-import { shardedStatuses } from '../host/shards/sharded-status.js';
 import { unsendableStates } from '../member/state-checks.js';
 import { InvalidOption } from '../types/errors.js';
 
@@ -97,7 +96,7 @@ export function readiness(system: Ref<never>): Readiness {
   const said = [...(probes.get(host) ?? [])].flatMap((probe) => probe() ?? []);
   (supplied.has(host) ? risks : obstacles).push(...said);
   for (const member of members) {
-    const { awaited = [], others = [] } = shardedStatuses.get(member)?.shortages() ?? {};
+    const { awaited = [], others = [] } = member.sharded?.shortages() ?? {};
     (supplied.has(member) ? risks : obstacles).push(...awaited);
     risks.push(...others);
     const unsendable = unsendableStates.get(member.membership);
@@ -150,5 +149,5 @@ function canWrite(member: LocalMember): boolean {
   const { core } = host.incarnation;
   const status = core && coreOf(core, group).groups.get(group)?.status;
   if (!isSending(member) || !isSettled(member) || (status !== 'active' && status !== 'changing')) return false;
-  return outbox.last - outbox.accepted < queueLengthMax && shardedStatuses.get(member)?.isAccepted() !== false;
+  return outbox.last - outbox.accepted < queueLengthMax && member.sharded?.isAccepted() !== false;
 }

@@ -2,11 +2,12 @@
 import { blocksOf, prefixBytes } from '../codec/send-batch.js';
 import { messageAt } from '../codec/trace-context.js';
 import { decodePart } from '../codec/values.js';
-import type { LocalMember } from '../host/host.js';
+import type { Membership } from '../host/replica/membership.js';
 import { shownRefs } from '../operating/offline.js';
+import type { Codec } from '../types/props.js';
 
 /** A line for each pending timer, in the order in which they fire, and for each unconfirmed send. */
-export function* pendingLines({ membership: { systemState }, codec }: LocalMember): Iterable<object> {
+export function* pendingLines({ systemState }: Membership, codec: Codec): Iterable<object> {
   if (!systemState) return;
   for (const { at, name, message } of systemState.timers.all().toSorted((a, b) => a.at - b.at || a.number - b.number)) {
     const value = codec.decode(new Uint8Array(Buffer.from(message, 'latin1')));

@@ -101,7 +101,8 @@ class Playback {
     const version = this.#chunks === 0 ? versionIn(chunk) : 0;
     if (version > 0) return printLine({ event: 'version', version });
     await restoreChunk(this.#member, { kind: 'state', token, chunk, first: this.#chunks++ === 0, last });
-    if (last && !this.#apply) for (const line of pendingLines(this.#member)) await printLine(line);
+    if (last && !this.#apply)
+      for (const line of pendingLines(this.#member.membership, this.#member.codec)) await printLine(line);
   }
 
   async #takeView({ kind, info, position, release }: Extract<Step, { info: ViewInfo }>): Promise<void> {
@@ -173,7 +174,7 @@ class Playback {
       const { state: value } = this.#member.membership;
       const lines = this.functions.linesOf?.(value) ?? [{ event: 'state', position: this.#position, value }];
       for (const line of lines) await printLine(line);
-      for (const line of pendingLines(this.#member)) await printLine(line);
+      for (const line of pendingLines(this.#member.membership, this.#member.codec)) await printLine(line);
     }
     const what = this.#unknown();
     if (what !== undefined) await printLine({ event: 'unknown', what });

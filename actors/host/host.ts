@@ -39,6 +39,10 @@ import type { ShardLane, ShardRoute } from './shard-route.js';
 import type { Ticker } from './runtime/ticker.js';
 import type { Disk } from './journal/journal.js';
 import type { Merging } from './replica/merging.js';
+import type { ShardedStatus } from './sharded-status.js';
+import type { Deletions } from './deletions.js';
+import type { LayerExchange } from './layer-exchange.js';
+import type { SendHolds } from './send-holds.js';
 
 /** A `query` to an actor of another node that waits for its answer. */
 export interface RemoteQuery {
@@ -158,6 +162,9 @@ export interface Host {
   readonly routes: Map<string, ShardRoute>;
   /** By the address of the shard. */
   readonly lanes: Map<string, ShardLane>;
+  readonly layers: LayerExchange;
+  readonly sendHolds: SendHolds;
+  readonly deletions: Deletions;
   /** The reasons why members of this node have stopped by themselves, by group. A new member of the group removes the entry. */
   readonly faults: Map<string, string>;
   /** The same for spawns that were refused. */
@@ -300,6 +307,8 @@ export class LocalMember {
   waitsForHolders: boolean;
   /** Set if the member has work to do before it leaves at its user's wish. Resolves when that is done. */
   handOver: (() => Promise<void>) | undefined;
+  /** Set if the group is the placement of sharded actors. */
+  sharded: ShardedStatus | undefined;
   readonly ref: NactRef;
   /** All actors above this one in nact's tree when it was spawned. */
   readonly ancestors: readonly NactParent[];

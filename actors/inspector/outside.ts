@@ -8,11 +8,11 @@ import type { Hearing } from '../../lib/inspection/inspect.js';
 import { shownKeptFor } from '../../lib/limits.js';
 import { type Observer, shownBy, summariesBy } from '../../lib/inspection/observer.js';
 import { sumOfReports } from '../host/reports/shard-reports.js';
-import { isAllShards } from '../host/shards/sharded-status.js';
 import { readSummaries } from '../host/reports/summaries.js';
 import type { GroupsOptions } from '../types/options.js';
 import { ObserverRunner } from './observer-runner.js';
 import type { Vantage } from './vantage.js';
+import { isAllShards } from '../../lib/shard-names.js';
 
 /** Starts to observe a domain. Uses only the options for its address and its protection. Throws {@link InvalidOption}. */
 export function lookFromOutside(given: GroupsOptions): ObserverRunner & { readonly vantage: Vantage } {

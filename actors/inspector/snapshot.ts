@@ -2,13 +2,13 @@
 import type { GroupState } from '../../lib/membership/configuration.js';
 import { claimsFrom } from '../host/options/claims.js';
 import { placedShard } from '../../lib/membership/shards.js';
-import { allShardsOf } from '../host/shards/sharded-status.js';
 import type { StateReport } from '../host/reports/summaries.js';
 import { foldWaits, ownersIn } from './folding.js';
 import type { GroupSeen, MatrixSeen, NodeSeen, DomainSnapshot } from './format.js';
 import { groupsMax, type Monitor } from './monitor.js';
 import { groupAround } from '../../lib/inspection/group-rows.js';
 import { entryOf } from '../../lib/lists.js';
+import { allShardsOf } from '../../lib/shard-names.js';
 
 /** The present snapshot. `group` is the group whose matrix to show; if it does not exist, the first one is taken. */
 export function snapshotOf(monitor: Monitor, monitors: readonly Monitor[], group: string | null): DomainSnapshot {

@@ -12,12 +12,12 @@ import { InvalidOption } from '../types/errors.js';
 import type { Host, Watcher } from '../host/host.js';
 import { sumOfReports } from '../host/reports/shard-reports.js';
 import { foldedAt } from '../host/shards/shard-owners.js';
-import { isAllShards } from '../host/shards/sharded-status.js';
 import { overviewOf, type StateReport, summaryOf } from '../host/reports/summaries.js';
 import { reportOf } from '../member/composing/describing.js';
 import type { Operator } from '../operating/operator.js';
 import { operatorWithin } from '../operating/admin-endpoint.js';
 import type { MemberWaits, OwnMember, DomainSnapshot, Rates } from './format.js';
+import { isAllShards } from '../../lib/shard-names.js';
 
 /** Callbacks for the events at a vantage point. */
 export interface Told extends Watcher {

@@ -29,7 +29,6 @@ import { pathOf, refWith, type NactActor, type NactRef } from '../host/nact/nact
 import { delayMax } from '../host/runtime/runtime.js';
 import { decodeValue, encodeValue } from '../codec/values.js';
 import { finished } from './payload.js';
-import { entryOf } from '../../lib/lists.js';
 
 /** The place on its node that a remote ref leads to: an actor, the asker of a query, or the whole system. */
 export type RemoteTarget =
@@ -231,16 +230,6 @@ function rejectQueries(host: Host, node: NodeId, why: string, maybeDone: boolean
   }
 }
 
-type LayerListener = (from: NodeId, frame: never) => void;
-
-const layers = new WeakMap<Host, Map<string, LayerListener>>();
-
-/** Takes what other nodes post to the sharded actors of this name, until the result is called. */
-export function listenForLayer(host: Host, name: string, listener: LayerListener): () => void {
-  const listeners = entryOf(layers, host, () => new Map<string, LayerListener>()).set(name, listener);
-  return () => void (listeners.get(name) === listener && listeners.delete(name));
-}
-
 /** Posts a frame to the sharded actors of another node. False if it cannot leave now. */
 export function postToLayer(host: Host, to: NodeId, name: string, frame: unknown): boolean {
   const { core, posted } = host.incarnation;
@@ -258,7 +247,7 @@ export function receiveRemote(host: Host, from: NodeId, payload: Uint8Array): vo
     deadLetter(host, 'call', from, `it came from there, and this node cannot read it: ${String(error)}`);
     return;
   }
-  if (call[0] === 'layer') return layers.get(host)?.get(call[1])?.(from, call[2] as never);
+  if (call[0] === 'layer') return host.layers.receive(call[1], from, call[2]);
   if (call[0] === 'dead') {
     const query = host.queries.get(call[1]);
     if (query?.node === from) query.reject(new Unreachable(query.target, call[2], false));

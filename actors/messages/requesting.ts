@@ -7,7 +7,7 @@
 import { mayBeDone, type OpenRequests } from '../../lib/state/asks.js';
 import type { Effect, Wanted } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
-import { parseShardGroup } from '../../lib/shard-names.js';
+import { noHolderOf } from '../../lib/shard-names.js';
 import { guardOf, isInTarget, warnIfRepeated } from '../host/callbacks/calls.js';
 import { GroupFull, InvalidOption, MulticastFailed, NotInDomain, RequestRefused, ShardLost } from '../types/errors.js';
 import { tell, type Host } from '../host/host.js';
@@ -185,9 +185,8 @@ export function askAnew(host: Host, former: Host['incarnation'], asks: OpenReque
 export function noGroup({ host, group, route }: RequestTarget, passage?: Passage): string | undefined {
   const groups = host.domain.value?.groups;
   if (!groups || groups.has(route?.group ?? passage?.event.group ?? group)) return undefined;
-  const parts = parseShardGroup(group);
-  if (parts)
-    return `no process holds shard ${parts.shard} of '${parts.name}': start one that spawns them with shards: ${parts.shards}, without replica: false`;
+  const ofShard = noHolderOf(group);
+  if (ofShard !== undefined) return ofShard;
   const names = [...groups.keys()].slice(0, namedMax).join(', ');
   const more = groups.size > namedMax ? ` and ${groups.size - namedMax} more` : '';
   return `no group '${group}' in domain '${host.options.domain}'; there are: ${names || 'none'}${more}`;

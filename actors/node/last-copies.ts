@@ -6,7 +6,6 @@ import type { DonorTransfer, Group } from '../../lib/state/group.js';
 import { coreOf, type Node } from '../../lib/state/node.js';
 import { hasPending, isSource } from '../host/replica/system-state.js';
 import type { Host, LocalMember } from '../host/host.js';
-import { shardedStatuses } from '../host/shards/sharded-status.js';
 import { hasStayer } from '../member/composing/draining.js';
 import { isEmpty } from '../member/written.js';
 import type { Leftover } from '../types/domain.js';
@@ -59,7 +58,7 @@ export class HandOvers {
       if (!isRunning || isLeaving(member) || (!hasSent && now >= steppedAt + hungMillis)) return false;
       return isAlone(member) || (now < this.graceEnd && hasSent) || !hasStayer(member);
     });
-    const shards = isRunning ? members.flatMap((member) => shardedStatuses.get(member)?.lastCopies() ?? []) : [];
+    const shards = isRunning ? members.flatMap((member) => member.sharded?.lastCopies() ?? []) : [];
     return [
       ...new Set([...[...this.#giving, ...senders.map(([member]) => member)].map(({ group }) => group), ...shards]),
     ];
@@ -68,7 +67,7 @@ export class HandOvers {
   #hasStepped(core: Node, members: readonly LocalMember[]): boolean {
     let steps = this.host.transferSteps;
     for (const member of members) {
-      steps += shardedStatuses.get(member)?.reports() ?? 0;
+      steps += member.sharded?.reports() ?? 0;
       for (const { taken } of groupOf(core, member)?.giving.values() ?? []) steps += taken;
     }
     const hasStepped = steps !== this.#steps;

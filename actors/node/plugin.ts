@@ -21,6 +21,9 @@ import { openHost } from './opening.js';
 import { newIncarnation } from './starting.js';
 import { createLoop } from './transport-actor.js';
 import type { GroupsOptions } from '../types/options.js';
+import { Deletions } from '../host/deletions.js';
+import { LayerExchange } from '../host/layer-exchange.js';
+import { SendHolds } from '../host/send-holds.js';
 
 /** The name of the actor that runs the protocol. Its parent is the system. */
 const actorName = 'nact-groups';
@@ -94,6 +97,9 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       setAside: new Map(),
       refs: { isRef: () => false, pack: () => undefined, unpack: () => undefined },
       lanes: new Map(),
+      layers: new LayerExchange(),
+      sendHolds: new SendHolds(),
+      deletions: new Deletions(),
       switching: { isNeeded: false, orders: 0, isDone: false },
       watcher: undefined,
       meter: undefined,

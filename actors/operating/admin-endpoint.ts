@@ -8,7 +8,6 @@ import type { NodeInfo } from '../../lib/membership/configuration.js';
 import { objectionToOperator } from '../host/callbacks/authorizing.js';
 import type { Host, LocalMember } from '../host/host.js';
 import type { IncarnationState } from '../host/incarnation/incarnation-state.js';
-import { shardedStatusOf } from '../host/shards/sharded-status.js';
 import { confirmDeletion, deleteGroup, shardMarks, storedGroups } from './deleting.js';
 import { AdminServer } from './admin-server.js';
 import { backupActions } from './backup/pinning.js';
@@ -77,7 +76,7 @@ function createServer(host: Host): AdminServer {
   const own: NodeActions = (group) => ({
     ...backups(group),
     'groups.stored': { run: (args) => [...storedGroups(host), ...(args?.withMarks ? shardMarks(host) : [])] },
-    'shards.names': { run: () => [...host.members.keys()].filter((name) => shardedStatusOf(host, name)) },
+    'shards.names': { run: () => [...host.members.keys()].filter((name) => host.members.get(name)?.sharded) },
     'group.delete': { changes: () => `deletes the group '${group}'`, run: () => deleteGroup(host, group) },
     'group.confirm': { run: () => confirmDeletion(host, group) },
     'group.repair': {

@@ -13,7 +13,6 @@ import { type Host, tell } from '../host/host.js';
 import { deletionOf, sweepLogs } from '../member/durable/dead-logs.js';
 import { beginLeave } from '../member/lifecycle.js';
 import { RequestFailed } from './requests.js';
-import { entryOf } from '../../lib/lists.js';
 import { isShardMark } from '../../lib/membership/shards.js';
 
 const markerSettings: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
@@ -22,11 +21,6 @@ const deletedText = 'an operator has deleted the group; open it again to begin a
 /** How long a node waits for each step, and how often it polls, in milliseconds. */
 const patienceMillis = 10_000;
 const pollMillis = 10;
-
-/** When a node has closed and removed the files of each deleted group. Never rejects. */
-const tidied = new WeakMap<Host, Map<string, Promise<unknown>>>();
-/** The deletion markers that a node has joined. */
-const held = new WeakMap<Host, Set<string>>();
 
 /** The durable groups that a node knows of. */
 export function storedGroups({ incarnation }: Host): string[] {
@@ -51,9 +45,9 @@ export function isDeleted(host: Host, group: string): boolean {
 export async function deleteGroup(host: Host, group: string): Promise<string[]> {
   const { incarnation } = host;
   const marker = deletionMarkerOf(group);
-  const markers = held.get(host) ?? new Set();
+  const { markers } = host.deletions;
   const members = checkedConfig(host, group, markers.has(marker)).groups.get(group)?.members ?? [];
-  held.set(host, markers.add(marker));
+  markers.add(marker);
   tell(host, { kind: 'join-group', group: marker, settings: markerSettings });
   const isMarked = (): boolean => membershipIn(incarnation.domain?.groups.get(marker), incarnation.id) !== undefined;
   try {
@@ -116,7 +110,7 @@ async function until(host: Host, holds: () => boolean): Promise<boolean> {
 export async function confirmDeletion(host: Host, group: string): Promise<null> {
   const isKnown = await until(host, () => !storedGroups(host).includes(group) || isDeletedLately(host, group));
   if (!isKnown) throw new RequestFailed('failed', `${host.incarnation.id} has not heard that '${group}' is deleted`);
-  await tidied.get(host)?.get(group);
+  await host.deletions.untilTidied(group);
   await sweepLogs(host, [group]);
   return null;
 }
@@ -172,10 +166,5 @@ function sweep(host: Host, groups: readonly string[], isWitness: boolean): void 
 function tidy(host: Host, groups: readonly string[], step: () => Promise<void>): void {
   const failed = (error: unknown) =>
     host.phase === 'running' && host.log.error(`the files of a deleted group stay: ${String(error)}`);
-  const chains = entryOf(tidied, host, () => new Map<string, Promise<unknown>>());
-  const done = Promise.all(groups.flatMap((group) => chains.get(group) ?? []))
-    .then(step)
-    .catch(failed);
-  for (const group of groups) chains.set(group, done);
-  void done.then(() => groups.forEach((group) => chains.get(group) === done && chains.delete(group)));
+  host.deletions.tidy(groups, step, failed);
 }

@@ -5,9 +5,9 @@
  * milliseconds since 1970.
  */
 import type { NodeId } from '../../lib/ids.js';
-import type { ShardCounts, ShardStatus } from '../host/shards/sharded-status.js';
 import type { GroupOfShards } from '../types/domain.js';
 import type { Versions } from '../types/versions.js';
+import type { ShardCounts, ShardStatus } from '../host/sharded-status.js';
 
 /** A user's value in the library's codec. */
 export type EncodedValue = Uint8Array;

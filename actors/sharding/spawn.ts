@@ -6,7 +6,6 @@ import { outside } from '../host/nact/nact-internals.js';
 import { hostOf, memberOf } from '../host/registry.js';
 import { addressesOf } from '../../lib/shard-names.js';
 import { asShard, nameClash } from '../host/shard-route.js';
-import { shardedStatuses } from '../host/shards/sharded-status.js';
 import { Reloads } from '../member/reloading.js';
 import { reloadMember, spawnReplicated } from '../member/spawn.js';
 import { multicast } from '../api/members.js';
@@ -46,12 +45,12 @@ import { type ShardVersion, shardVersions, upgradeShard } from './shard/versions
 import { noteKey } from '../member/comparing/recording.js';
 import { memberOfCall } from '../member/context.js';
 import type { NodeId } from '../../lib/ids.js';
-import { listenForLayer } from '../messages/remote.js';
 import type { Request } from '../types/props.js';
-import { services, servicesOf } from './serving/services.js';
+import { Services } from './serving/services.js';
 import { foundingState } from './node/founding.js';
 import { splitGroup } from './node/splits.js';
 import { Growth } from './node/growth.js';
+import { TouchedKeys } from './shard/touched-keys.js';
 
 const reloads = new Reloads<Settings>();
 
@@ -114,8 +113,11 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
       knownPlacement(sharding)?.slots.some(({ holders, phase }) => holders.length === 0 && phase !== 'inside') ?? true,
     lacks: (needed) => reconciler.lacks(needed),
   });
+  let services: Services | undefined;
+  const ensureServices = (): Services => (services ??= new Services(sharding));
+  const touched = new TouchedKeys();
   const watch: Watch = (ctx, shard, key) => {
-    services.get(sharding)?.touch(memberOfCall(ctx).group, shard, key);
+    services?.touch(memberOfCall(ctx).group, shard, key);
     if (key === undefined) return sharding.wake();
     meter.count(key, ctx);
     noteKey(memberOfCall(ctx).membership.comparing, ctx.position, key);
@@ -128,10 +130,12 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
   const self = (): Sharding => sharding;
   const code = (): Pick<Sharding, 'f' | 'props' | 'refClass'> => {
     const accept = settings.layer && (({ message }: Request) => admit(sharding, message));
-    const plain = shardVersions(host, settings, (f, own) => traced(host, shardFunction(timed(f, self), own, watch)));
+    const plain = shardVersions(host.runtime, settings, touched, (f, own) =>
+      traced(host, shardFunction(timed(f, self), own, watch, touched)),
+    );
     const versions = plain.map((each) => ({ ...each, accept, initialStateFunc }));
     const { f, ...newest } = versions.at(-1) as ShardVersion;
-    const upgrade = upgradeShard.bind(undefined, host, settings);
+    const upgrade = upgradeShard.bind(undefined, host.runtime, settings);
     const props = { ...newest, version, compare, [asShard]: { versions, upgrade, first: () => rollout.first() } };
     const refClass = settings.layer && class extends KeyedRef {};
     if (refClass) Object.assign(refClass.prototype, settings.layer?.methods);
@@ -145,21 +149,22 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
     isLeaving: false,
     reports: 0,
     unreported: new Map(),
+    notedRuns: new WeakMap(),
     end: undefined,
   };
   const growth = settings.isPacked ? new Growth(sharding) : undefined;
   const meter = new KeyMeter(sharding);
   const noteChanged = watchKeys(sharding);
   const reconciler = new Reconciler(sharding);
-  for (const shard of shards) host.routes.set(shard.group, new Route(sharding, shard));
+  for (const shard of shards) host.routes.set(shard.group, new Route(sharding, shard, ensureServices));
   sharding.rounds.subscribe({ complete: onLeave(host, () => handOver(sharding)) });
   sharding.rounds.subscribe({ complete: offerShards(sharding) });
   sharding.rounds.subscribe({ complete: offerActors(sharding) });
   sharding.rounds.subscribe({ next: () => reviewLanes(host), complete: () => reviewLanes(host) });
   sharding.rounds.subscribe(() => rollout.poll());
-  const receive = (from: NodeId, frame: never): void => servicesOf(sharding).connections.receive(from, frame);
-  sharding.rounds.subscribe({ complete: listenForLayer(host, name, receive) });
-  const port = settings.layer && servicesOf(sharding);
+  const receive = (from: NodeId, frame: never): void => ensureServices().connections.receive(from, frame);
+  sharding.rounds.subscribe({ complete: host.layers.listen(name, receive) });
+  const port = settings.layer && ensureServices();
   if (port) settings.layer?.attach?.(port);
   reloads.add(placement, given, (next) => {
     if (sharding.isLeaving) throw new DuplicateMember(settings.name, String(placement.ref.path));
@@ -168,7 +173,7 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
     for (const { member } of shards) if (member) reloadMember(member, f as never, props as never);
   });
   rollouts.set(placement, rollout);
-  shardedStatuses.set(placement, shardedStatus(sharding));
+  placement.sharded = shardedStatus(sharding);
   placement.handOver = async () => handOver(sharding);
   actor.dispatch = (message: unknown) => {
     throw misdirected(settings.name, message);

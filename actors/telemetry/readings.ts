@@ -7,7 +7,6 @@ import { holding, lack } from '../../lib/inspection/inspect.js';
 import { statisticsOf } from '../api/domain.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { foldedAt } from '../host/shards/shard-owners.js';
-import { shardedStatuses } from '../host/shards/sharded-status.js';
 import { pendingOf } from '../member/composing/describing.js';
 import { queuedBytes } from '../queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
@@ -134,7 +133,7 @@ export class Readings {
     });
     if (membership.systemState || this.#targets.has(member)) this.#readPending(member, name, attributes);
     // only the member of a placement has them
-    const sharded = shardedStatuses.get(member);
+    const { sharded } = member;
     const counts = sharded?.counts();
     if (!sharded || !counts) return;
     const placement = attributesOf(host, group);

@@ -10,9 +10,9 @@ import { groupsLeftMax } from '../../lib/limits.js';
 import { entryOf } from '../../lib/lists.js';
 import type { Host, LocalMember, Meter } from '../host/host.js';
 import { foldedAt } from '../host/shards/shard-owners.js';
-import { allShardsOf } from '../host/shards/sharded-status.js';
 import type { Outbox } from '../queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
+import { allShardsOf } from '../../lib/shard-names.js';
 
 /** Takes a value for a histogram. */
 export interface Observe {

@@ -7,7 +7,6 @@ import type { Node } from '../../lib/node/node.js';
 import { digestWith } from '../codec/digest.js';
 import { isBacklogged, outlineOf } from '../host/replica/system-state.js';
 import type { Host, LocalMember } from '../host/host.js';
-import { shardedStatuses } from '../host/shards/sharded-status.js';
 import { sendsOf } from '../member/composing/describing.js';
 import { absenceOf } from '../member/composing/obstacles.js';
 import { renewRecord } from '../member/mutation-guard.js';
@@ -36,7 +35,7 @@ export function missing(hosts: readonly Host[]): string | undefined {
 export function movingShards(hosts: readonly Host[]): string | undefined {
   for (const { members, routes, incarnation } of hosts) {
     for (const member of routes.size > 0 ? members.values() : []) {
-      const what = shardedStatuses.get(member)?.unrest();
+      const what = member.sharded?.unrest();
       if (what !== undefined) return `${incarnation.id} in '${member.group}': ${what}`;
     }
   }

@@ -1,5 +1,5 @@
 /** Reads the table in which sharded actors tell observers of their groups. The inspector's page runs this too. */
-import { shardGroup, type ShardName } from '../shard-names.js';
+import { rangeAround, type ShardName } from '../shard-names.js';
 
 /** Its heads. `shard` is a group's first shard. */
 export const groupColumns = ['shard', 'to', 'status', 'holders', 'coordinator', 'split'];
@@ -7,9 +7,9 @@ export const groupColumns = ['shard', 'to', 'status', 'holders', 'coordinator', 
 /** The group that holds a shard, and the number of its shards. A shard that the table lacks stands alone. */
 export function groupAround(
   table: { readonly rows: readonly (readonly unknown[])[] } | undefined,
-  { name, shard, shards }: ShardName,
+  address: ShardName,
 ): { group: string; width: number } {
-  const row = table?.rows.find(([from, to]) => Number(from) <= shard && shard <= Number(to));
-  const [first = shard, last = shard] = row?.map(Number) ?? [];
-  return { group: shardGroup(name, first, shards), width: last - first + 1 };
+  const bounds = table?.rows.map(([from, to]) => [Number(from), Number(to)] as const) ?? [];
+  const { group, shard, last } = rangeAround(bounds, address);
+  return { group, width: last - shard + 1 };
 }

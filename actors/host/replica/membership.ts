@@ -15,6 +15,7 @@ import type { Alarm, OpenCall, Relay, Staged } from './effect-state.js';
 import type { FailedMessages, SystemState } from './system-state.js';
 import type { Ancestry } from './merging.js';
 import type { Results } from '../../queues/results.js';
+import type { LeaveProbes } from './leave-probes.js';
 
 /** One unbroken membership of a node in a group. */
 export class Membership {
@@ -40,6 +41,8 @@ export class Membership {
   staged: Staged | undefined;
   relay: Relay | undefined;
   alarm: Alarm | undefined;
+  /** Undefined until the member prepares to leave. */
+  leaveProbes: LeaveProbes | undefined;
   /** The position of the last marker, and the counts of timers and sends there: see member/composing/warnings.ts. */
   atMarker: readonly [position: number, counts: string] | undefined;
   /** Set from the first chunk of a transfer or snapshot until the chunk with which the user's state begins. */

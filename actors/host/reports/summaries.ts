@@ -16,9 +16,9 @@ import type { Host, LocalMember } from '../host.js';
 import { textOf } from '../logging/logging.js';
 import { type PendingReport, readPendingReport } from './pending-report.js';
 import { sumOfReports } from './shard-reports.js';
-import { allShardsOf, shardedStatuses } from '../shards/sharded-status.js';
 import { groupColumns } from '../../../lib/inspection/group-rows.js';
 import { ownerAt } from '../shards/shard-owners.js';
+import { allShardsOf } from '../../../lib/shard-names.js';
 
 const tablesMax = 4;
 const columnsMax = 8;
@@ -46,7 +46,7 @@ export function summaryOf(member: LocalMember): readonly ShownTable[] {
 
 /** For the placement of packed actors: a table of their groups, whose title is their state in one line. */
 export function overviewOf(member: LocalMember): ShownTable | undefined {
-  const sharded = shardedStatuses.get(member);
+  const { sharded } = member;
   const title = sharded?.isPacked() && sharded.line();
   if (!sharded || !title) return undefined;
   const rows = sharded
@@ -102,7 +102,7 @@ function* reportsFor(
     if (host.routes.has(group)) {
       if (rank === 0) shards.push(member);
     } else if (mayEnter(host, observerIdentity, group)) {
-      const isSilent = shardedStatuses.has(member) && rank >= tellersMax && member.stream.status !== 'wedged';
+      const isSilent = member.sharded !== undefined && rank >= tellersMax && member.stream.status !== 'wedged';
       const told = isSilent ? { tables: [] } : { tables: summaryOf(member), overview: overviewOf(member) };
       yield [group, { ...told, pending: reportOf(member) }];
     }

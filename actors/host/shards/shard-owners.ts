@@ -1,9 +1,8 @@
 /** Which groups are shards, and of which actors, as far as this node knows (rule Z1). */
 import { deletedGroupOf } from '../../../lib/membership/restart/ledger.js';
 import { placedShard, storedShard } from '../../../lib/membership/shards.js';
-import { ownerOfGroup } from '../../../lib/shard-names.js';
+import { foldedName, ownerOfGroup } from '../../../lib/shard-names.js';
 import type { Host } from '../host.js';
-import { foldedName } from './sharded-status.js';
 
 /** The name of the running actors of which a group is a shard. Any other group is its own owner. */
 export function ownerAt({ routes, members, incarnation }: Host, group: string): string {

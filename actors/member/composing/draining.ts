@@ -11,16 +11,16 @@ import { markSent, sentBefore } from '../../queues/receipts.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { absenceOf, holderOf } from './obstacles.js';
 import { relayRequest } from './transmitting.js';
+import { LeaveProbes } from '../../host/replica/leave-probes.js';
 
 /** The wait polls this often, in milliseconds. */
 const pollMillis = 5;
 /** The time between two probes of a group, in milliseconds. */
 const probeMillis = 1000;
 
-/** By log: how far its target has said that it is, and when to ask again. */
-const probes = new WeakMap<SendLog, { applied: number; at: number }>();
-/** By view: true once another replica has said that it stays. */
-const stayers = new WeakMap<object, boolean>();
+function probesOf({ membership }: LocalMember): LeaveProbes {
+  return (membership.leaveProbes ??= new LeaveProbes());
+}
 
 /**
  * True if the member leaves, and may yet send to a single actor. No other replica would do that for it. The last member
@@ -35,6 +35,7 @@ function mayStillTell(member: LocalMember): boolean {
 export function hasStayer(member: LocalMember): boolean {
   const { view } = member.membership;
   if (!view) return false;
+  const { stayers } = probesOf(member);
   if (!stayers.has(view)) {
     stayers.set(view, false);
     ask(member, member.group, [ProbeQuestion.stays], (answer) => {
@@ -112,8 +113,7 @@ function unapplied(member: LocalMember, ends: ReturnType<typeof endsOf>): number
   const { runtime } = member.host;
   let sum = 0;
   for (const { target, log, last } of ends) {
-    const probe = probes.get(log) ?? { applied: 0, at: runtime.now() + probeMillis };
-    probes.set(log, probe);
+    const probe = probesOf(member).progressOf(log, runtime.now() + probeMillis);
     sum += Math.max(0, last - Math.max(log.confirmed, probe.applied));
     if (runtime.now() < probe.at) continue;
     probe.at = Infinity;

@@ -16,7 +16,7 @@ import { messageOf } from '../../../transport/errors.js';
 import { ifPossible } from '../../disk/failures.js';
 import type { RelayLink } from '../../host/replica/effect-state.js';
 import { isBacklogged } from '../../host/replica/system-state.js';
-import { type Host, type LocalMember, tell } from '../../host/host.js';
+import { type LocalMember, tell } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { sendRequest } from '../../messages/requesting.js';
 import { type PendingRequest, rangeOf, type RequestEnd } from '../../queues/requests.js';
@@ -38,32 +38,12 @@ const pauseMillisMax = 250;
 /** The log reports a target that has confirmed nothing for this long, in milliseconds. */
 const patienceMillis = 10_000;
 
-/** For each hold at a node: what waits for its end. */
-const holds = new WeakMap<Host, Set<Map<object, () => void>>>();
-
-/** Until the result is called, the node's durable groups transmit nothing and hear no confirmation. */
-export function holdSends(host: Host): () => void {
-  const waiting = new Map<object, () => void>();
-  holds.set(host, (holds.get(host) ?? new Set<typeof waiting>()).add(waiting));
-  return () => {
-    if (holds.get(host)?.delete(waiting)) for (const run of waiting.values()) run();
-  };
-}
-
-/** Where to wait for the end of a hold, if there is one. */
-export function holdOn({
-  host,
-  isDurable,
-}: Pick<LocalMember, 'host' | 'isDurable'>): Map<object, () => void> | undefined {
-  return isDurable ? holds.get(host)?.values().next().value : undefined;
-}
-
 /** Fills the window. The last batch stays in `open` until {@link sendOpen}. Calls `wake` whenever the link has changed. */
 export function transmit(member: LocalMember, stream: Stream, link: RelayLink, open: OpenBatches, wake: Wake): void {
   const { target, log } = stream;
   const channel = { member, membership: member.membership, target, log, link, wake };
   while (!link.isPaused && link.sent < link.released && link.underway < windowOf(member, link)) {
-    const hold = holdOn(member);
+    const hold = member.host.sendHolds.on(member);
     if (hold) return void hold.set(link, () => member.membership === channel.membership && wake(member, [stream]));
     const obstacle = obstacleBefore(member, target);
     if (obstacle !== undefined) return goBack(channel, obstacle);
@@ -172,7 +152,7 @@ function sendBatch(batch: Batch): void {
   const { messageBytesMax } = host.options;
   const header = { source, epoch, isDurable, floor, first, count, origin, inherited, part, more };
   const hear = (ended: RequestEnd, reply: readonly unknown[]): void => {
-    const hold = holdOn(member);
+    const hold = member.host.sendHolds.on(member);
     if (hold) hold.set(header, () => hear(ended, reply));
     else if (member.membership === channel.membership && loads.some(isCurrent)) batchEnded(batch, reply, ended);
   };

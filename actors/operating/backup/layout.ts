@@ -1,6 +1,5 @@
 /** The logs that a restore writes. They are copies, unless packing/ joins those of some shards. */
-import { entryOf } from '../../../lib/lists.js';
-import { parseShardGroup, shardGroup } from '../../../lib/shard-names.js';
+import { listsByActors } from '../../../lib/shard-names.js';
 import type { Restored } from '../../types/backups.js';
 import { type Entry, type Manifest, recordsOf } from './manifest.js';
 import type { Meter } from './writing.js';
@@ -29,15 +28,7 @@ export const nothingToPack = 'there is nothing to pack';
 
 /** The types in a backup, judging by names alone. */
 export function typesIn({ logs }: Manifest): ShardedType[] {
-  const named = logs.flatMap((log) => {
-    const parts = parseShardGroup(log.group);
-    return parts ? { ...parts, log } : [];
-  });
-  const types = new Map<string, ShardedType>();
-  for (const { name, shard, shards, log } of named.sort((one, other) => one.shard - other.shard))
-    if (shard < shards && log.group === shardGroup(name, shard, shards))
-      entryOf(types, shardGroup(name, 0, shards), () => ({ name, shards, logs: [] })).logs.push(log);
-  return [...types.values()];
+  return listsByActors(logs).map(({ name, shards, items }) => ({ name, shards, logs: items }));
 }
 
 /** A log as the backup has it. */

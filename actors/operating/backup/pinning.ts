@@ -3,7 +3,6 @@ import { hasState } from '../../../lib/member/phase.js';
 import { membershipIn } from '../../../lib/membership/configuration.js';
 import type { PinnedLog } from '../../disk/log-writer.js';
 import type { Host } from '../../host/host.js';
-import { holdSends } from '../../member/composing/transmitting.js';
 import { shardMarks, storedGroups } from '../deleting.js';
 import { type AdminActions, RequestFailed } from '../requests.js';
 import type { NodeActions } from '../serving.js';
@@ -28,7 +27,8 @@ export function backupActions(host: Host): NodeActions {
 
   function hold(id: string): number {
     end(id);
-    const [since, resume] = [runtime.now(), holdSends(host)];
+    const since = runtime.now();
+    const resume = host.sendHolds.begin();
     let pause: number | undefined;
     const release = (): number => {
       runtime.cancel(lease);

@@ -5,7 +5,6 @@
  */
 import { isJoined } from '../../../lib/member/phase.js';
 import { nextRound } from '../../host/runtime/run-loop.js';
-import { holdOn } from '../../member/composing/transmitting.js';
 import { isInEpoch } from '../history.js';
 import type { PlacementState, Slot } from '../placement/state.js';
 import { firstOf, nextOf, parentOf } from '../placement/table.js';
@@ -69,8 +68,7 @@ function sourceOf(sharding: Sharding, { slots, name }: PlacementState, first: nu
   const parting = isCurrent ? (state as ShardState).parting : undefined;
   const isGivenUp = phase === 'given-up';
   // a backup must not get the child without the parent's split
-  if (parting?.first === first)
-    return holdOn({ host, isDurable: settings.isDurable }) ? undefined : { parting, version, isGivenUp };
+  if (parting?.first === first) return host.sendHolds.on(settings) ? undefined : { parting, version, isGivenUp };
   if (isGivenUp && !parent?.holders.includes(host.incarnation.id)) return empty;
   if (parent) return before.member ? undefined : 'none';
   return slots[before.number]?.recorded && !slots[before.number]?.overreaches ? empty : undefined;

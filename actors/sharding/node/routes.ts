@@ -20,8 +20,8 @@ import { whyLate } from './slow-keys.js';
 import { lackOf, upgraded } from '../../host/callbacks/versioning.js';
 import { map, Observable } from 'rxjs';
 import { decodeValue } from '../../codec/values.js';
-import { servicesOf } from '../serving/services.js';
-import type { LocalMember } from '../../host/host.js';
+import type { Services } from '../serving/services.js';
+import { must } from '../../../lib/assert.js';
 
 type Reader = (state: unknown, at: ReadContext) => unknown;
 
@@ -51,7 +51,7 @@ function isOpen(sharding: Sharding, head: LocalShard): boolean {
   if (!slot || !isInEpoch(historyOf(head), slot.recorded) || slot.isGathering || slot.overreaches) return false;
   if (name === undefined || slot.recorded?.width !== undefined) return true;
   // an empty group from before the switch may be a stray, which only the first group can tell
-  const { isWritten } = (head.member as LocalMember).membership.state as ShardState;
+  const { isWritten } = must(head.member, 'the member of a shard').membership.state as ShardState;
   return isWritten || slots?.[0]?.recorded !== undefined || sharding.shards[0]?.isRefusing === true;
 }
 
@@ -64,6 +64,7 @@ export class Route implements ShardRoute {
   constructor(
     private readonly sharding: Sharding,
     private readonly shard: LocalShard,
+    private readonly services: () => Services,
   ) {
     this.address = { name: sharding.settings.name, shard: shard.number, shards: sharding.shards.length };
   }
@@ -190,7 +191,7 @@ export class Route implements ShardRoute {
   /** `watch` for a keyed actor. */
   watch(key: string): Observable<unknown> {
     const { sharding } = this;
-    return new Observable<Uint8Array>((each) => servicesOf(sharding).watchingOf(key).subscribe(key, each)).pipe(
+    return new Observable<Uint8Array>((each) => this.services().watchingOf(key).subscribe(key, each)).pipe(
       map((bytes) => {
         const found = decodeValue(bytes, sharding.host.refs) as [state?: unknown, version?: number];
         return this.#shown(key, found.length > 0, found[0], found[1]);

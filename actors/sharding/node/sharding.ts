@@ -51,6 +51,8 @@ export interface Sharding {
   /** By shard: this node's slow calls since its last poll. And the timer of the next poll. */
   readonly unreported: Map<number, SlowCall>;
   slowPoll?: Timer | undefined;
+  /** The time that each run had taken when it was last noted as slow. The runs are the layer's own objects. */
+  readonly notedRuns: WeakMap<object, number>;
   /** Why this node has no part any more. */
   end: Error | undefined;
 }

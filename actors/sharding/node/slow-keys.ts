@@ -51,22 +51,20 @@ function follow(sharding: Sharding, key: string, since: number, result: Promise<
 
 type Run = Parameters<LayerPort['timeRun']>[0];
 
-/** The time that each run had taken when it was last noted. */
-const notedRuns = new WeakMap<Run, number>();
-
 /** See `LayerPort.timeRun`. A shard shows one run, so none may hide an older one that hangs. */
 export function timeRun(sharding: Sharding, run: Run, isOver: boolean): void {
   if (!isOver) return pollSoon(sharding);
   if (sharding.host.runtime.now() - run.since < slowMethodMillis) return;
   const oldest = sharding.settings.layer?.monitor?.oldestRun(shardFor(sharding, run.key).number);
-  if (!oldest || !notedRuns.has(oldest)) noteRun(sharding, run, false);
+  if (!oldest || !sharding.notedRuns.has(oldest)) noteRun(sharding, run, false);
 }
 
 function noteRun(sharding: Sharding, run: Run, isRunning: boolean): void {
   const { runtime } = sharding.host;
-  const [millis, noted] = [runtime.now() - run.since, notedRuns.get(run) ?? 0];
+  const millis = runtime.now() - run.since;
+  const noted = sharding.notedRuns.get(run) ?? 0;
   if (isRunning && millis < noted + Math.min(noted || slowMethodMillis, shownMillis / 2)) return;
-  notedRuns.set(run, millis);
+  sharding.notedRuns.set(run, millis);
   note(sharding, run.key, runtime.now() - millis, isRunning, run.method);
 }
 

@@ -1,5 +1,4 @@
-/** Tells `explain`, the metrics and the test kit what this node knows of its sharded actors (see host/shards/sharded-status.ts). */
-import type { ShardedStatus } from '../../host/shards/sharded-status.js';
+/** Tells `explain`, the metrics and the test kit what this node knows of its sharded actors (see host/sharded-status.ts). */
 import { isAhead } from '../history.js';
 import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus, statusOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
@@ -11,6 +10,7 @@ import { lastCopiesOf } from './waiting.js';
 import { firstOf, groupsIn, nextOf, parentOf, slotsByShard } from '../placement/table.js';
 import { listed, namedMax, shardsFrom, shardsThat } from '../placement/ranges.js';
 import { groupsOf, lineOf, splitOf } from './overview.js';
+import type { ShardedStatus } from '../../host/sharded-status.js';
 
 /** The status of a node's sharded actors. */
 export function shardedStatus(sharding: Sharding): ShardedStatus {

@@ -1,12 +1,12 @@
 /** The placement as users and operators see it. */
 import { type NodeId, nameOf } from '../../../lib/ids.js';
-import { type ShardCounts, type ShardStatus, shardStatuses } from '../../host/shards/sharded-status.js';
 import type { SummaryTable } from '../../types/summary.js';
 import type { Placement } from '../types.js';
 import { busyKeysOf } from './busy-keys.js';
 import { activeHosts, incomingOf, isLost, type PlacementState, type Slot } from './state.js';
 import { firstOf, groupsIn, nextOf, slotsByShard } from './table.js';
 import { spellRange } from './ranges.js';
+import { type ShardCounts, type ShardStatus, shardStatuses } from '../../host/sharded-status.js';
 
 /** The names of nodes. */
 export function namesOf(nodes: Iterable<string>): string[] {

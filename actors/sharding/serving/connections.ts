@@ -10,7 +10,6 @@ import { RequestRefused } from '../../types/errors.js';
 import type { Cells, Connection } from '../layer.js';
 import type { LocalShard, Sharding } from '../node/sharding.js';
 import { isAmong, serverOf, type Server, type ServiceName } from './servers.js';
-import { holdOn } from '../../member/composing/transmitting.js';
 
 /** A message to a node is full at about this size. */
 const frameBytes = 256 * 1024;
@@ -106,9 +105,6 @@ class End implements Connection {
   }
 }
 
-/** The last number of an end, by host: late messages for earlier actors of the same name must find none. */
-const numbers = new WeakMap<object, number>();
-
 /** The connections of one node's sharded actors. */
 export class Connections {
   readonly #peers = new Map<NodeId, Peer>();
@@ -193,8 +189,8 @@ export class Connections {
     attempt?.end.close();
     if (error && this.#dialers.delete(dialer)) dialer.onError(error);
     if (!server) return;
-    const [peer, number] = [this.#peerOf(server.node), (numbers.get(host) ?? 0) + 1];
-    numbers.set(host, number);
+    const peer = this.#peerOf(server.node);
+    const number = host.layers.nextNumber();
     dialer.attempt = { server, head: shard.head, end: new End(peer, number, host.incarnation.id, dialer) };
     peer.put(-number, Step.hello, [shard.number, service, shard.head.number]);
   }
@@ -222,7 +218,7 @@ export class Connections {
     const peer = this.#peers.get(node);
     if (!peer || this.#self !== host.incarnation.id) return;
     // a backup must not get a commit without the commit of another shard that it has awaited
-    const hold = holdOn({ host, isDurable: settings.isDurable });
+    const hold = host.sendHolds.on(settings);
     if (hold) return void hold.set(peer, () => host.loop.beforeSend(() => this.#flush(node)));
     const { frames } = peer;
     if (node === this.#self) return frames.splice(0).forEach((frame) => this.receive(node, frame));

@@ -131,11 +131,3 @@ export class Services implements LayerPort {
     }
   }
 }
-
-/** The services of those sharded actors that have any. */
-export const services = new WeakMap<Sharding, Services>();
-
-/** The services of sharded actors. Creates them on first use. */
-export function servicesOf(sharding: Sharding): Services {
-  return entryOf(services, sharding, () => new Services(sharding));
-}

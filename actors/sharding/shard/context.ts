@@ -1,6 +1,5 @@
 /** The context of a keyed actor's function. It adds the key to that of the shard's group. */
 import type { ActorPath, Ref } from 'nact';
-import type { LocalMember } from '../../host/host.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import { memberOf } from '../../host/registry.js';
 import { checkedName, checkedOptions } from '../../member/composing/effects.js';
@@ -78,7 +77,7 @@ export class KeyedCall implements KeyedContext<unknown> {
   get remove(): () => void {
     return () => {
       const why = 'the call that got this context has ended; make it before you return';
-      if (this.#phase === 'ended') throw new EffectRefused(this.#member.group, 'remove', why);
+      if (this.#phase === 'ended') throw new EffectRefused(this.#group, 'remove', why);
       this.#phase = 'removed';
     };
   }
@@ -86,7 +85,7 @@ export class KeyedCall implements KeyedContext<unknown> {
   get stamp(): () => number {
     return () => {
       const why = 'the call that got this context has ended; make it before you return';
-      if (this.#phase === 'ended') throw new EffectRefused(this.#member.group, 'stamp', why);
+      if (this.#phase === 'ended') throw new EffectRefused(this.#group, 'stamp', why);
       return (this.#state.lastStamp = Math.max(this.#state.lastStamp + 1, Math.floor(this.time) * 1000));
     };
   }
@@ -122,8 +121,8 @@ export class KeyedCall implements KeyedContext<unknown> {
     return this.#ctx.send;
   }
 
-  get #member(): LocalMember {
-    return memberOf(this.#ctx.self);
+  get #group(): string {
+    return memberOf(this.#ctx.self).group;
   }
 
   get self(): Ref<unknown> {
@@ -131,7 +130,7 @@ export class KeyedCall implements KeyedContext<unknown> {
   }
 
   get #ref(): KeyedRef {
-    const { host, group } = this.#member;
+    const { host, group } = memberOf(this.#ctx.self);
     const offset = 1 + (this.#state.others?.indexOf(this.#part) ?? -1);
     return new KeyedRef(host, addressOfPart(group, offset), this.key);
   }

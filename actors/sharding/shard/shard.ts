@@ -28,26 +28,16 @@ import {
 import { replyFrom, storeOf } from './store.js';
 import { dropTimer, nameInShard, namesInShard, timersOf } from './timers.js';
 import { setKeysAside, unsendableOf } from './unsendable-keys.js';
-import { digestOf } from '../../api/digest-of.js';
-import { entryOf } from '../../../lib/lists.js';
-import { parseShardGroup, type ShardName } from '../../../lib/shard-names.js';
+import { KnownShards, type ShardName } from '../../../lib/shard-names.js';
 import { shardOf } from '../keys.js';
 import { dropParting, split, takeBequest, withRange } from './splitting.js';
+import type { TouchedKeys } from './touched-keys.js';
 
 /** A message of a shard's group. */
 export type ShardMessage = KeyedMessage | ShardCommand;
 
 /** The reply to `read`: the position, and the actor's state and version if it has begun. */
 export type ReadReply = readonly [position: number, state?: unknown, version?: number];
-
-/** The keys that have had messages since the last digest or view. A shard keeps its index of timers in an upgrade. */
-const touched = new WeakMap<ShardState['timers'], Set<string>>();
-
-function digestOfTouched({ actors, timers }: ShardState): string {
-  const states = Array.from(touched.get(timers) ?? [], (key) => actors.get(key));
-  touched.get(timers)?.clear();
-  return digestOf([actors.size, states]);
-}
 
 /** The state with which an actor begins. */
 export function initialOf({ initialState, initialStateFunc, isImmutable }: Settings, key: string): unknown {
@@ -66,8 +56,9 @@ export function shardFunction(
   f: KeyedFunc<unknown, unknown>,
   settings: Settings,
   watch?: Watch,
+  touched?: TouchedKeys,
 ): ReplicatedFunc<ShardState, ShardMessage> {
-  const names = new Map<string, ShardName>();
+  const known = new KnownShards();
   const { layer } = settings;
   const apply = (
     isLoaded: boolean,
@@ -76,7 +67,7 @@ export function shardFunction(
     ctx: ReplicatedContext<ShardMessage>,
   ): ShardState | Promise<ShardState> => {
     const { group } = memberOfCall(ctx);
-    const name = names.get(group) ?? entryOf(names, group, () => must(parseShardGroup(group), 'the name of a shard'));
+    const name = known.nameOf(group);
     if (layer && state.shared === undefined) for (const part of partsOf(state)) part.shared ??= layer.shared();
     if (!isKeyed(message)) {
       if (Array.isArray(message) && watchedCommands.includes(message[1])) watch?.(ctx, name.shard);
@@ -101,7 +92,7 @@ export function shardFunction(
       dropTimer(part.timers, key, timer);
     state.isWritten = true;
     watch?.(ctx, name.shard + offset, key);
-    if (settings.digests > 0) touched.get(state.timers)?.add(key);
+    if (settings.digests > 0) touched?.add(state, key);
     let actor = part.actors.get(key);
     if (actor === undefined && !part.actors.has(key)) actor = initialOf(settings, key);
     const call = new KeyedCall(state, part, ctx, key, message.length > 2);
@@ -249,7 +240,7 @@ function actorsIn(state: ShardState): Part['actors'] | undefined {
 }
 
 /** The props of every shard of these actors. */
-export function shardProps(settings: Settings): ReplicatedProps<ShardState, ShardMessage> {
+export function shardProps(settings: Settings, touched?: TouchedKeys): ReplicatedProps<ShardState, ShardMessage> {
   const { isDurable, snapshotEvery, isImmutable, digests } = settings;
   return {
     initialStateFunc: emptyShard,
@@ -257,7 +248,7 @@ export function shardProps(settings: Settings): ReplicatedProps<ShardState, Shar
       const member = memberOfCall(ctx);
       const { id } = must(member.membership.viewInfo, 'the view of a call');
       // a joiner knows no earlier keys
-      if (digests > 0) touched.set(state.timers, new Set());
+      if (digests > 0) touched?.reset(state);
       takeBequest(member, state);
       systemStateOf(member).width = partsOf(state).length;
       const history = withRange(afterView(state.history, systemStateOf(member).epoch, id), state);
@@ -266,7 +257,7 @@ export function shardProps(settings: Settings): ReplicatedProps<ShardState, Shar
     },
     isEmpty: ({ isWritten }) => !isWritten,
     setAside: actorsIn,
-    ...(digests > 0 && { digests, digest: digestOfTouched }),
+    ...(digests > 0 && touched && { digests, digest: (state: ShardState) => touched.takeDigest(state) }),
     ...(isDurable && { durable: true, snapshotEvery }),
     ...(isImmutable && !settings.layer && { snapshot: snapshotOf }),
   };

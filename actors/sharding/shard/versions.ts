@@ -1,7 +1,7 @@
 /** Gives the group of a shard the versions of its keyed actors. */
 import { inspect } from 'node:util';
 import { messageOf } from '../../../transport/errors.js';
-import type { Host } from '../../host/host.js';
+import type { Runtime } from '../../host/runtime/runtime.js';
 import { Budget, nextRound } from '../../host/runtime/run-loop.js';
 import { upgraded, type Version } from '../../host/callbacks/versioning.js';
 import type { ReplicatedProps } from '../../types/props.js';
@@ -10,52 +10,59 @@ import type { Settings } from '../settings.js';
 import type { KeyedFunc } from '../types.js';
 import { type ShardMessage, shardProps } from './shard.js';
 import type { Part, ShardState } from './state.js';
+import type { TouchedKeys } from './touched-keys.js';
 
 /** The function and the props of a shard in one version. */
 export type ShardVersion = Version<ReplicatedProps<ShardState, ShardMessage>>;
 
 /** A shard's versions, the oldest first. `wrap` makes a shard's function of a keyed one. */
 export function shardVersions(
-  host: Host,
+  runtime: Runtime,
   settings: Settings,
+  touched: TouchedKeys,
   wrap: (f: KeyedFunc<unknown, unknown>, own: Settings) => Previous<unknown>['f'],
 ): ShardVersion[] {
   return settings.versions.map((props) => {
     const { version, f, restore, initialState, initialStateFunc, immutable = false } = props;
     const own = { ...settings, initialState, initialStateFunc, isImmutable: immutable };
     return {
-      ...shardProps(own),
+      ...shardProps(own, touched),
       ...{ version, f: wrap(f as KeyedFunc<unknown, unknown>, own) },
       restore:
         restore &&
-        ((state: ShardState) => converted(host, own, state, (actor, key) => restore(actor as never, { key }))),
+        ((state: ShardState) => converted(runtime, own, state, (actor, key) => restore(actor as never, { key }))),
     };
   });
 }
 
 /** Upgrades all actors of a shard, or rejects. */
 export function upgradeShard(
-  host: Host,
+  runtime: Runtime,
   settings: Settings,
   state: ShardState,
   from: number,
   to?: number,
 ): Promise<ShardState> {
-  return converted(host, settings, state, (actor, key) => upgraded(settings.versions, actor, key, from, to));
+  return converted(runtime, settings, state, (actor, key) => upgraded(settings.versions, actor, key, from, to));
 }
 
 type Convert = (actor: unknown, key: string) => unknown;
 
 /** A group with a new state for each actor. Those of a parting count too, since the child takes its parent's version. */
-async function converted(host: Host, settings: Settings, state: ShardState, convert: Convert): Promise<ShardState> {
+async function converted(
+  runtime: Runtime,
+  settings: Settings,
+  state: ShardState,
+  convert: Convert,
+): Promise<ShardState> {
   const { others, parting } = state;
   const convertAll = async (parts: readonly Part[]): Promise<Part[]> => {
     const done: Part[] = [];
-    for (const part of parts) done.push(await convertedPart(host, settings, part, convert));
+    for (const part of parts) done.push(await convertedPart(runtime, settings, part, convert));
     return done;
   };
   return {
-    ...(await convertedPart(host, settings, state, convert)),
+    ...(await convertedPart(runtime, settings, state, convert)),
     ...(others && { others: await convertAll(others) }),
     ...(parting && { parting: { ...parting, parts: await convertAll(parting.parts) } }),
   };
@@ -63,7 +70,7 @@ async function converted(host: Host, settings: Settings, state: ShardState, conv
 
 /** The event loop goes on meanwhile. */
 async function convertedPart<Own extends Part>(
-  { runtime: { scheduler } }: Host,
+  { scheduler }: Runtime,
   { label }: Settings,
   state: Own,
   convert: Convert,

@@ -22,7 +22,6 @@ import {
   type GroupsOptions,
   type ReplicatedFunc,
 } from '../../../actors/index.js';
-import { holdSends } from '../../../actors/member/composing/transmitting.js';
 import { operatorWithin } from '../../../actors/operating/admin-endpoint.js';
 import { readManifest, writeManifest } from '../../../actors/operating/backup/manifest.js';
 import { runCli } from '../../harness/commands.js';
@@ -63,7 +62,7 @@ test('a send that is pending in a backup arrives once after the restore', async 
   const at = pathsOf(t);
   const { system, till, book, sell, sums } = open(t, at('data'));
   await sell();
-  const release = holdSends(hostOf(system));
+  const release = hostOf(system).sendHolds.begin();
   await multicast(till, 1).durable;
   t.like(await backup(system, at('copy')), { domain: 'shop', groups: ['book', 'till'] });
   t.is(await read(book, (sum) => sum), 1, 'the end of one hold does not end another');
@@ -82,7 +81,7 @@ test('a send that is pending in a backup arrives once after the restore', async 
 test('a held relay transmits nothing', async (t) => {
   const { system, till, sell, sums } = open(t, pathsOf(t)('data'));
   await sell();
-  const release = holdSends(hostOf(system));
+  const release = hostOf(system).sendHolds.begin();
   multicast(till, 1);
   const link = () =>
     [...(memberOf(till).membership.relay?.links.values() ?? [])].find(({ released }) => released === 2);
@@ -95,7 +94,9 @@ test('a held relay transmits nothing', async (t) => {
 test('a held relay hears no confirmation, and such a send is not applied again', async (t) => {
   const at = pathsOf(t);
   const { system, till, book, hooks, sums } = open(t, at('data'));
-  const held = new Promise<() => void>((resolve) => (hooks.onBooking = () => resolve(holdSends(hostOf(system)))));
+  const held = new Promise<() => void>(
+    (resolve) => (hooks.onBooking = () => resolve(hostOf(system).sendHolds.begin())),
+  );
   multicast(till, 1);
   const release = await held;
   await flush(book);

@@ -2,7 +2,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
 import { switchRelease } from '../../../actors/index.js';
-import { holdSends } from '../../../actors/member/composing/transmitting.js';
 import { backupActions } from '../../../actors/operating/backup/pinning.js';
 import { readManifest } from '../../../actors/operating/backup/manifest.js';
 import type { AdminActions } from '../../../actors/operating/requests.js';
@@ -79,7 +78,7 @@ test.serial('a type is packed while the target of its sends is in a split', asyn
     await domain.advance(millis);
     domain.node('a').actors.vaults().split(0).catch(String);
     await domain.until(() => stateOf(domain, 'vaults+0of4')?.parting !== undefined);
-    for (const { system } of domain.nodes) holdSends(hostOf(system));
+    for (const { system } of domain.nodes) hostOf(system).sendHolds.begin();
     await domain.advance(200);
     const confirmed = [...paid];
     const folder = await lastBackup(t, domain, { without: ['vaults+2of4'] });

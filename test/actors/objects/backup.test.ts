@@ -18,7 +18,6 @@ import { stageOf } from '../../harness/stage.js';
 import { patient, system as systemAt } from '../../harness/systems.js';
 import { eventually } from '../../harness/waiting.js';
 import { hostOf } from '../../../actors/host/registry.js';
-import { holdSends } from '../../../actors/member/composing/transmitting.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 
 const hour = 3_600_000;
@@ -108,7 +107,10 @@ test('no method gets the result of another object while a backup pins the logs',
       const counter = defineObject({
         state: () => 0,
         methods: {
-          add: (ctx): number => ((ends = domain.nodes.map((node) => holdSends(hostOf(node.system)))), ++ctx.state),
+          add: (ctx): number => (
+            (ends = domain.nodes.map((node) => hostOf(node.system).sendHolds.begin())),
+            ++ctx.state
+          ),
           copy: async (ctx): Promise<number> => (ctx.state = await counters.of('first').add()),
         },
       });

@@ -1,12 +1,11 @@
 /** What each step of a hand-over waits for: rules Z14 to Z16. */
 import test from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
-import { holdSends } from '../../../actors/member/composing/transmitting.js';
 import { Stage } from './stage.js';
 
 test.serial('no child begins while a backup holds the nodes', async (t) => {
   const stage = await Stage.open(t, 'a', { durable: true });
-  const release = holdSends(hostOf(stage.domain.node('a').system));
+  const release = hostOf(stage.domain.node('a').system).sendHolds.begin();
   await stage.splitUntil('the child has a member');
   await stage.domain.advance(500);
   t.is(stage.sight.child, undefined);

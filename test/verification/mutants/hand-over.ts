@@ -128,7 +128,7 @@ export const handOverMutants: readonly Mutant[] = [
     rule: 'Z16',
     why: 'The backup has the child, and not the split.',
     file: '../actors/sharding/node/founding.js',
-    find: 'holdOn({ host, isDurable: settings.isDurable })',
+    find: 'host.sendHolds.on(settings)',
     replace: '!hit()',
     foundBy: 'actors/splitting/waiting',
     title: 'no child begins',

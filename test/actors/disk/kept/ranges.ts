@@ -2,7 +2,6 @@
 import type { Ref } from 'nact';
 import { hostOf } from '../../../../actors/host/registry.js';
 import { groupRef, multicast } from '../../../../actors/index.js';
-import { holdSends } from '../../../../actors/member/composing/transmitting.js';
 import { snapshotSoon } from '../../../../actors/member/durable/snapshots.js';
 import { callAs, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
@@ -65,7 +64,7 @@ export async function writeRanges(folder: string): Promise<void> {
   await split(0, 4);
   await write('late');
   // a held node founds no child
-  for (const node of domain.nodes) holdSends(hostOf(node.system));
+  for (const node of domain.nodes) hostOf(node.system).sendHolds.begin();
   await split(4, 6);
   for (const node of domain.nodes)
     for (const [group, member] of hostOf(node.system).members)

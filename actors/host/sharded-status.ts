@@ -1,7 +1,6 @@
 /** How sharded actors tell `explain`, the metrics and the test kit about themselves. These load nothing of sharding/. */
-import type { GroupOfShards } from '../../types/domain.js';
-import type { ShownTable } from '../../types/summary.js';
-import type { Host, LocalMember } from '../host.js';
+import type { GroupOfShards } from '../types/domain.js';
+import type { ShownTable } from '../types/summary.js';
 
 /** The statuses of a shard, the worst first. */
 export const shardStatuses = ['lost', 'starting', 'short', 'moving', 'ok'] as const;
@@ -36,28 +35,4 @@ export interface ShardedStatus {
   lastCopies(): string[];
   /** Rises with each report of a host. */
   reports(): number;
-}
-
-/** By the node's member of the placement. */
-export const shardedStatuses = new WeakMap<LocalMember, ShardedStatus>();
-
-/** Undefined unless the node has sharded actors of this name. */
-export function shardedStatusOf({ members }: Host, name: string): ShardedStatus | undefined {
-  const placement = members.get(name);
-  return placement && shardedStatuses.get(placement);
-}
-
-/** The name for all shards of some actors together. */
-export function allShardsOf(name: string): string {
-  return `${name}+*`;
-}
-
-/** True for such a name. */
-export function isAllShards(name: string): boolean {
-  return name.endsWith(allShardsOf(''));
-}
-
-/** The name under which a group is counted: the shards of one owner are counted together. */
-export function foldedName(group: string, owner: string): string {
-  return owner === group ? group : allShardsOf(owner);
 }
