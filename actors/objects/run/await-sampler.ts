@@ -4,9 +4,11 @@
  */
 import { createHook } from 'node:async_hooks';
 
-/** A sample lasts so many milliseconds, and one begins this often. */
+/** A sample ends after so many milliseconds outside of methods, where the hook costs most, or else after a period. */
 const sampleMillis = 20;
+/** Samples begin at most this often, and each stands for at most so much time. In milliseconds. */
 const periodMillis = 250;
+const coveredMillisMax = 1000;
 /** No sample is taken below this utilization of the event loop. */
 const utilizationMin = 1 / 2;
 
@@ -21,6 +23,7 @@ export interface Spender {
 export class AwaitSampler {
   /** Bun and Deno have no such hooks. */
   #dueAt = 'bun' in process.versions || 'deno' in process.versions ? Infinity : 0;
+  #endedAt = 0;
   #usage: ReturnType<typeof performance.eventLoopUtilization> | undefined;
 
   /** `current` gives the owner of the running code, if that is a method's. */
@@ -40,14 +43,20 @@ export class AwaitSampler {
     const spent = new Map<Spender, number>();
     let spender: Spender | undefined;
     let since = 0;
+    let inMethods = 0;
     const goOnWith = (next: Spender | undefined): void => {
-      if (spender) spent.set(spender, (spent.get(spender) ?? 0) + spender.kind.env.elapsed() - since);
+      const own = spender ? spender.kind.env.elapsed() - since : 0;
+      if (spender && own > 0) spent.set(spender, (spent.get(spender) ?? 0) + own);
+      inMethods += own;
       spender = next;
       since = next?.kind.env.elapsed() ?? 0;
-      const millis = performance.now() - begunAt;
-      if (millis < sampleMillis) return;
+      const now = performance.now();
+      const millis = now - begunAt;
+      if (millis - inMethods < sampleMillis && millis < periodMillis) return;
       hook.disable();
-      for (const [each, own] of spent) if (own > 0) each.spend?.(own * Math.max(1, periodMillis / millis));
+      const factor = Math.max(1, Math.min(now - this.#endedAt, coveredMillisMax) / millis);
+      this.#endedAt = now;
+      for (const [each, sum] of spent) each.spend?.(sum * factor);
     };
     const hook = createHook({ before: () => goOnWith(this.current()), after: () => goOnWith(undefined) }).enable();
   }

@@ -54,16 +54,20 @@ test('only sustained work in several shards splits a group, and only as far as t
   t.is(await groupsAfter(20, 16, 200), 4);
 });
 
-function compute(): void {
-  for (const until = performance.now() + 2; performance.now() < until;);
+function compute(millis: number): void {
+  for (const until = performance.now() + millis; performance.now() < until;);
 }
 
 const worker = defineObject({
   state: () => 0,
-  methods: { before: compute, after: () => new Promise(setImmediate).then(compute) },
+  methods: {
+    before: () => compute(2),
+    after: () => new Promise(setImmediate).then(() => compute(2)),
+    'for long after': () => new Promise(setImmediate).then(() => compute(25)),
+  },
 });
 
-for (const method of ['before', 'after'] as const) {
+for (const method of ['before', 'after', 'for long after'] as const) {
   test.serial(`methods that compute ${method} an await split their group`, async (t) => {
     const hub = memoryHub();
     const systems = ['a', 'b'].map((name) => start(groups({ domain: 'growing', name, transport: memory(hub) })));
