@@ -43,8 +43,12 @@ export function hostOf(ref: object): Host {
 export function memberOf(ref: object): LocalMember {
   const member = memberBehind(ref);
   if (member) return member;
-  const { name, system } = inside(ref);
-  throw new NotAMember(name, otherCopy(system.name) ?? 'pass a ref that spawnReplicated or spawnMember returned');
+  // it may be a tool, or any other object
+  const { name = 'that value', system }: Partial<NactRef> = inside(ref);
+  throw new NotAMember(
+    name,
+    (system && otherCopy(system.name)) ?? 'pass a ref that spawnReplicated or spawnMember returned',
+  );
 }
 
 /** The member behind a ref; undefined if the ref belongs to anything else. */

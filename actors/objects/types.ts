@@ -250,6 +250,7 @@ export interface ObjectProps extends Omit<
   | 'initialStateFunc'
   | 'restore'
   | 'digests'
+  | 'packed'
   | 'immutable'
   | 'version'
   | 'previous'

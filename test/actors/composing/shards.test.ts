@@ -22,13 +22,15 @@ type Message = number | 'flood' | 'heavy' | Uint8Array | readonly (readonly [to:
 
 /** Three such sends make callers wait. */
 const heavyBytes = 3_000_000;
+/** So many are a backlog for a group of four shards. */
+const heavyCount = 12;
 
 function spawnType(system: Ref<never>, props: ShardedProps<number[]>) {
   const f = (got: number[], message: Message, ctx: KeyedContext<Message>): number[] => {
     if (typeof message === 'number') return [...got, message];
     if (message instanceof Uint8Array) return [...got, message.length];
     if (message === 'heavy') {
-      for (let i = 0; i < 3; i++) ctx.send(type.of(ctx.key), new Uint8Array(heavyBytes));
+      for (let i = 0; i < heavyCount; i++) ctx.send(type.of(ctx.key), new Uint8Array(heavyBytes));
       return got;
     }
     if (message === 'flood') for (;;) ctx.send(groupRef(system, 'absent'), new Uint8Array(4_000_000));
@@ -244,7 +246,7 @@ test.serial('M11: a backlog for its own shards holds back the callers of a group
   isFull = false;
   await tell(2, 1);
   await domain.expectConverged();
-  t.deepEqual([await got(2), await got(3)], [[1], [heavyBytes, heavyBytes, heavyBytes]]);
+  t.deepEqual([await got(2), await got(3)], [[1], Array.from({ length: heavyCount }, () => heavyBytes)]);
 });
 
 test.serial('M13: a new group that is given up takes the sends from there on', async (t) => {
