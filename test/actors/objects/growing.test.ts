@@ -1,6 +1,7 @@
 /** Groups of objects split by themselves, and types spread over the hosts. */
 import test from 'ava';
 import { start } from 'nact';
+import { filter, firstValueFrom } from 'rxjs';
 import { groups, leaveDomain, memory, memoryHub } from '../../../actors/index.js';
 import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
 import { type LayerPort, spawnSharded } from '../../../actors/sharding/index.js';
@@ -74,10 +75,10 @@ for (const method of ['before', 'after', 'for long after'] as const) {
     t.teardown(async () => void (await Promise.all(systems.map((system) => leaveDomain(system)))));
     const [workers] = systems.map((system) => spawnObjects(system, worker, 'workers'));
     if (!workers) return t.fail();
-    await workers.ready();
+    await firstValueFrom(workers.placement.pipe(filter(({ shards }) => shards[0]?.holders.length === 2)));
     t.is(placementOf(workers)?.groups.length, 1);
     while (placementOf(workers)?.groups.length === 1)
-      await Promise.all(keysUpTo(16).map((key) => workers.of(key)[method]()));
+      await Promise.all(keysUpTo(8).map((key) => workers.of(key)[method]()));
     t.deepEqual(placementOf(workers)?.groups[0], { first: 0, last: 31 });
   });
 }
