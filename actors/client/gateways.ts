@@ -123,7 +123,10 @@ export class Gateways {
     const number = this.#requests;
     const since = performance.now();
     let ticks = 0;
-    const timer = setInterval(() => ticks++ && ticks <= probesMax + 1 && void this.#probe(), probeMillis);
+    const timer = setInterval(() => {
+      if (ticks++) void this.#probe();
+      if (ticks > probesMax) clearInterval(timer);
+    }, probeMillis);
     const response = await this.send(question, own, signal).finally(() => clearInterval(timer));
     this.#latency = Math.max(performance.now() - since, this.#latency / 2);
     const identity = identityIn(response, own);
