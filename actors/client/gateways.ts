@@ -10,7 +10,9 @@ const bytesPerMilli = 10;
 
 /** A gateway begins its answer 750 ms after `allow` at the latest. So long a client waits while it suspects a freeze. */
 const shortMillis = 1200;
-/** After so many silent tries in a row, each gets much longer. */
+/** A sign of failure counts for so long: a load balancer goes on picking a frozen server. */
+const suspicionMillis = 60_000;
+/** After so many silent tries in a row, one gets much longer. */
 const shortTries = 5;
 /** While an answer is overdue, the client looks this often for a sign of a freeze. */
 const probeMillis = 450;
@@ -97,7 +99,7 @@ export class Gateways {
 
   /** Notes a sign that a server has failed. Silence alone is none: the program's look-ups may be slow. */
   suspect(): void {
-    this.#suspectsUntil = performance.now() + patienceMillis;
+    this.#suspectsUntil = performance.now() + suspicionMillis;
     // a round robin would give the probes to one server, and the tries to the other
     this.#probedAt = this.#suspectsUntil;
   }
@@ -107,7 +109,7 @@ export class Gateways {
     const since = performance.now();
     attempt.allow(() => {
       const now = performance.now();
-      const isShort = now < this.#suspectsUntil && silences < shortTries;
+      const isShort = now < this.#suspectsUntil && silences % (shortTries + 1) < shortTries;
       const millis = Math.max(
         isShort ? shortMillis : patienceMillis * Math.min(1 + (silences % shortTries), 2),
         slack * this.#latency,

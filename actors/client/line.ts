@@ -73,9 +73,7 @@ export class Line {
       reader.greet(hello);
     };
     if (tabs)
-      tabs.onLoss = (hasFailed) => {
-        // the riders' requests to a frozen server would take all connections, and leave none for a probe
-        if (hasFailed) this.gateways.suspect();
+      tabs.onLoss = () => {
         end = 'renew';
         attempt.end();
       };
@@ -115,7 +113,7 @@ export class Line {
     if (!isBrowser()) return undefined;
     this.#listen(true);
     try {
-      this.#tabs ??= new Tabs([...this.gateways.urls].sort()[0] as string);
+      this.#tabs ??= new Tabs([...this.gateways.urls].sort()[0] as string, () => this.gateways.suspect());
     } catch {
       // a page that has no BroadcastChannel, or may not use it, keeps a stream of its own
     }

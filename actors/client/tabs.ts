@@ -18,7 +18,6 @@ interface Seat {
   readonly since: number;
   /** Two gateways of one host may belong to different domains. */
   readonly url: string;
-  /** 0 if it is given up, and NaN if a failure is the cause. */
   until: number;
   /** That of its stream, while it has one. */
   address?: string | undefined;
@@ -35,13 +34,21 @@ export class Tabs {
   /** How long an announcement holds, in milliseconds. */
   leaseMillis = 2000;
   /** Called if the stream has lost its seat or its carrier. */
-  onLoss: ((hasFailed: boolean) => void) | undefined;
+  onLoss: (() => void) | undefined;
   /** The stream that rides. On a slow link it may wait behind others, so it lives as long as its carrier does. */
   rider: Attempt | undefined;
 
-  constructor(private readonly url: string) {
+  /** `onFailure` learns that another tab's stream has broken. Patient tabs would soon block all connections. */
+  constructor(
+    private readonly url: string,
+    onFailure?: () => void,
+  ) {
     this.#channel = new BroadcastChannel(`nact-groups ${new URL(url).origin}`);
-    this.#channel.onmessage = (message) => this.#take((message as { data: Seat }).data);
+    this.#channel.onmessage = (message) => {
+      const { data } = message as { data: Seat | null };
+      if (data) this.#take(data);
+      else onFailure?.();
+    };
   }
 
   /** Resolves with the address of a stream to ride on, or with undefined when this client has a seat. */
@@ -55,7 +62,7 @@ export class Tabs {
       else this.#own = { since: Date.now() + Math.random(), url: this.url, until: 0 };
       if (this.#carrier) return this.#carrier.address;
       this.announce();
-      await new Promise<boolean | void>((resolve) => {
+      await new Promise<void>((resolve) => {
         // a hidden tab's timer may take a second, so a claim that has lost does not wait for it
         this.onLoss = resolve;
         this.#wake = this.#own ? undefined : resolve;
@@ -76,14 +83,15 @@ export class Tabs {
   }
 
   /** Gives the seat up. */
-  leave(until = 0): void {
-    this.announce(undefined, until);
+  leave(): void {
+    this.announce(undefined, 0);
     this.#own = undefined;
   }
 
   /** After a failure: gives the seat up, or forgets the carrier. If that lives, it answers the next claim and comes last. */
   avoid(hasFailed: boolean): void {
-    this.leave(hasFailed ? NaN : 0);
+    if (hasFailed) this.#channel.postMessage(null);
+    this.leave();
     this.#seats.delete(this.#carrier?.since as number);
   }
 
@@ -104,8 +112,7 @@ export class Tabs {
     const isChanged = known?.address !== seat.address;
     if (isChanged || !seat.until) this.#seats.delete(seat.since);
     if (seat.until) this.#seats.set(seat.since, seat);
-    if (this.#own ? this.#carriers().length > 0 : isChanged && seat.since === this.#carrier?.since)
-      this.onLoss?.(isNaN(seat.until));
+    if (this.#own ? this.#carriers().length > 0 : isChanged && seat.since === this.#carrier?.since) this.onLoss?.();
     // if the losers answered too, the messages would grow with the square of the tabs
     else if (seat.until && !known) this.announce(this.#own?.address, this.#own?.until);
     if (seat.since === this.#carrier?.since) this.rider?.hear();
