@@ -59,8 +59,11 @@ export class ProgressReader {
 
   /** Call it before the caller gets a result. See `Reply.progressEnd`, which a coordinator of release 0.4.0 never sets. */
   complete(end: string | undefined): void {
-    if (end) this.take(cursorIn(end));
-    else if (end === '' || this.#cursor.count > 0 || this.kind.generators.has(this.method)) this.miss();
+    if (end) return this.take(cursorIn(end));
+    const hasRead = this.#cursor.count > 0;
+    // nothing tells whether the values so far are of the run that has committed
+    if (hasRead) this.#begin(beginning.run);
+    if (end === '' || hasRead || this.kind.generators.has(this.method)) this.miss();
   }
 
   /** Says that values may be missing. */

@@ -48,7 +48,7 @@ test('a retry goes on behind its cursor, during the run and just after it', asyn
 test('a retry that gets only a receipt gets a gap', async (t) => {
   const { domain, page, retry } = await interrupted(t);
   await domain.advance(15_000);
-  t.deepEqual(await retry(page), ['ann1', 'ann2', 'gap']);
+  t.deepEqual(await retry(page), ['ann1', 'ann2', 'restart', 'gap']);
   t.deepEqual(await retry(new Page()), ['gap']);
 });
 
@@ -84,7 +84,7 @@ test('the values of an earlier run do not pass for those of a run that streams n
   const page = new Page();
   const late = new Page();
   for (const each of [page, page, late]) await domain.until(callAs(lists.of('k'), each.next()).act(job));
-  t.deepEqual([page.items, late.items], [['draft', 'gap'], ['gap']]);
+  t.deepEqual([page.items, late.items], [['draft', 'restart', 'gap'], ['gap']]);
 });
 
 test('no result overtakes its progress at a holder', async (t) => {
