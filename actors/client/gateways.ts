@@ -111,7 +111,7 @@ export class Gateways {
       const now = performance.now();
       const isShort = now < this.#suspectsUntil && silences % (shortTries + 1) < shortTries;
       const millis = Math.max(
-        isShort ? shortMillis : patienceMillis * Math.min(1 + (silences % shortTries), 2),
+        isShort ? shortMillis : patienceMillis * Math.min(1 + (silences % shortTries), 2 + silences / shortTries),
         slack * this.#latency,
       );
       // a suspicion may come at any time

@@ -4,6 +4,7 @@
  */
 import { timersMax } from '../../../lib/limits.js';
 import { sizeOf } from '../../codec/snapshot.js';
+import { isBacklogged } from '../../host/replica/system-state.js';
 import { activeHosts, incomingOf, type Slot } from '../placement/state.js';
 import { nextOf } from '../placement/table.js';
 import { currentPlacement, type LocalShard, partOf, type Sharding } from './sharding.js';
@@ -78,6 +79,8 @@ export class Growth {
       if (why === undefined) continue;
       // each half may still be too large
       this.#changed.add(first);
+      // the parent would keep its whole outbox, with lower limits
+      if (isBacklogged(head.member?.membership.systemState)) continue;
       if (hosts === state.hosts.size && isStill(state.slots[first] as Slot)) this.#split(head, why);
     }
     if (this.#changed.size + this.#streaks.size > 0) this.#reviewLater();
