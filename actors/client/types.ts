@@ -93,7 +93,7 @@ export interface Presence<User, Value, Input = Value> extends Live<
 }
 
 /**
- * The call of a method that streams. After a `restart`, a second run begins from the start. After a `gap`, values are missing.
+ * The call of a method that streams. After a `restart`, forget the values so far. After a `gap`, values are missing.
  *
  * @example
  * ```ts

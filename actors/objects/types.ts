@@ -26,7 +26,7 @@ export type ArgsOf<Method> = Method extends (ctx: never, ...args: infer Args) =>
 export type Posts<Methods> = { readonly [Name in keyof Methods]: (...args: ArgsOf<Methods[Name]>) => void };
 
 /**
- * What the caller of a streaming method reads. After `restart`, forget the values so far: the method runs again. A `gap`
+ * What the caller of a streaming method reads. After `restart`, forget the values so far: they may be of another run. A `gap`
  * says that values may be missing here.
  *
  * @example
