@@ -3,6 +3,8 @@ import type { Limits, Share } from './budget.js';
 import type { Exchange } from './exchange.js';
 import { Problem, quoted } from './problem.js';
 
+const noBytes = Buffer.alloc(0);
+
 /** The body's bytes, or what a middleware has parsed. Rejects with a {@link Problem}. */
 export async function bodyOf(exchange: Exchange, limits: Limits, share: Share, limit: number): Promise<unknown> {
   // a client would try again in vain with a body that can never fit
@@ -37,7 +39,7 @@ function checkType(exchange: Exchange): void {
 
 /** One buffer, since a list would grow with the number of packets. */
 class Collected {
-  #buffer = Buffer.alloc(0);
+  #buffer = noBytes;
   length = 0;
 
   constructor(

@@ -68,7 +68,9 @@ export class Calls {
     const where = `${name}.${method}`;
     const caller = callerOf(visit);
     const addressed = await addressedIn(visit, limits, onChangedIn(where));
-    const key = await this.host.lookUps.time(visit.exchange, exposure.admit(visit.user, addressed.key, rules));
+    const admission = exposure.admit(visit.user, addressed.key, rules);
+    const mayHang = exposure.rules.allow !== undefined || rules.allow !== undefined;
+    const key = await (mayHang ? this.host.lookUps.time(visit.exchange, admission) : admission);
     const sent = await addressed.args();
     // a server drops the body of a request that has its answer, which would look like a call without arguments
     if (visit.exchange.isAnswered) throw unavailable();
@@ -78,7 +80,7 @@ export class Calls {
     const args = await validated(rules.input, sent);
     const progress = reply.mayStream && this.#progressTo(reply, visit, where);
     const result = await exposure
-      .call(key, method, args, { ...caller, ...progress, fingerprint })
+      .call(key, method, args, Object.assign(caller, progress, { fingerprint }))
       .catch((error: unknown) => {
         throw (
           problemOfCall(error, rules.errors) ??

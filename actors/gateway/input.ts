@@ -176,6 +176,7 @@ function textOf(value: unknown): string {
 
 /** The values of a query's parameter. Unlike `URLSearchParams`, this takes no bad byte for another character. */
 export function valuesIn(query: string, name: string): string[] {
+  if (!query.includes(name)) return [];
   const pairs = query.split('&').filter((pair) => pair.startsWith(`${name}=`));
   try {
     return pairs.map((pair) => decodeURIComponent(pair.slice(name.length + 1).replaceAll('+', ' ')));
@@ -187,7 +188,7 @@ export function valuesIn(query: string, name: string): string[] {
 /** The key in a header `Idempotency-Key`, with or without its quotes. A percent-encoded character counts as one. */
 export function idempotencyKeyIn(header: string | undefined): string | undefined {
   if (header === undefined) return undefined;
-  const key = header.replace(/^"(.*)"$/, '$1');
+  const key = /^".*"$/.test(header) ? header.slice(1, -1) : header;
   if (key.length > 0 && key.length <= idempotencyKeyLengthMax) return key;
   const plain = decodedIfValid(key);
   const { length } = Array.from(plain);

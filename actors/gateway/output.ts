@@ -20,9 +20,9 @@ export function answerOf(outcome: Outcome): Answer {
   const status = isResult ? 200 : outcome.status;
   const text = isResult ? outcome : JSON.stringify(outcome);
   const headers: Record<string, string> = {
-    ...privateHeaders,
     'content-type': isResult ? 'application/json' : 'application/problem+json',
     'content-length': String(Buffer.byteLength(text)),
+    ...privateHeaders,
   };
   if (status === 429 || status === 503) headers['retry-after'] = '1';
   return { status, headers, text };

@@ -126,7 +126,7 @@ export class Server {
     throw invalid('the id of the user that authenticate returns', 'a string that is not empty', user.id);
   }
 
-  async #route(visit: Visit, path: string): Promise<void> {
+  #route(visit: Visit, path: string): Promise<void> {
     const { exchange, share } = visit;
     const [name, method] = split(path);
     const verbs = path === 'watch' ? ['GET', 'POST'] : [method === undefined ? 'GET' : 'POST'];

@@ -1,5 +1,5 @@
 /** Tells a client whose request it has made, so that it notices when another user signs in. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { User } from '../objects/index.js';
 import type { Exchange } from './exchange.js';
 
@@ -10,7 +10,7 @@ export const everybody: User = Object.freeze({ id: '' });
 
 /** Stands for a user at every gateway. An id may be private, and need not fit into a header. */
 export function tagOf({ id }: User): string {
-  return id === '' ? 'public' : createHash('sha256').update(`${header} ${id}`).digest().toString('base64url', 0, 12);
+  return id === '' ? 'public' : hash('sha256', `${header} ${id}`, 'base64url').slice(0, 16);
 }
 
 /** Also says whether the request had a cookie, which a page cannot see. */

@@ -1,5 +1,5 @@
 /** Where a call comes from, and the ids that follow from that. Release 0.4.0 reads the same fields and derives the same ids. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { Packed } from '../common/packing.js';
 import type { Serial } from './receipts/serial.js';
 import type { User } from './types.js';
@@ -25,7 +25,7 @@ interface Identity {
   /** True if no earlier run can have had this id. */
   readonly isFirst?: boolean | undefined;
   /** Stands for its arguments. */
-  readonly digest?: string;
+  readonly digest?: string | undefined;
   /** Rises with each retry of the outermost call or letter. */
   readonly attempt?: number | undefined;
   /** The context of its caller's span. */
@@ -74,9 +74,12 @@ interface FromMethod {
 export type Origin = Identity & FromLetter & FromKey & FromMethod;
 
 /** A short name for some data. */
-export function digestOf(data: Packed, bytes = 18, encoding: BufferEncoding = 'base64url'): string {
-  const hash = createHash('sha256').update(data as string | Uint8Array);
-  return hash.digest().toString(encoding, 0, bytes);
+export function digestOf(
+  data: Packed,
+  bytes: 12 | 15 | 18 = 18,
+  encoding: 'base64' | 'base64url' = 'base64url',
+): string {
+  return hash('sha256', data as string | Uint8Array, encoding).slice(0, (4 * bytes) / 3);
 }
 
 /** Names an object among those of all kinds. */

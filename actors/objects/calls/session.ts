@@ -94,7 +94,7 @@ export class Session {
     // a method's call is never refused, since that of an earlier run may commit
     if (given?.chain)
       return this.#takeInner(message, { ...given, isFirst: given.isFirst && timesSent === 1, trace }, until);
-    const keyed = given?.id === undefined ? undefined : this.#tryOf(message, { ...given, trace }, until);
+    const keyed = given?.id === undefined ? undefined : this.#tryOf(message, Object.assign(given, { trace }), until);
     if (keyed && this.services.keyedCalls.join(keyed)) return;
     const excess = this.#whyCrowded(key) ?? this.services.backpressure.whyRefused(key, call);
     if (excess !== undefined) this.#endUnwritten(key, number, this.#coordinator.busy(key, excess).answer);

@@ -119,17 +119,20 @@ function originFor(caller: Caller, { name, env, limits }: Kind, key: string): Pa
   const { user, idempotencyKey, fingerprint, isRepetition, onlyRecalls } = caller;
   if (idempotencyKey === undefined) return { user };
   const serial = serialIn(caller.serial ?? '');
-  return {
+  const origin = {
     user,
     id: digestOf(JSON.stringify([name, key, user?.id, idempotencyKey])),
-    ...(typeof fingerprint === 'string' && { digest: digestOf(fingerprint, 12) }),
+    digest: typeof fingerprint === 'string' ? digestOf(fingerprint, 12) : undefined,
     attempt: Math.floor(env.now()),
     keep: limits.rememberFor + 2 * limits.timeout,
     owner: user?.id ?? '',
     isRepetition,
-    ...(onlyRecalls && { onlyRecalls }),
-    ...(serial && { serial, isKeyChosen: caller.serial !== idempotencyKey }),
   };
+  return Object.assign(
+    origin,
+    onlyRecalls && { onlyRecalls },
+    serial && { serial, isKeyChosen: caller.serial !== idempotencyKey },
+  );
 }
 
 function callFromRun(made: Call, run: Run): Promise<unknown> {
