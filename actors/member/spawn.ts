@@ -89,7 +89,10 @@ type AnyProps = CommonProps<unknown, unknown> &
   Loose;
 /** Props that differ between the two kinds of members, or whose types only the user knows. */
 interface Loose {
-  readonly [asShard]?: Omit<Versioning, 'behaviors'> & { readonly versions: readonly Version<AnyProps>[] };
+  readonly [asShard]?: Omit<Versioning, 'behaviors'> & {
+    readonly versions: readonly Version<AnyProps>[];
+    readonly hasCoordinator: boolean;
+  };
   readonly onDirect?: (state: unknown, msg: unknown, ctx: unknown) => unknown;
   readonly restore?: (snapshot: unknown, earlier: Earlier<unknown, unknown>) => unknown;
 }
@@ -176,7 +179,12 @@ function spawnGroup(
   const codec = codecOf(props.codec, host.refs);
   const behavior = behaviorOf(kind, f, props);
   const mark = merging ? partitionableMark : asPlacement in props ? shardedMark : '';
-  const settings = shared({ kind, order, codec: codec.name + (props.durable ? durableMark : '') + mark });
+  const settings = shared({
+    kind,
+    order,
+    codec: codec.name + (props.durable ? durableMark : '') + mark,
+    ...(props[asShard]?.hasCoordinator && { hasCoordinator: true }),
+  });
   const state = kind === 'plain' ? initialState({ behavior, settings, actor }) : undefined;
   // the member reports the error when it takes its first view; this only avoids an unhandled rejection
   if (isPromise(state)) void state.then(undefined, () => undefined);
@@ -324,7 +332,8 @@ let lastSettings: GroupSettings | undefined;
 
 /** Groups that are spawned in a row with equal settings share one object, which the core encodes once. */
 function shared(settings: GroupSettings): GroupSettings {
-  if (!lastSettings || !sameSettings(lastSettings, settings)) lastSettings = settings;
+  if (!lastSettings || !sameSettings(lastSettings, settings) || lastSettings.hasCoordinator !== settings.hasCoordinator)
+    lastSettings = settings;
   return lastSettings;
 }
 

@@ -134,7 +134,8 @@ function enter(draft: Draft, { group: name, node: id, settings }: Change & { kin
     return true;
   }
   if (!sameSettings(group.settings, settings) || membershipIn(group, id)) return false;
-  draft.groups.set(name, { ...group, view: draft.view, members: group.members.concat(member) });
+  const agreed = settings.hasCoordinator ? settings : group.settings;
+  draft.groups.set(name, { ...group, settings: agreed, view: draft.view, members: group.members.concat(member) });
   return true;
 }
 

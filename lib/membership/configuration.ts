@@ -67,6 +67,8 @@ export interface GroupSettings {
   readonly order: GroupOrder;
   /** Name and version of the value codec. */
   readonly codec: string;
+  /** True for the shards of a layer, from the first join after the switch on (rule Z9). Members may differ in this. */
+  readonly hasCoordinator?: boolean;
 }
 
 /** A member of a group: a node, and the configuration change by which it joined. A rejoin makes a new member. */

@@ -25,7 +25,16 @@ import { withCapabilities } from '../wire/capabilities.js';
 import { bool, list, oneOf, recurring, struct, text, uint, union, type WireCodec, type Of } from '../wire/schema.js';
 import { versionMax } from './protocol.js';
 import type { Ledger } from './restart/ledger.js';
-import type { Change, ConfigChange, Config, GroupState, NodeInfo, Roster, Rules } from './configuration.js';
+import type {
+  Change,
+  ConfigChange,
+  Config,
+  GroupSettings,
+  GroupState,
+  NodeInfo,
+  Roster,
+  Rules,
+} from './configuration.js';
 
 const name = text(nameBytesMax);
 const address = text(addressBytesMax);
@@ -52,12 +61,23 @@ const id: WireCodec<NodeId> = recurring(
 /** A domain is named by its bootstrapper. */
 const domain = id as WireCodec<string> as WireCodec<DomainId>;
 
-const settings = recurring(
-  struct({
-    kind: oneOf('replicated', 'plain'),
-    order: oneOf('fifo', 'causal', 'total'),
-    codec: text(groupNameBytesMax),
-  }),
+/** Release 0.4.0 cannot read the last kind. */
+const spelledSettings = struct({
+  kind: oneOf('replicated', 'plain', 'coordinated'),
+  order: oneOf('fifo', 'causal', 'total'),
+  codec: text(groupNameBytesMax),
+});
+
+const settings = recurring<GroupSettings>(
+  {
+    write: (w, value) => spelledSettings.write(w, value.hasCoordinator ? { ...value, kind: 'coordinated' } : value),
+    read: (r) => {
+      const { kind, order, codec } = spelledSettings.read(r);
+      return kind === 'coordinated'
+        ? { kind: 'replicated', order, codec, hasCoordinator: true }
+        : { kind, order, codec };
+    },
+  },
   recurringMax,
 );
 

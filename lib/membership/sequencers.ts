@@ -1,5 +1,6 @@
 /**
- * Who orders the messages of a group (rule Z9). The holders of shards take turns.
+ * Who orders the messages of a group, and who coordinates it (rule Z9). The holders of shards take turns as coordinators,
+ * and a coordinator that is the sequencer saves a hop. Shards without one share a sequencer, so that their rounds share packets.
  *
  * Invariant: while its placement lasts, every configuration gives a view the same sequencer. Coordinators and clients go by
  * the latest configuration, and members by the one that made their view.
@@ -7,16 +8,27 @@
 import type { Rank } from '../ids.js';
 import { entryOf } from '../lists.js';
 import { shardsMax } from '../limits.js';
-import { isSharded } from '../wire/capabilities.js';
+import { isFormerNode, isSharded } from '../wire/capabilities.js';
 import { type Config, type GroupState, membershipIn } from './configuration.js';
 import { placedShard } from './shards.js';
 
 /** The rank of a group's sequencer. In a group that is no shard it is the oldest member. */
-export function sequencerOf({ groups, nodes, turns }: Config, group: GroupState): Rank {
+export function sequencerOf(config: Config, group: GroupState): Rank {
+  return chosenIn(config, group, group.settings.hasCoordinator === true);
+}
+
+/** The rank of the member that should coordinate a group of shards. */
+export function coordinatorOf(config: Config, group: GroupState): Rank {
+  return chosenIn(config, group, true);
+}
+
+function chosenIn({ groups, nodes, turns }: Config, group: GroupState, isSpread: boolean): Rank {
   const placed = placedShard(groups, group.name);
   const holders = placed ? nodes.filter(({ id }) => membershipIn(group, id)) : [];
   if (!placed || holders.length < 2) return 0;
-  const { name, shard, shards } = placed;
+  const { name, shards } = placed;
+  // release 0.4.0 spreads the sequencers of all shards
+  const shard = isSpread || holders.some(isFormerNode) ? placed.shard : 0;
   const first = turns?.get(name);
   const turn =
     first === undefined ? turnByDigits(shard, holders.length) : first + turnByHalving(shard, shards, holders.length);

@@ -1,7 +1,7 @@
 /** Which holder serves a shard's watchers, and which coordinates it. Nodes may disagree for a moment, without harm. */
 import { isJoined, isSettled } from '../../../lib/member/phase.js';
 import type { GroupState } from '../../../lib/membership/configuration.js';
-import { sequencerOf } from '../../../lib/membership/sequencers.js';
+import { coordinatorOf } from '../../../lib/membership/sequencers.js';
 import type { LocalMember } from '../../host/host.js';
 import { outside } from '../../host/nact/nact-internals.js';
 import { isFenced } from '../../host/shard-route.js';
@@ -14,7 +14,7 @@ export type ServiceName = 'watch' | 'term';
 /** One membership of a node in a shard's group. */
 export type Server = GroupState['members'][number];
 
-/** The sequencer saves a hop, and a watcher's own replica saves all. */
+/** The holders take turns, but a watcher's own replica saves all hops. */
 export function serverOf(sharding: Sharding, { head }: LocalShard, service: ServiceName): Server | undefined {
   const { group, number } = head;
   const { incarnation } = sharding.host;
@@ -23,8 +23,8 @@ export function serverOf(sharding: Sharding, { head }: LocalShard, service: Serv
   const holders = knownPlacement(sharding)?.slots[number]?.holders ?? [];
   const able = state.members.filter(({ node }) => holders.includes(node));
   const own = service === 'watch' ? able.find(({ node }) => node === incarnation.id) : undefined;
-  const sequencer = state.members[sequencerOf(incarnation.domain, state)];
-  return own ?? able.find((each) => each === sequencer) ?? able[0];
+  const chosen = state.members[coordinatorOf(incarnation.domain, state)];
+  return own ?? able.find((each) => each === chosen) ?? able[0];
 }
 
 /** True while this membership lasts. */

@@ -1,17 +1,41 @@
-/** The holders share the work of ordering their shards (rule Z9). */
+/** Who orders the shards (rule Z9). */
 import test from 'ava';
 import { hostOf } from '../../../actors/host/registry.js';
 import { spawnReplicated } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { keysUpTo, lists, orderedBy, started, writeAll } from './kit.js';
+import { defineObject, spawnObjects } from '../../../actors/objects/index.js';
+import { askingAt } from '../operating/asking.js';
 
-test('each holder orders a third of the shards, also after a rolling restart', async (t) => {
+test('one holder orders all shards of keyed actors, also after a rolling restart', async (t) => {
   const domain = await started(t, { spawn: (system) => lists(system, { shards: 12 }) });
-  t.deepEqual(domain.nodes.map(orderedBy), [4, 4, 4]);
+  t.deepEqual(domain.nodes.map(orderedBy).filter(Boolean), [12]);
   for (const name of ['b', 'a', 'c']) {
     await domain.leave(name);
     await domain.join(name);
     await writeAll(domain, keysUpTo(40), name);
+    await domain.expectConverged();
+    t.deepEqual(domain.nodes.map(orderedBy).filter(Boolean), [12]);
+  }
+});
+
+test('each holder orders a third of the shards of old objects, from the first join after the switch on', async (t) => {
+  const counter = defineObject({ state: () => 0, methods: { add: (ctx) => ++ctx.state } });
+  const domain = await testDomain({
+    groups: { switchWhen: 'told' },
+    spawn: (system) => spawnObjects(system, counter, 'counters', { shards: 12 }),
+  });
+  t.teardown(() => domain.stop());
+  await domain.expectConverged();
+  const { groups } = hostOf(domain.node('a').system).incarnation.domain!;
+  t.false(
+    [...groups.values()].some(({ settings }) => settings.hasCoordinator),
+    'release 0.4.0 can read all settings',
+  );
+  await askingAt(domain, 'a')(null, 'release.switch', null);
+  for (const name of ['b', 'a']) {
+    await domain.leave(name);
+    await domain.join(name);
     await domain.expectConverged();
     t.deepEqual(domain.nodes.map(orderedBy), [4, 4, 4]);
   }

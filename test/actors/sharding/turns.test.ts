@@ -5,14 +5,14 @@ import { hostOf } from '../../../actors/host/registry.js';
 import { spawnSharded } from '../../../actors/sharding/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import type { Config, GroupState } from '../../../lib/membership/configuration.js';
-import { sequencerOf } from '../../../lib/membership/sequencers.js';
+import { coordinatorOf } from '../../../lib/membership/sequencers.js';
 import { shardedMark } from '../../../lib/wire/capabilities.js';
 import { askingAt } from '../operating/asking.js';
 import { keysUpTo, lists, orderedBy, started } from './kit.js';
 
-function sequencersAt(system: Ref<never>): [string, number][] {
+function coordinatorsAt(system: Ref<never>): [string, number][] {
   const config = hostOf(system).incarnation.domain as Config;
-  return Array.from(config.groups.values(), (group) => [group.name, sequencerOf(config, group)]);
+  return Array.from(config.groups.values(), (group) => [group.name, coordinatorOf(config, group)]);
 }
 
 test('six names give each holder two groups to order, and a node that joins agrees', async (t) => {
@@ -27,17 +27,17 @@ test('six names give each holder two groups to order, and a node that joins agre
   await domain.join('a');
   await domain.expectConverged();
   t.deepEqual(domain.nodes.map(orderedBy), [2, 2, 2]);
-  t.deepEqual(sequencersAt(domain.node('a').system), sequencersAt(domain.node('b').system));
+  t.deepEqual(coordinatorsAt(domain.node('a').system), coordinatorsAt(domain.node('b').system));
 });
 
-test('the switch moves no sequencer of older shards', async (t) => {
+test('the switch moves no coordinator of older shards', async (t) => {
   const domain = await started(t, { spawn: (system) => lists(system) });
   const { system } = domain.node('a');
-  const before = sequencersAt(system);
+  const before = coordinatorsAt(system);
   t.falsy(hostOf(system).incarnation.domain?.isSwitched);
   await askingAt(domain, 'a')(null, 'release.switch', null);
   t.true(hostOf(system).incarnation.domain?.isSwitched);
-  t.deepEqual(sequencersAt(system), before);
+  t.deepEqual(coordinatorsAt(system), before);
 });
 
 test("each round of halving is even, and no child is at its parent's node", (t) => {
@@ -47,7 +47,7 @@ test("each round of halving is even, and no child is at its parent's node", (t) 
       const groups = new Map([['x', { settings: { codec: shardedMark } }]]);
       const config = { nodes, groups, turns: new Map([['x', 1]]) } as unknown as Config;
       const rankOf = (shard: number) =>
-        sequencerOf(config, { name: `x+${shard}of${shards}`, members: nodes } as unknown as GroupState);
+        coordinatorOf(config, { name: `x+${shard}of${shards}`, members: nodes } as unknown as GroupState);
       for (let firsts = [0]; firsts.length < shards;) {
         firsts = firsts.flatMap((parent, i, all) => {
           const child = (parent + (all[i + 1] ?? shards)) >> 1;

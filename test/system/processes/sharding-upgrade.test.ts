@@ -42,7 +42,7 @@ needing(test.serial, lastRelease)(
     await Promise.all(keys.flatMap((key) => [old, ...hosts].map(({ add }) => add(key))));
     await old.leave();
     for (const key of keys) t.like(await caller.add(key), [{ value: 5 }, { value: 5 }]);
-    t.deepEqual(hosts.map(orderedBy), [2, 2]);
+    t.deepEqual(hosts.map(orderedBy), [4, 0]);
     t.notRegex(JSON.stringify(lines), /differs? |threw|malformed/);
   },
 );
