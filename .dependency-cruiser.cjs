@@ -35,6 +35,7 @@ module.exports = {
       'types',
       'disk',
       'codec',
+      'store',
       'queues',
       'host',
       'messages',

@@ -1,0 +1,81 @@
+/**
+ * A *store* is one embedded database in a node's folder. A *volume* is one copy of a shard's rows in it.
+ *
+ * Invariant: a read gives exactly what was written, or rejects with `DiskFailed`.
+ */
+import type { Packed } from '../common/packing.js';
+
+/** A row's key is any string. Keys have the order of `<`. */
+export type Row = readonly [key: string, value: Packed];
+
+/** The last write of a key, and its number among the writes of its shard. Null deletes the row. */
+export type Change = readonly [value: Packed | null, version: number];
+
+/** The keys from `from` on and below `to`. Without `to` there is no end. */
+export interface KeyRange {
+  readonly from: string;
+  readonly to?: string | undefined;
+  readonly reverse?: boolean | undefined;
+}
+
+/** The first items of a range. Unless it is the last, it has at least one. */
+export interface Page<Item> {
+  readonly items: readonly Item[];
+  readonly isLast: boolean;
+}
+
+/** Sums over rows. They depend on the keys and values alone, so all replicas of a shard agree on them. */
+export interface Summary {
+  readonly rows: number;
+  readonly bytes: number;
+  readonly digest: string;
+}
+
+/** How logs name a volume. Both ids are random. */
+export interface VolumeName {
+  readonly store: string;
+  readonly volume: string;
+}
+
+/** Reads a volume. Each call sees one moment. A page has about a megabyte at most, or one row. */
+export interface VolumeReader {
+  /** The volume has all writes up to this one. It may have some later ones. */
+  readonly version: number;
+  /** Of the rows that it has. */
+  readonly summary: Summary;
+  get(keys: readonly string[]): Promise<(Packed | undefined)[]>;
+  rows(range: KeyRange, most: number): Promise<Page<Row>>;
+  keys(range: KeyRange, most: number): Promise<Page<string>>;
+  /** The summary that it would have after these changes. */
+  summaryAfter(changes: ReadonlyMap<string, Change>): Promise<Summary>;
+  /** Pages of the keys that were written after a version, each with such a write. Undefined if that is forgotten. */
+  changedSince(version: number): AsyncIterable<ReadonlyMap<string, number>> | undefined;
+}
+
+/** A volume as it was at one moment. */
+export interface FrozenVolume extends VolumeReader {
+  close(): void;
+}
+
+/** One volume. Its writes run in the order of their calls, and each is on disk when it resolves. */
+export interface Volume extends VolumeReader {
+  readonly name: VolumeName;
+  /** Brings it to a version. After a crash it has any of the changes, and the new version only with all. It may be repeated. */
+  write(changes: ReadonlyMap<string, Change>, version: number): Promise<void>;
+  /** Adds rows of the version with which the volume was created. */
+  fill(rows: readonly Row[]): Promise<void>;
+  freeze(): FrozenVolume;
+  remove(): Promise<void>;
+}
+
+/** An open store. */
+export interface Store {
+  readonly id: string;
+  readonly path: string;
+  /** By id. */
+  readonly volumes: ReadonlyMap<string, Volume>;
+  /** An empty volume that knows of no change up to this version. Only a restore chooses the id. */
+  create(version: number, id?: string): Promise<Volume>;
+  /** Never rejects. */
+  close(): Promise<void>;
+}
