@@ -75,6 +75,12 @@ export type KeptMemo = Memo & { readonly until: number };
 /** An event that is kept for subscribers whose coordinator changes. */
 export type KeptEvent = readonly [key: string, event: Packed];
 
+/** Some neighbouring rows of an ordered table. */
+export interface SortedPage<Value> {
+  readonly keys: string[];
+  readonly values: Value[];
+}
+
 /** The rows of a shard as plain data. rows/rows.ts explains them, and only rows/memory.ts changes them. */
 export interface Shared {
   readonly inboxes: Map<string, Box>;
@@ -87,6 +93,7 @@ export interface Shared {
   journals?: Map<string, JournalRecord>;
   stragglers?: Map<string, Straggler & { readonly key: string }>;
   receipts?: ReceiptTable;
+  items?: SortedPage<Packed>[];
   tick: number;
   readonly events: { readonly last: KeptEvent[]; bytes: number; count: number };
 }

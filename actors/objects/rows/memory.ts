@@ -10,6 +10,7 @@ import { emptyTotals, indexesOf, type Rule, rules } from './derived.js';
 import { MemoryIndex } from './memory-index.js';
 import { EventTable, MapTable, NestedTable, type OnChange } from './memory-tables.js';
 import type { Counters, Derived, Later, OwnedTable, Rows, RowStore, Table } from './rows.js';
+import { SortedPages } from './sorted-pages.js';
 
 /** The rows of running replicas. */
 export class MemoryStore implements RowStore {
@@ -46,6 +47,7 @@ export class MemoryRows implements Rows {
   readonly clients: Rows['clients'];
   readonly held: Rows['held'];
   readonly authors: Rows['authors'];
+  readonly items: Rows['items'];
   readonly counters: Counters;
   #derived: Derived | undefined;
 
@@ -82,6 +84,7 @@ export class MemoryRows implements Rows {
     });
     this.held = new NestedTable(clients, undefined, ({ held }) => held);
     this.authors = new MapTable((isComing) => clientsOf(shared, isComing)?.authors);
+    this.items = new SortedPages(shared);
     this.counters = new SharedCounters(shared);
   }
 

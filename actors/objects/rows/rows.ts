@@ -43,12 +43,28 @@ export interface States extends Omit<Table<string, Packed>, 'range'> {
   keys(from: string, most: number): string[];
 }
 
+/** The keys from `from` on and below `to`. */
+export interface Span {
+  readonly from: string;
+  readonly to: string;
+  readonly reverse?: boolean | undefined;
+}
+
+/** Rows in the order of `<` on their keys. Writes need no load. */
+export interface OrderedTable<Value = Packed> {
+  get(key: string): Value | undefined;
+  put(key: string, value: Value): void;
+  delete(key: string): void;
+  /** Lazy: a load fetches as far as its trial iterates. A loop may delete the row at which it is. */
+  range(span: Span): Iterable<readonly [key: string, value: Value]>;
+}
+
 /** The tables that are in memory in every implementation. */
 interface ResidentTables {
   /** By node: the tick of its last answer. It owns the answers that it may not have yet. */
   readonly sessions: Table<string, { readonly tick: number }>;
   readonly answers: OwnedTable<number, Answer>;
-  /** The last events, by their count. Only the next one is put, and only the oldest is deleted. */
+  /** The last events, by their count. Only the next one is added, and only the oldest is deleted. */
   readonly events: Table<number, KeptEvent>;
   readonly stragglers: Table<string, Straggler & { readonly key: string }>;
   readonly failed: Table<number, FailedLetter>;
@@ -128,6 +144,8 @@ export interface Derived {
 export interface Rows extends Tables {
   /** Absent if each state is that of a keyed actor. No `load` waits then. */
   readonly states?: States;
+  /** The rows of collections, and what leads from an object to its results. */
+  readonly items: OrderedTable;
   readonly counters: Counters;
   readonly derived: Derived;
   /**

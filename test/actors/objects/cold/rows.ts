@@ -34,7 +34,7 @@ export interface Cold {
   readonly totals: Totals;
 }
 
-type Name = keyof Tables | 'states';
+type Name = keyof Tables | 'states' | 'items';
 
 const resident: readonly Name[] = ['sessions', 'answers', 'events', 'stragglers', 'failed', 'accounts'];
 
@@ -82,6 +82,7 @@ export class ColdRows implements Rows {
   readonly held: Rows['held'] = this.#owned('held');
   readonly authors: Rows['authors'] = this.#table('authors');
   readonly states: States = this.#states();
+  readonly items: Rows['items'] = this.#items();
   counters: Counters;
   derived: Derived;
   readonly #shelf: Shelf;
@@ -111,6 +112,19 @@ export class ColdRows implements Rows {
       }
     };
     return this.#shelf.load(withoutEffects, then);
+  }
+
+  #items(): Rows['items'] {
+    const table = this.#table<string, Packed>('items');
+    return {
+      get: (key) => table.get(key),
+      put: (key, value) => this.#shelf.set('items/', key, pack(this.codec, value)),
+      delete: (key) => this.#shelf.set('items/', key, undefined),
+      range({ from, to, reverse }) {
+        const found = [...table.range()].filter(([key]) => key >= from && key < to);
+        return found.sort(([one], [other]) => (one < other === !reverse ? -1 : 1));
+      },
+    };
   }
 
   #states(): States {

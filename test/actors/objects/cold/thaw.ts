@@ -3,6 +3,7 @@ import { defaultCodec } from '../../../../actors/codec/codec.js';
 import { noRefs } from '../../../../actors/codec/wire-format.js';
 import { unpack } from '../../../../actors/common/packing.js';
 import type { Shared } from '../../../../actors/objects/replica/records.js';
+import { SortedPages } from '../../../../actors/objects/rows/sorted-pages.js';
 import type { Cold } from './rows.js';
 import type { Id } from './shelf.js';
 
@@ -49,6 +50,8 @@ export function thawed(cold: unknown): Shared | undefined {
       receipts: { bytes: counters.receiptBytes, byUser, ...(used.has('clients') && { clients }) },
     }),
   };
+  const items = new SortedPages<unknown>(shared as Shared);
+  for (const [key, value] of rowsIn(cold, 'items')) items.put(String(key), value);
   return shared as Shared;
 }
 
