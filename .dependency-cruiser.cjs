@@ -97,10 +97,10 @@ module.exports = {
       ...only(
         'actors',
         { path: '^actors/', pathNot: '^actors/(cli|toolkit|gateway|inspector/page|telemetry|adapters)/' },
-        ['^actors/', '^lib/', '^transport/', packages('nact', 'rxjs', 'winston', 'cbor-x', 'ws')],
+        ['^actors/', '^lib/', '^transport/', packages('nact', 'rxjs', 'winston', 'cbor-x', 'ws', 'classic-level')],
         { builtins: true },
       ),
-      comment: 'actors imports lib, transport, nact, rxjs, winston, cbor-x, ws and node:*',
+      comment: 'actors imports lib, transport, nact, rxjs, winston, cbor-x, ws, classic-level and node:*',
     },
     {
       ...only(

@@ -28,6 +28,8 @@ const apart = [
   'actors/toolkit/jobs/pool/entry.js',
   // finds that program by its own URL
   'actors/toolkit/jobs/pool/options.js',
+  // nor does the process of the storage engine
+  'actors/store/engine/level-process.js',
 ];
 /** These get no companions: they need a browser to load, and tests load the page's other modules in Node.js. */
 const forBrowsers = ['actors/inspector/page/overview.js'];

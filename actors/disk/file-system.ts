@@ -2,9 +2,12 @@
  * The system calls of the store, as an interface. The test kit simulates them, so the same store runs on disks that
  * fail. A failed call throws an error with a `code`, as those of `node:fs` do.
  */
+import type { Engine } from './engine.js';
 
 /** The files of a machine, as one process sees them. */
 export interface FileSystem {
+  /** The engine for stores on simulated files. Real ones have LevelDB. */
+  readonly engine?: Engine;
   /** A form of the path that does not depend on the working directory. */
   resolve(path: string): string;
   exists(path: string): boolean;
@@ -21,7 +24,7 @@ export interface FileSystem {
   /** Opens a file. `write` allows reading too, and `create` fails if the file exists. */
   open(path: string, mode: 'read' | 'write' | 'create'): OpenFile;
   /**
-   * Renames a file atomically, and replaces the file at `to`. Windows replaces no file that is open: that one first moves
+   * Renames a file or a directory atomically, and replaces the file at `to`. Windows replaces no file that is open: that one first moves
    * to the path that `spare` gives, where a crash may leave it.
    */
   rename(from: string, to: string, spare?: () => string): void;

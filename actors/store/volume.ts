@@ -3,7 +3,9 @@
  *
  * Invariant: a read gives exactly what was written, or rejects with `DiskFailed`.
  */
-import type { Packed } from '../common/packing.js';
+
+/** A row's value. */
+export type Packed = number | string | Uint8Array;
 
 /** A row's key is any string. Keys have the order of `<`. */
 export type Row = readonly [key: string, value: Packed];
@@ -52,7 +54,7 @@ export interface VolumeReader {
   changedSince(version: number): AsyncIterable<ReadonlyMap<string, number>> | undefined;
 }
 
-/** A volume as it was at one moment. */
+/** A volume as it was at one moment. If the engine restarts, its reads reject while the store goes on. */
 export interface FrozenVolume extends VolumeReader {
   close(): void;
 }
@@ -60,6 +62,8 @@ export interface FrozenVolume extends VolumeReader {
 /** One volume. Its writes run in the order of their calls, and each is on disk when it resolves. */
 export interface Volume extends VolumeReader {
   readonly name: VolumeName;
+  /** It has no write after this one. Above `version` while a write is under way or torn. */
+  readonly versionMax: number;
   /** Brings it to a version. After a crash it has any of the changes, and the new version only with all. It may be repeated. */
   write(changes: ReadonlyMap<string, Change>, version: number): Promise<void>;
   /** Adds rows of the version with which the volume was created. */
@@ -76,6 +80,8 @@ export interface Store {
   readonly volumes: ReadonlyMap<string, Volume>;
   /** An empty volume that knows of no change up to this version. Only a restore chooses the id. */
   create(version: number, id?: string): Promise<Volume>;
-  /** Never rejects. */
+  /** Checks all files and rows now. Damage fails the store. */
+  verify(): Promise<void>;
+  /** Calls that are under way reject. It never rejects itself. */
   close(): Promise<void>;
 }

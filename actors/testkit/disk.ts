@@ -1,8 +1,10 @@
 /** The simulated disk of a machine, with its faults. The library's real store runs on it. */
 import { basename, dirname, join, normalize, sep } from 'node:path';
 import { chance, integer, type SimulationRandom } from '../../transport/simulation/random.js';
+import type { Engine } from '../disk/engine.js';
 import type { FileSystem, FileLock, OpenFile } from '../disk/file-system.js';
 import { FileContents, Tree } from './disk-contents.js';
+import { simulatedEngine } from './disk-engine.js';
 import { Misused, show } from './errors.js';
 
 /**
@@ -56,6 +58,8 @@ export class SimulatedDisk implements TestDisk {
   failsToSync = false;
   syncDelay: readonly [number, number] = [0.5, 2];
   tree = new Tree();
+  /** False on a machine where the engine cannot load. */
+  hasEngine = true;
   /** True from a rollback until a node starts on it. */
   isRestored = false;
   readonly locks = new Map<FileContents, Mount>();
@@ -159,6 +163,7 @@ function systemError(code: string, what: string): Error {
 export class Mount implements FileSystem {
   /** Runs before each call that changes the disk. A test can end the process there. */
   beforeChange: (() => void) | undefined;
+  readonly engine: Engine = simulatedEngine(this, () => this.disk.hasEngine);
   #isDead = false;
 
   constructor(
@@ -282,7 +287,18 @@ export class Mount implements FileSystem {
 
   rename(from: string, to: string): void {
     this.#checkDirectory(dirname(to));
+    if (this.#looking().get(from) === 'directory') return this.#renameDirectory(from, to);
     this.#changing().change([from, undefined], [to, this.#file(from)]);
+  }
+
+  #renameDirectory(from: string, to: string): void {
+    if (this.exists(to) && this.list(to).length > 0) throw systemError('ENOTEMPTY', to);
+    const tree = this.#changing();
+    const moved = [...tree.entries].filter(([path]) => (path + sep).startsWith(from + sep));
+    tree.change(
+      ...moved.map(([path]) => [path, undefined] as const),
+      ...moved.map(([path, entry]) => [to + path.slice(from.length), entry] as const),
+    );
   }
 
   remove(path: string): void {

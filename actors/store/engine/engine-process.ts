@@ -1,0 +1,102 @@
+/**
+ * The child process in which LevelDB runs. A damaged table can fail one of LevelDB's assertions, and a cut one raises
+ * SIGBUS; either ends only this process. It also has its own threads, so no compaction delays the sync of a log.
+ */
+import { fork, type ChildProcess } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { engineError } from '../../disk/engine.js';
+import { ifPossible } from '../../disk/failures.js';
+import type { EngineReply, EngineRequest } from './requests.js';
+
+/** The code of an error for a request whose process has ended. */
+export const endedCode = 'ECHILD';
+
+/** Looks beside this module, and for a bundle in the installed package. No bundler may follow these paths. */
+function findProgram(): string {
+  const installed = (from: string): string => {
+    const manifest = createRequire(from).resolve(['nact-groups', 'package.json'].join('/'));
+    return join(dirname(manifest), 'dist', 'actors', 'store', 'engine');
+  };
+  const folders = [
+    () => dirname(fileURLToPath(import.meta.url)),
+    () => installed(import.meta.url),
+    () => installed(process.argv[1] ?? ''),
+  ];
+  for (const folder of folders) {
+    const program = ifPossible(() => join(folder(), 'level-process.js'));
+    if (program && existsSync(program)) return program;
+  }
+  throw new Error('this bundle finds no installed nact-groups');
+}
+
+function start(): ChildProcess {
+  // a program that was compiled into its runtime would start itself without end
+  if (process.env.NACT_ENGINE_PROCESS) throw new Error('this runtime cannot start another program');
+  const isNode = !process.versions.bun && !process.versions.deno;
+  return fork(findProgram(), [], {
+    execArgv: isNode ? ['--max-semi-space-size=4', '--max-old-space-size=1024'] : [],
+    env: {
+      ...process.env,
+      NACT_ENGINE_PROCESS: '1',
+      NODE_OPTIONS: process.versions.pnp ? process.env.NODE_OPTIONS : '',
+      // each compaction and each write occupies a thread
+      UV_THREADPOOL_SIZE: '16',
+      MALLOC_ARENA_MAX: '2',
+    },
+    serialization: 'advanced',
+    stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+  });
+}
+
+/** One run of the process. It keeps its parent alive only while a request is open. */
+export class EngineProcess {
+  /** The signal, exit code or error with which it has ended. */
+  end: string | undefined;
+  #lastId = 0;
+  readonly #child = start();
+  readonly #open = new Map<number, { resolve(result: unknown): void; reject(error: Error): void }>();
+
+  constructor() {
+    this.#child.on('message', (reply) => this.#settle(reply as EngineReply));
+    this.#child.on('error', (error) => this.#ended(error.message));
+    this.#child.on('exit', (code, signal) => this.#ended(signal ?? `code ${String(code)}`));
+  }
+
+  ask(database: number, method: EngineRequest[2], args: unknown[]): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const id = ++this.#lastId;
+      this.#open.set(id, { resolve, reject });
+      if (this.end) return this.#ended(this.end);
+      if (this.#open.size === 1) this.#hold('ref');
+      // a send fails only if the process ends
+      this.#child.send([id, database, method, args] satisfies EngineRequest, () => undefined);
+    });
+  }
+
+  kill(): void {
+    this.#child.kill('SIGKILL');
+  }
+
+  #hold(how: 'ref' | 'unref'): void {
+    this.#child[how]();
+    this.#child.channel?.[how]?.();
+  }
+
+  #settle([id, result, error]: EngineReply): void {
+    const request = this.#open.get(id);
+    this.#open.delete(id);
+    if (this.#open.size === 0) this.#hold('unref');
+    if (error) request?.reject(engineError(error.code, error.message));
+    else request?.resolve(result);
+  }
+
+  #ended(how: string): void {
+    this.end = how;
+    const error = engineError(endedCode, `the process of the storage engine has ended with ${how}`);
+    for (const request of this.#open.values()) request.reject(error);
+    this.#open.clear();
+  }
+}

@@ -1,0 +1,195 @@
+/** One open LevelDB, in the engine's process. Its methods are the requests of `level-engine.ts`. */
+import { constants, mkdtempSync, rmSync } from 'node:fs';
+import { access, copyFile, readdir, rm, stat, symlink } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { engineError, scanBytesMax, staleCode } from '../../disk/engine.js';
+import type { Batch, OpenMode, Scan, Scanned } from '../../disk/engine.js';
+import { chainRoot, checkChain, writeChained, type Level } from './level-chain.js';
+import { tablesOf, unlessRemoved, verifyTables } from './level-files.js';
+import { Turns } from './turns.js';
+
+type Snapshot = ReturnType<Level['snapshot']>;
+
+const settings = {
+  valueEncoding: 'buffer',
+  // plain tables are read in place from the page cache, and `level-files.ts` can check them
+  compression: false,
+  cacheSize: 1024 * 1024,
+  writeBufferSize: 8 * 1024 * 1024,
+  maxOpenFiles: 256,
+};
+/** The engine of a killed process holds its locks a moment longer. */
+const lockMillisMax = 10_000;
+/** One thread reads so many keys in a row. */
+const chunkKeys = 64;
+/** A step of a compaction rewrites about 32 MB. */
+const stepTables = 16;
+
+/** See `Database`. Snapshots have numbers, and 0 is the present. */
+export class LevelDatabase {
+  #level!: Level;
+  #lastBatch = -1;
+  /** The temporary directory of a database that is only read. */
+  #copy: string | undefined;
+  #reopening: Promise<void> | undefined;
+  readonly #writes = new Turns();
+  readonly #reads = new Set<Promise<unknown>>();
+  readonly #snapshots = new Map<number, Snapshot>();
+
+  /** `isSuspect` says that the database may have crashed an engine, so all tables are checked first. */
+  async open(path: string, mode: OpenMode, isSuspect: boolean): Promise<void> {
+    const { ClassicLevel } = await import('classic-level');
+    const location = mode === 'read' ? await this.#copyOf(path) : path;
+    if (mode !== 'create') await checkFiles(location, isSuspect);
+    this.#level = new ClassicLevel(location, { ...settings, createIfMissing: mode === 'create' });
+    await openPatiently(this.#level);
+    if (mode === 'create') await this.write({ keys: [], values: [] });
+    else this.#lastBatch = await checkChain(this.#level);
+  }
+
+  /** LevelDB writes whenever it opens, but never changes a table. */
+  async #copyOf(path: string): Promise<string> {
+    this.#copy = mkdtempSync(join(tmpdir(), 'nact-groups-store-'));
+    for (const name of await readdir(path)) {
+      const place = name.endsWith('.ldb') && process.platform !== 'win32' ? symlink : copyFile;
+      if (name !== 'LOCK') await place(join(path, name), join(this.#copy, name));
+    }
+    return this.#copy;
+  }
+
+  async #read<T>(number: number, read: (snapshot: Snapshot) => Promise<T>): Promise<T> {
+    while (this.#reopening) await this.#reopening;
+    const snapshot = number === 0 ? this.#level.snapshot() : this.#snapshots.get(number);
+    if (!snapshot) throw engineError(staleCode, 'the snapshot has ended');
+    const result = read(snapshot);
+    this.#reads.add(result);
+    try {
+      return await result;
+    } finally {
+      this.#reads.delete(result);
+      if (number === 0) await snapshot.close();
+    }
+  }
+
+  get(number: number, keys: string[], lengthMax?: number): Promise<(string | undefined)[]> {
+    return this.#read(number, async (snapshot) => {
+      const chunks: Promise<(string | undefined)[]>[] = [];
+      for (let at = 0; at < keys.length; at += chunkKeys) {
+        const chunk = this.#level.getMany(keys.slice(at, at + chunkKeys), { snapshot });
+        chunks.push(chunk.then((values) => values.map((value) => value?.toString('latin1', 0, lengthMax))));
+        // the whole values may not fit into memory together
+        if (lengthMax !== undefined) await chunks.at(-1);
+      }
+      return (await Promise.all(chunks)).flat();
+    });
+  }
+
+  scan(number: number, scans: readonly Scan[], lengthMax?: number): Promise<Scanned[]> {
+    return this.#read(number, (snapshot) => Promise.all(scans.map((scan) => this.#scan(snapshot, scan, lengthMax))));
+  }
+
+  async #scan(snapshot: Snapshot, { from, to, reverse, most }: Scan, lengthMax?: number): Promise<Scanned> {
+    const iterator = this.#level.iterator({ gte: from, lt: to, reverse, snapshot, highWaterMarkBytes: scanBytesMax });
+    try {
+      const entries = await iterator.nextv(most + 1);
+      const isLast = entries.splice(most).length === 0 && (await iterator.nextv(1)).length === 0;
+      const values = entries.map(([, value]) => value.toString('latin1', 0, lengthMax));
+      return { keys: entries.map(([key]) => key), values, isLast };
+    } finally {
+      await iterator.close();
+    }
+  }
+
+  write(batch: Batch): Promise<void> {
+    return this.#writes.take(() => writeChained(this.#level, ++this.#lastBatch, batch));
+  }
+
+  snapshot(number: number): Promise<void> {
+    return this.#writes.take(() => void this.#snapshots.set(number, this.#level.snapshot()));
+  }
+
+  async release(number: number): Promise<void> {
+    const snapshot = this.#snapshots.get(number);
+    this.#snapshots.delete(number);
+    await Promise.allSettled(this.#reads);
+    await snapshot?.close();
+  }
+
+  async compact(cursor: string): Promise<string | undefined> {
+    const level = this.#level;
+    // turns the log into a table
+    if (cursor === '') await level.compactRange('', '');
+    const tables = await tablesOf(level.location);
+    const starts = [...new Set(tables.map(({ first }) => first.toString()))].filter((key) => key >= cursor).sort();
+    const next = starts[stepTables];
+    await this.#touch(starts.slice(0, stepTables).filter((key) => key < chainRoot));
+    await level.compactRange(cursor, next ?? '\uffff');
+    if (next === undefined) await this.#writes.take(() => this.#reopen());
+    return next;
+  }
+
+  /** Writes keys as they are. LevelDB rewrites a table of its last level only for a newer key within it. */
+  #touch(keys: string[]): Promise<void> {
+    return this.#writes.take(async () => {
+      const values = (await this.get(0, keys)).map((value) => value ?? null);
+      await writeChained(this.#level, ++this.#lastBatch, { keys, values });
+    });
+  }
+
+  /** LevelDB's manifest and its diary name old keys, and grow until it opens again. */
+  async #reopen(): Promise<void> {
+    if (this.#snapshots.size > 0) return;
+    this.#reopening = Promise.allSettled(this.#reads).then(async () => {
+      await this.#level.close();
+      await openPatiently(this.#level);
+      await checkChain(this.#level);
+    });
+    await this.#reopening;
+    this.#reopening = undefined;
+  }
+
+  async bytes(): Promise<number> {
+    const { location } = this.#level;
+    let sum = 0;
+    for (const name of await readdir(location))
+      sum += (await stat(join(location, name)).catch(unlessRemoved))?.size ?? 0;
+    return sum;
+  }
+
+  async verify(): Promise<void> {
+    const { location } = this.#level;
+    await verifyTables(location, await this.#writes.take(() => tablesOf(location)));
+  }
+
+  async close(): Promise<void> {
+    await this.#writes.take(() => this.#level?.close()).finally(() => this.removeCopy());
+  }
+
+  removeCopy(): void {
+    if (this.#copy) rmSync(this.#copy, { recursive: true, force: true });
+  }
+}
+
+/** Rejects for what LevelDB would not notice. */
+async function checkFiles(path: string, isSuspect: boolean): Promise<void> {
+  // it would skip a log that it may not read, and then remove it
+  const logs = (await readdir(path)).filter((name) => name.endsWith('.log'));
+  for (const name of logs) await access(join(path, name), constants.R_OK).catch(unlessRemoved);
+  // one flipped bit can hide all of a table, and only these few may have both a row and its witness
+  const tables = (await tablesOf(path)).filter(({ first, last }) => isSuspect || first[0] !== last[0]);
+  await verifyTables(path, tables);
+}
+
+async function openPatiently(level: Level): Promise<void> {
+  const deadline = performance.now() + lockMillisMax;
+  while (level.status !== 'open') {
+    await level.open().catch((error: Error) => {
+      const isLocked = (error.cause as NodeJS.ErrnoException | undefined)?.code === 'LEVEL_LOCKED';
+      if (!isLocked || performance.now() > deadline) throw error;
+      return sleep(20);
+    });
+  }
+  await rm(join(level.location, 'LOG.old'), { force: true });
+}

@@ -1,0 +1,139 @@
+/**
+ * The real engine: `classic-level`, in one child process for all databases. If that process ends, each database opens
+ * in the next one and repeats its open requests. Only its snapshots are lost.
+ */
+import { resolve } from 'node:path';
+import type { Batch, Database, DatabaseReader, Engine, OpenMode, Scan, Scanned } from '../../disk/engine.js';
+import { codeOf } from '../../disk/failures.js';
+import { endedCode, EngineProcess } from './engine-process.js';
+import type { LevelDatabase } from './level-database.js';
+import type { Method } from './requests.js';
+import { Turns } from './turns.js';
+
+type Result<M extends Method> = Awaited<ReturnType<LevelDatabase[M]>>;
+
+/** A request fails when so many processes have ended under it. */
+const attemptsMax = 4;
+
+class RemoteDatabase implements Database {
+  #process: EngineProcess | undefined;
+  #opened: Promise<unknown> | undefined;
+  #isClosed = false;
+  #lastSnapshot = 0;
+  /** One at a time, so that a repeated write never follows a later one. */
+  readonly #writes = new Turns();
+
+  constructor(
+    private readonly running: () => EngineProcess,
+    private readonly number: number,
+    private readonly path: string,
+    private mode: OpenMode,
+  ) {}
+
+  /** Runs `use` with a process that has this database open. */
+  async connected(use: (process: EngineProcess) => unknown): Promise<unknown> {
+    for (let attempt = 1; ; attempt++) {
+      if (this.#isClosed) throw new Error('the database is closed');
+      const process = this.running();
+      if (process !== this.#process) this.#openIn(process);
+      try {
+        await this.#opened;
+        return await use(process);
+      } catch (error) {
+        if (codeOf(error) !== endedCode || attempt === attemptsMax) throw error;
+      }
+    }
+  }
+
+  #openIn(process: EngineProcess): void {
+    const isSuspect = this.#process !== undefined && this.#process.end !== 'SIGKILL';
+    this.#process = process;
+    this.#opened = process.ask(this.number, 'open', [this.path, this.mode, isSuspect]).then(() => {
+      if (this.mode === 'create') this.mode = 'write';
+    });
+  }
+
+  #ask<M extends Method>(method: M, ...args: Parameters<LevelDatabase[M]>): Promise<Result<M>> {
+    return this.connected((process) => process.ask(this.number, method, args)) as Promise<Result<M>>;
+  }
+
+  get(keys: string[], lengthMax?: number): Promise<(string | undefined)[]> {
+    return this.#ask('get', 0, keys, lengthMax);
+  }
+
+  scan(scans: readonly Scan[], lengthMax?: number): Promise<Scanned[]> {
+    return this.#ask('scan', 0, scans, lengthMax);
+  }
+
+  write(batch: Batch): Promise<void> {
+    return this.#writes.take(() => this.#ask('write', batch));
+  }
+
+  snapshot(): DatabaseReader {
+    const number = ++this.#lastSnapshot;
+    const made = this.#writes.take(() => this.#ask('snapshot', number));
+    return {
+      get: (keys, lengthMax) => made.then(() => this.#ask('get', number, keys, lengthMax)),
+      scan: (scans, lengthMax) => made.then(() => this.#ask('scan', number, scans, lengthMax)),
+      close: () => made.then(() => this.#ask('release', number)).catch(() => undefined),
+    };
+  }
+
+  compact(cursor: string): Promise<string | undefined> {
+    return this.#ask('compact', cursor);
+  }
+
+  bytes(): Promise<number> {
+    return this.#ask('bytes');
+  }
+
+  verify(): Promise<void> {
+    return this.#ask('verify');
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#opened?.catch(() => undefined);
+    await this.#process?.ask(this.number, 'close', []).catch(() => undefined);
+  }
+}
+
+class LevelEngine implements Engine {
+  #process: EngineProcess | undefined;
+  #loaded: Promise<string | undefined> | undefined;
+  #lastDatabase = 0;
+
+  #running(): EngineProcess {
+    if (!this.#process || this.#process.end) this.#process = new EngineProcess();
+    return this.#process;
+  }
+
+  whyMissing(): Promise<string | undefined> {
+    this.#loaded ??= this.#load();
+    return this.#loaded;
+  }
+
+  async #load(): Promise<string | undefined> {
+    try {
+      await this.#running().ask(0, 'load', []);
+      return undefined;
+    } catch (error) {
+      this.#process?.kill();
+      return `the package classic-level cannot be loaded (${(error as Error).message.split('\n')[0]!})`;
+    }
+  }
+
+  async open(path: string, mode: OpenMode): Promise<Database> {
+    const database = new RemoteDatabase(() => this.#running(), ++this.#lastDatabase, resolve(path), mode);
+    try {
+      await database.connected(() => undefined);
+      return database;
+    } catch (error) {
+      await database.close();
+      throw error;
+    }
+  }
+}
+
+/** The engine for the files of this machine. It starts nothing until it is used. */
+export const levelEngine: Engine = new LevelEngine();
