@@ -22,6 +22,7 @@ import type { RefCodec } from '../codec/wire-format.js';
 import { type Deferred, unwatched } from '../queues/deferred.js';
 import { Mailbox, type Undelivered } from '../queues/mailbox.js';
 import type { Outbox } from '../queues/receipts.js';
+import type { Tablets } from '../store/tablets/tablets.js';
 import type { Codec, Earlier, ReplicatedProps } from '../types/props.js';
 import type { Behavior, Versioning } from './replica/behavior.js';
 import type { Gate } from './replica/effect-state.js';
@@ -162,6 +163,8 @@ export interface Host {
   readonly routes: Map<string, ShardRoute>;
   /** By the address of the shard. */
   readonly lanes: Map<string, ShardLane>;
+  /** The rows of its stored shards, and their cache. */
+  readonly tablets: Tablets;
   readonly layers: LayerExchange;
   readonly sendHolds: SendHolds;
   readonly deletions: Deletions;

@@ -22,6 +22,7 @@ import { newIncarnation } from './starting.js';
 import { createLoop } from './transport-actor.js';
 import type { GroupsOptions } from '../types/options.js';
 import { Deletions } from '../host/deletions.js';
+import { Tablets } from '../store/tablets/tablets.js';
 import { LayerExchange } from '../host/layer-exchange.js';
 import { SendHolds } from '../host/send-holds.js';
 
@@ -108,6 +109,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       deadLetters: 0,
       deadLettersTo: new Map(),
       routes: new Map(),
+      tablets: new Tablets({ bytesMax: options.cacheBytesMax }),
     };
     Object.assign(host, { refs: refCodec(host) });
     registerHost(host);

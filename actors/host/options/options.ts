@@ -12,6 +12,7 @@ import { encodeUtf8 } from '../../../lib/wire/utf8.js';
 import { optionMillisMax, optionsFault } from '../../../transport/options.js';
 import { udpMulticast } from '../../../transport/udp/udp-multicast.js';
 import { claimsOption, withMarks } from './claims.js';
+import { cacheBytesDefault } from '../../store/tablets/tablets.js';
 import { InvalidOption } from '../../types/errors.js';
 import { keySource } from './keys.js';
 import { consoleLogger, literalLogger } from '../logging/logging.js';
@@ -64,6 +65,7 @@ const knownLimits = [
   'messageBytesMax',
   'backlogBytesMax',
   'behindMax',
+  'cacheBytesMax',
 ] as const satisfies readonly (keyof LimitOptions)[];
 
 const knownTimes = [
@@ -118,6 +120,7 @@ export function resolveOptions(options: GroupsOptions) {
     ),
     backlogBytesMax: count('limits.backlogBytesMax', limits.backlogBytesMax ?? defaults.backlogBytesMax, 1),
     behindMax: limits.behindMax === undefined ? undefined : count('limits.behindMax', limits.behindMax, 10),
+    cacheBytesMax: count('limits.cacheBytesMax', limits.cacheBytesMax ?? cacheBytesDefault, 1024),
     heartbeat: time('heartbeat', detector.heartbeat ?? defaults.heartbeat, 1),
     timeout,
     timeoutMax: time('timeoutMax', detector.timeoutMax ?? Math.min(3 * timeout, optionMillisMax), 1),

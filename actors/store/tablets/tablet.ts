@@ -1,0 +1,297 @@
+/**
+ * A tablet: see ../tablet-types.ts, and docs/internals/store/tablets.md for the rules.
+ *
+ * Invariants: each changed row is known. Rows are forgotten only in a microtask of their own, so a load that ends at
+ * once needs no pins.
+ */
+import { assert, ProtocolBug } from '../../../lib/assert.js';
+import type { FrozenTablet, Tablet, TabletData } from '../tablet-types.js';
+import type { Change, KeyRange, Packed, Page, Row, Volume, VolumeName } from '../volume.js';
+import { Frozen } from './frozen.js';
+import { KnownRows, type Pins, type Span } from './known-rows.js';
+import { Misses } from './misses.js';
+import { type Layers, mergedPage } from './pages.js';
+import { changeBytes, detached, rowSize, rowWeight } from './weights.js';
+
+/** A load's first read of a range takes so many rows. Each further one takes twice as many, up to the maximum. */
+const rowsMin = 64;
+const rowsMax = 8192;
+
+/** What a tablet needs of its process. */
+export interface Home {
+  /** True if the cache is far from full. */
+  readonly hasRoom: boolean;
+  volumeOf(name: VolumeName): Volume | undefined;
+  /** Throws `DiskFailed` if the volume is missing. */
+  volume(name: VolumeName): Volume;
+  /** Tells of memory that a write or a read has taken. */
+  wrote(tablet: CachedTablet, bytes: number): void;
+  grew(bytes: number): void;
+  /** Tells that rows may be forgotten now. */
+  trimSoon(): void;
+  /** Returns false if nobody takes care of that. */
+  failed(tablet: Tablet, error: Error): boolean;
+}
+
+/** One run of a trial. */
+interface Trial extends Pins {
+  /** Its writes go to the known rows. This has what they have replaced. */
+  readonly undo: (readonly [string, Packed | null | undefined])[];
+  readonly most: number;
+  hasMissed: boolean;
+}
+
+/** A load whose result has not settled. It has no pins if its trial has not run. */
+interface Load {
+  readonly trial: () => unknown;
+  pins: Pins | undefined;
+}
+
+/** The one implementation of {@link Tablet}. */
+export class CachedTablet implements Tablet {
+  readonly ref = new WeakRef(this);
+  dirtyBytes = 0;
+  /** The size of the rows in `changes`. */
+  #changedSize = 0;
+  #wasCaptured = false;
+  /** Without a base: the version of the last deletion that `changes` may lack. */
+  #forgotten: number;
+  readonly #known = new KnownRows();
+  readonly #loads = new Set<Load>();
+  #trial: Trial | undefined;
+  #misses = new Misses();
+  /** The read that will fetch `misses`, and the one before it. */
+  #nextRead: Promise<void> | undefined;
+  #lastRead: Promise<unknown> = Promise.resolve();
+  /** All reads of the volume that have begun and not ended. */
+  readonly #reads = new Set<Promise<unknown>>();
+
+  constructor(
+    readonly data: TabletData,
+    private readonly home: Home,
+  ) {
+    this.#forgotten = data.version;
+    if (!data.base) this.#known.cover({ low: '', high: undefined });
+    for (const [key, [kept, version]] of data.changes) {
+      const value = detached(kept);
+      if (value !== kept) data.changes.set(key, [value, version]);
+      this.#known.set(key, value);
+      this.#count(key, value, 1);
+    }
+  }
+
+  get isTrial(): boolean {
+    return this.#trial !== undefined;
+  }
+
+  get bytes(): number {
+    const { base } = this.data;
+    return this.#changedSize + ((base && this.home.volumeOf(base)?.summary.bytes) ?? 0);
+  }
+
+  /** The memory of its changes and its known rows. */
+  get heldBytes(): number {
+    return this.#known.bytes + this.data.changes.size * changeBytes;
+  }
+
+  get(key: string): Packed | undefined {
+    const value = this.#known.get(key);
+    this.#trial?.keys.push(key);
+    if (value === undefined) {
+      this.#missed(key);
+      this.#misses.keys.add(key);
+    }
+    return value ?? undefined;
+  }
+
+  put(key: string, value: Packed): void {
+    this.#write(key, this.#trial ? value : detached(value));
+  }
+
+  delete(key: string): void {
+    this.#write(key, null);
+  }
+
+  *range(range: KeyRange): Iterable<Row> {
+    const { from, to, reverse = false } = range;
+    if (to !== undefined && to <= from) return;
+    const seen: Span = { low: from, high: to };
+    this.#trial?.spans.push(seen);
+    for (let key: string | undefined; ;) {
+      const next: Row | Span | null = reverse ? this.#known.last(range, key) : this.#known.first(range, key);
+      const isMissed = next !== null && 'low' in next;
+      key = isMissed ? next[reverse ? 'high' : 'low'] : next?.[0];
+      if (reverse) seen.low = key ?? from;
+      else seen.high = key ?? to;
+      if (next === null) return;
+      if (isMissed) return this.#misses.addSpan({ ...next, reverse, most: this.#missed(key ?? from).most });
+      yield next;
+    }
+  }
+
+  load<T>(trial: () => unknown, then: () => T | Promise<T>): T | Promise<T> {
+    if (this.#trial) return then();
+    const isSafe = this.#known.isWhole && (this.home.hasRoom || !(this.data.base || this.#wasCaptured));
+    const pins = isSafe ? undefined : this.#try(trial, rowsMin);
+    if (pins?.hasMissed) return this.#loadLater({ trial, pins }, then);
+    const result = then();
+    if (!(result instanceof Promise)) return result;
+    const load = { trial, pins };
+    this.#loads.add(load);
+    return result.finally(() => this.#loads.delete(load));
+  }
+
+  async keys(range: KeyRange, most: number): Promise<Page<string>> {
+    const { base, changes } = this.data;
+    const layers: Layers<string> = {
+      keyOf: (key) => key,
+      below: (part) => base && this.home.volume(this.data.base ?? base).keys(part, Math.max(most, rowsMin)),
+      above: (part, count) => this.#known.keys(part, count),
+      changes,
+    };
+    try {
+      return await this.#reading(mergedPage(layers, range, most));
+    } catch (error) {
+      this.home.failed(this, error as Error);
+      throw error;
+    }
+  }
+
+  freeze(): FrozenTablet {
+    const { base } = this.data;
+    this.#wasCaptured = true;
+    return new Frozen(this.#copy(), base && this.home.volume(base).freeze(), base?.version ?? this.#forgotten);
+  }
+
+  capture(): TabletData {
+    const { base, changes } = this.data;
+    // or else a tablet that is never flushed would keep its deletions for ever
+    if (!base) for (const [key, [value, version]] of changes) if (value === null) this.#erase(key, version);
+    this.#wasCaptured = true;
+    return this.#copy();
+  }
+
+  async flush(captured: TabletData, volume: Volume): Promise<void> {
+    const { data } = this;
+    assert(captured.version >= (data.base?.version ?? 0), 'captures are flushed in their order');
+    await volume.write(captured.changes, captured.version);
+    // an earlier read may bring rows that only `changes` corrects
+    await Promise.allSettled(this.#reads);
+    for (const [key, [, version]] of captured.changes) {
+      const change = data.changes.get(key);
+      if (change?.[1] === version) this.#note(key, undefined);
+      // a later capture has dropped its deletion
+      else if (!change && !data.base) this.#note(key, [null, data.version]);
+    }
+    data.base = { store: volume.name.store, volume: volume.name.volume, version: captured.version };
+    this.home.trimSoon();
+  }
+
+  /** Forgets rows that were not used of late. Returns the freed bytes: less than wanted if it has passed its last row. */
+  sweep(bytes: number): number {
+    if (!this.data.base) return 0;
+    const pins = Array.from(this.#loads, (load) => (load.pins ??= this.#try(load.trial, rowsMin)));
+    const before = this.#known.bytes;
+    this.#known.sweep(bytes, pins, this.data.changes);
+    return before - this.#known.bytes;
+  }
+
+  #copy(): TabletData {
+    return { version: this.data.version, base: this.data.base, changes: new Map(this.data.changes) };
+  }
+
+  #write(key: string, value: Packed | null): void {
+    const before = this.#known.set(key, value);
+    if (this.#trial) {
+      this.#trial.keys.push(key);
+      this.#trial.undo.push([key, before]);
+      return;
+    }
+    const { data, dirtyBytes } = this;
+    data.version += 1;
+    if (value !== null || data.base || this.#wasCaptured) this.#note(key, [value, data.version]);
+    else this.#erase(key, data.version);
+    if (this.dirtyBytes > dirtyBytes) this.home.wrote(this, this.dirtyBytes - dirtyBytes);
+  }
+
+  #erase(key: string, version: number): void {
+    this.#note(key, undefined);
+    this.#forgotten = Math.max(this.#forgotten, version);
+  }
+
+  #note(key: string, change: Change | undefined): void {
+    const { changes } = this.data;
+    const before = changes.get(key);
+    if (before) this.#count(key, before[0], -1);
+    if (!change) return void changes.delete(key);
+    changes.set(key, change);
+    this.#count(key, change[0], 1);
+  }
+
+  #count(key: string, value: Packed | null, sign: 1 | -1): void {
+    this.dirtyBytes += sign * (changeBytes + rowWeight(key, value));
+    if (value !== null) this.#changedSize += sign * rowSize(key, value);
+  }
+
+  #missed(key: string): Trial {
+    if (!this.#trial) throw new ProtocolBug(`the row ${JSON.stringify(key)} was read without a load`);
+    this.#trial.hasMissed = true;
+    return this.#trial;
+  }
+
+  #try(run: () => unknown, most: number): Trial {
+    const trial: Trial = { keys: [], spans: [], undo: [], most, hasMissed: false };
+    this.#trial = trial;
+    try {
+      run();
+    } catch {
+      // it has missed a row, or the real run will throw too
+    }
+    this.#trial = undefined;
+    for (let write = trial.undo.pop(); write; write = trial.undo.pop()) {
+      const [key, before] = write;
+      if (before === undefined) this.#known.forget(key);
+      else this.#known.set(key, before);
+    }
+    return trial;
+  }
+
+  async #loadLater<T>(load: Load, then: () => T | Promise<T>): Promise<T> {
+    this.#loads.add(load);
+    try {
+      for (let most = 2 * rowsMin; ; most = Math.min(2 * most, rowsMax)) {
+        await (this.#nextRead ??= this.#readMisses());
+        const trial = this.#try(load.trial, most);
+        load.pins = trial;
+        if (!trial.hasMissed) return await then();
+      }
+    } finally {
+      this.#loads.delete(load);
+    }
+  }
+
+  /** One read runs at a time, so all that is missed meanwhile shares the next. */
+  async #readMisses(): Promise<void> {
+    await this.#lastRead;
+    const misses = this.#misses;
+    let bytes = 0;
+    // this follows the waiting loads, which pin what they have got
+    const ended = (): void => this.home.grew(bytes);
+    this.#lastRead = (this.#nextRead as Promise<void>).then(ended, ended);
+    this.#nextRead = undefined;
+    this.#misses = new Misses();
+    try {
+      const volume = this.home.volume(this.data.base as VolumeName);
+      bytes = await this.#reading(misses.read(volume, this.#known, this.data.changes));
+    } catch (error) {
+      if (!this.home.failed(this, error as Error)) throw error;
+      // the replica ends; an error would look like one of the message, which the other replicas do not have
+      await new Promise(() => {});
+    }
+  }
+
+  #reading<T>(read: Promise<T>): Promise<T> {
+    this.#reads.add(read);
+    return read.finally(() => this.#reads.delete(read));
+  }
+}
