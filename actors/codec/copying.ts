@@ -8,9 +8,9 @@
 import { types } from 'node:util';
 import { isPlain } from './wire-format.js';
 
-/** A copy of a value. */
-export function copyOfValue<T>(value: T): T {
-  return typeof value === 'object' && value !== null ? (copied(value, new Map()) as T) : value;
+/** A copy of a value. `made` has what stands for some of its objects in the copy. */
+export function copyOfValue<T>(value: T, made?: Map<object, object>): T {
+  return typeof value === 'object' && value !== null ? (copied(value, made ?? new Map<object, object>()) as T) : value;
 }
 
 function copied(value: unknown, made: Map<object, object>): unknown {

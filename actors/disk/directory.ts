@@ -4,7 +4,7 @@ import { DiskFailed } from '../types/disk-failed.js';
 import { codeOf, failure, guarded, ifPossible } from './failures.js';
 import { bytesAt, withFile, type FileSystem } from './file-system.js';
 import { checkDomain, decodeHead, headBytesMax, type FileHead } from './format.js';
-import { backupLogs, folderLock, isData, isEscaped, isShared, isVotes, standInOf } from './names.js';
+import { backupLogs, folderLock, isData, isEscaped, isShared, isVotes, parcelName, standInOf } from './names.js';
 
 /** A node's folder and the names in it. */
 export interface Listing {
@@ -27,6 +27,7 @@ export function isNodeFolder(files: FileSystem, { path, names }: Listing): boole
   return (
     names.includes(folderLock) ||
     names.includes(standInOf(folderLock)) ||
+    names.includes(parcelName) ||
     names.some(isVotes) ||
     names.some((name) => {
       const start = isData(name) || isShared(name) ? ifPossible(() => startOf(files, join(path, name))) : undefined;
@@ -39,7 +40,8 @@ export function isNodeFolder(files: FileSystem, { path, names }: Listing): boole
 export function filesIn(files: FileSystem, directory: string, attempt = unlessGone, ...first: string[]): string[] {
   const within = (path: string): string[] =>
     (attempt(path, () => files.list(path)) ?? []).map((name) => join(path, name));
-  return [...new Set([...first, ...within(directory).filter((path) => isEscaped(basename(path)))])].flatMap(within);
+  const folders = new Set([...first, ...within(directory).filter((path) => isEscaped(basename(path)))]);
+  return [...folders].flatMap(within).flatMap((path) => (basename(path) === parcelName ? within(path) : path));
 }
 
 /** Runs calls on a path that another node may remove at any time. Returns undefined if the path leads nowhere. */

@@ -6,7 +6,8 @@ import { filesIn, nodeFolders } from './directory.js';
 import { ifPossible } from './failures.js';
 import { LogFile } from './log-file.js';
 import type { Home } from './log-writer.js';
-import { asideEnd, escapeName, folderLock, logNameOf, parseLogName } from './names.js';
+import { asideEnd, escapeName, familyOf, folderLock, logNameOf, parseLogName } from './names.js';
+import { storesOf } from './parcels.js';
 import type { Successor } from './taking-over.js';
 
 /** What becomes of a log of a deleted group. */
@@ -39,6 +40,8 @@ export async function discardLogs(home: OwnFolder, discarding: Discarding): Prom
       if (group === undefined) continue;
       const at = (path: string): LogFile => new LogFile(home, path, { domain, group, incarnation });
       const fate = await discarding.fateOf(group, at(join(folder, name)));
+      // it stays with its store, for whoever takes over its family
+      if (fate === 'aside' && folder !== home.path && storesOf(familyOf(group), names).length > 0) continue;
       const path = fate === 'keep' ? undefined : bringHome(home, folder, name);
       if (path === undefined) continue;
       if (fate === 'remove') await at(path).remove();

@@ -22,6 +22,7 @@ import {
   parseLogName,
   votesName,
 } from './names.js';
+import { unpackParcel } from './parcels.js';
 import { SharedLog, type SharingNode } from './shared-log.js';
 import { Successor, releaseFolder, removeDrafts } from './taking-over.js';
 import { createVotes, readVotes, replaceVotes, secureVotes, type FoundVotes, type VotesFile } from './votes.js';
@@ -116,6 +117,7 @@ export class Folder implements Home {
   readonly writers = new Set<LogWriter>();
   readonly shared: SharedLog;
   readonly successor: Successor;
+  onRemoval: Home['onRemoval'];
   /** The file to which this node writes its votes. */
   #own: VotesFile | undefined;
   /** The paths of the votes in this folder that the node knows. */
@@ -137,6 +139,7 @@ export class Folder implements Home {
   /** Removes the last process's temporary files, and preallocates the file of votes. */
   prepare(): void {
     removeDrafts(this.files, this.path);
+    unpackParcel(this.files, this.path);
     for (const name of this.files.list(this.path).filter(isShared)) this.shared.adopt(join(this.path, name));
     syncPath(this.files, this.path);
     if (this.#votesHere().length === 0) this.#own = this.#createVotes();
@@ -239,14 +242,20 @@ export class Folder implements Home {
   /**
    * Moves the groups' logs of all dead nodes into this folder, durably. Returns for each group all its logs that are here.
    * `along` names other groups that are about to ask. Their logs move too, since each visit to a folder takes long.
+   * `wantsMore` decides about a log that would bring a second copy of stored rows, which another process could use.
    */
-  inheritLogs(groups: readonly string[], along: readonly string[] = []): (readonly LogFile[])[] {
+  inheritLogs(
+    groups: readonly string[],
+    along: readonly string[] = [],
+    wantsMore = (_group: string, _incarnation: number) => true,
+  ): (readonly LogFile[])[] {
     const incarnationOf = (name: string): number => parseLogName(name)?.incarnation ?? 0;
     this.checkHeld();
     const wanted = new Map<string | undefined, string>([...groups, ...along].map((each) => [escapeName(each), each]));
     const groupOf = (name: string): string | undefined => wanted.get(parseLogName(name)?.escaped);
     this.successor.take({
       wants: (_, name) => groupOf(name) !== undefined,
+      wantsMore: (name) => wantsMore(groupOf(name) as string, incarnationOf(name)),
       rename: (name, n) => logName(groupOf(name) as string, incarnationOf(name), n),
     });
     const found = new Map<string | undefined, LogFile[]>(groups.map((group) => [group, []]));

@@ -7,9 +7,11 @@ import { DiskFailed } from '../types/disk-failed.js';
 
 const magic = Buffer.from('nactdisk');
 /** The newest format that this release reads. */
-const formatMax = 6;
+const formatMax = 7;
 /** The format of a shared log, and of each log while it is attached to that. */
 export const sharedFormat = 5;
+/** The format of a log whose snapshot has stored rows. */
+export const storedFormat = 7;
 /** Where the fields of a head begin. All formats keep the first three and the magic. */
 const field = { checksum: 8, length: 12, format: 14, kind: 16, salt: 18, domainLength: 22, domain: 24 };
 const kinds = { votes: 1, log: 2 };
@@ -158,6 +160,7 @@ export function decodeCopy(record: Uint8Array): Copy | undefined {
   if (record.length < 10) return undefined;
   const bytes = Buffer.from(record.buffer, record.byteOffset, record.length);
   const [offset, format, end] = [bytes.readUIntLE(0, 6), bytes.readUInt16LE(6), 10 + bytes.readUInt16LE(8)];
-  if (offset < recordsOffset || format < 1 || format >= sharedFormat || end > bytes.length) return undefined;
+  const isOfLog = (format >= 1 && format < sharedFormat) || format === storedFormat;
+  if (offset < recordsOffset || !isOfLog || end > bytes.length) return undefined;
   return { key: bytes.toString('utf8', 10, end), format, offset, records: record.subarray(end) };
 }

@@ -75,6 +75,7 @@ export class LogFile {
       this.home.checkHeld();
       const result = change();
       await this.home.files.syncDirectory(this.home.path);
+      this.home.onRemoval?.(this.identity.group);
       return result;
     } catch (error) {
       throw failure(this.path, error);

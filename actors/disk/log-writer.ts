@@ -36,6 +36,8 @@ export interface Home {
   /** Throws unless this node still holds the folder. */
   checkHeld(): void;
   readonly shared?: SyncSharing;
+  /** Is told when a log of this group was removed or set aside. */
+  readonly onRemoval?: ((group: string) => void) | undefined;
 }
 
 /** What a log needs of the shared log: see shared-log.ts. */

@@ -9,6 +9,8 @@ export const folderLock = 'nact-groups.lock';
 export const directoryLock = '.nact-groups.lock';
 /** The log that the groups of a folder share. */
 export const sharedName = 'shared.wal';
+/** The directory in which a family moves from one folder to another: see parcels.ts. */
+export const parcelName = 'Parcel';
 /** How the name of a file ends that was set aside. */
 export const asideEnd = /\.\d+\.aside$/;
 
@@ -54,6 +56,35 @@ export function parseLogName(name: string): { readonly escaped: string; readonly
 /** As {@link parseLogName} for a path, also that of a log that was set aside. */
 export function logNameOf(path: string): ReturnType<typeof parseLogName> {
   return parseLogName(basename(path).replace(asideEnd, ''));
+}
+
+/** Types whose escaped names begin with the same so many characters share their stores. */
+const familyLengthMax = 64;
+
+function familyIn(escapedGroup: string): string {
+  return escapedGroup.replace(/%2b\d+of\d+$/, '').slice(0, familyLengthMax);
+}
+
+/** A *family* is the logs of all groups of one type, and the stores that they name. */
+export function familyOf(group: string): string {
+  return familyIn(escapeName(group));
+}
+
+/** The family of a log, also of one that was set aside; undefined for other names. */
+export function familyOfLog(name: string): string | undefined {
+  const log = logNameOf(name);
+  return log && familyIn(log.escaped);
+}
+
+/** The name of the directory of a store for this group's type. */
+export function storeName(group: string, id: string): string {
+  return `${familyOf(group)}.${id}.rows`;
+}
+
+/** The parts of a store's name; undefined for other names. */
+export function parseStoreName(name: string): { readonly family: string; readonly id: string } | undefined {
+  const [, family = '', id = ''] = /^(.+)\.([\w-]+)\.rows$/.exec(name) ?? [];
+  return isEscaped(family) ? { family, id } : undefined;
 }
 
 /** A free path in the folder for a file of this name that is set aside. */

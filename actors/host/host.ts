@@ -326,6 +326,8 @@ export class LocalMember {
   readonly mailbox = new Mailbox();
   /** `runnable`: the member waits in the run loop. `running`: it applies a batch, and perhaps awaits its function. */
   batch: 'none' | 'runnable' | 'running' = 'none';
+  /** What a running batch waits for. */
+  awaited: Promise<void> | undefined;
   /** Set once a read has shown the state to the user. */
   mutationGuard: MutationGuard | undefined;
   /** True if the log already says that copying the state for a transfer took long. */

@@ -17,6 +17,7 @@ import { admitHeld } from '../messages/backpressure.js';
 import type { Item, Undelivered } from '../queues/mailbox.js';
 import { noteAccepted } from '../queues/receipts.js';
 import { keepTime } from './composing/alarm.js';
+import { abortCall } from './composing/effects.js';
 import { relay } from './composing/relay.js';
 import { handOver, takeBack } from './mutation-guard.js';
 import { apply, attempt } from './items.js';
@@ -27,6 +28,7 @@ import { applyRun, isRun } from './runs.js';
 import { watchState } from './state-checks.js';
 import { continueSnapshot, endSnapshot } from './transfer.js';
 import { noteMessagesOfUsers, tellOfWrites } from './written.js';
+import { awaitsFlush, reviewCheckpoints } from './durable/checkpoints.js';
 import { logAndPut } from './durable/logging.js';
 import { logResults } from './comparing/logged.js';
 import { requestRound, takeOutOfBand } from './comparing/rounds.js';
@@ -89,6 +91,7 @@ export function enqueueOver(member: LocalMember, status: 'left' | 'excluded', wh
 export function runBatch(member: LocalMember, budget: Budget): void {
   if (isGone(member)) return;
   member.batch = 'running';
+  if (member.isDurable && awaitsFlush(member)) return pause(member);
   applyItems(member, budget);
 }
 
@@ -125,16 +128,28 @@ function isAboutReceipts({ kind }: Item): boolean {
 
 /** Continues a batch that has to wait for a promise: a function is asynchronous, or has thrown. */
 async function continueAfter(member: LocalMember, pending: Promise<void>, budget: Budget): Promise<void> {
+  member.awaited = pending;
   try {
     await pending;
+    if (member.awaited !== pending) return;
+    member.awaited = undefined;
     // promises alone never give the event loop its round
     if (budget.isSpent) endBatch(member);
     else applyItems(member, budget);
   } catch (error) {
+    member.awaited = undefined;
     member.batch = 'none';
     schedule(member);
     await member.actor.handleFault(undefined, undefined, error);
   }
+}
+
+/** Ends a batch that still waits for this promise, which will never settle. */
+export function abandonBatch(member: LocalMember, pending: Promise<void>): void {
+  if (member.awaited !== pending) return;
+  member.awaited = undefined;
+  abortCall(member);
+  endBatch(member);
 }
 
 function endBatch(member: LocalMember): void {
@@ -149,6 +164,7 @@ function endBatch(member: LocalMember): void {
   answerReads(member);
   if (isGone(member)) return;
   watchState(member);
+  if (member.isDurable) reviewCheckpoints(member);
   if (member.membership.systemState) relay(member);
   if (member.membership.systemState || member.behavior.deadline) keepTime(member);
   if (member.actor.shutdownPeriod !== undefined && isIdle(member)) member.actor.setTimeout();

@@ -13,6 +13,7 @@ import type { Host } from '../host/host.js';
 import type { Disk } from '../host/journal/journal.js';
 import { watchDisk } from '../member/durable/stalls.js';
 import { endHost } from './leave-domain.js';
+import { refuseWithoutEngine, storesFor } from './stores.js';
 
 const votesRemedy =
   'If the restart waits for the node that wrote them, run nact-groups force. Once all durable groups run again, delete the file';
@@ -24,8 +25,10 @@ export async function openDisk(host: Host, directory: string): Promise<void> {
   const node = {
     after: (millis: number, run: () => void) => void host.runtime.after(millis, run, 'background'),
   };
+  await refuseWithoutEngine(host, directory);
   const folder = await openFolder(watch.files, { directory, domain, name, node });
-  host.disk = { folder, watch, stalls: new Map(), votes: undefined, journals: new Map(), scans: [] };
+  const stores = storesFor(host, folder, watch);
+  host.disk = { folder, stores, watch, stalls: new Map(), votes: undefined, journals: new Map(), scans: [] };
   if (host.phase !== 'opening') await folder.close();
 }
 

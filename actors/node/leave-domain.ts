@@ -73,7 +73,8 @@ export function endHost(host: Host, error: Error | undefined): void {
   const { transport, next, disk } = host;
   // the folder stays locked until all logs are synced and closed
   const journals = Promise.all([...(disk?.journals.values() ?? [])].map((journal) => journal.close()));
-  void Promise.all([transport?.close(), next?.close(), journals.then(() => disk?.folder.close())])
+  const stores = journals.then(() => disk?.stores.close());
+  void Promise.all([transport?.close(), next?.close(), stores.then(() => disk?.folder.close())])
     .catch((failure: unknown) => host.log.warn('the transport did not close', { why: String(failure) }))
     .then(() => host.left.resolve());
   host.transport = undefined;

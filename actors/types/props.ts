@@ -298,7 +298,7 @@ export interface ReplicatedProps<State, Msg> extends CommonProps<State, Msg>, Ve
    * Messages between two snapshots of a durable actor. After a crash the actor applies the messages since its last
    * snapshot again. Default 100,000 divided by the node's durable groups, and at least 1,000; more while these have fewer
    * bytes than the state or have come within two seconds.
-   * A log that has outgrown both the state and 64 MiB gets a snapshot in any case.
+   * A log that has outgrown both the state and its share of the node's 32 MiB gets a snapshot in any case.
    */
   readonly snapshotEvery?: number | undefined;
   /**

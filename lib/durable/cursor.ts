@@ -5,7 +5,14 @@ import { assertNever } from '../assert.js';
 import type { GroupMember } from '../membership/configuration.js';
 import { Malformed } from '../wire/bytes.js';
 import type { LogPoint } from '../wire/durable-messages.js';
-import { type LoggedView, type LogRecord, type LogRecordOf, releaseIn, restoredLineage } from './records.js';
+import {
+  type LoggedView,
+  type LoggedVolume,
+  type LogRecord,
+  type LogRecordOf,
+  releaseIn,
+  restoredLineage,
+} from './records.js';
 import { requestsMax } from '../limits.js';
 
 /** What a log holds up to some record. */
@@ -23,6 +30,8 @@ export class Cursor {
   order = 0;
   /** True once the snapshot's last chunk has come. */
   hasSnapshot = false;
+  /** The volumes that the snapshot needs. */
+  volumes: readonly LoggedVolume[] = [];
   records = 0;
   snapshotBytes = 0;
   /** The messages after the snapshot, and their bytes. */
@@ -61,6 +70,9 @@ export function advance(cursor: Cursor, record: LogRecord): void {
       cursor.applied = Math.max(cursor.applied, record.applied);
       cursor.durable = Math.max(cursor.durable, record.durable);
       for (const position of record.thrown) cursor.thrown.add(position);
+      return;
+    case 'volumes':
+      cursor.volumes = record.volumes;
       return;
     default:
       return assertNever(record);

@@ -16,7 +16,7 @@ import {
   type ViewId,
   type WallTime,
 } from '../ids.js';
-import { groupNameBytesMax, membersMax, recentNamesMax } from '../limits.js';
+import { groupNameBytesMax, membersMax, recentNamesMax, shardsMax } from '../limits.js';
 import type { GroupMember } from '../membership/configuration.js';
 import { locate } from '../multicasts/record.js';
 import { Malformed, Reader, Writer } from '../wire/bytes.js';
@@ -45,6 +45,11 @@ const view = struct({
 });
 /** A view as a log has it. */
 export type LoggedView = Of<typeof view>;
+
+const id = text(64);
+const volume = struct({ store: id, volume: id, base: uint(), version: uint() });
+/** A volume of rows that a snapshot needs. The snapshot has the changes after the version `base`, up to `version`. */
+export type LoggedVolume = Of<typeof volume>;
 
 const logRecord = union({
   /** This incarnation wants to join the group in this lineage of the domain, and has no state yet. */
@@ -79,6 +84,8 @@ const logRecord = union({
   }),
   /** The actor has come as far as `applied`, and since the last such record its function threw at these positions. */
   progress: struct({ applied: position, thrown: list(position, Infinity), durable: position }),
+  /** Stands before the first chunk of a snapshot with stored rows. */
+  volumes: struct({ volumes: list(volume, shardsMax) }),
 });
 
 /** A record, and the bytes that follow its fields. */

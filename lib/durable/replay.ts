@@ -24,7 +24,7 @@ export function replayOf(group: string): (record: LogRecord) => Step[] {
       return [{ kind, chunk: must(body, 'a chunk'), first: chunks++ === 0, last }, ...due.flatMap(take)];
     }
     early?.push(record);
-    if (early || kind === 'blank' || kind === 'progress') return [];
+    if (early || kind === 'blank' || kind === 'progress' || kind === 'volumes') return [];
     if (kind === 'messages') return [deliveriesOf(record, must(info, 'the view of logged messages'))];
     const at = kind === 'view' ? { view: record.view, position: record.view.position } : record.within;
     return at ? [{ ...at, kind, info: (info = viewInfoOf(group, at.view)), release: releaseIn(record) }] : [];

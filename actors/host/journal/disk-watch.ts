@@ -5,6 +5,7 @@
  * the oldest: a disk that works through a long queue does not hang.
  */
 import { isPromise } from 'node:util/types';
+import type { Engine } from '../../disk/engine.js';
 import type { FileSystem, OpenFile } from '../../disk/file-system.js';
 import type { Runtime } from '../runtime/runtime.js';
 
@@ -51,6 +52,21 @@ export class DiskWatch {
   /** Undefined if the disk has nothing to do. */
   get oldest(): OpenCall | undefined {
     return this.#open.values().next().value;
+  }
+
+  /** An engine whose reads and writes are watched once they have taken so many milliseconds. It has queues of its own. */
+  engine(engine: Engine, patience: number): Engine {
+    const { runtime } = this;
+    const watchLate = (name: PropertyKey, call: () => unknown): unknown => {
+      const result = call();
+      if (name !== 'get' && name !== 'write') return result;
+      const timer = runtime.after(patience, () => this.#watch(() => result, 0), 'background');
+      return (result as Promise<unknown>).finally(() => runtime.cancel(timer));
+    };
+    return {
+      whyMissing: () => engine.whyMissing(),
+      open: async (path, mode) => around(await engine.open(path, mode), watchLate),
+    };
   }
 
   #watchFile(file: OpenFile): OpenFile {

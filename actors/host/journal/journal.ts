@@ -13,6 +13,8 @@ import type { SnapshotDecoder } from '../../codec/snapshot.js';
 import type { Folder } from '../../disk/folder.js';
 import type { LogFile } from '../../disk/log-file.js';
 import type { LogWriter } from '../../disk/log-writer.js';
+import type { Stores } from '../../store/keeping/stores.js';
+import type { CheckpointState } from './checkpoint-state.js';
 import type { DiskWatch } from './disk-watch.js';
 import type { IncarnationState } from '../incarnation/incarnation-state.js';
 import { formatFor, versionAt } from './log-format.js';
@@ -20,6 +22,7 @@ import { formatFor, versionAt } from './log-format.js';
 /** The open folder and journals of a node with the option `directory`. */
 export interface Disk {
   readonly folder: Folder;
+  readonly stores: Stores;
   readonly watch: DiskWatch;
   /** For each node whose disk has stalled lately: how often, and when first and last. */
   readonly stalls: Map<NodeId, { count: number; readonly since: number; at: number }>;
@@ -77,6 +80,10 @@ export interface JournalListener {
   synced(progress: Pick<NodeEvent & { kind: 'synced' }, 'view' | 'position' | 'bytes'>): void;
   /** The last position that the actor's function has applied in this membership. */
   applied(): number;
+  /** A draft has become the current log. */
+  published(): void;
+  /** The files are closed. It may be called again. */
+  closed(): void;
   /** Called once. The journal writes nothing more. */
   failed(error: unknown): void;
 }
@@ -105,6 +112,12 @@ export class Journal {
   snapshotFrom = 0;
   /** By default the log takes no snapshot for the number of its messages before this time. */
   snapshotAfter = 0;
+  /** The log is not compared with the node's other logs before its messages have so many bytes. */
+  weighFrom = 0;
+  checkpoints: CheckpointState | undefined;
+  /** When the first survey began, and the incarnations whose logs it has left to other processes (rule K7). */
+  surveyedAt = Infinity;
+  readonly spared = new Set<number>();
   /** Ends when the last snapshot that was begun is published or has failed. Never rejects. */
   snapshotting: Promise<void> | undefined;
   /** The last position that all members have on disk. */
@@ -150,6 +163,11 @@ export class Journal {
   /** True while the files are about to change without another record. */
   get isBusy(): boolean {
     return this.#isSyncing || this.#jobs > 0 || this.draft !== undefined;
+  }
+
+  /** True from `publish` until the draft is the current log. */
+  get isPublishing(): boolean {
+    return this.#isDraftWhole;
   }
 
   /** Runs work on the files after all earlier work. The journal fails if the work does. */
@@ -243,6 +261,7 @@ export class Journal {
     this.#retire(this.current);
     this.current = undefined;
     await this.#work;
+    this.listener.closed();
   }
 
   #retire(log: OpenLog | undefined): void {
@@ -292,5 +311,7 @@ export class Journal {
     this.draft = undefined;
     this.#isDraftWhole = false;
     this.snapshotFrom = 0;
+    this.weighFrom = 0;
+    this.listener.published();
   }
 }

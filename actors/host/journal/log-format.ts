@@ -7,6 +7,7 @@ import { kindRelayed, kindSent, kindSwitch } from '../../codec/internal.js';
 import { isPage } from '../../codec/page-mark.js';
 import { versionIn } from '../../codec/version-marks.js';
 import { Marker } from '../../codec/wire-format.js';
+import { storedFormat } from '../../disk/format.js';
 
 /** The format of a log with timers or sends. */
 export const systemStateFormat = 3;
@@ -20,6 +21,7 @@ export function versionAt({ snapshotBytes }: Cursor, { kind, body }: LogRecord):
 
 /** The format that a log needs for the record that follows the cursor; `format` is the one that it has. */
 export function formatFor(cursor: Cursor, record: LogRecord, format: number): number {
+  if (record.kind === 'volumes') return storedFormat;
   const version = versionAt(cursor, record);
   if (version !== undefined)
     return version > 0 ? versionedFormat : record.body && isPage(record.body) ? systemStateFormat : format;

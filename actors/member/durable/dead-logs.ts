@@ -10,6 +10,7 @@ import { readRecord } from '../../../lib/durable/records.js';
 import { isBefore, type ConfigId, momentOf, tombstoneOf } from '../../../lib/membership/restart/ledger.js';
 import type { Fate } from '../../disk/discarding.js';
 import type { LogFile } from '../../disk/log-file.js';
+import { familyOf } from '../../disk/names.js';
 import type { Host } from '../../host/host.js';
 import type { Disk } from '../../host/journal/journal.js';
 
@@ -41,6 +42,9 @@ export function sweepLogs(host: Host, groups: readonly string[], isWitness = fal
       judge(host, group, deletions.get(group) as ConfigId, file, isWitness);
     for (const path of await disk.folder.discardLogs({ groups: deleted, withAside: isWitness, fateOf }))
       host.log.warn(`a log of a deleted group is from an earlier lineage of the domain, and was set aside as ${path}`);
+    // files that were set aside may have gone too
+    if (isWitness) for (const group of deleted) disk.stores.sweepSoon(familyOf(group));
+    if (isWitness) await disk.stores.swept;
   };
   const done = (sweeps.get(disk) ?? Promise.resolve()).then(sweep, sweep);
   sweeps.set(disk, done);

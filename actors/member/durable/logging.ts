@@ -9,6 +9,7 @@ import { hasState, isCurrent, isGone } from '../../../lib/member/phase.js';
 import { type LocalMember, schedule, tell } from '../../host/host.js';
 import { append, Journal, type Disk, type JournalListener } from '../../host/journal/journal.js';
 import { takeMissed } from './catching-up.js';
+import { endCheckpoints, reviewCheckpoints } from './checkpoints.js';
 import { giveUpLog, stopNode } from './failing.js';
 import {
   oldLogOf,
@@ -49,6 +50,8 @@ function openJournal(member: LocalMember, { folder, journals }: Disk): Journal {
       if (host.incarnation === incarnation) tell(host, { kind: 'synced', group, view, position, bytes });
     },
     applied: () => (hasState(member) && isCurrent(member) ? member.membership.position : 0),
+    published: () => reviewCheckpoints(member),
+    closed: () => endCheckpoints(member, journal),
     failed(error) {
       if (host.incarnation !== incarnation) return;
       // in the mailbox, because the actor may still be busy with an earlier membership

@@ -24,6 +24,9 @@ import { runnable } from '../versions/switching.js';
 /** A log that is more generations behind has missed a restore, which raises the generation to the clock (P13). */
 const generationsBehindMax = 100;
 
+/** A dead node's copy of stored rows waits so many milliseconds for a process of its own. */
+const sparedMillis = 60_000;
+
 /** Each side may have writes that the other lacks, so the operator is told the price of both ways. */
 const olderCopyRemedy =
   'To keep these writes, stop the running members, set their directories aside, start this node and run nact-groups ' +
@@ -36,6 +39,7 @@ export function survey(member: LocalMember, journal: Journal, domain: DomainId):
   journal.dropDraft();
   if (journal.isSurveying) return;
   journal.isSurveying = true;
+  journal.surveyedAt = Math.min(journal.surveyedAt, journal.folder.files.now());
   journal.later(async () => {
     const { group, incarnation, old } = journal;
     if (deletionOf(member.host, group)) await sweepLogs(member.host, [group]);
@@ -74,6 +78,7 @@ async function readOld({ host, log, group }: LocalMember, file: LogFile): Promis
     const found = foundAt(cursor, file.incarnation);
     // its node may have died between the sweep of dead logs and the scan
     if (isDeadLog(cursor, deletionOf(host, group))) return stateless(null, false);
+    if (cursor.volumes.length > 0) await host.disk?.stores.check(group, cursor.volumes);
     const valid = versions.filter(([position]) => !cursor.thrown.has(failedSwitchAt(position)));
     return { file, cursor, found, results, versions: valid.map(([, version]) => version) };
   } catch (error) {
@@ -154,7 +159,9 @@ export function oldLogOf({ old }: Journal, copy: Pick<StateCopy, 'incarnation' |
 }
 
 /** Called when all members have the state on disk. Sets a log aside if it may hold what that state lacks. */
-export function removeOldLogs({ log, group }: LocalMember, journal: Journal): void {
+export function removeOldLogs(member: LocalMember, journal: Journal): void {
+  const { log, group } = member;
+  if (journal.spared.size > 0) collectSpared(member, journal);
   const history = journal.current?.cursor.view?.history;
   if (journal.old.size === 0 || !history) return;
   const useless = [...journal.old.values()].filter(({ file }) => file.incarnation !== journal.incarnation.number);
@@ -176,6 +183,19 @@ export function removeOldLogs({ log, group }: LocalMember, journal: Journal): vo
       } else await file.remove();
     }
   });
+}
+
+/** Later takes and removes the logs that the survey has left to other processes, if none has come for them. */
+function collectSpared(member: LocalMember, journal: Journal): void {
+  const spared = new Set(journal.spared);
+  journal.spared.clear();
+  const collect = async (): Promise<void> => {
+    if (journal.isOver) return;
+    const [files = []] = journal.folder.inheritLogs([member.group], [], (_, incarnation) => spared.has(incarnation));
+    for (const file of files) if (spared.has(file.incarnation)) journal.old.set(file.path, await readOld(member, file));
+    removeOldLogs(member, journal);
+  };
+  member.host.runtime.after(sparedMillis, () => journal.later(collect), 'background');
 }
 
 function leadsTo({ history: old, owner }: Pick<StateCopy, 'history' | 'owner'>, present: HistoryId): boolean {

@@ -13,6 +13,8 @@ import type { Disk, Journal, Scan } from '../../host/journal/journal.js';
 
 /** More groups would hold up the event loop while they create their files. */
 const batchMax = 128;
+/** A group that has waited for so many milliseconds takes all copies of its stored rows. */
+const modestMillis = 3000;
 
 /**
  * Takes over the group's logs of dead nodes, and resolves with all its logs in the folder. One of them is of this
@@ -50,13 +52,19 @@ async function scanTogether({ folder, journals }: Disk, batch: readonly Scan[]):
   const along = [...journals.values()]
     .filter(({ isSurveying, isOver }) => isSurveying && !isOver)
     .map(({ group }) => group);
-  let found = folder.inheritLogs(groups, along);
+  const wantsMore = (group: string, incarnation: number): boolean => {
+    const journal = journals.get(group);
+    if (!journal || folder.files.now() - journal.surveyedAt >= modestMillis) return true;
+    journal.spared.add(incarnation);
+    return false;
+  };
+  let found = folder.inheritLogs(groups, along, wantsMore);
   const blank = batch.filter(
     ({ journal: { incarnation } }, at) => !found[at]?.some((file) => file.incarnation === incarnation.number),
   );
   if (blank.length > 0) {
     await Promise.all(blank.map((scan) => writeBlank(scan).catch(scan.reject)));
-    found = folder.inheritLogs(groups);
+    found = folder.inheritLogs(groups, [], wantsMore);
   }
   // a group may have resumed meanwhile, from a log that is about to get another name
   for (const [at, scan] of batch.entries()) if (isStillWanted(scan)) scan.resolve(found[at]);

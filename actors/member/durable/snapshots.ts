@@ -12,6 +12,7 @@ import { type LocalMember, schedule } from '../../host/host.js';
 import { append, type Journal, type OpenLog } from '../../host/journal/journal.js';
 import { nextRound } from '../../host/runtime/run-loop.js';
 import { withHeads } from '../state-head.js';
+import { captureState, hasTablets } from './capturing.js';
 
 /** A snapshot that has to wait for another tries again after so many milliseconds. */
 const retryMillis = 50;
@@ -23,8 +24,14 @@ const snapshotEveryMin = 1000;
  * took.
  */
 const logMillisMin = 2000;
-/** A log is replaced when its messages have this many bytes, and more than its snapshot. */
-const messageBytesMax = 64 * 1024 * 1024;
+/** Logs that name volumes divide this number of messages, since a replay may have to read rows for each. */
+const storedMessagesMax = 10_000;
+/**
+ * When the messages in all logs of a node have this many bytes, each log with its share of them is replaced, unless
+ * its snapshot is larger. They then stay below twice as many. A log adds them up after each step of its own.
+ */
+const messageBytesMax = 32 * 1024 * 1024;
+const weighBytes = 64 * 1024;
 /** Encoding waits for the disk after this many bytes, which also gives the event loop a turn. */
 const sliceBytes = 2 * 1024 * 1024;
 /** A member that leaves has the time for a last snapshot of about this many bytes. */
@@ -34,15 +41,49 @@ const lastSnapshotBytesMax = 128 * 1024 * 1024;
 export function snapshotIfDue(member: LocalMember, journal: Journal): void {
   const cursor = journal.current?.cursor;
   if (!cursor || journal.draft || cursor.messages < journal.snapshotFrom) return;
+  // a snapshot now would repeat the changes that are on their way into the volumes
+  if (journal.checkpoints?.isFlushing && cursor.messageBytes < messageBytesMax) return;
   const { snapshotEvery } = member;
   const isWorthIt = cursor.messageBytes >= cursor.snapshotBytes;
-  const share = Math.max(snapshotEveryMin, snapshotEveryDefault / (member.host.disk?.journals.size ?? 1));
+  const hasVolumes = cursor.volumes.length > 0;
+  const messagesMax = hasVolumes ? storedMessagesMax : snapshotEveryDefault;
+  const share = Math.max(snapshotEveryMin, messagesMax / (member.host.disk?.journals.size ?? 1));
   const isLong =
     snapshotEvery === undefined
-      ? isWorthIt && cursor.messages >= share && member.host.runtime.now() >= journal.snapshotAfter
+      ? (isWorthIt || hasVolumes) && cursor.messages >= share && member.host.runtime.now() >= journal.snapshotAfter
       : cursor.messages >= snapshotEvery;
-  if (isLong || (isWorthIt && cursor.messageBytes >= messageBytesMax))
-    beginSnapshot(member, journal, startAt(journal, cursor));
+  if (isLong || (isWorthIt && isHeavy(member, journal, cursor))) trySnapshot(member, journal);
+}
+
+function isHeavy({ host: { disk } }: LocalMember, journal: Journal, { messageBytes }: Cursor): boolean {
+  if (!disk || messageBytes < Math.max(journal.weighFrom, messageBytesMax / disk.journals.size)) return false;
+  journal.weighFrom = messageBytes + weighBytes;
+  const logs = [...disk.journals.values()].map(({ current }) => current?.cursor.messageBytes ?? 0);
+  return logs.reduce((sum, bytes) => sum + bytes, 0) >= messageBytesMax;
+}
+
+/** Begins a snapshot. False if one is under way. */
+export function trySnapshot(member: LocalMember, journal: Journal): boolean {
+  const cursor = journal.current?.cursor;
+  if (!cursor || journal.draft) return false;
+  beginSnapshot(member, journal, startAt(journal, cursor));
+  return true;
+}
+
+/** Resolves when the log has none of the messages so far. With false, if the membership ends or the snapshot fails. */
+export async function checkpointNow(member: LocalMember): Promise<boolean> {
+  const journal = member.host.disk?.journals.get(member.group);
+  if (!journal) return false;
+  const pause = () => member.host.runtime.files.sleep(retryMillis / 10);
+  const earlier = journal.draft;
+  while (!journal.isOver && (!journal.current || (earlier && journal.draft === earlier))) await pause();
+  const before = journal.current;
+  if (journal.isOver || !before) return false;
+  if (!journal.draft && before.cursor.messages === 0) return true;
+  if (!journal.draft) beginSnapshot(member, journal, startAt(journal, before.cursor));
+  schedule(member);
+  while (!journal.isOver && journal.draft && journal.current === before) await pause();
+  return !journal.isOver && journal.current !== before;
 }
 
 /** Takes a snapshot as soon as the files allow it, so that no restart applies the messages so far again. */
@@ -107,7 +148,7 @@ function beginDraft({ host, codec }: LocalMember, journal: Journal, at: Snapshot
 }
 
 /** Writes the actor's state into the draft, and publishes that. Returns what the actor has to wait for. */
-function addState(member: LocalMember, journal: Journal, draft: OpenLog): Promise<void> | undefined {
+export function addState(member: LocalMember, journal: Journal, draft: OpenLog): Promise<void> | undefined {
   if (journal.isOver || !hasState(member)) return undefined;
   const encoded = encode(member, journal, draft);
   const written = (journal.snapshotting = encoded
@@ -116,9 +157,12 @@ function addState(member: LocalMember, journal: Journal, draft: OpenLog): Promis
       await draft.writer.sync();
       journal.publish(draft);
     })
-    .catch((error: unknown) => drop(member, journal, error)));
+    .catch((error: unknown) => drop(member, journal, error))
+    .finally(() => {
+      if (journal.checkpoints) journal.checkpoints.isEncoding = false;
+    }));
   if (isLeaving(member)) return written;
-  if (encodesBeside(member)) return undefined;
+  if (encodesBeside(member) || hasTablets(member)) return undefined;
   // once the state is encoded, the actor need not wait for the disk
   return encoded.then(
     () => undefined,
@@ -152,7 +196,8 @@ export async function checksumOf(member: LocalMember): Promise<string> {
 
 /** Writes the state into the draft. False if the membership ends first. */
 async function encode(member: LocalMember, journal: Journal, draft: OpenLog): Promise<boolean> {
-  const encoder = withHeads(member, encoderOf(member));
+  const copy = hasTablets(member) ? captureState(member, journal, draft) : undefined;
+  const encoder = withHeads(member, copy ? stateEncoder(copy, member.host.refs) : encoderOf(member));
   try {
     for (;;) {
       const { chunk, last } = await encoder.next();
@@ -168,7 +213,8 @@ async function encode(member: LocalMember, journal: Journal, draft: OpenLog): Pr
 
 /** A snapshot has failed. The old log goes on if there is one. */
 function drop({ log, group }: LocalMember, journal: Journal, error: unknown): void {
-  if (!journal.current || journal.isOver) return journal.fail(error);
+  // without snapshots, the changes of stored rows would fill the memory
+  if (!journal.current || journal.isOver || journal.checkpoints?.isSlowed) return journal.fail(error);
   journal.dropDraft();
   journal.snapshotFrom = 2 * journal.current.cursor.messages;
   log.error(`'${group}' cannot write a snapshot, so its log grows: ${String(error)}`);

@@ -5,6 +5,7 @@
 import { timersMax } from '../../../lib/limits.js';
 import { sizeOf } from '../../codec/snapshot.js';
 import { isBacklogged } from '../../host/replica/system-state.js';
+import { isStored, servedTablets } from '../../store/keeping/stored-state.js';
 import { activeHosts, incomingOf, type Slot } from '../placement/state.js';
 import { nextOf } from '../placement/table.js';
 import { currentPlacement, type LocalShard, partOf, type Sharding } from './sharding.js';
@@ -12,6 +13,11 @@ import { splitGroup } from './splits.js';
 
 /** A group of this size takes about a second to reach a new holder. */
 const groupBytesMax = 32 * 1024 * 1024;
+/**
+ * Stored rows move beside the traffic, and few groups are quicker than many. So they split a group early only while that
+ * spreads them over more hosts.
+ */
+const storedBytesMax = { spreading: 64 * 1024 * 1024, otherwise: 4 * 1024 * 1024 * 1024 };
 /** The time between two reviews in milliseconds, and about the bytes that each weighs. */
 const reviewMillis = 1000;
 const reviewBytes = 4 * 1024 * 1024;
@@ -77,7 +83,8 @@ export class Growth {
       const canSpread = hosts > 1 && (next - first) * groupsPerHost * hosts > sharding.shards.length;
       const streak = canSpread && isBusy(spent.slice(first, next), millis) ? (streaks.get(head) ?? 0) + 1 : 0;
       if (streak > 0) this.#streaks.set(head, streak);
-      const why = streak >= busy.reviews ? 'its methods keep a process busy' : this.#whyLarge(head, next);
+      const hasRoom = canSpread && hosts > (state.terms?.replicas ?? Infinity);
+      const why = streak >= busy.reviews ? 'its methods keep a process busy' : this.#whyLarge(head, next, hasRoom);
       if (why === undefined) continue;
       // each half may still be too large
       this.#changed.add(first);
@@ -97,16 +104,20 @@ export class Growth {
       this.#changed.delete(number);
       const shard = this.sharding.shards[number] as LocalShard;
       const part = shard.head !== shard || slots[number + 1]?.phase === 'inside' ? partOf(shard) : undefined;
-      const bytes = sizeOf(part && [part.actors, part.timers, part.shared], groupBytesMax);
+      const bytes = sizeOf(part && [part.actors, part.timers, residentOf(part.shared)], groupBytesMax);
       this.#bytes[number] = bytes;
       this.#credit -= Math.min(bytes, groupBytesMax);
     }
   }
 
-  #whyLarge({ member, number: first }: LocalShard, next: number): string | undefined {
+  #whyLarge({ member, number: first }: LocalShard, next: number, hasRoom: boolean): string | undefined {
     if (member?.membership.view?.rank !== 0) return undefined;
     for (let shard = first; shard < next; shard++) if (this.#bytes[shard] === undefined) this.#changed.add(shard);
     if (4 * (member.membership.systemState?.timers.size ?? 0) > timersMax) return 'it has many timers';
+    const stored = servedTablets(member.membership.state).map((data) => member.host.tablets.open(data).bytes);
+    const most = storedBytesMax[hasRoom ? 'spreading' : 'otherwise'];
+    // without the engine they are all in memory
+    if (sumOf(stored) > (member.host.disk?.stores.lacksEngine ? groupBytesMax : most)) return 'it stores many rows';
     return sumOf(this.#bytes.slice(first, next)) > groupBytesMax ? 'it has grown large' : undefined;
   }
 
@@ -120,6 +131,10 @@ export class Growth {
       .catch((error: unknown) => log.debug(`the split of '${head.group}' has not ended here: ${String(error)}`))
       .then(() => this.#splitting.delete(head));
   }
+}
+
+function residentOf(shared: unknown): unknown {
+  return isStored({ shared }) ? { ...(shared as object), $tablet: undefined } : shared;
 }
 
 function sumOf(numbers: readonly number[]): number {

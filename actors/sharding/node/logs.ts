@@ -22,6 +22,8 @@ export class ShardLogs {
   readonly #unjudged = new Set<LocalShard>();
   #isScanning = false;
   #scannedAt = -Infinity;
+  /** The folder's `arrivals` at the last scan. */
+  #arrivals = 0;
 
   constructor(private readonly sharding: Sharding) {
     if (!sharding.settings.isDurable) this.found = [];
@@ -36,7 +38,11 @@ export class ShardLogs {
     const obsolete = [...this.#unjudged].filter((shard) => this.#isObsolete(state, shard));
     const isMissing = state.slots.some(({ holders, phase }) => holders.length === 0 && phase === 'begun');
     const wait = this.found ? this.#scannedAt + pollMillis - host.runtime.now() : 0;
-    if (obsolete.length > 0 || (wait <= 0 && (isMissing || !this.found))) void this.#scan(state, obsolete);
+    const arrivals = host.disk?.folder.successor.arrivals ?? 0;
+    const hasArrivals = arrivals > this.#arrivals;
+    this.#arrivals = arrivals;
+    if (obsolete.length > 0 || hasArrivals || (wait <= 0 && (isMissing || !this.found)))
+      void this.#scan(state, obsolete);
     else if (isMissing) this.sharding.wake(wait);
   }
 

@@ -18,6 +18,8 @@ import { RowBatch, rowsMax } from './witnesses.js';
 /** Which store to open, and how. */
 export interface StoreOptions {
   readonly files: FileSystem;
+  /** By default that of the files. */
+  readonly engine?: Engine;
   /** The store's directory, which `create` makes. */
   readonly path: string;
   readonly id: string;
@@ -119,7 +121,8 @@ function markIfDamaged({ files, path, mode }: StoreOptions, error: DiskFailed): 
   if (isDamage(error) && mode !== 'read') markDamaged(files, path);
 }
 
-function engineOf(files: FileSystem): Engine {
+/** The engine for stores on these files. */
+export function engineOf(files: FileSystem): Engine {
   return files.engine ?? levelEngine;
 }
 
@@ -138,7 +141,7 @@ export async function openStore(options: StoreOptions): Promise<Store> {
   try {
     if (mode === 'create') files.makeDirectory(path);
     if (isMarkedDamaged(files, path)) throw engineError(damagedCode, 'an earlier run has marked it so');
-    store = new OpenStore(await engineOf(files).open(path, mode), options);
+    store = new OpenStore(await (options.engine ?? engineOf(files)).open(path, mode), options);
     if (mode === 'create') await Promise.all([path, dirname(path)].map((each) => files.syncDirectory(each)));
     await store.load();
     return store;

@@ -1,0 +1,51 @@
+/** The stored states in the snapshots of a group's old logs. A joiner fetches only the rows that one of them lacks. */
+import { readRecord } from '../../../lib/durable/records.js';
+import { isPage } from '../../codec/page-mark.js';
+import { SnapshotDecoder } from '../../codec/snapshot.js';
+import type { LogFile } from '../../disk/log-file.js';
+import type { Host } from '../../host/host.js';
+import type { Stores } from '../../store/keeping/stores.js';
+import { firstBlock } from '../state-head.js';
+
+/** States, the newest first. Their volumes are open, and held until `release`. */
+export interface OldSnapshots {
+  readonly states: unknown[];
+  readonly release: () => void;
+}
+
+/** Takes over logs as a survey does, and leaves out those that cannot be used. Rejects with `DiskFailed`. */
+export async function oldSnapshots(host: Host, group: string): Promise<OldSnapshots> {
+  const { disk } = host;
+  const holds: (() => void)[] = [];
+  const found: OldSnapshots = { states: [], release: () => holds.forEach((release) => release()) };
+  if (!disk) return found;
+  const earlier = disk.journals.get(group);
+  if (earlier?.isOver) await earlier.close();
+  const [files = []] = disk.folder.inheritLogs([group], [], () => false);
+  for (const file of files.toSorted((a, b) => b.incarnation - a.incarnation)) {
+    // the survey reports damage
+    const state = await stateIn(host, disk.stores, group, file, holds).catch(() => undefined);
+    if (state !== undefined) found.states.push(state);
+  }
+  return found;
+}
+
+async function stateIn(host: Host, stores: Stores, group: string, file: LogFile, holds: unknown[]): Promise<unknown> {
+  let decoder: SnapshotDecoder | undefined;
+  for await (const batch of file.read()) {
+    for (const record of batch.map(readRecord)) {
+      if (record.kind === 'volumes') {
+        holds.push(...record.volumes.map((name) => stores.hold(name)));
+        await stores.check(group, record.volumes);
+        decoder = new SnapshotDecoder(host.refs);
+      }
+      if (record.kind !== 'chunk' || !record.body) continue;
+      if (!decoder) return undefined;
+      const isFirst = decoder.bytes === 0;
+      if (isFirst && isPage(record.body)) continue;
+      const [state] = decoder.push(isFirst ? firstBlock(record.body)[1] : record.body);
+      if (state !== undefined) return state;
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,37 @@
+/** Finds the tablets in the state of a group of shards. A shard in the stored form has its tablet at `shared.$tablet`. */
+import { copyOfValue } from '../../codec/copying.js';
+import type { TabletData } from '../tablet-types.js';
+
+interface StoredPart {
+  readonly shared?: { readonly $tablet?: TabletData };
+}
+
+interface StoredState extends StoredPart {
+  readonly others?: readonly StoredPart[];
+  readonly parting?: { readonly parts: readonly StoredPart[] };
+}
+
+/** True if a group of shards has converted to the stored form. */
+export function isStored(state: unknown): boolean {
+  return (state as StoredState | undefined)?.shared?.$tablet !== undefined;
+}
+
+function tabletsOf(parts: readonly StoredPart[]): TabletData[] {
+  return parts.flatMap(({ shared }) => shared?.$tablet ?? []);
+}
+
+/** The tablets of the shards that the group serves, in their order. */
+export function servedTablets(state: unknown): TabletData[] {
+  const stored = state as StoredState | undefined;
+  return stored ? tabletsOf([stored, ...(stored.others ?? [])]) : [];
+}
+
+/** Those, and then the tablets of its parting. */
+export function tabletsIn(state: unknown): TabletData[] {
+  return [...servedTablets(state), ...tabletsOf((state as StoredState | undefined)?.parting?.parts ?? [])];
+}
+
+/** A deep copy of a state, with another value in the place of each tablet. */
+export function copyWith<State>(state: State, replace: (data: TabletData) => object): State {
+  return copyOfValue(state, new Map(tabletsIn(state).map((data) => [data, replace(data)])));
+}
