@@ -140,6 +140,12 @@ export class RunLoop<Task> {
     this.#start();
   }
 
+  /** As {@link beforeSend}, but an idle loop takes no inline turn. So the requests of several sockets share a packet. */
+  beforePolledSend(flush: () => void): void {
+    if (this.#isIdle) this.wakeAtPoll();
+    this.beforeSend(flush);
+  }
+
   /** Called during a step: ends the turn after it, so that promise handlers run before any member does. */
   yield(): void {
     this.#isYielding = true;

@@ -199,7 +199,11 @@ export class Connections {
     const { loop, incarnation, options } = this.sharding.host;
     if (this.#self !== incarnation.id) this.#dropDeparted();
     const bytesMax = Math.min(frameBytes, options.messageBytesMax / 2);
-    return entryOf(this.#peers, node, () => new Peer(node, bytesMax, () => loop.beforeSend(() => this.#flush(node))));
+    return entryOf(
+      this.#peers,
+      node,
+      () => new Peer(node, bytesMax, () => loop.beforePolledSend(() => this.#flush(node))),
+    );
   }
 
   #dropDeparted(): void {

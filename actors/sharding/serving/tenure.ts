@@ -12,6 +12,7 @@ import { type Deferred, deferred } from '../../queues/deferred.js';
 import { queuedBytes, receiptFor } from '../../queues/receipts.js';
 import type { ShardMessage } from '../shard/shard.js';
 import { Service } from './servers.js';
+import { CommitDelay } from './commit-delay.js';
 
 /** A round with so many commits gains nothing by waiting. */
 const roundCommits = 256;
@@ -29,6 +30,7 @@ export class Tenure extends Service {
   #isDue = false;
   #underway = 0;
   #confirmed = Promise.resolve(true);
+  readonly #delay = new CommitDelay(this.member.host.runtime, () => this.#pace());
 
   /** Resolves with true if the tenure has begun. */
   async claim(): Promise<boolean> {
@@ -64,6 +66,7 @@ export class Tenure extends Service {
   #pace(): void {
     const next = this.#next;
     if (!next || this.#isDue || (this.#underway > 0 && (this.#unsent.length < roundCommits || !this.#hasRoom))) return;
+    if (this.#unsent.length < roundCommits && this.#delay.holds(this.#unsent.length)) return;
     this.#isDue = true;
     this.member.host.loop.beforeSend(() => {
       this.#next = undefined;
@@ -74,8 +77,13 @@ export class Tenure extends Service {
 
   #round(): Promise<boolean> {
     const commits = this.#commits;
+    const { isDurable, host } = this.member;
+    const since = host.runtime.now();
+    const { length } = this.#unsent;
     const end = (isProven: boolean): boolean => {
       this.#underway -= 1;
+      const waiting = this.#unsent.length;
+      if (isDurable && length + waiting < roundCommits) this.#delay.begin(length, waiting, host.runtime.now() - since);
       this.#pace();
       return this.check(isProven) && this.check((this.state.term?.commits ?? 0) >= commits);
     };
