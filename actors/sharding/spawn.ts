@@ -193,6 +193,10 @@ function admit(sharding: Sharding, message: unknown): true {
   throw Object.assign(new GroupFull(shard.group, 0, 0), { message: why });
 }
 
+function momentOf({ membership: { viewInfo: view, position } }: LocalMember): string {
+  return `${String(view?.domain)} ${String(view?.id)} ${position}`;
+}
+
 function handleOf(sharding: Sharding): Omit<Sharded<unknown>, keyof GroupRef<never>> {
   const { host, shards } = sharding;
   const clear = ({ group, number }: LocalShard): Promise<number> =>
@@ -205,6 +209,11 @@ function handleOf(sharding: Sharding): Omit<Sharded<unknown>, keyof GroupRef<nev
       startWith(undefined),
       map(() => (sharding.end ? undefined : currentPlacement(sharding))),
       filter((state) => state?.terms !== undefined),
+      // most rounds find the state as it was
+      distinctUntilChanged(
+        (a, b) => a === b,
+        () => momentOf(sharding.placement),
+      ),
       map((state) => placementOf(state as NonNullable<typeof state>)),
       distinctUntilChanged((a, b) => JSON.stringify(a) === JSON.stringify(b)),
     ),
