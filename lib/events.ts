@@ -423,6 +423,8 @@ export type NodeEvent =
   | { readonly kind: 'tick'; readonly behind?: boolean }
   /** Bytes for the program that runs another node of the domain. */
   | { readonly kind: 'remote'; readonly to: NodeId; readonly payload: Uint8Array }
+  /** The same, outside all orders. The runner sees to it that the link has room. */
+  | { readonly kind: 'unordered'; readonly to: NodeId; readonly payload: Uint8Array }
   /**
    * The node has a folder, and has taken over these votes of dead incarnations. `others` are the votes of living
    * processes in the same directory. The first such event comes before all others, and none comes once the node is in

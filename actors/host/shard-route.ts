@@ -2,6 +2,7 @@
 import type { Config } from '../../lib/membership/configuration.js';
 import { placedShard } from '../../lib/membership/shards.js';
 import { groupAtOrBelow, isAddress, ownerOfGroup, shardAt, type ShardName } from '../../lib/shard-names.js';
+import type { RowTransfers } from '../store/row-transfers.js';
 import type { Explanation } from '../types/domain.js';
 import type { ReadContext, ReadOptions } from '../types/reading.js';
 
@@ -46,6 +47,8 @@ export interface ShardRoute {
   readonly f: unknown;
   /** The class of the keyed refs, if a layer gives them methods. */
   readonly refClass: unknown;
+  /** Of the group that begins at the shard. Undefined if that can have no tablets here. */
+  readonly rows: RowTransfers | undefined;
   /** Undefined without a layer or a replica. */
   backlog(): LayerBacklog | undefined;
   /** The error for a new call, if the shard cannot serve it. */

@@ -151,10 +151,17 @@ function backOff(member: LocalMember): void {
   rejoins.count += 1;
   rejoins.last = runtime.now() + pause;
   runtime.cancel(rejoins.timer);
-  if (pause > 0) rejoins.timer = runtime.after(pause, () => join(member));
+  if (pause > 0) rejoins.timer = runtime.after(pause, () => joinPrepared(member));
   const when = pause === 0 ? '' : ` in ${pause} ms, because it had to do so shortly before`;
   emitStatus(member.stream, 'joining', `fetches the state anew${when}`);
-  if (pause === 0) join(member);
+  if (pause === 0) joinPrepared(member);
+}
+
+/** A member of a stored shard first fetches most rows, since its group would wait for them. */
+function joinPrepared(member: LocalMember): void {
+  const prefetched = member.host.routes.get(member.group)?.rows?.prefetch();
+  if (prefetched) void prefetched.then(() => join(member));
+  else join(member);
 }
 
 /** Takes the actor out of nact's tree. Its context still shows the former parent. */

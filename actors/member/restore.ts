@@ -16,6 +16,7 @@ import { SnapshotDecoder, StateRefused } from '../codec/snapshot.js';
 import { type LocalMember, tell } from '../host/host.js';
 import { IncomingTransfer } from '../host/replica/membership.js';
 import { nameClash } from '../host/shard-route.js';
+import { tabletsIn } from '../store/keeping/stored-state.js';
 import { GroupRefused, NotDecodable, TransferInterrupted } from '../types/errors.js';
 import type { Earlier } from '../types/props.js';
 import { installState, noteReplica } from './stepping.js';
@@ -99,7 +100,10 @@ function checkKind({ host, group, membership }: LocalMember, state: unknown): vo
 }
 
 function restoreValue(member: LocalMember, value: unknown): Promise<void> | undefined {
+  const { fetched } = member.membership;
   member.membership.incoming = undefined;
+  member.membership.fetched = undefined;
+  if (fetched) tabletsIn(value).forEach((blank, i) => Object.assign(blank, fetched[i]));
   const { restore } = member.behavior;
   const state = restore ? restore(value, earlierOf(member)) : value;
   if (state instanceof Promise) return state.then((later: unknown) => setState(member, later));

@@ -10,6 +10,7 @@ import { call, isPromise } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/host.js';
 import { emitView } from '../host/replica/observables.js';
 import { memberMaker } from '../messages/references.js';
+import { copyWith, isStored } from '../store/keeping/stored-state.js';
 import { noteViewApplied } from './comparing/omissions.js';
 import { withSystemState, traceDigest } from './comparing/digests.js';
 import { endCall, enterView } from './composing/effects.js';
@@ -57,10 +58,16 @@ export function viewTaken(member: LocalMember): void {
 /** A larger state gets no digest in the trace, because the digest would hold up the view for too long. In bytes. */
 const digestBytesMax = 1024 * 1024;
 
+/** Of a tablet, replicas agree only on the version. */
+function commonStateOf({ host, group, membership: { state } }: LocalMember): unknown {
+  return host.routes.has(group) && isStored(state) ? copyWith(state, ({ version }) => ({ version })) : state;
+}
+
 function traceState(member: LocalMember): void {
   const { host, settings } = member;
-  const { state, viewInfo, position } = member.membership;
+  const { viewInfo, position } = member.membership;
   if (!host.incarnation.trace || !viewInfo || !hasState(member) || settings.kind !== 'replicated') return;
+  const state = commonStateOf(member);
   if (sizeOf(state, digestBytesMax) > digestBytesMax) return;
   traceDigest(member, viewInfo, position, withSystemState(member, digestWith(host.refs, state).slice(0, 16)));
 }

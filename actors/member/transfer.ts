@@ -31,7 +31,7 @@ import { Budget, nextRound } from '../host/runtime/run-loop.js';
 import { purgesFirst } from '../host/shard-route.js';
 import { reportProgress } from './restore.js';
 import { watchSnapshot } from './state-checks.js';
-import { behind, withHeads } from './state-head.js';
+import { withHeads } from './state-head.js';
 
 /** The log reports a copy for which the actor had to wait longer than this, in milliseconds. */
 const noticeMillis = 50;
@@ -75,7 +75,7 @@ function replaying(chunks: readonly SnapshotChunk[]): SnapshotEncoder {
 }
 
 /** Turns an error of the encoder into a last chunk with the reason. */
-function refusing(member: LocalMember, encoder: SnapshotEncoder): SnapshotEncoder {
+export function refusing(member: LocalMember, encoder: SnapshotEncoder): SnapshotEncoder {
   let isCancelled = false;
   const failed = (error: unknown) => (isCancelled ? refusalOf('') : refuse(member, error));
   return {
@@ -209,14 +209,9 @@ function start(member: LocalMember, token: TransferToken, encoder: SnapshotEncod
   continueSnapshot(member, token);
 }
 
-/** Sends a joiner other bytes in place of the state: see durable/catching-up.ts. */
-export function startInstead(
-  member: LocalMember,
-  token: TransferToken,
-  head: Uint8Array,
-  encoder: SnapshotEncoder,
-): void {
-  if (isWanted(member, token)) start(member, token, behind(head, refusing(member, encoder)));
+/** Sends a joiner other bytes in place of the state: see catching-up.ts and lending.ts in durable/. */
+export function startInstead(member: LocalMember, token: TransferToken, encoder: () => SnapshotEncoder): void {
+  if (isWanted(member, token)) start(member, token, encoder());
 }
 
 /** Sends the next chunk. */

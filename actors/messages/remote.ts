@@ -12,6 +12,7 @@
  */
 import { Nobody, type ActorPath } from 'nact';
 import type { NodeId } from '../../lib/ids.js';
+import { linkHasRoom } from '../../lib/p2p/sending.js';
 import { heldBytes } from '../../lib/inspection/inspect.js';
 import {
   deadLetterTargetsMax,
@@ -236,6 +237,14 @@ export function postToLayer(host: Host, to: NodeId, name: string, frame: unknown
   // the rest of the room is for the largest frame, and for what else the core sends in this turn
   if (!core || heldBytes(core, to) + posted > p2pHeldBytesMax / 8) return false;
   return post(host, { kind: 'remote', to, payload: encodeCall(host, ['layer', name, frame]) }) === undefined;
+}
+
+/** As {@link postToLayer}, but the frame waits for nothing that this node has sent before. */
+export function postUnordered(host: Host, to: NodeId, name: string, frame: unknown): boolean {
+  const { core } = host.incarnation;
+  if (!core || !linkHasRoom(core, to)) return false;
+  tell(host, { kind: 'unordered', to, payload: encodeCall(host, ['layer', name, frame]) });
+  return true;
 }
 
 /** Handles a call from another node. */

@@ -14,6 +14,7 @@ import { KeyedRef, keyedRef, refToGroup } from '../messages/references.js';
 import { onLeave } from '../node/finishing.js';
 import { DuplicateMember, GroupFull, InvalidOption } from '../types/errors.js';
 import type { GroupRef } from '../types/group-ref.js';
+import { transferRows } from './fetching/transfers.js';
 import { checkedKey } from './keys.js';
 import { watchKeys } from './node/key-checks.js';
 import { KeyMeter } from './node/key-meter.js';
@@ -165,6 +166,7 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
   sharding.rounds.subscribe(() => rollout.poll());
   const receive = (from: NodeId, frame: never): void => ensureServices().connections.receive(from, frame);
   sharding.rounds.subscribe({ complete: host.layers.listen(name, receive) });
+  transferRows(sharding);
   const port = settings.layer && ensureServices();
   if (port) settings.layer?.attach?.(port);
   reloads.add(placement, given, (next) => {

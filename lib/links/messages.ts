@@ -67,10 +67,15 @@ export const linkMessage = union({
   'out-of-band': struct({ group: groupName, view: viewId }),
   /** Nor this: the calls and answers of one turn, for all groups. */
   batches: struct({ batches: list(batch, batchesMax) }),
+  /** As `remote`, but it waits for no multicast and no earlier message. Only after the switch. */
+  unordered: struct({}),
 });
 export type LinkMessage = Of<typeof linkMessage>;
 /** The link messages that are point-to-point messages: all but state transfer and pieces. */
-export type P2pMessage = Exclude<LinkMessage, { kind: 'state' | 'served' | 'taken' | 'out-of-band' | 'piece' }>;
+export type P2pMessage = Exclude<
+  LinkMessage,
+  { kind: 'state' | 'served' | 'taken' | 'out-of-band' | 'piece' | 'unordered' }
+>;
 
 /** A message's causal context: what its sender had sent and delivered before, as far as that is new to the receiver. */
 export const linkContext = struct({

@@ -10,7 +10,7 @@ import { assertNever } from '../assert.js';
 import type { Effect, NodeEvent } from '../events.js';
 import { leaveGroup } from '../group/leaving.js';
 import { type Millis, type NodeId, nodeId } from '../ids.js';
-import { postP2pMessage } from '../p2p/sending.js';
+import { postP2pMessage, sendUnordered } from '../p2p/sending.js';
 import { linkBroke, serveLink } from '../links/link.js';
 import { finishAll, growDatagrams, shrinkDatagrams } from '../links/outbox.js';
 import { noteWaits } from '../inspection/explain.js';
@@ -113,6 +113,8 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       prepareToLeave(node.membership);
       for (const group of node.groups.values()) leaveGroup(node, group, false);
       return;
+    case 'unordered':
+      return sendUnordered(node, event.to, event.payload);
     case 'remote':
       return sendRemote(node, event.to, event.payload);
     default:

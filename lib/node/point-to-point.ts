@@ -47,6 +47,10 @@ export function receiveP2pMessage(node: Node, link: Link, body: Reader): boolean
   const whole = p2pMessages.pieces.length > 0 ? concat(p2pMessages.pieces, payload) : payload;
   p2pMessages.pieces = [];
   p2pMessages.piecesBytes = 0;
+  if (p2pMessage.kind === 'unordered') {
+    if (!isTooLarge) node.lastEffects.push({ kind: 'remote', from: link.peer, payload: whole });
+    return true;
+  }
   const early = isTooLarge ? { context, p2pMessage: null, payload: nothing } : { context, p2pMessage, payload: whole };
   p2pMessages.early.push(early);
   p2pMessages.earlyBytes += early.payload.length + p2pOverheadBytes;

@@ -92,15 +92,27 @@ export function sendHeld(node: Node, link: Link): boolean {
   let moved = false;
   while (mayLeave(p2pMessages.held.first) && hasRoom(link)) {
     const { p2pMessage, payload } = takeHeld(p2pMessages);
-    let at = 0;
-    for (; payload.length - at > pieceBytesMax; at += pieceBytesMax) {
-      write(node, link, noContext, { kind: 'piece' }, payload.subarray(at, at + pieceBytesMax));
-    }
+    const rest = writePieces(node, link, payload);
     // the first message tells the past of all that leave together
-    write(node, link, moved ? noContext : contextFor(node, link.peer, p2pMessages), p2pMessage, payload.subarray(at));
+    write(node, link, moved ? noContext : contextFor(node, link.peer, p2pMessages), p2pMessage, rest);
     moved = true;
   }
   return moved;
+}
+
+/** Sends all pieces of a payload but the last, and returns that. */
+function writePieces(node: Node, link: Link, payload: Uint8Array): Uint8Array {
+  let at = 0;
+  for (; payload.length - at > pieceBytesMax; at += pieceBytesMax) {
+    write(node, link, noContext, { kind: 'piece' }, payload.subarray(at, at + pieceBytesMax));
+  }
+  return payload.subarray(at);
+}
+
+/** Sends bytes that a state transfer needs. They must not wait for multicasts, which may be waiting for that transfer. */
+export function sendUnordered(node: Node, to: NodeId, payload: Uint8Array): void {
+  const link = node.membership.phase.kind === 'member' ? linkTo(node, to) : undefined;
+  if (link) write(node, link, noContext, { kind: 'unordered' }, writePieces(node, link, payload));
 }
 
 function mayLeave(next: HeldP2pMessage | undefined): next is HeldP2pMessage {

@@ -16,6 +16,7 @@ import type { LogWriter } from '../../disk/log-writer.js';
 import type { Stores } from '../../store/keeping/stores.js';
 import type { CheckpointState } from './checkpoint-state.js';
 import type { DiskWatch } from './disk-watch.js';
+import type { Borrowing } from '../../store/row-transfers.js';
 import type { IncarnationState } from '../incarnation/incarnation-state.js';
 import { formatFor, versionAt } from './log-format.js';
 
@@ -106,6 +107,8 @@ export class Journal {
   draft: OpenLog | undefined;
   /** Set while a donor sends what an old log lacks. */
   suffix: { readonly decoder: SnapshotDecoder; readonly values: unknown[] } | undefined;
+  /** Set while a donor sends a state whose rows the member pulls, with the chunks since the offer. */
+  borrowed: { readonly rows: Borrowing; chunks: number } | undefined;
   /** What this membership has to do with its first view: take the first snapshot, or publish a log that it continues. */
   atFirstView: 'snapshot' | 'publish' | undefined;
   /** The log takes no snapshot before it has this many messages, because the last snapshot has failed. */

@@ -10,6 +10,7 @@ import type { Deliveries, TransferToken, ViewInfo } from '../../../lib/events.js
 import type { Feed } from '../../codec/feed.js';
 import type { SnapshotDecoder } from '../../codec/snapshot.js';
 import { StructureTable } from '../../codec/structures.js';
+import type { TabletData } from '../../store/tablet-types.js';
 import type { Member as ViewMember, View } from '../../types/views.js';
 import type { Alarm, OpenCall, Relay, Staged } from './effect-state.js';
 import type { FailedMessages, SystemState } from './system-state.js';
@@ -65,6 +66,8 @@ export class Membership {
   consumed = 0;
   /** Set while another member sends the state to this one. */
   incoming: IncomingTransfer | undefined;
+  /** The tablets that belong into that state, just before its last chunk. */
+  fetched: readonly TabletData[] | undefined;
   /** The shapes of objects in the group's messages; undefined if the user gave the group a codec. */
   readonly structures: StructureTable | undefined;
   readonly comparing = new Comparing();

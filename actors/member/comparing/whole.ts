@@ -3,6 +3,8 @@ import { hashOfText, mixed, printsOf } from '../../codec/fingerprint.js';
 import { contentOf } from '../../codec/snapshot.js';
 import type { LocalMember } from '../../host/host.js';
 import { Budget, nextRound } from '../../host/runtime/run-loop.js';
+import { servedTablets } from '../../store/keeping/stored-state.js';
+import type { Summary } from '../../store/volume.js';
 import { allComparedIn, isOpaque } from './recording.js';
 import { isSettled } from '../../../lib/member/phase.js';
 
@@ -11,7 +13,13 @@ export async function printOfWhole(member: LocalMember): Promise<number> {
   const { behavior, membership, host } = member;
   const { scheduler } = host.runtime;
   const value = isOpaque(member) ? behavior.snapshot?.(membership.state) : allComparedIn(member);
-  const pieces = (isOpaque(member) ? contentOf(value) : undefined) ?? [value].values();
+  const tablets = host.routes.has(member.group) ? servedTablets(membership.state) : [];
+  const summaries: Summary[] = [];
+  for (const data of tablets) {
+    const frozen = host.tablets.open(data).freeze();
+    summaries.push(await frozen.summary().finally(() => frozen.close()));
+  }
+  const pieces = (isOpaque(member) ? contentOf(value) : undefined) ?? [value, ...summaries].values();
   let [sum, budget] = [0, new Budget(scheduler)];
   for await (const piece of { [Symbol.asyncIterator]: () => pieces as AsyncIterator<unknown> }) {
     for (const [path, hash] of printsOf(piece, undefined, [], true)) {

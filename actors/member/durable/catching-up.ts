@@ -10,8 +10,11 @@ import { sizeOf, SnapshotDecoder, stateEncoder } from '../../codec/snapshot.js';
 import { tell, type LocalMember } from '../../host/host.js';
 import { append, type Journal } from '../../host/journal/journal.js';
 import { clearOmissions } from '../../host/replica/membership.js';
+import { isStored } from '../../store/keeping/stored-state.js';
 import { reportProgress } from '../restore.js';
-import { startInstead, startSnapshots } from '../transfer.js';
+import { behind } from '../state-head.js';
+import { refusing, startInstead, startSnapshots } from '../transfer.js';
+import { hasRowsToLend, lendStates } from './lending.js';
 import { oldLogOf } from './old-logs.js';
 import { recoverFrom } from './recovering.js';
 import { checksumOf, encodesBeside } from './snapshots.js';
@@ -35,7 +38,10 @@ const missedBytesMax = 64 * 1024 * 1024;
 
 /** At the donor: gives each joiner of a view the state, or what it lacks. The actor waits for a returned promise. */
 export function giveStates(member: LocalMember, item: ViewItem): Promise<void> | undefined {
-  return item.durable?.older.length ? giveEither(member, item) : startSnapshots(member, item.snapshots);
+  if (hasRowsToLend(member)) return lendStates(member, item.snapshots);
+  // the snapshots of equal tablets need not have one checksum
+  const hasChecksum = !(member.host.routes.has(member.group) && isStored(member.membership.state));
+  return item.durable?.older.length && hasChecksum ? giveEither(member, item) : startSnapshots(member, item.snapshots);
 }
 
 async function giveEither(member: LocalMember, item: ViewItem): Promise<void> {
@@ -49,7 +55,8 @@ async function giveEither(member: LocalMember, item: ViewItem): Promise<void> {
     // without a checksum the joiner asks for the whole state, and learns what is wrong with it
     const sent = checksumOf(member)
       .catch(() => '')
-      .then((checksum) => startInstead(member, token, head, stateEncoder({ ...missed, checksum }, member.host.refs)));
+      .then((checksum) => refusing(member, stateEncoder({ ...missed, checksum }, member.host.refs)))
+      .then((encoder) => startInstead(member, token, () => behind(head, encoder)));
     if (!encodesBeside(member)) await sent;
   }
   await startSnapshots(member, whole);

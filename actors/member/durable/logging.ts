@@ -11,6 +11,7 @@ import { append, Journal, type Disk, type JournalListener } from '../../host/jou
 import { takeMissed } from './catching-up.js';
 import { endCheckpoints, reviewCheckpoints } from './checkpoints.js';
 import { giveUpLog, stopNode } from './failing.js';
+import { takeLent } from './lending.js';
 import {
   oldLogOf,
   refuseOlderCopy,
@@ -119,7 +120,7 @@ function takeView(member: LocalMember, journal: Journal, item: GroupItem & { kin
 
 /** Writes a state as it comes. It counts only when the actor has accepted it: the donor may have sent a refusal. */
 function takeState(member: LocalMember, journal: Journal, item: GroupItem & { kind: 'state' }): void {
-  if (takeMissed(member, journal, item)) return;
+  if (takeMissed(member, journal, item) || takeLent(member, journal, item)) return;
   const draft = must(journal.draft, 'the log of an incoming state');
   append(draft, { kind: 'chunk', last: item.last, body: item.chunk });
   const run = () => {

@@ -25,6 +25,7 @@ export function follow(sharding: Sharding, shard: LocalShard, slot: Slot): void 
   const { member } = shard;
   const isWanted = isAssigned(slot, host.incarnation.id);
   if (slot.holders.length > 0) shard.clash = undefined;
+  if ((member || !isWanted) && shard.prefetch === 'done') shard.prefetch = 'due';
   if (!member) {
     if (isWanted && !sharding.isLeaving && !awaitsGiveUp(sharding, shard, slot)) spawnWhenDue(sharding, shard, slot);
   } else if (isJoined(member)) {
@@ -71,6 +72,17 @@ function isRepeatable({ settings }: Sharding, { isGathering }: Slot): boolean {
   return isGathering === true && !settings.isDurable;
 }
 
+/** True until the node has most rows of the shard's group. Its writes wait for whatever a member has yet to fetch. */
+function isPrefetching(sharding: Sharding, shard: LocalShard): boolean {
+  const begun = shard.prefetch === 'due' ? shard.rows?.prefetch() : undefined;
+  if (begun) shard.prefetch = 'running';
+  void begun?.then(() => {
+    shard.prefetch = 'done';
+    sharding.wake();
+  });
+  return shard.prefetch === 'running';
+}
+
 function spawnWhenDue(sharding: Sharding, shard: LocalShard, slot: Slot): void {
   const { host, settings, f, props } = sharding;
   const pause = shard.pausedUntil - host.runtime.now();
@@ -78,6 +90,7 @@ function spawnWhenDue(sharding: Sharding, shard: LocalShard, slot: Slot): void {
   // a member of earlier actors of this name may still be there
   const earlier = host.successors.get(shard.group) ?? host.members.get(shard.group);
   if (earlier && !isLeaving(earlier)) return sharding.wake(retryMillis);
+  if (isPrefetching(sharding, shard)) return;
   const waitForHolders = settings.waitsForHolders && slot.phase !== 'given-up' && !isRepeatable(sharding, slot);
   const member = memberOf(
     spawnReplicated(outside(host.system.reference), f, shard.group, { ...props, waitForHolders }),
@@ -87,6 +100,7 @@ function spawnWhenDue(sharding: Sharding, shard: LocalShard, slot: Slot): void {
     next: () => sharding.wake(),
     complete() {
       shard.member = shard.flushed = shard.running = shard.totals = undefined;
+      shard.rows?.review();
       const hasFailed = member.phase.kind === 'gone' && (member.phase.fault ?? '') !== '';
       const why = nameClash(shard.group);
       const cause = host.refusals.get(shard.group) ?? host.faults.get(shard.group);

@@ -69,6 +69,10 @@ export class Route implements ShardRoute {
     this.address = { name: sharding.settings.name, shard: shard.number, shards: sharding.shards.length };
   }
 
+  get rows(): ShardRoute['rows'] {
+    return this.shard.rows;
+  }
+
   get f(): unknown {
     return this.sharding.end && !this.shard.member ? undefined : this.sharding.f;
   }

@@ -5,6 +5,7 @@ import { must } from '../../../lib/assert.js';
 import { isSettled } from '../../../lib/member/phase.js';
 import type { Host, LocalMember } from '../../host/host.js';
 import type { Timer } from '../../host/runtime/runtime.js';
+import type { RowTransfers } from '../../store/row-transfers.js';
 import type { ReplicatedFunc } from '../../types/composing.js';
 import type { ReplicatedProps } from '../../types/props.js';
 import type { History } from '../history.js';
@@ -66,6 +67,10 @@ export class LocalShard {
   givingUp: Promise<void> | undefined;
   /** This node's member, until it has ended. */
   member: LocalMember | undefined;
+  /** See `ShardRoute.rows`. */
+  rows: RowTransfers | undefined;
+  /** How far the node has fetched rows for its next member. */
+  prefetch: 'due' | 'running' | 'done' = 'due';
   /** The history of the member's state as of its last flush, which all members have and cannot lose. */
   flushed: History | undefined;
   isFlushing = false;

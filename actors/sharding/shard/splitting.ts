@@ -3,10 +3,10 @@
  * begins from a copy of that, and then the parent drops it.
  */
 import { type ShardName, siblingOf } from '../../../lib/shard-names.js';
-import { copyOfValue } from '../../codec/copying.js';
 import type { LocalMember } from '../../host/host.js';
 import { bequeath, inherit } from '../../member/composing/bequest.js';
 import { systemStateOf } from '../../member/composing/effects.js';
+import { copyWith, isStored } from '../../store/keeping/stored-state.js';
 import { endOf, type History } from '../history.js';
 import { traceSplit, traceSplitOff } from '../tracing.js';
 import { shardOf } from '../keys.js';
@@ -54,13 +54,14 @@ export function dropParting(state: ShardState, at: number): void {
   state.history = withRange(state.history, state);
 }
 
-/** The state with which the child begins. It shares nothing with the parting that either could change. */
+/** The state with which the child begins. It shares the parting's volumes, and nothing else that either could change. */
 export async function childOf(parting: Parting, pause: () => Promise<void>): Promise<ShardState> {
   const { bequest, lastTimer, lastStamp, isWritten, epoch: parentEpoch, position: parentPosition } = parting;
   const parts: Part[] = [];
   for (const { actors, ...rest } of parting.parts) {
-    parts.push({ actors: new Map(actors), ...copyOfValue(rest) });
-    await pause();
+    parts.push({ actors: new Map(actors), ...copyWith(rest, (data) => ({ ...data, changes: new Map(data.changes) })) });
+    // nothing holds a volume for the child before it has its state
+    if (!isStored(rest)) await pause();
   }
   const [first, ...others] = parts;
   return { ...emptyShard(), ...first, others, lastTimer, lastStamp, isWritten, bequest, parentEpoch, parentPosition };

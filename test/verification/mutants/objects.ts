@@ -3,6 +3,7 @@ import { eventMutants } from './events.js';
 import { journalMutants } from './journals.js';
 import type { Mutant } from './list.js';
 import { progressMutants } from './progress.js';
+import { tabletMutants } from './tablets.js';
 import { rowMutants } from './rows.js';
 
 /** `npm run verify -- mutants actors/objects/` tries them. */
@@ -10,6 +11,7 @@ export const objectMutants: readonly Mutant[] = [
   ...journalMutants,
   ...progressMutants,
   ...eventMutants,
+  ...tabletMutants,
   ...rowMutants,
   {
     name: "an object's result leaves before its commit is confirmed",

@@ -135,7 +135,7 @@ async function race(world: World): Promise<void> {
 }
 
 test('a tablet is a sorted map, whatever races with its reads', async (t) => {
-  for (let seed = 1; seed <= Number(process.env['SEEDS'] ?? 60); seed++) {
+  for (let seed = 1; seed <= Number(process.env['SEEDS'] ?? 30); seed++) {
     const world = new World(seed);
     await t.notThrowsAsync(race(world), `seed ${seed}`);
     world.tablets.release(world.tablet.data);

@@ -1,0 +1,123 @@
+/**
+ * The borrower's side, for one shard: a *copy* is a tablet that no member has yet. It follows a loan by its changes, or
+ * is made from all its rows.
+ *
+ * Invariant: a copy writes only to a volume that it has created. Any other belongs to a log that may still be needed.
+ */
+import type { Host } from '../../host/host.js';
+import type { TabletData } from '../../store/tablet-types.js';
+import { Frozen } from '../../store/tablets/frozen.js';
+import { changeBytes, detached, rowWeight } from '../../store/tablets/weights.js';
+import type { Change, Packed, Summary, Volume } from '../../store/volume.js';
+import { isSameSummary } from '../../store/volumes/summary.js';
+import { DiskFailed } from '../../types/disk-failed.js';
+import type { Batch, Head } from './questions.js';
+
+/** A smaller tablet is not worth a volume's syncs while a group may wait. */
+export const smallBytes = 32 * 1024;
+
+/** The memory that the copies of some sharded actors may still take. */
+export interface Room {
+  bytes: number;
+}
+
+/** The batches of a shard since a version, or all its rows. There are none if the donor has forgotten that version. */
+export type Pull = (since: number | null) => AsyncIterable<Batch>;
+
+/** One copy. It keeps its volume from being removed or flushed, until it is closed. */
+export class Copy {
+  readonly data: TabletData;
+  /** Set if it is this node's own replica of the parting of that split. */
+  split: string | undefined;
+  #own: Volume | undefined;
+  #release: (() => void) | undefined;
+  /** Its share of the room. */
+  #bytes = 0;
+  /** After a pull that has broken off, it may have writes up to this version. */
+  #newest = 0;
+
+  constructor(
+    private readonly host: Host,
+    private readonly room: Room,
+    { version, base, changes }: TabletData,
+  ) {
+    this.data = { version, base, changes: new Map(changes) };
+    this.#release = base && host.disk?.stores.hold(base);
+  }
+
+  /** False if its volume is gone, or if it has writes that the donor lacks. */
+  canReach({ version }: Head): boolean {
+    const { base } = this.data;
+    const flushed = base ? this.host.tablets.volumeOf(base)?.versionMax : 0;
+    return flushed !== undefined && Math.max(flushed, this.data.version, this.#newest) <= version;
+  }
+
+  /** Takes the changes up to a head. False if that does not give the donor's rows; the copy is useless then. */
+  async follow({ version }: Head, pull: Pull): Promise<boolean> {
+    const { data } = this;
+    this.split = undefined;
+    try {
+      for await (const { changes, summary } of pull(data.version)) {
+        for (const [key, change] of changes) this.#set(key, change);
+        if (changes.length > 0) this.#newest = version;
+        if (summary) data.version = version;
+        if (this.room.bytes < 0 && this.#own) await this.settle();
+        if (summary) return await this.#has(summary);
+        if (this.room.bytes < 0 && !this.#own && !this.host.disk?.stores.lacksEngine) return false;
+      }
+    } catch (error) {
+      // the store reports its own failure
+      if (!(error instanceof DiskFailed)) throw error;
+    }
+    return false;
+  }
+
+  /** Gives an empty copy all rows. False if they do not have the donor's summary. */
+  async fill(group: string, { version, bytes }: Head, pull: Pull): Promise<boolean> {
+    const made = bytes < smallBytes ? undefined : await this.host.disk?.stores.create(group, version);
+    this.#own = made?.volume;
+    this.#release = made?.release;
+    this.data.version = version;
+    this.data.base = made && { ...made.volume.name, version };
+    for await (const { changes, summary } of pull(null)) {
+      if (made) await made.volume.fill(changes.map(([key, [value]]) => [key, value as Packed]));
+      else for (const [key, change] of changes) this.#set(key, change);
+      if (summary) return this.#has(summary);
+    }
+    return false;
+  }
+
+  /** Moves its changes to its volume, if it may write to that. */
+  async settle(): Promise<void> {
+    const { data } = this;
+    if (!this.#own || data.changes.size === 0) return;
+    await this.#own.write(data.changes, data.version);
+    data.base = { ...this.#own.name, version: data.version };
+    data.changes.clear();
+    this.#take(-this.#bytes);
+  }
+
+  close(): void {
+    this.#take(-this.#bytes);
+    this.#release?.();
+    this.#release = undefined;
+  }
+
+  #set(key: string, [value, version]: Change): void {
+    const { changes } = this.data;
+    const before = changes.get(key);
+    changes.set(key, [detached(value), Math.max(version, before?.[1] ?? 0)]);
+    this.#take(rowWeight(key, value) + (before ? -rowWeight(key, before[0]) : changeBytes));
+  }
+
+  #take(bytes: number): void {
+    this.#bytes += bytes;
+    this.room.bytes -= bytes;
+  }
+
+  async #has(summary: Summary): Promise<boolean> {
+    const { base } = this.data;
+    const frozen = new Frozen(this.data, base && this.host.tablets.volume(base).freeze());
+    return isSameSummary(await frozen.summary().finally(() => frozen.close()), summary);
+  }
+}

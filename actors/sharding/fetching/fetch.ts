@@ -1,0 +1,131 @@
+/** The borrower's side, for one group: a *fetch* has its copies, from the first loan until a member has them. */
+import { must } from '../../../lib/assert.js';
+import type { TabletData } from '../../store/tablet-types.js';
+import { emptyTablet } from '../../store/tablets/tablets.js';
+import { rowSize } from '../../store/tablets/weights.js';
+import type { LocalShard, Sharding } from '../node/sharding.js';
+import { findCandidates } from './candidates.js';
+import { Copy, type Pull, type Room, smallBytes } from './copy.js';
+import { Gate } from './gate.js';
+import type { Asker, Batch, Head, Offer } from './questions.js';
+
+/** So many tablets of a group are pulled at a time. */
+const tabletsMax = 8;
+/** The log tells of a fetch after each so many bytes. */
+const progressBytes = 32e6;
+
+/** What all fetches of some sharded actors share. */
+export interface Bounds {
+  readonly room: Room;
+  /** For the pulls of whole large tablets. */
+  readonly bulk: Gate;
+}
+
+/** One fetch. */
+export class Fetch {
+  /** The size of the rows that have arrived. */
+  bytes = 0;
+  /** By shard, the best first. */
+  readonly #copies = new Map<number, Copy[]>();
+  /** Its steps run one after the other. */
+  readonly #steps = new Gate(1);
+
+  constructor(
+    private readonly sharding: Sharding,
+    private readonly shard: LocalShard,
+    private readonly bounds: Bounds,
+  ) {}
+
+  /** Brings its copies to the heads of a loan, and resolves with them. After a rejection another loan can go on. */
+  catchUp(asker: Asker, offer: Offer): Promise<TabletData[]> {
+    return this.#steps.pass(async () => {
+      const gate = new Gate(tabletsMax);
+      const fail = (error: Error): void => asker.fail(error);
+      await this.#prepare(offer).catch(fail);
+      await Promise.all(offer.heads.map((head) => gate.pass(() => this.#reach(asker, offer, head).catch(fail))));
+      if (asker.failure) throw asker.failure;
+      return offer.heads.map(({ shard }) => must(this.#copies.get(shard)?.[0], 'the copy of a shard').data);
+    });
+  }
+
+  /** See `Copy.settle`. */
+  settle(): Promise<void> {
+    return this.#steps.pass(async () => {
+      for (const [copy] of this.#copies.values()) await copy?.settle();
+    });
+  }
+
+  close(): void {
+    void this.#steps.pass(async () => this.#keep([]));
+  }
+
+  /** Drops the copies of all other shards. */
+  #keep(heads: readonly Head[]): void {
+    const kept = new Set(heads.map(({ shard }) => shard));
+    for (const [shard, copies] of this.#copies) {
+      if (kept.has(shard)) continue;
+      for (const copy of copies) copy.close();
+      this.#copies.delete(shard);
+    }
+  }
+
+  async #prepare({ heads }: Offer): Promise<void> {
+    const isFirst = this.#copies.size === 0;
+    this.#keep(heads);
+    for (const { shard } of heads) if (!this.#copies.has(shard)) this.#copies.set(shard, []);
+    if (!isFirst) return;
+    await findCandidates(this.sharding, this.shard, (shard, data, split) => {
+      this.#copies.get(shard)?.push(Object.assign(this.#copyOf(data), { split }));
+    });
+  }
+
+  #copyOf(data: TabletData): Copy {
+    return new Copy(this.sharding.host, this.bounds.room, data);
+  }
+
+  async #reach(asker: Asker, offer: Offer, head: Head): Promise<void> {
+    if (asker.failure) return;
+    const copies = this.#copies.get(head.shard) as Copy[];
+    const pull: Pull = (since) => this.#pull(asker, offer, head, since);
+    for (let copy = copies[0]; copy; copy = copies[0]) {
+      const isSame = copy.split === offer.split && copy.data.version === head.version;
+      if (copy.canReach(head) && (isSame || (await copy.follow(head, pull))))
+        return copies.splice(1).forEach((other) => other.close());
+      copies.shift()?.close();
+    }
+    const fill = (): Promise<Copy> => this.#fill(asker, offer, head, pull);
+    copies.push(await (head.bytes < smallBytes ? fill() : this.bounds.bulk.pass(fill)));
+  }
+
+  async #fill(asker: Asker, { ticket }: Offer, head: Head, pull: Pull): Promise<Copy> {
+    if (asker.failure) throw asker.failure;
+    const copy = this.#copyOf(emptyTablet());
+    try {
+      if (head.version === 0 || (await copy.fill(this.shard.group, head, pull))) return copy;
+      await asker.ask(ticket, { kind: 'doubt', shard: head.shard });
+      throw new Error(`the rows of shard ${head.shard} differ from those of ${asker.donor}`);
+    } catch (error) {
+      copy.close();
+      throw error;
+    }
+  }
+
+  #count({ changes }: Batch, heads: readonly Head[]): void {
+    const { host, placement } = this.sharding;
+    const step = Math.floor(this.bytes / progressBytes);
+    for (const [key, [value]] of changes) this.bytes += rowSize(key, value);
+    host.transferSteps += 1;
+    if (Math.floor(this.bytes / progressBytes) === step) return;
+    const all = Math.ceil(heads.reduce((sum, { bytes }) => sum + bytes, 0) / 1e6);
+    placement.log.info(`${Math.floor(this.bytes / 1e6)} of about ${all} MB of '${this.shard.group}' have arrived`);
+  }
+
+  async *#pull(asker: Asker, { ticket, heads }: Offer, { shard }: Head, since: number | null): AsyncIterable<Batch> {
+    let batch = await asker.ask<Batch | null>(ticket, { kind: 'begin', shard, since });
+    while (batch) {
+      this.#count(batch, heads);
+      yield batch;
+      batch = batch.summary ? null : await asker.ask<Batch>(ticket, { kind: 'more', shard });
+    }
+  }
+}

@@ -1,0 +1,36 @@
+/** Lends the rows of this node's groups to nodes that are about to join them. */
+import type { NodeId } from '../../../lib/ids.js';
+import { mayEnter } from '../../host/callbacks/authorizing.js';
+import { hasRowsToLend } from '../../member/durable/lending.js';
+import { historyOf, type LocalShard, type Sharding } from '../node/sharding.js';
+import type { ShardState } from '../shard/state.js';
+import { Loan } from './loan.js';
+import { answerAt, isPresent, type Offer } from './questions.js';
+
+/** Answers a group's name with an offer; or with null if the asker should just join. A node has one loan of a group. */
+export function lendRows(sharding: Sharding): void {
+  const { host, shards, settings, rounds } = sharding;
+  const loans = new Map<Loan, LocalShard>();
+  const stop = answerAt<string>(host, settings.name, (group, from: NodeId): Offer | null => {
+    const shard = shards.find((each) => each.group === group);
+    const node = host.incarnation.domain?.nodes.find(({ id }) => id === from);
+    if (!shard?.member || !historyOf(shard) || !node) throw new Error('it has no replica just now');
+    const { id, name, address, metadata } = node;
+    if (!hasRowsToLend(shard.member) || !mayEnter(host, { id, name, address, metadata }, group)) return null;
+    for (const [earlier, of] of loans) if (of === shard && earlier.borrower === from) earlier.close();
+    const loan = new Loan(host, shard.number, shard.member.membership.state as ShardState, from);
+    const forget = (): void => void loans.delete(loan);
+    loans.set(loan, shard);
+    loan.returned.then(forget, forget);
+    return loan.offer;
+  });
+  rounds.subscribe({
+    next() {
+      for (const [loan, shard] of loans) if (!isPresent(host, loan.borrower) || !shard.member) loan.close();
+    },
+    complete() {
+      stop();
+      for (const loan of loans.keys()) loan.close();
+    },
+  });
+}

@@ -1,0 +1,159 @@
+/** The donor's side: a *loan* is the frozen tablets of a group, from which one other node pulls. */
+import { must } from '../../../lib/assert.js';
+import type { NodeId } from '../../../lib/ids.js';
+import type { Host } from '../../host/host.js';
+import type { Timer } from '../../host/runtime/runtime.js';
+import type { RowLoan } from '../../store/row-transfers.js';
+import { unwatched } from '../../queues/deferred.js';
+import { tabletsIn } from '../../store/keeping/stored-state.js';
+import type { FrozenTablet } from '../../store/tablet-types.js';
+import { restOf } from '../../store/tablets/pages.js';
+import { rowSize } from '../../store/tablets/weights.js';
+import type { Change, KeyRange, Row, VolumeName } from '../../store/volume.js';
+import { emptySummary, isSameSummary, summaryOf } from '../../store/volumes/summary.js';
+import { DiskFailed } from '../../types/disk-failed.js';
+import type { ShardState } from '../shard/state.js';
+import { answerAt, type Batch, type LoanQuestion, type Offer } from './questions.js';
+
+/** A batch shares its link with calls, and its encoding holds up the node. So it has about so many bytes and rows at most. */
+const batchBytesMax = 512 * 1024;
+const batchRowsMax = 2048;
+/** What the encoding may add to a row, and the bytes that a character may take. */
+const rowBytes = 32;
+const charBytes = 3;
+/** A loan ends after so many milliseconds without a question: its offer may have come too late for its borrower. */
+const idleMillisMax = 600_000;
+
+/** One frozen tablet, and the batches that its borrower has begun to pull. */
+interface Lent {
+  readonly frozen: FrozenTablet;
+  readonly base: VolumeName | undefined;
+  readonly release: (() => void) | undefined;
+  batches?: AsyncIterator<Batch, Batch>;
+}
+
+/** Names a split. */
+export function splitName(epoch: string | undefined, position: number | undefined): string {
+  return `${epoch} ${position}`;
+}
+
+/** The tablets of a member's state as they are now. */
+export class Loan implements RowLoan {
+  readonly offer: Offer;
+  readonly #end = unwatched();
+  readonly returned = this.#end.promise;
+  /** By shard. */
+  readonly #lent = new Map<number, Lent>();
+  readonly #stop: () => void;
+  #expiry: Timer | undefined;
+
+  /** Throws `DiskFailed`. */
+  constructor(
+    private readonly host: Host,
+    first: number,
+    state: ShardState,
+    readonly borrower: NodeId,
+  ) {
+    const ticket = host.layers.nextNumber();
+    const tablets = tabletsIn(state).map((data) => host.tablets.open(data));
+    const heads = tablets.map(({ data, bytes }, i) => ({ shard: first + i, version: data.version, bytes }));
+    this.offer = { ticket, heads, split: splitName(state.parentEpoch, state.parentPosition) };
+    this.#stop = answerAt<LoanQuestion>(host, ticket, (question, from) => this.#answer(question, from));
+    this.#renew();
+    try {
+      for (const [i, tablet] of tablets.entries()) {
+        const { base } = tablet.data;
+        const frozen = tablet.freeze();
+        this.#lent.set(first + i, { frozen, base, release: base && host.disk?.stores.hold(base, 'reading') });
+      }
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+  }
+
+  close(): void {
+    this.#end.reject(new Error('the loan has ended'));
+    this.#stop();
+    this.host.runtime.cancel(this.#expiry);
+    for (const { frozen, release } of this.#lent.values()) {
+      frozen.close();
+      release?.();
+    }
+    this.#lent.clear();
+  }
+
+  #renew(): void {
+    const { runtime } = this.host;
+    runtime.cancel(this.#expiry);
+    this.#expiry = runtime.after(idleMillisMax, () => this.close(), 'background');
+  }
+
+  async #answer(question: LoanQuestion, from: NodeId): Promise<Batch | null> {
+    const { host } = this;
+    if (from !== this.borrower) throw new Error('the rows are lent to another node');
+    this.#renew();
+    host.transferSteps += 1;
+    if (question.kind === 'close') {
+      if (question.failure === undefined) this.#end.resolve();
+      else this.#end.reject(new Error(`its rows have not arrived: ${question.failure}`));
+      this.close();
+      return null;
+    }
+    const lent = must(this.#lent.get(question.shard), 'a lent shard');
+    if (question.kind === 'doubt') return verify(host, lent);
+    if (question.kind === 'begin') {
+      const pages = question.since === null ? allOf(lent.frozen) : lent.frozen.changesSince(question.since);
+      if (!pages) return null;
+      lent.batches = batchesOf(lent.frozen, pages, Math.min(batchBytesMax, host.options.messageBytesMax / charBytes));
+    }
+    return (await must(lent.batches, 'batches that have begun').next()).value;
+  }
+}
+
+type Entry = readonly [key: string, change: Change];
+
+async function* pagesOf(frozen: FrozenTablet): AsyncIterable<readonly Row[]> {
+  for (let range: KeyRange = { from: '' }; ;) {
+    const { items, isLast } = await frozen.rows(range, batchRowsMax);
+    yield items;
+    if (isLast) return;
+    range = restOf(range, (items.at(-1) as Row)[0]);
+  }
+}
+
+async function* allOf(frozen: FrozenTablet): AsyncIterable<Entry[]> {
+  for await (const rows of pagesOf(frozen)) yield rows.map(([key, value]) => [key, [value, frozen.version]]);
+}
+
+async function* batchesOf(
+  frozen: FrozenTablet,
+  pages: AsyncIterable<Iterable<Entry>>,
+  bytesMax: number,
+): AsyncIterator<Batch, Batch> {
+  let changes: Entry[] = [];
+  let bytes = 0;
+  for await (const page of pages) {
+    for (const entry of page) {
+      const size = rowBytes + rowSize(entry[0], entry[1][0]);
+      if (changes.length === batchRowsMax || (bytes > 0 && bytes + size > bytesMax)) {
+        yield { changes };
+        changes = [];
+        bytes = 0;
+      }
+      changes.push(entry);
+      bytes += size;
+    }
+  }
+  return { changes, summary: await frozen.summary() };
+}
+
+/** Rejects if the rows do not have their summary. The word of a borrower is not enough to give a store up. */
+async function verify(host: Host, { frozen, base }: Lent): Promise<null> {
+  let sum = emptySummary;
+  for await (const rows of pagesOf(frozen)) sum = summaryOf(rows, sum);
+  if (!base || isSameSummary(sum, await frozen.summary())) return null;
+  const error = new DiskFailed(`${base.store}.rows`, `the rows of the volume ${base.volume} do not have their sum`, 0);
+  host.disk?.stores.fail(base, error);
+  throw error;
+}

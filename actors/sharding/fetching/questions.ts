@@ -1,0 +1,127 @@
+/**
+ * Questions from one node to another about rows. Each end has an address of its own in the node's `LayerExchange`.
+ *
+ * Invariant: a node sends rows only as the answer to a question, so the asker sets the pace.
+ */
+import type { NodeId } from '../../../lib/ids.js';
+import type { Host } from '../../host/host.js';
+import { postUnordered } from '../../messages/remote.js';
+import { deferred } from '../../queues/deferred.js';
+import type { Change, Summary } from '../../store/volume.js';
+
+/** The pause while a node takes no more messages, and the longest wait for an answer. In milliseconds. */
+const retryMillis = 10;
+const answerMillisMax = 30_000;
+
+/** A tablet of a loan. Its size is an estimate. */
+export interface Head {
+  readonly shard: number;
+  readonly version: number;
+  readonly bytes: number;
+}
+
+/** The tablets that a donor has frozen, in the order of `tabletsIn`. */
+export interface Offer {
+  /** The address of the loan. */
+  readonly ticket: number;
+  readonly heads: readonly Head[];
+  /** Names the split that has made the group. */
+  readonly split: string;
+}
+
+/**
+ * What a loan answers. `begin` starts the changes after a version, or all rows. `doubt` says that all rows have not had
+ * the summary.
+ */
+export type LoanQuestion =
+  | { readonly kind: 'begin'; readonly shard: number; readonly since: number | null }
+  | { readonly kind: 'more' | 'doubt'; readonly shard: number }
+  | { readonly kind: 'close'; readonly failure: string | undefined };
+
+/** Some changes of a tablet. The last has the summary. The answer is null instead if the changes are forgotten. */
+export interface Batch {
+  readonly changes: readonly (readonly [key: string, change: Change])[];
+  readonly summary?: Summary;
+}
+
+/** The name of sharded actors, or a number from `LayerExchange.nextNumber`. */
+type Address = string | number;
+
+/** No actors have such a name. */
+function spelled(address: Address): string {
+  return `\0${JSON.stringify(address)}`;
+}
+
+/** True if a node is in this one's domain. */
+export function isPresent({ incarnation }: Host, node: NodeId): boolean {
+  return incarnation.domain?.nodes.some(({ id }) => id === node) === true;
+}
+
+function post(host: Host, to: NodeId, address: Address, frame: readonly unknown[]): void {
+  const { incarnation } = host;
+  const attempt = (): void => {
+    if (host.incarnation !== incarnation || host.phase === 'left' || !isPresent(host, to)) return;
+    if (!postUnordered(host, to, spelled(address), frame)) host.runtime.after(retryMillis, attempt, 'background');
+  };
+  attempt();
+}
+
+/** Answers the questions to an address, until the result is called. */
+export function answerAt<Question>(
+  host: Host,
+  address: Address,
+  answer: (question: Question, from: NodeId) => unknown,
+): () => void {
+  const reply = async (from: NodeId, [asker, question]: readonly [number, Question]): Promise<void> => {
+    try {
+      post(host, from, Number(asker), [await answer(question, from)]);
+    } catch (error) {
+      post(host, from, Number(asker), [null, String(error)]);
+    }
+  };
+  return host.layers.listen(spelled(address), (from, frame) => void reply(from, frame));
+}
+
+/** The questions of one fetch to one donor. */
+export class Asker {
+  /** Why it takes no more questions. */
+  failure: Error | undefined;
+  readonly #rejecters = new Set<(error: Error) => void>();
+
+  constructor(
+    private readonly host: Host,
+    readonly donor: NodeId,
+  ) {}
+
+  /** Rejects if the donor has failed or is silent. */
+  async ask<Answer>(address: Address, question: LoanQuestion | string): Promise<Answer> {
+    if (this.failure) throw this.failure;
+    const { host, donor } = this;
+    const { promise, resolve, reject } = deferred<Answer>();
+    const number = host.layers.nextNumber();
+    const stop = host.layers.listen(spelled(number), (from, [answer, error]: readonly [Answer, string?]) => {
+      if (from !== donor) return;
+      if (error === undefined) resolve(answer);
+      else reject(new Error(`${donor} says: ${error}`));
+    });
+    const timer = host.runtime.after(answerMillisMax, () => reject(new Error(`${donor} is silent`)), 'background');
+    this.#rejecters.add(reject);
+    post(host, donor, address, [number, question]);
+    return promise.finally(() => {
+      this.#rejecters.delete(reject);
+      host.runtime.cancel(timer);
+      stop();
+    });
+  }
+
+  /** Ends a loan, and waits for no answer. */
+  close({ ticket }: Offer): void {
+    post(this.host, this.donor, ticket, [0, { kind: 'close', failure: this.failure?.message } satisfies LoanQuestion]);
+  }
+
+  /** Rejects all questions, later ones too. */
+  fail(error: Error): void {
+    this.failure ??= error;
+    for (const reject of this.#rejecters) reject(error);
+  }
+}

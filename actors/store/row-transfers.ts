@@ -1,0 +1,31 @@
+/** What a member knows of the rows that travel beside its group's state. The rest is in sharding/fetching/. */
+import type { NodeId } from '../../lib/ids.js';
+import type { TabletData } from './tablet-types.js';
+import type { DiskFailed } from '../types/disk-failed.js';
+
+/** The frozen tablets of a donor. */
+export interface RowLoan {
+  /** Tells the joiner how to get them. */
+  readonly offer: unknown;
+  /** Resolves when the joiner has all rows, and rejects if it will not get them. */
+  readonly returned: Promise<void>;
+  close(): void;
+}
+
+/** A joiner's pull from a loan. */
+export interface Borrowing {
+  /** The tablets, if they are complete. Their volumes are held until the release. */
+  take(): { readonly tablets: readonly TabletData[]; release(): void } | undefined;
+}
+
+/** The transfers of one group's rows, from and to this node. */
+export interface RowTransfers {
+  /** Freezes the tablets of a state. Throws `DiskFailed`. */
+  lend(state: unknown, joiner: NodeId): RowLoan;
+  /** Ends an earlier pull. `onFailure` is told if this node's own disk fails. */
+  borrow(donor: NodeId, offer: unknown, isOver: () => boolean, onFailure: (error: DiskFailed) => void): Borrowing;
+  /** Resolves when a member that joins would lack little, or when nothing more can be done. Undefined if that is so now. */
+  prefetch(): Promise<void> | undefined;
+  /** Ends a pull that cannot go on, and drops rows that nobody will need. */
+  review(): void;
+}

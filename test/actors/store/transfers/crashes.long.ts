@@ -1,0 +1,4 @@
+/** Crashes at every step of transfers. */
+import { testCrashes } from './crashes.js';
+
+testCrashes(1);

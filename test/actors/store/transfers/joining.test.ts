@@ -1,0 +1,134 @@
+/** How the rows of stored objects reach a host that is new, has restarted, or gets a group from a split. */
+import test from 'ava';
+import { must } from '../../../../lib/assert.js';
+import type { NodeId } from '../../../../lib/ids.js';
+import { beginRejoin } from '../../../../actors/member/lifecycle.js';
+import { send } from '../../../../actors/messages/sending.js';
+import { Asker, type Offer } from '../../../../actors/sharding/fetching/questions.js';
+import type { Volume } from '../../../../actors/store/volume.js';
+import { docBytes, docCount, filled, group } from './kit.js';
+
+const allBytes = docBytes * docCount;
+
+function volumeAt({ host, tablets }: Awaited<ReturnType<typeof filled>>, name: string): Volume {
+  return host(name).tablets.volume(must(tablets(name)[0]?.base, 'a base'));
+}
+
+for (const [withoutEngine, title] of [
+  ['', 'a new host fetches the rows before it joins, while writes go on'],
+  ['d', 'so does one without the engine'],
+  ['abc', 'so does one whose donors lack the engine'],
+] as const) {
+  test(title, async (t) => {
+    const { domain, tap, write, tablets, expectWhole } = await filled(t, { withoutEngine });
+    await domain.leave('c');
+    tap.delay = ({ batch, isJoining }) => (batch && !isJoining ? 300 : 0);
+    domain.start('d');
+    await domain.until(() => tap.before + tap.joining > 0);
+    await domain.until(
+      write(5).then(() => write(2, 'drop')),
+      250,
+    );
+    await expectWhole();
+    t.true(tap.before > allBytes && tap.before < 1.1 * allBytes, String(tap.before));
+    t.true(tap.joining < 5 * docBytes);
+    t.is(
+      tablets('d').every(({ base }) => base),
+      withoutEngine !== 'd',
+    );
+    for (const name of 'abd') domain.losePower(name);
+    for (const name of 'abd') domain.start(name);
+    await expectWhole();
+  });
+}
+
+test('a restarted host fetches only what it has missed, flushed or not', async (t) => {
+  const { domain, tap, write, expectWhole } = await filled(t);
+  domain.crash('c');
+  await domain.until(write(30).then(() => write(10, 'drop')));
+  await domain.advance(31_000);
+  await domain.until(write(2));
+  domain.start('c');
+  await expectWhole();
+  t.true(tap.before > 22 * docBytes && tap.before + tap.joining < 24 * docBytes, JSON.stringify(tap));
+});
+
+test('after all were killed, one log resumes and the others fetch little', async (t) => {
+  const { domain, tap, write, expectWhole } = await filled(t);
+  await domain.until(write(3));
+  domain.losePower(...'abcz');
+  for (const name of 'abcz') domain.start(name);
+  await expectWhole();
+  t.true(tap.before + tap.joining < 8 * docBytes, JSON.stringify(tap));
+});
+
+test('a split moves no rows, and each host keeps its volumes', async (t) => {
+  const { domain, tap, docs, write, tablets, expectWhole } = await filled(t);
+  const volumes = () => [...'abc'].map((name) => tablets(name).map(({ base }) => base?.volume));
+  const before = volumes();
+  tap.delay = ({ batch }) => void t.is(batch, undefined);
+  await domain.until(Promise.all([write(8), docs().split(0)]));
+  await domain.until(write(docCount));
+  await expectWhole();
+  t.deepEqual(volumes(), before);
+});
+
+test('a host that has missed a split takes the rows of both groups from its old log', async (t) => {
+  const { domain, tap, docs, write, expectWhole } = await filled(t);
+  domain.crash('c');
+  await domain.until(write(4).then(() => docs().split(0)));
+  domain.start('c');
+  await expectWhole();
+  t.true(tap.before + tap.joining < 6 * docBytes, JSON.stringify(tap));
+});
+
+test('a copy with other rows gives way to all rows of the donor', async (t) => {
+  const kit = await filled(t);
+  const { domain, tap, host, expectWhole } = kit;
+  await domain.until(volumeAt(kit, 'c').fill([['stray', 1]]));
+  beginRejoin(must(host('c').members.get(group), 'a member'));
+  await domain.advance(1000);
+  await expectWhole();
+  t.true(tap.before > allBytes / 8 && tap.before < allBytes / 2 && tap.joining === 0, JSON.stringify(tap));
+});
+
+test('a donor that hides a row gives its store up, and the joiner gets the row from another', async (t) => {
+  const kit = await filled(t);
+  const { domain, tap, expectWhole } = kit;
+  await domain.leave('c');
+  tap.delay = ({ to }) => {
+    const volume = volumeAt(kit, to);
+    const freeze = volume.freeze.bind(volume);
+    volume.freeze = () => {
+      const frozen = freeze();
+      const rows = frozen.rows.bind(frozen);
+      frozen.rows = (...asked) => rows(...asked).then((page) => ({ ...page, items: page.items.slice(1) }));
+      return frozen;
+    };
+    tap.delay = () => 0;
+  };
+  domain.start('d');
+  await domain.until(() => domain.log.some((line) => /gives up its log.*do not have their sum/.test(line)));
+  await domain.advance(1000);
+  await expectWhole();
+});
+
+test('rows reach a joiner whose own multicasts wait for them', async (t) => {
+  const { domain, host, expectWhole } = await filled(t);
+  const member = must(host('c').members.get(group), 'a member');
+  beginRejoin(member);
+  send(member, [null, 'count'], 'total', true);
+  await domain.until(() => member.phase.kind === 'active', 2000);
+  await expectWhole();
+});
+
+test('a node gets no rows that authorize keeps from it, or that are lent to another', async (t) => {
+  let barred = '';
+  const { domain, host } = await filled(t, { groups: { authorize: ({ node }) => node.name !== barred } });
+  const asker = (name: string): Asker => new Asker(host(name), domain.node('a').id as NodeId);
+  barred = 'z';
+  t.is(await domain.until(asker('z').ask('docs', group)), null);
+  const { ticket } = await domain.until(asker('b').ask<Offer>('docs', group));
+  const pulled = asker('z').ask(ticket, { kind: 'begin', shard: 0, since: null });
+  await t.throwsAsync(domain.until(pulled), { message: /lent to another node/ });
+});
