@@ -135,10 +135,10 @@ module.exports = {
       ...only(
         'objects',
         { path: '^actors/(objects|common)/' },
-        ['^actors/(objects/|common/|(api|sharding)/index)', packages('nact', 'rxjs')],
+        ['^actors/(objects/|common/|(api|sharding)/index|api/tablets|store/tablet-types)', packages('nact', 'rxjs')],
         { builtins: true },
       ),
-      comment: 'objects use the public API alone, and so does what they share with the toolkit',
+      comment: 'objects use the public API and tablets alone, and so does what they share with the toolkit',
     },
     {
       ...only(

@@ -31,7 +31,10 @@ export interface Failure {
 /** The messages that a layer keeps in this node's replica of a shard. */
 export interface LayerBacklog {
   pending(): Pick<Explanation, 'timers' | 'inbox' | 'failed'>;
-  failed(): Failure[];
+  failedCount(): number;
+  /** All but the first `offset`. */
+  failed(offset: number): AsyncIterable<Failure>;
+  failure(id: string): Promise<Failure | undefined>;
 }
 
 /** A shard, as the calls of this node and the requests of others meet it. */

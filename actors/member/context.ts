@@ -80,6 +80,10 @@ class CallContext implements ReplicatedContext<unknown> {
     return ctx.#member;
   }
 
+  static deliveryOf(ctx: CallContext): Delivery | undefined {
+    return 'among' in ctx.#reason ? ctx.#reason : undefined;
+  }
+
   static requestOf(ctx: CallContext): RequestHead | null {
     return requestOf(ctx.#reason);
   }
@@ -225,6 +229,11 @@ export function memberOfCall(ctx: Pick<Context, 'self'>): LocalMember {
 /** The request or question that a call is for; null for any other call. */
 export function requestOfCall(ctx: Pick<Context, 'self'>): RequestHead | null {
   return CallContext.requestOf(ctx as CallContext);
+}
+
+/** The multicast that a call is for, if it is for one. */
+export function deliveryOfCall(ctx: Pick<Context, 'self'>): Delivery | undefined {
+  return CallContext.deliveryOf(ctx as CallContext);
 }
 
 /** Makes the context for one call of a function. The call is open until `endCall` or `abortCall`. */

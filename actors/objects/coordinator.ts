@@ -172,6 +172,7 @@ export class Coordinator implements Runner {
     const round = this.#round;
     const bytes = weightOf(effects);
     const { draft } = activation;
+    const wasAbsent = activation.stored === undefined;
     if (activation.round !== round.number) round.changed.push(activation);
     activation.round = round.number;
     round.bytes += bytes;
@@ -186,6 +187,8 @@ export class Coordinator implements Runner {
       }
       draft.push(effect);
     }
+    if (this.rows.states && wasAbsent !== (activation.stored === undefined))
+      draft.push({ kind: 'count', more: wasAbsent ? 1 : -1 });
     this.#wake();
   }
 

@@ -141,6 +141,10 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
     return layerStoreOf(this.env.codec, this.store.rowsOf(shared));
   }
 
+  convert(shared: object, states: ReadonlyMap<string, Stored>): Iterator<void, object> | undefined {
+    return this.store.convert?.(shared, states);
+  }
+
   present(state: Stored, key: string): unknown {
     return this.kind.stateIn(state, key);
   }

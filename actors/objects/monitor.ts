@@ -34,17 +34,20 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
   totals(shared: object): ReturnType<LayerMonitor['totals']> {
     const { totals, indexes } = this.#rowsOf(shared).derived;
     const { timers, inboxes, failed } = totals;
-    return { timers: { ...timers }, nextAt: indexes.timers.firstAt, inbox: { ...inboxes }, failed: { ...failed } };
+    const nextAt = indexes.timers.firstAt ?? this.site?.env.now() ?? 0;
+    return { timers: { ...timers }, nextAt, inbox: { ...inboxes }, failed: { ...failed } };
   }
 
-  list(shared: object, box: 'timers' | 'inbox' | 'failed', key = ''): KeptMessage[] {
+  list(shared: object, box: 'timers' | 'inbox' | 'failed', key = '', most = Infinity, from?: number): KeptMessage[] {
     const { timers, inboxes: inbox, failed } = this.#rowsOf(shared);
     const letters: Iterable<readonly [Slot, Letter]> =
-      box === 'failed' ? failed.range() : { timers, inbox }[box].range(key);
-    return Array.from(letters, ([slot, letter]) => {
+      box === 'failed' ? failed.range(from) : { timers, inbox }[box].range(key);
+    const kept: KeptMessage[] = [];
+    for (const [slot, letter] of letters) {
       const name = typeof slot === 'string' ? slot : null;
-      return { key, name, ...letter, message: () => unpack(this.codec, letter.call) };
-    });
+      if (kept.push({ key, name, ...letter, message: () => unpack(this.codec, letter.call) }) >= most) break;
+    }
+    return kept;
   }
 
   stored(data: Packed | undefined): ReturnType<LayerMonitor['stored']> {

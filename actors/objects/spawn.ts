@@ -2,14 +2,15 @@
 import type { Ref } from 'nact';
 import { Observable } from 'rxjs';
 import { type Environment, environment, type Previous } from '../api/index.js';
+import { tabletsOf } from '../api/tablets.js';
 import { spawnSharded } from '../sharding/index.js';
 import { checkFunction, checkOptions, invalid } from '../common/checks.js';
 import type { ShardClient } from './calls/shard-client.js';
 import { type Code, Kind, limitsIn } from './definition.js';
 import type { Listener, Listening } from './events/types.js';
 import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
-import { MemoryStore } from './rows/memory.js';
 import { type RowStore, rowStore } from './rows/rows.js';
+import { TabletStore } from './rows/stored/store.js';
 import type { Emitted, ObjectDefinition, ObjectProps, ObjectRef, Objects } from './types.js';
 
 const shardProps =
@@ -80,7 +81,7 @@ export function spawnObjects<State, Methods extends object, Event>(
 }
 
 function storeFor(env: Environment, props: ObjectProps & { [rowStore]?: (env: Environment) => RowStore }): RowStore {
-  return props[rowStore]?.(env) ?? new MemoryStore();
+  return props[rowStore]?.(env) ?? new TabletStore(env.codec, tabletsOf(env.system));
 }
 
 /**

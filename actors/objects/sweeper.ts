@@ -4,7 +4,7 @@ import type { Packed } from '../common/packing.js';
 import type { Coordinator } from './coordinator.js';
 import { dependentsIn } from './replica/codec.js';
 import { type Control, type KeptMemo, tickMillis } from './replica/records.js';
-import type { Mark } from './rows/rows.js';
+import { type Mark, markAfter } from './rows/rows.js';
 
 /** So many questions about dependents are under way at a time. */
 const questionsMax = 64;
@@ -29,8 +29,8 @@ export class Sweeper {
   wake(): void {
     const { env, rows, isOver } = this.coordinator;
     if (this.#cancel || isOver) return;
-    const { memos, accounts, journals } = rows;
-    if (memos.size + accounts.size + journals.size + this.#absent.length === 0) return;
+    const { memos, accounts, journals, expiry } = rows;
+    if (memos.size + accounts.size + journals.size + this.#absent.length === 0 && (expiry?.isEmpty ?? true)) return;
     this.#cancel = env.after(tickMillis, () => void this.#sweep());
   }
 
@@ -44,17 +44,39 @@ export class Sweeper {
 
   async #sweep(): Promise<void> {
     const { coordinator } = this;
-    const { derived, counters } = coordinator.rows;
-    const { tick } = counters;
+    const { tick } = coordinator.rows.counters;
     coordinator.stageForShard({ kind: 'tick', absent: this.#absent });
-    const read = (): readonly Mark[] => derived.indexes.neededMemos.upTo(tick);
-    const due = ((await coordinator.load(read, read)) ?? []).values();
-    const release = async (): Promise<void> => {
-      for (const mark of due) await this.#releaseIfUnneeded(mark);
-    };
-    await Promise.allSettled(Array.from({ length: questionsMax }, release));
+    await Promise.all([this.#releaseUpTo(tick), this.#expireRest(tick)]);
     this.#cancel = undefined;
     this.wake();
+  }
+
+  /** Where rows are stored, a tick ends only some of them, so that no replica has to fetch all at once. */
+  async #expireRest(tick: number): Promise<void> {
+    const { coordinator } = this;
+    const { expiry, derived } = coordinator.rows;
+    if (!expiry) return;
+    const { memos, clients, journals } = derived.indexes;
+    const isBehind = (): boolean =>
+      expiry.isBehind(tick) || [memos, clients, journals].some((index) => index.upTo(tick, undefined, 1).length > 0);
+    while ((await coordinator.confirmed()) && (await coordinator.load(isBehind, isBehind)))
+      coordinator.stageForShard({ kind: 'expire' });
+  }
+
+  async #releaseUpTo(tick: number): Promise<void> {
+    const { coordinator } = this;
+    const { derived, sweepMax } = coordinator.rows;
+    let from: Mark | undefined;
+    const read = (): readonly Mark[] => derived.indexes.neededMemos.upTo(tick, from, sweepMax);
+    do {
+      const page = (await coordinator.load(read, read)) ?? [];
+      const due = page.values();
+      const release = async (): Promise<void> => {
+        for (const mark of due) await this.#releaseIfUnneeded(mark);
+      };
+      await Promise.allSettled(Array.from({ length: questionsMax }, release));
+      from = page.length === sweepMax ? markAfter(page) : undefined;
+    } while (from);
   }
 
   #releaseIfUnneeded({ name: id, at }: Mark): Promise<void> | void {

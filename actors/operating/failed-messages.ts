@@ -7,7 +7,7 @@ import { messageAt } from '../codec/trace-context.js';
 import { encodeValue } from '../codec/values.js';
 import type { FailedMessage } from '../host/replica/system-state.js';
 import type { Host, LocalMember } from '../host/host.js';
-import { type Failure, isFenced } from '../host/shard-route.js';
+import { type Failure, isFenced, type LayerBacklog } from '../host/shard-route.js';
 import { whyHeld } from '../messages/backpressure.js';
 import { checkLength, checkReady, sendInMembership } from '../messages/sending.js';
 import { OwnReceipt } from '../queues/own-receipt.js';
@@ -27,17 +27,22 @@ function oldestOf(host: Host, group: string): LocalMember {
 }
 
 /** One page of a group's failed messages, the oldest first. */
-export function listFailed(host: Host, group: string, offset: number): AdminActions['failed.list']['answer'] {
+export async function listFailed(
+  host: Host,
+  group: string,
+  offset: number,
+): Promise<AdminActions['failed.list']['answer']> {
   const { messages, dropped = 0 } = oldestOf(host, group).membership.failed ?? {};
-  const all = [...(messages?.values() ?? [])].map(failureOf).concat(failedInLayer(host, group));
+  const own = [...(messages?.values() ?? [])].map(failureOf);
+  const layer = host.routes.get(group)?.backlog();
   const rows: FailedRow[] = [];
   let bytes = 0;
-  for (const failure of all.slice(offset)) {
+  for await (const failure of failuresFrom(offset, own, layer)) {
     const row = { id: failure.id, ...failure.row() };
     if ((bytes += row.message.length + row.why.length) > pageBytes && rows.length > 0) break;
     rows.push(row);
   }
-  return { rows, count: all.length, dropped };
+  return { rows, count: own.length + (layer?.failedCount() ?? 0), dropped };
 }
 
 function failureOf([id, time, why, wasAsked, payload]: FailedMessage): Failure {
@@ -47,7 +52,10 @@ function failureOf([id, time, why, wasAsked, payload]: FailedMessage): Failure {
   return { id, row: () => ({ time, why, wasAsked, message: message() }) };
 }
 
-const failedInLayer = ({ routes }: Host, group: string): Failure[] => routes.get(group)?.backlog()?.failed() ?? [];
+async function* failuresFrom(offset: number, own: Failure[], layer: LayerBacklog | undefined): AsyncIterable<Failure> {
+  yield* own.slice(offset);
+  if (layer) yield* layer.failed(Math.max(0, offset - own.length));
+}
 
 /** Gives a failed message to the group's function again, or removes it. Resolves when the group cannot lose that. */
 export async function settleFailed(
@@ -56,8 +64,8 @@ export async function settleFailed(
   id: string,
   step: 'retry' | 'afresh' | 'remove',
 ): Promise<AdminActions['failed.retry']['answer']> {
+  const inLayer = await host.routes.get(group)?.backlog()?.failure(id);
   const member = oldestOf(host, group);
-  const inLayer = failedInLayer(host, group).find((each) => each.id === id);
   if (inLayer?.settle) return inLayer.settle(step);
   const { membership, outbox } = member;
   const failed = membership.failed?.messages.get(id);

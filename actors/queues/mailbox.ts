@@ -71,6 +71,11 @@ export class Mailbox {
     return one;
   }
 
+  /** The waiting entries, in their order. */
+  get entries(): Iterable<Item> {
+    return this.#items;
+  }
+
   /** The waiting multicasts. */
   deliveries(): Delivery[] {
     return [...this.#items].flatMap((item) => (item.kind === 'deliveries' ? eachOf(item) : []));

@@ -137,8 +137,14 @@ export interface KeptMessage {
 export interface LayerMonitor<State = unknown, Shared = unknown> {
   /** What a shard keeps, and the time of its next timer. */
   totals(shared: Shared): Record<'timers' | 'inbox' | 'failed', { count: number; bytes: number }> & { nextAt: number };
-  /** A key's timers or inbox, or the whole shard's failed messages. */
-  list(shared: Shared, box: 'timers' | 'inbox' | 'failed', key?: string): readonly KeptMessage[];
+  /** A key's timers or inbox, or the whole shard's failed messages. A store has those by id, and gives them `from` one on. */
+  list(
+    shared: Shared,
+    box: 'timers' | 'inbox' | 'failed',
+    key?: string,
+    most?: number,
+    from?: number,
+  ): readonly KeptMessage[];
   /** A state as operators see it. */
   stored(state: State): { readonly version: number; readonly state: unknown };
   /** The message that retries or removes a failed one. Its key replies true if that was there. */
@@ -170,6 +176,8 @@ export interface LayerStore<State = unknown> {
     next: { readonly key: string; readonly message: unknown; readonly isCommit: boolean },
     apply: () => T | Promise<T>,
   ): T | Promise<T>;
+  /** Gives the result of a function that asks the monitor for lists. It may call that several times. */
+  read<T>(read: () => T): T | Promise<T>;
   /** A key's state, for `read` and `watch`. Undefined if it has none. */
   stateOf(key: string): State | undefined | Promise<State | undefined>;
   /** The first `most` keys from this one on, in the order of `<`. */
@@ -203,6 +211,11 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   isFull?(shared: Shared, key: string, message: unknown): boolean;
   /** Undefined unless the layer keeps this shard's states itself. Its functions then call `ctx.remove()` for each key. */
   storeOf?(shared: Shared): LayerStore<State> | undefined;
+  /**
+   * Makes the `shared` of a shard that has a store from that of one without, and from its states. All replicas of a durable
+   * shard call it at one position, between two terms. It changes neither argument, and yields after each small step.
+   */
+  convert?(shared: Shared, states: ReadonlyMap<string, State>): Iterator<void, Shared> | undefined;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
   /** May take over a `read`. It resolves with what the given function gives, now or earlier: plain data that it need not know. */

@@ -10,6 +10,8 @@ import type { Host, LocalMember } from '../host/host.js';
 import { sendsOf } from '../member/composing/describing.js';
 import { absenceOf } from '../member/composing/obstacles.js';
 import { renewRecord } from '../member/mutation-guard.js';
+import { copyWith, tabletsIn } from '../store/keeping/stored-state.js';
+import type { TabletData } from '../store/tablet-types.js';
 import { ShardLost } from '../types/errors.js';
 
 /** What is missing, in words; undefined if nothing is. This does not compare the states. A lost shard is at rest. */
@@ -167,11 +169,26 @@ export function membersByGroup(hosts: readonly Host[]): Map<string, LocalMember[
 export function differenceOf(members: readonly LocalMember[]): Record<string, unknown> | undefined {
   members.forEach(renewRecord);
   if (members[0]?.settings.kind !== 'replicated') return undefined;
-  for (const partOf of [({ membership }: LocalMember) => membership.state, systemPartOf]) {
+  const isInMemory = members.every((member) => tabletsOf(member).every(({ base }) => !base));
+  const stateOf = (member: LocalMember): unknown => {
+    const { state } = member.membership;
+    return tabletsOf(member).length > 0 ? copyWith(state, (data) => commonPartOf(data, isInMemory)) : state;
+  };
+  for (const partOf of [stateOf, systemPartOf]) {
     if (new Set(members.map((member) => digestWith(member.host.refs, partOf(member)))).size === 1) continue;
     return Object.fromEntries(members.map((member) => [member.host.options.name, partOf(member)]));
   }
   return undefined;
+}
+
+function tabletsOf({ host, group, membership }: LocalMember): TabletData[] {
+  return host.routes.has(group) ? tabletsIn(membership.state) : [];
+}
+
+/** Each replica flushes when it likes. Until one has, the rows can be compared without a read. */
+function commonPartOf({ version, changes }: TabletData, withRows: boolean): object {
+  const keys = withRows ? [...changes.keys()].sort() : [];
+  return { version, rows: keys.map((key) => [key, changes.get(key)?.[0]]).filter(([, value]) => value !== null) };
 }
 
 /** The outline decides. The other fields tell a reader what it is about. */

@@ -43,6 +43,8 @@ export interface Try {
 interface Flight {
   readonly first: Try;
   readonly tries: Try[];
+  /** True once it is known to have no receipt. */
+  isNew?: boolean;
   readonly fingerprint: string;
   readonly since: number;
   /** Set once its run streams. */
@@ -91,6 +93,7 @@ export class KeyedCalls {
     if (journal && !journal.failure) return this.#run(activation, flight);
     if (!flight.tries.some(({ isWaiting }) => isWaiting())) return this.#forget(flight);
     const receipt = this.receipts.find(origin);
+    flight.isNew = !receipt;
     const bound = receipt?.digest ?? (journal && hasLastingStep(journal) ? this.#fingerprintIn(journal) : undefined);
     if (bound !== undefined && bound !== flight.fingerprint) {
       const why = `another call of ${coordinator.kind.title(activation.key)} has had this idempotency key`;
@@ -159,7 +162,7 @@ export class KeyedCalls {
       stage(effects);
       this.#keepIfSlow(flight, answer);
     } else if (hasCommitted || this.receipts.hasRoomForUncommitted(origin)) {
-      this.receipts.stageWithReceipt(call, origin, ending, stage, hasCommitted);
+      this.receipts.stageWithReceipt(call, origin, ending, stage, { hasCommitted, isNew: flight.isNew === true });
     } else {
       const refusal = this.receipts.refusal(activation.key, origin, tooManyRemembered);
       this.#answer(activation, flight, { answer: refusal.answer, effects: [...effects, ...refusal.effects] });

@@ -4,10 +4,10 @@
  * Invariant: the key of each mark before `#from` has been reported.
  */
 import type { Coordinator } from '../coordinator.js';
-import type { Index, Mark } from '../rows/rows.js';
+import { type Index, type Mark, markAfter } from '../rows/rows.js';
 
-/** After so many marks it lets the event loop go on. */
-const marksMax = 1024;
+/** After so many marks it lets the event loop go on, and waits for the promises that `onDue` has returned. */
+const marksMax = 128;
 
 /** Reports the keys whose letters become due during one term. */
 export class Alarm {
@@ -19,7 +19,7 @@ export class Alarm {
   constructor(
     private readonly coordinator: Coordinator,
     private readonly index: Index,
-    private readonly onDue: (key: string) => void,
+    private readonly onDue: (key: string) => unknown,
   ) {
     coordinator.term.signal.addEventListener('abort', () => this.#cancel?.());
   }
@@ -35,9 +35,9 @@ export class Alarm {
   }
 
   /** Rings if its time has come, as after a jump of the clock. Gives up its timer if no letter is left. */
-  check(): void {
+  check(isEmpty: boolean): void {
     if (!Number.isFinite(this.#at)) return;
-    if (this.#at <= this.coordinator.env.now() || this.index.firstAt === Infinity) this.ring();
+    if (this.#at <= this.coordinator.env.now() || isEmpty) this.ring();
   }
 
   /** Reports all that is due now, and waits for the rest. */
@@ -52,16 +52,16 @@ export class Alarm {
 
   #pageUpTo(now: number): Page {
     const due = this.index.upTo(now, this.#from, marksMax);
-    const last = due.at(-1);
-    const end = last ? { at: last.at, name: `${last.name}\0` } : this.#from;
+    const end = markAfter(due) ?? this.#from;
     const [next] = this.index.upTo(Infinity, end, 1);
     return { due, end, nextAt: next?.at ?? Infinity };
   }
 
   #report({ due, end, nextAt }: Page): void {
     this.#from = end;
-    for (const { name } of due) this.onDue(name);
-    if (due.length === marksMax) return this.coordinator.env.soon(() => this.ring());
+    const open = due.map(({ name }) => this.onDue(name)).filter((each) => each instanceof Promise);
+    const goOn = (): void => this.coordinator.env.soon(() => this.ring());
+    if (due.length === marksMax) return open.length > 0 ? void Promise.all(open).then(goOn) : goOn();
     this.#at = Infinity;
     this.expect(nextAt);
   }

@@ -29,8 +29,8 @@ export interface Obstacle {
 }
 
 /** True if so many sends more than `inboxMax` wait for a key. */
-export function isFull({ limits }: Kind, { inboxes }: Rows, key: string, reserve = 0): boolean {
-  return inboxes.sizeOf(key) >= limits.inboxMax + reserve;
+export function isFull({ limits }: Kind, { inboxSizes }: Rows, key: string, reserve = 0): boolean {
+  return inboxSizes.sizeOf(key) >= limits.inboxMax + reserve;
 }
 
 /** The full inboxes of one term. */
@@ -44,7 +44,7 @@ export class Backpressure {
     private readonly term: ObjectTerm,
     private readonly rows: Rows,
   ) {
-    for (const key of rows.inboxes.owners()) this.check(key);
+    for (const key of rows.inboxSizes.owners()) this.check(key);
   }
 
   /** The key whose inbox has been full for longest. */

@@ -4,18 +4,23 @@
  *
  * Invariant: a key has at most one *drain* at a time, which lasts until its commits are confirmed.
  */
+import { sizeOf } from '../../common/packing.js';
 import { assert } from '../assert.js';
 import type { Activation, Coordinator } from '../coordinator.js';
 import type { BoxName, Effect, Slot } from '../replica/records.js';
 import { methodOf } from '../run/run.js';
+import { Admission } from './admission.js';
 import { Alarm } from './alarm.js';
-import type { Backpressure } from './backpressure.js';
+import { type Backpressure, isFull } from './backpressure.js';
 import type { Delivery, Found } from './delivery.js';
 
 /** A key's letters run for a multiple of the milliseconds that they have waited behind its calls, within these bounds. */
 const slice = { factor: 4, least: 100, shareOfTimeout: 1 / 6 };
 /** After so many milliseconds they let the event loop go on. */
 const turnMillis = 5;
+
+/** A drain reads about so much of a stored inbox, and each send counts so much beside its call. */
+const readBytes = { most: 1024 * 1024, send: 200 };
 
 const boxes = ['timers', 'inboxes'] as const;
 
@@ -24,6 +29,15 @@ interface Drain {
   /** The methods whose slots it has. It keeps one while the letters of that method follow each other. */
   readonly slots: Set<string>;
   last?: string;
+  /** The method that has admitted it, and what ends that. */
+  readonly method?: string;
+  readonly leave?: (() => void) | undefined;
+}
+
+/** The letters of a box whose time has come, and the first time of the others. */
+interface Scan {
+  readonly due: Found[];
+  readonly next: number;
 }
 
 /** The letters of one shard. */
@@ -38,6 +52,7 @@ export class Scheduler {
   /** The first time of the letters that were put for later. An alarm is set only outside the replica's function. */
   readonly #soonest = { timers: Infinity, inboxes: Infinity };
   readonly #alarms: Readonly<Record<BoxName, Alarm>>;
+  readonly #admission: Admission;
 
   constructor(
     private readonly coordinator: Coordinator,
@@ -50,6 +65,7 @@ export class Scheduler {
     const alarmOf = (box: BoxName): Alarm =>
       new Alarm(coordinator, derived.indexes[box], (key) => this.#ripen(box, key));
     this.#alarms = { timers: alarmOf('timers'), inboxes: alarmOf('inboxes') };
+    this.#admission = new Admission(coordinator, (box, key, method) => this.#ripen(box, key, method));
     term.onApply = (key) => this.#touch(key);
     derived.onLetter = (box, key, at) => {
       if (at <= env.now()) this.#ripe[box].add(key);
@@ -63,9 +79,9 @@ export class Scheduler {
     for (const box of boxes) this.#alarms[box].ring();
   }
 
-  #ripen(box: BoxName, key: string): void {
+  #ripen(box: BoxName, key: string, recalledFor?: string): Promise<void> | void {
     this.#ripe[box].add(key);
-    this.#touch(key);
+    if (!this.#drains.has(key)) return this.#schedule(key, recalledFor);
   }
 
   #touch(key: string): void {
@@ -78,50 +94,72 @@ export class Scheduler {
     if (coordinator.isOver) return;
     for (const box of boxes) {
       this.#alarms[box].expect(this.#soonest[box]);
-      this.#alarms[box].check();
+      this.#alarms[box].check(coordinator.rows.derived.totals[box].count === 0);
       this.#soonest[box] = Infinity;
     }
     const { inboxes, timers } = this.#ripe;
     for (const key of this.#touched) {
       this.backpressure.check(key);
-      if ((inboxes.has(key) || timers.has(key)) && !this.#drains.has(key)) this.#schedule(key);
+      if ((inboxes.has(key) || timers.has(key)) && !this.#drains.has(key)) void this.#schedule(key);
     }
     this.#touched.clear();
     this.afterApplying();
   }
 
-  #schedule(key: string): void {
-    void this.#withLetters(key, () => {
-      if (this.#drains.has(key)) return;
-      if (boxes.some((box) => this.#due(key, box).length > 0)) this.#beginDrain(key, new Set());
+  #schedule(key: string, recalledFor?: string): Promise<void> | void {
+    const { env, kind, rows, activations } = this.coordinator;
+    const admission = this.#admission;
+    return this.#withLetters(key, 0, (due) => {
+      for (const box of boxes) {
+        const letter = this.#drains.has(key) ? undefined : due(box)[0]?.letter;
+        if (!letter) continue;
+        const method = methodOf(env.codec, letter.call);
+        // those who are admitted may wait for room in a full inbox
+        if (method === recalledFor || admission.hasRoom(method) || isFull(kind, rows, key)) {
+          // a key in a long call must not hold back others
+          const leave = activations.get(key)?.isBusy ? undefined : admission.admit(method);
+          return this.#beginDrain(key, { slots: new Set(), method, leave });
+        }
+        this.#ripe[box].delete(key);
+        admission.putOff(box, { at: letter.at, name: key }, method);
+      }
     });
   }
 
-  #withLetters(key: string, then: () => Promise<void> | void): Promise<void> | void {
-    const { coordinator } = this;
-    const read = (): unknown => boxes.map((box) => this.#ripe[box].has(key) && [...coordinator.rows[box].range(key)]);
-    return coordinator.load(read, then);
+  /** Lets `then` ask for the due letters: about so many bytes of sends, and at least one. */
+  #withLetters(key: string, bytesMax: number, then: (due: (box: BoxName) => Found[]) => void): Promise<void> | void {
+    const now = this.coordinator.env.now();
+    const scan = (box: BoxName): Scan => this.#scan(key, box, now, box === 'timers' ? Infinity : bytesMax);
+    return this.coordinator.load(
+      () => boxes.map(scan),
+      () => then((box) => this.#due(key, box, scan(box))),
+    );
   }
 
-  /**
-   * The letters of a box that may run now, in their order. A send that pauses holds back its source, and a letter that
-   * is queued for a slot holds back its box.
-   */
-  #due(key: string, box: BoxName): Found[] {
-    if (!this.#ripe[box].has(key)) return [];
-    const { rows, env } = this.coordinator;
-    const now = env.now();
+  /** A send that pauses holds back its source. */
+  #scan(key: string, box: BoxName, now: number, bytesMax: number): Scan {
+    const letters = this.#ripe[box].has(key) ? this.coordinator.rows[box].range(key) : [];
     const due: Found[] = [];
     const held = new Set<string | null>();
     let next = Infinity;
-    for (const [slot, letter] of rows[box].range(key)) {
+    let bytes = 0;
+    for (const [slot, letter] of letters) {
       if (letter.source !== null && held.has(letter.source)) continue;
-      if (letter.at <= now) due.push({ box, slot, letter });
-      else {
+      if (letter.at <= now) {
+        due.push({ box, slot, letter });
+        bytes += readBytes.send + sizeOf(letter.call);
+        if (bytes > bytesMax) break;
+      } else {
         next = Math.min(next, letter.at);
         held.add(letter.source);
       }
     }
+    return { due, next };
+  }
+
+  /** The letters of a box that may run now, in their order. A letter that is queued for a slot holds back its box. */
+  #due(key: string, box: BoxName, { due, next }: Scan): Found[] {
+    const { env } = this.coordinator;
     if (due.length === 0) this.#ripe[box].delete(key);
     this.#alarms[box].expect(next);
     if (box === 'timers') due.sort(({ letter: one }, { letter: other }) => one.at - other.at || one.id - other.id);
@@ -130,11 +168,10 @@ export class Scheduler {
     return first && queued?.has(methodOf(env.codec, first.letter.call)) ? [] : due;
   }
 
-  #beginDrain(key: string, slots: Set<string>): void {
+  #beginDrain(key: string, drain: Drain): void {
     const { coordinator } = this;
     assert(!this.#drains.has(key), 'a key has one drain at a time');
     const since = coordinator.env.elapsed();
-    const drain = { slots };
     this.#drains.set(key, drain);
     coordinator.enqueue(key, (activation) => this.#drain(activation, drain, coordinator.env.elapsed() - since));
   }
@@ -146,22 +183,22 @@ export class Scheduler {
     if (!(await coordinator.confirmed()) || coordinator.isOver) return;
     const most = slice.shareOfTimeout * coordinator.kind.limits.timeout;
     const millis = Math.min(Math.max(slice.factor * waited, slice.least), most);
-    await this.#withLetters(activation.key, () => this.#runDue(activation, drain, lastLetter, millis));
-  }
-
-  async #runDue(activation: Activation, drain: Drain, lastLetter: number, millis: number): Promise<void> {
-    const { coordinator } = this;
     const { key } = activation;
-    const timers = this.#due(key, 'timers');
-    const sends = this.#due(key, 'inboxes').filter(({ letter }) => letter.id <= lastLetter);
+    let timers: Found[] = [];
+    let sends: Found[] = [];
+    await this.#withLetters(key, coordinator.rows.states ? readBytes.most : Infinity, (due) => {
+      timers = due('timers');
+      sends = due('inboxes').filter(({ letter }) => letter.id <= lastLetter);
+    });
     // each box has a slice of its own, so that a timer that is always due cannot starve the sends
     await this.#runAll(activation, drain, timers, millis);
     await this.#runAll(activation, drain, sends, millis);
     this.#giveBack(drain);
     coordinator.whenConfirmed(() => {
       this.#drains.delete(key);
+      drain.leave?.();
       if (drain.slots.size === 0) this.#touch(key);
-      else this.#beginDrain(key, drain.slots);
+      else this.#beginDrain(key, { slots: drain.slots });
     });
   }
 
@@ -180,7 +217,11 @@ export class Scheduler {
       if (found.box === 'timers' ? isRemoved || cancelled.has(found.slot) : source !== null && failing.has(source))
         continue;
       const method = methodOf(env.codec, call);
-      if (!this.#takeSlot(drain, method)) return this.#queue(activation.key, method);
+      if (!this.#takeSlot(drain, method)) {
+        // otherwise the key is put off after this drain
+        if (method === drain.method || this.#admission.hasRoom(method)) this.#queue(activation.key, method);
+        return;
+      }
       const onStaged = (effects: readonly Effect[]): void => {
         for (const effect of effects) {
           if (effect.kind === 'after') cancelled.add(effect.name);
@@ -200,13 +241,15 @@ export class Scheduler {
     const methods = this.#queued.get(key) ?? new Set<string>();
     if (methods.has(method)) return;
     this.#queued.set(key, methods.add(method));
+    const leave = this.#admission.admit(method);
     this.coordinator.site.slots.wait(method, () => {
+      leave();
       methods.delete(method);
       if (methods.size === 0) this.#queued.delete(key);
       const drain = this.#drains.get(key);
       if (this.coordinator.isOver || drain?.slots.has(method)) return false;
       if (drain) drain.slots.add(method);
-      else this.#beginDrain(key, new Set([method]));
+      else this.#beginDrain(key, { slots: new Set([method]) });
       return true;
     });
   }

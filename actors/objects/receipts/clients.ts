@@ -57,7 +57,7 @@ export function noteSerial(rows: Rows, { user, serial, kept }: SerialEffect): vo
 
 /** Removes the records whose time is up. */
 export function expireClients(rows: Rows, tick: number): void {
-  for (const { name: id } of rows.derived.indexes.clients.upTo(tick)) {
+  for (const { name: id } of rows.derived.indexes.clients.upTo(tick, undefined, rows.sweepMax)) {
     const record = rows.clients.get(id);
     // a trial goes on, so that all records are fetched together
     if (!record) continue;

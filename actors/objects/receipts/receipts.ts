@@ -74,7 +74,9 @@ export class Receipts {
     const { coordinator } = this;
     const { kind, site, rows } = coordinator;
     site.notices.warn('receipts', `${kind.title(key)} has refused a call: ${why}`);
-    const frees = serial && closedBy(rows, recordId(owner, serial), serial).length > 0;
+    const closesAny = (): boolean => !!serial && closedBy(rows, recordId(owner, serial), serial).length > 0;
+    // at the end of a run those rows may not be at hand
+    const frees = serial && rows.load(closesAny, closesAny) !== false;
     return { ...coordinator.busy(key, why), effects: frees ? [{ kind: 'serial', user: owner, serial }] : [] };
   }
 
@@ -85,7 +87,7 @@ export class Receipts {
   hasRoomForUncommitted({ owner = '' }: Origin): boolean {
     const { kind, rows, site } = this.coordinator;
     const holder = uncommittedPrefix + owner;
-    const share = uncommittedShare * site.room.bytesMax;
+    const share = uncommittedShare * site.room.bytesMaxFor(rows);
     if (site.room.usageFor(holder).bytes < share) return true;
     const most = share / kind.shards;
     let taken = 0;
@@ -94,22 +96,20 @@ export class Receipts {
     return taken < most;
   }
 
-  /** Gives `stage` the effects of an outcome together with its receipt. */
+  /** Gives `stage` the effects of an outcome together with its receipt. `isNew`: this task has found none. */
   stageWithReceipt(
     call: Packed,
     origin: Origin,
     { answer, effects }: Outcome,
     stage: (effects: readonly Effect[]) => void,
-    hasCommitted = true,
+    { hasCommitted = true, isNew = false } = {},
   ): void {
     const { coordinator } = this;
     const { id, owner = '', serial, isKeyChosen } = origin;
     const until = Math.ceil(coordinator.kind.limits.rememberFor / tickMillis);
     const receipt = { digest: fingerprintOf(call, origin), answer, until };
-    const all: Effect[] = [
-      ...effects,
-      { kind: 'receipt', user: hasCommitted ? owner : uncommittedPrefix + owner, id, receipt },
-    ];
+    const kind = isNew && coordinator.rows.expiry ? 'new-receipt' : 'receipt';
+    const all: Effect[] = [...effects, { kind, user: hasCommitted ? owner : uncommittedPrefix + owner, id, receipt }];
     if (serial && coordinator.env.hasSwitched())
       all.push({ kind: 'serial', user: owner, serial, kept: { id: isKeyChosen ? null : id, ticks: until } });
     stage(all);

@@ -1,6 +1,7 @@
 /**
  * The room for receipts in one process. The shards of a kind share `rememberBytesMax`, and all kinds share a part of the
- * heap. Each replica here counts, whoever coordinates it. A user gets no more than is still free, so none can take it all.
+ * heap for those that are not stored. Each replica here counts, whoever coordinates it.
+ * A user gets no more than is still free, so none can take it all.
  */
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
@@ -9,7 +10,7 @@ import type { LayerPort } from '../../sharding/index.js';
 import { assert } from '../assert.js';
 import type { Kind } from '../definition.js';
 import { tooManyRemembered } from '../quota.js';
-import type { RowStore } from '../rows/rows.js';
+import type { Rows, RowStore } from '../rows/rows.js';
 import { heapBytesOf, heapPerByte } from './table.js';
 
 /** The rest is for states, for snapshots, and for what other coordinators let in. */
@@ -51,8 +52,8 @@ export class Room {
   ) {}
 
   /** What the receipts of this kind may count if it is the only one. */
-  get bytesMax(): number {
-    return Math.min(this.site.kind.limits.rememberBytesMax, this.#heapBytesMax / heapPerByte);
+  bytesMaxFor({ expiry }: Rows): number {
+    return Math.min(this.site.kind.limits.rememberBytesMax, expiry ? Infinity : this.#heapBytesMax / heapPerByte);
   }
 
   /** Counts a receipt that no replica has yet. A negative number takes that back. */
@@ -90,7 +91,7 @@ export class Room {
       const rows = store.rowsOf(shared);
       const own = rows.accounts.get(user)?.bytes ?? 0;
       usage.bytes += rows.counters.receiptBytes + own;
-      usage.heap += heapBytesOf(rows) + heapPerByte * own;
+      usage.heap += heapBytesOf(rows) + (rows.expiry ? 0 : heapPerByte * own);
     }
     return usage;
   }

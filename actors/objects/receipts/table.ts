@@ -17,9 +17,9 @@ export function bytesOf({ answer }: Receipt): number {
   return 200 + sizeOf(dataIn(answer));
 }
 
-/** The most that a shard's receipts take of the heap. */
-export function heapBytesOf({ counters, accounts }: Rows): number {
-  return heapPerByte * counters.receiptBytes + heapPerAccount * accounts.size;
+/** The most that a shard's receipts take of the heap. Stored ones take only a share of the cache. */
+export function heapBytesOf({ counters, accounts, expiry }: Rows): number {
+  return (expiry ? 0 : heapPerByte * counters.receiptBytes) + heapPerAccount * accounts.size;
 }
 
 /** Counts more bytes for a user, or fewer. An account lasts while it has any. */
@@ -32,15 +32,25 @@ export function charge({ counters, accounts }: Rows, user: string, more: number)
 }
 
 /** A user's receipt, whether or not its call has committed. */
-export function receiptIn({ receipts }: Rows, user: string, id: string): Receipt | undefined {
-  return receipts.get(user, id) ?? receipts.get(uncommittedPrefix + user, id);
+export function receiptIn(rows: Rows, user: string, id: string): Receipt | undefined {
+  return heldBy(rows, user, id) ?? heldBy(rows, uncommittedPrefix + user, id);
+}
+
+/** The account may save a read. */
+function heldBy({ accounts, receipts }: Rows, holder: string, id: string): Receipt | undefined {
+  return accounts.get(holder) && receipts.get(holder, id);
 }
 
 /** Keeps a receipt. It replaces one with the same id, as after an operator's retry. */
 export function putReceipt(rows: Rows, holder: string, id: string, receipt: Receipt): void {
   remove(rows, holder, id);
+  addReceipt(rows, holder, id, receipt);
+}
+
+/** Keeps a receipt with a new id. It needs no load. */
+export function addReceipt(rows: Rows, holder: string, id: string, receipt: Receipt): void {
   charge(rows, holder, bytesOf(receipt));
-  rows.receipts.put(holder, id, receipt);
+  rows.receipts.add(holder, id, receipt);
 }
 
 /** Removes a user's receipt, if it is still there. */
@@ -49,8 +59,10 @@ export function dropReceipt(rows: Rows, user: string, id: string): void {
   remove(rows, uncommittedPrefix + user, id);
 }
 
-/** Removes the receipts whose time is up. As in release 0.4.0, none goes before an older one of its account. */
+/** Removes the receipts whose time is up. In memory, as in release 0.4.0, none goes before an older one of its account. */
 export function expireReceipts(rows: Rows, tick: number): void {
+  for (const [holder, id] of rows.expiry?.take(tick, rows.sweepMax ?? Infinity) ?? [])
+    if ((heldBy(rows, holder, id)?.until ?? Infinity) <= tick) remove(rows, holder, id);
   for (const { name: holder } of rows.derived.indexes.receipts.upTo(tick)) {
     for (const [id, { until }] of rows.receipts.range(holder)) {
       if (until > tick) break;
@@ -60,7 +72,7 @@ export function expireReceipts(rows: Rows, tick: number): void {
 }
 
 function remove(rows: Rows, holder: string, id: string): void {
-  const receipt = rows.receipts.get(holder, id);
+  const receipt = heldBy(rows, holder, id);
   if (!receipt) return;
   rows.receipts.delete(holder, id);
   charge(rows, holder, -bytesOf(receipt));

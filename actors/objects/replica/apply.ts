@@ -5,7 +5,7 @@ import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { assertNever, must } from '../assert.js';
 import { partsOf } from '../origin.js';
 import { expireClients, noteSerial } from '../receipts/clients.js';
-import { expireReceipts, putReceipt } from '../receipts/table.js';
+import { addReceipt, expireReceipts, putReceipt } from '../receipts/table.js';
 import { MemoryRows } from '../rows/memory.js';
 import type { Rows } from '../rows/rows.js';
 import { applyToJournals, dropFailedJournal, expireJournals, hasJournal } from './journals.js';
@@ -109,7 +109,12 @@ function apply(rows: Rows, effect: Effect, ctx: KeyedContext): void {
     case 'drop-tickets':
       for (const [id, ticket] of effect.tickets) if (rows.memos.get(id)?.ticket === ticket) dropMemo(rows, id);
       return;
+    case 'count':
+      return rows.states?.count(effect.more);
+    case 'expire':
+      return expire(rows, rows.counters.tick - 1);
     case 'receipt':
+    case 'new-receipt':
       return keepReceipt(rows, effect);
     case 'serial':
       return noteSerial(rows, effect);
@@ -162,8 +167,9 @@ export function bytesOfEvent(key: string, event: Packed): number {
   return 64 + key.length + sizeOf(event);
 }
 
-function keepReceipt(rows: Rows, { user, id, receipt }: EffectOf<'receipt'>): void {
-  putReceipt(rows, user, id, {
+function keepReceipt(rows: Rows, { kind, user, id, receipt }: EffectOf<'receipt' | 'new-receipt'>): void {
+  const keep = kind === 'receipt' ? putReceipt : addReceipt;
+  keep(rows, user, id, {
     digest: receipt.digest,
     answer: receipt.answer,
     until: rows.counters.tick + receipt.until,
@@ -185,11 +191,15 @@ function dropMemo(rows: Rows, id: string): boolean {
 
 function sweep(rows: Rows, absent: readonly string[]): void {
   const { tick } = rows.counters;
-  for (const { name } of rows.derived.indexes.memos.upTo(tick)) dropMemo(rows, name);
   for (const client of absent)
     if ((rows.sessions.get(client)?.tick ?? tick) < tick - 1) forgetAnswers(rows, client, Infinity);
+  expire(rows, tick);
+  rows.counters.tick += 1;
+}
+
+function expire(rows: Rows, tick: number): void {
+  for (const { name } of rows.derived.indexes.memos.upTo(tick, undefined, rows.sweepMax)) dropMemo(rows, name);
   expireReceipts(rows, tick);
   expireClients(rows, tick);
   expireJournals(rows, tick);
-  rows.counters.tick += 1;
 }

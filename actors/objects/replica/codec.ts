@@ -1,4 +1,4 @@
-/** Effects as commits and logs hold them. Those that release 0.4.0 knows are tuples; later ones stay records. */
+/** Effects as commits and logs hold them. Those that release 0.4.0 knows and frequent ones are tuples; others stay records. */
 import type { Codec } from '../../api/index.js';
 import type { Term } from '../../sharding/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
@@ -20,7 +20,8 @@ type Tuple =
   | ['forget', client: string, lowest: number]
   | ['memo', id: string, memo: Memo]
   | ['release', id: string]
-  | ['receipt', user: string, id: string, receipt: Receipt]
+  | ['count', more: 1 | -1]
+  | ['receipt' | 'new-receipt', user: string, id: string, receipt: Receipt]
   | ['drop', ...ids: string[]]
   | ['tick', ...absent: string[]];
 
@@ -43,6 +44,8 @@ const encoders: { readonly [Kind in Tuple[0]]: (effect: EffectOf<Kind>) => Tuple
   memo: ({ id, memo }) => ['memo', id, memo],
   release: ({ id }) => ['release', id],
   receipt: ({ user, id, receipt }) => ['receipt', user, id, receipt],
+  'new-receipt': ({ user, id, receipt }) => ['new-receipt', user, id, receipt],
+  count: ({ more }) => ['count', more],
   drop: ({ ids }) => ['drop', ...ids],
   tick: ({ absent }) => ['tick', ...absent],
 };
@@ -78,8 +81,11 @@ export function decodeEffect(form: Commit[number]): Effect {
       return { kind: 'memo', id: form[1], memo: form[2] };
     case 'release':
       return { kind: 'release', id: form[1] };
+    case 'count':
+      return { kind: 'count', more: form[1] };
     case 'receipt':
-      return { kind: 'receipt', user: form[1], id: form[2], receipt: form[3] };
+    case 'new-receipt':
+      return { kind: form[0], user: form[1], id: form[2], receipt: form[3] };
     case 'drop':
       return { kind: 'drop', ids: form.slice(1) };
     case 'tick':

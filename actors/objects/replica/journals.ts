@@ -85,7 +85,7 @@ export function dropFailedJournal(rows: Rows, id: string): void {
 
 /** Ends the failed journals whose time is up. */
 export function expireJournals(rows: Rows, tick: number): void {
-  for (const { name } of rows.derived.indexes.journals.upTo(tick)) deleteJournal(rows, name);
+  for (const { name } of rows.derived.indexes.journals.upTo(tick, undefined, rows.sweepMax)) deleteJournal(rows, name);
 }
 
 /** A journal with its entries. */

@@ -118,6 +118,12 @@ export type LetterEffect =
       readonly name: string | undefined;
     };
 
+/** Only for stored shards: what saves each replica a read, and the rest of the last tick's sweep. */
+type StoredEffect =
+  | { readonly kind: 'count'; readonly more: 1 | -1 }
+  | { readonly kind: 'new-receipt'; readonly user: string; readonly id: string; readonly receipt: Receipt }
+  | { readonly kind: 'expire' };
+
 /** One part of a commit. */
 export type Effect =
   | { readonly kind: 'state'; readonly data: Packed }
@@ -137,6 +143,7 @@ export type Effect =
   | { readonly kind: 'drop'; readonly ids: readonly string[] }
   | { readonly kind: 'drop-tickets'; readonly tickets: ReadonlyMap<string, number> }
   | { readonly kind: 'receipt'; readonly user: string; readonly id: string; readonly receipt: Receipt }
+  | StoredEffect
   | { readonly kind: 'tick'; readonly absent: readonly string[] }
   | SerialEffect
   | LetterEffect

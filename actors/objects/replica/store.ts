@@ -5,23 +5,54 @@ import type { Packed } from '../../common/packing.js';
 import type { Later, Rows } from '../rows/rows.js';
 import { commit, receive } from './apply.js';
 import { type Commit, decodeEffect } from './codec.js';
+import type { Effect } from './records.js';
+
+/** These effects read no stored row, and change none that another reads. Most commits have no others. */
+const blindKinds = new Set<unknown>(['state', 'count', 'answer', 'forget', 'emit', 'send'] satisfies Effect['kind'][]);
 
 /** Undefined for rows that never wait. */
 export function layerStoreOf(codec: Codec, rows: Rows): LayerStore<Packed> | undefined {
-  const { states } = rows;
-  if (!states) return undefined;
-  const loaded = <T>(read: () => T): Later<T> => rows.load(read, read);
-  return {
-    stateOf: (key) => loaded(() => states.get(key)),
-    keys: (from, most) => loaded(() => states.keys(from, most)),
-    count: () => states.size,
-    // the trial is the replica's own function, so no list of what a message needs can fall behind that
-    load({ key, message, isCommit }, apply) {
-      if (!isCommit) return rows.load(() => receive(codec, undefined, message, trialContext(key), rows), apply);
-      const effects = (message as Commit).map(decodeEffect).filter(({ kind }) => kind !== 'send');
-      return rows.load(() => commit(codec, undefined, effects, trialContext(key), rows), apply);
-    },
-  };
+  return rows.states && new RowsAsStore(codec, rows, rows.states);
+}
+
+class RowsAsStore implements LayerStore<Packed> {
+  constructor(
+    private readonly codec: Codec,
+    private readonly rows: Rows,
+    private readonly states: NonNullable<Rows['states']>,
+  ) {}
+
+  /** The trial is the replica's own function, so no list of what a message needs can fall behind that. */
+  load<T>({ key, message, isCommit }: Parameters<LayerStore['load']>[0], apply: () => Later<T>): Later<T> {
+    const { codec, rows } = this;
+    if (!isCommit) return rows.load(() => receive(codec, undefined, message, trialContext(key), rows), apply);
+    // a look ahead may bring anything that a client has sent
+    if (!Array.isArray(message) || message.every(readsNothing)) return apply();
+    return rows.load(() => {
+      const effects = (message as Commit).map(decodeEffect).filter(({ kind }) => !blindKinds.has(kind));
+      commit(codec, undefined, effects, trialContext(key), rows);
+    }, apply);
+  }
+
+  read<T>(read: () => T): Later<T> {
+    return this.rows.load(read, read);
+  }
+
+  stateOf(key: string): Later<Packed | undefined> {
+    return this.read(() => this.states.get(key));
+  }
+
+  keys(from: string, most: number): Promise<string[]> {
+    return this.states.keys(from, most);
+  }
+
+  count(): number {
+    return this.states.size;
+  }
+}
+
+function readsNothing(form: unknown): boolean {
+  return Array.isArray(form) && (blindKinds.has(form[0]) || form[0] === 'new-receipt');
 }
 
 /** A context without effects. No row has one of its stamps. */

@@ -2,11 +2,17 @@
 import { sizeOf } from '../../common/packing.js';
 import { numberedCallsMark } from '../former/memo-rules.js';
 import type { JournalRow } from '../journal/records.js';
-import type { BoxName, KeptMemo, Letter } from '../replica/records.js';
+import type { BoxName, KeptMemo, Letter, Slot } from '../replica/records.js';
 import type { Derived, Index, IndexName, Totals } from './rows.js';
 
 /** Notes that a row has come, gone or been replaced. `name` is its owner, or else its id. */
-export type Rule<Row> = (derived: Derived, name: string, before: Row | undefined, after: Row | undefined) => void;
+export type Rule<Row> = (
+  derived: Derived,
+  name: string,
+  before: Row | undefined,
+  after: Row | undefined,
+  id?: Slot,
+) => void;
 
 /** The totals without any rows. */
 export function emptyTotals(): Totals {
@@ -35,12 +41,12 @@ export function indexesOf(make: (name: IndexName) => Index): Derived['indexes'] 
 
 /** A row without a time has no mark. */
 function indexed<Row>(index: IndexName, timeOf: (row: Row) => number | undefined): Rule<Row> {
-  return ({ indexes }, name, before, after) => {
+  return ({ indexes }, name, before, after, id) => {
     const from = before === undefined ? undefined : timeOf(before);
     const to = after === undefined ? undefined : timeOf(after);
     if (from === to) return;
-    if (from !== undefined) indexes[index].remove(from, name);
-    if (to !== undefined) indexes[index].add(to, name);
+    if (from !== undefined) indexes[index].remove(from, name, id);
+    if (to !== undefined) indexes[index].add(to, name, id);
   };
 }
 
@@ -52,7 +58,9 @@ function counted(table: BoxName | 'failed'): Rule<Letter> {
 }
 
 function announced(box: BoxName): Rule<Letter> {
-  return ({ totals, onLetter }, key, _, letter) => {
+  return ({ totals, onLetter }, key, before, letter) => {
+    // a key that is put off must not be forgotten with the mark of its first letter
+    if (before) onLetter?.(box, key, before.at);
     if (!letter) return;
     totals.highestLetter = Math.max(totals.highestLetter, letter.id);
     onLetter?.(box, key, letter.at);
@@ -60,8 +68,8 @@ function announced(box: BoxName): Rule<Letter> {
 }
 
 function all<Row>(...parts: Rule<Row>[]): Rule<Row> {
-  return (derived, name, before, after) => {
-    for (const part of parts) part(derived, name, before, after);
+  return (derived, name, before, after, id) => {
+    for (const part of parts) part(derived, name, before, after, id);
   };
 }
 

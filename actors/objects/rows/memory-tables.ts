@@ -1,7 +1,7 @@
 /** Tables over the maps and lists of `Shared`. */
 import { assert, must } from '../assert.js';
 import type { KeptEvent, Shared } from '../replica/records.js';
-import type { OwnedTable, Table } from './rows.js';
+import type { OwnedTable, Table, Tables } from './rows.js';
 
 /** Finds a map. Some are absent until their first row `isComing`, since release 0.4.0 has none of them. None is ever replaced. */
 type Finder<Id, Value> = (isComing: boolean) => Map<Id, Value> | undefined;
@@ -111,9 +111,21 @@ export class NestedTable<Id, Row, Form = Map<Id, Row>> implements OwnedTable<Id,
   }
 }
 
+/** The sessions, and the answers that they own. */
+export function sessionTables(sessions: Shared['sessions']): Pick<Tables, 'sessions' | 'answers'> {
+  const find = (): Shared['sessions'] => sessions;
+  return {
+    sessions: new MapTable(find, undefined, ({ tick }: { readonly tick: number }, before) => ({
+      answers: before?.answers ?? new Map<never, never>(),
+      tick,
+    })),
+    answers: new NestedTable(find, undefined, ({ answers }) => answers),
+  };
+}
+
 /** The list of events. Its last has the shard's count. */
 export class EventTable implements Table<number, KeptEvent> {
-  constructor(private readonly events: Shared['events']) {}
+  constructor(private readonly events: Readonly<Pick<Shared['events'], 'last' | 'count'>>) {}
 
   get size(): number {
     return this.events.last.length;

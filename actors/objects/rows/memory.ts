@@ -8,7 +8,7 @@ import type { Clients, ReceiptTable } from '../receipts/records.js';
 import { emptyShared, type Shared } from '../replica/records.js';
 import { emptyTotals, indexesOf, type Rule, rules } from './derived.js';
 import { MemoryIndex } from './memory-index.js';
-import { EventTable, MapTable, NestedTable, type OnChange } from './memory-tables.js';
+import { EventTable, MapTable, NestedTable, type OnChange, sessionTables } from './memory-tables.js';
 import type { Counters, Derived, Later, OwnedTable, Rows, RowStore, Table } from './rows.js';
 import { SortedPages } from './sorted-pages.js';
 
@@ -52,15 +52,12 @@ export class MemoryRows implements Rows {
   #derived: Derived | undefined;
 
   constructor(shared: Shared) {
-    const sessions = () => shared.sessions;
+    const { sessions, answers } = sessionTables(shared.sessions);
     const journals = optional(shared, 'journals');
     const accounts = (isComing: boolean) => (isComing ? receiptsOf(shared) : shared.receipts)?.byUser;
     const clients = (isComing: boolean) => clientsOf(shared, isComing)?.records;
-    this.sessions = new MapTable(sessions, undefined, ({ tick }: RowOf<'sessions'>, before) => ({
-      answers: before?.answers ?? new Map<never, never>(),
-      tick,
-    }));
-    this.answers = new NestedTable(sessions, undefined, ({ answers }) => answers);
+    this.sessions = sessions;
+    this.answers = answers;
     this.events = new EventTable(shared.events);
     this.inboxes = new NestedTable(() => shared.inboxes, this.#following(rules.inboxes));
     this.timers = new NestedTable(() => shared.timers, this.#following(rules.timers));
@@ -86,6 +83,10 @@ export class MemoryRows implements Rows {
     this.authors = new MapTable((isComing) => clientsOf(shared, isComing)?.authors);
     this.items = new SortedPages(shared);
     this.counters = new SharedCounters(shared);
+  }
+
+  get inboxSizes(): Rows['inboxSizes'] {
+    return this.inboxes;
   }
 
   get derived(): Derived {

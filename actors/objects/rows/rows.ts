@@ -20,7 +20,7 @@ export interface Table<Id, Row> {
   get(id: Id): Row | undefined;
   put(id: Id, row: Row): void;
   delete(id: Id): void;
-  /** The rows, the oldest first. One that replaces another has its place. A loop may delete the row at which it is. */
+  /** The rows, the oldest first; many stored ones go by their ids. A loop may delete the row at which it is. */
   range(): Iterable<readonly [Id, Row]>;
 }
 
@@ -29,7 +29,7 @@ export interface OwnedTable<Id, Row> {
   sizeOf(owner: string): number;
   get(owner: string, id: Id): Row | undefined;
   put(owner: string, id: Id, row: Row): void;
-  /** Puts a row whose id is a new stamp. No `load` can know that id, and none needs to. */
+  /** Puts a row whose id is new, such as a stamp. No `load` needs to know that id. */
   add(owner: string, id: Id, row: Row): void;
   delete(owner: string, id: Id): void;
   range(owner: string): Iterable<readonly [Id, Row]>;
@@ -37,10 +37,12 @@ export interface OwnedTable<Id, Row> {
   owners(): Iterable<string>;
 }
 
-/** The objects' states, by key. */
+/** The objects' states, by key. Only `get` needs a load. */
 export interface States extends Omit<Table<string, Packed>, 'range'> {
   /** At most so many keys from this one on, in the order of `<`. */
-  keys(from: string, most: number): string[];
+  keys(from: string, most: number): Promise<string[]>;
+  /** Changes the size. A write cannot do that without a read. */
+  count(more: number): void;
 }
 
 /** The keys from `from` on and below `to`. */
@@ -67,16 +69,17 @@ interface ResidentTables {
   /** The last events, by their count. Only the next one is added, and only the oldest is deleted. */
   readonly events: Table<number, KeptEvent>;
   readonly stragglers: Table<string, Straggler & { readonly key: string }>;
-  readonly failed: Table<number, FailedLetter>;
   /** What the receipts and the records of clients count for each user. */
   readonly accounts: Table<string, { readonly bytes: number }>;
 }
 
 /** The tables of a shard. */
 export interface Tables extends ResidentTables {
-  /** The waiting sends of each key. Their owners and sizes are resident. */
+  /** The waiting sends of each key. */
   readonly inboxes: OwnedTable<Slot, Letter>;
   readonly timers: OwnedTable<Slot, Letter>;
+  /** No row replaces another. Where they are stored, a range may begin at an id. */
+  readonly failed: Table<number, FailedLetter> & { range(from?: number): Iterable<readonly [number, FailedLetter]> };
   /** The failed timers of each key that have names. Whatever ends a pending one of that name ends them too. */
   readonly named: OwnedTable<Slot, Letter>;
   readonly memos: Table<string, KeptMemo>;
@@ -111,14 +114,30 @@ export interface Mark {
   readonly name: string;
 }
 
-/** Marks in the order of their times, and then of their names. A mark stays until it is removed as often as it was added. */
+/** The place just behind the last of these marks. */
+export function markAfter(marks: readonly Mark[]): Mark | undefined {
+  const last = marks.at(-1);
+  return last && { at: last.at, name: `${last.name}\0` };
+}
+
+/** Marks in the order of their times, and then of their names. Rows with different ids may have equal marks. */
 export interface Index {
-  /** The time of the first mark, or else infinity. It is resident. */
-  readonly firstAt: number;
-  add(at: number, name: string): void;
-  remove(at: number, name: string): void;
+  /** The time of the first mark, or else infinity. It needs no load, but is undefined while it is being fetched. */
+  readonly firstAt: number | undefined;
+  add(at: number, name: string, id?: Slot): void;
+  remove(at: number, name: string, id?: Slot): void;
   /** The marks up to a time, inclusive. Without `from` and `most`, all of them. */
   upTo(at: number, from?: Mark, most?: number): readonly Mark[];
+}
+
+/** Takes the place of the index of receipts where they are stored. */
+export interface Expiry {
+  /** It is resident. */
+  readonly isEmpty: boolean;
+  /** Names about so many receipts whose time may be up, and forgets them. */
+  take(tick: number, most: number): readonly (readonly [holder: string, id: string])[];
+  /** True if the last `take` has left some. */
+  isBehind(tick: number): boolean;
 }
 
 /** derived.ts says what each has. */
@@ -136,7 +155,7 @@ export interface Totals extends Readonly<Record<BoxName | 'failed', { count: num
 export interface Derived {
   readonly indexes: Readonly<Record<IndexName, Index>>;
   readonly totals: Totals;
-  /** Tells the shard's coordinator of each send or timer that is put. */
+  /** Tells the shard's coordinator of each send or timer that comes or goes. */
   onLetter?: ((box: BoxName, key: string, at: number) => void) | undefined;
 }
 
@@ -148,6 +167,11 @@ export interface Rows extends Tables {
   readonly items: OrderedTable;
   readonly counters: Counters;
   readonly derived: Derived;
+  readonly expiry?: Expiry;
+  /** One message ends at most about so many rows of a table whose time is up. Default: all. */
+  readonly sweepMax?: number;
+  /** They are resident. Among very many inboxes, a short one may seem empty. */
+  readonly inboxSizes: Pick<OwnedTable<Slot, Letter>, 'sizeOf' | 'owners'>;
   /**
    * Calls `then` as soon as all that `trial` reads and writes is at hand: at once, if it is now. That stays at hand, and
    * follows later writes, until the result has settled. Loads may overtake each other.
@@ -164,6 +188,8 @@ export interface RowStore {
   empty(): object;
   /** The rows for which such data stands. The same object gives the same rows. */
   rowsOf(shared: object): Rows;
+  /** See `ShardLayer.convert`. */
+  convert?(shared: object, states: ReadonlyMap<string, Packed | undefined>): Iterator<void, object>;
 }
 
 /** The key of an internal prop of `spawnObjects`: a function that makes a {@link RowStore} for an `Environment`. */

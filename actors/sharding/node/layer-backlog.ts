@@ -7,6 +7,7 @@ import { ask } from '../../messages/asking.js';
 import { keyedRef } from '../../messages/references.js';
 import type { KeptMessage, LayerMonitor } from '../layer.js';
 import { partsOf, type ShardState } from '../shard/state.js';
+import { failedIn } from '../shard/store.js';
 import type { LocalShard, Sharding } from './sharding.js';
 import type { LocalMember } from '../../host/host.js';
 
@@ -22,6 +23,8 @@ export function backlogOf({ host, settings, shards }: Sharding, head: LocalShard
   const state = member?.membership.state as ShardState | undefined;
   if (!monitor || !member || state?.shared === undefined) return undefined;
   const parts = partsOf(state);
+  const failureAt = (offset: number, kept: KeptMessage): Failure =>
+    failureOf(member, monitor, shards[head.number + offset] as LocalShard, kept);
   return {
     pending() {
       const last = head.totals;
@@ -37,11 +40,23 @@ export function backlogOf({ host, settings, shards }: Sharding, head: LocalShard
         ...(failed.count > 0 && { failed: { ...failed, dropped: 0 } }),
       };
     },
-    failed: () =>
-      parts.flatMap(({ shared }, offset) => {
-        const shard = shards[head.number + offset] as LocalShard;
-        return monitor.list(shared, 'failed').map((kept) => failureOf(member, monitor, shard, kept));
-      }),
+    failedCount: () => parts.reduce((sum, { shared }) => sum + monitor.totals(shared).failed.count, 0),
+    async *failed(offset) {
+      let toSkip = offset;
+      for (const [at, part] of parts.entries()) {
+        const { count } = monitor.totals(part.shared).failed;
+        if (toSkip >= count) toSkip -= count;
+        else for await (const kept of failedIn(settings, part)) if (toSkip-- <= 0) yield failureAt(at, kept);
+      }
+    },
+    async failure(id) {
+      const [shard = NaN, number] = id.split('-').map(Number);
+      const part = parts[shard - head.number];
+      if (!part || id !== `${shard}-${number}`) return undefined;
+      for await (const kept of failedIn(settings, part, number))
+        if (kept.id === number) return failureAt(shard - head.number, kept);
+      return undefined;
+    },
   };
 }
 

@@ -15,6 +15,7 @@ import { countsOf, namesOf, placementOf } from '../placement/describing.js';
 import { emptyPlacement } from '../placement/state.js';
 import { pageOf } from '../shard/listing.js';
 import { type Part, partAt, type ShardState } from '../shard/state.js';
+import { failedIn, pageIn, statesIn, storeOf } from '../shard/store.js';
 import { nameInShard, timersOf } from '../shard/timers.js';
 import type { Sharded } from '../types.js';
 import { currentPlacement, knownPlacement, type LocalShard, shardFor, type Sharding } from './sharding.js';
@@ -69,13 +70,23 @@ export function offerActors(sharding: Sharding): () => void {
   const { host, settings, shards } = sharding;
   // a map has actions of its own, and its entries trust their messages
   if (settings.name.startsWith('tools.map.')) return () => undefined;
-  const rowOf = settings.layer?.monitor ? layeredIn.bind(undefined, settings.layer.monitor) : actorIn;
+  const monitor = settings.layer?.monitor;
+  const find = async (member: LocalMember, part: Part, key: string): Promise<object> => {
+    if (!monitor) return { actor: actorIn(member, part, key) };
+    let failed = 0;
+    for await (const each of failedIn(settings, part)) if (each.key === key) failed += 1;
+    const store = storeOf(settings, part);
+    const actors = store ? await statesIn(store, [key]) : part.actors;
+    const read = (): object => ({ actor: layeredIn(monitor, member, { ...part, actors }, key, failed) });
+    return store ? store.read(read) : read();
+  };
   const ends = shards.map((head) =>
     offer(host, head.group, {
-      'actor.keys': { run: (page: Page) => readShard(head, page.shard ?? head.number, (part) => keysIn(part, page)) },
+      'actor.keys': {
+        run: (page: Page) => readShard(head, page.shard ?? head.number, (part) => keysIn(sharding, part, page)),
+      },
       'actor.get': {
-        run: ({ key }) =>
-          readShard(head, shardFor(sharding, key).number, (part, member) => ({ actor: rowOf(member, part, key) })),
+        run: ({ key }) => readShard(head, shardFor(sharding, key).number, (part, member) => find(member, part, key)),
       },
     }),
   );
@@ -85,7 +96,7 @@ export function offerActors(sharding: Sharding): () => void {
   return () => ends.forEach((end) => end());
 }
 
-/** `missing` sends the operator on to the next holder. */
+/** `missing` sends the operator on to the next holder. `f` may return a promise. */
 async function readShard(
   head: LocalShard,
   number: number,
@@ -98,14 +109,15 @@ async function readShard(
   const readPart = (state: ShardState): object => {
     const part = partAt(state, number - head.number);
     if (!part) throw missing;
-    return { isCurrent, ...f(part, member) };
+    return f(part, member);
   };
-  const read = readMember(member, readPart, undefined, isCurrent);
+  const read = readMember(member, readPart, undefined, isCurrent).then((found) => ({ isCurrent, ...found }));
   return read.catch((error: Error) => Promise.reject(error instanceof NotAMember ? missing : error));
 }
 
-function keysIn({ actors }: Part, { after, prefix }: Page): object {
-  const [keys, hasMore] = pageOf(actors, after, prefix);
+async function keysIn({ settings }: Sharding, part: Part, { after, prefix }: Page): Promise<object> {
+  const store = storeOf(settings, part);
+  const [keys, hasMore] = store ? await pageIn(store, after, prefix) : pageOf(part.actors, after, prefix);
   return { keys, hasMore };
 }
 
@@ -122,14 +134,19 @@ function actorIn(member: LocalMember, state: Part, key: string): ActorRow | null
   return { version, state: encodeValue(state.actors.get(key), member.host.refs), timers };
 }
 
-function layeredIn(monitor: LayerMonitor, { host }: LocalMember, shard: Part, key: string): ActorRow | null {
+function layeredIn(
+  monitor: LayerMonitor,
+  { host }: LocalMember,
+  shard: Part,
+  key: string,
+  failed: number,
+): ActorRow | null {
   if (shard.shared === undefined) return null;
   const encode = (value: unknown): Uint8Array => encodeValue(value, host.refs);
   const timers = monitor.list(shard.shared, 'timers', key).map(({ name, at, message }) => {
     return { name, dueIn: Math.round(at - host.runtime.wall()), message: encode([key, message()]) };
   });
-  const waiting = monitor.list(shard.shared, 'inbox', key).slice(0, inboxShownMax);
-  const failed = monitor.list(shard.shared, 'failed').filter((each) => each.key === key).length;
+  const waiting = monitor.list(shard.shared, 'inbox', key, inboxShownMax).slice(0, inboxShownMax);
   const isStored = shard.actors.has(key);
   if (!isStored && timers.length + waiting.length + failed === 0) return null;
   const inbox = waiting.map(({ failures, message }) => ({ failures, message: encode(message()) }));

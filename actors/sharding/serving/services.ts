@@ -1,6 +1,7 @@
 /** Begins and ends what this node serves over connections: its watchers, and the terms of a layer. */
 import { entryOf } from '../../../lib/lists.js';
 import type { LayerPort } from '../layer.js';
+import { isToConvert } from '../shard/converting.js';
 import { partsOf, type ShardState } from '../shard/state.js';
 import { type LocalShard, partOf, shardFor, type Sharding } from '../node/sharding.js';
 import { timeRun } from '../node/slow-keys.js';
@@ -14,6 +15,9 @@ import { Tenure } from './tenure.js';
 /** A shard's services begin at most this often, so that two nodes that disagree do not race. In milliseconds. */
 const pauseMillis = 50;
 
+/** A tenure from before the switch gets so long to find a moment without runs, and looks so often. In milliseconds. */
+const lull = { patience: 30_000, poll: 200 };
+
 /** The services of one group, by the places of their shards in it. */
 interface Running {
   readonly first: number;
@@ -21,6 +25,8 @@ interface Running {
   tenure?: Tenure;
   terms: OwnTerm[];
   begunAt: number;
+  /** Since when a tenure has kept its shards from their conversion. */
+  outdatedAt?: number;
 }
 
 /** Sharded actors get this with their layer, or with their first watcher. */
@@ -101,7 +107,7 @@ export class Services implements LayerPort {
       begunAt: -Infinity,
     }));
     const isChosen = !!settings.layer && serverOf(sharding, shard, 'term')?.node === host.incarnation.id;
-    const lacksTerm = !running.tenure?.check(isChosen && !sharding.end) && isChosen;
+    const lacksTerm = !running.tenure?.check(isChosen && !sharding.end && !this.#endsToConvert(running)) && isChosen;
     running.terms = running.terms.filter((term) => term.check());
     const lacking = running.watched.map((each) => !each.check(!sharding.end));
     if (!member || sharding.end || !canServe(member)) return void (running.watched = []);
@@ -116,6 +122,18 @@ export class Services implements LayerPort {
       this.connections.serve(first + offset, first, 'watch', watched.signal, (each) => watched.accept(each));
     }
     if (lacksTerm) void this.#coordinate(running, (running.tenure = new Tenure(sharding, member)));
+  }
+
+  /** True if the tenure should make way for one whose claim converts the shards. */
+  #endsToConvert(running: Running): boolean {
+    const { host, settings } = this.sharding;
+    const { tenure, terms } = running;
+    if (!tenure?.check() || tenure.converts || !isToConvert(tenure.member, settings)) return false;
+    running.outdatedAt ??= host.runtime.now();
+    const isBusy = terms.some(({ shard }) => settings.layer?.monitor?.unrest(shard, false) !== undefined);
+    if (!isBusy || host.runtime.now() >= running.outdatedAt + lull.patience) return true;
+    this.sharding.wake(lull.poll);
+    return false;
   }
 
   async #coordinate(running: Running, tenure: Tenure): Promise<void> {

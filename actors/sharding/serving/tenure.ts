@@ -10,6 +10,7 @@ import { Queue } from '../../../lib/queue.js';
 import { send } from '../../messages/sending.js';
 import { type Deferred, deferred } from '../../queues/deferred.js';
 import { queuedBytes, receiptFor } from '../../queues/receipts.js';
+import { isToConvert } from '../shard/converting.js';
 import type { ShardMessage } from '../shard/shard.js';
 import { Service } from './servers.js';
 import { CommitDelay } from './commit-delay.js';
@@ -19,6 +20,8 @@ const roundCommits = 256;
 
 /** A tenure of this node. */
 export class Tenure extends Service {
+  /** True if its claim converts the shards. */
+  converts = false;
   /** 0 until the claim is confirmed. */
   #id = 0;
   #commits = 0;
@@ -34,7 +37,8 @@ export class Tenure extends Service {
 
   /** Resolves with true if the tenure has begun. */
   async claim(): Promise<boolean> {
-    this.#send([null, 'claim']);
+    this.converts = isToConvert(this.member, this.sharding.settings);
+    this.#send(this.converts ? [null, 'claim', true] : [null, 'claim']);
     if (!(await this.#round())) return false;
     const { term } = this.state;
     this.#id = term?.id ?? 0;

@@ -56,7 +56,10 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
   }
 
   stateOf(key: string): unknown {
-    return this.#part.actors.get(key);
+    const { actors } = this.#part;
+    // a later claim may have moved the states into a store, and no method must run without its state
+    if (actors.size === 0) this.check();
+    return actors.get(key);
   }
 
   addressOf(target: unknown, message: unknown): ReturnType<typeof addressOf> {

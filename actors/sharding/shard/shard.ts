@@ -14,9 +14,12 @@ import { afterView } from '../history.js';
 import type { Settings } from '../settings.js';
 import type { KeyedFunc } from '../types.js';
 import { KeyedCall } from './context.js';
+import { convert } from './converting.js';
 import { pageOf } from './listing.js';
+import { LookAhead } from './look-ahead.js';
 import {
   emptyShard,
+  isKeyed,
   type KeyedMessage,
   type Part,
   partAt,
@@ -60,6 +63,7 @@ export function shardFunction(
 ): ReplicatedFunc<ShardState, ShardMessage> {
   const known = new KnownShards();
   const { layer } = settings;
+  const ahead = new LookAhead(settings);
   const apply = (
     isLoaded: boolean,
     state: ShardState,
@@ -86,7 +90,11 @@ export function shardFunction(
       return state;
     }
     const store = isLoaded ? undefined : storeOf(settings, part);
-    if (store) return store.load({ key, message: given, isCommit }, apply.bind(undefined, true, state, message, ctx));
+    if (store) {
+      const next = store.load({ key, message: given, isCommit }, apply.bind(undefined, true, state, message, ctx));
+      if (isPromise(next)) ahead.look(state, ctx, name);
+      return next;
+    }
     confirmAsHeld(ctx, offset);
     if (timer !== undefined && !memberOfCall(ctx).membership.systemState?.timers.named(nameInShard(key, timer))?.every)
       dropTimer(part.timers, key, timer);
@@ -126,10 +134,6 @@ function confirmAsHeld(ctx: ReplicatedContext<ShardMessage>, offset: number): vo
   const request = requestOfCall(ctx);
   if (request && !request.wantsReply && (request.wantsOne || offset > 0))
     sendVerdict(memberOfCall(ctx), request, 'held', ctx.mine);
-}
-
-function isKeyed(message: unknown): message is KeyedMessage {
-  return Array.isArray(message) && typeof message[0] === 'string';
 }
 
 async function commitLater(call: KeyedCall, before: unknown, result: unknown): Promise<ShardState> {
@@ -215,7 +219,7 @@ function obey(
       break;
     case 'claim':
       state.term = { id: (state.term?.id ?? 0) + 1, node: ctx.from.id, commits: 0 };
-      break;
+      return command[2] && ctx.client === null ? convert(memberOfCall(ctx), settings, state) : state;
     case 'split':
       split(memberOfCall(ctx), state, name, command[2]);
       ctx.reply(undefined);

@@ -59,7 +59,13 @@ export type ShardCommand =
   | readonly [null, 'keys', after: string | null, prefix?: string, shard?: number]
   | readonly [null, 'count' | 'clear', shard?: number]
   | readonly [null, 'split' | 'parted', at: number]
-  | readonly [null, 'purge' | 'claim'];
+  | readonly [null, 'claim', converts?: true]
+  | readonly [null, 'purge'];
+
+/** True for a message to one actor. */
+export function isKeyed(message: unknown): message is KeyedMessage {
+  return Array.isArray(message) && typeof message[0] === 'string';
+}
 
 /** The state with which a shard begins. */
 export function emptyShard(): ShardState {

@@ -1,11 +1,14 @@
 /** Reads the states of a shard whose layer keeps them in a store of its own. */
-import type { LayerStore } from '../layer.js';
+import type { KeptMessage, LayerStore } from '../layer.js';
 import type { Settings } from '../settings.js';
 import { type KeysReply, pageOf } from './listing.js';
 import type { Part, ShardCommand } from './state.js';
 
 /** A listing asks a store for so many keys at a time. */
 const keysMax = 1024;
+
+/** The same for failed messages, which may be large. */
+const failedMax = 64;
 
 /** Undefined if the part itself has the states. */
 export function storeOf({ layer }: Settings, { shared }: Part): LayerStore | undefined {
@@ -16,6 +19,19 @@ export function storeOf({ layer }: Settings, { shared }: Part): LayerStore | und
 export async function statesIn(store: LayerStore, keys: readonly string[]): Promise<Part['actors']> {
   const found = await Promise.all(keys.map(async (key) => [key, await store.stateOf(key)] as const));
   return new Map(found.filter(([, state]) => state !== undefined));
+}
+
+/** A shard's failed messages. Those with ids below `first` may be left out. */
+export async function* failedIn(settings: Settings, part: Part, first = -Infinity): AsyncIterable<KeptMessage> {
+  const monitor = settings.layer?.monitor;
+  const store = storeOf(settings, part);
+  if (!monitor || part.shared === undefined) return;
+  if (!store) return yield* monitor.list(part.shared, 'failed');
+  for (let from = first; from < Infinity;) {
+    const page = await store.read(() => monitor.list(part.shared, 'failed', '', failedMax, from));
+    yield* page;
+    from = (page[failedMax - 1]?.id ?? Infinity) + 1;
+  }
 }
 
 /** The reply to a command that reads states. Undefined for any other. */
@@ -31,7 +47,8 @@ export function replyFrom(
   return found.then((state) => (state === undefined ? [position] : [position, state, version]));
 }
 
-async function pageIn(store: LayerStore, after: string | null, prefix = ''): Promise<KeysReply> {
+/** As `pageOf`. */
+export async function pageIn(store: LayerStore, after: string | null, prefix = ''): Promise<KeysReply> {
   const found = await store.keys(after === null || after < prefix ? prefix : `${after}\0`, keysMax);
   const [keys, isCut] = pageOf(new Map(found.map((key) => [key, undefined])), after, prefix);
   return [keys, isCut || keys.length === keysMax];

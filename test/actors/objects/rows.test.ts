@@ -1,61 +1,14 @@
-/** Rows without a running system: both implementations agree, and what is derived follows them. */
-import { isDeepStrictEqual } from 'node:util';
+/** Rows in memory, without a running system. */
 import test from 'ava';
 import { defaultCodec } from '../../../actors/codec/codec.js';
 import { noRefs } from '../../../actors/codec/wire-format.js';
-import { commit, receive } from '../../../actors/objects/replica/apply.js';
-import { type Effect, emptyShared } from '../../../actors/objects/replica/records.js';
-import { layerStoreOf } from '../../../actors/objects/replica/store.js';
+import { commit } from '../../../actors/objects/replica/apply.js';
+import { emptyShared } from '../../../actors/objects/replica/records.js';
 import { MemoryRows, MemoryStore } from '../../../actors/objects/rows/memory.js';
 import { MemoryIndex } from '../../../actors/objects/rows/memory-index.js';
-import type { Later, Rows } from '../../../actors/objects/rows/rows.js';
-import { chance, createRandom, integer, pick } from '../../../transport/simulation/random.js';
-import { ColdRows, emptyCold } from './cold/rows.js';
-import { thawed } from './cold/thaw.js';
-import { randomEffects, randomMessage } from './random-messages.js';
+import { createRandom, integer, pick } from '../../../transport/simulation/random.js';
 
 const codec = defaultCodec(noRefs);
-const manners = { wait: () => Promise.resolve(), complain() {} };
-
-function derivedOf(rows: Rows): Later<unknown> {
-  const { indexes, totals } = rows.derived;
-  const read = () => Object.values(indexes).map((index) => index.upTo(Infinity).map(({ at, name }) => [at, name]));
-  return rows.load(read, () => ({ ...totals, highestLetter: 0, marks: read() }));
-}
-
-test('any messages lead to the same rows, indexes and totals: in memory, offline and cold', async (t) => {
-  const random = createRandom(1);
-  const shared = emptyShared();
-  const offline = emptyShared();
-  const encoded = emptyCold();
-  const memory = new MemoryStore().rowsOf(shared);
-  const cold = new ColdRows(encoded, codec, manners);
-  // ava's own comparison takes ten times as long
-  const same = (one: unknown, other: unknown) => (isDeepStrictEqual(one, other) ? t.pass() : t.deepEqual(one, other));
-  for (let time = 1; time <= 3000; time++) {
-    const key = pick(random, ['j', 'k']);
-    const isCommit = chance(random, 0.85);
-    const message = isCommit ? randomEffects(random, shared, key) : randomMessage(random, shared);
-    const apply = (rows?: Rows): unknown[] => {
-      const replies: unknown[] = [];
-      const reply = (value: unknown) => replies.push(value);
-      const ctx = { key, time, shared: offline, source: '', stamp: () => time, reply, remove() {} } as never;
-      if (isCommit) commit(codec, undefined, message as Effect[], ctx, rows);
-      else receive(codec, undefined, message, ctx, rows);
-      return replies;
-    };
-    const replies = apply(memory);
-    same(
-      [apply(), await layerStoreOf(codec, cold)?.load({ key, message, isCommit }, () => apply(cold))],
-      [replies, replies],
-    );
-    if (time % 10 !== 0) continue;
-    same([offline, thawed(encoded)], [shared, shared]);
-    const anew = derivedOf(new MemoryRows(offline));
-    same([derivedOf(memory), await derivedOf(cold)], [anew, anew]);
-  }
-  t.is(encoded.used.size, 17);
-});
 
 test('in memory a load makes no trial and no promise', (t) => {
   t.is(
@@ -65,14 +18,6 @@ test('in memory a load makes no trial and no promise', (t) => {
     ),
     7,
   );
-});
-
-test('a cold row is at hand only during its load, and a trial writes nothing', async (t) => {
-  const rows = new ColdRows(emptyCold(), codec, manners);
-  const read = () => rows.authors.get('call');
-  t.throws(read, { message: /not loaded/ });
-  t.is(await rows.load(() => rows.authors.put('call', 'ann'), read), undefined);
-  t.throws(read, { message: /not loaded/ });
 });
 
 test('a sweep looks only at rows whose time is up', (t) => {

@@ -1,8 +1,10 @@
 /** The mutants of rows: see B9 in docs/internals/protocol.md. */
 import type { Mutant } from './list.js';
+import { storedRowMutants } from './stored-rows.js';
 
 /** They are among those of objects. */
 export const rowMutants: readonly Mutant[] = [
+  ...storedRowMutants,
   {
     name: "a task runs before its object's state is loaded",
     rule: 'B9',
@@ -28,9 +30,9 @@ export const rowMutants: readonly Mutant[] = [
     rule: 'B9',
     why: 'It reads rows that are not there.',
     file: '../actors/objects/replica/store.js',
-    find: "kind !== 'send'",
+    find: '!blindKinds.has(kind)',
     replace: '!hit()',
-    foundBy: 'actors/objects/rows',
+    foundBy: 'actors/objects/stored/rows',
     title: 'any messages',
   },
   {
@@ -38,9 +40,9 @@ export const rowMutants: readonly Mutant[] = [
     rule: 'B9',
     why: 'An index grows for ever, and ends later rows too early.',
     file: '../actors/objects/rows/derived.js',
-    find: 'indexes[index].remove(from, name);',
+    find: 'indexes[index].remove(from, name, id);',
     replace: 'hit();',
-    foundBy: 'actors/objects/rows',
+    foundBy: 'actors/objects/stored/rows',
     title: 'any messages',
   },
   {

@@ -38,8 +38,8 @@ export async function removeOrphansAt(system: Ref<never>): Promise<void> {
   for (const [group, shared] of shardsAt(system)) {
     for (const { orphan, head, entries } of [...(shared?.journals?.values() ?? [])]) {
       if (orphan === undefined || !('client' in head.source) || ![...entries.values()].some(isEffective)) continue;
-      const failed = routes.get(group)?.backlog()?.failed();
-      await failed?.find(({ id }) => id.endsWith(`-${orphan}`))?.settle?.('remove');
+      for await (const failure of routes.get(group)?.backlog()?.failed(0) ?? [])
+        if (failure.id.endsWith(`-${orphan}`)) await failure.settle?.('remove');
     }
   }
 }

@@ -1,62 +1,40 @@
-/** Shows cold rows in the form that rows in memory have, for checks that look inside a replica. */
+/** Shows stored rows in the form that rows in memory have, for checks that look inside a replica. */
 import { defaultCodec } from '../../../../actors/codec/codec.js';
 import { noRefs } from '../../../../actors/codec/wire-format.js';
-import { unpack } from '../../../../actors/common/packing.js';
-import type { Shared } from '../../../../actors/objects/replica/records.js';
-import { SortedPages } from '../../../../actors/objects/rows/sorted-pages.js';
+import { emptyShared, type Shared } from '../../../../actors/objects/replica/records.js';
+import { copyRows } from '../../../../actors/objects/rows/copying.js';
+import { MemoryRows } from '../../../../actors/objects/rows/memory.js';
+import { isStored } from '../../../../actors/objects/rows/stored/data.js';
+import { prefixes } from '../../../../actors/objects/rows/stored/layout.js';
+import { TabletStore } from '../../../../actors/objects/rows/stored/store.js';
+import { Tablets } from '../../../../actors/store/tablets/tablets.js';
 import type { Cold } from './rows.js';
-import type { Id } from './shelf.js';
 
-const codec = defaultCodec(noRefs);
-
-function isCold(shared: unknown): shared is Cold {
-  return (shared as Partial<Cold> | undefined)?.lists !== undefined;
+/** A copy of rows in either form, with all optional tables. It throws if it needs a row in a volume. */
+export function copyOfRows(shared: object): Shared {
+  const receipts = { bytes: 0, byUser: new Map(), clients: { records: new Map(), authors: new Map() } };
+  const copy = { ...emptyShared(), named: new Map(), journals: new Map(), stragglers: new Map(), receipts };
+  const rows = new TabletStore(defaultCodec(noRefs), new Tablets()).rowsOf(shared);
+  Array.from(copyRows(rows, new MemoryRows(copy)));
+  return copy;
 }
 
-function rowsIn({ lists }: Cold, table: string, owner: Id = ''): Map<Id, object> {
-  return new Map(Array.from(lists.get(`${table}/${owner}`) ?? [], ([id, data]) => [id, unpack(codec, data) as object]));
-}
-
-function boxesIn(cold: Cold, table: string): Map<string, unknown> {
-  const keys = [...cold.lists.keys()].flatMap((list) =>
-    list.startsWith(`${table}/`) ? list.slice(table.length + 1) : [],
-  );
-  return new Map(keys.map((key) => [key, rowsIn(cold, table, key)]));
-}
-
-function ownersIn(cold: Cold, table: string, owned: string, field = owned): Map<Id, object> {
-  return new Map(Array.from(rowsIn(cold, table), ([id, row]) => [id, { ...row, [field]: rowsIn(cold, owned, id) }]));
-}
-
-/** A copy of cold rows as `Shared`. Any other `ctx.shared` stays as it is. */
-export function thawed(cold: unknown): Shared | undefined {
-  if (!isCold(cold)) return cold as Shared | undefined;
-  const { used, counters } = cold;
-  const clients = { records: ownersIn(cold, 'clients', 'held'), authors: rowsIn(cold, 'authors') };
-  const byUser = ownersIn(cold, 'accounts', 'receipts', 'calls');
-  const shared: { [Field in keyof Shared]: unknown } = {
-    inboxes: boxesIn(cold, 'inboxes'),
-    timers: boxesIn(cold, 'timers'),
-    failed: rowsIn(cold, 'failed'),
-    lastLetter: counters.lastLetter,
-    sessions: ownersIn(cold, 'sessions', 'answers'),
-    memos: rowsIn(cold, 'memos'),
-    tick: counters.tick,
-    events: { last: [...rowsIn(cold, 'events').values()], bytes: counters.eventBytes, count: counters.eventCount },
-    ...(used.has('named') && { named: boxesIn(cold, 'named') }),
-    ...(used.has('journals') && { journals: ownersIn(cold, 'journals', 'entries') }),
-    ...(used.has('stragglers') && { stragglers: rowsIn(cold, 'stragglers') }),
-    ...(used.has('accounts') && {
-      receipts: { bytes: counters.receiptBytes, byUser, ...(used.has('clients') && { clients }) },
-    }),
-  };
-  const items = new SortedPages<unknown>(shared as Shared);
-  for (const [key, value] of rowsIn(cold, 'items')) items.put(String(key), value);
-  return shared as Shared;
+/** A copy of stored rows as `Shared`. Any other `ctx.shared` stays as it is. */
+export function thawed(shared: unknown): Shared | undefined {
+  if (!shared || !isStored(shared)) return shared as Shared | undefined;
+  const copy = copyOfRows(shared);
+  const { unused } = shared as Partial<Cold>;
+  if (unused?.has('journals')) delete copy.journals;
+  if (unused?.has('clients')) delete copy.receipts?.clients;
+  if (unused?.has('accounts')) delete copy.receipts;
+  return copy;
 }
 
 /** The same for a shard with its states. */
 export function thawedShard(shard: unknown): unknown {
-  const { shared } = (shard ?? {}) as { shared?: unknown };
-  return isCold(shared) ? { ...(shard as object), shared: thawed(shared), actors: rowsIn(shared, 'states') } : shard;
+  const { shared } = (shard ?? {}) as { shared?: object };
+  if (!shared || !isStored(shared)) return shard;
+  const states = [...shared.$tablet.changes].filter(([key, [value]]) => key[0] === prefixes.states && value !== null);
+  const actors = new Map(states.map(([key, [value]]) => [key.slice(1), value]));
+  return { ...(shard as object), shared: thawed(shared), actors };
 }

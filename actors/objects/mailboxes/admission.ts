@@ -1,0 +1,110 @@
+/**
+ * Bounds the keys that a term keeps in memory for their due letters, where rows are stored. Each method *admits* so many.
+ * Of the others it remembers only which stretch of the index has them, and goes over that when it has room. So millions
+ * of due timers take no memory, and those of a slow method hold back no other.
+ *
+ * Invariant: a key that was put off has a mark in a stretch, or ahead in the pass that runs.
+ */
+import type { Coordinator } from '../coordinator.js';
+import type { BoxName } from '../replica/records.js';
+import { type Later, type Mark, markAfter } from '../rows/rows.js';
+
+/** A method admits about so many keys in all shards, or else enough in each to use all slots. */
+const keysInAll = 4096;
+
+/** The marks from one to another, inclusive. */
+interface Stretch {
+  first: Mark;
+  last: Mark;
+}
+
+/** The keys of one method. */
+interface Line {
+  admitted: number;
+  readonly stretches: Map<BoxName, Stretch>;
+  /** The boxes with a pass, and how those that wait for room go on. */
+  readonly passes: Set<BoxName>;
+  readonly waiting: (() => void)[];
+}
+
+function isBefore(one: Mark, other: Mark): boolean {
+  return one.at < other.at || (one.at === other.at && one.name < other.name);
+}
+
+/** The admissions of one term. */
+export class Admission {
+  readonly #lines = new Map<string, Line>();
+
+  /** `recall` looks at a key again, and admits it if its next letter is for this method. */
+  constructor(
+    private readonly coordinator: Coordinator,
+    private readonly recall: (box: BoxName, key: string, method: string) => Later<unknown>,
+  ) {}
+
+  /** A pass may admit as many again. */
+  get keysMax(): number {
+    const { kind, rows } = this.coordinator;
+    return rows.states ? Math.max(kind.limits.concurrency, Math.ceil(keysInAll / kind.shards)) : Infinity;
+  }
+
+  hasRoom(method: string): boolean {
+    return (this.#lines.get(method)?.admitted ?? 0) < this.keysMax;
+  }
+
+  /** Counts a key until the result is called. */
+  admit(method: string): () => void {
+    const line = this.#lineOf(method);
+    line.admitted += 1;
+    return () => {
+      line.admitted -= 1;
+      if (line.admitted < this.keysMax) for (const resume of line.waiting.splice(0)) resume();
+      this.#dropIfIdle(method, line);
+    };
+  }
+
+  /** Recalls the key of this mark when its method has room. */
+  putOff(box: BoxName, mark: Mark, method: string): void {
+    const line = this.#lineOf(method);
+    const stretch = line.stretches.get(box) ?? { first: mark, last: mark };
+    if (isBefore(mark, stretch.first)) stretch.first = mark;
+    if (isBefore(stretch.last, mark)) stretch.last = mark;
+    line.stretches.set(box, stretch);
+    if (!line.passes.has(box)) void this.#catchUp(box, method, line);
+  }
+
+  /** What is put off during a pass waits for the next, so no key is overtaken for ever. */
+  async #catchUp(box: BoxName, method: string, line: Line): Promise<void> {
+    line.passes.add(box);
+    for (let stretch = line.stretches.get(box); stretch; stretch = line.stretches.get(box)) {
+      line.stretches.delete(box);
+      await this.#pass(box, method, line, stretch);
+    }
+    line.passes.delete(box);
+    this.#dropIfIdle(method, line);
+  }
+
+  async #pass(box: BoxName, method: string, line: Line, { first, last }: Stretch): Promise<void> {
+    const { coordinator } = this;
+    const index = coordinator.rows.derived.indexes[box];
+    for (let from: Mark | undefined = first; from && !isBefore(last, from);) {
+      await new Promise<void>((resume) =>
+        this.hasRoom(method) ? coordinator.env.soon(resume) : line.waiting.push(resume),
+      );
+      const read = (): readonly Mark[] => index.upTo(last.at, from, this.keysMax);
+      const marks: readonly Mark[] = (await coordinator.load(read, read)) ?? [];
+      const keys = new Set(marks.map(({ name }) => name));
+      await Promise.all(Array.from(keys, (key) => this.recall(box, key, method)));
+      from = markAfter(marks);
+    }
+  }
+
+  #lineOf(method: string): Line {
+    const line = this.#lines.get(method) ?? { admitted: 0, stretches: new Map(), passes: new Set(), waiting: [] };
+    this.#lines.set(method, line);
+    return line;
+  }
+
+  #dropIfIdle(method: string, { admitted, passes }: Line): void {
+    if (admitted + passes.size === 0) this.#lines.delete(method);
+  }
+}

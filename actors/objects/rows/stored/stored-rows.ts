@@ -1,0 +1,178 @@
+/** The rows of a shard in its tablet. Opening them reads nothing. docs/internals/store/rows.md has the layout. */
+import type { Codec } from '../../../api/index.js';
+import type { TabletRows } from '../../../store/tablet-types.js';
+import type { Receipt } from '../../receipts/records.js';
+import type { FailedLetter, KeptMemo, Letter, Slot } from '../../replica/records.js';
+import { indexesOf, type Rule, rules } from '../derived.js';
+import { EventTable, MapTable, sessionTables } from '../memory-tables.js';
+import type { Counters, Derived, IndexName, Later, Rows, States } from '../rows.js';
+import { Boxes, type BoxPlan } from './boxes.js';
+import { type Bystanders, emptyBystanders, type SectionName, type StoredShared } from './data.js';
+import { indexPrefixes, listForm, plainForm, prefixes } from './layout.js';
+import { StoredIndex } from './marks.js';
+import { StoredReceipts } from './receipts.js';
+import { Section, type SectionPlan } from './section.js';
+import { FailedTable, SectionTable, StoredItems, StoredStates } from './tables.js';
+import { type Ground, Shielded } from './trials.js';
+
+/** The form of sends and timers. */
+export const letterForm = listForm<Letter>('id', 'call', 'source', 'at', 'failures');
+/** The form of those that have failed. */
+export const failedForm = listForm<FailedLetter>('id', 'call', 'source', 'at', 'failures', 'key', 'why');
+const receiptForm = listForm<Receipt>('digest', 'answer', 'until');
+const memoForm = listForm<KeptMemo>('digest', 'answer', 'attempt', 'ticks', 'root', 'until');
+
+/** The size of an inbox is resident if it is one of the first so many, or has so many sends. */
+const residentInboxes = { count: 1024, size: 64 };
+
+type BystanderTables = Pick<Rows, 'sessions' | 'answers' | 'events' | 'stragglers'>;
+
+/** The rows of one replica. */
+export class StoredRows implements Rows {
+  readonly sweepMax = 512;
+  readonly states: States;
+  readonly items: Rows['items'];
+  readonly inboxes: Rows['inboxes'];
+  readonly timers: Rows['timers'];
+  readonly failed: Rows['failed'];
+  readonly named: Rows['named'];
+  readonly memos: Rows['memos'];
+  readonly journals: Rows['journals'];
+  readonly entries: Rows['entries'];
+  readonly accounts: Rows['accounts'];
+  readonly receipts: StoredReceipts;
+  readonly expiry: StoredReceipts;
+  readonly clients: Rows['clients'];
+  readonly held: Rows['held'];
+  readonly authors: Rows['authors'];
+  readonly inboxSizes: Rows['inboxSizes'];
+  readonly #ground: Ground;
+  readonly #counters: Shielded<StoredShared['counters']>;
+  readonly #derived: Shielded<Derived>;
+  readonly #bystanders: Shielded<BystanderTables>;
+
+  constructor(
+    private readonly data: StoredShared,
+    tablet: TabletRows,
+    codec: Codec,
+  ) {
+    const ground = { tablet, codec, trials: 0 };
+    const indexes = indexesOf((name) => new StoredIndex(tablet, indexPrefixes[name], () => this.#rowsFor(name) === 0));
+    this.#ground = ground;
+    // a trial finds no bystanders, and so no bytes of events
+    this.#counters = new Shielded(ground, data.counters, (real) => ({ ...real, eventBytes: 0 }));
+    this.#bystanders = new Shielded(ground, tablesOf(data, data.counters), () =>
+      tablesOf(emptyBystanders(), this.counters),
+    );
+    this.#derived = new Shielded(ground, { indexes, totals: data.totals }, silentCopy);
+    this.states = new StoredStates(tablet, this.#counters);
+    this.items = new StoredItems(tablet);
+    this.inboxSizes = { sizeOf: (key) => data.inboxSizes.get(key) ?? 0, owners: () => data.inboxSizes.keys() };
+    this.inboxes = this.#boxes('inboxes', {
+      form: letterForm,
+      onChange: this.#following(rules.inboxes),
+      onSize: (key, size) => this.#noteInbox(key, size),
+    });
+    this.timers = this.#boxes('timers', {
+      form: letterForm,
+      frontBytesMax: 0,
+      onChange: this.#following(rules.timers),
+    });
+    this.named = this.#boxes('named', { form: letterForm, frontBytesMax: 0 });
+    this.entries = this.#boxes('entries', { keepsOrder: true });
+    this.held = this.#boxes('held', { headRowsMax: 64 });
+    this.failed = new FailedTable(this.#table('failed', { form: failedForm, frontBytesMax: 0 }, rules.failed));
+    this.memos = this.#table('memos', { form: memoForm, frontBytesMax: 0, isReadLate: true }, rules.memos);
+    this.journals = this.#table('journals', {}, rules.journals);
+    this.accounts = this.#table('accounts', { frontBytesMax: Infinity });
+    this.clients = this.#table('clients', {}, rules.clients);
+    this.authors = this.#table('authors', {});
+    this.receipts = new StoredReceipts(ground, this.#section('receipts', { form: receiptForm }), data.expiry);
+    this.expiry = this.receipts;
+  }
+
+  get counters(): Counters {
+    return this.#counters.value;
+  }
+
+  get derived(): Derived {
+    return this.#derived.value;
+  }
+
+  get sessions(): Rows['sessions'] {
+    return this.#bystanders.value.sessions;
+  }
+
+  get answers(): Rows['answers'] {
+    return this.#bystanders.value.answers;
+  }
+
+  get events(): Rows['events'] {
+    return this.#bystanders.value.events;
+  }
+
+  get stragglers(): Rows['stragglers'] {
+    return this.#bystanders.value.stragglers;
+  }
+
+  load<T>(trial: () => unknown, then: () => Later<T>): Later<T> {
+    const ground = this.#ground;
+    const counted = (): void => {
+      ground.trials += 1;
+      trial();
+    };
+    return ground.tablet.load(counted, then);
+  }
+
+  /** The number of rows that may have a mark in an index. Receipts have pages instead. */
+  #rowsFor(index: IndexName): number {
+    if (index === 'inboxes' || index === 'timers') return this.data.totals[index].count;
+    if (index === 'memos' || index === 'neededMemos') return this.memos.size;
+    if (index === 'journals' || index === 'openJournals') return this.journals.size;
+    return index === 'clients' ? this.clients.size : 0;
+  }
+
+  #noteInbox(key: string, size: number): void {
+    const sizes = this.data.inboxSizes;
+    if (this.#ground.tablet.isTrial) return;
+    if (size === 0) sizes.delete(key);
+    else if (sizes.size < residentInboxes.count || size >= residentInboxes.size || sizes.has(key)) sizes.set(key, size);
+  }
+
+  #planFor<Row>(name: SectionName): SectionPlan<Row> {
+    return { prefix: prefixes[name], form: plainForm(), frontBytesMax: this.data.frontBytesMax };
+  }
+
+  #section<Row>(name: SectionName, plan: Partial<SectionPlan<Row>>): Section<Row> {
+    return new Section(this.#ground, this.data.sections[name], { ...this.#planFor(name), ...plan });
+  }
+
+  #table<Row>(name: SectionName, plan: Partial<SectionPlan<Row>>, rule?: Rule<NoInfer<Row>>): SectionTable<Row> {
+    return new SectionTable(this.#section(name, plan), rule && this.#following(rule));
+  }
+
+  #boxes<Id extends Slot, Row>(name: SectionName, plan: Partial<BoxPlan<Row>>): Boxes<Id, Row> {
+    return new Boxes(this.#ground, this.data.sections[name], { ...this.#planFor(name), headRowsMax: 4, ...plan });
+  }
+
+  #following<Row>(rule: Rule<Row>) {
+    return (name: string, before: Row | undefined, after: Row | undefined, id?: Slot): void =>
+      rule(this.derived, name, before, after, id);
+  }
+}
+
+/** It tells no coordinator of letters. */
+function silentCopy({ indexes, totals }: Derived): Derived {
+  const { inboxes, timers, failed } = totals;
+  return { indexes, totals: { ...totals, inboxes: { ...inboxes }, timers: { ...timers }, failed: { ...failed } } };
+}
+
+function tablesOf({ sessions, stragglers, events }: Bystanders, counters: Counters): BystanderTables {
+  const list = {
+    last: events,
+    get count() {
+      return counters.eventCount;
+    },
+  };
+  return { ...sessionTables(sessions), events: new EventTable(list), stragglers: new MapTable(() => stragglers) };
+}

@@ -1,0 +1,33 @@
+/**
+ * Moves the states of durable shards into their layer's store. A claim does that, so it has one position in the log, no
+ * term spans it, and a new type pays no message for it. A parting stays as it is: its child's first claim converts it.
+ */
+import type { LocalMember } from '../../host/host.js';
+import { nextRound } from '../../host/runtime/run-loop.js';
+import type { Settings } from '../settings.js';
+import { partsOf, type ShardState } from './state.js';
+import { storeOf } from './store.js';
+
+/** After so many rows the event loop goes on. All groups of a process may convert at once. */
+const stepsMax = 256;
+
+/** True if the next claim of this member should convert. The member must have a state. */
+export function isToConvert({ host, isDurable, membership }: LocalMember, settings: Settings): boolean {
+  if (process.env['NG_STORED'] !== '1') return false;
+  if (!isDurable || !host.switching.isDone || !settings.layer?.convert) return false;
+  return partsOf(membership.state as ShardState).some((part) => !storeOf(settings, part));
+}
+
+/** Converts each shard that has no store yet. Readers meanwhile find each whole, in one form or the other. */
+export async function convert({ host }: LocalMember, settings: Settings, state: ShardState): Promise<ShardState> {
+  let count = 0;
+  for (const part of partsOf(state)) {
+    const steps = storeOf(settings, part) ? undefined : settings.layer?.convert?.(part.shared, part.actors);
+    if (!steps) continue;
+    let step = steps.next();
+    for (; !step.done; step = steps.next()) if (++count % stepsMax === 0) await nextRound(host.runtime.scheduler);
+    part.shared = step.value;
+    part.actors.clear();
+  }
+  return state;
+}
