@@ -25,9 +25,10 @@ export function messagesAfter(member: LocalMember, current: Delivery): unknown[]
   return messages;
 }
 
-function* waitingAfter({ mailbox }: LocalMember, { among }: Delivery): Iterable<Deliveries> {
+function* waitingAfter({ mailbox, membership }: LocalMember, { among }: Delivery): Iterable<Deliveries> {
   yield among;
-  for (const item of mailbox.entries) if (item.kind === 'deliveries' && item !== among) yield item;
+  for (const items of membership.stepsAhead ?? [mailbox.entries])
+    for (const item of items) if (item.kind === 'deliveries' && item !== among) yield item;
 }
 
 function peek(member: LocalMember, item: Delivery): unknown {

@@ -5,6 +5,7 @@
  * Each membership has a new object (see member/lifecycle.ts), so that nothing of the previous one remains by mistake.
  * {@link LocalMember} holds what lasts longer: the actor, its settings and what the user has sent.
  */
+import type { Step } from '../../../lib/durable/replay.js';
 import type { PendingTimer } from '../../queues/timers.js';
 import type { Deliveries, TransferToken, ViewInfo } from '../../../lib/events.js';
 import type { Feed } from '../../codec/feed.js';
@@ -52,6 +53,8 @@ export class Membership {
   bootstrapper = false;
   /** True while the actor applies its log again. */
   isRecovering = false;
+  /** Meanwhile: the steps of each record that it has read and not begun. */
+  stepsAhead: Iterable<readonly Step[]> | undefined = undefined;
   /** True if the actor has got messages of users, and its node does not know of a write yet: see member/written.ts. */
   hasMessages = false;
   /** The position of the last delivery. */

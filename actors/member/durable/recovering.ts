@@ -7,6 +7,7 @@ import { replayOf, type Step } from '../../../lib/durable/replay.js';
 import type { Deliveries, Delivery, TransferToken, ViewInfo } from '../../../lib/events.js';
 import { isDiscarding } from '../../../lib/member/phase.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
+import { Queue } from '../../../lib/queue.js';
 import type { LocalMember } from '../../host/host.js';
 import type { Journal, OpenLog } from '../../host/journal/journal.js';
 import { emitStatus } from '../../host/replica/observables.js';
@@ -64,6 +65,7 @@ export function recoverFrom(member: LocalMember, journal: Journal, log: OpenLog,
       else recovery.fault = `its snapshot cannot be restored: ${String(error)}`;
     } finally {
       membership.isRecovering = false;
+      membership.stepsAhead = undefined;
       membership.view = membership.viewInfo = membership.comparing.forLog = undefined;
     }
     if (recovery.fault !== undefined && !journal.isOver) reject(recovery, recovery.fault, checksum !== undefined);
@@ -118,9 +120,14 @@ async function readLog(recovery: LogRecovery, { writer }: OpenLog, records: numb
   const stepsOf = replayOf(recovery.member.group);
   let [left, budget] = [records, new Budget(scheduler)];
   for await (const batch of writer.read()) {
-    for (const bytes of batch) {
+    const ahead = new Queue<readonly Step[]>();
+    for (const bytes of batch.slice(0, left)) {
       recovery.bytes += bytes.length;
-      for (const step of stepsOf(readRecord(bytes))) {
+      ahead.push(stepsOf(readRecord(bytes)));
+    }
+    recovery.member.membership.stepsAhead = ahead;
+    for (let steps = ahead.shift(); steps; steps = ahead.shift()) {
+      for (const step of steps) {
         const isMessages = step.kind === 'deliveries';
         do {
           const pending = isMessages ? takeMessage(recovery, step) : takeStep(recovery, step);
