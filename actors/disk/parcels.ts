@@ -1,5 +1,5 @@
 /**
- * Moves a family of logs and stores between folders as one (rule K7). Its files go into a *parcel*, which is a directory
+ * Moves a family of logs and stores between folders as one (rule CP7). Its files go into a *parcel*, which is a directory
  * that one rename takes to the other folder. Whoever locks a folder with a parcel unpacks it there. So no crash parts
  * a log from its store. The caller holds the locks.
  */

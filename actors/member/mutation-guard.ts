@@ -18,7 +18,7 @@
  * - Nothing is compared while an asynchronous function is running, because the function itself may be making the
  *   changes.
  * - An actor with a `snapshot` function is not protected. It may keep things in its state that are not part of it, so
- *   it must take care itself.
+ *   it must take care itself. Nor is a state with tablets: flushes change it, and readers get only copies of its rows.
  */
 import { isGone } from '../../lib/member/phase.js';
 import {
@@ -34,6 +34,7 @@ import {
 import { isPromise } from '../host/callbacks/calls.js';
 import type { MutationGuard, LocalMember } from '../host/host.js';
 import { noteOf } from '../host/registry.js';
+import { hasTablets } from './durable/capturing.js';
 import { beginRejoin } from './lifecycle.js';
 
 /** The most entries of objects, lists, Maps and Sets that are recorded. 64 bytes count as one entry. */
@@ -104,7 +105,7 @@ export function lendToDirect(member: LocalMember, run: (state: unknown) => unkno
 function mutationGuardOf(member: LocalMember): MutationGuard | undefined {
   const { settings, behavior, host } = member;
   const { state } = member.membership;
-  if (settings.kind === 'plain' || behavior.snapshot || !isContainer(state)) return undefined;
+  if (settings.kind === 'plain' || behavior.snapshot || !isContainer(state) || hasTablets(member)) return undefined;
   return (member.mutationGuard ??= { lent: [], credit: creditMax, at: host.runtime.now() });
 }
 
@@ -147,6 +148,7 @@ function noteLent(mutationGuard: MutationGuard, state: unknown, result: unknown)
 /** Records what the state holds, from the top down, and what reads have given out. */
 function keep(member: LocalMember, mutationGuard: MutationGuard): void {
   mutationGuard.kept = undefined;
+  if (hasTablets(member)) return;
   if (!hasCredit(member, mutationGuard)) renewLater(member, mutationGuard);
   if (!hasCredit(member, mutationGuard, reserve)) return;
   const { state } = member.membership;

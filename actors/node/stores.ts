@@ -22,7 +22,7 @@ import { DiskFailed } from '../types/disk-failed.js';
 /** After its store has closed, an actor that still waits for so many milliseconds waits for a read that has failed. */
 const strandedMillis = 100;
 
-/** Rejects with `DiskFailed` if the directory has a store, and the engine cannot load (rule K9). Changes nothing. */
+/** Rejects with `DiskFailed` if the directory has a store, and the engine cannot load (rule CP9). Changes nothing. */
 export async function refuseWithoutEngine({ runtime: { files } }: Host, directory: string): Promise<void> {
   // opening the folder reports what is wrong with the directory
   const folders = ifPossible(() => nodeFolders(files, files.resolve(directory))) ?? [];

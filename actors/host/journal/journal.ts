@@ -118,7 +118,7 @@ export class Journal {
   /** The log is not compared with the node's other logs before its messages have so many bytes. */
   weighFrom = 0;
   checkpoints: CheckpointState | undefined;
-  /** When the first survey began, and the incarnations whose logs it has left to other processes (rule K7). */
+  /** When the first survey began, and the incarnations whose logs it has left to other processes (rule CP7). */
   surveyedAt = Infinity;
   readonly spared = new Set<number>();
   /** Ends when the last snapshot that was begun is published or has failed. Never rejects. */

@@ -1,6 +1,6 @@
 /**
  * Decides when a group with stored rows takes a *checkpoint*: a snapshot, and then a flush of the changes in it (rules
- * K5 and K6). Once its log holds neither messages nor flushed changes, it runs no timer.
+ * CP5 and CP6). Once its log holds neither messages nor flushed changes, it runs no timer.
  *
  * Invariant: an actor is slowed only for work that goes on without any actor.
  */

@@ -1,7 +1,7 @@
 /**
- * Writes the changes that the current log's snapshot has into the volumes (rule K1).
+ * Writes the changes that the current log's snapshot has into the volumes (rule CP1).
  *
- * Invariant: no volume is written while another log, member or fetch needs it as it is (rule K3).
+ * Invariant: no volume is written while another log, member or fetch needs it as it is (rule CP3).
  */
 import { must } from '../../../lib/assert.js';
 import { asideEnd, familyOf } from '../../disk/names.js';

@@ -1,6 +1,6 @@
 /**
  * The stores of a node's folder: it opens those that logs name, makes volumes, and removes what nothing names any more.
- * The rules K1 to K9 are in docs/internals/store/checkpoints.md.
+ * The rules CP1 to CP9 are in docs/internals/store/checkpoints.md.
  *
  * Invariant: a volume that nothing names is never named again. So its removal needs no lock.
  */
@@ -96,7 +96,7 @@ export class Stores {
     throw known?.failure ?? new DiskFailed(known?.path ?? this.folder.path, why);
   }
 
-  /** Opens the volumes of a log. Rejects with `DiskFailed` unless each fits its snapshot (rule K2). */
+  /** Opens the volumes of a log. Rejects with `DiskFailed` unless each fits its snapshot (rule CP2). */
   async check(group: string, volumes: readonly LoggedVolume[]): Promise<void> {
     for (const logged of volumes) {
       const known = await this.#reopen(group, logged.store);
@@ -197,7 +197,7 @@ export class Stores {
     return entryOf(this.#references, family, () => new LogReferences(this.folder, family)).lasting();
   }
 
-  /** A read or a write has failed: closes the store, and ends its users (rule K8). */
+  /** A read or a write has failed: closes the store, and ends its users (rule CP8). */
   fail({ store }: Pick<VolumeName, 'store'>, error: unknown): void {
     const known = this.#known.get(store);
     if (!known || this.#isClosed) return;
@@ -205,7 +205,7 @@ export class Stores {
     this.user.failed(store, known.failure, closeStore(known));
   }
 
-  /** Removes those volumes and stores of a family that nothing names (rule K4). */
+  /** Removes those volumes and stores of a family that nothing names (rule CP4). */
   sweepSoon(family: string): void {
     if (this.#unswept.has(family) || this.#isClosed) return;
     this.#unswept.add(family);
