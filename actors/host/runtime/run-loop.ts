@@ -7,7 +7,8 @@
  * The loop coalesces wake-ups, as a network driver does interrupts. It *polls* at the end of a round of the event loop,
  * and takes one turn for all that has come in that round. Packets always wait for the poll, as they seldom come alone. A
  * poll that leaves no work makes the loop idle. A call to an idle loop gets its turn inline, as soon as the running
- * callback has returned, so a single message waits for nothing. Further calls wait for the next poll.
+ * callback has returned, so a single message waits for nothing. Further calls wait for the next poll, as do the
+ * frames of objects and watchers.
  *
  * Invariants: no turn runs inside a user's call, and a round of the event loop has at most one polled turn and one inline
  * turn after it. A turn lasts about {@link budgetMillis} beyond the core's step, however many members have a backlog.

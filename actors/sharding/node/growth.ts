@@ -15,8 +15,6 @@ const groupBytesMax = 32 * 1024 * 1024;
 /** The time between two reviews in milliseconds, and about the bytes that each weighs. */
 const reviewMillis = 1000;
 const reviewBytes = 4 * 1024 * 1024;
-/** Small values take long to weigh. A review begins no further shard after so many milliseconds. */
-const weighMillis = 5;
 /** A group is busy if users' code takes this share of the time, in so many reviews in a row. */
 const busy = { share: 1 / 4, reviews: 4 };
 /** No split helps if one shard takes this share of a group's time. */
@@ -90,10 +88,8 @@ export class Growth {
 
   #weigh(slots: readonly Slot[]): void {
     this.#credit = Math.min(reviewBytes, this.#credit + reviewBytes);
-    const { runtime } = this.sharding.host;
-    const until = runtime.now() + weighMillis;
     for (const number of this.#changed) {
-      if (this.#credit <= 0 || runtime.now() > until) return;
+      if (this.#credit <= 0) return;
       this.#changed.delete(number);
       const shard = this.sharding.shards[number] as LocalShard;
       const part = shard.head !== shard || slots[number + 1]?.phase === 'inside' ? partOf(shard) : undefined;

@@ -33,7 +33,7 @@ export class CommitDelay {
     this.#pausedFor -= 1;
     if (this.#pausedFor >= 0) return;
     this.#expected = share * (answered + waiting);
-    this.#timer = this.runtime.after(Math.min(millis, waitMillis.most), () => this.#giveUp(), 'background');
+    this.#timer = this.runtime.after(Math.min(millis, waitMillis.most), () => this.#giveUp());
   }
 
   /** True if a round with so many commits has to wait. Otherwise the wait is over. */

@@ -66,7 +66,7 @@ export class Tenure extends Service {
   #pace(): void {
     const next = this.#next;
     if (!next || this.#isDue || (this.#underway > 0 && (this.#unsent.length < roundCommits || !this.#hasRoom))) return;
-    if (this.#unsent.length < roundCommits && this.#delay.holds(this.#unsent.length)) return;
+    if (this.#delay.holds(this.#unsent.length)) return;
     this.#isDue = true;
     this.member.host.loop.beforeSend(() => {
       this.#next = undefined;
