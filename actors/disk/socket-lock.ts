@@ -10,6 +10,7 @@ import { basename } from 'node:path';
 import { claim } from './claims.js';
 import { codeOf, ifPossible } from './failures.js';
 import { standInOf } from './names.js';
+import { createPrivately } from './rights.js';
 import { hasWriter } from './writers.js';
 
 /** A lock file that is open and locked. */
@@ -27,7 +28,7 @@ export function lockBySocket(path: string): LockedFile | undefined {
     if (!putLink(path)) return void withdraw();
     // a new file, so that a former holder would see that it has lost the lock
     fs.rmSync(standInOf(path), { force: true });
-    const fd = fs.openSync(standInOf(path), 'wx');
+    const fd = createPrivately(standInOf(path), 'file', (mode) => fs.openSync(standInOf(path), 'wx', mode));
     return {
       fd,
       unlock() {

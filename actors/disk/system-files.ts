@@ -9,6 +9,7 @@ import { unlessGone } from './directory.js';
 import { codeOf, ifPossible } from './failures.js';
 import type { FileSystem, OpenFile } from './file-system.js';
 import { isRemoved, removedName } from './names.js';
+import { createPrivately } from './rights.js';
 import { lock, seemsLocked } from './system-lock.js';
 
 const read = promisify(fs.read);
@@ -109,6 +110,11 @@ async function syncDirectory(path: string): Promise<void> {
   }
 }
 
+function open(path: string, use: keyof typeof flags): OpenFile {
+  const opened = (mode?: number): number => patiently(() => fs.openSync(path, flags[use], mode));
+  return new SystemFile(use === 'create' ? createPrivately(path, 'file', opened) : opened());
+}
+
 function move(from: string, to: string): void {
   patiently(() => fs.renameSync(from, to));
 }
@@ -147,11 +153,11 @@ export const systemFiles: FileSystem = {
     unlessGone(path, () => patiently(() => fs.statSync(path, { throwIfNoEntry: false }))) !== undefined,
   list: (directory) => patiently(() => fs.readdirSync(directory), listingMillisMax).sort(),
   checkRights: (path) => patiently(() => fs.accessSync(path, R_OK | W_OK)),
-  makeDirectory: (path) => patiently(() => fs.mkdirSync(path)),
+  makeDirectory: (path) => createPrivately(path, 'folder', (mode) => patiently(() => fs.mkdirSync(path, mode))),
   removeDirectory: (path) => fs.rmdirSync(path),
   syncDirectoryNow,
   syncDirectory,
-  open: (path, mode) => new SystemFile(patiently(() => fs.openSync(path, flags[mode]))),
+  open,
   rename,
   remove,
   lock,

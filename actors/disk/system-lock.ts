@@ -13,6 +13,7 @@ import { patiently, pause } from './busy-files.js';
 import { codeOf, ifPossible } from './failures.js';
 import type { FileLock } from './file-system.js';
 import { standInOf } from './names.js';
+import { createPrivately } from './rights.js';
 import { lockBySocket, type LockedFile } from './socket-lock.js';
 
 const { O_RDWR, O_CREAT, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
@@ -102,7 +103,9 @@ function lockedAs(fd: number): LockedFile {
 
 function openOnBsd(path: string): LockedFile | undefined {
   try {
-    return lockedAs(fs.openSync(path, openFlags | exclusive.bsd | O_NONBLOCK));
+    return lockedAs(
+      createPrivately(path, 'file', (mode) => fs.openSync(path, openFlags | exclusive.bsd | O_NONBLOCK, mode)),
+    );
   } catch (error) {
     if (codeOf(error) === 'EAGAIN') return undefined;
     throw codeOf(error) === 'ENOTSUP' ? notLockable(path, 'ENOTSUP') : error;
@@ -134,7 +137,7 @@ function openOnLinux(path: string): LockedFile | undefined {
   if (!(hasFlock ??= findsFlock())) return lockBySocket(path);
   let fd: number | undefined;
   try {
-    fd = fs.openSync(path, openFlags);
+    fd = createPrivately(path, 'file', (mode) => fs.openSync(path, openFlags, mode));
     if (runFlock(path, fd)) return lockedAs(fd);
   } catch (error) {
     if (fd !== undefined) fs.closeSync(fd);

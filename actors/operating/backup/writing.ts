@@ -7,6 +7,7 @@ import { syncPath } from '../../disk/folder.js';
 import { frameBytes, recordsOffset } from '../../disk/format.js';
 import type { Home } from '../../disk/log-writer.js';
 import { backupLogs, backupManifest } from '../../disk/names.js';
+import { createPrivately } from '../../disk/rights.js';
 import { systemFiles as files } from '../../disk/system-files.js';
 import type { BackupOptions } from '../../types/backups.js';
 import { DiskFailed } from '../../types/disk-failed.js';
@@ -23,7 +24,7 @@ export async function fillEmpty<T>(directory: string, fill: (folder: string) => 
   const path = pathOf(directory);
   const [folder, isNew] = [join(path, backupLogs), !files.exists(path)];
   guarded(path, () => {
-    if (isNew) mkdirSync(path, { recursive: true });
+    if (isNew) createPrivately(path, 'folder', (mode) => mkdirSync(path, { recursive: true, mode }));
     const other = files.list(path).find((name) => name !== 'lost+found');
     if (other !== undefined) throw new DiskFailed(path, `it holds '${other}'; name a new or empty directory`);
     files.makeDirectory(folder);
