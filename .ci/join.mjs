@@ -30,6 +30,7 @@ const apart = [
   'actors/toolkit/jobs/pool/options.js',
   // nor does the process of the storage engine
   'actors/store/engine/level-process.js',
+  'actors/store/engine/program.js',
 ];
 /** These get no companions: they need a browser to load, and tests load the page's other modules in Node.js. */
 const forBrowsers = ['actors/inspector/page/overview.js'];

@@ -3,44 +3,22 @@
  * SIGBUS; either ends only this process. It also has its own threads, so no compaction delays the sync of a log.
  */
 import { fork, type ChildProcess } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { engineError } from '../../disk/engine.js';
-import { ifPossible } from '../../disk/failures.js';
+import { findProgram } from './program.js';
 import type { EngineReply, EngineRequest } from './requests.js';
 
 /** The code of an error for a request whose process has ended. */
 export const endedCode = 'ECHILD';
 
-/** Looks beside this module, and for a bundle in the installed package. No bundler may follow these paths. */
-function findProgram(): string {
-  const installed = (from: string): string => {
-    const manifest = createRequire(from).resolve(['nact-groups', 'package.json'].join('/'));
-    return join(dirname(manifest), 'dist', 'actors', 'store', 'engine');
-  };
-  const folders = [
-    () => dirname(fileURLToPath(import.meta.url)),
-    () => installed(import.meta.url),
-    () => installed(process.argv[1] ?? ''),
-  ];
-  for (const folder of folders) {
-    const program = ifPossible(() => join(folder(), 'level-process.js'));
-    if (program && existsSync(program)) return program;
-  }
-  throw new Error('this bundle finds no installed nact-groups');
-}
-
 function start(): ChildProcess {
   // a program that was compiled into its runtime would start itself without end
-  if (process.env.NACT_ENGINE_PROCESS) throw new Error('this runtime cannot start another program');
+  if (process.env.NACT_ENGINE_PARENT) throw new Error('this runtime cannot start another program');
   const isNode = !process.versions.bun && !process.versions.deno;
   return fork(findProgram(), [], {
     execArgv: isNode ? ['--max-semi-space-size=4', '--max-old-space-size=1024'] : [],
     env: {
       ...process.env,
-      NACT_ENGINE_PROCESS: '1',
+      NACT_ENGINE_PARENT: String(process.pid),
       NODE_OPTIONS: process.versions.pnp ? process.env.NODE_OPTIONS : '',
       // each compaction and each write occupies a thread
       UV_THREADPOOL_SIZE: '16',

@@ -1,6 +1,6 @@
 /** One open LevelDB, in the engine's process. Its methods are the requests of `level-engine.ts`. */
 import { constants, mkdtempSync, rmSync } from 'node:fs';
-import { access, copyFile, readdir, rm, stat, symlink } from 'node:fs/promises';
+import { access, copyFile, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,6 +8,7 @@ import { engineError, scanBytesMax, staleCode } from '../../disk/engine.js';
 import type { Batch, OpenMode, Scan, Scanned } from '../../disk/engine.js';
 import { chainRoot, checkChain, writeChained, type Level } from './level-chain.js';
 import { tablesOf, unlessRemoved, verifyTables } from './level-files.js';
+import { MixedTables } from './mixed-tables.js';
 import { Turns } from './turns.js';
 
 type Snapshot = ReturnType<Level['snapshot']>;
@@ -30,6 +31,7 @@ const stepTables = 16;
 /** See `Database`. Snapshots have numbers, and 0 is the present. */
 export class LevelDatabase {
   #level!: Level;
+  #mixed!: MixedTables;
   #lastBatch = -1;
   /** The temporary directory of a database that is only read. */
   #copy: string | undefined;
@@ -42,7 +44,13 @@ export class LevelDatabase {
   async open(path: string, mode: OpenMode, isSuspect: boolean): Promise<void> {
     const { ClassicLevel } = await import('classic-level');
     const location = mode === 'read' ? await this.#copyOf(path) : path;
-    if (mode !== 'create') await checkFiles(location, isSuspect);
+    this.#mixed = new MixedTables(location);
+    if (mode !== 'create') {
+      await checkRights(location);
+      await (isSuspect ? verifyTables(location, await tablesOf(location)) : this.#mixed.check());
+    }
+    // LevelDB makes it with a mode that would keep out the other users of a shared directory
+    if (mode === 'create') await writeFile(join(location, 'LOCK'), '');
     this.#level = new ClassicLevel(location, { ...settings, createIfMissing: mode === 'create' });
     await openPatiently(this.#level);
     if (mode === 'create') await this.write({ keys: [], values: [] });
@@ -63,7 +71,7 @@ export class LevelDatabase {
     while (this.#reopening) await this.#reopening;
     const snapshot = number === 0 ? this.#level.snapshot() : this.#snapshots.get(number);
     if (!snapshot) throw engineError(staleCode, 'the snapshot has ended');
-    const result = read(snapshot);
+    const result = this.#mixed.beforeRead().then(() => read(snapshot));
     this.#reads.add(result);
     try {
       return await result;
@@ -160,7 +168,7 @@ export class LevelDatabase {
 
   async verify(): Promise<void> {
     const { location } = this.#level;
-    await verifyTables(location, await this.#writes.take(() => tablesOf(location)));
+    await verifyTables(location, await tablesOf(location));
   }
 
   async close(): Promise<void> {
@@ -172,14 +180,10 @@ export class LevelDatabase {
   }
 }
 
-/** Rejects for what LevelDB would not notice. */
-async function checkFiles(path: string, isSuspect: boolean): Promise<void> {
-  // it would skip a log that it may not read, and then remove it
+/** LevelDB would skip a log that it may not read, and then remove it. */
+async function checkRights(path: string): Promise<void> {
   const logs = (await readdir(path)).filter((name) => name.endsWith('.log'));
   for (const name of logs) await access(join(path, name), constants.R_OK).catch(unlessRemoved);
-  // one flipped bit can hide all of a table, and only these few may have both a row and its witness
-  const tables = (await tablesOf(path)).filter(({ first, last }) => isSuspect || first[0] !== last[0]);
-  await verifyTables(path, tables);
 }
 
 async function openPatiently(level: Level): Promise<void> {

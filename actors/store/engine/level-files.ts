@@ -94,12 +94,18 @@ function applyEdit(tables: Map<number, Table>, edit: Fields): void {
   }
 }
 
-/** The tables that a database uses. Others in its directory may be half written. */
-export async function tablesOf(path: string): Promise<Table[]> {
+async function readManifest(path: string): Promise<Buffer> {
   const current = await readFile(join(path, 'CURRENT'), 'latin1');
   if (!/^MANIFEST-\d+\n$/.test(current)) throw engineError(damagedCode, 'CURRENT names no manifest');
+  return readFile(join(path, current.trim()));
+}
+
+/** The tables that a database uses. Others in its directory may be half written. */
+export async function tablesOf(path: string): Promise<Table[]> {
+  // LevelDB replaces its manifest when it opens
+  const manifest = await readManifest(path).catch(() => readManifest(path));
   const tables = new Map<number, Table>();
-  for (const record of recordsOf(await readFile(join(path, current.trim())))) applyEdit(tables, new Fields(record));
+  for (const record of recordsOf(manifest)) applyEdit(tables, new Fields(record));
   return [...tables.values()];
 }
 

@@ -1,4 +1,5 @@
 /** The program of the engine's process. It serves its parent, and ends with it. */
+import { statSync } from 'node:fs';
 import { damagedCode } from '../../disk/engine.js';
 import { LevelDatabase } from './level-database.js';
 import type { EngineReply, EngineRequest } from './requests.js';
@@ -15,11 +16,20 @@ const codes: readonly (readonly [RegExp, string])[] = [
   [/^IO error: lock /, 'EBUSY'],
 ];
 
+const parentMask = process.umask(0o077);
 const databases = new Map<number, LevelDatabase>();
+
+/** True if nodes of other users may take this store over: see `disk/rights.ts`. */
+function isShared(path: string): boolean {
+  return (statSync(path).mode & ~parentMask & 0o2020) === 0o2020;
+}
 
 async function run([, number, method, args]: EngineRequest): Promise<unknown> {
   if (method === 'load') return void (await import('classic-level'));
-  if (method === 'open') databases.set(number, new LevelDatabase());
+  if (method === 'open') {
+    if (isShared(args[0] as string)) process.umask(0o007);
+    databases.set(number, new LevelDatabase());
+  }
   const database = databases.get(number);
   if (!database) throw new Error('the database is closed');
   try {
@@ -47,10 +57,11 @@ function end(): void {
   }
 }
 
-process.umask(0o077);
 // terminals and supervisors signal the whole group, and the parent needs its stores while it leaves
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined);
 process.on('disconnect', end);
+// Deno tells of no disconnect if the parent was killed
+if (process.versions.deno) setInterval(() => String(process.ppid) === process.env.NACT_ENGINE_PARENT || end(), 100);
 process.on('message', (request: EngineRequest) => {
   run(request).then(
     (result) => reply(request[0], result),
