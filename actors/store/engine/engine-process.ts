@@ -3,6 +3,7 @@
  * SIGBUS; either ends only this process. It also has its own threads, so no compaction delays the sync of a log.
  */
 import { fork, type ChildProcess } from 'node:child_process';
+import { setImmediate } from 'node:timers';
 import { engineError } from '../../disk/engine.js';
 import { findProgram } from './program.js';
 import type { EngineReply, EngineRequest } from './requests.js';
@@ -35,10 +36,11 @@ export class EngineProcess {
   end: string | undefined;
   #lastId = 0;
   readonly #child = start();
+  readonly #unsent: EngineRequest[] = [];
   readonly #open = new Map<number, { resolve(result: unknown): void; reject(error: Error): void }>();
 
   constructor() {
-    this.#child.on('message', (reply) => this.#settle(reply as EngineReply));
+    this.#child.on('message', (replies: EngineReply[]) => replies.forEach((reply) => this.#settle(reply)));
     this.#child.on('error', (error) => this.#ended(error.message));
     this.#child.on('exit', (code, signal) => this.#ended(signal ?? `code ${String(code)}`));
   }
@@ -49,9 +51,13 @@ export class EngineProcess {
       this.#open.set(id, { resolve, reject });
       if (this.end) return this.#ended(this.end);
       if (this.#open.size === 1) this.#hold('ref');
-      // a send fails only if the process ends
-      this.#child.send([id, database, method, args] satisfies EngineRequest, () => undefined);
+      if (this.#unsent.push([id, database, method, args]) === 1) setImmediate(() => this.#send());
     });
+  }
+
+  /** A send fails only if the process ends. */
+  #send(): void {
+    if (!this.end) this.#child.send(this.#unsent.splice(0), () => undefined);
   }
 
   kill(): void {

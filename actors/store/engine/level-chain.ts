@@ -16,6 +16,8 @@ export type Level = ClassicLevel<string, Buffer>;
 export const chainRoot = '\ue000';
 const sealName = 'SEAL';
 const digits = 16;
+/** `batch` spreads these into each operation. That is several times faster if they have all of its fields. */
+const batchOptions = { sync: true, keyEncoding: 'utf8', valueEncoding: 'buffer', type: '', key: '', value: null };
 
 const textOf = (number: number): string => String(number).padStart(digits, '0');
 
@@ -36,7 +38,7 @@ export async function writeChained(level: Level, number: number, { keys, values 
   const operations = keys.map((key, i) => operationOf(key, values[i] ?? null));
   operations.push(operationOf(chainRoot + textOf(number), ''));
   operations.push(number === 0 ? operationOf(chainRoot, '') : operationOf(chainRoot + textOf(number - 1), null));
-  await level.batch(operations, { sync: true });
+  await level.batch(operations, batchOptions);
   // LevelDB does not sync the name of a new log
   await syncDirectory(level.location);
   const seal = await open(join(level.location, sealName), number === 0 ? 'w' : 'r+');

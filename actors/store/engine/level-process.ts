@@ -17,6 +17,7 @@ const codes: readonly (readonly [RegExp, string])[] = [
 ];
 
 const parentMask = process.umask(0o077);
+const unsent: EngineReply[] = [];
 const databases = new Map<number, LevelDatabase>();
 
 /** True if nodes of other users may take this store over: see `disk/rights.ts`. */
@@ -45,7 +46,7 @@ function describe(error: Error): { code: string; message: string } {
 }
 
 function reply(...message: EngineReply): void {
-  process.send?.(message, () => undefined);
+  if (unsent.push(message) === 1) setImmediate(() => process.send?.(unsent.splice(0), () => undefined));
 }
 
 /** All that was confirmed is on disk, and an orderly exit would wait for compactions. */
@@ -62,9 +63,10 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => u
 process.on('disconnect', end);
 // Deno tells of no disconnect if the parent was killed
 if (process.versions.deno) setInterval(() => String(process.ppid) === process.env.NACT_ENGINE_PARENT || end(), 100);
-process.on('message', (request: EngineRequest) => {
+process.on('message', (requests: EngineRequest[]) => {
+for (const request of requests) {
   run(request).then(
     (result) => reply(request[0], result),
     (error: Error) => reply(request[0], undefined, describe(error)),
   );
-});
+}});

@@ -1,4 +1,4 @@
-/** What a process and its engine's process say to each other. */
+/** What a process and its engine's process say to each other. Each message is a list of all that one turn has made. */
 import type { LevelDatabase } from './level-database.js';
 
 /** What a database can be asked. */
