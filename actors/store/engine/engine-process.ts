@@ -40,7 +40,10 @@ export class EngineProcess {
   readonly #open = new Map<number, { resolve(result: unknown): void; reject(error: Error): void }>();
 
   constructor() {
-    this.#child.on('message', (replies: EngineReply[]) => replies.forEach((reply) => this.#settle(reply)));
+    this.#child.on('message', (replies: EngineReply[]) => {
+      // under --watch, Node.js sends messages of its own
+      if (Array.isArray(replies)) for (const reply of replies) this.#settle(reply);
+    });
     this.#child.on('error', (error) => this.#ended(error.message));
     this.#child.on('exit', (code, signal) => this.#ended(signal ?? `code ${String(code)}`));
   }

@@ -8,10 +8,9 @@ import { engineError, scanBytesMax, staleCode } from '../../disk/engine.js';
 import type { Batch, OpenMode, Scan, Scanned } from '../../disk/engine.js';
 import { chainRoot, checkChain, writeChained, type Level } from './level-chain.js';
 import { tablesOf, unlessRemoved, verifyTables } from './level-files.js';
+import { Getter, type Snapshot } from './level-gets.js';
 import { MixedTables } from './mixed-tables.js';
 import { Turns } from './turns.js';
-
-type Snapshot = ReturnType<Level['snapshot']>;
 
 const settings = {
   valueEncoding: 'buffer',
@@ -23,8 +22,6 @@ const settings = {
 };
 /** The engine of a killed process holds its locks a moment longer. */
 const lockMillisMax = 10_000;
-/** One thread reads so many keys in a row. */
-const chunkKeys = 64;
 /** A step of a compaction rewrites about 32 MB. */
 const stepTables = 16;
 
@@ -36,6 +33,7 @@ export class LevelDatabase {
   /** The temporary directory of a database that is only read. */
   #copy: string | undefined;
   #reopening: Promise<void> | undefined;
+  readonly #getter = new Getter();
   readonly #writes = new Turns();
   readonly #reads = new Set<Promise<unknown>>();
   readonly #snapshots = new Map<number, Snapshot>();
@@ -82,16 +80,7 @@ export class LevelDatabase {
   }
 
   get(number: number, keys: string[], lengthMax?: number): Promise<(string | undefined)[]> {
-    return this.#read(number, async (snapshot) => {
-      const chunks: Promise<(string | undefined)[]>[] = [];
-      for (let at = 0; at < keys.length; at += chunkKeys) {
-        const chunk = this.#level.getMany(keys.slice(at, at + chunkKeys), { snapshot });
-        chunks.push(chunk.then((values) => values.map((value) => value?.toString('latin1', 0, lengthMax))));
-        // the whole values may not fit into memory together
-        if (lengthMax !== undefined) await chunks.at(-1);
-      }
-      return (await Promise.all(chunks)).flat();
-    });
+    return this.#read(number, (snapshot) => this.#getter.get(this.#level, snapshot, keys, lengthMax));
   }
 
   scan(number: number, scans: readonly Scan[], lengthMax?: number): Promise<Scanned[]> {
@@ -131,7 +120,7 @@ export class LevelDatabase {
     if (cursor === '') await level.compactRange('', '');
     const tables = await tablesOf(level.location);
     const starts = [...new Set(tables.map(({ first }) => first.toString()))].filter((key) => key >= cursor).sort();
-    const next = starts[stepTables];
+    const next = starts.length > stepTables ? between(starts[stepTables - 1]!, starts[stepTables]!) : undefined;
     await this.#touch(starts.slice(0, stepTables).filter((key) => key < chainRoot));
     await level.compactRange(cursor, next ?? '\uffff');
     if (next === undefined) await this.#writes.take(() => this.#reopen());
@@ -148,7 +137,7 @@ export class LevelDatabase {
 
   /** LevelDB's manifest and its diary name old keys, and grow until it opens again. */
   async #reopen(): Promise<void> {
-    if (this.#snapshots.size > 0) return;
+    if (this.#snapshots.size > 0 || this.#level.status !== 'open') return;
     this.#reopening = Promise.allSettled(this.#reads).then(async () => {
       await this.#level.close();
       await openPatiently(this.#level);
@@ -178,6 +167,13 @@ export class LevelDatabase {
   removeCopy(): void {
     if (this.#copy) rmSync(this.#copy, { recursive: true, force: true });
   }
+}
+
+/** The shortest start of `high` that is above `low`. A cursor is stored, and must not keep a removed key. */
+function between(low: string, high: string): string {
+  let length = 1;
+  while (high.slice(0, length) <= low) length += 1;
+  return high.slice(0, length);
 }
 
 /** LevelDB would skip a log that it may not read, and then remove it. */

@@ -113,11 +113,12 @@ class LevelEngine implements Engine {
     return this.#loaded;
   }
 
-  async #load(): Promise<string | undefined> {
+  async #load(attempt = 1): Promise<string | undefined> {
     try {
       await this.#running().ask(0, 'load', []);
       return undefined;
     } catch (error) {
+      if (codeOf(error) === endedCode && attempt < attemptsMax) return this.#load(attempt + 1);
       this.#process?.kill();
       return `the package classic-level cannot be loaded (${(error as Error).message.split('\n')[0]!})`;
     }

@@ -64,9 +64,10 @@ process.on('disconnect', end);
 // Deno tells of no disconnect if the parent was killed
 if (process.versions.deno) setInterval(() => String(process.ppid) === process.env.NACT_ENGINE_PARENT || end(), 100);
 process.on('message', (requests: EngineRequest[]) => {
-for (const request of requests) {
-  run(request).then(
-    (result) => reply(request[0], result),
-    (error: Error) => reply(request[0], undefined, describe(error)),
-  );
-}});
+  for (const request of requests) {
+    run(request).then(
+      (result) => reply(request[0], result),
+      (error: Error) => reply(request[0], undefined, describe(error)),
+    );
+  }
+});

@@ -1,8 +1,8 @@
 /** A store's directory from outside. None of this needs the engine. */
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { unlessGone } from '../../disk/directory.js';
 import { damagedCode } from '../../disk/engine.js';
-import { codeOf, failure, guarded, ifPossible, lossRemedy } from '../../disk/failures.js';
+import { codeOf, failure, ifPossible, lossRemedy } from '../../disk/failures.js';
 import { withFile, type FileSystem } from '../../disk/file-system.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 
@@ -45,15 +45,6 @@ function filesOf(files: FileSystem, path: string): string[] {
 export function storeBytes(files: FileSystem, path: string): number {
   const sizeOf = (file: string): number => withFile(files, file, 'read', (open) => open.size());
   return filesOf(files, path).reduce((sum, file) => sum + (unlessGone(file, () => sizeOf(file)) ?? 0), 0);
-}
-
-/** Moves a closed store, atomically and durably. */
-export function moveStore(files: FileSystem, from: string, to: string): void {
-  guarded(from, () => {
-    files.rename(from, to);
-    files.syncDirectoryNow(dirname(to));
-    files.syncDirectoryNow(dirname(from));
-  });
 }
 
 /** Removes a closed store, if it is there. A crash may leave a damaged one. */

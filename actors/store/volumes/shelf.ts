@@ -2,6 +2,7 @@
 import { staleCode, type Database } from '../../disk/engine.js';
 import { codeOf } from '../../disk/failures.js';
 import { DiskFailed } from '../../types/disk-failed.js';
+import { Turns } from '../engine/turns.js';
 import { Compaction } from './compaction.js';
 import { storeFailure } from './directory.js';
 import { RowReader, type Guard, type RowBatch } from './witnesses.js';
@@ -20,6 +21,8 @@ export interface ShelfOwner {
 export class Shelf {
   readonly reader: RowReader;
   readonly compaction: Compaction;
+  /** Volumes build their batches in turn, so that many together do not block the event loop. */
+  readonly building = new Turns();
   /** Why calls reject. */
   #end: DiskFailed | undefined;
   #closed: Promise<void> | undefined;

@@ -153,7 +153,7 @@ export class StoredVolume implements Volume {
     for (const { keys, changes, isLast } of slicesOf(all)) {
       const old = this.#unlessRemoved(this.#head);
       const batch = new RowBatch();
-      const summary = await this.#addRows(batch, keys, changes);
+      const summary = await this.shelf.building.take(() => this.#addRows(batch, keys, changes));
       const lists = hasTooManyLists(old) ? await dropLists(batch, reader, old, owner.wall()) : old.lists;
       const written = keys.map((key, i) => [key, changes[i]![1]] as const).filter(([, each]) => each > lists.since);
       await this.commit(batch, {

@@ -4,6 +4,7 @@ import { journalMutants } from './journals.js';
 import type { Mutant } from './list.js';
 import { progressMutants } from './progress.js';
 import { tabletMutants } from './tablets.js';
+import { volumeMutants } from './volumes.js';
 import { rowMutants } from './rows.js';
 
 /** `npm run verify -- mutants actors/objects/` tries them. */
@@ -12,6 +13,7 @@ export const objectMutants: readonly Mutant[] = [
   ...progressMutants,
   ...eventMutants,
   ...tabletMutants,
+  ...volumeMutants,
   ...rowMutants,
   {
     name: "an object's result leaves before its commit is confirmed",

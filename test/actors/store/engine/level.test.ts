@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { systemFiles } from '../../../../actors/disk/system-files.js';
 import { fillEmpty } from '../../../../actors/operating/backup/writing.js';
+import { levelEngine } from '../../../../actors/store/engine/level-engine.js';
 import { isDamage } from '../../../../actors/store/volumes/directory.js';
 import { summaryOf } from '../../../../actors/store/volumes/summary.js';
 import { run } from '../../../harness/commands.js';
@@ -92,6 +93,42 @@ test.serial("a kill of the engine's process costs only snapshots, and SIGTERM no
   await t.throwsAsync(frozen.get(['a']), { message: /try again/ });
   t.deepEqual(site.failures, []);
   await store.close();
+});
+
+test.serial('a round of several steps goes on after a restart, and reaches each table', async (t) => {
+  const site = siteOf(t);
+  const store = await site.open('create');
+  const volume = await store.create(0);
+  await volume.fill(numbered(400, 'secret', 100_000));
+  const frozen = volume.freeze();
+  await volume.fill(numbered(400, 'public'));
+  await site.clock.pass(600_000);
+  const current = (): string => readFileSync(fileOf(site, 'CURRENT'), 'utf8');
+  for (let step = 0; step < 3; step++) await site.clock.pass(100);
+  frozen.close();
+  const before = current();
+  await site.clock.pass(600_000);
+  t.is(current(), before);
+  await store.close();
+  const second = await site.open('write');
+  for (let step = 0; step < 3; step++) await site.clock.pass(5000);
+  await second.close();
+  t.false(site.has('secret'));
+});
+
+test.serial('a database that is closed during a compaction stays closed', async (t) => {
+  const { folder } = stageOf(t);
+  for (let reads = 0; reads < 24; reads++) {
+    const database = await levelEngine.open(folder, reads === 0 ? 'create' : 'write');
+    const compacting = database.compact('').catch(() => undefined);
+    for (let i = 0; i < reads; i++) await database.bytes();
+    await t.notThrowsAsync(Promise.all([database.close(), compacting]));
+  }
+});
+
+test.serial('a store works in a program that Node.js watches', async (t) => {
+  const { stdout } = await run('env', ['WATCH_REPORT_DEPENDENCIES=1', process.execPath, writer, siteOf(t).path, '1']);
+  t.is(stdout, 'opened 0\nconfirmed 1\n');
 });
 
 test.serial("files are their owner's alone, unless the directory and the umask are set up for a group", async (t) => {

@@ -1,6 +1,6 @@
 /** Stores under the faults of a simulated disk. */
 import test from 'ava';
-import { isDamage, moveStore } from '../../../../actors/store/volumes/directory.js';
+import { isDamage } from '../../../../actors/store/volumes/directory.js';
 import { summaryOf } from '../../../../actors/store/volumes/summary.js';
 import { newDisk, processOn } from '../../disk/folders.js';
 import { allRows, historyAt, rowsAt, Site } from './stores.js';
@@ -23,7 +23,8 @@ test('a power loss at each step keeps what was confirmed, and shows a torn write
       await site.clock.pass(3_600_000);
       await site.clock.pass(3_600_000);
       await store.close();
-      moveStore(files, 'a', 'b');
+      files.rename('a', 'b');
+      files.syncDirectoryNow('.');
     };
     await work().catch(() => undefined);
     isDone = left >= 0;

@@ -6,13 +6,7 @@ import { withFile } from '../../../../actors/disk/file-system.js';
 import { systemFiles } from '../../../../actors/disk/system-files.js';
 import { levelEngine } from '../../../../actors/store/engine/level-engine.js';
 import type { Packed, Row, Volume, VolumeReader } from '../../../../actors/store/volume.js';
-import {
-  isDamage,
-  isMarkedDamaged,
-  moveStore,
-  removeStore,
-  storeBytes,
-} from '../../../../actors/store/volumes/directory.js';
+import { isDamage, isMarkedDamaged, removeStore, storeBytes } from '../../../../actors/store/volumes/directory.js';
 import { emptySummary, summaryOf } from '../../../../actors/store/volumes/summary.js';
 import { stageOf } from '../../../harness/stage.js';
 import { eventually } from '../../../harness/waiting.js';
@@ -322,7 +316,7 @@ both('a store is read without a change, moved and removed', async (t, site) => {
   t.deepEqual(site.contents(), before);
 
   const other = new Site(site.files, `${site.path}2`);
-  moveStore(site.files, site.path, other.path);
+  site.files.rename(site.path, other.path);
   t.true(isDamage(await t.throwsAsync(site.open('write'))));
   const { store, volume } = await reopened(other);
   t.deepEqual(await volume.get(['a', 'b']), [1, 2]);
