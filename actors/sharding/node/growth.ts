@@ -8,7 +8,7 @@ import { isBacklogged } from '../../host/replica/system-state.js';
 import { isStored, servedTablets } from '../../store/keeping/stored-state.js';
 import { activeHosts, incomingOf, type Slot } from '../placement/state.js';
 import { nextOf } from '../placement/table.js';
-import { currentPlacement, type LocalShard, partOf, type Sharding } from './sharding.js';
+import { currentPlacement, historyOf, type LocalShard, partOf, type Sharding } from './sharding.js';
 import { splitGroup } from './splits.js';
 
 /** A group of this size takes about a second to reach a new holder. */
@@ -18,6 +18,8 @@ const groupBytesMax = 32 * 1024 * 1024;
  * spreads them over more hosts.
  */
 const storedBytesMax = { spreading: 64 * 1024 * 1024, otherwise: 4 * 1024 * 1024 * 1024 };
+/** Fewer stored bytes reach a spare host so soon that no restart is waited for. */
+const bulkBytesMin = 4 * 1024 * 1024;
 /** The time between two reviews in milliseconds, and about the bytes that each weighs. */
 const reviewMillis = 1000;
 const reviewBytes = 4 * 1024 * 1024;
@@ -74,6 +76,7 @@ export class Growth {
     if (!state || sharding.end || sharding.isLeaving) return;
     const hosts = activeHosts(state).length;
     this.#weigh(state.slots);
+    if (!state.isBulky && hasBulk(sharding)) sharding.wake();
     for (const head of sharding.shards.filter(({ member }) => member)) {
       const { number: first } = head;
       const next = nextOf(state.slots, first);
@@ -110,10 +113,10 @@ export class Growth {
     if (member?.membership.view?.rank !== 0) return undefined;
     for (let shard = first; shard < next; shard++) if (this.#bytes[shard] === undefined) this.#changed.add(shard);
     if (4 * (member.membership.systemState?.timers.size ?? 0) > timersMax) return 'it has many timers';
-    const stored = servedTablets(member.membership.state).map((data) => member.host.tablets.open(data).bytes);
     const most = storedBytesMax[hasRoom ? 'spreading' : 'otherwise'];
     // without the engine they are all in memory
-    if (sumOf(stored) > (member.host.disk?.stores.lacksEngine ? groupBytesMax : most)) return 'it stores many rows';
+    if (storedBytesOf(member) > (member.host.disk?.stores.lacksEngine ? groupBytesMax : most))
+      return 'it stores many rows';
     return sumOf(this.#bytes.slice(first, next)) > groupBytesMax ? 'it has grown large' : undefined;
   }
 
@@ -127,6 +130,15 @@ export class Growth {
       .catch((error: unknown) => log.debug(`the split of '${head.group}' has not ended here: ${String(error)}`))
       .then(() => this.#splitting.delete(head));
   }
+}
+
+/** True if this node stores so many rows of the actors that a host which goes leaves vacancies (rule Z4). */
+export function hasBulk({ shards }: Sharding): boolean {
+  return sumOf(shards.filter(historyOf).map(({ member }) => storedBytesOf(member))) >= bulkBytesMin;
+}
+
+function storedBytesOf(member: LocalShard['member']): number {
+  return member ? sumOf(servedTablets(member.membership.state).map((data) => member.host.tablets.open(data).bytes)) : 0;
 }
 
 function residentOf(shared: unknown): unknown {

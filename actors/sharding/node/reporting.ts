@@ -11,6 +11,7 @@ import { awaitsGiveUp } from './members.js';
 import { smallAmong } from './hurrying.js';
 import { historyOf, type LocalShard, type Sharding } from './sharding.js';
 import type { ShardState } from '../shard/state.js';
+import { hasBulk } from './growth.js';
 
 /** A member without a state is looked at this often, since nothing tells when it is stuck. In milliseconds. */
 const pollMillis = 250;
@@ -33,7 +34,8 @@ export function reportOf(sharding: Sharding, state: PlacementState, logs: readon
     return news === undefined ? [] : [[shard.number, news] as const];
   });
   const hasOtherLogs = known.logs.join() !== logs.join();
-  if (shards.length === 0 && !hasOtherLogs && known.isLeaving === isLeaving && !isPulseDue(sharding, state))
+  const isBulky = !state.isBulky && hasBulk(sharding);
+  if (shards.length === 0 && !isBulky && !hasOtherLogs && known.isLeaving === isLeaving && !isPulseDue(sharding, state))
     return undefined;
   const small = smallAmong(sharding, state, shards);
   const intact = state.name === undefined ? [] : shards.flatMap(([first]) => (isIntact(sharding, first) ? first : []));
@@ -42,6 +44,7 @@ export function reportOf(sharding: Sharding, state: PlacementState, logs: readon
     node,
     isLeaving,
     shards,
+    ...(isBulky && { isBulky }),
     ...(hasOtherLogs && { logs }),
     ...(small.length > 0 && { small }),
     ...(intact.length > 0 && { intact }),

@@ -11,6 +11,7 @@ import { placementOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isLost, type PlacementMessage, type PlacementState } from '../placement/state.js';
 import { checkedShard, currentPlacement, knownPlacement, type LocalShard, type Sharding, until } from './sharding.js';
 import { groupsIn } from '../placement/table.js';
+import { isVacant } from '../placement/vacancies.js';
 
 /** A node that leaves polls this often for what no event tells: its open calls, and its quorum. In milliseconds. */
 const pollMillis = 10;
@@ -95,7 +96,10 @@ function isHandedOver({ host }: Sharding, state: PlacementState): boolean {
   if (state.hosts.get(node)?.isLeaving === false) return false;
   const wanted = Math.min(state.terms?.replicas ?? 0, activeHosts(state).length);
   return state.slots.every(
-    (slot) => !slot.holders.includes(node) || (slot.staying.length >= wanted && incomingOf(slot).length === 0),
+    (slot) =>
+      !slot.holders.includes(node) ||
+      isVacant(slot, wanted) ||
+      (slot.staying.length >= wanted && incomingOf(slot).length === 0),
   );
 }
 

@@ -21,6 +21,7 @@ import {
 } from './state.js';
 import { absorbStrays, followRange, takeCleared } from './splits.js';
 import { carve } from './table.js';
+import { timeVacancies, vacanciesDue, vacate } from './vacancies.js';
 
 /** Processes that start together get their shards in one go: balance waits this long for more. In milliseconds. */
 const gatherMillis = 1000;
@@ -64,6 +65,7 @@ export function applyToPlacement(
       assertNever(message);
   }
   keepCalm(state, ctx.time);
+  timeVacancies(state, ctx.time);
   plan(state);
   return state;
 }
@@ -75,6 +77,7 @@ export function takeMembers(state: PlacementState, members: ReadonlySet<string>)
   const gone = [...state.hosts.keys()].filter((node) => !members.has(node));
   if (gone.length === 0) return state;
   for (const slot of state.slots) {
+    for (const node of gone) vacate(state, slot, node);
     dropHolders(state, slot, gone);
     for (const node of gone) {
       slot.staying = without(slot.staying, node);
@@ -89,6 +92,11 @@ export function takeMembers(state: PlacementState, members: ReadonlySet<string>)
   return state;
 }
 
+/** When the placement needs a tick; infinity if never. */
+export function tickDue(state: PlacementState): number {
+  return Math.min(state.calmAt ?? Infinity, vacanciesDue(state));
+}
+
 /** The props of the placement, apart from those that depend on the node. */
 export const placementProps: ReplicatedProps<PlacementState, PlacementMessage> & { [asPlacement]: true } = {
   [asPlacement]: true,
@@ -96,7 +104,7 @@ export const placementProps: ReplicatedProps<PlacementState, PlacementMessage> &
   // a node that has left and joined again in one view change has the same id, and nothing else of its last part
   onView: (state, { members, joined }) =>
     takeMembers(state, new Set(members.flatMap(({ id }) => (joined.some((each) => each.id === id) ? [] : [id])))),
-  deadline: ({ calmAt }) => (calmAt === null ? undefined : { at: calmAt, message: { kind: 'tick' } }),
+  deadline: (state) => (tickDue(state) === Infinity ? undefined : { at: tickDue(state), message: { kind: 'tick' } }),
   // the hosts' reports bring all of it back
   isEmpty: () => true,
   setAside: () => undefined,
@@ -109,10 +117,11 @@ export function agrees(terms: Terms | undefined, own: Pick<Terms, 'shards' | 'is
   return terms === undefined || (terms.shards === own.shards && terms.isDurable === own.isDurable);
 }
 
-function takeReport(state: PlacementState, { node, hello, isLeaving, logs, shards, intact }: Report): void {
+function takeReport(state: PlacementState, { node, hello, isLeaving, logs, shards, intact, isBulky }: Report): void {
   if (hello && agrees(state.terms, hello.terms)) admit(state, node, hello);
   const host = state.hosts.get(node);
   if (!host) return;
+  if (isBulky) state.isBulky = true;
   if (isLeaving && !host.isLeaving) disturb(state, true);
   host.isLeaving ||= isLeaving;
   host.logs = logs ?? host.logs;
@@ -138,6 +147,7 @@ function admit(state: PlacementState, node: string, hello: NonNullable<Report['h
   const { terms, zone, machine, begun, table, dropsTable } = hello;
   if (dropsTable && state.name !== undefined) {
     delete state.name;
+    delete state.isBulky;
     state.terms = undefined;
   }
   if (state.terms === undefined) state.slots = Array.from({ length: terms.shards }, emptySlot);

@@ -9,6 +9,7 @@ import { cheapest, Layout } from './layout.js';
 import { incomingOf, isAssigned, isLost, type PlacementState, type Slot, type Terms } from './state.js';
 import { hasGathered, startChild } from './splits.js';
 import { groupsIn } from './table.js';
+import { isVacant, vacate } from './vacancies.js';
 
 /** Brings the placement a step closer to its goal. */
 export function plan(state: PlacementState): void {
@@ -17,6 +18,7 @@ export function plan(state: PlacementState): void {
   const layout = new Layout(state);
   const wanted = Math.min(terms.replicas, layout.active.length);
   for (const [shard, slot] of groupsIn(slots)) {
+    for (const node of slot.staying) if (layout.host(node).isLeaving) vacate(state, slot, node);
     for (const node of slot.staying) if (layout.host(node).isLeaving) layout.assign(slot, node, 'outgoing');
     if (slot.holders.length > 0) trim(layout, slot, terms);
     else if (!startChild(state, layout, shard)) start(layout, slot, shard, wanted);
@@ -74,9 +76,11 @@ function trim(layout: Layout, slot: Slot, { replicas }: Terms): void {
 }
 
 /** Adds a node to a shard with too few. It waits for a busy node only for the sake of the spread: that one may be broken. */
-function repair(layout: Layout, slot: Slot, shard: number, { moves }: Terms): void {
+function repair(layout: Layout, slot: Slot, shard: number, { moves, replicas }: Terms): void {
+  const hasData = (each: string): boolean => slot.holders.includes(each) || layout.host(each).logs.includes(shard);
+  const hosts = isVacant(slot, replicas) ? layout.active.filter(hasData) : layout.active;
   const node = cheapest(
-    layout.active.filter((each) => !slot.staying.includes(each) && !slot.stuck.includes(each)),
+    hosts.filter((each) => !slot.staying.includes(each) && !slot.stuck.includes(each)),
     (each) => [
       Number(!slot.holders.includes(each)),
       layout.crowding(each, slot.staying),

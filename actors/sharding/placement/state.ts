@@ -49,6 +49,8 @@ export interface Slot {
   overreaches?: true;
   /** The node that deletes such a group, since it waits for a founder that has gone. */
   clearer?: string;
+  /** The end of a vacancy, and 0 until a message has set that: see vacancies.ts. */
+  vacantUntil?: number;
 }
 
 /** The state of the placement. */
@@ -63,6 +65,8 @@ export interface PlacementState {
   name?: string;
   /** How often a child was deleted. A report from before that may tell of its state, and so does not count. */
   clearings?: number;
+  /** True once a host has had many rows of these actors in a store. */
+  isBulky?: true;
   /** When shards may move for balance: null if they may, and 0 until a message has set the time. */
   calmAt: number | null;
   /** True from a host's departure until the calm. */
@@ -90,6 +94,7 @@ export interface Report {
   };
   readonly isLeaving: boolean;
   readonly clearings?: number;
+  readonly isBulky?: true;
   /** Those of `shards` whose logs cannot have lost a split, since no operator has ever forced them on. */
   readonly intact?: readonly number[];
   readonly logs?: readonly number[];

@@ -1,7 +1,7 @@
 /** Drives the placement's function without nodes, and checks its rules after each step. */
 import assert from 'node:assert/strict';
 import type { History } from '../../../actors/sharding/history.js';
-import { applyToPlacement, takeMembers } from '../../../actors/sharding/placement/actor.js';
+import { applyToPlacement, takeMembers, tickDue } from '../../../actors/sharding/placement/actor.js';
 import {
   activeHosts,
   emptyPlacement,
@@ -58,9 +58,9 @@ export class Planner {
 
   /** Lets time pass. As the runtime does, it sends a tick when one is due. */
   wait(millis: number): void {
-    if (this.state.calmAt === 0) this.#send('', { kind: 'tick' });
+    if (tickDue(this.state) === 0) this.#send('', { kind: 'tick' });
     this.#time += millis;
-    if (this.state.calmAt !== null && this.state.calmAt <= this.#time) this.#send('', { kind: 'tick' });
+    if (tickDue(this.state) <= this.#time) this.#send('', { kind: 'tick' });
   }
 
   /** Lets one shard arrive. False if none is on its way. */
