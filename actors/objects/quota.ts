@@ -2,6 +2,7 @@
 import { getHeapStatistics } from 'node:v8';
 import type { Kind } from './definition.js';
 import { tickMillis, ticksFor } from './replica/records.js';
+import type { Rows } from './rows/rows.js';
 
 /** A process also holds what two other coordinators have let in, and objects of other kinds. */
 const shareOfHeap = 1 / 16;
@@ -14,8 +15,8 @@ export class Quota {
 
   constructor(private readonly kind: Kind) {}
 
-  /** A user gets no more than is still free, so none can take it all. */
-  isSpentFor(user: string): boolean {
+  /** A user gets no more than is still free, so none can take it all. The heap does not bound stored rows. */
+  isSpentFor(user: string, { states }: Rows): boolean {
     const { env, limits } = this.kind;
     if (this.#charges.size === 0) return false;
     let bytes = 0;
@@ -24,7 +25,7 @@ export class Quota {
       else bytes += all + (byUser.get(user) ?? 0);
     }
     this.#heapBytes ??= getHeapStatistics().heap_size_limit;
-    return bytes >= Math.min(limits.rememberBytesMax, shareOfHeap * this.#heapBytes);
+    return bytes >= Math.min(limits.rememberBytesMax, states ? Infinity : shareOfHeap * this.#heapBytes);
   }
 
   /** Counts bytes for so many milliseconds. */

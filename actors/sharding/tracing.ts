@@ -4,6 +4,7 @@ import { must } from '../../lib/assert.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { placeOf } from '../member/composing/tracing.js';
 import { memberOfCall } from '../member/context.js';
+import { servedTablets } from '../store/keeping/stored-state.js';
 import type { ReplicatedFunc } from '../types/composing.js';
 import { endOf, type History } from './history.js';
 import { shardOf } from './keys.js';
@@ -44,8 +45,11 @@ function hashOf(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 
+/** The keys of a stored shard are not at hand, so the number of its writes stands for them. */
 function hashOfKeys(parts: readonly Part[]): string {
-  return hashOf(JSON.stringify(parts.map(({ actors }) => [...actors.keys()])));
+  return hashOf(
+    JSON.stringify(parts.map((part) => servedTablets({ shared: part.shared })[0]?.version ?? [...part.actors.keys()])),
+  );
 }
 
 /** Notes that a replica has split shards off for the group `to`. */

@@ -106,7 +106,7 @@ export class Memos {
     if (
       origin.ticket === undefined &&
       origin.owner !== undefined &&
-      this.#coordinator.site.quota.isSpentFor(origin.owner)
+      this.#coordinator.site.quota.isSpentFor(origin.owner, this.#coordinator.rows)
     ) {
       // the call of an earlier run may have had effects, or may still
       const busy = new CallFailed('busy', `${title()} is busy: ${tooManyRemembered}`, true);

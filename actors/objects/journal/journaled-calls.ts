@@ -256,7 +256,7 @@ export class JournaledCalls implements InnerCalls {
     } else if (
       !journal.isStored &&
       journal.outer.source.kind === 'key' &&
-      site.quota.isSpentFor(run.origin.owner ?? '')
+      site.quota.isSpentFor(run.origin.owner ?? '', journal.coordinator.rows)
     ) {
       const remedy = 'try again later, lower rememberFor, or raise rememberBytesMax and --max-old-space-size';
       const why = `${kind.title(run.key)} is busy: its process keeps the journals of too many failed calls; ${remedy}`;

@@ -138,7 +138,9 @@ export class Scheduler {
 
   /** A send that pauses holds back its source. */
   #scan(key: string, box: BoxName, now: number, bytesMax: number): Scan {
-    const letters = this.#ripe[box].has(key) ? this.coordinator.rows[box].range(key) : [];
+    if (!this.#ripe[box].has(key)) return { due: [], next: Infinity };
+    const { rows } = this.coordinator;
+    const letters = (box === 'timers' && rows.timers.upTo?.(key, now)) || rows[box].range(key);
     const due: Found[] = [];
     const held = new Set<string | null>();
     let next = Infinity;

@@ -77,7 +77,10 @@ interface ResidentTables {
 export interface Tables extends ResidentTables {
   /** The waiting sends of each key. */
   readonly inboxes: OwnedTable<Slot, Letter>;
-  readonly timers: OwnedTable<Slot, Letter>;
+  readonly timers: OwnedTable<Slot, Letter> & {
+    /** Where a range is costly: at least a key's timers up to a time, and its next one. */
+    upTo?(key: string, time: number): Iterable<readonly [Slot, Letter]>;
+  };
   /** No row replaces another. Where they are stored, a range may begin at an id. */
   readonly failed: Table<number, FailedLetter> & { range(from?: number): Iterable<readonly [number, FailedLetter]> };
   /** The failed timers of each key that have names. Whatever ends a pending one of that name ends them too. */

@@ -4,10 +4,22 @@
  *
  * Invariant: no row moves, and those in a head are older than those outside.
  */
+import { must } from '../../assert.js';
 import { type Slot, weightOf } from '../../replica/records.js';
 import type { OwnedTable } from '../rows.js';
 import type { SectionData } from './data.js';
-import { type Form, nameKey, packRow, slotAt, slotKey, spanOf, unpackRow } from './layout.js';
+import {
+  type Form,
+  nameKey,
+  numberAt,
+  numberChars,
+  numberKey,
+  packRow,
+  slotAt,
+  slotKey,
+  spanOf,
+  unpackRow,
+} from './layout.js';
 import { Section, type SectionPlan } from './section.js';
 import type { Ground } from './trials.js';
 
@@ -36,6 +48,8 @@ export interface BoxPlan<Row> extends SectionPlan<Row> {
   readonly headRowsMax: number;
   /** True if a range must give the rows outside by their age. Otherwise it is lazy, and goes by their ids. */
   readonly keepsOrder?: boolean;
+  /** Gives each row outside a mark under this prefix, for {@link Boxes.upTo}. */
+  readonly byTime?: { readonly prefix: string; readonly timeOf: (row: Row) => number };
   readonly onChange?: (owner: string, before: Row | undefined, after: Row | undefined, id: Slot) => void;
   readonly onSize?: (owner: string, size: number) => void;
 }
@@ -97,7 +111,7 @@ export class Boxes<Id extends Slot, Row> implements OwnedTable<Id, Row> {
     }
     const before = this.#outside(owner, head, id);
     if (!before) return this.#append(owner, head, id, row);
-    this.#putOutside(owner, id, { place: before.place, row });
+    this.#writeOutside(owner, id, before, { place: before.place, row });
     this.plan.onChange?.(owner, before.row, row, id);
   }
 
@@ -114,7 +128,7 @@ export class Boxes<Id extends Slot, Row> implements OwnedTable<Id, Row> {
     }
     const before = this.#outside(owner, head, id);
     if (!before) return;
-    this.ground.tablet.delete(this.#startOf(owner) + slotKey(id));
+    this.#writeOutside(owner, id, before, undefined);
     this.#setHead(owner, head, { ...head, outside: head.outside - 1 });
     this.plan.onChange?.(owner, before.row, undefined, id);
   }
@@ -128,6 +142,21 @@ export class Boxes<Id extends Slot, Row> implements OwnedTable<Id, Row> {
     for (const [id, { row }] of sorted) yield [id, row];
   }
 
+  /** The rows up to a time and the next one, and perhaps a few more, in no order. */
+  *upTo(owner: string, time: number): Iterable<readonly [Id, Row]> {
+    const head = this.#headOf(owner);
+    for (const [at, id] of head.ids.entries()) yield [id, head.rows[at] as Row];
+    if (head.outside === 0) return;
+    const start = must(this.plan.byTime, 'these rows have times').prefix + nameKey(owner);
+    for (const [key] of this.ground.tablet.range(spanOf(start))) {
+      const id = slotAt(key, start.length + numberChars) as Id;
+      const placed = this.#outside(owner, head, id);
+      // a trial goes on, so that all rows are fetched together
+      if (placed) yield [id, placed.row];
+      if (numberAt(key, start.length) > time) return;
+    }
+  }
+
   *owners(): Iterable<string> {
     for (const [owner] of this.#heads.range()) yield owner;
   }
@@ -137,7 +166,7 @@ export class Boxes<Id extends Slot, Row> implements OwnedTable<Id, Row> {
     if (outside === 0 && ids.length < this.plan.headRowsMax && weightOf(row) <= weightMax) {
       this.#setHead(owner, head, { ids: [...ids, id], rows: [...rows, row], outside, places });
     } else {
-      this.#putOutside(owner, id, { place: places, row });
+      this.#writeOutside(owner, id, undefined, { place: places, row });
       this.#setHead(owner, head, { ids, rows, outside: outside + 1, places: places + 1 });
     }
     this.plan.onChange?.(owner, undefined, row, id);
@@ -170,8 +199,15 @@ export class Boxes<Id extends Slot, Row> implements OwnedTable<Id, Row> {
       yield [slotAt(key, start.length) as Id, unpackRow(codec, this.#placed, value)];
   }
 
-  #putOutside(owner: string, id: Id, placed: Placed<Row>): void {
+  #writeOutside(owner: string, id: Id, before: Placed<Row> | undefined, after: Placed<Row> | undefined): void {
     const { tablet, codec } = this.ground;
-    tablet.put(this.#startOf(owner) + slotKey(id), packRow(codec, this.#placed, placed));
+    const { byTime } = this.plan;
+    const key = this.#startOf(owner) + slotKey(id);
+    if (after) tablet.put(key, packRow(codec, this.#placed, after));
+    else tablet.delete(key);
+    if (!byTime) return;
+    const markOf = (row: Row): string => byTime.prefix + nameKey(owner) + numberKey(byTime.timeOf(row)) + slotKey(id);
+    if (before) tablet.delete(markOf(before.row));
+    if (after) tablet.put(markOf(after.row), '');
   }
 }

@@ -32,6 +32,7 @@ export const indexPrefixes = {
   journals: '5',
   receipts: '6',
   clients: '7',
+  timersOutside: '8',
 } as const;
 
 /** All keys with a prefix that ends in an ASCII character. */
@@ -124,9 +125,7 @@ export function listForm<Row extends object>(...fields: (keyof Row & string)[]):
 
 /** A row's value. */
 export function packRow<Row>(codec: Codec, form: Form<Row>, row: Row): Packed {
-  const value = pack(codec, form.shorten(row));
-  // the codec's bytes may be a part of a large buffer
-  return typeof value === 'object' ? value.slice() : value;
+  return pack(codec, form.shorten(row));
 }
 
 /** The reverse of {@link packRow}. */

@@ -76,6 +76,7 @@ export class StoredRows implements Rows {
     this.timers = this.#boxes('timers', {
       form: letterForm,
       frontBytesMax: 0,
+      byTime: { prefix: indexPrefixes.timersOutside, timeOf: ({ at }) => at },
       onChange: this.#following(rules.timers),
     });
     this.named = this.#boxes('named', { form: letterForm, frontBytesMax: 0 });

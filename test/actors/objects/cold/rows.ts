@@ -26,7 +26,23 @@ function rowsOver(cold: Cold, tablet: ColdTablet, { codec }: Environment): Rows 
       put(id, row);
     };
   }
+  const { timers, inboxes, named, failed, memos, journals, entries, receipts, clients } = rows;
+  for (const table of [timers, inboxes, named, failed, memos, journals, entries, receipts, clients])
+    freezeRowsOf(table);
   return rows;
+}
+
+/** A row is never changed, only replaced. */
+function freezeRowsOf(table: {
+  get(...ids: never[]): unknown;
+  range(...ids: never[]): Iterable<readonly [unknown, unknown]>;
+}): void {
+  const get = table.get.bind(table);
+  const range = table.range.bind(table);
+  table.get = (...ids) => Object.freeze(get(...ids));
+  table.range = function* (...ids) {
+    for (const [id, row] of range(...ids)) yield [id, Object.freeze(row)];
+  };
 }
 
 /** Props that give objects cold rows. A fetch takes one of these times, in milliseconds. Few rows fit into a front. */

@@ -146,6 +146,17 @@ test('the entries of a long journal keep their order', (t) => {
   t.is(Array.from(entries.range('j'), ([name]) => name).join(''), 'zxwvuatb');
 });
 
+test('of many timers of one object only the due ones are read, and none leaves a row behind', (t) => {
+  const data = emptyStored();
+  const { timers } = store.rowsOf(data);
+  const set = (id: number, at: number) => timers.put('k', id, { id, at, call: '', source: null, failures: 0 });
+  for (let id = 1; id <= 100; id++) set(id, 1000 - id);
+  set(99, 2000);
+  t.is(Array.from(timers.upTo?.('k', 903) ?? [], ([id]) => id).join(), '1,2,3,4,100,98,97,96');
+  for (const [id] of timers.range('k')) timers.delete('k', id);
+  t.is(data.$tablet.changes.size, 0);
+});
+
 test('a call with a key reads nothing at a replica, and writes about two rows', (t) => {
   const data = emptyStored(0);
   const rows = coldRows(data, () => t.fail());
