@@ -52,6 +52,7 @@ import { takeCarried, bootstrapWith } from './merging/merge.js';
 import { carryState } from './merging/carried.js';
 import { noteView } from './merging/ancestry.js';
 import { GroupRefused } from '../types/errors.js';
+import { DiskFailed } from '../types/disk-failed.js';
 import { snapshotSoon } from './durable/snapshots.js';
 import { rolloutOf } from './versions/rollout.js';
 import { applySwitch, isSwitch, noteFailedUpgrade } from './versions/switching.js';
@@ -147,6 +148,12 @@ async function takeSwitch(member: LocalMember, item: Delivery): Promise<void> {
 
 /** Hands an error to the supervisor. Resolves when that has decided. */
 export function crash(member: LocalMember, item: Taken, message: unknown, error: unknown): Promise<void> {
+  // its store has failed, which is no fault of the message: the other replicas apply and answer that
+  if (item.kind === 'delivery' && error instanceof DiskFailed && isDiscarding(member)) {
+    abortCall(member);
+    discard(member, item);
+    return Promise.resolve();
+  }
   const kept = item.kind === 'delivery' && keepIfStopped(member, item) ? '; the message is kept as failed' : '';
   abortCall(member);
   const threw = `its function threw: ${error instanceof Error ? error.message : textOf(error)}${kept}`;

@@ -33,6 +33,7 @@ import { composingMutants } from './composing.js';
 import { shardSendMutants } from './shard-sends.js';
 import { deployMutants } from './deploying.js';
 import { switchMutants } from './switching.js';
+import { checkpointMutants } from './checkpoints.js';
 import { growingMutants } from './growing.js';
 import { laneMutants } from './lanes.js';
 import { leaseMutants } from './leases.js';
@@ -60,6 +61,7 @@ const mutants = [
   ...relayingMutants,
   ...aggregationMutants,
   ...historyMutants,
+  ...checkpointMutants,
   ...growingMutants,
   ...laneMutants,
   ...leaseMutants,
