@@ -5,16 +5,19 @@ import { parseAst } from 'rolldown/parseAst';
 
 /** Properties that only the client's own code uses. None may be on the wire, in the API or of a built-in object. */
 const internal = `
-  allow announce argument ask author avoid begin channel choose credentialsNow current cursor dueAt end endIn expect
-  finish firstStream forgetUser gateways greet hasHiddenCookie hear identify identity inquire isAsleep isAwaited
-  isClosed isOver isUsed last learn leaseMillis leave live nameFor number observe onLoss onProgress onSleep onUse
-  onUser open options others own path post problem prolong put query receive release request retryAfter revived rider
-  riding send setPresence storeOf suspect tag take urls via yield`;
+  allow announce argument ask author avoid begin broughtBy channel choose credentialsNow current cursor deltaBase
+  dueAt end endIn expect finish firstStream forgetUser gateways greet hasHiddenCookie hear identify identity inquire
+  isAsleep isAwaited isClosed isOver isUsed last learn leaseMillis leave live nameFor number observe onLoss onProgress
+  onSleep onUse onUser open options others own path post problem prolong put query receive release request retryAfter
+  revived rider riding send setPresence storeOf suspect tag take urls via yield`;
 
-/** Functions are hoisted, and compress better side by side. Only the exports follow them. */
+/** Functions are hoisted, and compress better side by side, the longest first. Only the exports follow them. */
 function withFunctionsLast(code) {
   const rankOf = ({ type }) => ['FunctionDeclaration', 'ExportNamedDeclaration'].indexOf(type);
-  const sorted = parseAst(code).body.toSorted((one, other) => rankOf(one) - rankOf(other));
+  const lengthOf = ({ type, start, end }) => (type === 'FunctionDeclaration' ? end - start : 0);
+  const sorted = parseAst(code).body.toSorted(
+    (one, other) => rankOf(one) - rankOf(other) || lengthOf(other) - lengthOf(one),
+  );
   return `${sorted.map(({ start, end }) => code.slice(start, end)).join('')}\n`;
 }
 

@@ -2,6 +2,7 @@
 import { type Command, Option, Argument } from 'commander';
 import { jobStates, RequestFailed } from '../operating/requests.js';
 import { listActors, sendToActor, showActor, giveUp, listShards, split } from './shard-commands.js';
+import { listRows, withRangeFlags } from './actor-rows.js';
 import { metadataOption, wholeNumber } from './arguments.js';
 import { deleteGroup, listDomains, listGroups, listTools, runAction } from './group-commands.js';
 import { changeFailed, listFailed, repair, showVersions, switchVersions } from './replica-commands.js';
@@ -226,6 +227,10 @@ function addActor(command: Asking): void {
     .option('--prefix <TEXT>', 'only keys that begin with this')
     .option('--limit <N>', 'at most so many keys (default: all)', count(1));
   command('get', 'print the state and the timers of a key', showActor).argument('<key>');
+  withRangeFlags(command('rows', "print the rows of an object's collection in their order", listRows))
+    .argument('<key>')
+    .argument('<collection>')
+    .option('--limit <N>', 'at most so many rows (default: all)', count(1));
   for (const verb of ['send', 'ask'] as const) {
     const description = verb === 'ask' ? 'send a message, and print the reply' : 'send a message';
     command(verb, description, sendToActor, async (made) => [verb, ...(await withValue(made))])

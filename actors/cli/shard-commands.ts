@@ -173,7 +173,7 @@ function warningFor(what: string, row: ShardRow, { first, last }: GroupOfShards)
 }
 
 /** Keys are strings, so only the JSON of a string needs reading: `1.0` is another key than `1`. */
-function keyIn(text: string): string {
+export function keyIn(text: string): string {
   return text.startsWith('"') ? (ifPossible(() => valueIn(text) as string) ?? text) : text;
 }
 
@@ -181,7 +181,7 @@ function keyIn(text: string): string {
 const pauseMillis = 100;
 
 /** The shards of some actors. `at` asks the group that holds one, also through a split, and throws if no process has it. */
-async function shardsOf(context: CommandContext, name: string) {
+export async function shardsOf(context: CommandContext, name: string) {
   if (toolOfGroup(name)?.kind === 'map') throw new Error(`'${name}' is a map: use nact-groups map`);
   let { shards, groups } = await placementOf(context, name);
   if (shards.length === 0) throw new Error(`no process holds shards of '${name}' yet`);

@@ -34,8 +34,10 @@ export function connect<Gateway>(url: string | readonly string[], options: Clien
       `${name}/${encodeURIComponent(method)}${inBody.length > 0 ? '?key-in-body' : inUrl}&v=2`;
     const here: Place = {
       storeOf: (suffix) => stream.storeOf(key === undefined ? name + suffix : `${name}${suffix}/${key}`),
-      observe(store, next, error) {
-        const stop = signal?.aborted ? () => undefined : store.observe({ next, ...(error && { error }) });
+      observe(suffix, next, error) {
+        const store = here.storeOf(suffix);
+        if (!next) return store.live;
+        const stop = signal?.aborted ? () => undefined : store.observe({ next, error });
         signal?.addEventListener('abort', stop);
         return () => (signal?.removeEventListener('abort', stop), stop());
       },
@@ -44,7 +46,7 @@ export function connect<Gateway>(url: string | readonly string[], options: Clien
     const own = {
       [place]: here,
       watch: (next?: (value: unknown) => void, error?: (error: unknown) => void): unknown =>
-        next ? here.observe(here.storeOf(''), next, error) : here.storeOf('').live,
+        here.observe('', next, error),
       read: () =>
         inBody.length > 0
           ? calls.ask(pathOf('read'), bodyOf(inBody), signal)

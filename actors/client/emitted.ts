@@ -28,5 +28,5 @@ export function emitted<Event>(
     hasStarted = true;
     next({ kind: 'start' });
   };
-  return place.observe(place.storeOf(':events'), take, error);
+  return place.observe(':events', take, error) as () => void;
 }

@@ -9,3 +9,4 @@ export { GatewayError } from './errors.js';
 export { presence } from './presence.js';
 export type * from './types.js';
 export { userChanged } from './user-changed.js';
+export { watchRange } from './watch-range.js';

@@ -5,8 +5,8 @@ import type { Store } from './store.js';
 export interface Place {
   /** The store of its view, or with a suffix such as `:events` that of another subscription. */
   storeOf(suffix: string): Store<unknown>;
-  /** Listens to a store until the result is called, or the ref's signal aborts. */
-  observe(store: Store<unknown>, next: (value: unknown) => void, error?: (error: unknown) => void): () => void;
+  /** As `Watchable.watch`, for the store with this suffix. */
+  observe(suffix: string, next?: (value: never) => void, error?: (error: unknown) => void): unknown;
   /** Tells a gateway the page's new entry. */
   setPresence(argument: string): Promise<unknown>;
 }
@@ -17,6 +17,6 @@ export const place = Symbol();
 /** Throws `TypeError` for what is no ref. */
 export function placeOf(ref: unknown): Place {
   const found = (ref as { [place]?: Place } | undefined)?.[place];
-  if (!found) throw new TypeError(`a ref must be a result of of(key), not ${String(ref)}`);
+  if (!found) throw new TypeError(`a ref must be from of(key), not ${String(ref)}`);
   return found;
 }

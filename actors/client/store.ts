@@ -5,7 +5,7 @@
  */
 import type { Live } from './types.js';
 
-type Observer<Value> = { next?(value: Value): void; error?(error: unknown): void; complete?(): void };
+type Observer<Value> = { next?(value: Value): void; error?: ((error: unknown) => void) | undefined; complete?(): void };
 
 type Listener<Value> = (value: Value | undefined) => void;
 
@@ -29,7 +29,7 @@ export class Store<Value> {
   /** The id of the event that has brought the value. */
   id: string | undefined;
   /** The text of that event, to which the next delta refers. */
-  text = '';
+  deltaBase = '';
   /** What the next request says beside the path: the cursor of events, or the page's entry of a presence. */
   argument = '';
   /** Why it has ended, and when; no error if the client was closed. */
@@ -37,7 +37,7 @@ export class Store<Value> {
   /** Each listener, and the first stream whose values it may see. */
   readonly #listeners = new Map<Listener<Value>, number>();
   /** The stream that has brought the value. */
-  stream = 0;
+  broughtBy = 0;
   /** The first stream whose values `get` may give. It cannot tell who asks, so the newest listener decides. */
   #shownFrom = 0;
   /** True if `get` has withheld the value since the last event. */
@@ -73,7 +73,7 @@ export class Store<Value> {
 
   /** True while the value is withheld until a newer stream brings one. */
   get isAwaited(): boolean {
-    return this.#shownFrom > this.stream;
+    return this.#shownFrom > this.broughtBy;
   }
 
   subscribe = this.#subscriber();
@@ -100,12 +100,12 @@ export class Store<Value> {
 
   /** Takes an event of a stream. A known value goes only to those who may have waited for it. */
   receive(value: Value, id: string | undefined, stream: number): void {
-    const after = this.#wasMissed ? -1 : this.stream;
+    const after = this.#wasMissed ? -1 : this.broughtBy;
     if (this.isAwaited && this.id !== undefined && stream >= this.#shownFrom) {
       this.#isJustConfirmed = true;
       setTimeout(() => (this.#isJustConfirmed = false));
     }
-    this.stream = stream;
+    this.broughtBy = stream;
     this.#wasMissed &&= this.isAwaited;
     if (id && id === this.id) this.#tell(after);
     else this.put(value, id);
@@ -114,13 +114,13 @@ export class Store<Value> {
   /** Calls the listeners whose first stream lies after this one. */
   #tell(after: number): void {
     for (const [listener, first] of [...this.#listeners]) {
-      const isDue = this.end !== undefined || (first > after && first <= this.stream);
+      const isDue = this.end !== undefined || (first > after && first <= this.broughtBy);
       if (isDue && this.#listeners.has(listener)) this.#call(listener, first);
     }
   }
 
   #call(listener: Listener<Value>, first: number): void {
-    guarded(() => listener(first <= this.stream ? this.value : undefined));
+    guarded(() => listener(first <= this.broughtBy ? this.value : undefined));
   }
 
   /** Ends all subscriptions. After an error the value is gone, since its user may no longer see it. */

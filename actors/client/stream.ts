@@ -147,9 +147,9 @@ export class Stream {
   /** Another user may have signed in since the present stream began. Then a new listener needs a new stream. */
   #firstStreamFor(path: string, store: Store<unknown>, isConfirmed: boolean): number {
     if (this.#streamed.get(path) !== store) return this.#number + 1;
-    if (isConfirmed && !this.#hasNewToken()) return store.stream;
+    if (isConfirmed && !this.#hasNewToken()) return store.broughtBy;
     if (this.#identity && surelyHolds(this.#identity, this.gateways.credentialsNow())) {
-      if (store.id === undefined || store.stream >= this.#userSince) return this.#userSince;
+      if (store.id === undefined || store.broughtBy >= this.#userSince) return this.#userSince;
     }
     this.#isBroken = true;
     this.#followSoon();
@@ -293,10 +293,10 @@ export class Stream {
     this.#graceMillis = 0;
     if (!store) return;
     if (event === 'delta') {
-      const pieces = said.pieces.map((piece) => (typeof piece === 'string' ? piece : store.text.slice(...piece)));
+      const pieces = said.pieces.map((piece) => (typeof piece === 'string' ? piece : store.deltaBase.slice(...piece)));
       return this.#take({ id: id as string, data: pieces.join('') });
     }
-    if (event === undefined) store.text = data;
+    if (event === undefined) store.deltaBase = data;
     if (store.end) return;
     if (event === 'delayed') return this.#noteDelay(store, said);
     if (store === this.#delayed) this.#noteDelay();
@@ -315,7 +315,7 @@ export class Stream {
     this.#delayed = store;
     this.#tell({ state: 'live', server: this.status.value?.server, ...(error && { error }) });
     if (!store || !said) return;
-    if (store.stream < this.#userSince && store.value !== undefined) store.put(undefined);
+    if (store.broughtBy < this.#userSince && store.value !== undefined) store.put(undefined);
     if (store.value === undefined && said.tries >= triesMax) store.finish(error);
   }
 

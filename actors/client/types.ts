@@ -124,6 +124,20 @@ export interface Watchable<Value> {
 }
 
 /**
+ * Some neighbouring rows of a collection. `from` and `to` include their keys, `after` and `before` do not.
+ *
+ * @example
+ * ```ts
+ * const older: WatchedRange<number> = { before: 120, reverse: true, limit: 50 };
+ * ```
+ */
+export type WatchedRange<Key> = {
+  readonly [Bound in 'after' | 'before' | 'from' | 'to' | 'prefix']?:
+    | (Key extends readonly unknown[] ? Readonly<Partial<Key | Json<Key>>> : Key | Json<Key>)
+    | undefined;
+} & { readonly reverse?: boolean | undefined; readonly limit?: number | undefined };
+
+/**
  * Options of the calls, reads and subscriptions of one `of`.
  *
  * @example
@@ -158,10 +172,11 @@ export type Shortened<Args> = Args extends [...infer First, infer Last]
  * const bid = (vase: Remote<never, { bid: { args: [number]; result: boolean } }>) => vase.bid(10);
  * ```
  */
-export type Remote<View, Methods, Event = never, Present = never> = ([Event] extends [never]
+export type Remote<View, Methods, Event = never, Present = never, Rows = unknown> = ([Event] extends [never]
   ? unknown
   : { readonly '~events': Event }) &
   ([Present] extends [never] ? unknown : { readonly '~presence': Present }) &
+  ([keyof Rows] extends [never] ? unknown : { readonly '~rows': Rows }) &
   ([View] extends [never]
     ? unknown
     : Watchable<Json<Exclude<View, undefined> | (undefined extends View ? null : never)>>) & {
@@ -195,12 +210,13 @@ export type GatewayClient<Gateway> = {
           methods: infer Methods;
           event?: infer Event;
           presence?: infer Present;
+          rows?: infer Rows;
         };
       }
         ? HasKeys extends true
           ? {
               /** The object, actor or entry with this key. */
-              of: (key: string, options?: CallOptions) => Remote<View, Methods, Event, Present>;
+              of: (key: string, options?: CallOptions) => Remote<View, Methods, Event, Present, Rows>;
             }
           : Remote<View, Methods, Event, Present>
         : never;

@@ -2,12 +2,30 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { filter, firstValueFrom, map, type Observable, timeout } from 'rxjs';
 import { events, type GroupRef, InvalidOption, read } from '../index.js';
-import { callAs, type Caller, emitted, type Objects, type User } from '../objects/index.js';
+import {
+  callAs,
+  type Caller,
+  type CollectionDefinition,
+  emitted,
+  type Objects,
+  type RowOf,
+  type User,
+  watchRange,
+} from '../objects/index.js';
 import { type Sharded, watch } from '../sharding/index.js';
 import type { ShardedMap, SharedMap } from '../toolkit/index.js';
 import { checkFunction, checkOptions, invalid } from '../common/checks.js';
 import { Problem, quoted } from './problem.js';
-import type { Exposed, Listing, MethodRules, PresenceRules, Signatures, WatchRules } from './rules.js';
+import type {
+  CollectionRules,
+  Exposed,
+  Listing,
+  MethodRules,
+  PresenceRules,
+  ShownRows,
+  Signatures,
+  WatchRules,
+} from './rules.js';
 
 /** Where the states of keys come from. */
 export interface Source {
@@ -24,8 +42,23 @@ type Rules = WatchRules<unknown, unknown> & {
   readonly methods?: Record<string, Method> | undefined;
   readonly events?: ((event: unknown, user: User, key: string) => unknown) | undefined;
   readonly presence?: PresenceRules<unknown, unknown, unknown> | undefined;
+  readonly collections?: Record<string, CollectionRules<never, unknown>> | undefined;
 };
-type AnyObjects = Objects<unknown, Record<string, (ctx: never, ...args: unknown[]) => unknown>, unknown>;
+type AnyObjects = Objects<
+  unknown,
+  Record<string, (ctx: never, ...args: unknown[]) => unknown>,
+  unknown,
+  Record<string, CollectionDefinition>
+>;
+
+/**
+ * The collections whose ranges clients may watch.
+ *
+ * @inline
+ */
+type RangeListing<Collections> = {
+  readonly [Name in keyof Collections]?: CollectionRules<RowOf<Collections[Name]>[0], RowOf<Collections[Name]>[1]>;
+};
 
 /** One entry of `expose`. */
 export class Exposure {
@@ -70,6 +103,8 @@ export class Exposure {
 
 /** The characters of a key. */
 export const keyLengthMax = 4096;
+/** A holder reads each watched range again when its object changes. */
+const limitMaxMost = 5000;
 /** The longest wait of a read, in milliseconds. */
 export const readMillis = 10_000;
 
@@ -92,14 +127,18 @@ export function expose<
   Input = never,
   Value = never,
   Who = never,
+  Collections = unknown,
+  Ranges extends RangeListing<Collections> = Record<never, never>,
 >(
-  objects: Objects<State, Methods, Event>,
+  objects: Objects<State, Methods, Event, Collections>,
   rules: WatchRules<State, View> & {
     readonly methods?: (Listed & Listing<Methods>) | undefined;
     /** Picks what a user gets of an event: `true` for all of it, `false` or nothing for none. It must not await anything. */
     readonly events?: ((event: Event, user: User, key: string) => Shown) | undefined;
     /** Lets the pages at a key see each other. */
     readonly presence?: PresenceRules<Input, Value, Who> | undefined;
+    /** The collections whose ranges clients may watch. */
+    readonly collections?: (Ranges & NoInfer<RangeListing<Collections>>) | undefined;
   },
 ): Exposed<
   true,
@@ -107,7 +146,8 @@ export function expose<
   Signatures<Methods, Listed>,
   // the detour keeps the place of this call from suggesting a rule that it lacks
   Shown extends infer Each ? (Each extends true ? Event : Exclude<Each, false | null | void>) : never,
-  [Who] extends [never] ? never : { input: Input; value: Value; user: Who }
+  [Who] extends [never] ? never : { input: Input; value: Value; user: Who },
+  ShownRows<Collections, Ranges>
 >;
 /** The value of each key can be read and watched. */
 export function expose<Value, View>(
@@ -120,17 +160,18 @@ export function expose<State, View>(actors: Sharded<never, State>, rules: WatchR
 export function expose<State, View>(
   actor: GroupRef<never, State>,
   // or objects would fit here too, and lose the type of their state
-  rules: WatchRules<State, View> & { readonly methods?: undefined },
+  rules: WatchRules<State, View> & { readonly methods?: undefined; readonly collections?: undefined },
 ): Exposed<false, View>;
 export function expose(target: unknown, given: object): unknown {
-  checkOptions('expose', given, ['allow', 'watch', 'methods', 'events', 'presence']);
+  checkOptions('expose', given, ['allow', 'watch', 'methods', 'events', 'presence', 'collections']);
   const rules = given as Rules;
   for (const name of ['allow', 'watch', 'events'] as const)
     if (rules[name] !== undefined) checkFunction(name, rules[name]);
   const exposure = new Exposure(target, sourceOf(target), rules);
+  if (rules.collections !== undefined) checkCollections(exposure, rules.collections);
   if (rules.events || rules.presence !== undefined) checkLive(exposure);
-  else if (!rules.watch && exposure.methods.size === 0)
-    throw new InvalidOption('expose needs watch, or some methods, or events, or a presence');
+  else if (!rules.watch && !rules.collections && exposure.methods.size === 0)
+    throw new InvalidOption('expose needs watch, or some methods, or events, or a presence, or collections');
   for (const [name, method] of exposure.methods) checkMethod(target, name, method);
   return exposure;
 }
@@ -150,6 +191,22 @@ function checkLive(exposure: Exposure): void {
   checkOptions('presence', presence, ['input', 'user']);
   if (!isSchema(presence.input)) throw invalid('presence.input', 'a Standard Schema for the value', presence.input);
   checkFunction('presence.user', presence.user);
+}
+
+function checkCollections(exposure: Exposure, collections: NonNullable<Rules['collections']>): void {
+  if (typeof collections !== 'object' || collections === null || Array.isArray(collections))
+    throw invalid('collections', 'an object such as { lines: { watch: () => true } }', collections);
+  if (!(exposure.target as Partial<AnyObjects>).of)
+    throw new InvalidOption('only the result of spawnObjects can be exposed with collections');
+  for (const [name, rules] of Object.entries(collections)) {
+    watchRange(exposure.objectAt(''), name);
+    checkOptions(`the collection '${name}'`, rules, ['watch', 'key', 'limitMax']);
+    const { key, limitMax = 1 } = rules;
+    checkFunction(`watch of '${name}'`, rules.watch);
+    if (key !== undefined && !isSchema(key)) throw invalid(`key of '${name}'`, 'a Standard Schema', key);
+    if (!Number.isInteger(limitMax) || limitMax < 1 || limitMax > limitMaxMost)
+      throw invalid(`limitMax of '${name}'`, `a whole number from 1 to ${limitMaxMost}`, limitMax);
+  }
 }
 
 function checkMethod(target: unknown, name: string, method: Method): void {
@@ -179,7 +236,8 @@ function sourceOf(target: unknown): Source {
   return ofActor(target);
 }
 
-function pushed(changes: Source['changes']): Source {
+/** A source whose changes are its states. */
+export function pushed(changes: Source['changes']): Source {
   return {
     hasKeys: true,
     pushes: true,

@@ -68,6 +68,10 @@ export function problemOfCall(error: unknown, listed: readonly string[] = []): P
       return new Problem('conflict', 'this is a late duplicate of a call that its client has closed', {
         mayHaveTakenEffect,
       });
+    if (cause === 'removed')
+      return new Problem('conflict', 'this call has run already, and its outcome has gone with a removed object', {
+        mayHaveTakenEffect,
+      });
     // the other conflict is that of a method's own call: a new key would repeat what that has done
     if (code === 'conflict' && !mayHaveTakenEffect)
       return new Problem(code, 'this Idempotency-Key belongs to another call: use a new one');

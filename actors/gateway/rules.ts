@@ -1,6 +1,6 @@
 /** The rules of `expose`, and the types that they give to clients. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import type { ArgsOf, ProgressOf, Results, User } from '../objects/index.js';
+import type { ArgsOf, ProgressOf, Results, RowOf, User } from '../objects/index.js';
 
 /**
  * What clients may see of a state.
@@ -32,6 +32,43 @@ export interface PresenceRules<Input, Value, Shown> {
   /** Picks what the others see of a page's user. */
   readonly user: (user: User, key: string) => Shown | Promise<Shown>;
 }
+
+/**
+ * What clients may see of a collection.
+ *
+ * @example
+ * ```ts
+ * const own: CollectionRules<number, { by: string }> = { watch: (order, user) => order.by === user.id };
+ * ```
+ */
+export type CollectionRules<Key, Value> = {
+  /** Picks what a user gets of a row: `true` for all of it, `false` or nothing for none. It must not await anything. */
+  readonly watch: (value: Value, user: User, key: string, rowKey: Key) => unknown;
+  /** A Standard Schema for the bounds and prefixes that clients give. Keys with dates need one, since JSON has none. */
+  readonly key?: StandardSchemaV1 | undefined;
+  /** The rows in one range, hidden ones too. Default 100. */
+  readonly limitMax?: number | undefined;
+} & ([Key] extends [string | number | readonly (string | number)[]] ? unknown : { readonly key: StandardSchemaV1 });
+
+/**
+ * The rows of the listed collections, as their rules show them.
+ *
+ * @example
+ * ```ts
+ * type Lines = ShownRows<{ lines: CollectionDefinition<number, string> }, { lines: { watch: () => true } }>;
+ * const row: Lines['lines'] = [1, 'hello'];
+ * ```
+ */
+export type ShownRows<Collections, Listed> = {
+  readonly [Name in keyof Listed & keyof Collections]: [
+    key: RowOf<Collections[Name]>[0],
+    value: Listed[Name] extends { readonly watch: (...args: never) => infer Shown }
+      ? Shown extends true
+        ? RowOf<Collections[Name]>[1]
+        : Exclude<Shown, false | null | void>
+      : never,
+  ];
+};
 
 /**
  * How clients may call a method.
@@ -92,6 +129,7 @@ export interface Exposed<
   Methods = object,
   Event = unknown,
   Present = unknown,
+  Rows = unknown,
 > {
   readonly '~types': {
     readonly hasKeys: HasKeys;
@@ -99,5 +137,6 @@ export interface Exposed<
     readonly methods: Methods;
     readonly event: Event;
     readonly presence: Present;
+    readonly rows: Rows;
   };
 }

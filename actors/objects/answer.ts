@@ -7,6 +7,15 @@ import { CallFailed, errorOf } from './errors.js';
 /** Snapshots hold this pair. Only this file and the codecs look inside. */
 export type Answer = readonly [kind: 'result' | 'error', data: Packed];
 
+/** Stands for an answer that has gone with its object. */
+export const erasedAnswer: Answer = ['error', 0];
+
+/** False for a number, a boolean, nothing and the like. Those say little without their object's key, and need no erasing. */
+export function hasContents([, data]: Answer): boolean {
+  if (typeof data !== 'string') return typeof data !== 'number';
+  return data.length > (data.startsWith('\0') ? 2 : 0);
+}
+
 /** Throws `NotEncodable`. */
 export function resultAnswer(codec: Codec, result: unknown): Answer {
   return ['result', pack(codec, result)];
@@ -34,7 +43,10 @@ export function dataIn([, data]: Answer): Packed {
 
 /** A new copy of the error. Undefined for a result. */
 export function errorIn(codec: Codec, answer: Answer): Error | undefined {
-  return isError(answer) ? errorOf(unpack(codec, dataIn(answer)) as Thrown) : undefined;
+  if (!isError(answer)) return undefined;
+  if (dataIn(answer) !== dataIn(erasedAnswer)) return errorOf(unpack(codec, dataIn(answer)) as Thrown);
+  const why = 'this call has run already, and its outcome has gone with its object, which was removed since';
+  return new CallFailed('conflict', why, true, { cause: 'removed' });
 }
 
 /** Returns a new copy of the result, or throws one of the error. */

@@ -7,8 +7,9 @@
 import type { Environment } from '../api/index.js';
 import type { LayerPort } from '../sharding/index.js';
 import type { Packed } from '../common/packing.js';
-import { assert } from './assert.js';
+import { assert, must } from './assert.js';
 import type { ShardClient } from './calls/shard-client.js';
+import { ObjectItems } from './collections/object-items.js';
 import type { Kind } from './definition.js';
 import { CallFailed } from './errors.js';
 import type { Place } from './journal/records.js';
@@ -59,6 +60,8 @@ export class Activation {
   awaited = 0;
   /** Its runs since its last pause. */
   streak = 0;
+  /** See `Coordinator.itemsOf`. */
+  items: ObjectItems | undefined;
 
   constructor(
     readonly key: string,
@@ -78,6 +81,10 @@ export class Coordinator implements Runner {
   readonly activations = new Map<string, Activation>();
   /** Gets each event when it is confirmed, in the order in which the replicas have it. */
   onEvent?: (key: string, event: Packed) => void;
+  /** Gets the effects of a key before they are staged, and returns those to stage. */
+  amend = (_key: string, effects: readonly Effect[]): readonly Effect[] => effects;
+  /** Called when the removal of an object is confirmed. */
+  onRemoved = (): void => undefined;
   isOver = false;
   readonly #runnable = new Set<Activation>();
   /** The open round: its number, the keys with drafts, their size, and what waits for it. */
@@ -113,6 +120,20 @@ export class Coordinator implements Runner {
 
   refOf(key: string): unknown {
     return this.site.refOf(key);
+  }
+
+  hasSwitched(): boolean {
+    return this.env.hasSwitched();
+  }
+
+  isStored(key: string): boolean {
+    return this.activations.get(key)?.stored !== undefined;
+  }
+
+  itemsOf(key: string): ObjectItems {
+    const activation = must(this.activations.get(key), 'only a task reads the rows of its key');
+    activation.items ??= new ObjectItems(this.rows, key);
+    return activation.items;
   }
 
   warn(topic: string, text: string): void {
@@ -169,6 +190,7 @@ export class Coordinator implements Runner {
     if (this.isOver || effects.length === 0) return;
     assert(activation.isBusy, 'only the task that has a key stages its effects');
     if (this.#round.bytes > this.kind.bytesMax) this.#seal();
+    effects = this.amend(activation.key, effects);
     const round = this.#round;
     const bytes = weightOf(effects);
     const { draft } = activation;
@@ -179,6 +201,9 @@ export class Coordinator implements Runner {
     this.#unconfirmedBytes += bytes;
     for (const effect of effects) {
       if (effect.kind === 'remove') activation.stored = undefined;
+      if (effect.kind === 'remove') round.waiting.push(this.onRemoved);
+      if (effect.kind === 'remove' || effect.kind === 'items')
+        round.waiting.push(this.itemsOf(activation.key).stage(effect));
       if (effect.kind === 'state') {
         activation.stored = effect.data;
         // only the last state travels
@@ -193,8 +218,11 @@ export class Coordinator implements Runner {
   }
 
   /** Commits an effect that concerns no object. A key of the shard's own carries it. */
-  stageForShard(effect: Effect): void {
-    this.enqueue(`\0shard ${this.term.shard}`, (activation) => this.stage(activation, [effect]));
+  stageForShard(effect: Effect, onConfirmed?: () => void): void {
+    this.enqueue(`\0shard ${this.term.shard}`, (activation) => {
+      this.stage(activation, [effect]);
+      if (onConfirmed) this.whenConfirmed(onConfirmed);
+    });
   }
 
   /** Calls `then` when all so far is confirmed, in order; never if the term ends first. */

@@ -3,6 +3,7 @@ import { types } from 'node:util';
 import { type Environment, InvalidOption, NotEncodable } from '../api/index.js';
 import { checkChoice, checkCount, checkFunction, checkMillis, checkOptions, invalid } from '../common/checks.js';
 import { pack, type Packed, unpack } from '../common/packing.js';
+import { checkCollections } from './collections/defining.js';
 import { CallFailed } from './errors.js';
 import type { ObjectContext, ObjectDefinition, ObjectProps } from './types.js';
 
@@ -15,7 +16,7 @@ export type Code = ObjectDefinition<unknown, object, unknown>;
  * @inline
  */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
-type Method<State, Event> = (ctx: ObjectContext<State, Event>, ...args: any[]) => any;
+type Method<State, Event, Collections> = (ctx: ObjectContext<State, Event, Collections>, ...args: any[]) => any;
 
 /** What a ref has, and what nact, promises and JSON look for in it. */
 const reserved = 'name path key type system group codec timeout parent dispatch then toJSON watch'.split(' ');
@@ -29,15 +30,20 @@ const reserved = 'name path key type system group codec timeout parent dispatch 
  * const counter = defineObject({ state: () => 0, methods: { add: (ctx, n: number) => (ctx.state += n) } });
  * ```
  */
-export function defineObject<State, Methods extends object, Event = never>(
-  definition: ObjectDefinition<State, Methods & ThisType<Methods> & Record<string, Method<State, Event>>, Event>,
-): ObjectDefinition<State, Methods, Event> {
+export function defineObject<State, Methods extends object, Event = never, Collections = unknown>(
+  definition: ObjectDefinition<
+    State,
+    Methods & ThisType<Methods> & Record<string, Method<State, Event, NoInfer<Collections>>>,
+    Event,
+    Collections
+  >,
+): ObjectDefinition<State, Methods, Event, Collections> {
   checkCode(definition);
   return definition;
 }
 
 function checkCode(code: Code): void {
-  checkOptions('defineObject', code, ['state', 'methods', 'emits', 'version', 'upgrade', 'previous']);
+  checkOptions('defineObject', code, ['state', 'methods', 'emits', 'version', 'upgrade', 'previous', 'collections']);
   const { state, methods, version = 0, upgrade, previous } = code;
   checkFunction('state', state);
   if (typeof methods !== 'object' || Object.keys(methods ?? {}).length === 0)
@@ -47,6 +53,7 @@ function checkCode(code: Code): void {
     if (reserved.includes(name) || name in Object.prototype)
       throw new InvalidOption(`an object's ref needs the name '${name}' itself: give the method another`);
   }
+  checkCollections(code.collections);
   checkCount('version', version, 0);
   if (upgrade !== undefined || previous !== undefined) checkFunction('upgrade', upgrade);
   if (previous === undefined) return;
@@ -77,6 +84,8 @@ export class Kind {
   generators: ReadonlySet<string> = new Set();
   limits = limitsIn({});
   shards = 1;
+  isDurable = false;
+  hasCollections = false;
   /** The most that one call may take or commit. A few of that size fit into a message, and each into a send. */
   readonly bytesMax: number;
   #label: (key: string) => string = String;
@@ -95,6 +104,8 @@ export class Kind {
     this.shards = props.shards ?? 64;
     const from = (each?: Code): Code[] => (each ? [each, ...from(each.previous)] : []);
     this.versions = from(code);
+    this.isDurable = Boolean(props.durable);
+    this.hasCollections = this.versions.some(({ collections }) => collections !== undefined);
     const isGenerator = (name: string): boolean =>
       this.versions.every(({ methods }) =>
         types.isGeneratorFunction(Reflect.get(methods, name) ?? Reflect.get(code.methods, name)),
@@ -120,13 +131,13 @@ export class Kind {
     throw new CallFailed('too-large', `${what} of ${this.title(key)}: ${bytes} bytes, and ${most} may be; ${remedy}`);
   }
 
-  /** A state as the replicas keep it. Throws `NotEncodable`. */
-  stored({ version = 0 }: Code, state: unknown): Packed {
+  /** A state or a row's value as the replicas keep it. Throws `NotEncodable`. */
+  stored({ version = 0 }: Code, state: unknown, what = 'state'): Packed {
     try {
       return pack(this.env.codec, [version, state]);
     } catch (error) {
       if (!(error instanceof NotEncodable)) throw error;
-      throw new NotEncodable(error.path.replace('message[1]', 'state'), error.why);
+      throw new NotEncodable(error.path.replace('message[1]', what), error.why);
     }
   }
 

@@ -5,7 +5,7 @@
  */
 import { inEmptyContext } from '../common/async-context.js';
 import { type Packed, unpack } from '../common/packing.js';
-import { errorIn, isError } from './answer.js';
+import { erasedAnswer, errorIn, isError } from './answer.js';
 import { assert } from './assert.js';
 import type { Activation, Coordinator } from './coordinator.js';
 import { Drafts } from './drafts.js';
@@ -61,10 +61,12 @@ export class Executor {
 
   /** Runs a job as a task of its key. Never throws or rejects. */
   run(activation: Activation, job: Job): Promise<void> | void {
-    return this.coordinator.load(
-      () => this.journals.get(job.origin.id),
-      () => this.#begin(activation, job),
-    );
+    const { coordinator } = this;
+    const read = (): unknown => {
+      this.journals.get(job.origin.id);
+      return coordinator.kind.hasCollections && coordinator.itemsOf(activation.key).revision;
+    };
+    return coordinator.load(read, () => this.#begin(activation, job));
   }
 
   #begin(activation: Activation, job: Job): Promise<void> | void {
@@ -110,6 +112,10 @@ export class Executor {
     const journal = new Journal(coordinator, activation, job, this.#tickets);
     const earlier = unpack(env.codec, record.head.origin) as Origin;
     const isVoid = job.source.kind === 'method' && isOfEarlierUse(earlier.keyUse, job.origin);
+    if (record.isErased && !isVoid) {
+      const unbegun = new Run(coordinator, activation.key, job.origin, (own) => new JournaledCalls(own, journal));
+      return job.end({ answer: erasedAnswer, effects: [], verdict: 'partial', isFinal: true }, unbegun);
+    }
     if (isVoid) coordinator.stage(activation, [{ kind: 'journal-close', id: job.origin.id }]);
     else journal.load(record, earlier);
     if (!record.failure) journal.resumptions = record.head.resumptions + 1;

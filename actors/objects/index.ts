@@ -5,9 +5,11 @@
  */
 export { watch } from '../sharding/index.js';
 export { callAs } from './call-as.js';
+export { collection } from './collections/defining.js';
+export type * from './collections/types.js';
 export { defineObject } from './definition.js';
 export { CallFailed } from './errors.js';
 export type { Listener, Listening } from './events/types.js';
 export { detached } from './run/detached.js';
-export { emitted, listen, spawnObjects } from './spawn.js';
+export { emitted, listen, spawnObjects, watchRange } from './spawn.js';
 export type * from './types.js';

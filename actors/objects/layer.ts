@@ -11,8 +11,11 @@ import { type Services, Session } from './calls/session.js';
 import { type CallCounter, ShardClient } from './calls/shard-client.js';
 import { callMethod, scopeOfCalls } from './calls/stub.js';
 import { decodeToCoordinator } from './calls/wire.js';
+import type { Query } from './collections/queries.js';
+import { pageIn } from './collections/views.js';
 import { Coordinator, type Site } from './coordinator.js';
 import type { Kind } from './definition.js';
+import { Eraser } from './erasing/eraser.js';
 import { Feed } from './events/feed.js';
 import { Executor } from './executor.js';
 import type { Place } from './journal/records.js';
@@ -145,6 +148,10 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
     return this.store.convert?.(shared, states);
   }
 
+  viewOf(shared: object, key: string, view: string): unknown {
+    return pageIn(this.kind, this.store.rowsOf(shared), key, JSON.parse(view) as Query);
+  }
+
   present(state: Stored, key: string): unknown {
     return this.kind.stateIn(state, key);
   }
@@ -178,10 +185,11 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
     const services = { coordinator, executor, memos, keyedCalls, backpressure, resumed: new Map() };
     const feed = new Feed(coordinator);
     const sweeper = new Sweeper(coordinator);
+    const eraser = new Eraser(coordinator, sweeper);
     this.monitor.add(coordinator, backpressure);
     takeOver(services, delivery);
     new Scheduler(coordinator, delivery, backpressure, () => sweeper.wake());
-    term.onConnection = (connection) => serve(services, feed, connection);
+    term.onConnection = (connection) => serve(services, feed, eraser, connection);
     lobby.admit(term.onConnection);
   }
 
@@ -198,10 +206,12 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
   }
 }
 
-function serve(services: Services, feed: Feed, connection: Connection): void {
+function serve(services: Services, feed: Feed, eraser: Eraser, connection: Connection): void {
   const session = new Session(services, connection);
   const stopInforming = services.backpressure.inform(connection);
+  eraser.connections.add(connection);
   connection.onClose = () => {
+    eraser.connections.delete(connection);
     session.isClosed = true;
     stopInforming();
     feed.drop(connection);
@@ -211,6 +221,7 @@ function serve(services: Services, feed: Feed, connection: Connection): void {
     if (message.kind === 'call') session.take(message);
     else if (message.kind === 'release') services.memos.release(message.id, message.ticket);
     else if (message.kind === 'rest') session.rest(message.lowest, message.had);
+    else if (message.kind === 'awaiting') eraser.forgetOthers(connection.client, message);
     else feed.take(connection, message);
   };
 }

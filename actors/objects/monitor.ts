@@ -2,7 +2,9 @@
 import type { Codec } from '../api/index.js';
 import type { KeptMessage, LayerMonitor } from '../sharding/index.js';
 import { type Packed, unpack } from '../common/packing.js';
+import { must } from './assert.js';
 import type { ShardClient } from './calls/shard-client.js';
+import { storedRowsIn } from './collections/views.js';
 import type { Coordinator, Site } from './coordinator.js';
 import type { Backpressure } from './mailboxes/backpressure.js';
 import type { Control, Letter, Shared, Slot } from './replica/records.js';
@@ -53,6 +55,10 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
   stored(data: Packed | undefined): ReturnType<LayerMonitor['stored']> {
     const [version = 0, state] = data === undefined ? [] : (unpack(this.codec, data) as [number, unknown]);
     return { version, state };
+  }
+
+  rows(shared: object, key: string, name: string, range: object): Promise<readonly object[]> {
+    return storedRowsIn(must(this.site, 'only a running node lists rows').kind, this.#rowsOf(shared), key, name, range);
   }
 
   settling(id: number, step: 'retry' | 'remove'): Control {

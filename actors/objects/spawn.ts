@@ -1,11 +1,14 @@
 /** `spawnObjects`: puts a process's calls, its replicas and its coordinators on keyed actors. */
 import type { Ref } from 'nact';
-import { Observable } from 'rxjs';
+import { map, Observable } from 'rxjs';
 import { type Environment, environment, type Previous } from '../api/index.js';
 import { tabletsOf } from '../api/tablets.js';
 import { spawnSharded } from '../sharding/index.js';
 import { checkFunction, checkOptions, invalid } from '../common/checks.js';
 import type { ShardClient } from './calls/shard-client.js';
+import { type Page, queryOf } from './collections/queries.js';
+import { definitionOf, RowCodec } from './collections/row-codec.js';
+import type { RowOf, RowRange } from './collections/types.js';
 import { type Code, Kind, limitsIn } from './definition.js';
 import type { Listener, Listening } from './events/types.js';
 import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
@@ -31,12 +34,12 @@ const registries = new WeakMap<Environment, Registry>();
  * console.log(await spawnObjects(system, counter, 'counters').of('tea').add(5));
  * ```
  */
-export function spawnObjects<State, Methods extends object, Event>(
+export function spawnObjects<State, Methods extends object, Event, Collections = unknown>(
   parent: Ref<never>,
-  definition: ObjectDefinition<State, Methods, Event>,
+  definition: ObjectDefinition<State, Methods, Event, Collections>,
   name: string,
   props: ObjectProps = {},
-): Objects<State, Methods, Event> {
+): Objects<State, Methods, Event, Collections> {
   const env = environment(environment(parent).system);
   checkOptions('spawnObjects', props, [...shardProps, ...Object.keys(limitsIn({}))]);
   const registry: Registry = registries.get(env) ?? { layers: new Map(), calls: { last: 0 } };
@@ -77,7 +80,7 @@ export function spawnObjects<State, Methods extends object, Event>(
     following.add(env.onLeave(() => layer.finished()));
     following.add(() => known.get(name) === layer && known.delete(name));
   }
-  return layer.actors as unknown as Objects<State, Methods, Event>;
+  return layer.actors as unknown as Objects<State, Methods, Event, Collections>;
 }
 
 function storeFor(env: Environment, props: ObjectProps & { [rowStore]?: (env: Environment) => RowStore }): RowStore {
@@ -124,6 +127,29 @@ export function listen<Event>(
   const listening = client.subscriptions.listen(ref.key, listener);
   client.dial();
   return listening;
+}
+
+/**
+ * The present rows in a range of an object's collection, and then later ones, with the promises of `watch`. It fails with
+ * `too-large` if they take more than a call's result may. Throws `InvalidOption`.
+ *
+ * @example
+ * ```ts
+ * const room = defineObject({ state: () => 0, collections: { lines: collection<number, string>() }, methods: { f() {} } });
+ * watchRange(spawnObjects(system, room, 'rooms').of('hall'), 'lines', { reverse: true, limit: 50 }).subscribe(console.log);
+ * ```
+ */
+export function watchRange<Collections, Name extends keyof Collections & string>(
+  ref: Omit<ObjectRef<unknown, object, unknown, Collections>, keyof Ref<never>>,
+  name: Name,
+  range?: RowRange<RowOf<Collections[Name]>[0]>,
+): Observable<RowOf<Collections[Name]>[]> {
+  const { kind, port } = clientFor(ref, 'the first argument of watchRange');
+  definitionOf(kind, name);
+  const pages = port.watch(ref.key, JSON.stringify(queryOf(name, range)));
+  return pages.pipe(
+    map((page) => (page ? new RowCodec(kind, ref.key, name).rowsIn(page as Page) : []) as RowOf<Collections[Name]>[]),
+  );
 }
 
 function checkListener(listener: unknown): void {

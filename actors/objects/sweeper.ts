@@ -30,12 +30,12 @@ export class Sweeper {
     const { env, rows, isOver } = this.coordinator;
     if (this.#cancel || isOver) return;
     const { memos, accounts, journals, expiry } = rows;
-    if (memos.size + accounts.size + journals.size + this.#absent.length === 0 && (expiry?.isEmpty ?? true)) return;
+    if (memos.size + accounts.size + journals.size + this.absent.length === 0 && (expiry?.isEmpty ?? true)) return;
     this.#cancel = env.after(tickMillis, () => void this.#sweep());
   }
 
   /** The nodes that have a session and have left. */
-  get #absent(): string[] {
+  get absent(): string[] {
     const absent: string[] = [];
     for (const [client] of this.coordinator.rows.sessions.range())
       if (!this.#nodes.includes(client)) absent.push(client);
@@ -45,7 +45,7 @@ export class Sweeper {
   async #sweep(): Promise<void> {
     const { coordinator } = this;
     const { tick } = coordinator.rows.counters;
-    coordinator.stageForShard({ kind: 'tick', absent: this.#absent });
+    coordinator.stageForShard({ kind: 'tick', absent: this.absent });
     await Promise.all([this.#releaseUpTo(tick), this.#expireRest(tick)]);
     this.#cancel = undefined;
     this.wake();
@@ -84,14 +84,14 @@ export class Sweeper {
     const read = (): KeptMemo | undefined => coordinator.rows.memos.get(id);
     return coordinator.load(read, async () => {
       const root = read()?.root;
-      if (root === undefined || (await this.#hasDependent(root)) || coordinator.isOver) return;
+      if (root === undefined || (await this.hasDependent(root)) || coordinator.isOver) return;
       // one that was written again meanwhile has a later tick
       if (read()?.until === at) coordinator.stageForShard({ kind: 'release', id });
     });
   }
 
   /** A dependent that does not answer may come back. */
-  async #hasDependent(root: Packed): Promise<boolean> {
+  async hasDependent(root: Packed): Promise<boolean> {
     for (const { ref, id } of dependentsIn(this.coordinator.env.codec, root)) {
       const [reply] = await ask(ref as GroupRef<Control>, { $object: 'has', id }, { replies: 'one' }).catch(() => []);
       if (reply?.value !== false) return true;

@@ -2,6 +2,7 @@
 import type { Ref } from 'nact';
 import type { GroupRef, SendTarget, TimerOptions } from '../api/index.js';
 import type { Sharded, ShardedProps } from '../sharding/index.js';
+import type { Collection, RowOf } from './collections/types.js';
 
 declare const typesOf: unique symbol;
 
@@ -130,16 +131,20 @@ export interface Caller {
 }
 
 /**
- * The first argument of each method. State, sends, timers and events take effect together when the method returns.
+ * The first argument of each method. State, rows, sends, timers and events take effect together when the method returns.
  *
  * @example
  * ```ts
  * const visit = (ctx: ObjectContext<{ visits: number }>) => `${ctx.key} has had ${++ctx.state.visits} visits`;
  * ```
  */
-export interface ObjectContext<State, Event = never> {
+export interface ObjectContext<State, Event = never, Collections = unknown> {
   /** A private copy. Change it in place, or assign another. */
   state: State;
+  /** The object's rows, by the names in its definition. */
+  readonly collections: {
+    readonly [Name in keyof Collections]: Collection<RowOf<Collections[Name]>[0], RowOf<Collections[Name]>[1]>;
+  };
   readonly key: string;
   /** Names this call, send or timer. It is the same if the method runs again, so it suits as an idempotency key. */
   readonly id: string;
@@ -159,7 +164,7 @@ export interface ObjectContext<State, Event = never> {
   readonly cancel: (name: string) => void;
   /** Gives an event to the subscribers of `emitted`. */
   readonly emit: (event: Event) => void;
-  /** Removes the state and all timers when the method returns, also new ones. The next call begins with a new state. */
+  /** Removes the state, all rows and all timers when the method returns, also new ones. The next call begins with a new state. */
   readonly remove: () => void;
   /** Resolves when no crash can take back the state with which this run began. Await it before you act on that state. */
   readonly confirmed: () => Promise<void>;
@@ -189,13 +194,15 @@ export interface ObjectContext<State, Event = never> {
  * const versionOf = ({ version = 0 }: ObjectDefinition<unknown, object>) => version;
  * ```
  */
-export interface ObjectDefinition<State, Methods, Event = never> {
+export interface ObjectDefinition<State, Methods, Event = never, Collections = unknown> {
   /** Makes the state of an object that has none. */
   readonly state: (object: { readonly key: string }) => State;
   readonly methods: Methods;
+  /** Ordered rows beside the state: `{ lines: collection<number, Line>() }`. */
+  readonly collections?: Collections;
   /** Only gives the events a type: `emits: {} as Bid`. */
   readonly emits?: Event;
-  /** Raise it when the state gets another shape. Default 0. */
+  /** Raise it when the state or a row gets another shape. Default 0. */
   readonly version?: number | undefined;
   /** Returns the present shape for a state of any earlier version. */
   readonly upgrade?:
@@ -214,10 +221,10 @@ export interface ObjectDefinition<State, Methods, Event = never> {
  * const addTwice = (counter: Counter) => (dispatch(counter, ['add', 1]), counter.add(1));
  * ```
  */
-export type ObjectRef<State, Methods, Event = unknown> = Results<Methods> &
+export type ObjectRef<State, Methods, Event = unknown, Collections = unknown> = Results<Methods> &
   GroupRef<{ [Name in keyof Methods]: readonly [Name, ...ArgsOf<Methods[Name]>] }[keyof Methods], State> & {
     readonly key: string;
-    readonly [typesOf]: { readonly methods: Methods; readonly event: Event };
+    readonly [typesOf]: { readonly methods: Methods; readonly event: Event; readonly collections: Collections };
   };
 
 /**
@@ -228,12 +235,12 @@ export type ObjectRef<State, Methods, Event = unknown> = Results<Methods> &
  * const stateOf = <State>(objects: Objects<State, object>, key: string) => read(objects.of(key), (state) => state);
  * ```
  */
-export interface Objects<State, Methods, Event = unknown>
+export interface Objects<State, Methods, Event = unknown, Collections = unknown>
   extends
     GroupRef<never>,
     Pick<Sharded<never>, 'shardOf' | 'ready' | 'placement' | 'count' | 'keys' | 'giveUp' | 'split'> {
   /** The ref to the object with this key, a string of up to 4,096 characters. */
-  of(key: string): ObjectRef<State, Methods, Event>;
+  of(key: string): ObjectRef<State, Methods, Event, Collections>;
 }
 
 /**
@@ -261,7 +268,7 @@ export interface ObjectProps extends Omit<
   readonly timeLimit?: number | undefined;
   /** How long this process waits for a result, in milliseconds. Default: `timeLimit` and 20,000 more. */
   readonly timeout?: number | undefined;
-  /** The size of an encoded state. Default 2 MiB. */
+  /** The size of an encoded state, and of each row of a collection. Default 2 MiB. */
   readonly stateBytesMax?: number | undefined;
   /** The calls that may wait for one key. Default 10,000. */
   readonly callsMax?: number | undefined;

@@ -217,6 +217,11 @@ export interface AdminActions {
     answer: AdminActions['map.keys']['answer'];
   };
   'actor.get': { args: { readonly key: string }; answer: AdminRead & { readonly actor: ActorRow | null } };
+  /** The first rows in a range of an object's collection, each with `key`, `version` and `value`. None at its end. */
+  'actor.rows': {
+    args: { readonly key: string; readonly collection: string; readonly range: EncodedValue };
+    answer: AdminRead & { readonly rows: readonly EncodedValue[] };
+  };
   /** With a `timeout` it waits so many milliseconds for a reply, and answers with that. */
   'actor.send': {
     args: { readonly key: string; readonly message: EncodedValue; readonly timeout: number | null };
@@ -250,6 +255,7 @@ export const reads: ReadonlySet<string> = new Set<Action>([
   'shards.list',
   'actor.keys',
   'actor.get',
+  'actor.rows',
   'group.confirm',
 ]);
 

@@ -1,4 +1,5 @@
 /** The hooks for a layer in which one holder does the work of a shard, as that of objects: see docs/internals/layers.md. */
+import type { Observable } from 'rxjs';
 
 /**
  * A message of a {@link Connection}.
@@ -86,6 +87,8 @@ export interface LayerPort {
   appliesSafely(shard: number): boolean;
   /** `ctx.shared` of this process's replica of the shard, if it has one. Do not change it. */
   sharedOf(shard: number): unknown;
+  /** As `watch`, for what `ShardLayer.viewOf` gives. A holder that has no such view gives undefined. */
+  watch(key: string, view: string): Observable<unknown>;
   /** Calls `then` once this process's watchers of a key have all that is confirmed now. */
   whenWatched(key: string, then: () => void): void;
   /** Begins the span of a call, or with that span's `context` the span of its run. Undefined if nothing is recorded. */
@@ -147,6 +150,8 @@ export interface LayerMonitor<State = unknown, Shared = unknown> {
   ): readonly KeptMessage[];
   /** A state as operators see it. */
   stored(state: State): { readonly version: number; readonly state: unknown };
+  /** The first rows in a range of a key's collection. Each has its `key`. */
+  rows?(shared: Shared, key: string, name: string, range: object): Promise<readonly object[]>;
   /** The message that retries or removes a failed one. Its key replies true if that was there. */
   settling(id: number, step: 'retry' | 'remove'): unknown;
   /** The same for a retry that forgets what earlier attempts have done. */
@@ -216,6 +221,8 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
    * shard call it at one position, between two terms. It changes neither argument, and yields after each small step.
    */
   convert?(shared: Shared, states: ReadonlyMap<string, State>): Iterator<void, Shared> | undefined;
+  /** Plain data, or its promise, that only the key's own messages and commits change: see `LayerPort.watch`. */
+  viewOf?(shared: Shared, key: string, view: string): unknown;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
   /** May take over a `read`. It resolves with what the given function gives, now or earlier: plain data that it need not know. */

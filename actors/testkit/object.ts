@@ -7,6 +7,11 @@ import { unwrap } from '../objects/answer.js';
 import { callFor } from '../objects/call-as.js';
 import { plainUser } from '../objects/calls/plain-user.js';
 import { scopeOfCalls } from '../objects/calls/stub.js';
+import { encodeKey } from '../objects/collections/keys.js';
+import { under } from '../objects/collections/layout.js';
+import { ObjectItems } from '../objects/collections/object-items.js';
+import { RowCodec } from '../objects/collections/row-codec.js';
+import type { RowOf } from '../objects/collections/types.js';
 import { Kind } from '../objects/definition.js';
 import { NumberedCalls } from '../objects/former/numbered-calls.js';
 import { ProgressReader } from '../objects/progress/reader.js';
@@ -14,6 +19,7 @@ import type { Transcript } from '../objects/progress/transcript.js';
 import { commit } from '../objects/replica/apply.js';
 import { endOf } from '../objects/replica/mailboxes.js';
 import { type Control, type Effect, emptyShared } from '../objects/replica/records.js';
+import { MemoryRows } from '../objects/rows/memory.js';
 import { RunContext } from '../objects/run/context.js';
 import { Run, type Runner, scopes } from '../objects/run/run.js';
 import type { Caller, ObjectDefinition, ObjectProps, ObjectRef, User } from '../objects/types.js';
@@ -30,11 +36,13 @@ const firingsMax = 20_000;
  * const isIdle = ({ timers, sends }: TestObject<unknown, object>) => timers.length + sends.length === 0;
  * ```
  */
-export interface TestObject<State, Methods, Event = unknown> {
+export interface TestObject<State, Methods, Event = unknown, Collections = unknown> {
   /** Has the methods. Other objects under test can call it, and send to it. */
-  readonly ref: ObjectRef<State, Methods, Event>;
+  readonly ref: ObjectRef<State, Methods, Event, Collections>;
   /** A copy of the state. */
   readonly state: State;
+  /** A copy of the rows of each collection, in their order. */
+  readonly collections: { readonly [Name in keyof Collections]: RowOf<Collections[Name]>[] };
   /** All sends so far. None is delivered. */
   readonly sends: readonly { readonly to: unknown; readonly message: unknown }[];
   readonly events: readonly Event[];
@@ -49,7 +57,7 @@ class TestRef {
 }
 
 /**
- * Runs one object with no domain. It begins with `options.initialState`, if that is given. Throws `InvalidOption`.
+ * Runs one object with no domain. It begins with `initialState` and `initialRows`, if given. Throws `InvalidOption`.
  *
  * @example
  * ```ts
@@ -57,14 +65,17 @@ class TestRef {
  * console.log(await counter.ref.add(5), counter.state);
  * ```
  */
-export function testObject<State, Methods extends object, Event>(
-  definition: ObjectDefinition<State, Methods, Event>,
-  options: { readonly key?: string; readonly initialState?: NoInfer<State> } & Pick<
-    ObjectProps,
-    'timeLimit' | 'stateBytesMax'
-  > = {},
-): TestObject<State, Methods, Event> {
-  checkOptions('testObject', options, ['key', 'initialState', 'timeLimit', 'stateBytesMax']);
+export function testObject<State, Methods extends object, Event, Collections = unknown>(
+  definition: ObjectDefinition<State, Methods, Event, Collections>,
+  options: {
+    readonly key?: string;
+    readonly initialState?: NoInfer<State>;
+    readonly initialRows?: NoInfer<{
+      readonly [Name in keyof Collections]?: Iterable<Readonly<RowOf<Collections[Name]>>>;
+    }>;
+  } & Pick<ObjectProps, 'timeLimit' | 'stateBytesMax'> = {},
+): TestObject<State, Methods, Event, Collections> {
+  checkOptions('testObject', options, ['key', 'initialState', 'timeLimit', 'stateBytesMax', 'initialRows']);
   const { key = 'test' } = options;
   const ref = new TestRef(key);
   const refs: unknown[] = [];
@@ -94,12 +105,28 @@ export function testObject<State, Methods extends object, Event>(
     version: definition.version ?? 0,
     runs: new Set(),
     refOf: () => ref,
+    hasSwitched: () => true,
+    isStored: () => stored !== undefined,
+    itemsOf: () => items,
+    load: (_trial, then) => then(),
     warn,
     confirmed: () => Promise.resolve(true),
     addressOf: (to, message) => ({ group: String(placeOf(to)), message }),
   };
   const ctx = { key, shared: emptyShared(), stamp: () => ++ids, remove() {}, send() {} };
   let stored = 'initialState' in options ? kind.stored(definition, options.initialState) : undefined;
+  const items = new ObjectItems(new MemoryRows(ctx.shared), key);
+  for (const [name, rows = []] of Object.entries<Iterable<readonly unknown[]> | undefined>(options.initialRows ?? {})) {
+    const rowCodec = new RowCodec(kind, key, name);
+    const writes = Array.from(
+      rows,
+      ([each, value]) => [rowCodec.storedKey(each), rowCodec.storedValue(value)] as const,
+    );
+    stored ??= kind.stored(definition, definition.state({ key }));
+    commit(codec, stored, [{ kind: 'items', revision: '', writes }], ctx as never);
+  }
+  const rowsOf = (name: string): unknown[] =>
+    new RowCodec(kind, key, name).rowsIn({ items: [...items.range(under(encodeKey(name)))], isCut: false });
 
   const run = async (
     call: Packed,
@@ -161,12 +188,15 @@ export function testObject<State, Methods extends object, Event>(
   Reflect.set(ref, callFor, call);
   for (const name of Object.keys(definition.methods)) Reflect.set(ref, name, (...args: unknown[]) => call(name, args));
   return {
-    ref: ref as ObjectRef<State, Methods, Event>,
+    ref: ref as ObjectRef<State, Methods, Event, Collections>,
     sends,
     events,
     advance: (millis) => inTurn(() => advance(millis)),
     get state() {
       return kind.stateIn(stored, key) as State;
+    },
+    get collections() {
+      return Object.fromEntries(Object.keys(definition.collections ?? {}).map((name) => [name, rowsOf(name)])) as never;
     },
     get timers() {
       return timers().map(([slot, { at, call }]) => {

@@ -30,10 +30,9 @@ export const api = gateway(system, {
       methods: { reprice: { input: [price], errors } },
     }),
     chats: expose(chats, {
-      watch: (recent, user) => recent.filter((line) => maySee(line, user)),
       events: maySee,
       presence: { input: z.object({ isTyping: z.boolean() }), user: nameOf },
-      methods: { say: { input: [text(500)], errors }, offer: { input: [price], errors } },
+      methods: { recent: { input: [] }, say: { input: [text(500)], errors }, offer: { input: [price], errors } },
     }),
     assistants: expose(assistants, {
       allow: (user, key) => key === nameOf(user),

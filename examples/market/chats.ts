@@ -1,5 +1,5 @@
-/** The chat of a listing. Each line is an event for those who listen, and stays in the state for those who come later. */
-import { defineObject, type ObjectContext, spawnObjects, type User } from 'nact-groups/objects';
+/** The chat of a listing. Each line is an event for those who listen, and a row for those who come later. */
+import { collection, defineObject, type ObjectContext, spawnObjects, type User } from 'nact-groups/objects';
 import { listings } from './listings.js';
 import { Refused } from './refused.js';
 import { stored, system } from './system.js';
@@ -18,30 +18,39 @@ export interface Line {
 /** `emits` takes only its type. */
 const someLine: Line = { at: 0, from: '', said: { kind: 'text', text: '' } };
 
-/** Older lines are forgotten. */
-const recentMax = 100;
+/** A commit ships only the new line, however long the chat is. */
+const collections = { lines: collection<number, Line>() };
 
 /** Only the buyer and the seller see an offer. */
 export function maySee({ from, said }: Line, user: User): boolean {
   return said.kind === 'text' || user.id === from || user.id === said.to;
 }
 
-function append(ctx: ObjectContext<Line[], Line>, from: string, said: Said): void {
-  const last = ctx.state.at(-1)?.at ?? 0;
-  const line = { at: Math.max(Date.now(), last + 1), from, said };
-  ctx.state = [...ctx.state, line].slice(-recentMax);
+function append(ctx: ObjectContext<{ lastAt: number }, Line, typeof collections>, from: string, said: Said): void {
+  const line = { at: Math.max(Date.now(), ctx.state.lastAt + 1), from, said };
+  ctx.state.lastAt = line.at;
+  ctx.collections.lines.set(line.at, line);
   ctx.emit(line);
 }
 
 const chat = defineObject({
-  state: (): Line[] => [],
+  state: () => ({ lastAt: 0 }),
+  collections,
   emits: someLine,
   methods: {
     async say(ctx, text: string) {
       const from = member(ctx.user);
       // only a listing that exists gets a chat
-      if (ctx.state.length === 0) await listings.of(ctx.key).seller();
+      if (ctx.state.lastAt === 0) await listings.of(ctx.key).seller();
       append(ctx, from, { kind: 'text', text });
+    },
+    async recent(ctx) {
+      const { user } = ctx;
+      const rows = await ctx.collections.lines.list({ reverse: true, limit: 100 });
+      return rows
+        .map(([, line]) => line)
+        .filter((line) => user && maySee(line, user))
+        .reverse();
     },
     async offer(ctx, price: number) {
       const from = member(ctx.user);

@@ -1,4 +1,4 @@
-/** What a client names to subscribe: `NAME/KEY`, `NAME:events:ID/KEY` or `NAME:presence:ENTRY/KEY`. */
+/** What a client names to subscribe: `NAME/KEY`, `NAME:events:ID/KEY`, `NAME:rows:RANGE/KEY` or `NAME:presence:ENTRY/KEY`. */
 import type { User } from '../../objects/index.js';
 import type { Exposure } from '../exposing.js';
 import { split } from '../input.js';
@@ -9,11 +9,11 @@ import type { StreamsHost } from './host.js';
 
 /** The parts of such a text. */
 export interface Path {
-  /** All but the argument. The events of the subscription name this. */
+  /** All but an argument that is no range. The events of the subscription name this. */
   readonly path: string;
   readonly name: string;
   /** The rule of `expose` that it needs. */
-  readonly rule: 'watch' | 'events' | 'presence';
+  readonly rule: 'watch' | 'events' | 'presence' | 'collections';
   readonly argument: string | undefined;
   readonly key: string | undefined;
 }
@@ -56,8 +56,9 @@ export class Target implements Path, Topic {
 /** Takes any text. */
 export function pathIn(text: string): Path {
   const [head, key] = split(text);
-  const [, name, rule, argument] = /^([\w-]+):(events|presence)(?::(.*))?$/s.exec(head) ?? [];
+  const [, name, rule, argument] = /^([\w-]+):(events|presence|rows)(?::(.*))?$/s.exec(head) ?? [];
   if (name === undefined) return { path: text, name: head, rule: 'watch', argument, key };
+  if (rule === 'rows') return { path: text, name, rule: 'collections', argument, key };
   const path = `${name}:${rule as string}${text.slice(head.length)}`;
   return { path, name, rule: rule as Path['rule'], argument, key };
 }

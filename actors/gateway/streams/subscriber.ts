@@ -8,6 +8,7 @@ import { Bases } from './frames.js';
 import type { StreamsHost } from './host.js';
 import { type Path, type Target, targetOf } from './paths.js';
 import { entryOf, listOf, topicOf } from './presence.js';
+import { rangeOf } from './ranges.js';
 import type { Stream } from './stream.js';
 import { ViewSubscription } from './views.js';
 
@@ -49,7 +50,8 @@ export class Subscriber {
         isCounted = true;
         await target.exposure.admit(user, path.key);
         const entry = path.rule === 'presence' && (await entryOf(target, user, self, this.host.limits.depthMax));
-        if (!stream.isOver) this.#begin(stream, target, entry, tries > 1);
+        const topic = path.rule === 'collections' ? await rangeOf(target, this.host.limits.depthMax) : target;
+        if (!stream.isOver) this.#begin(stream, target, topic, entry, tries > 1);
         return;
       } catch (error) {
         const problem = problemOf(error);
@@ -63,7 +65,7 @@ export class Subscriber {
     }
   }
 
-  #begin(stream: Stream, target: Target, entry: Entry | false, wasDelayed: boolean): void {
+  #begin(stream: Stream, target: Target, topic: Topic, entry: Entry | false, wasDelayed: boolean): void {
     const { path } = target;
     if (target.rule === 'events') return stream.add(new EventSubscription(stream, target, target.argument));
     if (entry) {
@@ -72,7 +74,7 @@ export class Subscriber {
     }
     const feed =
       this.#feeds.get(path) ??
-      this.#feedOf(path, entry ? listOf(peersOf(this.host.env).board, topicOf(target)) : target);
+      this.#feedOf(path, entry ? listOf(peersOf(this.host.env).board, topicOf(target)) : topic);
     stream.add(new ViewSubscription(stream, feed, this.#bases, wasDelayed));
   }
 

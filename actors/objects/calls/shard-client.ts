@@ -11,6 +11,9 @@ import type { ProgressReader } from '../progress/reader.js';
 import type { EffectOf } from '../replica/records.js';
 import { decodeToClient, encode, notToOverhear, type Reply, type ToClient } from './wire.js';
 
+/** The answer to a roll call covers about so many open calls. */
+const openToldMax = 100;
+
 /** A call to make. */
 export interface Request {
   readonly key: string;
@@ -172,6 +175,8 @@ export class ShardClient {
         return this.#answer(message.number, message.reply);
       case 'progress':
         return this.#open.get(message.number)?.request.reader?.take(message.cursor, message.value);
+      case 'roll-call':
+        return this.#tellOpenCalls();
       case 'full':
         return void this.#full.add(message.key);
       case 'free':
@@ -186,6 +191,13 @@ export class ShardClient {
       default:
         return assertNever(message);
     }
+  }
+
+  #tellOpenCalls(): void {
+    const open: number[] = [];
+    for (const [number, { reply }] of this.#open) if (!reply && open.push(number) > openToldMax) break;
+    const below = open[openToldMax] ?? this.counter.last + 1;
+    this.#connection?.send(encode({ kind: 'awaiting', below, open }));
   }
 
   #answer(number: number, reply: Reply): void {

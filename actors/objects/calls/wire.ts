@@ -33,9 +33,17 @@ export interface CallMessage {
   readonly progressAfter: string | undefined;
 }
 
+/** The answer to a `roll-call`, which only comes after the switch: of the numbers below this one, just these have no answer. */
+export interface Awaiting {
+  readonly kind: 'awaiting';
+  readonly below: number;
+  readonly open: readonly number[];
+}
+
 /** What a process says. With `release`, nobody can repeat an inner call any more. With `rest`, it has paused. */
 export type ToCoordinator =
   | CallMessage
+  | Awaiting
   | { readonly kind: 'release'; readonly id: string; readonly ticket: number | undefined }
   | { readonly kind: 'rest'; readonly lowest: number; readonly had: number };
 
@@ -56,6 +64,7 @@ export interface Reply {
 export type ToClient =
   | { readonly kind: 'reply'; readonly number: number; readonly reply: Reply }
   | { readonly kind: 'progress'; readonly number: number; readonly cursor: Cursor; readonly value: Packed | undefined }
+  | { readonly kind: 'roll-call' }
   | { readonly kind: 'full' | 'free'; readonly key: string };
 
 /** The cells of a message. */
@@ -99,6 +108,10 @@ export function encode(message: ToCoordinator | ToClient): Cells {
       return [message.kind, message.id, message.ticket];
     case 'rest':
       return [message.kind, message.lowest, message.had];
+    case 'roll-call':
+      return [message.kind];
+    case 'awaiting':
+      return [message.kind, message.below, ...message.open];
     case 'full':
     case 'free':
       return [message.kind, message.key];
@@ -112,6 +125,7 @@ export function decodeToCoordinator(cells: Cells): ToCoordinator | ToFeed {
   const kind = cells[0];
   if (kind === 'release') return { kind, id: cells[1] as string, ticket: cells[2] as number | undefined };
   if (kind === 'rest') return { kind, lowest: cells[1] as number, had: cells[2] as number };
+  if (kind === 'awaiting') return { kind, below: cells[1] as number, open: cells.slice(2) as number[] };
   if (typeof kind !== 'number') return decodeToFeed(cells);
   return {
     kind: 'call',
@@ -133,6 +147,7 @@ export function decodeToCoordinator(cells: Cells): ToCoordinator | ToFeed {
 export function decodeToClient(cells: Cells): ToClient | FromFeed {
   const kind = cells[0];
   if (kind === 'full' || kind === 'free') return { kind, key: cells[1] as string };
+  if (kind === 'roll-call') return { kind };
   if (kind === 'progress') {
     const cursor = { run: cells[2] as string, count: cells[3] as number };
     return { kind, number: cells[1] as number, cursor, value: cells[4] };

@@ -5,7 +5,8 @@
  * Invariant: it has every event of a key above `floorOf(key)`.
  */
 import type { Packed } from '../../common/packing.js';
-import { bytesOfEvent, eventBytesMax } from '../replica/apply.js';
+import { tagOf } from '../erasing/leads.js';
+import { bytesOfEvent, eventBytesMax } from '../replica/events.js';
 import type { KeptEvent } from '../replica/records.js';
 
 /** An event, and the shard's count with it. */
@@ -29,11 +30,16 @@ export class RecentEvents {
   /** The last dropped event of some keys, and a bound on that of all others. */
   readonly #floors = new Map<string, number>();
   #floor: number;
+  /** By the tag of a key: its last event that was erased before this term. */
+  readonly #erased = new Map<string, number>();
 
   constructor({ last, count }: { readonly last: readonly KeptEvent[]; readonly count: number }) {
     this.#floor = count - last.length;
     this.#count = this.#floor;
-    for (const [key, event] of last) this.add(key, event);
+    for (const [key, event] of last) {
+      if (event === null) this.#erased.set(key, ++this.#count);
+      else this.add(key, event);
+    }
   }
 
   /** The number of all confirmed events. */
@@ -50,7 +56,8 @@ export class RecentEvents {
 
   /** The lowest count from which a key can resume. */
   floorOf(key: string): number {
-    return this.#floors.get(key) ?? this.#floor;
+    const floor = this.#floors.get(key) ?? this.#floor;
+    return this.#erased.size > 0 ? Math.max(floor, this.#erased.get(tagOf(key)) ?? 0) : floor;
   }
 
   /** The events of a key above a count, in order. */

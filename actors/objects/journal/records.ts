@@ -22,10 +22,12 @@ export interface Change {
 
 /** What the action of a step has had to do with the state. */
 export interface Footprint {
-  /** A digest of the state with which its run began. */
+  /** A digest of the state with which its run began, and the revision of the object's rows. */
   readonly state: string;
   /** A digest of each part of the state that it has read: see run/footprint.ts. */
   readonly inputs: ReadonlyMap<string | null, string>;
+  /** That revision, if it has read a row. */
+  readonly revision?: string;
 }
 
 /** An object, by the name of its kind. That is undefined if another system has spawned it. */
@@ -116,6 +118,10 @@ export interface JournalRow {
   readonly until?: number | undefined;
   /** The letter that stands for it, since its caller has gone. */
   readonly orphan?: number | undefined;
+  /** See erasing/leads.ts. */
+  readonly lead?: string | undefined;
+  /** True if the removal of its object has taken entries that a retry would need. */
+  readonly isErased?: boolean;
 }
 
 /** A journal with its entries. */
@@ -137,8 +143,14 @@ export interface Straggler {
 export type JournalEffect =
   | { readonly kind: 'journal-open'; readonly id: string; readonly head: Head; readonly dropped: readonly string[] }
   | { readonly kind: 'journal-entry'; readonly id: string; readonly entry: Entry }
-  | { readonly kind: 'journal-fail'; readonly id: string; readonly failure: Failure; readonly ticks?: number }
-  | { readonly kind: 'journal-orphan'; readonly id: string; readonly why: string }
+  | {
+      readonly kind: 'journal-fail';
+      readonly id: string;
+      readonly failure: Failure;
+      readonly ticks?: number;
+      readonly lead?: string;
+    }
+  | { readonly kind: 'journal-orphan'; readonly id: string; readonly why: string; readonly lead?: string }
   | { readonly kind: 'journal-close'; readonly id: string }
   | { readonly kind: 'straggler'; readonly id: string; readonly straggler: Straggler }
   | { readonly kind: 'straggler-end'; readonly id: string; readonly ticket: number };

@@ -7,6 +7,8 @@ export interface Receipt {
   readonly digest: string;
   readonly answer: Answer;
   readonly until: number;
+  /** See erasing/leads.ts. */
+  readonly lead?: string;
 }
 
 /** One user at one client. */

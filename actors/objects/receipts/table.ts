@@ -2,6 +2,7 @@
 import { sizeOf } from '../../common/packing.js';
 import { dataIn } from '../answer.js';
 import { assert } from '../assert.js';
+import { moveLead } from '../erasing/leads.js';
 import type { Rows } from '../rows/rows.js';
 import type { Receipt } from './records.js';
 
@@ -51,6 +52,7 @@ export function putReceipt(rows: Rows, holder: string, id: string, receipt: Rece
 export function addReceipt(rows: Rows, holder: string, id: string, receipt: Receipt): void {
   charge(rows, holder, bytesOf(receipt));
   rows.receipts.add(holder, id, receipt);
+  moveLead(rows, undefined, receipt.lead, holder);
 }
 
 /** Removes a user's receipt, if it is still there. */
@@ -75,5 +77,6 @@ function remove(rows: Rows, holder: string, id: string): void {
   const receipt = heldBy(rows, holder, id);
   if (!receipt) return;
   rows.receipts.delete(holder, id);
+  moveLead(rows, receipt.lead);
   charge(rows, holder, -bytesOf(receipt));
 }

@@ -1,19 +1,19 @@
 /** What every replica of a shard does with its messages and commits. It is deterministic, and no user's code runs here. */
 import { type Codec, sendTo } from '../../api/index.js';
 import type { KeyedContext } from '../../sharding/index.js';
-import { pack, type Packed, sizeOf, unpack } from '../../common/packing.js';
-import { assertNever, must } from '../assert.js';
+import { pack, type Packed, unpack } from '../../common/packing.js';
+import { assertNever } from '../assert.js';
+import { moveLead } from '../erasing/leads.js';
 import { partsOf } from '../origin.js';
 import { expireClients, noteSerial } from '../receipts/clients.js';
 import { addReceipt, expireReceipts, putReceipt } from '../receipts/table.js';
 import { MemoryRows } from '../rows/memory.js';
 import type { Rows } from '../rows/rows.js';
+import { keepEvent } from './events.js';
+import { applyErasing, removeItems, writeItems } from './items.js';
 import { applyToJournals, dropFailedJournal, expireJournals, hasJournal } from './journals.js';
 import { discardFailed, endLetter, failLetter, hasLetter, removeTimers, retryFailed, setTimer } from './mailboxes.js';
 import type { Control, Effect, EffectOf, Shared } from './records.js';
-
-/** A shard keeps about so many bytes of events. */
-export const eventBytesMax = 256 * 1024;
 
 /** The rows for a caller without a running system. */
 function rowsIn({ shared }: KeyedContext): Rows {
@@ -90,7 +90,16 @@ function apply(rows: Rows, effect: Effect, ctx: KeyedContext): void {
       return forgetAnswers(rows, effect.client, effect.lowest);
     case 'remove':
       rows.states?.delete(ctx.key);
+      removeItems(rows, ctx.key);
       return removeTimers(rows, ctx.key);
+    case 'items':
+      return writeItems(rows, ctx.key, effect);
+    case 'erase':
+    case 'reap':
+    case 'erase-memos':
+    case 'erase-answers':
+    case 'forget-others':
+      return applyErasing(rows, effect, ctx.key);
     case 'after':
       return setTimer(rows, effect, ctx);
     case 'take':
@@ -100,6 +109,7 @@ function apply(rows: Rows, effect: Effect, ctx: KeyedContext): void {
     case 'emit':
       return keepEvent(rows, ctx.key, effect.event);
     case 'memo':
+      moveLead(rows, rows.memos.get(effect.id)?.lead, effect.memo.lead);
       return rows.memos.put(effect.id, { ...effect.memo, until: rows.counters.tick + effect.memo.ticks });
     case 'release':
       return releaseMemo(rows, effect.id);
@@ -151,28 +161,13 @@ function forgetAnswers({ sessions, answers }: Rows, client: string, lowest: numb
   if (answers.sizeOf(client) === 0) sessions.delete(client);
 }
 
-function keepEvent({ events, counters }: Rows, key: string, event: Packed): void {
-  counters.eventCount += 1;
-  counters.eventBytes += bytesOfEvent(key, event);
-  events.put(counters.eventCount, [key, event]);
-  while (counters.eventBytes > eventBytesMax) {
-    const oldest = counters.eventCount - events.size + 1;
-    counters.eventBytes -= bytesOfEvent(...must(events.get(oldest), 'bytes have an event'));
-    events.delete(oldest);
-  }
-}
-
-/** What an event counts towards {@link eventBytesMax}. */
-export function bytesOfEvent(key: string, event: Packed): number {
-  return 64 + key.length + sizeOf(event);
-}
-
 function keepReceipt(rows: Rows, { kind, user, id, receipt }: EffectOf<'receipt' | 'new-receipt'>): void {
   const keep = kind === 'receipt' ? putReceipt : addReceipt;
   keep(rows, user, id, {
     digest: receipt.digest,
     answer: receipt.answer,
     until: rows.counters.tick + receipt.until,
+    ...(receipt.lead !== undefined && { lead: receipt.lead }),
   });
 }
 
@@ -183,10 +178,11 @@ function releaseMemo({ memos, counters }: Rows, id: string): void {
 }
 
 function dropMemo(rows: Rows, id: string): boolean {
-  const isKept = rows.memos.get(id) !== undefined;
+  const memo = rows.memos.get(id);
+  moveLead(rows, memo?.lead);
   dropFailedJournal(rows, id);
   rows.memos.delete(id);
-  return isKept;
+  return memo !== undefined;
 }
 
 function sweep(rows: Rows, absent: readonly string[]): void {

@@ -15,7 +15,15 @@ type Tuple =
   | ['after', at: number, call: Packed, name: string | undefined, every?: number | undefined]
   | ['emit', event: Packed]
   | ['take', box: BoxName, slot: Slot]
-  | ['fail', box: BoxName, slot: Slot, why: string, retryAt: number | undefined, name?: string | undefined]
+  | [
+      'fail',
+      box: BoxName,
+      slot: Slot,
+      why: string,
+      retryAt: number | undefined,
+      name?: string | undefined,
+      lead?: string,
+    ]
   | ['answer', client: string, number: number, lowest: number, ...Answer]
   | ['forget', client: string, lowest: number]
   | ['memo', id: string, memo: Memo]
@@ -38,7 +46,8 @@ const encoders: { readonly [Kind in Tuple[0]]: (effect: EffectOf<Kind>) => Tuple
   after: ({ at, call, name, every }) => ['after', at, call, name, every],
   emit: ({ event }) => ['emit', event],
   take: ({ box, slot }) => ['take', box, slot],
-  fail: ({ box, slot, why, retryAt, name }) => ['fail', box, slot, why, retryAt, name],
+  fail: ({ box, slot, why, retryAt, name, lead }) =>
+    lead === undefined ? ['fail', box, slot, why, retryAt, name] : ['fail', box, slot, why, retryAt, name, lead],
   answer: ({ client, number, lowest, answer }) => ['answer', client, number, lowest, answer[0], answer[1]],
   forget: ({ client, lowest }) => ['forget', client, lowest],
   memo: ({ id, memo }) => ['memo', id, memo],
@@ -74,7 +83,15 @@ export function decodeEffect(form: Commit[number]): Effect {
     case 'take':
       return { kind: 'take', box: form[1], slot: form[2] };
     case 'fail':
-      return { kind: 'fail', box: form[1], slot: form[2], why: form[3], retryAt: form[4], name: form[5] };
+      return {
+        kind: 'fail',
+        box: form[1],
+        slot: form[2],
+        why: form[3],
+        retryAt: form[4],
+        name: form[5],
+        lead: form[6],
+      };
     case 'forget':
       return { kind: 'forget', client: form[1], lowest: form[2] };
     case 'memo':

@@ -5,6 +5,7 @@
  */
 import type { KeyedContext } from '../../sharding/index.js';
 import { assert, assertNever, must } from '../assert.js';
+import { moveLead } from '../erasing/leads.js';
 import type { JournalEffect, JournalRecord, JournalRow } from '../journal/records.js';
 import type { Rows } from '../rows/rows.js';
 import type { EffectOf } from './records.js';
@@ -34,7 +35,9 @@ export function applyToJournals(rows: Rows, effect: JournalEffect, ctx: KeyedCon
 }
 
 function open(rows: Rows, { id, head, dropped }: EffectOf<'journal-open'>, key: string): void {
-  const journal = { key, head, orphan: rows.journals.get(id)?.orphan };
+  const before = rows.journals.get(id);
+  const journal = { key, head, orphan: before?.orphan };
+  moveLead(rows, before?.lead);
   for (const name of dropped) rows.entries.delete(id, name);
   if (head.source.kind !== 'letter') return rows.journals.put(id, adopt(rows, journal));
   rows.journals.put(id, journal);
@@ -43,18 +46,21 @@ function open(rows: Rows, { id, head, dropped }: EffectOf<'journal-open'>, key: 
   rows[box].put(key, slot, { ...letter, journal: id });
 }
 
-function fail(rows: Rows, { id, failure, ticks }: EffectOf<'journal-fail'>): void {
-  const journal = rows.journals.get(id);
+function fail(rows: Rows, { id, failure, ticks, lead }: EffectOf<'journal-fail'>): void {
+  const before = rows.journals.get(id);
   // an operator may have removed an orphan just before its caller has come back
-  if (!journal) return;
+  if (!before) return;
+  const journal = lead === undefined ? before : { ...before, lead };
+  moveLead(rows, before.lead, journal.lead);
   if (ticks === undefined) rows.journals.put(id, { ...journal, failure });
   else rows.journals.put(id, { ...adopt(rows, journal), failure, until: rows.counters.tick + ticks });
 }
 
-function keepAsFailed(rows: Rows, { id, why }: EffectOf<'journal-orphan'>, ctx: KeyedContext): void {
+function keepAsFailed(rows: Rows, { id, why, lead }: EffectOf<'journal-orphan'>, ctx: KeyedContext): void {
   const journal = must(rows.journals.get(id), 'an orphan has a journal');
   const letter = { id: ctx.stamp(), call: journal.head.call, source: null, at: ctx.time, failures: 0 };
-  rows.failed.put(letter.id, { ...letter, key: journal.key, why, journal: id });
+  rows.failed.put(letter.id, { ...letter, key: journal.key, why, journal: id, ...(lead && { lead }) });
+  moveLead(rows, undefined, lead, String(letter.id));
   rows.journals.put(id, { ...journal, orphan: letter.id });
 }
 
@@ -65,15 +71,19 @@ function close(rows: Rows, id: string): void {
 }
 
 /** An orphan that has a caller again needs no operator. Ends its letter, and returns the journal without that. */
-function adopt({ failed, inboxes }: Rows, journal: JournalRow): JournalRow {
+function adopt(rows: Rows, journal: JournalRow): JournalRow {
   if (journal.orphan === undefined) return journal;
+  const { failed, inboxes } = rows;
+  moveLead(rows, failed.get(journal.orphan)?.lead);
   if (failed.get(journal.orphan)) failed.delete(journal.orphan);
   else inboxes.delete(journal.key, journal.orphan);
   return { ...journal, orphan: undefined };
 }
 
 /** Removes a journal and its entries. */
-export function deleteJournal({ journals, entries }: Rows, id: string): void {
+export function deleteJournal(rows: Rows, id: string): void {
+  const { journals, entries } = rows;
+  moveLead(rows, journals.get(id)?.lead);
   for (const [name] of entries.range(id)) entries.delete(id, name);
   journals.delete(id);
 }

@@ -34,7 +34,12 @@ export interface Letter {
 }
 
 /** A letter that has failed for good. */
-export type FailedLetter = Letter & { readonly key: string; readonly why: string; readonly name?: string };
+export type FailedLetter = Letter & {
+  readonly key: string;
+  readonly why: string;
+  readonly name?: string;
+  readonly lead?: string;
+};
 
 /** A letter's place in its box: a timer's name, or else the id. */
 export type Slot = string | number;
@@ -67,13 +72,18 @@ export interface Memo {
   readonly isFinal?: boolean | undefined;
   readonly change?: Change | undefined;
   readonly keyUse?: KeyUse | undefined;
+  /** See erasing/leads.ts. */
+  readonly lead?: string | undefined;
 }
 
 /** A memo, and the tick at which its time is up. */
 export type KeptMemo = Memo & { readonly until: number };
 
-/** An event that is kept for subscribers whose coordinator changes. */
-export type KeptEvent = readonly [key: string, event: Packed];
+/** An event that is kept for subscribers whose coordinator changes. An erased one has only the tag of its key. */
+export type KeptEvent = readonly [key: string, event: Packed | null];
+
+/** A write of a collection's row. Null deletes it. */
+export type Write = readonly [key: string, value: Packed | null];
 
 /** Some neighbouring rows of an ordered table. */
 export interface SortedPage<Value> {
@@ -116,6 +126,20 @@ export type LetterEffect =
       /** Undefined if it has failed for good. */
       readonly retryAt: number | undefined;
       readonly name: string | undefined;
+      readonly lead?: string | undefined;
+    };
+
+/** The parts of a commit that take away what a removed object has left. */
+export type ErasingEffect =
+  | { readonly kind: 'erase' }
+  | { readonly kind: 'reap' }
+  | { readonly kind: 'erase-memos'; readonly leads: readonly string[] }
+  | { readonly kind: 'erase-answers'; readonly absent: readonly string[] }
+  | {
+      readonly kind: 'forget-others';
+      readonly client: string;
+      readonly below: number;
+      readonly open: readonly number[];
     };
 
 /** Only for stored shards: what saves each replica a read, and the rest of the last tick's sweep. */
@@ -145,6 +169,8 @@ export type Effect =
   | { readonly kind: 'receipt'; readonly user: string; readonly id: string; readonly receipt: Receipt }
   | StoredEffect
   | { readonly kind: 'tick'; readonly absent: readonly string[] }
+  | { readonly kind: 'items'; readonly revision: string; readonly writes: readonly Write[] }
+  | ErasingEffect
   | SerialEffect
   | LetterEffect
   | JournalEffect;

@@ -144,6 +144,10 @@ export class EventTable implements Table<number, KeptEvent> {
     this.events.last.push(event);
   }
 
+  replace(count: number, event: KeptEvent): void {
+    this.events.last[count - this.#oldest] = event;
+  }
+
   delete(count: number): void {
     assert(count === this.#oldest, 'only the oldest event is deleted');
     this.events.last.shift();

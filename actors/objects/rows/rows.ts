@@ -66,8 +66,8 @@ interface ResidentTables {
   /** By node: the tick of its last answer. It owns the answers that it may not have yet. */
   readonly sessions: Table<string, { readonly tick: number }>;
   readonly answers: OwnedTable<number, Answer>;
-  /** The last events, by their count. Only the next one is added, and only the oldest is deleted. */
-  readonly events: Table<number, KeptEvent>;
+  /** The last events, by their count. Only the next one is put, and only the oldest is deleted. */
+  readonly events: Table<number, KeptEvent> & { replace(count: number, event: KeptEvent): void };
   readonly stragglers: Table<string, Straggler & { readonly key: string }>;
   /** What the receipts and the records of clients count for each user. */
   readonly accounts: Table<string, { readonly bytes: number }>;

@@ -10,6 +10,7 @@ import { pack, type Packed } from '../../common/packing.js';
 import { assert } from '../assert.js';
 import type { Control, Effect } from '../replica/records.js';
 import type { ObjectContext } from '../types.js';
+import { RunCollections } from './collections.js';
 import { type Run, type Target, whyFull } from './run.js';
 import { Steps } from './steps.js';
 import { streamingStep } from './streaming-step.js';
@@ -40,6 +41,7 @@ export async function promiseFor<Result>(run: Run, promise: Promise<Result>): Pr
 export class RunContext implements Context {
   readonly #run: Run;
   #steps: Steps | undefined;
+  #collections: RunCollections | undefined;
 
   constructor(run: Run) {
     this.#run = run;
@@ -58,6 +60,15 @@ export class RunContext implements Context {
     this.#mayChange();
     this.#run.activity += 1;
     this.#run.state = state;
+  }
+
+  get collections(): Context['collections'] {
+    this.#collections ??= new RunCollections(
+      this.#run,
+      () => this.#mayChange(),
+      (promise) => promiseFor(this.#run, promise),
+    );
+    return this.#collections.byName;
   }
 
   get key(): string {

@@ -30,7 +30,8 @@ function packed({ runner }: Run, value: unknown): Packed {
 }
 
 /** True if an action would now read what it has read in an earlier run. */
-export function hasSameInputs(run: Run, { inputs }: Footprint): boolean {
+export function hasSameInputs(run: Run, { inputs, revision = run.revision }: Footprint): boolean {
+  if (revision !== run.revision) return false;
   return [...inputs].every(([input, digest]) => digestOf(packed(run, valueOf(run.state, input)), 12) === digest);
 }
 
@@ -42,6 +43,8 @@ export class StateWatch {
   readonly #found = new Map<Input, Packed>();
   #snapshot: unknown[] | undefined;
   #view: unknown;
+  /** Set once the action has read a row. */
+  revision: string | undefined;
 
   constructor(private readonly run: Run) {
     this.#atStart = packed(run, run.state);
@@ -51,6 +54,10 @@ export class StateWatch {
   /** Digests of what the action has read. */
   get inputs(): Footprint['inputs'] {
     return new Map(Array.from(this.#found, ([input, found]) => [input, digestOf(found, 12)]));
+  }
+
+  noteRows(): void {
+    this.revision ??= this.run.revision;
   }
 
   /** The action's `ctx.state`. */

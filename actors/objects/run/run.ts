@@ -13,13 +13,15 @@ import { stackOf, thrownOf } from '../../common/thrown.js';
 import { type Answer, errorAnswer, resultAnswer } from '../answer.js';
 import { assert, must } from '../assert.js';
 import type { ShardClient } from '../calls/shard-client.js';
+import type { ObjectItems } from '../collections/object-items.js';
 import type { Code, Kind } from '../definition.js';
 import { CallFailed } from '../errors.js';
 import type { Footprint } from '../journal/records.js';
 import type { Origin } from '../origin.js';
 import { isStream, pump } from '../progress/pump.js';
 import { Transcript } from '../progress/transcript.js';
-import { type Effect, weightOf } from '../replica/records.js';
+import { type Effect, weightOf, type Write } from '../replica/records.js';
+import type { Later, OrderedTable } from '../rows/rows.js';
 import { AwaitSampler, type Spender } from './await-sampler.js';
 import { type Guarded, RejectionGuard } from './rejection-guard.js';
 
@@ -48,6 +50,8 @@ export interface Step {
   phase: 'open' | 'returned' | 'thrown';
   /** Its own copy of the state. */
   readonly state: () => unknown;
+  /** Notes that it depends on the object's collections. */
+  readonly readsRows: () => void;
   /** Set if it has tried to change an object. */
   refusal?: Error;
 }
@@ -86,6 +90,12 @@ export interface Runner extends Spender, Pick<Term<never, never, never>, 'addres
   /** The runs that await something. */
   readonly runs: Set<Run>;
   refOf(key: string): unknown;
+  hasSwitched(): boolean;
+  /** Whether an object with a run exists, and its rows. Their `revision` is loaded if its code has collections. */
+  isStored(key: string): boolean;
+  itemsOf(key: string): ObjectItems;
+  /** As `Rows.load`. Gives undefined if the term is over. */
+  load<T>(trial: () => unknown, then: () => T): Later<T | undefined>;
   /** Tells the log and `explain` of a doubtful method. */
   warn(topic: string, text: string): void;
   /** The context for the span of a send, if spans are recorded. */
@@ -152,6 +162,8 @@ export class Run implements Guarded {
   before: Packed | undefined;
   state: unknown;
   readonly effects: Effect[] = [];
+  /** Its last write of each row. */
+  writes: OrderedTable<Write> | undefined;
   /** The objects to which it sends. */
   targets: Target[] | undefined;
   isRemoved = false;
@@ -194,6 +206,11 @@ export class Run implements Guarded {
   /** The object and the method, as logs and errors show them. */
   get title(): string {
     return `${this.runner.kind.title(this.key)}.${Buffer.from(this.method.slice(0, 80)).toString()}`;
+  }
+
+  /** Stands for the rows with which it began. */
+  get revision(): string {
+    return this.code.collections && this.isOpen ? this.runner.itemsOf(this.key).revision : '';
   }
 
   /** True until the method ends, or the library ends it. */
@@ -435,11 +452,22 @@ export class Run implements Guarded {
     }
   }
 
+  /** True if they make the object exist, so that it needs a stored state. */
+  #stageWrites(table: OrderedTable<Write>): boolean {
+    const isStored = this.runner.isStored(this.key);
+    const all = Array.from(table.range({ from: '', to: '\uffff' }), ([, write]) => write);
+    const writes = isStored ? all : all.filter(([, value]) => value !== null);
+    if (writes.length === 0) return false;
+    this.effects.push({ kind: 'items', revision: this.origin.id, writes });
+    return !isStored;
+  }
+
   #stageState(): void {
     const { kind } = this.runner;
     if (this.isRemoved) return void this.effects.push({ kind: 'remove' });
     const data = kind.stored(this.code, this.state);
-    if (isSame(data, must(this.before, 'a run that returns has begun'))) return;
+    const isCreated = this.writes !== undefined && this.#stageWrites(this.writes);
+    if (isSame(data, must(this.before, 'a run that returns has begun')) && !isCreated) return;
     const remedy = 'spread it over more keys, or raise stateBytesMax';
     kind.checkSize(this.key, 'the state', sizeOf(data), kind.limits.stateBytesMax, remedy);
     this.effects.push({ kind: 'state', data });

@@ -4,7 +4,7 @@
  *
  * - A step is known by its name. Steps of one name are numbered only if each follows the last on one branch of the code.
  *   A `yield` loses the async context that tells the branch, so the code behind it follows all steps that have begun.
- * - Its inputs are the fields of the state that its action reads.
+ * - Its inputs are the fields of the state that its action reads, and the collections if it reads any row.
  * - An action that changes an object, or whose result cannot be kept, ends the run. No `catch` gets that error: it would
  *   take the step for one that has done nothing.
  */
@@ -37,7 +37,8 @@ export class Steps {
   readonly #blank: Footprint;
 
   constructor(private readonly run: Run) {
-    this.#blank = { state: digestOf(must(run.before, 'a run with a step has begun'), 12), inputs: new Map() };
+    const state = digestOf(must(run.before, 'a run with a step has begun'), 12) + run.revision;
+    this.#blank = { state, inputs: new Map() };
   }
 
   /** The step whose action is the running code. */
@@ -106,7 +107,7 @@ export class Steps {
 
   async #act(name: string, watch: StateWatch, action: () => unknown): Promise<StepOutcome> {
     const { run } = this;
-    const step: Step = { name, phase: 'open', state: () => watch.state() };
+    const step: Step = { name, phase: 'open', state: () => watch.state(), readsRows: () => watch.noteRows() };
     let answer: Answer;
     try {
       const result = await scopes.run({ run, step }, action);
@@ -129,7 +130,8 @@ export class Steps {
     }
     // `ctx.signal` may have cut it short, so nobody knows whether it has acted
     if (run.phase === 'aborted' || (run.hasFailed && step.phase === 'thrown')) throw run.refusal();
-    const footprint = { ...this.#blank, inputs: watch.inputs };
+    const { inputs, revision } = watch;
+    const footprint = { ...this.#blank, inputs, ...(revision !== undefined && { revision }) };
     return { answer, hasActed: step.phase === 'returned', footprint };
   }
 }

@@ -63,6 +63,7 @@ function listOf(sharding: Sharding): AdminActions['shards.list']['answer'] {
 }
 
 type Page = AdminActions['actor.keys']['args'];
+type Asked = AdminActions['actor.rows']['args'];
 type Sent = AdminActions['actor.send']['args'];
 
 /** As {@link offerShards}, for the actions on keyed actors. Only a holder knows the timers, so reads go to a shard. */
@@ -84,6 +85,10 @@ export function offerActors(sharding: Sharding): () => void {
     offer(host, head.group, {
       'actor.keys': {
         run: (page: Page) => readShard(head, page.shard ?? head.number, (part) => keysIn(sharding, part, page)),
+      },
+      'actor.rows': {
+        run: (asked: Asked) =>
+          readShard(head, shardFor(sharding, asked.key).number, (part) => rowsIn(sharding, part, asked)),
       },
       'actor.get': {
         run: ({ key }) => readShard(head, shardFor(sharding, key).number, (part, member) => find(member, part, key)),
@@ -153,6 +158,23 @@ function layeredIn(
   const { version, state } = monitor.stored(shard.actors.get(key));
   timers.sort((one, other) => one.dueIn - other.dueIn);
   return { version, state: isStored ? encode(state) : null, timers, inbox, failed };
+}
+
+async function rowsIn(
+  { host, settings }: Sharding,
+  { shared }: Part,
+  { key, collection, range }: Asked,
+): Promise<object> {
+  const monitor = settings.layer?.monitor;
+  if (!monitor?.rows)
+    throw new RequestFailed('failed', `'${settings.name}' are no objects, so they have no collections`);
+  const rows = await monitor.rows(
+    shared ?? settings.layer?.shared(),
+    key,
+    collection,
+    decodeValue(range, host.refs) as object,
+  );
+  return { rows: rows.map((row) => encodeValue(row, host.refs)) };
 }
 
 /** The call that a message stands for, if the ref has methods. Throws unless it names one. */

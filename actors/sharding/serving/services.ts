@@ -1,5 +1,7 @@
 /** Begins and ends what this node serves over connections: its watchers, and the terms of a layer. */
+import { map, Observable } from 'rxjs';
 import { entryOf } from '../../../lib/lists.js';
+import { decodeValue } from '../../codec/values.js';
 import type { LayerPort } from '../layer.js';
 import { isToConvert } from '../shard/converting.js';
 import { partsOf, type ShardState } from '../shard/state.js';
@@ -60,6 +62,12 @@ export class Services implements LayerPort {
   sharedOf(number: number): unknown {
     const shard = this.sharding.shards[number];
     return shard && partOf(shard)?.shared;
+  }
+
+  watch(key: string, view: string): Observable<unknown> {
+    return new Observable<Uint8Array>((each) => this.watchingOf(key).subscribe(key, each, view)).pipe(
+      map((bytes) => (bytes.length > 0 ? decodeValue(bytes, this.sharding.host.refs) : undefined)),
+    );
   }
 
   whenWatched(key: string, then: () => void): void {

@@ -2,6 +2,8 @@
  * A holder's part in `watch` (rule Z13). Each process has one *update* under way at most, with the latest states of its
  * changed keys. So a slow one skips states, and costs no memory.
  */
+import { hash } from 'node:crypto';
+import { entryOf } from '../../../lib/lists.js';
 import { messageOf } from '../../../transport/errors.js';
 import { encodeValue } from '../../codec/values.js';
 import { MessageTooLarge } from '../../types/errors.js';
@@ -10,11 +12,14 @@ import { type Part, partAt } from '../shard/state.js';
 import { statesIn, storeOf } from '../shard/store.js';
 import { Service } from './servers.js';
 
-/** What a watching process says. `want` asks for a key's present state, and for later ones. */
-export type ToHolder = readonly [verb: 'want' | 'drop', key: string] | readonly ['next'];
+/** What a watching process says. `want` asks for a key's present state or a layer's view, and for later ones. */
+export type ToHolder = readonly [verb: 'want' | 'drop', key: string, view?: string | undefined] | readonly ['next'];
 
 /** An update has states, and then the number of `want`s that it answers. A text says why a state cannot be sent. */
-export type ToWatcher = readonly [key: string, state: Uint8Array | string] | readonly [wants: number];
+export type ToWatcher = readonly [key: string, state: Uint8Array | string, view?: string] | readonly [wants: number];
+
+/** Stands for a view that is undefined. */
+export const noView = new Uint8Array();
 
 /** Room for the name of the actors, and the other fields of a frame. */
 const frameHeadBytes = 256;
@@ -22,9 +27,17 @@ const frameHeadBytes = 256;
 interface Subscriber {
   readonly connection: Connection;
   readonly keys: Set<string>;
+  /** By key and view: a digest of what it has. Most changes of a key leave most views as they are. */
+  readonly views: Map<string, Map<string, { digest: string }>>;
   readonly changed: Set<string>;
   wants: number;
   isBusy: boolean;
+}
+
+function drop({ keys, views }: Subscriber, key: string, view: string | undefined): void {
+  if (view === undefined) keys.delete(key);
+  else views.get(key)?.delete(view);
+  if (views.get(key)?.size === 0) views.delete(key);
 }
 
 /** The processes that watch keys of one shard here. */
@@ -32,16 +45,29 @@ export class Watched extends Service {
   readonly #subscribers = new Set<Subscriber>();
 
   accept(connection: Connection): void {
-    const subscriber: Subscriber = { connection, keys: new Set(), changed: new Set(), wants: 0, isBusy: false };
+    const subscriber: Subscriber = {
+      connection,
+      keys: new Set(),
+      views: new Map(),
+      changed: new Set(),
+      wants: 0,
+      isBusy: false,
+    };
     this.#subscribers.add(subscriber);
     connection.onClose = () => this.#subscribers.delete(subscriber);
     connection.onMessage = (cells) => {
-      const [verb, key] = cells as ToHolder;
+      const [verb, key, view] = cells as ToHolder;
       if (verb === 'next') subscriber.isBusy = false;
-      else if (verb === 'drop') subscriber.keys.delete(key);
+      else if (verb === 'drop') drop(subscriber, key, view);
       else {
         subscriber.wants += 1;
-        subscriber.keys.add(key);
+        if (view === undefined) subscriber.keys.add(key);
+        else
+          entryOf(
+            entryOf(subscriber.views, key, () => new Map()),
+            view,
+            () => ({ digest: '' }),
+          );
         subscriber.changed.add(key);
       }
       this.#wake(subscriber);
@@ -51,9 +77,9 @@ export class Watched extends Service {
   /** Notes that a key may change, or without one that all may. */
   touch(key: string | undefined): void {
     for (const subscriber of this.#subscribers) {
-      const { keys, changed } = subscriber;
-      if (key === undefined) for (const each of keys) changed.add(each);
-      else if (keys.has(key)) changed.add(key);
+      const { keys, views, changed } = subscriber;
+      if (key === undefined) for (const each of [...keys, ...views.keys()]) changed.add(each);
+      else if (keys.has(key) || views.has(key)) changed.add(key);
       this.#wake(subscriber);
     }
   }
@@ -64,22 +90,39 @@ export class Watched extends Service {
     this.member.host.loop.beforeSend(() => void this.#update(subscriber).catch(() => this.check(false)));
   }
 
-  async #update({ connection, changed, wants }: Subscriber): Promise<void> {
-    const keys = [...changed];
+  async #update(subscriber: Subscriber): Promise<void> {
+    const { connection, changed, wants } = subscriber;
+    const keys = [...changed].filter((key) => subscriber.keys.has(key));
+    const viewed = [...changed].filter((key) => subscriber.views.has(key));
     changed.clear();
     const states = await this.readSafely((state) => {
       const part = partAt(state, this.offset);
       if (!part) return [];
       const store = storeOf(this.sharding.settings, part);
-      const encode = (actors: Part['actors']): ToWatcher[] => keys.map((key) => [key, this.#encoded(actors, key)]);
-      return store ? statesIn(store, keys).then(encode) : encode(part.actors);
+      const encode = (actors: Part['actors']): ToWatcher[] =>
+        keys.map((key) => [key, this.#encoded(actors.has(key) ? [actors.get(key), this.membership.version] : [], key)]);
+      const found = store ? statesIn(store, keys).then(encode) : encode(part.actors);
+      if (viewed.length === 0) return found;
+      return Promise.all([found, ...viewed.flatMap((key) => this.#changedViews(subscriber, part, key))]).then((all) =>
+        all.flat(),
+      );
     });
     if (this.check()) for (const cells of [...states, [wants]]) connection.send(cells);
   }
 
-  #encoded(actors: Part['actors'], key: string): Uint8Array | string {
+  #changedViews({ views }: Subscriber, { shared }: Part, key: string): Promise<ToWatcher[]>[] {
+    return Array.from(views.get(key) ?? [], async ([view, sent]): Promise<ToWatcher[]> => {
+      const value: unknown = shared && (await this.sharding.settings.layer?.viewOf?.(shared, key, view));
+      const bytes = value === undefined ? noView : this.#encoded(value, key + view);
+      const digest = hash('sha256', bytes, 'base64');
+      if (digest === sent.digest) return [];
+      sent.digest = digest;
+      return [[key, bytes, view]];
+    });
+  }
+
+  #encoded(state: unknown, key: string): Uint8Array | string {
     try {
-      const state = actors.has(key) ? [actors.get(key), this.membership.version] : [];
       const bytes = encodeValue(state, this.member.host.refs);
       const bytesMax = this.member.host.options.messageBytesMax - Buffer.byteLength(key) - frameHeadBytes;
       if (bytes.length > bytesMax) throw new MessageTooLarge(bytes.length, bytesMax);

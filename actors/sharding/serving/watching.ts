@@ -1,49 +1,56 @@
 /** A watching process's part in `watch` (rule Z13). All its subscribers of one shard share a connection. */
 import type { Subscriber } from 'rxjs';
-import { entryOf } from '../../../lib/lists.js';
 import { Queue } from '../../../lib/queue.js';
 import { GroupRefused, NotEncodable } from '../../types/errors.js';
 import type { Connection } from '../layer.js';
 import type { LocalShard, Sharding } from '../node/sharding.js';
 import type { Connections } from './connections.js';
-import type { ToHolder, ToWatcher } from './watched.js';
+import { noView, type ToHolder, type ToWatcher } from './watched.js';
 
-/** The subscribers of a key. One is live from its first state on. */
+/** The subscribers of a key's state, or of one view. One is live from its first state on. */
 interface Audience {
+  readonly view: string | undefined;
   readonly isLive: Map<Subscriber<Uint8Array>, boolean>;
   last?: Uint8Array;
 }
 
 /** This process's subscriptions to the keys of one shard. */
 export class Watching {
-  readonly #audiences = new Map<string, Audience>();
+  readonly #audiences = new Map<string, readonly Audience[]>();
   /** The `want`s that no update has answered yet. */
-  readonly #wants = new Queue<readonly [key: string, then?: () => void]>();
+  readonly #wants = new Queue<readonly [key: string, view: string | undefined, then?: (() => void) | undefined]>();
   readonly #dial: () => void;
   #connection: Connection | undefined;
 
   constructor(sharding: Sharding, shard: LocalShard, connections: Connections) {
     const onError = (error: Error): void => {
       const isEnd = error === sharding.end && !(error instanceof GroupRefused);
-      const subscribers = [...this.#audiences.values()].flatMap(({ isLive }) => [...isLive.keys()]);
+      const subscribers = [...this.#audiences.values()].flat().flatMap(({ isLive }) => [...isLive.keys()]);
       const wants = Array.from({ length: this.#wants.length }, () => this.#wants.shift());
       for (const subscriber of subscribers) subscriber[isEnd ? 'complete' : 'error'](error);
-      for (const want of wants) want?.[1]?.();
+      for (const want of wants) want?.[2]?.();
     };
     this.#dial = connections.dialer({ shard, service: 'watch', onError, onOpen: (each) => this.#open(each) });
   }
 
-  /** Gives a subscriber the encoded states of a key. */
-  subscribe(key: string, subscriber: Subscriber<Uint8Array>): void {
-    const audience = entryOf(this.#audiences, key, (): Audience => ({ isLive: new Map() }));
+  /** Gives a subscriber the encoded states of a key, or a layer's view of it. */
+  subscribe(key: string, subscriber: Subscriber<Uint8Array>, view?: string): void {
+    const known = this.#find(key, view);
+    // a holder of release 0.4.0 sends no view
+    const audience: Audience = known ?? { view, isLive: new Map(), ...(view !== undefined && { last: noView }) };
+    if (!known) this.#audiences.set(key, (this.#audiences.get(key) ?? []).concat(audience));
     audience.isLive.set(subscriber, false);
     subscriber.add(() => {
       audience.isLive.delete(subscriber);
       if (audience.isLive.size > 0) return;
-      this.#audiences.delete(key);
-      this.#say(['drop', key]);
+      const others = this.#audiences.get(key)?.filter((each) => each !== audience) ?? [];
+      if (others.length > 0) this.#audiences.set(key, others);
+      else this.#audiences.delete(key);
+      this.#say(['drop', key, view]);
+      // that holder has dropped the state instead
+      if (view !== undefined && this.#find(key, undefined)) this.#want(key, undefined);
     });
-    this.whenCurrent(key, () => {
+    this.#want(key, view, () => {
       if (subscriber.closed || !audience.last) return;
       audience.isLive.set(subscriber, true);
       subscriber.next(audience.last);
@@ -52,9 +59,19 @@ export class Watching {
 
   /** See `LayerPort.whenWatched`. */
   whenCurrent(key: string, then: () => void): void {
-    if (!this.#audiences.has(key)) return then();
-    this.#wants.push([key, then]);
-    this.#say(['want', key]);
+    const any = this.#audiences.get(key)?.[0];
+    if (any) this.#want(key, any.view, then);
+    else then();
+  }
+
+  #find(key: string, view: string | undefined): Audience | undefined {
+    return this.#audiences.get(key)?.find((each) => each.view === view);
+  }
+
+  /** Its answer brings all that is watched of the key up to date. */
+  #want(key: string, view: string | undefined, then?: () => void): void {
+    this.#wants.push([key, view, then]);
+    this.#say(['want', key, view]);
     this.#dial();
   }
 
@@ -65,19 +82,19 @@ export class Watching {
   #open(connection: Connection): void {
     let answered = 0;
     this.#connection = connection;
-    for (const key of this.#audiences.keys()) this.#wants.push([key]);
-    for (const [key] of this.#wants) this.#say(['want', key]);
+    for (const [key, all] of this.#audiences) for (const { view } of all) this.#wants.push([key, view]);
+    for (const [key, view] of this.#wants) this.#say(['want', key, view]);
     connection.onMessage = (cells) => {
       const said = cells as ToWatcher;
-      if (said.length === 2) return this.#show(...said);
+      if (said.length !== 1) return this.#show(...said);
       this.#say(['next']);
-      for (; answered < said[0]; answered++) this.#wants.shift()?.[1]?.();
+      for (; answered < said[0]; answered++) this.#wants.shift()?.[2]?.();
     };
   }
 
-  #show(key: string, state: Uint8Array | string): void {
-    const audience = this.#audiences.get(key);
-    if (!audience) return this.#say(['drop', key]);
+  #show(key: string, state: Uint8Array | string, view?: string): void {
+    const audience = this.#find(key, view);
+    if (!audience) return this.#say(['drop', key, view]);
     if (typeof state === 'string')
       return [...audience.isLive.keys()].forEach((subscriber) => subscriber.error(new NotEncodable('state', state)));
     if (audience.last && Buffer.compare(audience.last, state) === 0) return;

@@ -19,7 +19,7 @@ export function followLines(chat: Chat, show: (lines: Line[]) => void, fail: (er
     chat,
     (item) => {
       // the history is read at the start and after a gap; events wait for it
-      const next = item.kind === 'event' ? lines.then((known) => withLine(known, item.event)) : chat.read();
+      const next = item.kind === 'event' ? lines.then((known) => withLine(known, item.event)) : chat.recent();
       lines = next;
       next.then((all) => next === lines && show(all), fail);
     },

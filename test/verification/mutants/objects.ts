@@ -5,6 +5,7 @@ import type { Mutant } from './list.js';
 import { progressMutants } from './progress.js';
 import { tabletMutants } from './tablets.js';
 import { volumeMutants } from './volumes.js';
+import { collectionMutants } from './collections.js';
 import { rowMutants } from './rows.js';
 
 /** `npm run verify -- mutants actors/objects/` tries them. */
@@ -15,6 +16,7 @@ export const objectMutants: readonly Mutant[] = [
   ...tabletMutants,
   ...volumeMutants,
   ...rowMutants,
+  ...collectionMutants,
   {
     name: "an object's result leaves before its commit is confirmed",
     rule: 'B1',

@@ -1,0 +1,70 @@
+/**
+ * Receipts, memos, failed journals and failed letters are known by ids. A *lead* is a key of `Rows.items` by which the removal
+ * of an object finds one: the object's tag, a time, the table and the id. The coordinator makes it, so old logs have none.
+ *
+ * Invariant: a lead is in `items` exactly while its row names it.
+ */
+import { hasContents } from '../answer.js';
+import { areas } from '../collections/layout.js';
+import type { Kind } from '../definition.js';
+import { digestOf } from '../origin.js';
+import { type Effect, ticksFor } from '../replica/records.js';
+import type { Rows } from '../rows/rows.js';
+
+const timeDigits = 11;
+/** Behind the area, the tag and the time. */
+const tablePlace = 1 + 16 + timeDigits;
+
+/** The first letter of the table in which a lead's row is. */
+type Table = 'r' | 'm' | 'j' | 'f';
+
+/** Stands for a key, which may be long or personal. */
+export function tagOf(key: string): string {
+  return digestOf(key, 12);
+}
+
+/** The row that a lead names. */
+export function targetOf(lead: string): { readonly table: Table; readonly id: string } {
+  return { table: lead[tablePlace] as Table, id: lead.slice(tablePlace + 1) };
+}
+
+/** The lead of a memo that goes as soon as no caller depends on it. */
+export function asQuestion(lead: string): string {
+  return areas.question + lead.slice(1);
+}
+
+/** Call it when a row comes, goes or is replaced. A lead's value has the account of a receipt, or the id of a letter. */
+export function moveLead(rows: Rows, before: string | undefined, after?: string, value = ''): void {
+  if (before !== undefined) rows.items.delete(before);
+  if (after !== undefined) rows.items.put(after, `.${value}`);
+}
+
+/** Gives the leads of one term. */
+export class Leads {
+  #time = 0;
+
+  constructor(private readonly kind: Kind) {}
+
+  /** The effect, with a lead if it keeps anything worth erasing. `isRemoved`: its own call has removed the object. */
+  attach(key: string, effect: Effect, isRemoved: boolean): Effect {
+    if (effect.kind === 'journal-fail') return { ...effect, lead: this.#next(key, 'j', effect.id) };
+    if ((effect.kind === 'receipt' || effect.kind === 'new-receipt') && hasContents(effect.receipt.answer))
+      return { ...effect, receipt: { ...effect.receipt, lead: this.#next(key, 'r', effect.id) } };
+    if (effect.kind === 'journal-orphan' || (effect.kind === 'fail' && effect.retryAt === undefined)) {
+      const { rememberFor, timeout } = this.kind.limits;
+      // only the replica knows the id; in its place stand the ticks within which an orphan's caller may come back
+      return { ...effect, lead: this.#next(key, 'f', String(ticksFor(rememberFor + 2 * timeout))) };
+    }
+    if (effect.kind !== 'memo') return effect;
+    const { memo, id } = effect;
+    // without a journal in this domain, nobody can tell whether its caller still needs it
+    if (memo.ticket === undefined || memo.root === undefined || !hasContents(memo.answer)) return effect;
+    const lead = this.#next(key, 'm', id);
+    return { ...effect, memo: { ...memo, lead: isRemoved ? asQuestion(lead) : lead } };
+  }
+
+  #next(key: string, table: Table, id: string): string {
+    this.#time = Math.max(this.#time + 1, 1000 * Math.floor(this.kind.env.now()));
+    return areas.lead + tagOf(key) + this.#time.toString(36).padStart(timeDigits, '0') + table + id;
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * A replica's collections, and the end of what removed objects have left. That goes in bounded steps: the removal takes
+ * the first, and a *dead mark* holds the span that is left.
+ */
+import { sizeOf } from '../../common/packing.js';
+import { assertNever } from '../assert.js';
+import { areas, headOf, homeAt, under } from '../collections/layout.js';
+import { tagOf } from '../erasing/leads.js';
+import type { Rows, Span } from '../rows/rows.js';
+import { eraseEvents } from './events.js';
+import type { EffectOf, ErasingEffect } from './records.js';
+import { eraseAnswers, eraseMemo, eraseOldLetters, followLead, forgetOthers } from './results.js';
+
+/** A step ends after so many rows or bytes. Logs are replayed by these numbers. */
+const step = { rows: 500, bytes: 1024 * 1024 };
+
+/** Applies `items`. */
+export function writeItems({ items }: Rows, key: string, { revision, writes }: EffectOf<'items'>): void {
+  let home = headOf(items, key)?.home;
+  if (home === undefined) {
+    const homes = Number(items.get(areas.homes) ?? 0);
+    items.put(areas.homes, homes + 1);
+    home = homeAt(homes);
+  }
+  items.put(areas.head + key, home + revision);
+  for (const [name, value] of writes) {
+    if (value === null) items.delete(home + name);
+    else items.put(home + name, value);
+  }
+}
+
+/** From now on the object has no rows. */
+export function removeItems(rows: Rows, key: string): void {
+  const head = headOf(rows.items, key);
+  if (!head) return;
+  rows.items.delete(areas.head + key);
+  kill(rows, head.home);
+}
+
+/** Applies one part of a commit. */
+export function applyErasing(rows: Rows, effect: ErasingEffect, key: string): void {
+  switch (effect.kind) {
+    case 'erase':
+      eraseEvents(rows, key);
+      eraseOldLetters(rows, key, step.rows);
+      rows.items.put(areas.answers, 0);
+      return kill(rows, areas.lead + tagOf(key));
+    case 'reap':
+      return reap(rows);
+    case 'erase-memos':
+      return effect.leads.forEach((lead) => eraseMemo(rows, lead));
+    case 'erase-answers':
+      rows.items.delete(areas.answers);
+      return effect.absent.forEach((client) => eraseAnswers(rows, client));
+    case 'forget-others':
+      return forgetOthers(rows, effect);
+    default:
+      return assertNever(effect);
+  }
+}
+
+/** Ends the rows that have this prefix now. A new object with the same key adds its leads behind them. */
+function kill(rows: Rows, prefix: string): void {
+  const rest = clearSome(rows, under(prefix));
+  if (!rest) return;
+  const [last] = rows.items.range({ ...rest, reverse: true });
+  if (last) rows.items.put(areas.dead + prefix, JSON.stringify({ from: rest.from, to: `${last[0]}\0` }));
+}
+
+function reap(rows: Rows): void {
+  const [mark] = rows.items.range(under(areas.dead));
+  if (!mark) return;
+  const rest = clearSome(rows, JSON.parse(mark[1] as string) as Span);
+  if (rest) rows.items.put(mark[0], JSON.stringify(rest));
+  else rows.items.delete(mark[0]);
+}
+
+/** Takes one step, and returns what is left. A store would be slow to skip the deleted rows again. */
+function clearSome(rows: Rows, span: Span): Span | undefined {
+  let count = 0;
+  let bytes = 0;
+  for (const [key, value] of rows.items.range(span)) {
+    if (count === step.rows || bytes > step.bytes) return { from: key, to: span.to };
+    rows.items.delete(key);
+    count += 1;
+    bytes += key.startsWith(areas.lead) ? followLead(rows, key, value as string) : sizeOf(value);
+  }
+  return undefined;
+}

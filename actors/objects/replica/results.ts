@@ -1,0 +1,100 @@
+/**
+ * Takes the contents out of what a replica remembers of a removed object's calls.
+ *
+ * Invariant: whatever keeps a call from running twice stays.
+ */
+import { erasedAnswer, hasContents } from '../answer.js';
+import { asQuestion, moveLead, targetOf } from '../erasing/leads.js';
+import { unseenAmong } from '../journal/plan.js';
+import type { JournalRow } from '../journal/records.js';
+import { bytesOf, charge } from '../receipts/table.js';
+import type { Rows } from '../rows/rows.js';
+import { discardFailed } from './mailboxes.js';
+import { type EffectOf, weightOf } from './records.js';
+
+/** Erases the row of a lead that has been deleted, and returns about its size. A trial goes on without the row. */
+export function followLead(rows: Rows, lead: string, value: string): number {
+  const { table, id } = targetOf(lead);
+  if (table === 'r') return eraseReceipt(rows, value.slice(1), id);
+  if (table === 'f') return eraseLetter(rows, Number(value.slice(1)), Number(id));
+  if (table === 'm') {
+    const memo = rows.memos.get(id);
+    if (!memo) return 0;
+    rows.memos.put(id, { ...memo, lead: asQuestion(lead) });
+    moveLead(rows, undefined, asQuestion(lead));
+    return weightOf(memo.answer);
+  }
+  const journal = rows.journals.get(id);
+  if (!journal) return 0;
+  // a letter in the inbox outlasts the removal, and needs its journal; a failed one has the next lead
+  if (journal.head.source.kind !== 'letter' && journal.orphan === undefined) return eraseJournal(rows, id, journal);
+  rows.journals.put(id, { ...journal, lead: undefined });
+  return weightOf(journal);
+}
+
+function eraseReceipt(rows: Rows, holder: string, id: string): number {
+  const receipt = rows.receipts.get(holder, id);
+  if (!receipt) return 0;
+  const mark = { digest: receipt.digest, answer: erasedAnswer, until: receipt.until };
+  charge(rows, holder, bytesOf(mark) - bytesOf(receipt));
+  rows.receipts.put(holder, id, mark);
+  return bytesOf(receipt);
+}
+
+/** A call that has undone its work may still be retried, since it needs none of its entries. */
+function eraseJournal(rows: Rows, id: string, { key, head, failure, until, lead, isErased }: JournalRow): number {
+  const entries = Array.from(rows.entries.range(id), ([, entry]) => entry);
+  const isUndone = !isErased && failure?.next === 'afresh' && unseenAmong(entries, head.attempt).length === 0;
+  for (const { name } of entries) rows.entries.delete(id, name);
+  moveLead(rows, lead);
+  rows.journals.put(id, {
+    key,
+    head: { ...head, call: '', initial: undefined },
+    failure: { answer: erasedAnswer, next: 'afresh' },
+    until,
+    isErased: !isUndone,
+  });
+  return weightOf([head, entries]);
+}
+
+/** The caller of an orphan may come back within so many ticks. */
+function eraseLetter(rows: Rows, id: number, ticks: number): number {
+  const letter = rows.failed.get(id);
+  const journal = letter?.journal === undefined ? undefined : rows.journals.get(letter.journal);
+  if (letter?.journal === undefined || journal?.orphan !== id) {
+    discardFailed(rows, id);
+    return weightOf(letter);
+  }
+  rows.failed.delete(id);
+  return eraseJournal(rows, letter.journal, { ...journal, until: rows.counters.tick + ticks });
+}
+
+/** Letters that have failed before the switch have no leads. This looks for a key's among the oldest. */
+export function eraseOldLetters(rows: Rows, key: string, most: number): void {
+  if (rows.failed.size === 0) return;
+  for (const [id, letter] of rows.failed.range()) {
+    if (letter.lead !== undefined || most-- === 0) return;
+    if (letter.key === key && letter.journal === undefined) discardFailed(rows, id);
+  }
+}
+
+/** Erases a memo on which nobody depends, unless it has been replaced since that was asked. */
+export function eraseMemo(rows: Rows, lead: string): void {
+  const { id } = targetOf(lead);
+  const memo = rows.memos.get(id);
+  moveLead(rows, lead);
+  if (memo?.lead === lead) rows.memos.put(id, { ...memo, answer: erasedAnswer, lead: undefined });
+}
+
+/** For a node that has left. */
+export function eraseAnswers({ answers }: Rows, client: string): void {
+  for (const [number, answer] of [...answers.range(client)])
+    if (hasContents(answer)) answers.put(client, number, erasedAnswer);
+}
+
+/** Applies `forget-others`. */
+export function forgetOthers({ sessions, answers }: Rows, { client, below, open }: EffectOf<'forget-others'>): void {
+  for (const [number] of answers.range(client))
+    if (number < below && !open.includes(number)) answers.delete(client, number);
+  if (answers.sizeOf(client) === 0) sessions.delete(client);
+}

@@ -1,0 +1,105 @@
+/**
+ * `ctx.collections`. A read sees the run's writes up to its call, over the rows with which the run began. No other run
+ * changes those meanwhile, so reads need no journal.
+ */
+import type { ObjectItems } from '../collections/object-items.js';
+import { overlaid, pageOf, type Query, queryOf } from '../collections/queries.js';
+import { RowCodec } from '../collections/row-codec.js';
+import type { Collection, RowRange } from '../collections/types.js';
+import { CallFailed } from '../errors.js';
+import type { Write } from '../replica/records.js';
+import { SortedPages } from '../rows/sorted-pages.js';
+import { type Run, scopes } from './run.js';
+
+/** A list may take so many bytes. */
+const listBytesMax = 16 * 1024 * 1024;
+/** Rows in memory come without a wait. After so many, the event loop gets a turn. */
+const rowsPerTurn = 2000;
+
+/** The collections of one run. */
+export class RunCollections {
+  readonly byName: Readonly<Record<string, Collection<unknown, unknown>>>;
+  #rowsRead = 0;
+
+  /** `mayChange` is false if a write can have no effect. `promised` makes a promise fit for the method. */
+  constructor(
+    private readonly run: Run,
+    private readonly mayChange: () => boolean,
+    private readonly promised: <Result>(promise: Promise<Result>) => Promise<Result>,
+  ) {
+    this.byName = Object.fromEntries(Object.keys(run.code.collections ?? {}).map((name) => [name, this.#open(name)]));
+  }
+
+  #open(name: string): Collection<unknown, unknown> {
+    const { runner, key: own, code } = this.run;
+    const codec = new RowCodec(runner.kind, own, name, code);
+    return {
+      get: (key) => this.promised(this.#get(codec, key)),
+      list: (range) => this.promised(this.#list(codec, name, range)),
+      set: (key, value) => {
+        if (this.mayChange()) this.#write([codec.storedKey(key), codec.storedValue(value)]);
+      },
+      delete: (key) => {
+        if (this.mayChange()) this.#write([codec.storedKey(key), null]);
+      },
+    };
+  }
+
+  #write(write: Write): void {
+    this.#checkSwitch();
+    this.run.writes ??= new SortedPages();
+    this.run.writes.put(write[0], write);
+  }
+
+  async #get(codec: RowCodec, given: unknown): Promise<unknown> {
+    const key = codec.storedKey(given);
+    const own = this.run.writes?.get(key);
+    const data = await this.#read((items) => (own ? (own[1] ?? undefined) : items.get(key)));
+    return data === undefined ? undefined : codec.rowIn([key, data])[1];
+  }
+
+  async #list(codec: RowCodec, name: string, range: RowRange<unknown> | undefined): Promise<[unknown, unknown][]> {
+    const query = queryOf(name, range);
+    const own = this.#writesIn(query);
+    const page = await this.#read((items) => pageOf(overlaid(items.range(query), own, query), query, listBytesMax));
+    this.#rowsRead += page.items.length + own.length;
+    return codec.rowsIn(page);
+  }
+
+  /** Those that can matter for the page. The method may write more while rows are fetched. */
+  #writesIn(query: Query): (readonly [string, Write])[] {
+    const found = [];
+    let sets = 0;
+    for (const each of this.run.writes?.range(query) ?? []) {
+      if (sets === query.limit) break;
+      found.push(each);
+      if (each[1][1] !== null) sets += 1;
+    }
+    return found;
+  }
+
+  async #read<Result>(f: (items: ObjectItems) => Result): Promise<Result> {
+    const { run } = this;
+    const { runner } = run;
+    this.#checkSwitch();
+    scopes.getStore()?.step?.readsRows();
+    this.#rowsRead += 1;
+    if (this.#rowsRead > rowsPerTurn) {
+      await new Promise<void>((resolve) => runner.kind.env.soon(resolve));
+      this.#rowsRead = 0;
+    }
+    if (!run.isOpen) throw run.refusal();
+    const items = runner.itemsOf(run.key);
+    const read = (): [Result] => [f(items)];
+    const found = await runner.load(read, read);
+    if (!found && run.isOpen) run.replace();
+    if (!found || !run.isOpen) throw run.refusal();
+    return found[0];
+  }
+
+  #checkSwitch(): void {
+    if (this.run.runner.hasSwitched()) return;
+    const why = 'collections begin when the domain has switched from release 0.4.0: see docs/deploying.md';
+    throw new CallFailed('unavailable', `${this.run.title} uses a collection, but ${why}`);
+  }
+}

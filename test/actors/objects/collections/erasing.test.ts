@@ -1,0 +1,169 @@
+/** The removal of a durable object takes its events and results along, and still no call runs twice. */
+import { inspect } from 'node:util';
+import test, { type ExecutionContext } from 'ava';
+import { dispatch } from 'nact';
+import { callAs, listen, type ObjectProps } from '../../../../actors/objects/index.js';
+import { coldProps } from '../cold/rows.js';
+import { fail, upTo } from '../scripted.js';
+import { type Script, script, started } from './shelves.js';
+
+const remove: Script = (ctx) => ctx.remove();
+const tell: Script = (ctx) => `secret ${++ctx.state}`;
+const count: Script = (ctx) => ++ctx.state;
+const erased = { code: 'conflict', message: /has run already/ };
+
+async function durable(t: ExecutionContext, props: ObjectProps = coldProps([0])) {
+  const kit = await started(t, { durable: true, ...props });
+  const holds = (text = 'secret'): boolean =>
+    inspect(kit.shared(), { depth: null, maxArrayLength: null, maxStringLength: null }).includes(text);
+  const erase = async (): Promise<void> => {
+    t.true(holds());
+    await kit.run(remove);
+    await kit.domain.advance(300);
+    t.false(holds());
+  };
+  return { ...kit, holds, erase };
+}
+
+test('events go, and only a listener that has missed one gets a gap', async (t) => {
+  const { domain, shelves, run, erase, holds, coordinator } = await durable(t, {});
+  const hear = async (key: string, after?: string) => {
+    const heard: unknown[] = [];
+    const listening = listen(shelves.of(key), { after, next: (item) => heard.push(item.kind), end() {} });
+    await domain.advance(100);
+    listening.stop();
+    return { heard, cursor: listening.cursor };
+  };
+  const before = [await hear('k'), await hear('k2')];
+  await run((ctx) => ctx.emit('secret'));
+  await run((ctx) => ctx.emit('public'), 'k2');
+  const since = await hear('k');
+  await erase();
+  t.true(holds('public'));
+  domain.crash(await coordinator());
+  await run((ctx) => ctx.emit('anew'));
+  t.deepEqual((await hear('k', before[0]?.cursor)).heard, ['gap']);
+  t.deepEqual((await hear('k2', before[1]?.cursor)).heard, ['event']);
+  t.deepEqual((await hear('k', since.cursor)).heard, ['event']);
+});
+
+test('receipts become marks, but not those of other objects, of the removal or of later calls', async (t) => {
+  const { domain, shelves, run, keyed, holds, itemKeys } = await durable(t);
+  const first = keyed(tell);
+  const kept = [
+    keyed((ctx) => `other ${++ctx.state}`, {}, 'k2'),
+    keyed((ctx) => (ctx.remove(), 'bye')),
+    keyed((ctx) => `new ${++ctx.state}`),
+  ];
+  await first();
+  await domain.until(
+    Promise.all(upTo(2100).map((n) => callAs(shelves.of('k'), { idempotencyKey: `${n}` }).act(script(tell)))),
+  );
+  for (const _ of upTo(2)) {
+    for (const [place, each] of kept.entries()) t.is(await each(), ['other 1', 'bye', 'new 1'][place]);
+    await domain.advance(300);
+  }
+  t.false(holds());
+  await t.throwsAsync(first(), erased);
+  t.is(await run(count), 2);
+  await domain.advance(400_000);
+  t.deepEqual(itemKeys(), []);
+});
+
+test('objects in memory, and all before the switch, keep their receipts', async (t) => {
+  for (const { run, keyed } of [
+    await started(t),
+    await started(t, { durable: true }, { groups: { switchWhen: 'told' } }),
+  ]) {
+    const call = keyed(tell);
+    await call();
+    await run(remove);
+    t.is(await call(), 'secret 1');
+  }
+});
+
+test('answers go, of processes that are idle or have left', async (t) => {
+  const { domain, erase, coordinator } = await durable(t);
+  for (const name of ['a', 'b', 'c']) await domain.until(domain.node(name).actors.of('k').act(script(tell)));
+  await domain.leave((await coordinator()) === 'a' ? 'b' : 'a');
+  await erase();
+});
+
+test('a call that removes its object gets its result through a crash', async (t) => {
+  const { domain, act, run, holds, coordinator } = await durable(t);
+  for (const millis of [1, 3, 5, 7]) {
+    const victim = await coordinator();
+    await run(count);
+    const call = act((ctx) => (ctx.remove(), `secret ${ctx.state}`));
+    await domain.advance(millis);
+    domain.crash(victim);
+    t.is(await domain.until(call), 'secret 1');
+    await domain.join(victim);
+    await domain.expectConverged();
+    await domain.advance(300);
+    t.false(holds());
+  }
+});
+
+test('a memo stays for a caller that may need it, and goes when that has ended', async (t) => {
+  const { domain, act, run, holds, coordinator } = await durable(t);
+  const victim = await coordinator();
+  const outer = act(async (_, { call, sleep }) => {
+    const said = await call('k', tell);
+    await sleep(1000);
+    return said === 'secret 1';
+  }, 'caller');
+  await domain.advance(100);
+  await run(remove);
+  await domain.advance(500);
+  domain.crash(victim);
+  t.is(await domain.until(outer), true);
+  await domain.advance(2000);
+  t.false(holds());
+});
+
+test('a failed journal becomes a mark, unless its call has undone its work', async (t) => {
+  const { keyed, erase } = await durable(t);
+  const ids: string[] = [];
+  const charging =
+    (isUndone: boolean): Script =>
+    async (ctx) => {
+      await ctx.step('charge', (id) => `secret ${ids.push(id)}`);
+      throw isUndone ? ctx.afresh(new Error('no')) : new Error('no');
+    };
+  const halfDone = keyed(charging(false));
+  const undone = keyed(charging(true));
+  for (const each of [halfDone, undone]) await t.throwsAsync(each(), { message: 'no' });
+  await erase();
+  await t.throwsAsync(halfDone(), erased);
+  await t.throwsAsync(undone(), { message: 'no' });
+  t.deepEqual([ids.length, new Set(ids).size], [3, 3]);
+});
+
+test('failed sends and orphans go, and the caller of an orphan cannot run it again', async (t) => {
+  const { domain, shelves, keyed, erase, shared } = await durable(t, { ...coldProps([0]), attempts: 1, timeout: 500 });
+  const failing: Script = async (ctx, { sleep }) => {
+    await ctx.step('charge', () => 'secret');
+    await sleep(600);
+    fail();
+  };
+  const orphan = keyed(failing);
+  await t.throwsAsync(orphan(), { code: 'timeout' });
+  dispatch(shelves.of('k'), ['act', script(failing), 'secret']);
+  dispatch(shelves.of('k2'), ['act', script(() => fail())]);
+  await domain.until(() => shared().failed.size === 3);
+  await erase();
+  t.is(shared().failed.size, 1);
+  await t.throwsAsync(orphan(), erased);
+});
+
+test('a send that waits for its retry keeps its journal', async (t) => {
+  const { domain, shelves, run } = await durable(t);
+  const results: number[] = [];
+  const once: Script = async (ctx) => results.push(await ctx.step('charge', () => results.length)) > 1 || fail();
+  dispatch(shelves.of('k'), ['act', script(once)]);
+  await domain.until(() => results.length === 1);
+  await run(remove);
+  await domain.until(() => results.length === 2);
+  t.deepEqual(results, [0, 0]);
+});
