@@ -5,7 +5,7 @@ import type { Mutant } from './list.js';
 export const collectionMutants: readonly Mutant[] = [
   {
     name: 'a confirmation drops a later write of its row',
-    rule: 'CO1',
+    rule: 'B10',
     why: 'A run reads an old row.',
     file: '../actors/objects/collections/object-items.js',
     find: 'this.#staged.get(write[0]) === write',
@@ -15,7 +15,7 @@ export const collectionMutants: readonly Mutant[] = [
   },
   {
     name: 'an unconfirmed removal hides no row',
-    rule: 'CO1',
+    rule: 'B10',
     why: 'A new object has the rows of the old one.',
     file: '../actors/objects/collections/object-items.js',
     find: 'this.#removals > 0',
@@ -25,7 +25,7 @@ export const collectionMutants: readonly Mutant[] = [
   },
   {
     name: 'rows do not make an object exist',
-    rule: 'CO1',
+    rule: 'B10',
     why: 'keys() leaves it out, and its rows cannot be deleted.',
     file: '../actors/objects/run/run.js',
     find: 'return !isStored;',
@@ -35,7 +35,7 @@ export const collectionMutants: readonly Mutant[] = [
   },
   {
     name: 'collections do not wait for the switch',
-    rule: 'CO1',
+    rule: 'B10',
     why: 'Release 0.4.0 gets a commit that it cannot apply.',
     file: '../actors/objects/run/collections.js',
     find: 'this.run.runner.hasSwitched()',
@@ -45,7 +45,7 @@ export const collectionMutants: readonly Mutant[] = [
   },
   {
     name: "a step's result outlasts the rows that it has read",
-    rule: 'CO2',
+    rule: 'B10',
     why: 'A retry ships items that were not paid for.',
     file: '../actors/objects/run/footprint.js',
     find: 'revision !== run.revision',
@@ -55,7 +55,7 @@ export const collectionMutants: readonly Mutant[] = [
   },
   {
     name: 'a home is given out twice',
-    rule: 'CO3',
+    rule: 'B10',
     why: 'Objects share their rows.',
     file: '../actors/objects/replica/items.js',
     find: 'items.put(areas.homes, homes + 1);',
@@ -65,7 +65,7 @@ export const collectionMutants: readonly Mutant[] = [
   },
   {
     name: 'nobody frees dead rows',
-    rule: 'CO3',
+    rule: 'B10',
     why: 'They stay for ever.',
     file: '../actors/objects/erasing/eraser.js',
     find: 'this.#reap();',
@@ -75,7 +75,7 @@ export const collectionMutants: readonly Mutant[] = [
   },
   {
     name: 'a commit wakes no watcher of a range',
-    rule: 'CO4',
+    rule: 'B10',
     why: 'It shows old rows.',
     file: '../actors/sharding/serving/watched.js',
     find: '|| views.has(key)',
@@ -85,7 +85,7 @@ export const collectionMutants: readonly Mutant[] = [
   },
   {
     name: 'a gateway shows a row that its rule hides',
-    rule: 'CO4',
+    rule: 'B10',
     why: "A user learns the keys of others' rows.",
     file: '../actors/gateway/streams/ranges.js',
     find: 'shown === false',
@@ -95,7 +95,7 @@ export const collectionMutants: readonly Mutant[] = [
   },
   {
     name: 'erased events leave no gap',
-    rule: 'CO5',
+    rule: 'B11',
     why: 'A listener misses events silently.',
     file: '../actors/objects/events/recent.js',
     find: 'this.#erased.size > 0',
@@ -105,7 +105,7 @@ export const collectionMutants: readonly Mutant[] = [
   },
   {
     name: 'a dead mark covers later leads',
-    rule: 'CO5',
+    rule: 'B11',
     why: 'A new object loses its receipts.',
     file: '../actors/objects/replica/items.js',
     find: 'if (last)',
@@ -115,7 +115,7 @@ export const collectionMutants: readonly Mutant[] = [
   },
   {
     name: 'a memo goes although a journal depends on it',
-    rule: 'CO5',
+    rule: 'B11',
     why: 'A resumed run gets an error for a call that has returned.',
     file: '../actors/objects/erasing/eraser.js',
     find: '!areNeeded[place]',
@@ -125,7 +125,7 @@ export const collectionMutants: readonly Mutant[] = [
   },
   {
     name: 'an erased journal lets its call run again',
-    rule: 'CO5',
+    rule: 'B11',
     why: 'A step takes effect twice.',
     file: '../actors/objects/executor.js',
     find: 'record.isErased &&',
@@ -135,7 +135,7 @@ export const collectionMutants: readonly Mutant[] = [
   },
   {
     name: 'a removal erases the journal of a waiting send',
-    rule: 'CO5',
+    rule: 'B11',
     why: 'The send never ends.',
     file: '../actors/objects/replica/results.js',
     find: "journal.head.source.kind !== 'letter'",
