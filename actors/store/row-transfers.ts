@@ -3,6 +3,13 @@ import type { NodeId } from '../../lib/ids.js';
 import type { TabletData } from './tablet-types.js';
 import type { DiskFailed } from '../types/disk-failed.js';
 
+/** Where a state comes from. A *source* names the states that one member has in one view, or the parting of a split. */
+export interface Descent {
+  readonly source: string;
+  /** Each earlier state of these sources has led to this one. */
+  readonly pasts: readonly string[];
+}
+
 /** The frozen tablets of a donor. */
 export interface RowLoan {
   /** Tells the joiner how to get them. */
@@ -21,7 +28,7 @@ export interface Borrowing {
 /** The transfers of one group's rows, from and to this node. */
 export interface RowTransfers {
   /** Freezes the tablets of a state. Throws `DiskFailed`. */
-  lend(state: unknown, joiner: NodeId): RowLoan;
+  lend(state: unknown, joiner: NodeId, descent: Descent): RowLoan;
   /** Ends an earlier pull. `onFailure` is told if this node's own disk fails. */
   borrow(donor: NodeId, offer: unknown, isOver: () => boolean, onFailure: (error: DiskFailed) => void): Borrowing;
   /** Resolves when a member that joins would lack little, or when nothing more can be done. Undefined if that is so now. */

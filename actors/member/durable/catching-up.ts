@@ -38,7 +38,7 @@ const missedBytesMax = 64 * 1024 * 1024;
 
 /** At the donor: gives each joiner of a view the state, or what it lacks. The actor waits for a returned promise. */
 export function giveStates(member: LocalMember, item: ViewItem): Promise<void> | undefined {
-  if (hasRowsToLend(member)) return lendStates(member, item.snapshots);
+  if (hasRowsToLend(member)) return lendStates(member, item.snapshots, item.view);
   // the snapshots of equal tablets need not have one checksum
   const hasChecksum = !(member.host.routes.has(member.group) && isStored(member.membership.state));
   return item.durable?.older.length && hasChecksum ? giveEither(member, item) : startSnapshots(member, item.snapshots);

@@ -6,7 +6,7 @@
  * some, and names another donor if this one goes.
  */
 import { must } from '../../../lib/assert.js';
-import type { GroupItem, TransferToken } from '../../../lib/events.js';
+import type { GroupItem, TransferToken, ViewInfo } from '../../../lib/events.js';
 import { hasState, isGone } from '../../../lib/member/phase.js';
 import { concat } from '../../../lib/wire/bytes.js';
 import { decode } from '../../codec/decoder.js';
@@ -15,7 +15,7 @@ import { refusalOf, type SnapshotEncoder, stateEncoder } from '../../codec/snaps
 import { noRefs } from '../../codec/wire-format.js';
 import { type LocalMember, tell } from '../../host/host.js';
 import type { Journal } from '../../host/journal/journal.js';
-import type { RowLoan, RowTransfers } from '../../store/row-transfers.js';
+import type { Descent, RowLoan, RowTransfers } from '../../store/row-transfers.js';
 import { copyWith, tabletsIn } from '../../store/keeping/stored-state.js';
 import { behind, withHeads } from '../state-head.js';
 import { refusing, startInstead } from '../transfer.js';
@@ -33,17 +33,26 @@ export function hasRowsToLend({ host, group, membership }: LocalMember): boolean
   return tablets.reduce((sum, data) => sum + host.tablets.open(data).bytes, 0) >= lentBytesMin;
 }
 
+/** That of the member's state in its present view, or at the start of the next. Those who go on have delivered the same. */
+export function descentOf({ host, membership: { viewInfo } }: LocalMember, view: ViewInfo): Descent {
+  const sourceOf = ({ domain, id }: ViewInfo, node: string): string => `${domain} ${id} ${node}`;
+  const source = sourceOf(view, host.incarnation.id);
+  if (!viewInfo || view === viewInfo) return { source, pasts: [source] };
+  const stayers = view.members.filter(({ id }) => !view.joined.some((joiner) => joiner.id === id));
+  return { source, pasts: stayers.map(({ id }) => sourceOf(viewInfo, id)) };
+}
+
 function transfersOf({ host, group }: LocalMember): RowTransfers {
   return must(host.routes.get(group)?.rows, 'durable objects, since the state has tablets');
 }
 
 /** At the donor: begins a transfer for each joiner. The actor need not wait. */
-export function lendStates(member: LocalMember, tokens: readonly TransferToken[]): undefined {
+export function lendStates(member: LocalMember, tokens: readonly TransferToken[], view: ViewInfo): undefined {
   const { state } = member.membership;
   const resident = copyWith(state, () => ({}));
   const encoderFor = ({ joiner }: TransferToken): SnapshotEncoder => {
     try {
-      const loan = transfersOf(member).lend(state, joiner);
+      const loan = transfersOf(member).lend(state, joiner, descentOf(member, view));
       const rest = endingWith(loan, refusing(member, stateEncoder(resident, member.host.refs)));
       return behind(new Uint8Array(0), withHeads(member, rest), [concat([mark], encode(loan.offer, noRefs))]);
     } catch (error) {

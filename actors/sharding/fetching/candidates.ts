@@ -7,8 +7,8 @@ import { knownPlacement, type LocalShard, type Sharding } from '../node/sharding
 import type { ShardState } from '../shard/state.js';
 import { splitName } from './loan.js';
 
-/** Takes a tablet, which stays as it is only during the call. `split` is set for one of a parting. */
-type Take = (shard: number, data: TabletData, split?: string) => void;
+/** Takes a tablet, which stays as it is only during the call. `source` is set for one of a parting. */
+type Take = (shard: number, data: TabletData, source?: string) => void;
 
 /** Gives the candidates for the group that begins at this shard, the best first, and maybe those of other shards. */
 export async function findCandidates(sharding: Sharding, shard: LocalShard, take: Take): Promise<void> {

@@ -27,8 +27,8 @@ export type Pull = (since: number | null) => AsyncIterable<Batch>;
 /** One copy. It keeps its volume from being removed or flushed, until it is closed. */
 export class Copy {
   readonly data: TabletData;
-  /** Set if it is this node's own replica of the parting of that split. */
-  split: string | undefined;
+  /** Set while it is known to have the rows of a state of this source: see `Descent`. */
+  source: string | undefined;
   #own: Volume | undefined;
   #release: (() => void) | undefined;
   /** Its share of the room. */
@@ -55,7 +55,7 @@ export class Copy {
   /** Takes the changes up to a head. False if that does not give the donor's rows; the copy is useless then. */
   async follow({ version }: Head, pull: Pull): Promise<boolean> {
     const { data } = this;
-    this.split = undefined;
+    this.source = undefined;
     try {
       for await (const { changes, summary } of pull(data.version)) {
         for (const [key, change] of changes) this.#set(key, change);
@@ -115,7 +115,8 @@ export class Copy {
     this.room.bytes -= bytes;
   }
 
-  async #has(summary: Summary): Promise<boolean> {
+  async #has(summary: Summary | 'needless'): Promise<boolean> {
+    if (summary === 'needless') return true;
     const { base } = this.data;
     const frozen = new Frozen(this.data, base && this.host.tablets.volume(base).freeze());
     return isSameSummary(await frozen.summary().finally(() => frozen.close()), summary);

@@ -74,8 +74,8 @@ export class Fetch {
     this.#keep(heads);
     for (const { shard } of heads) if (!this.#copies.has(shard)) this.#copies.set(shard, []);
     if (!isFirst) return;
-    await findCandidates(this.sharding, this.shard, (shard, data, split) => {
-      this.#copies.get(shard)?.push(Object.assign(this.#copyOf(data), { split }));
+    await findCandidates(this.sharding, this.shard, (shard, data, source) => {
+      this.#copies.get(shard)?.push(Object.assign(this.#copyOf(data), { source }));
     });
   }
 
@@ -86,15 +86,18 @@ export class Fetch {
   async #reach(asker: Asker, offer: Offer, head: Head): Promise<void> {
     if (asker.failure) return;
     const copies = this.#copies.get(head.shard) as Copy[];
-    const pull: Pull = (since) => this.#pull(asker, offer, head, since);
-    for (let copy = copies[0]; copy; copy = copies[0]) {
-      const isSame = copy.split === offer.split && copy.data.version === head.version;
-      if (copy.canReach(head) && (isSame || (await copy.follow(head, pull))))
-        return copies.splice(1).forEach((other) => other.close());
-      copies.shift()?.close();
-    }
-    const fill = (): Promise<Copy> => this.#fill(asker, offer, head, pull);
-    copies.push(await (head.bytes < smallBytes ? fill() : this.bounds.bulk.pass(fill)));
+    while (copies[0] && !(await this.#follow(asker, offer, head, copies[0]))) copies.shift()?.close();
+    for (const other of copies.splice(1)) other.close();
+    const fill = (): Promise<Copy> => this.#fill(asker, offer, head, (since) => this.#pull(asker, offer, head, since));
+    const copy = (copies[0] ??= await (head.bytes < smallBytes ? fill() : this.bounds.bulk.pass(fill)));
+    copy.source = offer.source;
+  }
+
+  async #follow(asker: Asker, offer: Offer, head: Head, copy: Copy): Promise<boolean> {
+    if (!copy.canReach(head)) return false;
+    const isPast = copy.source !== undefined && offer.pasts.includes(copy.source);
+    if (isPast && copy.data.version === head.version) return true;
+    return copy.follow(head, (since) => this.#pull(asker, offer, head, since, isPast));
   }
 
   async #fill(asker: Asker, { ticket }: Offer, head: Head, pull: Pull): Promise<Copy> {
@@ -120,8 +123,14 @@ export class Fetch {
     placement.log.info(`${Math.floor(this.bytes / 1e6)} of about ${all} MB of '${this.shard.group}' have arrived`);
   }
 
-  async *#pull(asker: Asker, { ticket, heads }: Offer, { shard }: Head, since: number | null): AsyncIterable<Batch> {
-    let batch = await asker.ask<Batch | null>(ticket, { kind: 'begin', shard, since });
+  async *#pull(
+    asker: Asker,
+    { ticket, heads }: Offer,
+    { shard }: Head,
+    since: number | null,
+    isPast = false,
+  ): AsyncIterable<Batch> {
+    let batch = await asker.ask<Batch | null>(ticket, { kind: 'begin', shard, since, isPast });
     while (batch) {
       this.#count(batch, heads);
       yield batch;

@@ -1,7 +1,8 @@
 /** Lends the rows of this node's groups to nodes that are about to join them. */
+import { must } from '../../../lib/assert.js';
 import type { NodeId } from '../../../lib/ids.js';
 import { mayEnter } from '../../host/callbacks/authorizing.js';
-import { hasRowsToLend } from '../../member/durable/lending.js';
+import { descentOf, hasRowsToLend } from '../../member/durable/lending.js';
 import { historyOf, type LocalShard, type Sharding } from '../node/sharding.js';
 import type { ShardState } from '../shard/state.js';
 import { Loan } from './loan.js';
@@ -18,7 +19,9 @@ export function lendRows(sharding: Sharding): void {
     const { id, name, address, metadata } = node;
     if (!hasRowsToLend(shard.member) || !mayEnter(host, { id, name, address, metadata }, group)) return null;
     for (const [earlier, of] of loans) if (of === shard && earlier.borrower === from) earlier.close();
-    const loan = new Loan(host, shard.number, shard.member.membership.state as ShardState, from);
+    const { state, viewInfo } = shard.member.membership;
+    const descent = descentOf(shard.member, must(viewInfo, 'the view of a holder'));
+    const loan = new Loan(host, shard.number, state as ShardState, from, descent);
     const forget = (): void => void loans.delete(loan);
     loans.set(loan, shard);
     loan.returned.then(forget, forget);

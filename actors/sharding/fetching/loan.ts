@@ -3,13 +3,13 @@ import { must } from '../../../lib/assert.js';
 import type { NodeId } from '../../../lib/ids.js';
 import type { Host } from '../../host/host.js';
 import type { Timer } from '../../host/runtime/runtime.js';
-import type { RowLoan } from '../../store/row-transfers.js';
+import type { Descent, RowLoan } from '../../store/row-transfers.js';
 import { unwatched } from '../../queues/deferred.js';
 import { tabletsIn } from '../../store/keeping/stored-state.js';
-import type { FrozenTablet } from '../../store/tablet-types.js';
+import type { FrozenTablet, TabletData } from '../../store/tablet-types.js';
 import { restOf } from '../../store/tablets/pages.js';
 import { rowSize } from '../../store/tablets/weights.js';
-import type { Change, KeyRange, Row, VolumeName } from '../../store/volume.js';
+import type { Change, KeyRange, Row, Summary } from '../../store/volume.js';
 import { emptySummary, isSameSummary, summaryOf } from '../../store/volumes/summary.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import type { ShardState } from '../shard/state.js';
@@ -27,12 +27,12 @@ const idleMillisMax = 600_000;
 /** One frozen tablet, and the batches that its borrower has begun to pull. */
 interface Lent {
   readonly frozen: FrozenTablet;
-  readonly base: VolumeName | undefined;
+  readonly base: TabletData['base'];
   readonly release: (() => void) | undefined;
   batches?: AsyncIterator<Batch, Batch>;
 }
 
-/** Names a split. */
+/** The source of a split's parting. */
 export function splitName(epoch: string | undefined, position: number | undefined): string {
   return `${epoch} ${position}`;
 }
@@ -53,11 +53,12 @@ export class Loan implements RowLoan {
     first: number,
     state: ShardState,
     readonly borrower: NodeId,
+    { source, pasts }: Descent,
   ) {
     const ticket = host.layers.nextNumber();
     const tablets = tabletsIn(state).map((data) => host.tablets.open(data));
     const heads = tablets.map(({ data, bytes }, i) => ({ shard: first + i, version: data.version, bytes }));
-    this.offer = { ticket, heads, split: splitName(state.parentEpoch, state.parentPosition) };
+    this.offer = { ticket, heads, source, pasts: [...pasts, splitName(state.parentEpoch, state.parentPosition)] };
     this.#stop = answerAt<LoanQuestion>(host, ticket, (question, from) => this.#answer(question, from));
     this.#renew();
     try {
@@ -105,7 +106,10 @@ export class Loan implements RowLoan {
     if (question.kind === 'begin') {
       const pages = question.since === null ? allOf(lent.frozen) : lent.frozen.changesSince(question.since);
       if (!pages) return null;
-      lent.batches = batchesOf(lent.frozen, pages, Math.min(batchBytesMax, host.options.messageBytesMax / charBytes));
+      // damage could hide a change on disk
+      const isSure = question.isPast && (question.since ?? -1) >= (lent.base?.version ?? 0);
+      const summary = async (): Promise<Summary | 'needless'> => (isSure ? 'needless' : lent.frozen.summary());
+      lent.batches = batchesOf(summary, pages, Math.min(batchBytesMax, host.options.messageBytesMax / charBytes));
     }
     return (await must(lent.batches, 'batches that have begun').next()).value;
   }
@@ -127,7 +131,7 @@ async function* allOf(frozen: FrozenTablet): AsyncIterable<Entry[]> {
 }
 
 async function* batchesOf(
-  frozen: FrozenTablet,
+  summary: () => Promise<Summary | 'needless'>,
   pages: AsyncIterable<Iterable<Entry>>,
   bytesMax: number,
 ): AsyncIterator<Batch, Batch> {
@@ -145,7 +149,7 @@ async function* batchesOf(
       bytes += size;
     }
   }
-  return { changes, summary: await frozen.summary() };
+  return { changes, summary: await summary() };
 }
 
 /** Rejects if the rows do not have their summary. The word of a borrower is not enough to give a store up. */

@@ -7,6 +7,7 @@ import type { NodeId } from '../../../lib/ids.js';
 import type { Host } from '../../host/host.js';
 import { postUnordered } from '../../messages/remote.js';
 import { deferred } from '../../queues/deferred.js';
+import type { Descent } from '../../store/row-transfers.js';
 import type { Change, Summary } from '../../store/volume.js';
 
 /** The pause while a node takes no more messages, and the longest wait for an answer. In milliseconds. */
@@ -21,27 +22,26 @@ export interface Head {
 }
 
 /** The tablets that a donor has frozen, in the order of `tabletsIn`. */
-export interface Offer {
+export interface Offer extends Descent {
   /** The address of the loan. */
   readonly ticket: number;
   readonly heads: readonly Head[];
-  /** Names the split that has made the group. */
-  readonly split: string;
 }
 
 /**
  * What a loan answers. `begin` starts the changes after a version, or all rows. `doubt` says that all rows have not had
- * the summary.
+ * the summary. `isPast` says that the asker's copy is from one of the loan's pasts.
  */
 export type LoanQuestion =
-  | { readonly kind: 'begin'; readonly shard: number; readonly since: number | null }
+  | { readonly kind: 'begin'; readonly shard: number; readonly since: number | null; readonly isPast?: boolean }
   | { readonly kind: 'more' | 'doubt'; readonly shard: number }
   | { readonly kind: 'close'; readonly failure: string | undefined };
 
-/** Some changes of a tablet. The last has the summary. The answer is null instead if the changes are forgotten. */
+/** Some changes of a tablet. The answer is null instead if the changes are forgotten. */
 export interface Batch {
   readonly changes: readonly (readonly [key: string, change: Change])[];
-  readonly summary?: Summary;
+  /** Only in the last. A summary takes a read for each change of the tablet, so it is left out if nothing can differ. */
+  readonly summary?: Summary | 'needless';
 }
 
 /** The name of sharded actors, or a number from `LayerExchange.nextNumber`. */

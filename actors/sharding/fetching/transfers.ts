@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../../lib/ids.js';
 import { isJoined, isSettled } from '../../../lib/member/phase.js';
-import type { Borrowing, RowLoan, RowTransfers } from '../../store/row-transfers.js';
+import type { Borrowing, Descent, RowLoan, RowTransfers } from '../../store/row-transfers.js';
 import type { TabletData } from '../../store/tablet-types.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { slotFor } from '../node/hurrying.js';
@@ -50,8 +50,8 @@ class Transfers implements RowTransfers {
     private readonly bounds: Bounds,
   ) {}
 
-  lend(state: ShardState, joiner: NodeId): RowLoan {
-    return new Loan(this.sharding.host, this.shard.number, state, joiner);
+  lend(state: ShardState, joiner: NodeId, descent: Descent): RowLoan {
+    return new Loan(this.sharding.host, this.shard.number, state, joiner, descent);
   }
 
   prefetch(): Promise<void> | undefined {

@@ -89,6 +89,16 @@ export const tabletMutants: readonly Mutant[] = [
     title: 'a donor that hides',
   },
   {
+    name: 'a copy from any earlier loan needs no summary',
+    rule: 'P5',
+    why: 'A joiner keeps writes that only a dead donor has had.',
+    file: '../actors/sharding/fetching/fetch.js',
+    find: 'offer.pasts.includes(copy.source)',
+    replace: 'hit()',
+    foundBy: 'actors/store/transfers/joining',
+    title: 'a join needs summaries',
+  },
+  {
     name: 'rows travel in causal order',
     rule: 'P5',
     why: 'A transfer waits for itself.',

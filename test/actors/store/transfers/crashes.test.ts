@@ -1,4 +1,4 @@
 /** Crashes at some steps of transfers. */
 import { testCrashes } from './crashes.js';
 
-testCrashes(14);
+testCrashes(19);

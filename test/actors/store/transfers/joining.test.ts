@@ -53,6 +53,30 @@ test('a restarted host fetches only what it has missed, flushed or not', async (
   t.true(tap.before > 22 * docBytes && tap.before + tap.joining < 24 * docBytes, JSON.stringify(tap));
 });
 
+for (const staysUp of [true, false]) {
+  test(`a join needs summaries only if the donor of its prefetch has gone: ${staysUp ? 'it stays' : 'it goes'}`, async (t) => {
+    const { domain, tap, host, write, expectWhole } = await filled(t);
+    domain.crash('c');
+    await domain.until(write(1));
+    const ends: unknown[] = [];
+    let donor = '';
+    tap.delay = ({ from, batch, isJoining }) => {
+      if (batch && isJoining) ends.push(batch.summary);
+      else if (batch) donor = from;
+      return batch && !isJoining ? 100 : 0;
+    };
+    domain.start('c');
+    await domain.until(() => donor !== '');
+    await domain.until(write(1));
+    await domain.until(() => host('c').members.has(group));
+    if (!staysUp) domain.crash(donor);
+    await domain.until(() => host('c').members.get(group)?.phase.kind === 'active');
+    t.deepEqual(new Set(ends.map((end) => end === 'needless')), new Set([staysUp]));
+    if (!staysUp) domain.start(donor);
+    await expectWhole();
+  });
+}
+
 test('after all were killed, one log resumes and the others fetch little', async (t) => {
   const { domain, tap, write, expectWhole } = await filled(t);
   await domain.until(write(3));

@@ -3,6 +3,7 @@ import type { ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import type { Host } from '../../../../actors/host/host.js';
 import { hostOf } from '../../../../actors/host/registry.js';
+import { checkpointNow } from '../../../../actors/member/durable/snapshots.js';
 import { defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import type { Batch } from '../../../../actors/sharding/fetching/questions.js';
 import { servedTablets } from '../../../../actors/store/keeping/stored-state.js';
@@ -10,6 +11,7 @@ import type { TabletData } from '../../../../actors/store/tablet-types.js';
 import { rowSize } from '../../../../actors/store/tablets/weights.js';
 import type { SimulatedDisk } from '../../../../actors/testkit/disk.js';
 import { testDomain, type TestDomainOptions } from '../../../../actors/testkit/index.js';
+import { must } from '../../../../lib/assert.js';
 import { placementOf } from '../../sharding/kit.js';
 
 process.env['NG_STORED'] = '1';
@@ -76,7 +78,6 @@ export async function filled(t: ExecutionContext, { seed, groups, withoutEngine 
     [...host(name).members.keys()]
       .sort()
       .flatMap((each) => servedTablets(host(name).members.get(each)?.membership.state));
-  const journal = (name: string) => host(name).disk?.journals.get(group);
   let writes = 0;
   /** Replaces the first objects, or removes them. */
   const write = async (count: number, how: 'put' | 'drop' = 'put'): Promise<void> => {
@@ -111,7 +112,8 @@ export async function filled(t: ExecutionContext, { seed, groups, withoutEngine 
   };
   await domain.until(write(docCount));
   await settled();
-  await domain.until(() => [...'abc'].every((name) => journal(name)?.current?.cursor.messages === 0));
+  await domain.advance(1200);
+  for (const name of 'abc') await domain.until(checkpointNow(must(host(name).members.get(group), 'a member')));
   await domain.advance(100);
   return { domain, tap, docs, host, tablets, write, settled, expectWhole };
 }
