@@ -35,6 +35,8 @@ export class Copy {
   #bytes = 0;
   /** After a pull that has broken off, it may have writes up to this version. */
   #newest = 0;
+  /** True once it has found no room. */
+  #writesThrough = false;
 
   constructor(
     private readonly host: Host,
@@ -61,7 +63,9 @@ export class Copy {
         for (const [key, change] of changes) this.#set(key, change);
         if (changes.length > 0) this.#newest = version;
         if (summary) data.version = version;
-        if (this.room.bytes < 0 && this.#own) await this.settle();
+        // a volume that has some of these changes must get the rest, and their version
+        this.#writesThrough ||= this.room.bytes < 0;
+        if (this.#writesThrough) await this.settle();
         if (summary) return await this.#has(summary);
         if (this.room.bytes < 0 && !this.#own && !this.host.disk?.stores.lacksEngine) return false;
       }
@@ -90,7 +94,7 @@ export class Copy {
   /** Moves its changes to its volume, if it may write to that. */
   async settle(): Promise<void> {
     const { data } = this;
-    if (!this.#own || data.changes.size === 0) return;
+    if (!this.#own || (data.changes.size === 0 && this.#own.version === data.version)) return;
     await this.#own.write(data.changes, data.version);
     data.base = { ...this.#own.name, version: data.version };
     data.changes.clear();

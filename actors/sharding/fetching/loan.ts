@@ -34,7 +34,7 @@ interface Lent {
 
 /** The source of a split's parting. */
 export function splitName(epoch: string | undefined, position: number | undefined): string {
-  return `${epoch} ${position}`;
+  return JSON.stringify([epoch, position]);
 }
 
 /** The tablets of a member's state as they are now. */

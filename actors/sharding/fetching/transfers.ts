@@ -136,8 +136,9 @@ class Transfers implements RowTransfers {
     for (let round = 0; round < roundsMax; round++) {
       const donors = this.#donors();
       const donor = donors[turn % donors.length];
+      if (donor === undefined) return;
       try {
-        if (donor === undefined || (await this.#round(donor)) < restBytes) return;
+        if ((await this.#round(donor)) < restBytes) return;
       } catch (error) {
         this.sharding.placement.log.info(`the rows of '${group}' have not come from ${donor}: ${String(error)}`);
         turn += 1;

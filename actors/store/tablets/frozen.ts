@@ -20,8 +20,8 @@ export class Frozen implements FrozenTablet {
   constructor(
     private readonly data: TabletData,
     private readonly volume: FrozenVolume | undefined,
-    /** `changes` has each key that was written after this version. */
-    private readonly since = data.version,
+    /** The version of the last deletion that may have left no trace. */
+    private readonly forgotten = data.version,
   ) {
     this.version = data.version;
   }
@@ -44,8 +44,8 @@ export class Frozen implements FrozenTablet {
   }
 
   changesSince(version: number): AsyncIterable<ReadonlyMap<string, Change>> | undefined {
-    if (version > this.version) return undefined;
-    const flushed = version >= this.since ? [] : this.volume?.changedSince(version);
+    if (version > this.version || version < this.forgotten) return undefined;
+    const flushed = version >= (this.data.base?.version ?? 0) ? [] : this.volume?.changedSince(version);
     return flushed && inPages(this.#changes(version, flushed));
   }
 

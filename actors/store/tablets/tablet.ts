@@ -54,7 +54,7 @@ export class CachedTablet implements Tablet {
   /** The size of the rows in `changes`. */
   #changedSize = 0;
   #wasCaptured = false;
-  /** Without a base: the version of the last deletion that `changes` may lack. */
+  /** The version of the last deletion that may have left no trace, since there was no base. */
   #forgotten: number;
   readonly #known = new KnownRows();
   readonly #loads = new Set<Load>();
@@ -70,7 +70,7 @@ export class CachedTablet implements Tablet {
     readonly data: TabletData,
     private readonly home: Home,
   ) {
-    this.#forgotten = data.version;
+    this.#forgotten = data.base ? 0 : data.version;
     if (!data.base) this.#known.cover({ low: '', high: undefined });
     for (const [key, [kept, version]] of data.changes) {
       const value = detached(kept);
@@ -160,7 +160,7 @@ export class CachedTablet implements Tablet {
   freeze(): FrozenTablet {
     const { base } = this.data;
     this.#wasCaptured = true;
-    return new Frozen(this.#copy(), base && this.home.volume(base).freeze(), base?.version ?? this.#forgotten);
+    return new Frozen(this.#copy(), base && this.home.volume(base).freeze(), this.#forgotten);
   }
 
   capture(): TabletData {

@@ -34,6 +34,7 @@ export class Tablets implements Home {
   /** The bytes since the last call of `onPressure`, and since the last trim. */
   #written = 0;
   #grown = 0;
+  #isTrimDue = false;
 
   constructor(options: Partial<Pick<Tablets, 'bytesMax' | 'volumeOf' | 'onFailure'>> = {}) {
     this.bytesMax = options.bytesMax ?? cacheBytesDefault;
@@ -85,8 +86,8 @@ export class Tablets implements Home {
   }
 
   trimSoon(): void {
-    if (this.#grown === -Infinity) return;
-    this.#grown = -Infinity;
+    if (this.#isTrimDue) return;
+    this.#isTrimDue = true;
     void Promise.resolve().then(() => this.#trim());
   }
 
@@ -98,6 +99,7 @@ export class Tablets implements Home {
   #trim(): void {
     const { bytesMax, heldBytes } = this;
     this.#grown = 0;
+    this.#isTrimDue = false;
     this.hasRoom = heldBytes < (bytesMax * 7) / 8;
     // reads keep a share, however many changes wait
     let excess = heldBytes - Math.max((bytesMax * 63) / 64, this.dirtyBytes + bytesMax / 8);

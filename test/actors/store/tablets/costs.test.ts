@@ -88,6 +88,7 @@ test('a tablet that is captured and never flushed forgets its deletions, and a l
   t.is(tablet.capture().changes.size, 0);
   await tablet.flush(early, volume);
   t.deepEqual((await tablet.keys({ from: '' }, 5)).items, []);
+  t.is(tablet.freeze().changesSince(early.version), undefined);
 });
 
 test('a failed read rejects its load, unless somebody ends the replica for it', async (t) => {

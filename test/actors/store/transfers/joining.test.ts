@@ -4,7 +4,9 @@ import { must } from '../../../../lib/assert.js';
 import type { NodeId } from '../../../../lib/ids.js';
 import { beginRejoin } from '../../../../actors/member/lifecycle.js';
 import { send } from '../../../../actors/messages/sending.js';
-import { Asker, type Offer } from '../../../../actors/sharding/fetching/questions.js';
+import { Copy } from '../../../../actors/sharding/fetching/copy.js';
+import { emptyTablet } from '../../../../actors/store/tablets/tablets.js';
+import { Asker, type Batch, type Offer } from '../../../../actors/sharding/fetching/questions.js';
 import type { Volume } from '../../../../actors/store/volume.js';
 import { docBytes, docCount, filled, group } from './kit.js';
 
@@ -135,6 +137,24 @@ test('a donor that hides a row gives its store up, and the joiner gets the row f
   await domain.until(() => domain.log.some((line) => /gives up its log.*do not have their sum/.test(line)));
   await domain.advance(1000);
   await expectWhole();
+});
+
+test("changes beyond the bound go into a copy's own volume, and never into that of a log", async (t) => {
+  const { domain, host, tablets } = await filled(t);
+  const room = { bytes: 1000 };
+  const logged = must(tablets('a')[0], 'a tablet');
+  const head = { shard: 0, version: logged.version + 2, bytes: 1e6 };
+  async function* pull(since: number | null): AsyncIterable<Batch> {
+    if (since !== null) yield { changes: [['large', ['x'.repeat(2000), head.version - 1]]] };
+    yield { changes: [['small', [1, head.version]]], summary: 'needless' };
+  }
+  const borrowed = new Copy(host('a'), room, logged);
+  t.false(await domain.until(borrowed.follow(head, pull)));
+  borrowed.close();
+  const own = new Copy(host('a'), room, emptyTablet());
+  await domain.until(own.fill(group, { ...head, version: 1 }, pull));
+  t.true(await domain.until(own.follow(head, pull)));
+  t.deepEqual([own.data.base?.version, own.data.changes.size, room.bytes], [head.version, 0, 1000]);
 });
 
 test('rows reach a joiner whose own multicasts wait for them', async (t) => {
