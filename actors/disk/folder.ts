@@ -74,7 +74,12 @@ function makeDirectories(files: FileSystem, path: string): void {
 /** fsyncs the folder and all its ancestors. The process that created them may have died before it did so. */
 export function syncPath(files: FileSystem, folder: string): void {
   files.syncDirectoryNow(folder);
-  files.syncDirectoryNow(dirname(folder));
+  try {
+    files.syncDirectoryNow(dirname(folder));
+  } catch (error) {
+    // the target of a backup or a restore may lie in a directory that this user cannot list, or be a mounted volume
+    if (!['EACCES', 'EPERM', 'EROFS', 'EINVAL'].includes(codeOf(error))) throw error;
+  }
   for (let path = dirname(folder); dirname(path) !== path; path = dirname(path)) {
     // directories further up may be closed to this user, or read-only
     ifPossible(() => files.syncDirectoryNow(dirname(path)));

@@ -8,6 +8,7 @@ import type { NodeId } from '../../lib/ids.js';
 import type { GroupOfShards } from '../types/domain.js';
 import type { Versions } from '../types/versions.js';
 import type { ShardCounts, ShardStatus } from '../host/sharded-status.js';
+import type { Summary } from '../store/volume.js';
 
 /** A user's value in the library's codec. */
 export type EncodedValue = Uint8Array;
@@ -97,13 +98,19 @@ export interface AdminActions {
       isSwitched?: boolean;
       stored: string[];
       marks?: string[];
-      logs: { group: string; format: number; salt: number; bytes: number }[];
+      logs: { group: string; format: number; salt: number; bytes: number; volumes?: Summary[] }[];
+      /** The groups that it has and cannot pin. */
+      unfit?: { group: string; why: string }[];
     };
   };
   'backup.release': { args: { id: string }; answer: { hasLapsed: boolean; nodes: NodeId[] } };
-  'backup.read': { args: { id: string; offset: number }; answer: Uint8Array };
-  /** Answers with the milliseconds of the hold. */
-  'backup.end': { args: { id: string }; answer: number };
+  /** Records of a log, or a page of its n-th volume behind a byte that is 1 for the last. `from` is a key in UTF-16. */
+  'backup.read': { args: { id: string } & ({ offset: number } | { volume: number; from: Uint8Array }); answer: Uint8Array };
+  /**
+   * Answers with the milliseconds of the hold. With `prepares` it comes before a cut, and answers with the number of
+   * checkpoints that go on. An `authorize` that lists the actions of a backup would refuse a new one for that.
+   */
+  'backup.end': { args: { id: string; prepares?: true }; answer: number };
 
   'map.describe': {
     args: null;

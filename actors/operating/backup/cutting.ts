@@ -9,9 +9,12 @@ import { randomUUID } from 'node:crypto';
 import { listsBy } from '../../../lib/lists.js';
 import { hasFolder, nodeOf, type NodeInfo } from '../../../lib/membership/configuration.js';
 import { ownerOfGroup } from '../../../lib/shard-names.js';
+import type { Page, Row } from '../../store/volume.js';
 import { InvalidOption } from '../../types/errors.js';
 import type { Operator } from '../operator.js';
 import { type Action, type AdminActions, RequestFailed } from '../requests.js';
+import { preparingMillis } from './preparing.js';
+import { decodeRows } from './row-pages.js';
 
 /** The time for an answer, and between two signs of life to the nodes. In milliseconds. */
 const answerMillis = 3000;
@@ -20,6 +23,11 @@ const renewMillis = 10_000;
 /** A log that a node has pinned. */
 export type Pin = AdminActions['backup.pin']['answer']['logs'][number] & { readonly node: NodeInfo };
 
+/** The size of a log with its rows. */
+export function bytesOf({ bytes, volumes = [] }: Pin): number {
+  return volumes.reduce((sum, volume) => sum + volume.bytes, bytes);
+}
+
 /** One attempt at a cut. */
 export class Cut {
   readonly time = Date.now();
@@ -27,7 +35,7 @@ export class Cut {
   isSwitched = false;
   /** The entries by which the ledgers tell shards from other groups. */
   marks: readonly string[] = [];
-  readonly #id = randomUUID();
+  readonly id = randomUUID();
   #nodes: readonly NodeInfo[] = [];
   #renewal: NodeJS.Timeout | undefined;
 
@@ -37,11 +45,11 @@ export class Cut {
   ) {}
 
   /** Resolves with the pins of each group, the smallest first. After a {@link RequestFailed} another cut may work. */
-  async take(without: readonly string[]): Promise<Pin[][]> {
-    const [id, config] = [this.#id, await this.operator.domain(this.wait)];
+  async take(without: readonly string[], signal?: AbortSignal): Promise<Pin[][]> {
+    const [id, config] = [this.id, await this.operator.domain(this.wait)];
     this.#nodes = config.nodes.filter(hasFolder);
     // nobody is held for the sake of a node that is dead or too old, or of a group that is not there
-    await this.#askAll('backup.end', { id });
+    await this.#prepare(signal);
     wanted((await this.#askAll('groups.stored', null)).flat(), without, config.groups);
     const least = Math.max(...(await this.#askAll('backup.hold', { id })));
     const pinned = await this.#askAll('backup.pin', { id, least, knowsSwitch: true });
@@ -52,17 +60,44 @@ export class Cut {
       throw new RequestFailed('failed', 'nodes are too slow, or keep joining; try again when the domain is calmer');
     this.#renewal = setInterval(() => void this.#askAll('backup.release', { id }).catch(() => []), renewMillis);
     const all = this.#nodes.flatMap((node, i) => pinned[i]?.logs.map((log) => ({ ...log, node })) ?? []);
-    all.sort((a, b) => a.bytes - b.bytes);
+    all.sort((a, b) => bytesOf(a) - bytesOf(b));
     const pins = listsBy(all, ({ group }) => group);
     const stored = pinned.flatMap((answer) => answer.stored);
-    return wanted(stored, without, pins).map((group) => pins.get(group) ?? []);
+    const unfit = new Map(pinned.flatMap((answer) => answer.unfit ?? []).map(({ group, why }) => [group, why]));
+    return wanted(stored, without, new Map<string, unknown>([...unfit, ...pins])).map((group) => {
+      if (!pins.has(group)) throw new RequestFailed('failed', `no node can give '${group}': ${unfit.get(group)}`);
+      return pins.get(group) as Pin[];
+    });
   }
 
-  /** The next whole records of a pinned log. It waits for a silent node only while that is in the domain. */
-  async read({ node, group }: Pin, offset: number): Promise<Uint8Array> {
+  /** Waits for the nodes' checkpoints while any ends. A group whose checkpoint hangs may have another holder. */
+  async #prepare(signal: AbortSignal | undefined): Promise<void> {
+    let fewest = Infinity;
+    for (let waited = 0; fewest > 0 && waited < this.wait + answerMillis; waited += preparingMillis) {
+      signal?.throwIfAborted();
+      const counts = await this.#askAll('backup.end', { id: this.id, prepares: true });
+      const left = counts.reduce((sum, count) => sum + count, 0);
+      if (left < fewest) waited = 0;
+      fewest = Math.min(fewest, left);
+    }
+  }
+
+  /** The next whole records of a pinned log. */
+  read(pin: Pin, offset: number): Promise<Uint8Array> {
+    return this.#read(pin, { id: this.id, offset });
+  }
+
+  /** The next rows of one of its volumes. */
+  async readRows(pin: Pin, volume: number, from: string): Promise<Page<Row>> {
+    const bytes = await this.#read(pin, { id: this.id, volume, from: Buffer.from(from, 'utf16le') });
+    return { items: decodeRows(bytes.subarray(1)), isLast: bytes[0] === 1 };
+  }
+
+  /** It waits for a silent node only while that is in the domain. */
+  async #read({ node, group }: Pin, args: AdminActions['backup.read']['args']): Promise<Uint8Array> {
     for (let waited = answerMillis; nodeOf(await this.operator.domain(this.wait), node.id); waited += answerMillis) {
       try {
-        return await this.#ask(node, 'backup.read', { id: this.#id, offset }, group);
+        return await this.#ask(node, 'backup.read', args, group);
       } catch (error) {
         if (!(error instanceof RequestFailed) || error.code !== 'silent' || waited >= this.wait) throw error;
       }
@@ -75,7 +110,7 @@ export class Cut {
     clearInterval(this.#renewal);
     const config = await this.operator.domain(0).catch(() => undefined);
     const living = this.#nodes.filter(({ id }) => !config || nodeOf(config, id));
-    const pauses = living.map((node) => this.#ask(node, 'backup.end', { id: this.#id }).catch(() => 0));
+    const pauses = living.map((node) => this.#ask(node, 'backup.end', { id: this.id }).catch(() => 0));
     return Math.max(0, ...(await Promise.all(pauses)));
   }
 

@@ -1,14 +1,15 @@
-/** The manifest lists the logs of a backup. A backup is whole if it has one, and its logs are as that says. */
+/** The manifest lists the files of a backup. A backup is whole if it has one, and its files are as that says. */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
-import { readRecord } from '../../../lib/durable/records.js';
+import { type LoggedVolume, readRecord } from '../../../lib/durable/records.js';
 import { isCount } from '../../codec/send-batch.js';
-import { guarded, ifPossible } from '../../disk/failures.js';
+import { guarded, ifPossible, lossRemedy } from '../../disk/failures.js';
 import { withFile } from '../../disk/file-system.js';
-import { readLog } from '../../disk/log-reader.js';
-import { backupLogs, backupManifest, logName } from '../../disk/names.js';
+import { storedFormat } from '../../disk/format.js';
+import { type LogIdentity, readLog } from '../../disk/log-reader.js';
+import { backupLogs, backupManifest, escapeName, logName } from '../../disk/names.js';
 import { systemFiles as files } from '../../disk/system-files.js';
 import type { Backup, BackupOptions } from '../../types/backups.js';
 import { DiskFailed } from '../../types/disk-failed.js';
@@ -19,6 +20,16 @@ import { Meter } from './writing.js';
 export interface Entry extends Readonly<Record<'incarnation' | 'format' | 'bytes', number>> {
   readonly group: string;
   readonly sha256: string;
+  readonly volumes?: readonly VolumeEntry[];
+}
+
+/** The file with the rows of one volume that a log names. */
+export interface VolumeEntry extends Omit<LoggedVolume, 'base'>, Pick<Entry, 'bytes' | 'sha256'> {}
+
+/** A file as the manifest describes it. */
+export interface ListedFile extends LogIdentity, Pick<Entry, 'sha256'> {
+  readonly kind: 'log' | 'file of rows';
+  readonly path: string;
 }
 
 /** The contents of a manifest, apart from its own checksum. */
@@ -38,9 +49,24 @@ function checksumOf(manifest: object): string {
   return createHash('sha256').update(JSON.stringify(manifest)).digest('hex');
 }
 
+/** All logs and files of rows. */
+export function filesIn({ logs }: Pick<Manifest, 'logs'>): (Entry | VolumeEntry)[] {
+  return logs.flatMap((log) => [log, ...(log.volumes ?? [])]);
+}
+
+/** The name of the file with a volume's rows. */
+export function rowFileName(group: string, volume: string): string {
+  return `${escapeName(group)}.${volume}.pages`;
+}
+
+/** That file in a backup. */
+export function rowFileOf(directory: string, log: LogIdentity, { volume, sha256 }: VolumeEntry): ListedFile {
+  return { ...log, kind: 'file of rows', path: join(directory, backupLogs, rowFileName(log.group, volume)), sha256 };
+}
+
 /** What users are told of a backup. */
 export function summaryOf({ domain, time, pause, logs }: Manifest): Backup {
-  const bytes = logs.reduce((sum, log) => sum + log.bytes, 0);
+  const bytes = filesIn({ logs }).reduce((sum, file) => sum + file.bytes, 0);
   return { domain, time, pause, bytes, groups: logs.map(({ group }) => group) };
 }
 
@@ -87,28 +113,71 @@ function checkValues(path: string, { domain, time, logs, marks = [] }: Manifest)
     groups.add(log.group);
     for (const key of ['incarnation', 'format', 'bytes'] as const)
       check(`a log's ${key}`, log[key], isCount(log[key]) && log[key] > 0);
+    check("a log's volumes", log.volumes, log.volumes === undefined || Array.isArray(log.volumes));
+  }
+  const ids = new Set<string>();
+  for (const each of logs.flatMap(({ volumes = [] }) => volumes)) {
+    const { store, volume, version, bytes } = { ...each };
+    const hasIds = [store, volume].every((id) => typeof id === 'string' && /^[0-9a-f]{16}$/.test(id));
+    check('a further volume', each, hasIds && !ids.has(volume) && isCount(version) && isCount(bytes));
+    ids.add(volume);
   }
 }
 
-/** Yields the records of a log. Throws {@link DiskFailed}, at the latest at the end, unless they are the entry's. */
+/** Yields the records of a file. Throws {@link DiskFailed}, at the latest at the end, unless they are the entry's. */
+export async function* recordsIn(entry: ListedFile, meter: Meter): AsyncIterable<readonly Uint8Array[]> {
+  const { path, kind } = entry;
+  const hash = createHash('sha256');
+  if (!files.exists(path)) throw new DiskFailed(path, `the ${kind} is missing; ${remedy}`);
+  try {
+    for await (const records of readLog(files, path, entry)) {
+      for (const record of records) hash.update(record);
+      meter.pass(records);
+      yield records;
+    }
+  } catch (error) {
+    if (!(error instanceof DiskFailed) || !error.why.endsWith(lossRemedy)) throw error;
+    throw new DiskFailed(path, error.why.replace(lossRemedy, remedy), error.offset);
+  }
+  if (hash.digest('hex') !== entry.sha256) throw new DiskFailed(path, `it is not the ${kind} of this backup; ${remedy}`);
+}
+
+/** The same for a log, which must name the entry's volumes. */
 export async function* recordsOf(directory: string, entry: Entry & { domain: string }, meter: Meter) {
-  const [path, hash] = [join(directory, backupLogs, logName(entry.group, entry.incarnation)), createHash('sha256')];
-  if (!files.exists(path)) throw new DiskFailed(path, `the log is missing; ${remedy}`);
-  for await (const records of readLog(files, path, entry)) {
-    for (const record of records) hash.update(record);
-    meter.pass(records);
+  const path = join(directory, backupLogs, logName(entry.group, entry.incarnation));
+  let named: readonly LoggedVolume[] | undefined = entry.format < storedFormat ? [] : undefined;
+  for await (const records of recordsIn({ ...entry, kind: 'log', path }, meter)) {
+    named ??= records.map(readRecord).find((record) => record.kind === 'volumes')?.volumes;
     yield records;
   }
-  if (hash.digest('hex') !== entry.sha256) throw new DiskFailed(path, `it is not the log of this backup; ${remedy}`);
+  if (volumesText(named) !== volumesText(entry.volumes))
+    throw new DiskFailed(path, `it needs other files of rows than ${backupManifest} lists; ${remedy}`);
 }
 
-/** Reads all logs, and resolves with the sends that do not fit. Rejects with {@link DiskFailed}. */
+function volumesText(volumes: readonly Omit<LoggedVolume, 'base'>[] = []): string {
+  return volumes.map(({ store, volume, version }) => `${store} ${volume} ${version}`).join();
+}
+
+/** Reads a file to its end. Rejects with {@link DiskFailed}. */
+export async function checkFile(file: ListedFile, meter: Meter): Promise<void> {
+  for await (const _ of recordsIn(file, meter));
+}
+
+/** Reads all files, and resolves with the sends that do not fit. Rejects with {@link DiskFailed}. */
+export async function checkBackup(directory: string, manifest: Manifest, options: BackupOptions): Promise<string[]> {
+  const { domain, logs } = manifest;
+  const meter = new Meter('checking', filesIn(manifest), options);
+  for (const log of logs)
+    for (const volume of log.volumes ?? []) await checkFile(rowFileOf(directory, { ...log, domain }, volume), meter);
+  return checkLogs(directory, manifest, meter);
+}
+
+/** The same for the logs alone. */
 export async function checkLogs(
   directory: string,
   { domain, logs }: Manifest,
-  options: BackupOptions,
+  meter = new Meter('checking', logs, {}),
 ): Promise<string[]> {
-  const meter = new Meter('checking', logs, options);
   const all = new Map<string, Sends>();
   for (const entry of logs) {
     const reader = new SendsReader(entry.group);

@@ -3,17 +3,28 @@ import { hasState } from '../../../lib/member/phase.js';
 import { membershipIn } from '../../../lib/membership/configuration.js';
 import type { PinnedLog } from '../../disk/log-writer.js';
 import type { Host } from '../../host/host.js';
+import type { OpenLog } from '../../host/journal/journal.js';
+import type { FrozenVolume } from '../../store/volume.js';
+import { DiskFailed } from '../../types/disk-failed.js';
 import { shardMarks, storedGroups } from '../deleting.js';
 import { type AdminActions, RequestFailed } from '../requests.js';
 import type { NodeActions } from '../serving.js';
+import { Preparation } from './preparing.js';
+import { encodeRows, rowsMax } from './row-pages.js';
 
 /** If the operator falls silent, sends go on after the first time, and pins end after the second. In milliseconds. */
 const leaseMillis = 2000;
 const idleMillis = 60_000;
 
+/** A log with the volumes that its snapshot names, as both were in one turn. */
+interface Pinned extends PinnedLog {
+  readonly volumes: readonly FrozenVolume[];
+}
+
 /** One cut at one node. */
 interface Part {
-  readonly pins: Map<string, PinnedLog>;
+  readonly pins: Map<string, Pinned>;
+  readonly preparation: Preparation | undefined;
   /** Ends the hold, and returns how long it has lasted. */
   readonly release: () => number;
   hasLapsed: boolean;
@@ -25,7 +36,13 @@ export function backupActions(host: Host): NodeActions {
   const { runtime } = host;
   const parts = new Map<string, Part>();
 
+  async function prepare(id: string): Promise<number> {
+    if (!parts.has(id)) parts.set(id, { pins: new Map(), preparation: new Preparation(host), release: () => 0, hasLapsed: true });
+    return use(id).preparation?.advance() ?? 0;
+  }
+
   function hold(id: string): number {
+    const preparation = parts.get(id)?.preparation;
     end(id);
     const since = runtime.now();
     const resume = host.sendHolds.begin();
@@ -35,7 +52,7 @@ export function backupActions(host: Host): NodeActions {
       resume();
       return (pause ??= runtime.now() - since);
     };
-    const part: Part = { pins: new Map(), release, hasLapsed: false };
+    const part: Part = { pins: new Map(), preparation, release, hasLapsed: false };
     const lapse = (): void => {
       part.hasLapsed = true;
       release();
@@ -65,29 +82,48 @@ export function backupActions(host: Host): NodeActions {
     const part = parts.get(id);
     parts.delete(id);
     runtime.cancel(part?.timer);
-    for (const log of part?.pins.values() ?? []) log.close();
+    for (const log of part?.pins.values() ?? []) for (const each of [log, ...log.volumes]) each.close();
     return part?.release() ?? 0;
-  }
-
-  function read(id: string, group: string, offset: number): Promise<Uint8Array> {
-    const log = use(id).pins.get(group);
-    if (log && Number.isSafeInteger(offset) && offset >= 0 && offset < log.bytes) return log.read(offset);
-    throw new RequestFailed('failed', `the backup has no offset ${offset} in '${group}'`);
   }
 
   return (group) => ({
     'backup.hold': { changes: () => 'takes a backup, and holds sends for a moment', run: ({ id }) => hold(id) },
     'backup.pin': { run: (args) => pin(host, use(args.id), args) },
     'backup.release': { run: ({ id }) => release(id) },
-    'backup.read': { run: ({ id, offset }) => read(id, group, offset) },
-    'backup.end': { run: ({ id }) => end(id) },
+    'backup.read': { run: (args) => read(use(args.id), group, args) },
+    'backup.end': { run: ({ id, prepares }) => (prepares ? prepare(id) : end(id)) },
   });
+}
+
+async function read({ pins }: Part, group: string, args: AdminActions['backup.read']['args']): Promise<Uint8Array> {
+  const log = pins.get(group);
+  if ('offset' in args) {
+    const { offset } = args;
+    if (log && Number.isSafeInteger(offset) && offset >= 0 && offset < log.bytes) return log.read(offset);
+    throw new RequestFailed('failed', `the backup has no offset ${offset} in '${group}'`);
+  }
+  const volume = args.from instanceof Uint8Array && Number.isInteger(args.volume) && log?.volumes[args.volume];
+  if (!volume) throw new RequestFailed('failed', `the backup has no such rows of volume ${args.volume} in '${group}'`);
+  const { items, isLast } = await volume.rows({ from: Buffer.from(args.from).toString('utf16le') }, rowsMax);
+  return Buffer.concat([Uint8Array.of(Number(isLast)), encodeRows(items)]);
+}
+
+/** Returns the reason if a store has failed. */
+function pinWithVolumes({ disk }: Host, { writer, cursor }: OpenLog): Pinned | string {
+  const log = writer.pin();
+  try {
+    return { ...log, volumes: disk?.stores.freeze(cursor.volumes) ?? [] };
+  } catch (error) {
+    log.close();
+    if (error instanceof DiskFailed) return error.message;
+    throw error;
+  }
 }
 
 /** Pins the logs of present members. Each has all that its group has confirmed up to the configuration `least`. */
 function pin(
   host: Host,
-  { pins }: Part,
+  { pins, preparation }: Part,
   { least, knowsSwitch }: AdminActions['backup.pin']['args'],
 ): AdminActions['backup.pin']['answer'] {
   const { domain: config, id } = host.incarnation;
@@ -95,12 +131,20 @@ function pin(
   const isSwitched = host.switching.isDone;
   if (isSwitched && !knowsSwitch)
     throw new RequestFailed('refused', 'the domain has switched to release 0.5.0; take the backup with that release');
-  for (const [group, { current, isOver, incarnation }] of host.disk?.journals ?? []) {
+  const unfit: { group: string; why: string }[] = [];
+  const stale = `${id} has not written a checkpoint in time; see its log, and try again`;
+  for (const [group, journal] of host.disk?.journals ?? []) {
+    const { current, isOver, incarnation } = journal;
     const member = host.members.get(group);
     if (!current || isOver || incarnation !== host.incarnation || !member || !hasState(member)) continue;
     const isPresent = membershipIn(config.groups.get(group), id)?.joined === current.cursor.owner?.joined;
-    if (isPresent && !pins.has(group)) pins.set(group, current.writer.pin());
+    if (!isPresent || pins.has(group)) continue;
+    const pinned = preparation?.isStale(member, journal) ? stale : pinWithVolumes(host, current);
+    if (typeof pinned === 'string') unfit.push({ group, why: pinned });
+    else pins.set(group, pinned);
   }
-  const logs = [...pins].map(([group, { format, salt, bytes }]) => ({ group, format, salt, bytes }));
-  return { isSwitched, stored: storedGroups(host), marks: shardMarks(host), logs };
+  const logs = [...pins].map(([group, { format, salt, bytes, volumes }]) => {
+    return { group, format, salt, bytes, volumes: volumes.map(({ summary }) => summary) };
+  });
+  return { isSwitched, stored: storedGroups(host), marks: shardMarks(host), logs, unfit };
 }

@@ -18,19 +18,21 @@ import { systemFiles as files } from '../../disk/system-files.js';
 import { createVotes, replaceVotes } from '../../disk/votes.js';
 import type { Restored, RestoreOptions } from '../../types/backups.js';
 import { InvalidOption } from '../../types/errors.js';
+import { buildStores, checkEngine } from './building.js';
 import { copyOf, type Layout, nothingToPack, typesIn, unpacked } from './layout.js';
-import { type Manifest, readManifest, summaryOf, switchedManifest } from './manifest.js';
-import { fillEmpty, homeAt, Meter, pathOf } from './writing.js';
+import { filesIn, type Manifest, readManifest, summaryOf, switchedManifest } from './manifest.js';
+import { fillEmpty, homeAt, Meter, pathOf, restoredName } from './writing.js';
 
 /** See `restore`. */
-export function restoreBackup(from: string, directory: string, options: RestoreOptions): Promise<Restored> {
+export async function restoreBackup(from: string, directory: string, options: RestoreOptions): Promise<Restored> {
   if (options.pack !== undefined && typeof options.pack !== 'boolean')
     throw new InvalidOption(`pack must be true or false, not ${inspect(options.pack)}`);
   const manifest = readManifest(pathOf(from));
   const { domain } = manifest;
+  await checkEngine(pathOf(from), manifest);
   return fillEmpty(directory, async (folder) => {
     const { logs, sharded } = await layoutOf(from, manifest, options);
-    const meter = new Meter('copying', manifest.logs, options);
+    const meter = new Meter('copying', filesIn(manifest), options);
     const ledger = createLedger();
     for (const { records, isPacked, ...log } of logs) {
       await writeLog(homeAt(folder), { ...log, domain }, marked(records(meter)));
@@ -38,6 +40,7 @@ export function restoreBackup(from: string, directory: string, options: RestoreO
       const mark = shardMarkOf(log.group);
       if (mark && (isPacked || manifest.marks?.includes(mark))) ledger.groupRecords.set(mark, emptyGroupRecord);
     }
+    await buildStores(from, manifest, folder, meter);
     // release 0.4.0 would take a packed group for its first shard
     const isSwitched = manifest.format >= switchedManifest || logs.some(({ isPacked }) => isPacked);
     const votes = {
@@ -51,7 +54,7 @@ export function restoreBackup(from: string, directory: string, options: RestoreO
     };
     guarded(folder, () => {
       replaceVotes(files, createVotes(files, join(folder, votesName(1)), domain), writeVotes(votes), formatOf(votes));
-      files.rename(folder, join(folder, '..', 'restored'));
+      files.rename(folder, join(folder, '..', restoredName));
     });
     return { ...summaryOf(manifest), sharded };
   });

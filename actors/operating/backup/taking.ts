@@ -1,20 +1,17 @@
 /** Takes a backup: makes a cut, copies its logs piece by piece, reads them back, and writes the manifest last. */
-import { createHash } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
-import { recordsOffset } from '../../disk/format.js';
-import { wholeRecords } from '../../disk/log-reader.js';
-import { writeLog } from '../../disk/log-writer.js';
 import { systemFiles as files } from '../../disk/system-files.js';
 import type { Backup, BackupOptions } from '../../types/backups.js';
 import { InvalidOption } from '../../types/errors.js';
 import type { Operator } from '../operator.js';
 import { RequestFailed } from '../requests.js';
-import { Cut, type Pin } from './cutting.js';
-import { checkLogs, type Entry, summaryOf, switchedManifest, writeManifest } from './manifest.js';
-import { fillEmpty, homeAt, Meter } from './writing.js';
+import { PinCopy, type Place } from './copying.js';
+import { bytesOf, Cut, type Pin } from './cutting.js';
+import { checkBackup, type Entry, summaryOf, switchedManifest, writeManifest } from './manifest.js';
+import { fillEmpty, Meter } from './writing.js';
 
 /** How often the copying may begin, and the milliseconds before the next cut. */
 const copiesMax = 5;
@@ -36,7 +33,7 @@ export function takeBackup(
   return fillEmpty(to, async (folder) => {
     let [copies, pause, end] = [0, 0, performance.now() + wait];
     const attempt = async (cut: Cut): Promise<Entry[]> => {
-      const groups = await cut.take(without);
+      const groups = await cut.take(without, signal);
       copies += 1;
       return copyAll(cut, groups, { folder, domain }, options).finally(() => (end = performance.now() + wait));
     };
@@ -48,7 +45,7 @@ export function takeBackup(
         const format = cut.isSwitched ? switchedManifest : 1;
         const marks = cut.isSwitched && { marks: cut.marks };
         const manifest = { format, domain, time: cut.time, pause: Math.ceil(pause), logs, ...marks };
-        const [misfit] = await checkLogs(to, manifest, options);
+        const [misfit] = await checkBackup(to, manifest, options);
         if (misfit !== undefined) throw new RequestFailed('failed', `the sends do not fit: ${misfit}; try again`);
         writeManifest(to, manifest);
         return summaryOf(manifest);
@@ -64,10 +61,8 @@ function mayPass(error: unknown): boolean {
   return error instanceof RequestFailed && error.code !== 'refused';
 }
 
-type Place = Readonly<Record<'folder' | 'domain', string>>;
-
 async function copyAll(cut: Cut, groups: readonly Pin[][], place: Place, options: BackupOptions): Promise<Entry[]> {
-  const firsts = groups.map(([first]) => first as Pin);
+  const firsts = groups.map(([first]) => ({ bytes: bytesOf(first as Pin) }));
   const meter = new Meter('copying', firsts, options);
   const entries: Entry[] = [];
   const errors: unknown[] = [];
@@ -83,27 +78,13 @@ async function copyAll(cut: Cut, groups: readonly Pin[][], place: Place, options
 /** Copies the first of a group's logs that can be read to its end. */
 async function copyAny(cut: Cut, [first, ...others]: readonly Pin[], place: Place, meter: Meter): Promise<Entry> {
   const pin = first as Pin;
-  const { group, format, bytes, salt, node } = pin;
-  const entry = { group, incarnation: node.incarnation, format, bytes };
-  const hash = createHash('sha256');
-  let offset = recordsOffset;
-  async function* pieces(): AsyncIterable<readonly Uint8Array[]> {
-    while (offset < bytes) {
-      const batch = wholeRecords(Buffer.from(await cut.read(pin, offset)), salt, offset);
-      if (batch.records.length === 0) throw new RequestFailed('failed', `${node.id} sends a damaged log of '${group}'`);
-      offset += batch.bytes.length;
-      for (const record of batch.records) hash.update(record);
-      meter.pass(batch.records);
-      yield batch.records;
-    }
-  }
+  const copy = new PinCopy(cut, pin, place, meter);
   try {
-    await writeLog(homeAt(place.folder), { ...entry, domain: place.domain }, pieces());
-    return { ...entry, sha256: hash.digest('hex') };
+    return await copy.make();
   } catch (error) {
     if (!others[0] || !mayPass(error)) throw error;
-    meter.bytes -= offset - recordsOffset;
-    meter.total += others[0].bytes - bytes;
+    await copy.undo();
+    meter.total += bytesOf(others[0]) - bytesOf(pin);
     return copyAny(cut, others, place, meter);
   }
 }

@@ -13,6 +13,9 @@ import type { BackupOptions } from '../../types/backups.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { InvalidOption } from '../../types/errors.js';
 
+/** The name that the folder of a restore gets when it is whole. */
+export const restoredName = 'restored';
+
 /** The absolute form of a path that a user has given. */
 export function pathOf(directory: unknown): string {
   if (typeof directory === 'string' && directory !== '') return files.resolve(directory);
@@ -34,6 +37,8 @@ export async function fillEmpty<T>(directory: string, fill: (folder: string) => 
     guarded(path, () => syncPath(files, path));
     return result;
   } catch (error) {
+    // no node may find half of it
+    ifPossible(() => files.rename(join(path, restoredName), folder));
     for (const each of [join(path, backupManifest), folder]) ifPossible(() => rmSync(each, { recursive: true }));
     if (isNew) ifPossible(() => files.removeDirectory(path));
     throw error;
@@ -60,7 +65,11 @@ export class Meter {
   }
 
   pass(records: readonly Uint8Array[]): void {
-    for (const { length } of records) this.bytes += frameBytes + length;
+    this.add(records.reduce((sum, { length }) => sum + frameBytes + length, 0));
+  }
+
+  add(bytes: number): void {
+    this.bytes += bytes;
     this.options.onProgress?.({ phase: this.phase, bytes: this.bytes, total: this.total });
     this.options.signal?.throwIfAborted();
   }

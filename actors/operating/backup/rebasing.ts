@@ -1,0 +1,85 @@
+/**
+ * Rewrites the snapshot of a stored log for a backup. A tablet with a volume gets a new one that has all of its rows, and
+ * so no changes. Any other keeps its living rows. So not even the key of a deleted row stays.
+ *
+ * Invariant: each tablet keeps its version, and all other records stay as they are.
+ */
+import { createHash } from 'node:crypto';
+import { fieldsOf, type LoggedVolume, type LogRecord, readRecord } from '../../../lib/durable/records.js';
+import { isPage } from '../../codec/page-mark.js';
+import { SnapshotDecoder, stateEncoder } from '../../codec/snapshot.js';
+import { familyOf } from '../../disk/names.js';
+import { behind, firstBlock } from '../../member/state-head.js';
+import { livingKeys } from '../../store/keeping/leftovers.js';
+import { copyWith, tabletsIn } from '../../store/keeping/stored-state.js';
+import type { TabletData } from '../../store/tablet-types.js';
+import { shownRefs } from '../offline.js';
+
+/** The bytes of a record. */
+export function recordBytes(record: LogRecord, body: Uint8Array = new Uint8Array()): Uint8Array {
+  return Buffer.concat([fieldsOf(record), body]);
+}
+
+/** That of one log. */
+export class Rebasing {
+  /** The new volumes, and the tablets whose rows they need. Both have the order of the node's volumes. */
+  volumes: readonly LoggedVolume[] = [];
+  tablets: readonly TabletData[] = [];
+  #decoder: SnapshotDecoder | undefined;
+  #head: Uint8Array | undefined;
+  #state: unknown;
+
+  /** `seed` tells the stores of this backup from all others. */
+  constructor(
+    private readonly group: string,
+    private readonly seed: string,
+  ) {}
+
+  async *rewrite(batches: AsyncIterable<readonly Uint8Array[]>): AsyncIterable<readonly Uint8Array[]> {
+    for await (const batch of batches) for (const bytes of batch) yield* this.#take(bytes);
+  }
+
+  async *#take(bytes: Uint8Array): AsyncIterable<readonly Uint8Array[]> {
+    const record = readRecord(bytes);
+    if (record.kind === 'volumes') return yield [this.#rename(record.volumes)];
+    const { body = new Uint8Array() } = record;
+    if (record.kind !== 'chunk' || !this.#decoder || (!this.#head && isPage(body))) return yield [bytes];
+    const rest = this.#head ? body : firstBlock(body)[1];
+    this.#head ??= body.slice(0, body.length - rest.length);
+    this.#state = this.#decoder.push(rest)[0] ?? this.#state;
+    if (!record.last) return;
+    this.#decoder.finish();
+    yield* this.#chunks(this.#head);
+  }
+
+  /** A parting and its child may name one volume at two versions, so the old ids cannot stay. */
+  #rename(volumes: readonly LoggedVolume[]): Uint8Array {
+    const idOf = (text: string): string => createHash('sha256').update(`${this.seed} ${text}`).digest('hex').slice(0, 16);
+    const store = idOf(familyOf(this.group));
+    this.volumes = volumes.map(({ version }, i) => ({ store, volume: idOf(`${i} ${this.group}`), base: version, version }));
+    this.#decoder = new SnapshotDecoder(shownRefs);
+    return recordBytes({ kind: 'volumes', volumes: this.volumes });
+  }
+
+  async *#chunks(head: Uint8Array): AsyncIterable<readonly Uint8Array[]> {
+    this.tablets = tabletsIn(this.#state).filter(({ base }) => base);
+    const state = copyWith(this.#state, (data) => this.#rebased(data));
+    const encoder = behind(head, stateEncoder(state, shownRefs));
+    for (;;) {
+      const { chunk, last } = await encoder.next();
+      yield [recordBytes({ kind: 'chunk', last }, chunk)];
+      if (last) return;
+    }
+  }
+
+  #rebased(data: TabletData): TabletData {
+    const { version, changes } = data;
+    if (data.base) {
+      const { store, volume } = this.volumes[this.tablets.indexOf(data)] as LoggedVolume;
+      return { version, base: { store, volume, version }, changes: new Map() };
+    }
+    const isLiving = livingKeys();
+    for (const key of [...changes.keys()].sort()) if (changes.get(key)?.[0] === null || !isLiving(key)) changes.delete(key);
+    return data;
+  }
+}

@@ -1,0 +1,84 @@
+/** A volume in a backup: a file with the frames of a log, whose records are pages of rows in their order. It needs no engine. */
+import { Malformed } from '../../../lib/wire/bytes.js';
+import { damage, guarded } from '../../disk/failures.js';
+import { bytesAt, withFile } from '../../disk/file-system.js';
+import { frameBytes, recordsOffset } from '../../disk/format.js';
+import { readStart, wholeRecords } from '../../disk/log-reader.js';
+import { systemFiles as files } from '../../disk/system-files.js';
+import { bisect } from '../../store/tablets/sorted-list.js';
+import type { KeyRange, Packed, Page, Row, Volume } from '../../store/volume.js';
+import { type Entry, type ListedFile, recordsIn, rowFileOf } from './manifest.js';
+import { decodeRows } from './row-pages.js';
+import { Meter } from './writing.js';
+
+/** Where a page is, with its frame. */
+interface Place extends Readonly<Record<'offset' | 'bytes', number>>, Readonly<Record<'first' | 'last', string>> {}
+
+/** The rows of a file's record. Throws `DiskFailed`. */
+export function rowsIn({ path }: ListedFile, record: Uint8Array): Row[] {
+  try {
+    return decodeRows(record);
+  } catch (error) {
+    throw error instanceof Malformed ? damage(path, 0, error.message) : error;
+  }
+}
+
+/** The volumes of a log, by their ids. They have only what a tablet needs to read. */
+export function volumesInFiles(directory: string, log: Entry & { readonly domain: string }): Map<string, Volume> {
+  const { volumes = [] } = log;
+  return new Map(volumes.map((each) => [each.volume, new RowFile(rowFileOf(directory, log, each)) as never]));
+}
+
+/** The first read checks the whole file, and notes where its pages are. */
+class RowFile implements Pick<Volume, 'get' | 'rows'> {
+  #places: Promise<Place[]> | undefined;
+
+  constructor(private readonly file: ListedFile) {}
+
+  async get(keys: readonly string[]): Promise<(Packed | undefined)[]> {
+    const pages = await Promise.all(keys.map((key) => this.rows({ from: key, to: `${key}\0` }, 1)));
+    return pages.map(({ items }) => items[0]?.[1]);
+  }
+
+  async rows({ from, to, reverse }: KeyRange, most: number): Promise<Page<Row>> {
+    const places = await (this.#places ??= this.#findPlaces());
+    const isBelowEnd = (key: string): boolean => to === undefined || key < to;
+    const start = bisect(places.length, (at) => (places[at] as Place).last < from);
+    const end = bisect(places.length, (at) => isBelowEnd((places[at] as Place).first));
+    if (start >= end) return { items: [], isLast: true };
+    const rows = this.#read(places[reverse ? end - 1 : start] as Place).filter(([key]) => key >= from && isBelowEnd(key));
+    if (reverse) rows.reverse();
+    return { items: rows.slice(0, most), isLast: end - start === 1 && rows.length <= most };
+  }
+
+  freeze(): this {
+    return this;
+  }
+
+  close(): void {}
+
+  async #findPlaces(): Promise<Place[]> {
+    const places: Place[] = [];
+    let offset = recordsOffset;
+    for await (const records of recordsIn(this.file, new Meter('checking', [], {}))) {
+      for (const record of records) {
+        const rows = rowsIn(this.file, record);
+        const bytes = frameBytes + record.length;
+        if (rows[0]) places.push({ offset, bytes, first: rows[0][0], last: (rows.at(-1) as Row)[0] });
+        offset += bytes;
+      }
+    }
+    return places;
+  }
+
+  #read({ offset, bytes }: Place): Row[] {
+    const { path } = this.file;
+    const { records } = guarded(path, () =>
+      withFile(files, path, 'read', (open) =>
+        wholeRecords(bytesAt(open, offset, bytes), readStart(open, path, this.file).salt, offset),
+      ),
+    );
+    if (!records[0]) throw damage(path, offset, 'a record fails its checksum');
+    return rowsIn(this.file, records[0]);
+  }
+}
