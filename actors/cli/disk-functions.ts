@@ -7,8 +7,11 @@ import type { Codec } from '../types/props.js';
 import type { Settings } from '../sharding/settings.js';
 import { shardFunction, shardProps } from '../sharding/shard/shard.js';
 import type { ShardState } from '../sharding/shard/state.js';
+import { isStored } from '../store/keeping/stored-state.js';
 import { apply as applyToBoard, emptyBoard } from './demo-board.js';
 import { applyMessage, emptyState, type MemberMessage, type MemberState } from './member-state.js';
+
+const noModule = 'objects need --objects, and no --module';
 
 /** A function for messages or for views. */
 export type Apply = (state: unknown, what: unknown, ctx: Context) => unknown;
@@ -22,7 +25,7 @@ export interface Functions {
   /** For keyed actors: how each begins. */
   readonly initial?: Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc' | 'layer'> | undefined;
   /** For objects, whose function serves all versions: the lines that show the first `width` shards of a state. */
-  readonly linesOf?: ((state: unknown, width?: number) => Iterable<object>) | undefined;
+  readonly linesOf?: ((state: unknown, width?: number) => AsyncIterable<object>) | undefined;
 }
 
 /** Loads a user's module. The function is the export `name`, or else the first of `guesses` that the module has. */
@@ -69,8 +72,12 @@ export function functionsOf(group: string, functions: Functions, width: number):
   const f = shardFunction(apply, settings) as Apply;
   return {
     apply(state, message, ctx) {
-      if ((state as ShardState).term && !settings.layer) throw new Error('objects need --objects, and no --module');
+      if ((state as ShardState).term && !settings.layer) throw new Error(noModule);
       return f(state, message, ctx);
+    },
+    restore(state) {
+      if (isStored(state) && !settings.layer) throw new Error(noModule);
+      return state;
     },
     onView: shardProps(settings).onView as Apply,
     linesOf: linesOf && ((state) => linesOf(state, width)),

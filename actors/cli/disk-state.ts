@@ -21,6 +21,11 @@ import { restoreChunk } from '../member/restore.js';
 import { isInternal } from '../messages/payload.js';
 import { jsonPieces } from '../operating/json.js';
 import { acceptAnyTarget, dropUnknownSends, memberWithoutNode, setLoggedView } from '../operating/offline.js';
+import { pagesOf } from '../operating/backup/row-pages.js';
+import { tabletsIn } from '../store/keeping/stored-state.js';
+import type { Tablets } from '../store/tablets/tablets.js';
+import { DiskFailed } from '../types/disk-failed.js';
+import type { LoggedRows } from './disk-stores.js';
 import { pendingLines } from './disk-effects.js';
 import { builtInFunction, type Apply, type Functions } from './disk-functions.js';
 import type { WholeLog } from './disk-survey.js';
@@ -44,16 +49,19 @@ async function printLine(value: unknown): Promise<void> {
 }
 
 /** Prints the log as lines of JSON. With `showsMessages` it applies no function. False if the state is not true. */
-export async function printState(log: WholeLog, functions: Functions, showsMessages: boolean): Promise<boolean> {
+export async function printState(log: WholeLog, functions: Functions, showsMessages: boolean, rows: LoggedRows): Promise<boolean> {
   const { codec } = log.cursor;
   if (functions.apply && (functions.codec?.name ?? codecName) !== codec) {
     const remedy = codec === codecName ? "remove the module's export 'codec'" : "let the module export it as 'codec'";
     throw new Error(`the messages of '${log.group}' use the codec '${codec}'; ${remedy}`);
   }
-  const playback = new Playback(log, showsMessages ? { codec: functions.codec } : functions, showsMessages);
+  const playback = new Playback(log, showsMessages ? { codec: functions.codec } : functions, showsMessages, rows.tablets);
   const stepsOf = replayOf(log.group);
   for await (const batch of readLog(systemFiles, log.path, log)) {
-    for (const bytes of batch) for (const step of stepsOf(readRecord(bytes))) await playback.take(step);
+    for (const record of batch.map(readRecord)) {
+      if (record.kind === 'volumes' && !showsMessages) await rows.open(log, record.volumes);
+      for (const step of stepsOf(record)) await playback.take(step);
+    }
   }
   await playback.end();
   return playback.isTrue;
@@ -72,6 +80,7 @@ class Playback {
     private readonly log: WholeLog,
     private readonly functions: Functions,
     private readonly showsMessages: boolean,
+    private readonly tablets: Tablets,
   ) {
     this.#apply = functions.apply;
     const showing = { ...functions, restore: (snapshot: unknown) => this.#show(snapshot) };
@@ -86,7 +95,18 @@ class Playback {
     if (snapshot instanceof Feed)
       for await (const value of snapshot) await printLine({ event: 'snapshot-part', value });
     else if (!this.#apply) await printLine({ event: 'snapshot', value: snapshot });
+    if (!this.showsMessages && this.log.cursor.volumes.length > 0) await this.#showRows(snapshot);
     return snapshot;
+  }
+
+  /** Prints the rows of the tablets that the snapshot does not hold in full. */
+  async #showRows(snapshot: unknown): Promise<void> {
+    for (const data of tabletsIn(snapshot).filter(({ base }) => base)) {
+      const frozen = this.tablets.open(data).freeze();
+      for await (const rows of pagesOf(frozen))
+        for (const [key, value] of rows) await printLine({ event: 'snapshot-row', volume: data.base?.volume, key, value });
+      frozen.close();
+    }
   }
 
   async take(step: Step): Promise<void> {
@@ -159,6 +179,7 @@ class Playback {
   }
 
   readonly #leaveOut = (error: unknown, next = this.#position): void => {
+    if (error instanceof DiskFailed) throw error;
     abortCall(this.#member);
     process.stderr.write(`warning: position ${this.#position} is left out: ${printable(String(error))}\n`);
     const { applied, thrown } = this.log.cursor;
@@ -173,7 +194,7 @@ class Playback {
     if (this.#apply) {
       const { state: value } = this.#member.membership;
       const lines = this.functions.linesOf?.(value) ?? [{ event: 'state', position: this.#position, value }];
-      for (const line of lines) await printLine(line);
+      for await (const line of lines) await printLine(line);
       for (const line of pendingLines(this.#member.membership, this.#member.codec)) await printLine(line);
     }
     const what = this.#unknown();

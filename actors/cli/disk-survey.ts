@@ -40,6 +40,8 @@ export interface Survey {
   domain: string | undefined;
   readonly votes: (Votes & { readonly path: string })[];
   readonly logs: WholeLog[];
+  /** The logs whose rows are damaged or missing. */
+  readonly withoutRows: Set<WholeLog>;
   readonly faults: DiskFailed[];
 }
 
@@ -47,7 +49,7 @@ export interface Survey {
 export async function survey(directory: string): Promise<Survey> {
   const path = resolve(directory);
   if (logNameOf(path) && !ifPossible(() => files.list(path))) {
-    guarded(path, () => files.checkRights(path));
+    guarded(path, () => files.open(path, 'read').close());
     return checkFiles(dirname(path), [], [path]);
   }
   if (isBackup(path)) readManifest(path);
@@ -89,7 +91,7 @@ function foldersAt(path: string): Listing[] {
 }
 
 async function checkFiles(root: string, folders: readonly Listing[], paths: readonly string[]): Promise<Survey> {
-  const found: Survey = { path: root, folders, domain: undefined, votes: [], logs: [], faults: [] };
+  const found: Survey = { path: root, folders, domain: undefined, votes: [], logs: [], withoutRows: new Set(), faults: [] };
   const progress = openProgress(paths.length, process.stderr, '{bar} {value}/{total} files {note}');
   const tails = new Map<string, SharedTail>();
   for (const [done, path] of paths.entries()) {
@@ -116,7 +118,7 @@ function checkVotes(found: Survey, path: string): void {
 }
 
 /** In the result, `modified` is the file's time before it was read, and `copy` is null if the log holds no state yet. */
-async function checkLog(found: Survey, path: string, tails: Map<string, SharedTail>, tell: (bytes: number) => void) {
+async function checkLog(found: Pick<Survey, 'domain'>, path: string, tails: Map<string, SharedTail>, tell: (bytes: number) => void) {
   const { escaped, incarnation } = must(logNameOf(path), "the log's name");
   const head = headOf(files, path);
   if (head?.kind !== 'log') throw damage(path, 0, 'it does not begin with the head of a log');
@@ -197,7 +199,9 @@ export function lastVotes({ votes }: Survey): { readonly config: Config; readonl
 
 /** Of the group's whole logs here, the one that a restart would prefer. */
 export function newestLog(found: Survey, group: string): WholeLog | undefined {
-  const copies = found.logs.flatMap((log) => (log.group === group && log.copy ? [log.copy] : []));
+  const all = found.logs.filter((log) => log.group === group && log.copy);
+  const usable = all.filter((log) => !found.withoutRows.has(log));
+  const copies = (usable.length > 0 ? usable : all).flatMap(({ copy }) => copy ?? []);
   const [latest] = copies.map(({ end }) => end.domain).sort((a, b) => bootstrapperOf(b) - bootstrapperOf(a));
   if (latest === undefined) return undefined;
   const last = lastVotes(found);

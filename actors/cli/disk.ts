@@ -12,6 +12,7 @@ import { DiskFailed } from '../types/disk-failed.js';
 import { type Functions, loadFunctions, functionsOf } from './disk-functions.js';
 import { objectFunctions } from './disk-objects.js';
 import { printState } from './disk-state.js';
+import { type CheckedRows, checkRows, LoggedRows } from './disk-stores.js';
 import { isBackup, lastVotes, newestLog, setAsideIn, survey } from './disk-survey.js';
 import type { Survey, WholeLog } from './disk-survey.js';
 import { print, printEvent } from './output.js';
@@ -32,22 +33,31 @@ export interface DiskOptions {
 /** Runs the command. Returns true if all files are whole. */
 export async function runDisk(directory: string, options: DiskOptions): Promise<boolean> {
   const { group, module, json } = options;
+  const rows = new LoggedRows();
   const functions =
     module === undefined
-      ? { ...(options.objects && objectFunctions) }
+      ? { ...(options.objects && objectFunctions(rows.tablets)) }
       : await loadFunctions(module, options.export, ['default', 'apply', ownerOfGroup(group ?? '')]);
   const found = await survey(directory);
+  const isMeant = (log: WholeLog): boolean => group === undefined || ownerOfGroup(log.group) === ownerOfGroup(group);
+  const stores = await checkRows(found, found.logs.filter(isMeant));
   if (group === undefined) {
-    const report = reportOf(found, options.partial && !isBackup(found.path) ? [] : await checkWhole(found));
+    const report = reportOf(found, stores, options.partial && !isBackup(found.path) ? [] : await checkWhole(found));
     printEvent(json, linesOf(found, report).join('\n'), report);
   }
   for (const { message } of found.faults) process.stderr.write(`error: ${printable(message)}\n`);
-  const isTrue = group === undefined || (await printGroup(found, group, functions, options.messages === true));
-  return isTrue && found.faults.length === 0;
+  try {
+    const isTrue = group === undefined || (await printGroup(found, group, { functions, rows }, options.messages === true));
+    return isTrue && found.faults.length === 0;
+  } catch (error) {
+    throw rows.explain(error);
+  } finally {
+    await rows.close();
+  }
 }
 
 /** Prints a group's log. The name of sharded actors stands for all their groups here, and a shard for the one that holds it. */
-async function printGroup(found: Survey, name: string, functions: Functions, showsMessages: boolean): Promise<boolean> {
+async function printGroup(found: Survey, name: string, { functions, rows }: { readonly functions: Functions; readonly rows: LoggedRows }, showsMessages: boolean): Promise<boolean> {
   let isTrue = true;
   const here = rangesIn(found).filter(({ isHere }) => isHere);
   const sharded = newestLog(found, name) ? undefined : shardsIn(found).find((each) => each.name === name);
@@ -62,8 +72,10 @@ async function printGroup(found: Survey, name: string, functions: Functions, sho
     const next = range && here.find((each) => each.name === range.name && each.shard > range.shard);
     const width = next ? next.shard - range.shard : Infinity;
     const own = isKeyed ? functionsOf(group, functions, width) : functions;
+    // its fault has been told, and the other shards may be whole
+    if (found.withoutRows.has(log) && !showsMessages) continue;
     if (sharded) await print(`${JSON.stringify({ event: 'shard', group })}\n`);
-    isTrue = (await printState(log, own, showsMessages)) && isTrue;
+    isTrue = (await printState(log, own, showsMessages, rows)) && isTrue;
   }
   return isTrue;
 }
@@ -76,7 +88,7 @@ function logOf(found: Survey, group: string): WholeLog {
   throw new Error(printable(`'${found.path}' has no whole state of the group '${group}'; ${choice}`));
 }
 
-function reportOf(found: Survey, doubts: readonly string[]) {
+function reportOf(found: Survey, stores: readonly CheckedRows[], doubts: readonly string[]) {
   const config = lastVotes(found)?.config;
   const incarnations = new Set(found.votes.flatMap((votes) => votes.incarnations));
   return {
@@ -101,6 +113,7 @@ function reportOf(found: Survey, doubts: readonly string[]) {
       records: log.cursor.records,
       bytes: log.bytes,
     })),
+    stores,
     sharded: shardsIn(found),
     doubts,
     backupTime: isBackup(found.path) ? readManifest(found.path).time : null,
@@ -140,10 +153,20 @@ function linesOf({ path, folders }: Survey, report: ReturnType<typeof reportOf>)
       const which = here.length === shards ? 'all are here' : `this directory has ${here.length} of them`;
       return `'${name}' has ${shards} shards, and ${which}.`;
     }),
+    ...storeLines(path, report.stores),
     ...doubts.slice(0, 1).map((doubt) => `The logs do not prove that all sends fit: ${doubt}.`),
     ...setAside.map((file) => `${relative(path, file)} ${aside}`),
   ];
   return [...lines.map(printable), '', paintFor(process.stdout)(ok ? 'good' : 'bad', verdict)];
+}
+
+function storeLines(path: string, stores: readonly CheckedRows[]): string[] {
+  const bytes = stores.reduce((sum, store) => sum + (store.state === 'whole' ? store.bytes : 0), 0);
+  const busy = 'is not checked in full: a node has written it meanwhile. Stop that node, or check a backup.';
+  return [
+    ...(bytes > 0 ? [`${sizeText(bytes)} of stored rows are whole.`] : []),
+    ...stores.flatMap(({ file, state }) => (state === 'busy' ? `${relative(path, file)} ${busy}` : [])),
+  ];
 }
 
 const remedy =
@@ -157,7 +180,7 @@ async function checkWhole(found: Survey): Promise<string[]> {
   const { path, faults, logs } = found;
   if (found.folders.length === 0 || faults.length > 0) return [];
   if (isBackup(path)) {
-    await checkLogs(path, readManifest(path), {}).catch((error: unknown) => faults.push(failure(path, error)));
+    await checkLogs(path, readManifest(path)).catch((error: unknown) => faults.push(failure(path, error)));
     return [];
   }
   const newest = [...new Set(logs.map(({ group }) => group))].flatMap((group) => newestLog(found, group) ?? []);

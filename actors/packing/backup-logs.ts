@@ -2,10 +2,17 @@
 import { must } from '../../lib/assert.js';
 import { type LogRecord, readRecord } from '../../lib/durable/records.js';
 import { type Entry, type Manifest, recordsOf } from '../operating/backup/manifest.js';
+import { volumesInFiles } from '../operating/backup/row-file.js';
 import { Meter } from '../operating/backup/writing.js';
+import { Tablets } from '../store/tablets/tablets.js';
+
+/** A replay reads few rows twice. */
+const cacheBytes = 16 * 1024 * 1024;
 
 /** One backup. */
 export class BackupLogs {
+  /** They read the backup's files of rows. */
+  readonly tablets: Tablets;
   readonly #entries: ReadonlyMap<string, Entry & { readonly domain: string }>;
   /** For reads that do not count as progress. */
   readonly #silent: Meter;
@@ -17,6 +24,8 @@ export class BackupLogs {
   ) {
     this.#entries = new Map(logs.map((entry) => [entry.group, { ...entry, domain }]));
     this.#silent = new Meter('checking', [], { signal });
+    const volumes = new Map([...this.#entries.values()].flatMap((entry) => [...volumesInFiles(directory, entry)]));
+    this.tablets = new Tablets({ bytesMax: cacheBytes, volumeOf: ({ volume }) => volumes.get(volume) });
   }
 
   has(group: string): boolean {

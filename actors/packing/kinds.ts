@@ -4,13 +4,16 @@
  */
 import { defaultCodec } from '../codec/codec.js';
 import type { Packed } from '../common/packing.js';
-import { commit, receive } from '../objects/replica/apply.js';
-import { type Commit, decodeEffect } from '../objects/replica/codec.js';
+import { type OfflineLayer, offlineLayer } from '../objects/replica/offline.js';
+import { decodeEffect } from '../objects/replica/codec.js';
 import { type Effect, emptyShared } from '../objects/replica/records.js';
+import { emptyStored } from '../objects/rows/stored/data.js';
+import { TabletStore } from '../objects/rows/stored/store.js';
 import { shownRefs } from '../operating/offline.js';
 import type { Settings } from '../sharding/settings.js';
 import type { ShardState } from '../sharding/shard/state.js';
 import type { KeyedContext } from '../sharding/types.js';
+import type { Tablets } from '../store/tablets/tablets.js';
 import { groupFor } from '../toolkit/link/registry.js';
 import { applyToEntry, type EntryOp, type ShardEntry } from '../toolkit/map/sharded/entry.js';
 import { foreign } from './refusal.js';
@@ -25,8 +28,8 @@ export interface Kind {
 }
 
 /** The one kind that a type of this name may be of. */
-export function kindFor(name: string): Kind {
-  return name.startsWith(groupFor('map', '')) ? new MapKind() : new ObjectKind();
+export function kindFor(name: string, tablets: Tablets): Kind {
+  return name.startsWith(groupFor('map', '')) ? new MapKind() : new ObjectKind(tablets);
 }
 
 const codec = defaultCodec(shownRefs);
@@ -37,25 +40,27 @@ function isPacked(data: unknown): boolean {
 
 class ObjectKind implements Kind {
   isProven = false;
-  readonly layer = {
-    shared: emptyShared,
-    coordinate: () => undefined,
-    commit: (state: Packed | undefined, encoded: Commit, ctx: KeyedContext): Packed | undefined => {
-      const effects = encoded.map(decodeEffect);
-      this.isProven ||= effects.some(endsRun);
-      return commit(codec, state, effects, ctx);
-    },
-  };
+  readonly layer: OfflineLayer;
+
+  constructor(tablets: Tablets) {
+    const layer = offlineLayer(codec, new TabletStore(codec, tablets));
+    const commit: OfflineLayer['commit'] = (state, encoded, ctx) => {
+      this.isProven ||= encoded.map(decodeEffect).some(endsRun);
+      return layer.commit(state, encoded, ctx);
+    };
+    this.layer = { ...layer, commit };
+  }
 
   checkSnapshot({ shared, isWritten, actors }: ShardState): void {
     if (shared === undefined && !isWritten) return;
-    if (!Object.keys(emptyShared()).every((field) => field in Object(shared))) throw foreign();
+    const hasForm = (form: object): boolean => Object.keys(form).every((field) => field in Object(shared));
+    if (!hasForm(emptyShared()) && !hasForm(emptyStored())) throw foreign();
     for (const data of actors.values()) if (!isPacked(data)) throw foreign();
     this.isProven = true;
   }
 
   apply(state: Packed | undefined, message: unknown, ctx: KeyedContext<unknown>): void {
-    receive(codec, state, message, ctx);
+    this.layer.receive(state, message, ctx);
   }
 }
 

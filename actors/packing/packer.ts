@@ -6,15 +6,18 @@
  */
 import { must } from '../../lib/assert.js';
 import { ownerOfGroup } from '../../lib/shard-names.js';
+import { storedFormat } from '../disk/format.js';
 import { versionedFormat } from '../host/journal/log-format.js';
 import { copyOf, type Layout, type NewLog, typesIn, unpacked } from '../operating/backup/layout.js';
-import type { Entry, Manifest } from '../operating/backup/manifest.js';
+import type { Manifest } from '../operating/backup/manifest.js';
 import { Meter } from '../operating/backup/writing.js';
+import type { Settings } from '../sharding/settings.js';
+import { convert } from '../sharding/shard/converting.js';
 import type { RestoreOptions } from '../types/backups.js';
 import { BackupLogs } from './backup-logs.js';
 import { kindFor } from './kinds.js';
 import { Merger } from './merging.js';
-import { planOf } from './planning.js';
+import { type Planned, planOf } from './planning.js';
 import { logOf } from './records.js';
 import { Unpackable } from './refusal.js';
 import { replay } from './replaying.js';
@@ -32,6 +35,8 @@ class Packer {
   readonly #targets: Targets;
   /** For each packed group, the groups that become its other parts. */
   readonly #others = new Map<string, readonly string[]>();
+  /** The packed groups with a stored shard. */
+  readonly #stored = new Set<string>();
 
   constructor(
     private readonly from: string,
@@ -60,9 +65,11 @@ class Packer {
     return sharded;
   }
 
-  #note(range: readonly Entry[]): void {
-    const [first, ...others] = range.map(({ group }) => group);
-    if (others.length > 0) this.#others.set(must(first, 'the first shard of a range'), others);
+  #note(range: readonly Planned[]): void {
+    const [first, ...others] = range.map(({ log }) => log.group);
+    const group = must(first, 'the first shard of a range');
+    if (others.length > 0) this.#others.set(group, others);
+    if (range.some(({ isStored }) => isStored)) this.#stored.add(group);
   }
 
   newLogs(): NewLog[] {
@@ -71,17 +78,21 @@ class Packer {
       if (absorbed.has(entry.group)) return [];
       if (!this.#others.has(entry.group)) return copyOf(this.from, this.manifest, entry);
       const records = (meter: Meter) => this.#join(entry.group, absorbed, meter);
-      return { ...entry, format: versionedFormat, isPacked: true, records };
+      const format = this.#stored.has(entry.group) ? storedFormat : versionedFormat;
+      return { ...entry, format, isPacked: true, records };
     });
   }
 
   async *#join(first: string, absorbed: ReadonlySet<string>, meter: Meter): AsyncIterable<readonly Uint8Array[]> {
-    const kind = kindFor(ownerOfGroup(first));
+    const kind = kindFor(ownerOfGroup(first), this.#logs.tablets);
     const merger = new Merger(await replay(first, kind, this.#logs.read(first, meter)));
     for (const group of this.#others.get(first) ?? []) {
       const shard = await replay(group, kind, this.#logs.read(group, meter));
       merger.add(shard, await this.#targets.owedBy(shard));
     }
-    yield* logOf(merger.end(absorbed));
+    const packed = merger.end(absorbed);
+    // a backup may come between the conversions of two shards, and a node judges a group by its first
+    if (this.#stored.has(first)) await convert(packed.member, { layer: kind.layer } as Settings, packed.state);
+    yield* logOf(packed);
   }
 }

@@ -1,10 +1,12 @@
 /** The log of a packed group: one snapshot, in the last view of its first shard. */
 import { must } from '../../lib/assert.js';
 import { orderAfter } from '../../lib/durable/cursor.js';
-import { fieldsOf, type LogRecord, releaseMark } from '../../lib/durable/records.js';
+import { releaseMark } from '../../lib/durable/records.js';
 import { type SnapshotChunk, stateEncoder } from '../codec/snapshot.js';
 import type { LocalMember } from '../host/host.js';
 import { withHeads } from '../member/state-head.js';
+import { recordBytes } from '../operating/backup/rebasing.js';
+import { isStored, tabletsIn } from '../store/keeping/stored-state.js';
 import type { Replayed } from './replaying.js';
 
 /** The snapshot of a member, with its version and its system state. */
@@ -18,17 +20,15 @@ export async function* chunksOf(member: LocalMember): AsyncIterable<SnapshotChun
 }
 
 /** The records of the log. */
-export async function* logOf({ member, cursor, systemState }: Replayed): AsyncIterable<readonly Uint8Array[]> {
+export async function* logOf({ member, cursor, state, systemState }: Replayed): AsyncIterable<readonly Uint8Array[]> {
   const { codec, time, release } = cursor;
   const view = must(cursor.view, 'the view of a replayed log');
   // a machine may have the first shard's own log, beside those of the other shards. That must differ, and win (rule P4)
   const order = orderAfter(cursor.order, systemState.width, 1);
   const position = Math.max(view.position, cursor.position - 1);
   const within = { view, position, time, order };
-  yield [bytesOf({ kind: 'start', codec, served: [], within }, releaseMark(release))];
-  for await (const { chunk, last } of chunksOf(member)) yield [bytesOf({ kind: 'chunk', last }, chunk)];
-}
-
-function bytesOf(record: LogRecord, body: Uint8Array): Uint8Array {
-  return Buffer.concat([fieldsOf(record), body]);
+  yield [recordBytes({ kind: 'start', codec, served: [], within }, releaseMark(release))];
+  const volumes = tabletsIn(state).flatMap(({ base, version }) => (base ? { ...base, base: base.version, version } : []));
+  if (isStored(state)) yield [recordBytes({ kind: 'volumes', volumes })];
+  for await (const { chunk, last } of chunksOf(member)) yield [recordBytes({ kind: 'chunk', last }, chunk)];
 }

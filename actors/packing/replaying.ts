@@ -16,6 +16,7 @@ import { acceptAnyTarget, memberWithoutNode, setLoggedView } from '../operating/
 import type { Settings } from '../sharding/settings.js';
 import { shardFunction, shardProps } from '../sharding/shard/shard.js';
 import type { ShardState } from '../sharding/shard/state.js';
+import { DiskFailed } from '../types/disk-failed.js';
 import type { Kind } from './kinds.js';
 import { foreign, Unpackable } from './refusal.js';
 
@@ -32,7 +33,7 @@ export async function replay(group: string, kind: Kind, records: AsyncIterable<L
   const playback = new Playback(group, kind);
   for await (const record of records) {
     // a user's group may hold anything
-    await playback.take(record).catch(() => Promise.reject(foreign()));
+    await playback.take(record).catch((error: unknown) => Promise.reject(error instanceof DiskFailed ? error : foreign()));
   }
   return playback.end();
 }
@@ -94,7 +95,7 @@ class Playback {
       if (isSwitch(item)) this.#switches.push({ position, version: switchIn(item.payload, item.view.id) });
       else await applyMessage(this.#member, item);
     } catch (error) {
-      if (error instanceof Unpackable) throw error;
+      if (error instanceof Unpackable || error instanceof DiskFailed) throw error;
       abortCall(this.#member);
       this.#thrown.push(position);
     }

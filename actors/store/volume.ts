@@ -80,8 +80,8 @@ export interface Store {
   readonly volumes: ReadonlyMap<string, Volume>;
   /** An empty volume that knows of no change up to this version. Only a restore chooses the id. */
   create(version: number, id?: string): Promise<Volume>;
-  /** Checks all files and rows now. Damage fails the store. */
-  verify(): Promise<void>;
+  /** Checks all files and rows now. Damage fails the store. `onProgress` gets the share of the volumes that is done. */
+  verify(onProgress?: (share: number) => void): Promise<void>;
   /** Calls that are under way reject. It never rejects itself. */
   close(): Promise<void>;
 }

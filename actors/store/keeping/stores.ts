@@ -54,6 +54,14 @@ export function volumeKey({ store, volume }: VolumeName): string {
   return `${store}/${volume}`;
 }
 
+/** Undefined if a volume fits the snapshot that names it (rule K2). */
+export function whyUnfit(group: string, logged: LoggedVolume, volume: Volume | undefined): string | undefined {
+  if (volume && volume.version >= logged.base && volume.versionMax <= logged.version) return undefined;
+  const what = volume ? `has version ${volume.versionMax}` : 'is missing';
+  const needed = `a log of '${group}' needs a version from ${logged.base} to ${logged.version}`;
+  return `its volume ${logged.volume} ${what}, and ${needed}; ${lossRemedy}`;
+}
+
 /** The stores of one folder. */
 export class Stores {
   /** True once the engine has failed to load. */
@@ -100,13 +108,11 @@ export class Stores {
   async check(group: string, volumes: readonly LoggedVolume[]): Promise<void> {
     for (const logged of volumes) {
       const known = await this.#reopen(group, logged.store);
-      const volume = this.volumeOf(logged);
+      const why = whyUnfit(group, logged, this.volumeOf(logged));
       this.#accounted.add(volumeKey(logged));
-      if (volume && volume.version >= logged.base && volume.versionMax <= logged.version) continue;
+      if (why === undefined) continue;
       known.isSuspect = true;
-      const what = volume ? `has version ${volume.versionMax}` : 'is missing';
-      const needed = `a log of '${group}' needs a version from ${logged.base} to ${logged.version}`;
-      throw new DiskFailed(known.path, `its volume ${logged.volume} ${what}, and ${needed}; ${lossRemedy}`);
+      throw new DiskFailed(known.path, why);
     }
   }
 

@@ -103,11 +103,13 @@ class OpenStore implements Store {
     return volume;
   }
 
-  async verify(): Promise<void> {
+  async verify(onProgress?: (share: number) => void): Promise<void> {
+    let done = 0;
     await this.#shelf.verifyFiles();
     for (const volume of this.volumes.values()) {
       let isDone = await volume.sweep('start');
       while (!isDone) isDone = await volume.sweep('cursor');
+      onProgress?.(++done / this.volumes.size);
     }
   }
 
