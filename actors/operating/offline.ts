@@ -69,6 +69,7 @@ export function memberWithoutNode(group: string, loggedCodec: string, { restore,
     settings: { kind: 'replicated' },
     order: 'total',
     behavior: { restore },
+    mailbox: { entries: [] },
     codec: loggedCodec === codecName ? codecOf(undefined, shownRefs) : codec ? codecOf(codec, shownRefs) : asBytes,
     membership: { ...new Membership(loggedCodec !== codecName), isRecovering: true },
     host: {

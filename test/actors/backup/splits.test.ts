@@ -28,7 +28,7 @@ const groups = { directory: 'data' };
 /** How far the split of a type has come in a backup. */
 async function stepIn(folder: string, name: string): Promise<string> {
   const logs = new BackupLogs(folder, readManifest(folder), undefined);
-  const { state } = await replay(`${name}+0of4`, kindFor(name), logs.read(`${name}+0of4`));
+  const { state } = await replay(`${name}+0of4`, kindFor(name, logs.tablets), logs.read(`${name}+0of4`));
   if (logs.has(`${name}+2of4`)) return state.parting ? 'in both' : 'done';
   return state.parting ? 'frozen' : 'whole';
 }

@@ -116,12 +116,16 @@ test('a state from the middle of a split shows all its objects, on disk and when
   const state = membership.state as ShardState;
   const splitting = actors.split(0);
   await domain.until(() => state.parting !== undefined);
-  const shown = (width: number) =>
-    Array.from(objectFunctions.linesOf!(state, width), (line) => (line as { key: string }).key).sort();
+  const shown = async (width: number) => {
+    const found: string[] = [];
+    for await (const line of objectFunctions(hostOf(system).tablets).linesOf!(state, width))
+      found.push((line as { key: string }).key);
+    return found.sort();
+  };
   t.truthy(state.parting);
-  t.deepEqual(shown(Infinity), keys);
+  t.deepEqual(await shown(Infinity), keys);
   t.deepEqual(
-    shown(32),
+    await shown(32),
     keys.filter((key) => actors.shardOf(key) < 32),
   );
   t.deepEqual([...(behavior.setAside!(state) as Map<string, unknown>).keys()].sort(), keys);

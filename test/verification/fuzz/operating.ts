@@ -9,6 +9,8 @@ import { adminRpc, isOfOperator, type Said } from '../../../lib/inspection/admin
 import { drawShare } from '../../../transport/encryption/key-agreement.js';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
 import type { Target } from './fuzz.js';
+import { decodeRows, encodeRows } from '../../../actors/operating/backup/row-pages.js';
+import { Malformed } from '../../../lib/wire/bytes.js';
 
 function bytesOf(...all: readonly Said[]): Uint8Array {
   const w = new Writer();
@@ -87,5 +89,21 @@ const imports: Target = {
   },
 };
 
-/** Both. */
-export const operatingTargets: readonly Target[] = [adminRpcs, imports];
+const rowPages: Target = {
+  name: 'row-pages',
+  shows: "a backup's rows: a page is refused, or its rows are written and read as the same",
+  bytesMax: 256,
+  words: [],
+  seeds: () => [encodeRows([['a', 1.5], ['€', Uint8Array.of(1, 2)]])],
+  run(input) {
+    try {
+      const rows = decodeRows(input);
+      deepStrictEqual(decodeRows(encodeRows(rows)), rows);
+    } catch (error) {
+      if (!(error instanceof Malformed)) throw error;
+    }
+  },
+};
+
+/** All three. */
+export const operatingTargets: readonly Target[] = [adminRpcs, imports, rowPages];

@@ -19,6 +19,7 @@ import { fileURLToPath } from 'node:url';
 import { readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
 import { lists, locate, mutate, prepare } from './build.js';
 import { backupMutants } from './backups.js';
+import { storedBackupMutants } from './stored-backups.js';
 import { packingMutants } from './packing.js';
 import { burstMutants } from './bursts.js';
 import { durableMutants } from './durable.js';
@@ -55,6 +56,7 @@ const mutants = [
   ...durableMutants,
   ...backupMutants,
   ...packingMutants,
+  ...storedBackupMutants,
   ...partitionMutants,
   ...batchMutants,
   ...burstMutants,

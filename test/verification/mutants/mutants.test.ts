@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { locate } from './build.js';
 import { backupMutants } from './backups.js';
+import { storedBackupMutants } from './stored-backups.js';
 import { packingMutants } from './packing.js';
 import { burstMutants } from './bursts.js';
 import { durableMutants } from './durable.js';
@@ -37,6 +38,7 @@ const mutants = [
   ...durableMutants,
   ...backupMutants,
   ...packingMutants,
+  ...storedBackupMutants,
   ...partitionMutants,
   ...batchMutants,
   ...relayingMutants,
