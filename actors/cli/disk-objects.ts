@@ -47,7 +47,8 @@ async function* storedLines(tablets: Tablets, shared: StoredShared): AsyncIterab
   try {
     for (const prefix of [states, timers, timers.toUpperCase(), inboxes, inboxes.toUpperCase(), failed]) {
       if (prefix === inboxes) yield* Array.from(residentContents(shared), lineOf);
-      for await (const [key, value] of rowsOf(frozen, prefix)) yield* contentsOfRow(codec, prefix + key, value).map(lineOf);
+      for await (const [key, value] of rowsOf(frozen, prefix))
+        yield* contentsOfRow(codec, prefix + key, value).map(lineOf);
     }
     yield* collectionLines((prefix) => rowsOf(frozen, items, prefix));
   } finally {
@@ -71,7 +72,9 @@ function lineOf(content: Content): object {
 }
 
 /** It goes by the heads, so the rows of removed objects do not show. */
-async function* collectionLines(itemsAt: (prefix: string) => AsyncIterable<Row> | Iterable<Row>): AsyncIterable<object> {
+async function* collectionLines(
+  itemsAt: (prefix: string) => AsyncIterable<Row> | Iterable<Row>,
+): AsyncIterable<object> {
   for await (const [owner, head] of itemsAt(areas.head)) {
     const home = homeIn(head as string);
     for await (const [stored, data] of itemsAt(home)) {

@@ -49,13 +49,23 @@ async function printLine(value: unknown): Promise<void> {
 }
 
 /** Prints the log as lines of JSON. With `showsMessages` it applies no function. False if the state is not true. */
-export async function printState(log: WholeLog, functions: Functions, showsMessages: boolean, rows: LoggedRows): Promise<boolean> {
+export async function printState(
+  log: WholeLog,
+  functions: Functions,
+  showsMessages: boolean,
+  rows: LoggedRows,
+): Promise<boolean> {
   const { codec } = log.cursor;
   if (functions.apply && (functions.codec?.name ?? codecName) !== codec) {
     const remedy = codec === codecName ? "remove the module's export 'codec'" : "let the module export it as 'codec'";
     throw new Error(`the messages of '${log.group}' use the codec '${codec}'; ${remedy}`);
   }
-  const playback = new Playback(log, showsMessages ? { codec: functions.codec } : functions, showsMessages, rows.tablets);
+  const playback = new Playback(
+    log,
+    showsMessages ? { codec: functions.codec } : functions,
+    showsMessages,
+    rows.tablets,
+  );
   const stepsOf = replayOf(log.group);
   for await (const batch of readLog(systemFiles, log.path, log)) {
     for (const record of batch.map(readRecord)) {
@@ -104,7 +114,8 @@ class Playback {
     for (const data of tabletsIn(snapshot).filter(({ base }) => base)) {
       const frozen = this.tablets.open(data).freeze();
       for await (const rows of pagesOf(frozen))
-        for (const [key, value] of rows) await printLine({ event: 'snapshot-row', volume: data.base?.volume, key, value });
+        for (const [key, value] of rows)
+          await printLine({ event: 'snapshot-row', volume: data.base?.volume, key, value });
       frozen.close();
     }
   }

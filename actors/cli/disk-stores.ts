@@ -122,7 +122,9 @@ export async function checkRows(found: Survey, logs: readonly WholeLog[]): Promi
   const stored = logs.filter(({ cursor }) => cursor.volumes.length > 0);
   if (stored.length === 0) return [];
   const needs = stored.flatMap((log) => log.cursor.volumes.map((logged) => ({ log, logged })));
-  const checks = stored.some(isOfBackup) ? stored.flatMap(fileChecks) : Array.from(listsBy(needs, storePathOf), storeCheck);
+  const checks = stored.some(isOfBackup)
+    ? stored.flatMap(fileChecks)
+    : Array.from(listsBy(needs, storePathOf), storeCheck);
   const total = checks.reduce((sum, { bytes }) => sum + bytes, 0);
   const progress = openProgress(total, process.stderr, `{bar} rows: {note} of ${sizeText(total)}`);
   const show = (bytes: number): void => progress.to(bytes, sizeText(Math.round(bytes)));
@@ -161,7 +163,9 @@ export class LoggedRows {
   /** The error to show for a failed reading. */
   explain(error: unknown): unknown {
     const busy = error instanceof DiskFailed && [...this.#paths].find(isBusy);
-    return busy ? new DiskFailed(busy, 'a node has written it meanwhile; try again, stop that node, or read a backup') : error;
+    return busy
+      ? new DiskFailed(busy, 'a node has written it meanwhile; try again, stop that node, or read a backup')
+      : error;
   }
 
   async close(): Promise<void> {

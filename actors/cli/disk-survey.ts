@@ -91,7 +91,15 @@ function foldersAt(path: string): Listing[] {
 }
 
 async function checkFiles(root: string, folders: readonly Listing[], paths: readonly string[]): Promise<Survey> {
-  const found: Survey = { path: root, folders, domain: undefined, votes: [], logs: [], withoutRows: new Set(), faults: [] };
+  const found: Survey = {
+    path: root,
+    folders,
+    domain: undefined,
+    votes: [],
+    logs: [],
+    withoutRows: new Set(),
+    faults: [],
+  };
   const progress = openProgress(paths.length, process.stderr, '{bar} {value}/{total} files {note}');
   const tails = new Map<string, SharedTail>();
   for (const [done, path] of paths.entries()) {
@@ -118,7 +126,12 @@ function checkVotes(found: Survey, path: string): void {
 }
 
 /** In the result, `modified` is the file's time before it was read, and `copy` is null if the log holds no state yet. */
-async function checkLog(found: Pick<Survey, 'domain'>, path: string, tails: Map<string, SharedTail>, tell: (bytes: number) => void) {
+async function checkLog(
+  found: Pick<Survey, 'domain'>,
+  path: string,
+  tails: Map<string, SharedTail>,
+  tell: (bytes: number) => void,
+) {
   const { escaped, incarnation } = must(logNameOf(path), "the log's name");
   const head = headOf(files, path);
   if (head?.kind !== 'log') throw damage(path, 0, 'it does not begin with the head of a log');

@@ -47,7 +47,8 @@ export async function runDisk(directory: string, options: DiskOptions): Promise<
   }
   for (const { message } of found.faults) process.stderr.write(`error: ${printable(message)}\n`);
   try {
-    const isTrue = group === undefined || (await printGroup(found, group, { functions, rows }, options.messages === true));
+    const isTrue =
+      group === undefined || (await printGroup(found, group, { functions, rows }, options.messages === true));
     return isTrue && found.faults.length === 0;
   } catch (error) {
     throw rows.explain(error);
@@ -57,7 +58,12 @@ export async function runDisk(directory: string, options: DiskOptions): Promise<
 }
 
 /** Prints a group's log. The name of sharded actors stands for all their groups here, and a shard for the one that holds it. */
-async function printGroup(found: Survey, name: string, { functions, rows }: { readonly functions: Functions; readonly rows: LoggedRows }, showsMessages: boolean): Promise<boolean> {
+async function printGroup(
+  found: Survey,
+  name: string,
+  { functions, rows }: { readonly functions: Functions; readonly rows: LoggedRows },
+  showsMessages: boolean,
+): Promise<boolean> {
   let isTrue = true;
   const here = rangesIn(found).filter(({ isHere }) => isHere);
   const sharded = newestLog(found, name) ? undefined : shardsIn(found).find((each) => each.name === name);

@@ -105,7 +105,10 @@ export interface AdminActions {
   };
   'backup.release': { args: { id: string }; answer: { hasLapsed: boolean; nodes: NodeId[] } };
   /** Records of a log, or a page of its n-th volume behind a byte that is 1 for the last. `from` is a key in UTF-16. */
-  'backup.read': { args: { id: string } & ({ offset: number } | { volume: number; from: Uint8Array }); answer: Uint8Array };
+  'backup.read': {
+    args: { id: string } & ({ offset: number } | { volume: number; from: Uint8Array });
+    answer: Uint8Array;
+  };
   /**
    * Answers with the milliseconds of the hold. With `prepares` it comes before a cut, and answers with the number of
    * checkpoints that go on. An `authorize` that lists the actions of a backup would refuse a new one for that.

@@ -29,7 +29,12 @@ export interface Planned extends Measured {
 }
 
 /** For each new group, its shards. Rejects with {@link Unpackable} unless there are fewer groups then. */
-export async function planOf(type: ShardedType, logs: BackupLogs, targets: Targets, meter: Meter): Promise<Planned[][]> {
+export async function planOf(
+  type: ShardedType,
+  logs: BackupLogs,
+  targets: Targets,
+  meter: Meter,
+): Promise<Planned[][]> {
   if (type.logs.length === 1) throw new Unpackable(nothingToPack);
   const kind = kindFor(type.name, logs.tablets);
   const shards: Planned[] = [];

@@ -28,7 +28,9 @@ export async function* logOf({ member, cursor, state, systemState }: Replayed): 
   const position = Math.max(view.position, cursor.position - 1);
   const within = { view, position, time, order };
   yield [recordBytes({ kind: 'start', codec, served: [], within }, releaseMark(release))];
-  const volumes = tabletsIn(state).flatMap(({ base, version }) => (base ? { ...base, base: base.version, version } : []));
+  const volumes = tabletsIn(state).flatMap(({ base, version }) =>
+    base ? { ...base, base: base.version, version } : [],
+  );
   if (isStored(state)) yield [recordBytes({ kind: 'volumes', volumes })];
   for await (const { chunk, last } of chunksOf(member)) yield [recordBytes({ kind: 'chunk', last }, chunk)];
 }

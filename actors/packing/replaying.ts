@@ -33,7 +33,9 @@ export async function replay(group: string, kind: Kind, records: AsyncIterable<L
   const playback = new Playback(group, kind);
   for await (const record of records) {
     // a user's group may hold anything
-    await playback.take(record).catch((error: unknown) => Promise.reject(error instanceof DiskFailed ? error : foreign()));
+    await playback
+      .take(record)
+      .catch((error: unknown) => Promise.reject(error instanceof DiskFailed ? error : foreign()));
   }
   return playback.end();
 }

@@ -64,7 +64,11 @@ export class Targets {
   /** Only a replay shows at which send a split has taken a shard away. */
   async #replayCounters(group: string): Promise<Counter[]> {
     try {
-      const { state, systemState } = await replay(group, kindFor(ownerOfGroup(group), this.logs.tablets), this.logs.read(group));
+      const { state, systemState } = await replay(
+        group,
+        kindFor(ownerOfGroup(group), this.logs.tablets),
+        this.logs.read(group),
+      );
       const parted = state.parting?.bequest.counters.map((each) => ({ ...each, part: systemState.width + each.part }));
       return [...systemState.counters.values(), parted ?? []].flat();
     } catch (error) {

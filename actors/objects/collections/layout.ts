@@ -25,7 +25,8 @@ export function homeAt(number: number): string {
   return `${areas.item}${number.toString(36)}.`;
 }
 
-function homeIn(text: string): string {
+/** The home with which a key or a head begins. */
+export function homeIn(text: string): string {
   return text.slice(0, text.indexOf('.') + 1);
 }
 

@@ -14,7 +14,7 @@ export interface OfflineLayer extends ShardLayer<Packed | undefined, object, Com
 
 /** That over these rows. */
 export function offlineLayer(codec: Codec, store: RowStore): OfflineLayer {
-  const rowsIn = ({ shared }: { readonly shared: unknown }) => store.rowsOf(shared as object);
+  const rowsIn = ({ shared }: { readonly shared?: unknown }) => store.rowsOf(shared as object);
   return {
     shared: () => store.empty(),
     coordinate: () => undefined,

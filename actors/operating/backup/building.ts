@@ -17,7 +17,12 @@ export async function checkEngine(from: string, { logs }: Manifest): Promise<voi
 }
 
 /** Afterwards all stores are closed, also if it rejects. */
-export async function buildStores(from: string, { domain, logs }: Manifest, folder: string, meter: Meter): Promise<void> {
+export async function buildStores(
+  from: string,
+  { domain, logs }: Manifest,
+  folder: string,
+  meter: Meter,
+): Promise<void> {
   const all = logs.flatMap(
     (log) => log.volumes?.map((each) => ({ ...each, file: rowFileOf(from, { ...log, domain }, each) })) ?? [],
   );
@@ -32,5 +37,6 @@ export async function buildStores(from: string, { domain, logs }: Manifest, fold
 }
 
 async function fill(volume: Volume, file: ListedFile, meter: Meter): Promise<void> {
-  for await (const records of recordsIn(file, meter)) await volume.fill(records.flatMap((record) => rowsIn(file, record)));
+  for await (const records of recordsIn(file, meter))
+    await volume.fill(records.flatMap((record) => rowsIn(file, record)));
 }

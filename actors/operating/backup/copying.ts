@@ -55,7 +55,7 @@ export class PinCopy {
 
   async *#records(): AsyncIterable<readonly Uint8Array[]> {
     const { group, bytes, salt, node } = this.pin;
-    for (let offset = recordsOffset; offset < bytes; ) {
+    for (let offset = recordsOffset; offset < bytes;) {
       const batch = wholeRecords(Buffer.from(await this.cut.read(this.pin, offset)), salt, offset);
       if (batch.records.length === 0) throw new RequestFailed('failed', `${node.id} sends a damaged log of '${group}'`);
       offset += batch.bytes.length;

@@ -139,7 +139,8 @@ export async function* recordsIn(entry: ListedFile, meter: Meter): AsyncIterable
     if (!(error instanceof DiskFailed) || !error.why.endsWith(lossRemedy)) throw error;
     throw new DiskFailed(path, error.why.replace(lossRemedy, remedy), error.offset);
   }
-  if (hash.digest('hex') !== entry.sha256) throw new DiskFailed(path, `it is not the ${kind} of this backup; ${remedy}`);
+  if (hash.digest('hex') !== entry.sha256)
+    throw new DiskFailed(path, `it is not the ${kind} of this backup; ${remedy}`);
 }
 
 /** The same for a log, which must name the entry's volumes. */

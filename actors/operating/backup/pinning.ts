@@ -37,7 +37,8 @@ export function backupActions(host: Host): NodeActions {
   const parts = new Map<string, Part>();
 
   async function prepare(id: string): Promise<number> {
-    if (!parts.has(id)) parts.set(id, { pins: new Map(), preparation: new Preparation(host), release: () => 0, hasLapsed: true });
+    if (!parts.has(id))
+      parts.set(id, { pins: new Map(), preparation: new Preparation(host), release: () => 0, hasLapsed: true });
     return use(id).preparation?.advance() ?? 0;
   }
 

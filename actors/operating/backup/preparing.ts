@@ -58,7 +58,7 @@ async function erased({ host, membership }: LocalMember, journal: Journal): Prom
   const { runtime, tablets } = host;
   const logged = journal.current?.cursor.position ?? 0;
   const end = runtime.now() + erasingMillis.most;
-  for (let isBusy = true; isBusy && !journal.isOver && runtime.now() < end; ) {
+  for (let isBusy = true; isBusy && !journal.isOver && runtime.now() < end;) {
     const isBehind = membership.position < logged;
     const found = await Promise.all(servedTablets(membership.state).map((data) => isErasing(tablets.open(data))));
     isBusy = isBehind || found.includes(true);

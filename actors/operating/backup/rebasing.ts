@@ -54,9 +54,15 @@ export class Rebasing {
 
   /** A parting and its child may name one volume at two versions, so the old ids cannot stay. */
   #rename(volumes: readonly LoggedVolume[]): Uint8Array {
-    const idOf = (text: string): string => createHash('sha256').update(`${this.seed} ${text}`).digest('hex').slice(0, 16);
+    const idOf = (text: string): string =>
+      createHash('sha256').update(`${this.seed} ${text}`).digest('hex').slice(0, 16);
     const store = idOf(familyOf(this.group));
-    this.volumes = volumes.map(({ version }, i) => ({ store, volume: idOf(`${i} ${this.group}`), base: version, version }));
+    this.volumes = volumes.map(({ version }, i) => ({
+      store,
+      volume: idOf(`${i} ${this.group}`),
+      base: version,
+      version,
+    }));
     this.#decoder = new SnapshotDecoder(shownRefs);
     return recordBytes({ kind: 'volumes', volumes: this.volumes });
   }
@@ -79,7 +85,8 @@ export class Rebasing {
       return { version, base: { store, volume, version }, changes: new Map() };
     }
     const isLiving = livingKeys();
-    for (const key of [...changes.keys()].sort()) if (changes.get(key)?.[0] === null || !isLiving(key)) changes.delete(key);
+    for (const key of [...changes.keys()].sort())
+      if (changes.get(key)?.[0] === null || !isLiving(key)) changes.delete(key);
     return data;
   }
 }

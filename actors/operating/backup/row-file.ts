@@ -46,7 +46,9 @@ class RowFile implements Pick<Volume, 'get' | 'rows'> {
     const start = bisect(places.length, (at) => (places[at] as Place).last < from);
     const end = bisect(places.length, (at) => isBelowEnd((places[at] as Place).first));
     if (start >= end) return { items: [], isLast: true };
-    const rows = this.#read(places[reverse ? end - 1 : start] as Place).filter(([key]) => key >= from && isBelowEnd(key));
+    const rows = this.#read(places[reverse ? end - 1 : start] as Place).filter(
+      ([key]) => key >= from && isBelowEnd(key),
+    );
     if (reverse) rows.reverse();
     return { items: rows.slice(0, most), isLast: end - start === 1 && rows.length <= most };
   }

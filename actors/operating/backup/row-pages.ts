@@ -65,7 +65,7 @@ export interface RowSource {
 
 /** All pages of a range, upwards. */
 export async function* pagesOf(source: RowSource, range: KeyRange = { from: '' }): AsyncIterable<readonly Row[]> {
-  for (let { from } = range; ; ) {
+  for (let { from } = range; ;) {
     const { items, isLast } = await source.rows({ ...range, from }, rowsMax);
     yield items;
     if (isLast) return;

@@ -10,7 +10,6 @@ import { drawShare } from '../../../transport/encryption/key-agreement.js';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
 import type { Target } from './fuzz.js';
 import { decodeRows, encodeRows } from '../../../actors/operating/backup/row-pages.js';
-import { Malformed } from '../../../lib/wire/bytes.js';
 
 function bytesOf(...all: readonly Said[]): Uint8Array {
   const w = new Writer();
@@ -94,7 +93,12 @@ const rowPages: Target = {
   shows: "a backup's rows: a page is refused, or its rows are written and read as the same",
   bytesMax: 256,
   words: [],
-  seeds: () => [encodeRows([['a', 1.5], ['€', Uint8Array.of(1, 2)]])],
+  seeds: () => [
+    encodeRows([
+      ['a', 1.5],
+      ['€', Uint8Array.of(1, 2)],
+    ]),
+  ],
   run(input) {
     try {
       const rows = decodeRows(input);

@@ -34,10 +34,17 @@ test.serial('it prints stored objects with their timers and collections, and cha
   const printed = await printedRooms(t, directory);
   t.is(printed.length, 1 + keys.length * (1 + lineCount));
   t.regex(printed[0]!, /"box":"timers","key":"room 1","name":"late","at":\d.*\["count"\]/);
-  t.true(printed.includes(JSON.stringify({ event: 'row', key: 'room 7', collection: 'lines', row: 3, version: 0, value: line })));
+  t.true(
+    printed.includes(
+      JSON.stringify({ event: 'row', key: 'room 7', collection: 'lines', row: 3, version: 0, value: line }),
+    ),
+  );
   t.deepEqual(await printedRooms(t, folder), printed);
   t.true((await runCli('disk', directory, '--group', 'rooms')).stdout.includes('"key":"sroom 7"'));
-  t.like(JSON.parse((await runCli('disk', directory, '--json')).stdout), { ok: true, stores: [{ file: storeIn(directory), state: 'whole' }] });
+  t.like(JSON.parse((await runCli('disk', directory, '--json')).stdout), {
+    ok: true,
+    stores: [{ file: storeIn(directory), state: 'whole' }],
+  });
   t.deepEqual(contentsOf(directory), before);
 });
 
@@ -49,7 +56,10 @@ test.serial('it names a damaged store and a volume that does not fit', async (t)
   const faults: [RegExp, (store: string) => unknown][] = [
     [/volume \w+ is missing/, (store) => changeVolume(store, (volume) => volume.remove())],
     [/has version 99999/, (store) => changeVolume(store, (volume) => volume.write(new Map(), 99_999))],
-    [/store is damaged/, (store) => writeFileSync(tableIn(store), readFileSync(tableIn(store)).fill(1, 99_999, 100_003))],
+    [
+      /store is damaged/,
+      (store) => writeFileSync(tableIn(store), readFileSync(tableIn(store)).fill(1, 99_999, 100_003)),
+    ],
     [/store is damaged/, (store) => truncateSync(tableIn(store), 100_000)],
     [/store is missing/, (store) => rmSync(store, { recursive: true })],
   ];

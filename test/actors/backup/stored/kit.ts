@@ -20,7 +20,7 @@ const room = defineObject({
   methods: {
     say(ctx, text: string, times: number): string {
       for (let n = 0; n < times; n++) ctx.collections.lines.set(++ctx.state, text);
-      ctx.emit(text);
+      ctx.emit(text as never);
       return text;
     },
     remind(ctx): void {
@@ -32,7 +32,8 @@ const room = defineObject({
 });
 
 /** The rooms of one process. */
-export const roomsIn = (system: Ref<never>, shards = 2) => spawnObjects(system, room, 'rooms', { durable: true, shards });
+export const roomsIn = (system: Ref<never>, shards = 2) =>
+  spawnObjects(system, room, 'rooms', { durable: true, shards });
 /** A simulated domain with them. */
 export type Chat = TestDomain<ReturnType<typeof roomsIn>>;
 
@@ -65,7 +66,13 @@ export async function chat(t: ExecutionContext, nodes = 1): Promise<Chat> {
 export function startIn(t: ExecutionContext, directories: readonly string[], shards?: number) {
   const hub = memoryHub();
   return directories.map((directory, i) => {
-    const system = systemAt(t, hub, `n${i}`, { ...patient, domain: 'test', directory, limits, voters: directories.length });
+    const system = systemAt(t, hub, `n${i}`, {
+      ...patient,
+      domain: 'test',
+      directory,
+      limits,
+      voters: directories.length,
+    });
     const rooms = roomsIn(system, shards);
     return { system, rooms, counts: () => Promise.all(keys.map((key) => rooms.of(key).count())) };
   });
@@ -86,5 +93,8 @@ export function contentsOf(directory: string): string[] {
 export async function printedRooms(t: ExecutionContext, path: string): Promise<string[]> {
   const { stdout, ...end } = await runCli('disk', path, '--group', 'rooms', '--objects');
   t.like(end, { code: 0, stderr: '' });
-  return stdout.split('\n').filter((text) => /^\{"event":"(object|kept|row)"/.test(text)).sort();
+  return stdout
+    .split('\n')
+    .filter((text) => /^\{"event":"(object|kept|row)"/.test(text))
+    .sort();
 }

@@ -18,7 +18,19 @@ import { cli } from '../../../harness/stage.js';
 import { eventually } from '../../../harness/waiting.js';
 import { lastBackup, newFolder, restoreAnew, unswitched } from '../office.js';
 import { outcomesOf, recordsIn } from '../packing.js';
-import { chat, filesBelow, fill, keys, limits, line, lineCount, printedRooms, roomsIn, startIn, tabletsAt } from './kit.js';
+import {
+  chat,
+  filesBelow,
+  fill,
+  keys,
+  limits,
+  line,
+  lineCount,
+  printedRooms,
+  roomsIn,
+  startIn,
+  tabletsAt,
+} from './kit.js';
 
 test.serial('restored machines keep their own volumes, and a backup of them under load is whole', async (t) => {
   const folder = await lastBackup(t, await chat(t));
@@ -30,7 +42,11 @@ test.serial('restored machines keep their own volumes, and a backup of them unde
   t.deepEqual(new Set(await counts()), new Set([lineCount]));
   await eventually(() => nodes.every((node) => tabletsAt(node.system).length === 2), 'both replicas');
   const ids = readManifest(folder).logs[0]?.volumes?.map(({ volume }) => volume);
-  for (const node of nodes) t.deepEqual(tabletsAt(node.system).map(({ base }) => base?.volume), ids);
+  for (const node of nodes)
+    t.deepEqual(
+      tabletsAt(node.system).map(({ base }) => base?.volume),
+      ids,
+    );
 
   let isOver = false;
   const load = keys.slice(0, 4).map(async (key) => {
@@ -64,7 +80,10 @@ test.serial('an old type of 64 groups is packed with its volumes and its last me
   t.deepEqual(await printedRooms(t, made.directory), printed);
   const counts = await startIn(t, [made.directory], 64)[0]!.counts();
   t.true(counts.every((count) => count >= lineCount));
-  t.is(counts.reduce((sum, count) => sum + count, keys.length), printed.length);
+  t.is(
+    counts.reduce((sum, count) => sum + count, keys.length),
+    printed.length,
+  );
 });
 
 test.serial('a file of rows that is not whole is named, and nothing is restored', async (t) => {
@@ -135,10 +154,13 @@ test.serial('a file of rows gives keys and ranges in both directions', async (t)
   const volume = [...volumesInFiles(folder, { ...logs[0]!, domain }).values()][0]!;
   const all: Row[] = [];
   for await (const rows of pagesOf(volume)) all.push(...rows);
-  t.deepEqual(await volume.get(all.flatMap(([key]) => [key, `${key}\0`])), all.flatMap(([, value]) => [value, undefined]));
+  t.deepEqual(
+    await volume.get(all.flatMap(([key]) => [key, `${key}\0`])),
+    all.flatMap(([, value]) => [value, undefined]),
+  );
   for (const reverse of [false, true]) {
     const found: Row[] = [];
-    for (let range: KeyRange | undefined = { from: all[30]![0], to: all[200]![0], reverse }; range; ) {
+    for (let range: KeyRange | undefined = { from: all[30]![0], to: all[200]![0], reverse }; range;) {
       const { items, isLast } = await volume.rows(range, 7);
       found.push(...items);
       range = isLast ? undefined : restOf(range, found.at(-1)![0]);

@@ -19,17 +19,22 @@ for (const place of ['volumes', 'snapshots']) {
   for (const lines of [3, 40_000]) {
     test.serial(`a removed room of ${lines} lines in ${place} is in no file of the next backup`, async (t) => {
       const small = { nodes: 1, groups: { directory: 'data' } };
-      const domain = await (place === 'volumes' ? chat(t) : testDomain({ ...small, spawn: (system) => roomsIn(system) }));
+      const domain = await (place === 'volumes'
+        ? chat(t)
+        : testDomain({ ...small, spawn: (system) => roomsIn(system) }));
       const rooms = domain.node('a').actors;
       await domain.until(rooms.of('other').say('a public line', 1));
       const room = rooms.of('a private key');
-      for (let left = lines; left > 0; left -= 5000) await domain.until(room.say('a private line', Math.min(left, 5000)));
+      for (let left = lines; left > 0; left -= 5000)
+        await domain.until(room.say('a private line', Math.min(left, 5000)));
       await domain.until(callAs(room, { idempotencyKey: 'once' }).say('a private result', 1));
       if (place === 'volumes') await domain.advance(35_000);
       await domain.until(room.say('a private answer', 1));
       await domain.until(room.erase());
       const folder = await lastBackup(t, domain);
-      const text = filesBelow(folder).map((path) => readFileSync(path, 'latin1')).join();
+      const text = filesBelow(folder)
+        .map((path) => readFileSync(path, 'latin1'))
+        .join();
       t.is(readManifest(folder).logs[0]?.volumes?.length, place === 'volumes' ? 2 : undefined);
       t.deepEqual([...new Set(text.match(/a (public|private) (line|key|result|answer)/g))], ['a public line']);
     });
@@ -61,7 +66,10 @@ for (const fault of ['hides a row', 'cannot read', 'dies']) {
       throw new Error('a bad sector');
     });
     // the operator's own node must live, so it pins nothing
-    if (fault === 'dies') hostOf(domain.node('a').system).disk!.stores.freeze = () => {throw new DiskFailed('data', 'it is full');};
+    if (fault === 'dies')
+      hostOf(domain.node('a').system).disk!.stores.freeze = () => {
+        throw new DiskFailed('data', 'it is full');
+      };
     let left = NaN;
     const folder = await lastBackup(t, domain, {
       onProgress: ({ phase, bytes, total }) => void (phase === 'copying' && (left = total - bytes)),
