@@ -51,15 +51,15 @@ async function expectRestored(t: ExecutionContext, folder: string, name: string,
 
 test.serial('a backup under load may begin at any moment of a split', async (t) => {
   const steps = new Set<string>();
-  // the split begins so many milliseconds before the backup
-  for (let lead = -8, isOver = false; !isOver; lead += steps.has('in both') ? 20 : 4) {
+  // the split begins so many milliseconds before the backup, whose checkpoints come before its cut
+  for (let lead = -56, isOver = false; !isOver; lead += steps.has('in both') ? 20 : 4) {
     const domain = await testDomain({ groups, spawn: office });
     await openVaults(domain);
-    const paid = startPaying(domain, 12);
+    const paid = startPaying(domain, 20);
     const { system, actors } = domain.node('a');
     let isSplit = false;
-    hostOf(system).runtime.after(30, () => void actors.tills.split(0).then(() => (isSplit = true), String));
-    await domain.advance(30 + lead);
+    hostOf(system).runtime.after(70, () => void actors.tills.split(0).then(() => (isSplit = true), String));
+    await domain.advance(70 + lead);
     isOver = isSplit;
     const confirmed = [...paid];
     const { step } = await expectRestored(t, await lastBackup(t, domain), 'tills', confirmed);
