@@ -257,10 +257,10 @@ test('refused, failed, reading and watching requests leave nothing in the shards
   t.is(await outcomeOf(`${url}/lists?key=read`), '200');
   await (await watching(url, ['lists/watched'])).untilValues(1);
   // a process has one session in a shard, however many calls it makes
-  const kept = (): string[] => leftoversAt(system).filter((each) => !each.includes('keeps 1 sessions'));
-  t.deepEqual([await lists.count(), kept()], [0, []]);
+  const kept = async () => (await leftoversAt(system)).filter((each) => !each.includes('keeps 1 sessions'));
+  t.deepEqual([await lists.count(), await kept()], [0, []]);
   await ask(`${url}/lists/add?key=k`, keyed('one', '["x"]'));
-  t.deepEqual([await lists.count(), kept().length], [1, 1], 'this test sees what a call leaves');
+  t.deepEqual([await lists.count(), (await kept()).length], [1, 1], 'this test sees what a call leaves');
 });
 
 test('bad options of gateway are refused with their value and a remedy', async (t) => {

@@ -3,24 +3,45 @@ import type { Ref } from 'nact';
 import { hostOf } from '../../../actors/host/registry.js';
 import { isEffective } from '../../../actors/objects/journal/records.js';
 import { partsOf, type ShardState } from '../../../actors/sharding/shard/state.js';
+import { isStored } from '../../../actors/objects/rows/stored/data.js';
+import { copyWith } from '../../../actors/store/keeping/stored-state.js';
+import type { Change } from '../../../actors/store/volume.js';
 import { parseShardGroup, shardGroup } from '../../../lib/shard-names.js';
 import { thawed } from '../../actors/objects/cold/thaw.js';
 
+/** A stored `shared` with all its rows in memory. */
+async function withAllRows(system: Ref<never>, shared: unknown): Promise<unknown> {
+  if (!shared || !isStored(shared) || !shared.$tablet.base) return shared;
+  const frozen = hostOf(system).tablets.open(shared.$tablet).freeze();
+  const changes = new Map<string, Change>();
+  const copy = copyWith({ shared }, () => ({ version: frozen.version, base: undefined, changes }));
+  for (let from: string | undefined = ''; from !== undefined;) {
+    const { items, isLast } = await frozen.rows({ from }, 1000);
+    for (const [key, value] of items) changes.set(key, [value, frozen.version]);
+    from = isLast ? undefined : `${items.at(-1)![0]}\0`;
+  }
+  frozen.close();
+  return copy.shared;
+}
+
+type Held = [address: string, shared: ReturnType<typeof thawed>];
+
 /** The shards that a process holds, by their addresses. */
-function shardsAt(system: Ref<never>): [string, ReturnType<typeof thawed>][] {
-  return [...hostOf(system).members].flatMap(([group, { membership }]) => {
+function shardsAt(system: Ref<never>): Promise<Held[]> {
+  const shards = [...hostOf(system).members].flatMap(([group, { membership }]) => {
     const first = parseShardGroup(group);
     if (!first || !membership.state) return [];
-    return partsOf(membership.state as ShardState).map(({ shared }, offset): [string, ReturnType<typeof thawed>] => [
+    return partsOf(membership.state as ShardState).map(async ({ shared }, offset): Promise<Held> => [
       shardGroup(first.name, first.shard + offset, first.shards),
-      thawed(shared),
+      thawed(await withAllRows(system, shared)),
     ]);
   });
+  return Promise.all(shards);
 }
 
 /** The sends, timers, memos, journals and sessions. Some minutes of rest must end them all. */
-export function leftoversAt(system: Ref<never>): string[] {
-  return shardsAt(system).flatMap(([group, shared]) => {
+export async function leftoversAt(system: Ref<never>): Promise<string[]> {
+  return (await shardsAt(system)).flatMap(([group, shared]) => {
     if (shared?.receipts?.bytes) return `${group} keeps ${shared.receipts.bytes} bytes of receipts`;
     return (['inboxes', 'timers', 'failed', 'memos', 'sessions', 'journals', 'stragglers'] as const).flatMap((part) => {
       const keys = [...(shared?.[part]?.keys() ?? [])];
@@ -35,7 +56,7 @@ export function leftoversAt(system: Ref<never>): string[] {
  */
 export async function removeOrphansAt(system: Ref<never>): Promise<void> {
   const { routes } = hostOf(system);
-  for (const [group, shared] of shardsAt(system)) {
+  for (const [group, shared] of await shardsAt(system)) {
     for (const { orphan, head, entries } of [...(shared?.journals?.values() ?? [])]) {
       if (orphan === undefined || !('client' in head.source) || ![...entries.values()].some(isEffective)) continue;
       for await (const failure of routes.get(group)?.backlog()?.failed(0) ?? [])

@@ -12,6 +12,8 @@ export interface Plan extends Pick<Program, 'keys' | 'props' | 'errands'> {
   /** True if each shard gets a group of its own before the first fault. */
   readonly isFullySplit: boolean;
   readonly hasVoters: boolean;
+  /** With a tiny cache, durable objects flush every few calls, and read their rows from the store. */
+  readonly cacheBytesMax: number | undefined;
 }
 
 /** Draws a plan. Even seeds are durable, and each fifth has cold rows. */
@@ -25,6 +27,7 @@ export function planOf(seed: number, random: SimulationRandom, hasVoters: boolea
     keys: shards + 2,
     isFullySplit,
     hasVoters,
+    cacheBytesMax: [4096, 32_768, 16_384, undefined][Math.floor(seed / 2) % 4],
     props: {
       shards,
       replicas: pick(random, [2, 3, 3]),

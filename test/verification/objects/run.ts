@@ -36,28 +36,27 @@ async function judge(world: World): Promise<string | undefined> {
   for (const { system } of domain.nodes) await domain.until(removeOrphansAt(system));
   await domain.advance(sweptMillis - 2 * lookMillis);
   // a call would end its node's session, and so hide one that was left behind
-  const leftovers = leftoversIn(world, 'after the faults');
+  const leftovers = await leftoversIn(world, 'after the faults');
   // each key must serve each node again
   for (const { actors } of domain.nodes) actors.callAll();
   const failures = await domain.until(Promise.all(domain.nodes.map(({ actors }) => actors.errands.callAll())));
   const unserved = failures.flat().map((why) => `SERVED: a closing call has failed: ${why}`);
   for (let left = sweptMillis; left > 0; left -= lookMillis) {
     await domain.advance(lookMillis);
-    if (leftoversIn(world, '').length === 0) break;
+    if ((await leftoversIn(world, '')).length === 0) break;
   }
   const evidence = await evidenceOf(world);
   for (const [what, count] of figuresOf(evidence)) counts.set(what, count);
-  const found = [faultsIn(evidence), leftovers, unserved, leftoversIn(world, 'after the closing calls')];
+  const found = [faultsIn(evidence), leftovers, unserved, await leftoversIn(world, 'after the closing calls')];
   const shown = found.flatMap((faults) => faults.slice(0, shownMax));
   if (shown.length > 0) return shown.join('\n');
   await domain.expectConverged();
   return domain.log.find((line) => /a bug|TypeError|cannot be (understood|decoded)|differs? at|leaves out/.test(line));
 }
 
-function leftoversIn({ domain }: World, when: string): string[] {
-  return [...new Set(domain.nodes.flatMap(({ system }) => leftoversAt(system)))].map(
-    (each) => `SWEPT: ${when}, ${each}`,
-  );
+async function leftoversIn({ domain }: World, when: string): Promise<string[]> {
+  const found = await domain.until(Promise.all(domain.nodes.map(({ system }) => leftoversAt(system))));
+  return [...new Set(found.flat())].map((each) => `SWEPT: ${when}, ${each}`);
 }
 
 async function evidenceOf(world: World): Promise<Evidence> {

@@ -36,7 +36,11 @@ export class World {
     this.hosts = plan.hosts;
     this.release = plan.release;
     this.payers = new Payers(this, fork(random));
-    const groups = { directory: 'data', ...(plan.hasVoters && { voters: this.roster.length }) };
+    const groups = {
+      directory: 'data',
+      limits: { cacheBytesMax: plan.cacheBytesMax },
+      ...(plan.hasVoters && { voters: this.roster.length }),
+    };
     this.domain = new TestDomain({ seed, groups, spawn: (system, node) => this.#spawn(system, node) });
   }
 

@@ -109,7 +109,9 @@ for (const place of places) {
     t.deepEqual(await statesOf('clock'), [[]]);
     await domain.advance(restartMillis);
     t.deepEqual(await statesOf('clock'), [['named', 'unnamed']]);
-    const leftovers = leftoversAt(domain.node('b').system).filter((line) => line.startsWith(group));
+    const leftovers = (await domain.until(leftoversAt(domain.node('b').system))).filter((line) =>
+      line.startsWith(group),
+    );
     t.deepEqual(leftovers, []);
   });
 }

@@ -56,7 +56,7 @@ const commands: Record<string, () => unknown> = {
   rest: () => clearInterval(calling),
   histories: () => workload.histories(),
   errands: () => workload.errandCommits(),
-  leftovers: () => removeOrphansAt(system).then(() => ({ all: leftoversAt(system) })),
+  leftovers: () => removeOrphansAt(system).then(async () => ({ all: await leftoversAt(system) })),
   versions: () => ({ unneeded: versions(workload.objects).unneeded.map(String) }),
 };
 
