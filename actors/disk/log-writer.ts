@@ -193,6 +193,11 @@ export class LogWriter {
     this.#slot = this.#slot === 0 ? 1 : 0;
   }
 
+  /** True until `close`. From then on another file may have its path. */
+  get isOpen(): boolean {
+    return this.#closing === undefined;
+  }
+
   /** Bytes that were appended and are not synced yet. */
   get pendingBytes(): number {
     return this.#tail.end - this.#synced;

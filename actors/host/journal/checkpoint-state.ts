@@ -23,7 +23,7 @@ export class CheckpointState {
   isSlowed = false;
   /** Since when a flush has waited for others that need its volumes. */
   sharedSince = Infinity;
-  /** True if the log's snapshot has changes that the volumes have too, or may have. */
+  /** True if the log's snapshot has changes that the volumes have too, or should get. */
   isLogStale = false;
   /** The log that was current at the last review. */
   reviewed: object | undefined;

@@ -33,8 +33,9 @@ export function captureState({ host, membership }: LocalMember, journal: Journal
   const tablets = new Map([...captured].filter(([data, { changes }]) => served.has(data) && changes.size > 0));
   const isFlushed = tablets.size > 0 && (checkpoints.wantsFlush || checkpoints.capture !== undefined);
   checkpoints.capture = isFlushed ? { log: draft, position, tablets } : undefined;
+  // a small group keeps its rows in its log for good
+  checkpoints.isLogStale = tablets.size > 0 && (volumes.length > 0 || !checkpoints.wantsSnapshot);
   checkpoints.wantsSnapshot = false;
   checkpoints.wantsFlush = false;
-  checkpoints.isLogStale = false;
   return copy;
 }

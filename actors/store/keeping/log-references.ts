@@ -17,7 +17,7 @@ export interface Reference {
 
 /** The references of one family. */
 export class LogReferences {
-  /** By the log's key, which no rename changes. */
+  /** By the log's key. */
   readonly #known = new Map<string, Reference['volumes']>();
 
   constructor(
@@ -46,15 +46,21 @@ export class LogReferences {
   }
 
   #list(): { path: string; key: string | undefined }[] {
-    const { files, path: folder } = this.folder;
+    const { files, path: folder, writers } = this.folder;
     const names = files.list(folder).filter((name) => familyOfLog(name) === this.family);
-    return names.map((name) => ({ path: join(folder, name), key: this.#identify(join(folder, name))?.key }));
+    // this saves a read of each head. Of two writers with one path, the later has replaced the other's file
+    const written = new Map([...writers].filter(({ isOpen }) => isOpen).map(({ path, key }) => [path, key]));
+    return names.map((name) => {
+      const path = join(folder, name);
+      const key = written.get(path);
+      return { path, key: key !== undefined && this.#known.has(key) ? key : this.#identify(path)?.key };
+    });
   }
 
   #identify(path: string): (LogIdentity & { key: string; format: number }) | undefined {
     const head = headOf(this.folder.files, path);
     const incarnation = logNameOf(path)?.incarnation ?? 0;
-    return head && { ...head, incarnation, key: keyOf({ ...head, incarnation: 0 }) };
+    return head && { ...head, incarnation, key: keyOf({ ...head, incarnation }) };
   }
 
   async #learn(path: string): Promise<void> {

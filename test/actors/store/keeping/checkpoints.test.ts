@@ -42,6 +42,13 @@ test.serial('a removed value leaves the log of a small, busy type, which opens n
   t.deepEqual(kit.stores(), []);
 });
 
+test.serial('a removal reaches the volume although its message has left the log', async (t) => {
+  const kit = await rested(t, {}, { snapshotEvery: 1 });
+  await kit.domain.until(kit.notes().of('note-0').erase());
+  await kit.domain.advance(restMillis);
+  t.is(kit.host().tablets.dirtyBytes, 0);
+});
+
 test.serial('writers wait for a store that falls behind', async (t) => {
   const kit = await rested(t);
   const many = noteKeys(100).slice(keys.length);
