@@ -114,11 +114,15 @@ async function writePresent(domain: TestDomain<unknown>, files: Files): Promise<
   await domain.until(files.of('session').add('unheard'));
 }
 
+/** Gives the objects of both places all their forms. */
+export async function writeHistory(domain: TestDomain<unknown>, actors: ReturnType<typeof spawnForms>): Promise<void> {
+  for (const write of [writePast, writePresent]) for (const place of places) await write(domain, actors[place]);
+  await domain.advance(500);
+}
+
 /** Writes the directory `forms`, of three killed nodes. */
 export async function writeForms(folder: string): Promise<void> {
   const domain = await testDomain({ groups: { directory: 'forms' }, spawn: (system) => spawnForms(system, false) });
-  for (const write of [writePast, writePresent])
-    for (const place of places) await write(domain, domain.node('a').actors[place]);
-  await domain.advance(500);
+  await writeHistory(domain, domain.node('a').actors);
   copyDisks(domain, folder);
 }

@@ -2,7 +2,7 @@
  * Writes a directory that all later releases must open: `node dist/test/actors/disk/kept/main.js format-4`. The archive holds
  * the files of three killed nodes, and their state. Add an archive for each new format, and never replace one.
  * A name such as `shards-2` writes durable shards instead, `versions-4` actors with versions, `shared-5` shared logs, `objects-3` objects,
- * `switched-6` a switched domain, `journals-4` journals, `ranges-5` groups of many shards,
+ * `switched-6` a switched domain, `journals-4` journals, `ranges-5` groups of many shards, `stored-7` stores,
  * `forms-3` every stored form of objects, and `periodic-3` repeating timers and what came with them.
  */
 import { execFileSync } from 'node:child_process';
@@ -17,6 +17,7 @@ import { writePeriodic } from './periodic.js';
 import { writeRanges } from './ranges.js';
 import { writeShards } from './shards.js';
 import { writeShared } from './shared.js';
+import { writeStored } from './stored.js';
 import { writeSwitched } from './switched.js';
 import { useTools } from './tools.js';
 import { writeVoters } from './voters.js';
@@ -35,6 +36,7 @@ const write = {
   objects: writeObjects,
   forms: writeForms,
   journals: writeJournals,
+  stored: writeStored,
   ranges: writeRanges,
   periodic: writePeriodic,
 }[kind];

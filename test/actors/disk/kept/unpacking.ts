@@ -22,7 +22,8 @@ export function startFrom(domain: TestDomain<unknown>, folder: string, directory
   domain.simulation.incarnations = 100;
   for (const node of ['a', 'b', 'c']) {
     const disk = processOn(domain.disk(node) as SimulatedDisk);
-    for (const path of [directory, `${directory}/${node}`]) disk.makeDirectory(disk.resolve(path));
+    for (const path of [directory, `${directory}/${node}`])
+      if (!disk.exists(path)) disk.makeDirectory(disk.resolve(path));
     for (const name of readdirSync(join(folder, directory, node))) {
       const path = `${directory}/${node}/${name}`;
       withFile(disk, disk.resolve(path), 'create', (file) => file.writeNow(readFileSync(join(folder, path)), 0));
