@@ -7,6 +7,7 @@
 import { depthMax } from '../../lib/limits.js';
 import { Writer } from '../../lib/wire/bytes.js';
 import { NotEncodable } from '../types/errors.js';
+import { CapturedMap } from './captured-map.js';
 import { KeyTrie } from './key-trie.js';
 import { chunkBytes, headBytes, shapeKeysMax, shapesMax, Tag, wholeBytesMax } from './snapshot-format.js';
 import { encodeValue } from './values.js';
@@ -110,6 +111,7 @@ export class SnapshotWriter {
     if (Array.isArray(value)) return begin(Tag.openArray, itemsOf(value));
     if (value instanceof Set) return begin(Tag.openSet, value);
     if (value instanceof Map) return begin(Tag.openMap, entriesOf(value));
+    if (value instanceof CapturedMap) return begin(Tag.openMap, value.parts());
     if (isPlain(value)) return begin(Tag.openObject, propertiesOf(value, this.#keysOf(value)));
     const bytes = isBytes(value) ? value : encodeValue(value, this.refs);
     this.#putHead(isBytes(value) ? Tag.openBytes : Tag.openOther, bytes.length, Buffer.isBuffer(value));
@@ -180,6 +182,9 @@ export class SnapshotWriter {
       if (extraKeys(collection).length > 0) throw refused;
       this.#putCount(collection instanceof Map ? Tag.map : Tag.set, collection.size);
       for (const part of collection instanceof Map ? entriesOf(collection) : collection) this.#put(part, depth);
+    } else if (value instanceof CapturedMap) {
+      this.#putCount(Tag.map, value.keys.length);
+      for (const part of value.parts()) this.#put(part, depth);
     } else if (isBytes(value)) this.#putBytes(Tag.bytes, value);
     else if (prototype === Date.prototype && countKeys(value) === 0)
       this.#putFloat(Tag.date, (value as Date).getTime());

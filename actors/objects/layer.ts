@@ -119,6 +119,10 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
     return this.store.empty();
   }
 
+  get snapshot(): RowStore['snapshot'] {
+    return this.store.snapshot;
+  }
+
   /** The function of the keyed actors. */
   receive(state: Stored, message: unknown, ctx: KeyedContext): void {
     receive(this.env.codec, state, message, ctx, this.store.rowsOf(ctx.shared as object));

@@ -206,6 +206,16 @@ export interface LayerStore<State = unknown> {
 export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   /** Makes `ctx.shared` of a new shard. */
   shared(): Shared;
+  /**
+   * Copies `ctx.shared` for a joiner, so that `immutable` actors in memory go on while it is encoded. `capture` is a quick
+   * copy of a map, which arrives as a map.
+   */
+  readonly snapshot?:
+    | ((
+        shared: never,
+        capture: <Value>(map: ReadonlyMap<unknown, Value>, copy?: (value: Value) => unknown) => unknown,
+      ) => unknown)
+    | undefined;
   /** The replicated function for commits. `ctx` is a `KeyedContext`. */
   commit(state: State, commit: Commit, ctx: never): State | void;
   /** Called when a term of this process has begun. */

@@ -8,6 +8,7 @@ import type { Clients, ReceiptTable } from '../receipts/records.js';
 import { emptyShared, type Shared } from '../replica/records.js';
 import { emptyTotals, indexesOf, type Rule, rules } from './derived.js';
 import { MemoryIndex } from './memory-index.js';
+import { snapshotOfShared } from './memory-snapshot.js';
 import { EventTable, MapTable, NestedTable, type OnChange, sessionTables } from './memory-tables.js';
 import type { Counters, Derived, Later, OwnedTable, Rows, RowStore, Table } from './rows.js';
 import { SortedPages } from './sorted-pages.js';
@@ -17,6 +18,7 @@ export class MemoryStore implements RowStore {
   /** A replica's data is replaced or dropped without notice. */
   readonly #opened = new WeakMap<object, Rows>();
   readonly empty = emptyShared;
+  readonly snapshot: RowStore['snapshot'] = snapshotOfShared;
 
   rowsOf(shared: object): Rows {
     const known = this.#opened.get(shared);

@@ -5,6 +5,7 @@
  * unless it is *resident*.
  */
 import type { Packed } from '../../common/packing.js';
+import type { ShardLayer } from '../../sharding/index.js';
 import type { Answer } from '../answer.js';
 import type { Entry, JournalRow, Straggler } from '../journal/records.js';
 import type { ClientRecord, Receipt } from '../receipts/records.js';
@@ -191,6 +192,8 @@ export interface RowStore {
   empty(): object;
   /** The rows for which such data stands. The same object gives the same rows. */
   rowsOf(shared: object): Rows;
+  /** See `ShardLayer.snapshot`. */
+  readonly snapshot?: ShardLayer<unknown>['snapshot'];
   /** See `ShardLayer.convert`. */
   convert?(shared: object, states: ReadonlyMap<string, Packed | undefined>): Iterator<void, object>;
 }

@@ -16,6 +16,7 @@ import type { KeyedFunc } from '../types.js';
 import { KeyedCall } from './context.js';
 import { convert } from './converting.js';
 import { pageOf } from './listing.js';
+import { snapshotFor } from './snapshot.js';
 import { LookAhead } from './look-ahead.js';
 import {
   emptyShard,
@@ -26,7 +27,6 @@ import {
   partsOf,
   type ShardCommand,
   type ShardState,
-  snapshotOf,
 } from './state.js';
 import { replyFrom, storeOf } from './store.js';
 import { dropTimer, nameInShard, namesInShard, timersOf } from './timers.js';
@@ -245,7 +245,8 @@ function actorsIn(state: ShardState): Part['actors'] | undefined {
 
 /** The props of every shard of these actors. */
 export function shardProps(settings: Settings, touched?: TouchedKeys): ReplicatedProps<ShardState, ShardMessage> {
-  const { isDurable, snapshotEvery, isImmutable, digests } = settings;
+  const { isDurable, snapshotEvery, digests } = settings;
+  const snapshot = snapshotFor(settings);
   return {
     initialStateFunc: emptyShard,
     onView(state, { joined }, ctx) {
@@ -263,6 +264,6 @@ export function shardProps(settings: Settings, touched?: TouchedKeys): Replicate
     setAside: actorsIn,
     ...(digests > 0 && touched && { digests, digest: (state: ShardState) => touched.takeDigest(state) }),
     ...(isDurable && { durable: true, snapshotEvery }),
-    ...(isImmutable && !settings.layer && { snapshot: snapshotOf }),
+    ...(snapshot && { snapshot }),
   };
 }

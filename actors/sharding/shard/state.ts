@@ -86,13 +86,3 @@ export function partsOf(state: ShardState): Part[] {
 export function partAt(state: ShardState, offset: number): Part | undefined {
   return offset === 0 ? state : state.others?.[offset - 1];
 }
-
-/** A copy that stays as it is while the group goes on, if the actors' states are immutable. */
-export function snapshotOf(state: ShardState): ShardState {
-  return { ...state, ...copyOfPart(state), ...(state.others && { others: state.others.map(copyOfPart) }) };
-}
-
-function copyOfPart(part: Part): Part {
-  const timers = [...part.timers].map(([key, names]) => [key, names instanceof Set ? new Set(names) : names] as const);
-  return { actors: new Map(part.actors), timers: new Map(timers) };
-}

@@ -1,5 +1,6 @@
 /** The mutants of objects, terms and watchers: see B1 to B7, Z12 and Z13 in docs/internals/protocol.md. */
 import { eventMutants } from './events.js';
+import { joinerMutants } from './object-joiners.js';
 import { journalMutants } from './journals.js';
 import type { Mutant } from './list.js';
 import { progressMutants } from './progress.js';
@@ -10,6 +11,7 @@ import { rowMutants } from './rows.js';
 
 /** `npm run verify -- mutants actors/objects/` tries them. */
 export const objectMutants: readonly Mutant[] = [
+  ...joinerMutants,
   ...journalMutants,
   ...progressMutants,
   ...eventMutants,

@@ -16,6 +16,8 @@ export class TabletStore implements RowStore {
   readonly #opened = new WeakMap<object, StoredRows>();
   /** Every shard begins in memory, since old logs must replay as they were written. */
   readonly empty: RowStore['empty'] = emptyShared;
+  /** Only shards that are not durable need it, and those stay in memory. */
+  readonly snapshot: RowStore['snapshot'] = this.#memory.snapshot;
 
   constructor(
     private readonly codec: Codec,
