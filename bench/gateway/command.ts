@@ -1,20 +1,14 @@
 /** The command `gateway`: what gateways cost, beside their goals. */
-import { type Outcome, perform } from '../command.js';
-import { MeasurementFailed } from '../crew.js';
-import type { Results } from '../objects/run.js';
-import { judge, tableOf } from '../objects/report.js';
+import { perform } from '../command.js';
+import { runRows } from '../objects/run.js';
 import { commandLine, jsonHelp, list, number, oneOf, readArgs } from '../options.js';
 import { defaultModules } from '../peers/command.js';
-import { missingForRedis } from '../tools/redis.js';
-import type { Track } from '../track.js';
 import type { GatewayPlan } from './measure.js';
-import { type Row, rows } from './rows.js';
+import { rows } from './rows.js';
 import { load } from './work.js';
 
 type RowName = keyof typeof rows;
 const names = Object.keys(rows) as RowName[];
-/** The peer's packages, with their major versions. */
-const packages = { 'socket.io': 4, 'socket.io-client': 4, '@socket.io/redis-adapter': 8, ioredis: 6 };
 
 const help = `Measures three gateways: their calls beside node:http, their watchers beside Socket.IO with Redis, and a crash.
 
@@ -81,28 +75,6 @@ function readPlan(args: readonly string[]): { plan: Plan; json: string | undefin
   return { plan, json: values.json };
 }
 
-/** A row that fails leaves the rest standing. */
-async function measure(plan: Plan, to: Track): Promise<Outcome> {
-  const all: Readonly<Record<RowName, Row>> = rows;
-  const needs = plan.rows.some((name) => all[name].hasSocketIo) ? missingForRedis(plan.modules, packages) : [];
-  const { lines, skipped, failed }: Results = { lines: [], skipped: [], failed: [] };
-  if (needs.length > 0) skipped.push(['Skipped: Socket.IO. It needs', ...needs].join('\n  '));
-  for (const name of plan.rows) {
-    const from = performance.now();
-    try {
-      const sides = await all[name].measure(plan, needs.length > 0 ? ['gateway'] : ['gateway', 'socket.io']);
-      lines.push(...all[name].claims.map((claim) => judge(name, claim, sides)));
-    } catch (error) {
-      if (!(error instanceof MeasurementFailed)) throw error;
-      failed.push(`error: ${name}: ${error.message}`);
-    }
-    to.tell(`${name} took ${Math.round((performance.now() - from) / 1000)} s`);
-    to.done();
-  }
-  const tables = [tableOf(lines), ...skipped, ...failed].join('\n\n');
-  return { tables, figures: { lines, skipped, failed }, isPartial: failed.length > 0 };
-}
-
 /** Runs the measurement. Resolves with the exit status: 1 if a measurement failed. */
 export function run(args: readonly string[]): Promise<number> {
   return perform(args, {
@@ -111,6 +83,6 @@ export function run(args: readonly string[]): Promise<number> {
     readPlan,
     subject: (plan) => `processes on loopback, ${plan.shards} shards, ${plan.watchers} watchers, ${plan.rounds} rounds`,
     parts: (plan) => plan.rows.length,
-    measure,
+    measure: (plan, to) => runRows(rows, plan.rows, plan, to),
   });
 }

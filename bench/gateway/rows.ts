@@ -1,5 +1,6 @@
 /** The rows of the benchmark, with their goals. */
-import type { Claim } from '../objects/report.js';
+import type { Row } from '../objects/run.js';
+import { missingForRedis } from '../tools/redis.js';
 import {
   type GatewayPlan,
   measureCalls,
@@ -12,18 +13,19 @@ import {
 } from './measure.js';
 import { burstMillis, servers, type System } from './work.js';
 
-/** A measurement, and its lines in the report. */
-export interface Row {
-  /** Resolves with the values of each side. `systems` has Socket.IO only if that is installed. */
-  readonly measure: (plan: GatewayPlan, systems: System[]) => Promise<number[][]>;
-  readonly claims: readonly Claim[];
-  readonly hasSocketIo?: boolean;
-}
+/** The peer's packages, with their major versions. */
+const packages = { 'socket.io': 4, 'socket.io-client': 4, '@socket.io/redis-adapter': 8, ioredis: 6 };
 
-function againstSocketIo(what: string, measure: Row['measure'], goal = 1): Row {
+/** `systems` has Socket.IO only if that is installed. */
+type Comparison = (plan: GatewayPlan, systems: System[]) => Promise<number[][]>;
+
+function againstSocketIo(what: string, compare: Comparison, goal = 1): Row<GatewayPlan> {
   return {
-    measure,
-    hasSocketIo: true,
+    measure(plan, skip) {
+      const needs = missingForRedis(plan.modules, packages);
+      if (needs.length > 0) skip(['Skipped: Socket.IO. It needs', ...needs].join('\n  '));
+      return compare(plan, needs.length > 0 ? ['gateway'] : ['gateway', 'socket.io']);
+    },
     claims: [{ what: `${what}, against Socket.IO`, sides: [0, 1], goal: ['<=', goal] }],
   };
 }
@@ -70,4 +72,4 @@ export const rows = {
     measure: (plan) => measureKill(plan, true),
     claims: [{ what: 'ms until its clients go on', sides: [0], goal: ['<=', 3000], isWorst: true }],
   },
-} satisfies Record<string, Row>;
+} satisfies Record<string, Row<GatewayPlan>>;

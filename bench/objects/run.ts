@@ -30,7 +30,7 @@ export async function runRows<Name extends string, Plan>(
     const row = rows[name];
     const from = performance.now();
     try {
-      const sides = await row.measure(plan, (why) => skipped.push(why));
+      const sides = await row.measure(plan, (why) => skipped.includes(why) || skipped.push(why));
       lines.push(...row.claims.map((claim) => judge(name, claim, sides)));
     } catch (error) {
       if (!(error instanceof MeasurementFailed)) throw error;
