@@ -273,6 +273,12 @@ export const methods = {
       },
     },
   },
+  soak: {
+    what: 'writes and removes durable objects through rolling restarts; memory and disk must stay level',
+    program: 'dist/test/system/soak/main.js',
+    steps: (night) => [alone(`--minutes ${scaled(60, night)}`)],
+    sample: { minutes: 1, steps: () => [alone('--minutes 1 --size 20')] },
+  },
   releases: {
     what: "tests each adapter with its package's last two releases",
     program: 'dist/test/actors/adapters/releases/main.js',

@@ -14,7 +14,7 @@ export interface Network {
   readonly port: number;
 }
 
-/** Longer than any run. */
+/** Longer than any usual run. */
 const lifeMillisMax = 15 * 60 * 1000;
 
 const living = new Set<ChildProcess>();
@@ -59,8 +59,8 @@ export function isLiving(child: ChildProcess): boolean {
 }
 
 /** Ends the calling process with its parent, and after a time that no run takes. */
-export function endWithParent(): void {
-  setTimeout(() => process.exit(1), lifeMillisMax).unref();
+export function endWithParent(millisMax = lifeMillisMax): void {
+  setTimeout(() => process.exit(1), millisMax).unref();
   process.once('disconnect', () => process.exit(1));
 }
 

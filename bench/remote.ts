@@ -103,8 +103,8 @@ export function connect<S>(name: string, child: ChildProcess): Remote<S> {
 }
 
 /** Serves functions in the calling process until the parent disconnects. */
-export function serve(served: Served): void {
-  endWithParent();
+export function serve(served: Served, lifeMillisMax?: number): void {
+  endWithParent(lifeMillisMax);
   const send = (answer: Answer) => process.send?.(answer);
   const reasonOf = (error: unknown) => (error instanceof Error ? (error.stack ?? error.message) : String(error));
   const failed = (error: unknown) => void send({ id: 0, ok: false, why: reasonOf(error) });

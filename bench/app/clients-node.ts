@@ -1,12 +1,11 @@
-/** The process with all clients of one side. Its assignment is the servers' ports. */
+/** The process with all clients of one side. Its assignment is the servers' ports, and the number of keys. */
 import { type Post, thinCaller } from '../gateway/thin.js';
 import { assignmentOf } from '../processes.js';
 import { serve } from '../remote.js';
 import { audit, Caller } from '../shards/counters/load.js';
 import { connections } from '../shards/counters/rows.js';
-import { keys } from './work.js';
 
-const ports = assignmentOf<readonly number[]>();
+const { ports, keys } = assignmentOf<{ ports: readonly number[]; keys: number }>();
 const posts: Post[] = [];
 
 function increment(key: string, user: number): Promise<number> {

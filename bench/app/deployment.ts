@@ -10,7 +10,7 @@ import { type Remote, startRemote } from '../remote.js';
 import { loopback } from '../sockets.js';
 import type { ClientsNode } from './clients-node.js';
 import type { ServerAssignment, ServerNode } from './node.js';
-import type { Setup } from './work.js';
+import { keys, type Setup } from './work.js';
 
 /** The indices of the servers. */
 export const everyServer: readonly number[] = [0, 1, 2];
@@ -28,13 +28,13 @@ export class Deployment {
 
   /** `programs` is the URL of the benchmarks of the version that the servers run. */
   constructor(
-    private readonly setup: Setup,
+    readonly setup: Setup,
     private readonly programs = ownPrograms,
   ) {}
 
   /** Starts the servers that do not run. Resolves when all copies are in place. */
   async start(): Promise<void> {
-    await Promise.all(everyServer.filter((index) => !this.#servers.has(index)).map((index) => this.#launch(index)));
+    await Promise.all(everyServer.filter((index) => !this.#servers.has(index)).map((index) => this.launch(index)));
     await Promise.all(this.#running.map((server) => server.call('settled', null, patienceMillis)));
   }
 
@@ -54,7 +54,8 @@ export class Deployment {
 
   /** Puts the servers under load for so long. Resolves with the calls a second. */
   rate(millis: number): Promise<number> {
-    this.#clients ??= startRemote<ClientsNode>('the clients', new URL('clients-node.js', import.meta.url), this.#ports);
+    const assignment = { ports: this.#ports, keys: 'keys' in this.setup ? this.setup.keys : keys };
+    this.#clients ??= startRemote<ClientsNode>('the clients', new URL('clients-node.js', import.meta.url), assignment);
     return this.#clients.call('rate', millis, patienceMillis);
   }
 
@@ -71,20 +72,42 @@ export class Deployment {
   /** Ends all processes, and removes the files. */
   async dismiss(): Promise<void> {
     await this.#clients?.kill();
-    await this.kill(everyServer);
-    rmSync(this.#folder, { recursive: true, force: true });
+    await this.kill([...this.#servers.keys()]);
+    rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
   }
 
   get #running(): Remote<ServerNode>[] {
     return [...this.#servers.values()];
   }
 
-  async #launch(index: number): Promise<void> {
+  /** A running server, as the program that its setup names. */
+  server<Node>(index: number): Remote<Node> {
+    const server = this.#servers.get(index);
+    if (!server) throw new MeasurementFailed(`server ${index} does not run`);
+    return server as unknown as Remote<Node>;
+  }
+
+  /** The process and the directory of each running server. */
+  get places(): { index: number; pid: number | undefined; directory: string }[] {
+    return [...this.#servers].map(([index, { child }]) => ({
+      index,
+      pid: child.pid,
+      directory: this.#directoryOf(index),
+    }));
+  }
+
+  #directoryOf(index: number): string {
+    return path.join(this.#folder, String(index));
+  }
+
+  /** Starts one server, and does not wait for its copies. */
+  async launch(index: number): Promise<void> {
     const { domain, port } = this.#network;
     const seeds = everyServer.map((each) => `${loopback}:${port + each}`);
-    const directory = path.join(this.#folder, String(index));
+    const directory = this.#directoryOf(index);
+    const program = this.setup.system === 'documents' ? 'large/node.js' : 'app/node.js';
     const assignment: ServerAssignment = { setup: this.setup, domain, index, seeds, directory };
-    const server = startRemote<ServerNode>(`server ${index}`, new URL('app/node.js', this.programs), assignment);
+    const server = startRemote<ServerNode>(`server ${index}`, new URL(program, this.programs), assignment);
     this.#servers.set(index, server);
     this.#ports[index] = await server.call('listen', null, patienceMillis);
   }

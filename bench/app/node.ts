@@ -1,30 +1,18 @@
 /** One of the app's three servers. It loads only its own system. */
-import { once } from 'node:events';
-import { createServer, type RequestListener } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import type { RequestListener } from 'node:http';
 import { assignmentOf } from '../processes.js';
 import { serve } from '../remote.js';
-import { loopback } from '../sockets.js';
+import { listenWith, plainHandler } from './http.js';
 import type { App } from './objects.js';
-import type { Place, Setup } from './work.js';
+import type { ObjectsSetup, Place, PostgresSetup, Setup } from './work.js';
 
 /** What a server is told at its start. */
-export interface ServerAssignment extends Place {
-  readonly setup: Setup;
+export interface ServerAssignment<Own = Setup> extends Place {
+  readonly setup: Own;
 }
 
-const { setup, ...place } = assignmentOf<ServerAssignment>();
+const { setup, ...place } = assignmentOf<ServerAssignment<ObjectsSetup | PostgresSetup>>();
 let app: App | undefined;
-
-/** Answers the same requests as a gateway, but checks no user and remembers no call. */
-function plainHandler(increment: App['increment']): RequestListener {
-  return ({ url = '' }, response) => {
-    increment(url.slice(url.indexOf('=') + 1)).then(
-      (count) => response.end(String(count)),
-      (error: unknown) => response.writeHead(500).end(String(error)),
-    );
-  };
-}
 
 async function openHandler(): Promise<RequestListener> {
   if (setup.system === 'postgres') return plainHandler(await (await import('./postgres.js')).openPool(setup));
@@ -34,12 +22,7 @@ async function openHandler(): Promise<RequestListener> {
 
 const served = {
   /** Opens the counters, and serves them. Resolves with the port. */
-  async listen(_: null): Promise<number> {
-    // connections stay open through the turns of the other side
-    const server = createServer({ keepAliveTimeout: 0 }, await openHandler());
-    await once(server.listen(0, loopback), 'listening');
-    return (server.address() as AddressInfo).port;
-  },
+  listen: async (_: null): Promise<number> => listenWith(await openHandler()),
 
   /** See {@link App.sweep}. */
   sweep: (_: null) => app?.sweep() ?? 0,

@@ -36,6 +36,16 @@ export async function openPool({ url, modules }: PostgresSetup): Promise<(key: s
   return async (key) => (await pool.query({ name: 'add', text: upsert, values: [key] })).rows[0].count;
 }
 
+/** Makes so many counters, each with a text that hardly compresses. */
+export async function fillTable(url: string, keys: number, textBytes: number): Promise<void> {
+  const hashes = `select string_agg(sha512((n || '/' || i)::bytea), '') from generate_series(0, ${textBytes} / 64) i`;
+  const row = `'cart-' || n, 0, left(encode((${hashes}), 'base64'), ${textBytes})`;
+  await query(url, 'alter table counters add column body text');
+  await query(url, `insert into counters select ${row} from generate_series(0, ${keys - 1}) n`);
+  await query(url, 'vacuum analyze counters');
+  await query(url, 'checkpoint');
+}
+
 /** The commands that install what is missing. */
 export function missingForPostgres(modules: string): string[] {
   return [

@@ -1,7 +1,7 @@
 /** The app that all sides run, and its load. */
 import { pbkdf2Sync } from 'node:crypto';
 
-/** The keys that the clients call. */
+/** The keys that the clients call, unless a setup has its own. */
 export const keys = 10_000;
 
 /** The objects that must answer after a start or a crash, of all types together. */
@@ -20,22 +20,35 @@ export interface ObjectsSetup {
   readonly iterations?: number;
 }
 
+/** Counters that each have a text: see bench/large. */
+export interface DocumentsSetup {
+  readonly system: 'documents';
+  readonly durable: boolean;
+  readonly keys: number;
+  readonly textBytes: number;
+  readonly hasTimers?: boolean;
+  readonly cacheBytesMax?: number;
+  /** The index of a server that only calls. */
+  readonly caller?: number;
+}
+
 /** Counters in a table. */
 export interface PostgresSetup {
   readonly system: 'postgres';
   readonly url: string;
+  readonly keys?: number;
   /** The folder with the package `pg`. */
   readonly modules: string;
 }
 
 /** Where a server keeps the counters. */
-export type Setup = ObjectsSetup | PostgresSetup;
+export type Setup = ObjectsSetup | DocumentsSetup | PostgresSetup;
 
-/** A server's place among the three. */
+/** A server's place among the others. */
 export interface Place {
   readonly domain: string;
   readonly index: number;
-  /** Where the nodes listen to each other. */
+  /** Where the first three nodes listen to the others. */
   readonly seeds: readonly string[];
   readonly directory: string;
 }

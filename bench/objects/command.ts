@@ -1,18 +1,22 @@
 /** The command `objects`: what objects cost, beside their goals. */
 import { perform } from '../command.js';
+import { commitBeforeStore, largeHelp, largeRows } from '../large/rows.js';
+import type { LargePlan } from '../large/work.js';
 import { commandLine, jsonHelp, list, number, oneOf, readArgs } from '../options.js';
 import { defaultModules } from '../peers/command.js';
+import { findCommit, isClone } from '../release/build.js';
 import { connections } from '../shards/counters/rows.js';
 import { outstanding } from '../shards/work.js';
 import type { ObjectsPlan } from './measure.js';
-import { rows } from './rows.js';
+import { rows as smallRows } from './rows.js';
 import { runRows } from './run.js';
 import { sized, slow, stateBytes } from './work.js';
 
+const rows = { ...smallRows, ...largeRows };
 type RowName = keyof typeof rows;
 const names = Object.keys(rows) as RowName[];
 
-const help = `Measures objects with three replicas: their calls beside keyed actors and Restate, hot keys, memory and a crash.
+const help = `Measures objects with three replicas: their calls beside keyed actors and Restate, hot keys, memory, a crash, and much data.
 
 ${commandLine('objects')} [options]
 
@@ -22,6 +26,8 @@ ${commandLine('objects')} [options]
   --warm-up 20           seconds for each set of processes before that
   --objects 1000000      objects whose memory is measured
   --shards 64
+  --size 500             megabytes of objects in the rows from 'join' on
+  --commit ${commitBeforeStore}      the other side of 'cached'; by default the last commit without a store
   --modules FOLDER       folder with Restate's npm packages, by default ${defaultModules}
   --against FOLDER       another version of this package for 'inner', built and with the same nact
 ${jsonHelp}
@@ -41,7 +47,9 @@ A call adds one to a counter in a state of ${stateBytes} bytes. Three processes 
   sizes                  one holder calls ${sized.keys} keys of each size
   inner, inner-disk      methods with two inner calls and with none, beside --against or else a domain before the switch
 
-A goal is for the ratio, if its row has one. The exit status is 0 even if a goal is missed or Restate is skipped.
+${largeHelp}
+
+A goal is for the ratio, if its row has one. The exit status is 0 even if a goal is missed or a side is skipped.
 `;
 
 const spec = {
@@ -52,20 +60,23 @@ const spec = {
   objects: { type: 'string', default: '1000000' },
   shards: { type: 'string', default: '64' },
   modules: { type: 'string', default: defaultModules },
+  size: { type: 'string', default: '500' },
+  commit: { type: 'string', default: commitBeforeStore },
   against: { type: 'string' },
   json: { type: 'string' },
   help: { type: 'boolean' },
 } as const;
 
-interface Plan extends ObjectsPlan {
+interface Plan extends ObjectsPlan, LargePlan {
   readonly rows: readonly RowName[];
 }
 
 function readPlan(args: readonly string[]): { plan: Plan; json: string | undefined } | null {
   const values = readArgs(args, spec);
   if (values.help) return null;
+  const chosen = list('only', values.only, (item) => oneOf('only', item, names));
   const plan: Plan = {
-    rows: list('only', values.only, (item) => oneOf('only', item, names)),
+    rows: chosen,
     millis: 1000 * number('seconds', values.seconds, 0.01, 10, false),
     rounds: number('rounds', values.rounds, 1, 9, true),
     warmUpMillis: 1000 * number('warm-up', values['warm-up'], 0, 60, false),
@@ -73,6 +84,8 @@ function readPlan(args: readonly string[]): { plan: Plan; json: string | undefin
     shards: number('shards', values.shards, 1, 1024, true),
     modules: values.modules,
     against: values.against,
+    megabytes: number('size', values.size, 1, 20_000, true),
+    commit: chosen.includes('cached') && isClone() ? findCommit(values.commit) : undefined,
   };
   return { plan, json: values.json };
 }
@@ -83,8 +96,8 @@ export function run(args: readonly string[]): Promise<number> {
     name: 'objects',
     help,
     readPlan,
-    subject: (plan) => `processes on loopback, ${plan.shards} shards, ${plan.rounds} rounds`,
+    subject: (plan) => `processes on loopback, ${plan.shards} shards, --size ${plan.megabytes}, ${plan.rounds} rounds`,
     parts: (plan) => plan.rows.length,
-    measure: (plan, to) => runRows(rows, plan.rows, plan, to),
+    measure: (plan, to) => runRows<RowName, Plan>(rows, plan.rows, plan, to),
   });
 }

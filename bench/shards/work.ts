@@ -34,12 +34,12 @@ export function padded(bytes: number): Padded {
 const fillLanes = 4096;
 
 /** Makes so many actors, by their numbers. */
-export async function fill(count: number, make: (n: number) => Promise<unknown>): Promise<void> {
+export async function fill(count: number, make: (n: number) => Promise<unknown>, lanes = fillLanes): Promise<void> {
   let next = 0;
   const lane = async (): Promise<void> => {
     while (next < count) await make(next++);
   };
-  await Promise.all(Array.from({ length: fillLanes }, lane));
+  await Promise.all(Array.from({ length: lanes }, lane));
 }
 
 /** The result of a flood. */
