@@ -22,7 +22,6 @@ import {
   parseLogName,
   votesName,
 } from './names.js';
-import { unpackParcel } from './parcels.js';
 import { SharedLog, type SharingNode } from './shared-log.js';
 import { Successor, releaseFolder, removeDrafts } from './taking-over.js';
 import { createVotes, readVotes, replaceVotes, secureVotes, type FoundVotes, type VotesFile } from './votes.js';
@@ -144,7 +143,6 @@ export class Folder implements Home {
   /** Removes the last process's temporary files, and preallocates the file of votes. */
   prepare(): void {
     removeDrafts(this.files, this.path);
-    unpackParcel(this.files, this.path);
     for (const name of this.files.list(this.path).filter(isShared)) this.shared.adopt(join(this.path, name));
     syncPath(this.files, this.path);
     if (this.#votesHere().length === 0) this.#own = this.#createVotes();

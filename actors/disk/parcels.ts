@@ -16,7 +16,6 @@ export function storesOf(family: string, names: readonly string[]): string[] {
 export function moveFamily(files: FileSystem, family: string, from: string, to: string): void {
   const names = files.list(from);
   const parcel = join(from, parcelName);
-  unpackParcel(files, to);
   const stores = storesOf(family, names).filter((name) => !files.exists(join(to, name)));
   files.makeDirectory(parcel);
   files.syncDirectoryNow(from);
@@ -34,7 +33,9 @@ export function moveFamily(files: FileSystem, family: string, from: string, to: 
 export function unpackParcel(files: FileSystem, folder: string): void {
   const parcel = join(folder, parcelName);
   if (!files.exists(parcel)) return;
-  for (const name of files.list(parcel)) {
+  // stores come last, since a sweep removes one whose logs it does not see
+  const rankOf = (name: string): number => (parseStoreName(name) ? 1 : 0);
+  for (const name of files.list(parcel).sort((a, b) => rankOf(a) - rankOf(b))) {
     const to = parseStoreName(name) ? join(folder, name) : freePath(files, folder, (n) => copyName(name, n));
     files.rename(join(parcel, name), to);
   }

@@ -53,6 +53,8 @@ export class Successor {
   /** Moves the wanted files of all dead nodes here, durably, and removes the folders that are then empty. */
   take(selection: FileSelection): void {
     const { files, home } = this;
+    // an earlier move may have ended halfway
+    guarded(home, () => unpackParcel(files, home));
     const candidates = nodeFolders(files, dirname(home), this.#isFree).filter(
       ({ path, names }) =>
         isSpent(names) || names.includes(parcelName) || this.#wanted(path, names, selection).length > 0,

@@ -21,6 +21,10 @@ export class CheckpointState {
   isFlushing = false;
   /** True while the node has too many changes, and this group its share of them. */
   isSlowed = false;
+  /** True while the changes take the node's whole cache. */
+  isFull = false;
+  /** True while a flush copies a volume, which takes long. */
+  isCloning = false;
   /** Since when a flush has waited for others that need its volumes. */
   sharedSince = Infinity;
   /** True if the log's snapshot has changes that the volumes have too, or should get. */

@@ -59,7 +59,7 @@ export class DiskWatch {
     const { runtime } = this;
     const watchLate = (name: PropertyKey, call: () => unknown): unknown => {
       const result = call();
-      if (name !== 'get' && name !== 'write') return result;
+      if (name !== 'get' && name !== 'scan' && name !== 'write') return result;
       const timer = runtime.after(patience, () => this.#watch(() => result, 0), 'background');
       return (result as Promise<unknown>).finally(() => runtime.cancel(timer));
     };

@@ -10,7 +10,7 @@ export function hasTablets({ isDurable, host, group, membership }: LocalMember):
   return isDurable && host.routes.has(group) && isStored(membership.state);
 }
 
-/** Names the state's volumes in the draft, and returns the copy to encode. Notes what to flush afterwards. */
+/** Names the state's volumes in the draft, and returns the copy to encode. Notes what to flush. Throws `DiskFailed`. */
 export function captureState({ host, membership }: LocalMember, journal: Journal, draft: OpenLog): unknown {
   const { state, position } = membership;
   const checkpoints = (journal.checkpoints ??= new CheckpointState());
@@ -23,6 +23,8 @@ export function captureState({ host, membership }: LocalMember, journal: Journal
   const volumes = [...captured.values()].flatMap(({ base, version }) =>
     base ? { ...base, base: base.version, version } : [],
   );
+  // a joiner's store may have failed while it fetched
+  for (const name of volumes) host.disk?.stores.demand(name);
   append(draft, { kind: 'volumes', volumes });
   for (const data of checkpoints.counted) if (!captured.has(data)) host.tablets.release(data);
   checkpoints.counted = [...captured.keys()];

@@ -62,6 +62,7 @@ export function weighChanges(host: Host): void {
   for (const { member, stores, checkpoints, bytes } of weighed) {
     const isHeavy = !stores.lacksEngine && total >= budget && bytes >= budget / weighed.length;
     checkpoints.isSlowed = isHeavy && total >= dirtyShare.slow * host.tablets.bytesMax;
+    checkpoints.isFull = total >= host.tablets.bytesMax;
     if (!isHeavy || checkpoints.capture) continue;
     checkpoints.wantsSnapshot = true;
     checkpoints.wantsFlush = true;
@@ -73,8 +74,9 @@ export function weighChanges(host: Host): void {
 export function awaitsFlush({ host, group }: LocalMember): boolean {
   const journal = host.disk?.journals.get(group);
   if (!journal?.checkpoints?.isSlowed || journal.isOver) return false;
-  const { isEncoding, isFlushing, sharedSince } = journal.checkpoints;
-  if (sharedSince < Infinity) return host.runtime.random(trickleMillis) > 0;
+  const { isEncoding, isFlushing, isCloning, isFull, sharedSince } = journal.checkpoints;
+  if (isCloning && isFull) return true;
+  if (isCloning || sharedSince < Infinity) return host.runtime.random(trickleMillis) > 0;
   return isEncoding || isFlushing || journal.isPublishing;
 }
 
@@ -149,11 +151,11 @@ function beginFlush(keeper: Keeper, capture: Capture): void {
     if (checkpoints.isSlowed) weighChanges(host);
   };
   checkpoints.isFlushing = true;
-  if (clones) checkpoints.sharedSince = Infinity;
   // the next membership reads the log only after this
   journal.later(async () => {
     if (!journal.isOver) await flushCapture({ ...keeper, clones, progress }, capture);
     checkpoints.isFlushing = false;
+    checkpoints.isCloning = false;
     if (journal.isOver) return;
     if (capture.tablets.size > 0) awaitOthers(keeper);
     else checkpoints.capture = undefined;

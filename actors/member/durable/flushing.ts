@@ -74,6 +74,7 @@ async function flushTablet(flush: Flush, data: TabletData, captured: TabletData,
 }
 
 async function copyRows(journal: Journal, source: Volume, target: Volume): Promise<void> {
+  if (journal.checkpoints) journal.checkpoints.isCloning = true;
   for (let from = ''; !journal.isOver;) {
     const { items, isLast } = await source.rows({ from }, pageRows);
     await target.fill(items);

@@ -8,10 +8,11 @@ import type { DomainId } from '../../../lib/ids.js';
 import { must } from '../../../lib/assert.js';
 import { Malformed } from '../../../lib/wire/bytes.js';
 import type { StateCopy, HistoryId } from '../../../lib/wire/durable-messages.js';
-import { lossRemedy } from '../../disk/failures.js';
+import { codeOf, lossRemedy } from '../../disk/failures.js';
 import type { LogFile } from '../../disk/log-file.js';
 import { tell, type LocalMember } from '../../host/host.js';
 import type { Journal, OldLog } from '../../host/journal/journal.js';
+import { isDamage } from '../../store/volumes/directory.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { deletionOf, isDeadLog, sweepLogs } from './dead-logs.js';
 import { stopNode } from './failing.js';
@@ -73,15 +74,19 @@ async function readOld({ host, log, group }: LocalMember, file: LogFile): Promis
     const found = { incarnation: file.incarnation, isDamaged, domain, copy: null, served: [] };
     return { file, cursor, found, results: [], versions: [] };
   };
+  let isRead = false;
   try {
     for await (const batch of file.read()) for (const bytes of batch) take(readRecord(bytes));
     const found = foundAt(cursor, file.incarnation);
     // its node may have died between the sweep of dead logs and the scan
     if (isDeadLog(cursor, deletionOf(host, group))) return stateless(null, false);
+    isRead = true;
     if (cursor.volumes.length > 0) await host.disk?.stores.check(group, cursor.volumes);
     const valid = versions.filter(([position]) => !cursor.thrown.has(failedSwitchAt(position)));
     return { file, cursor, found, results, versions: valid.map(([, version]) => version) };
   } catch (error) {
+    // a store must write to open, so a full disk says nothing against it: the member tries again
+    if (isRead && !isDamage(error) && codeOf((error as Error).cause) !== 'EIO') throw error;
     const why = `record ${cursor.records} is wrong: ${(error as Error).message}; ${lossRemedy}`;
     const damage = error instanceof Malformed ? new DiskFailed(file.path, why) : (error as Error);
     log.error(`a log of '${group}' cannot be used, so the state has to come from another: ${damage.message}`);

@@ -14,7 +14,7 @@ import { asideEnd, familyOf, parseStoreName, storeName } from '../../disk/names.
 import { storesOf } from '../../disk/parcels.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import type { FrozenVolume, Store, Volume, VolumeName } from '../volume.js';
-import { isDamage, randomId, removeStore } from '../volumes/directory.js';
+import { isDamage, markDamaged, randomId, removeStore } from '../volumes/directory.js';
 import type { StoreOptions } from '../volumes/store.js';
 import { LogReferences, type Reference } from './log-references.js';
 
@@ -54,7 +54,7 @@ export function volumeKey({ store, volume }: VolumeName): string {
   return `${store}/${volume}`;
 }
 
-/** Undefined if a volume fits the snapshot that names it (rule K2). */
+/** Undefined if a volume fits the snapshot that names it (rule CP2). */
 export function whyUnfit(group: string, logged: LoggedVolume, volume: Volume | undefined): string | undefined {
   if (volume && volume.version >= logged.base && volume.versionMax <= logged.version) return undefined;
   const what = volume ? `has version ${volume.versionMax}` : 'is missing';
@@ -112,7 +112,7 @@ export class Stores {
       this.#accounted.add(volumeKey(logged));
       if (why === undefined) continue;
       known.isSuspect = true;
-      throw new DiskFailed(known.path, why);
+      throw new DiskFailed(known.path, why, 0);
     }
   }
 
@@ -134,7 +134,7 @@ export class Stores {
     if (this.#isClosed) throw new DiskFailed(path, 'the node has closed it; start the node again');
     this.folder.checkHeld();
     if (mode === 'write' && !this.folder.files.exists(path))
-      throw new DiskFailed(path, `the store is missing; ${lossRemedy}`);
+      throw new DiskFailed(path, `the store is missing; ${lossRemedy}`, 0);
     const onFailure = (error: Error): void => this.fail({ store: id }, error);
     const opening = this.user.open({ path, id, mode, onFailure }).then(
       (store) => (known.store = store),
@@ -208,6 +208,7 @@ export class Stores {
     const known = this.#known.get(store);
     if (!known || this.#isClosed) return;
     known.failure ??= failure(known.path, error);
+    if (isDamage(known.failure)) markDamaged(this.folder.files, known.path);
     this.user.failed(store, known.failure, closeStore(known));
   }
 

@@ -1,6 +1,7 @@
 /** The stores of a folder: damage, full and hanging disks, takeovers, removal, and machines without the engine. */
 import { dirname } from 'node:path';
 import test from 'ava';
+import { engineError } from '../../../../actors/disk/engine.js';
 import { withFile } from '../../../../actors/disk/file-system.js';
 import { DiskFailed, ready } from '../../../../actors/index.js';
 import { deleteGroup } from '../../../../actors/operating/deleting.js';
@@ -229,6 +230,20 @@ test.serial('a node without the engine warns once, and is a full member', async 
   t.is(kit.said(/stay in memory/).length, 1);
   t.deepEqual(kit.stores('c'), []);
   t.deepEqual(await editsAt(kit, 'c'), all(4));
+});
+
+test.serial('a store that cannot open for a while does not count as damaged', async (t) => {
+  const kit = await rested(t, { nodes: 3 });
+  kit.domain.crash('c');
+  kit.domain.start('c');
+  const { engine } = kit.mount('c');
+  const open = engine.open.bind(engine);
+  engine.open = () => Promise.reject(engineError('ENOSPC', 'full'));
+  await kit.domain.until(() => kit.said(/c (error|warn) .*disk is full/).length > 0);
+  engine.open = open;
+  await kit.domain.advance(20_000);
+  t.deepEqual(kit.filesLike(/aside$/, 'c'), []);
+  t.deepEqual(await editsAt(kit, 'c'), all(1));
 });
 
 test.serial('a directory with a store is refused untouched without the engine', async (t) => {
