@@ -50,7 +50,7 @@ export function backlogOf({ host, settings, shards }: Sharding, head: LocalShard
       }
     },
     async failure(id) {
-      const [shard = NaN, number] = id.split('-').map(Number);
+      const [shard = NaN, number = NaN] = id.split('-').map(Number);
       const part = parts[shard - head.number];
       if (!part || id !== `${shard}-${number}`) return undefined;
       for await (const kept of failedIn(settings, part, number))

@@ -21,7 +21,7 @@ export const storedRowMutants: readonly Mutant[] = [
     find: '!tablet.isTrial',
     replace: 'hit()',
     foundBy: 'actors/objects/stored/rows',
-    title: 'any messages',
+    title: 'a cold row',
   },
   {
     name: 'a new row goes into a head before older ones outside',

@@ -97,7 +97,7 @@ export class StoredStates implements States {
   async keys(from: string, most: number): Promise<string[]> {
     const { to } = spanOf(prefixes.states);
     const keys: string[] = [];
-    for (let next = from; keys.length < most; next = `${keys.at(-1)}\0`) {
+    for (let next = from; keys.length < most; next = `${keys.at(-1) as string}\0`) {
       const { items, isLast } = await this.tablet.keys({ from: prefixes.states + next, to }, most - keys.length);
       for (const key of items) keys.push(key.slice(1));
       if (isLast) break;

@@ -9,6 +9,7 @@ import type { Shared } from '../../../../actors/objects/replica/records.js';
 import type { ShardState } from '../../../../actors/sharding/shard/state.js';
 import { type TestDomain, testDomain } from '../../../../actors/testkit/index.js';
 import { leftoversAt } from '../../../verification/objects/leftovers.js';
+import { thawed } from '../../objects/cold/thaw.js';
 import { askingAt } from '../../operating/asking.js';
 import { ann, dueMillis, type Files, packings, places, spawnForms } from './forms.js';
 import { startFrom, unpack } from './unpacking.js';
@@ -42,7 +43,7 @@ async function open(t: ExecutionContext, place: (typeof places)[number]): Promis
     domain,
     files,
     statesOf: (...keys) => domain.until(Promise.all(keys.map(stateOf))),
-    shared: () => (member.membership.state as ShardState).shared as Shared,
+    shared: () => thawed((member.membership.state as ShardState).shared) as Shared,
   };
 }
 

@@ -126,7 +126,8 @@ test('a cold row is at hand only during its load, and a trial writes nothing', a
   const rows = coldRows(emptyStored());
   const read = () => rows.states?.get('k');
   t.throws(read, { message: /not loaded/ });
-  t.is(await rows.load(() => [read(), rows.states?.put('k', 1)], read), undefined);
+  t.is(await rows.load(() => [read(), rows.states?.put('k', 1), rows.states?.count(1)], read), undefined);
+  t.is(rows.states?.size, 0);
   t.throws(read, { message: /not loaded/ });
 });
 
