@@ -3,13 +3,21 @@
  * SIGBUS; either ends only this process. It also has its own threads, so no compaction delays the sync of a log.
  */
 import { fork, type ChildProcess } from 'node:child_process';
-import { setImmediate } from 'node:timers';
+import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import { engineError } from '../../disk/engine.js';
 import { findProgram } from './program.js';
 import type { EngineReply, EngineRequest } from './requests.js';
 
 /** The code of an error for a request whose process has ended. */
 export const endedCode = 'ECHILD';
+/** Far longer than a start or a step of a compaction takes. */
+const stuckMillis = 30_000;
+
+/** True if a process could not start, but may later. */
+export function isShortage(error: unknown): boolean {
+  const { syscall = '', code = '' } = error as NodeJS.ErrnoException;
+  return syscall.startsWith('spawn') && ['EAGAIN', 'EMFILE', 'ENFILE', 'ENOMEM'].includes(code);
+}
 
 function start(): ChildProcess {
   // a program that was compiled into its runtime would start itself without end
@@ -44,7 +52,7 @@ export class EngineProcess {
       // under --watch, Node.js sends messages of its own
       if (Array.isArray(replies)) for (const reply of replies) this.#settle(reply);
     });
-    this.#child.on('error', (error) => this.#ended(error.message));
+    this.#child.on('error', (error) => this.#ended(error.message, isShortage(error) ? error : undefined));
     this.#child.on('exit', (code, signal) => this.#ended(signal ?? `code ${String(code)}`));
   }
 
@@ -63,8 +71,14 @@ export class EngineProcess {
     if (!this.end) this.#child.send(this.#unsent.splice(0), () => undefined);
   }
 
+  /** Kills the process if its answer takes too long. */
+  unlessStuck<T>(answer: Promise<T>): Promise<T> {
+    const timer = setTimeout(() => this.kill(), stuckMillis);
+    return answer.finally(() => clearTimeout(timer));
+  }
+
   kill(): void {
-    this.#child.kill('SIGKILL');
+    if (!this.end) this.#child.kill('SIGKILL');
   }
 
   #hold(how: 'ref' | 'unref'): void {
@@ -80,9 +94,9 @@ export class EngineProcess {
     else request?.resolve(result);
   }
 
-  #ended(how: string): void {
+  #ended(how: string, shortage?: Error): void {
     this.end = how;
-    const error = engineError(endedCode, `the process of the storage engine has ended with ${how}`);
+    const error = shortage ?? engineError(endedCode, `the process of the storage engine has ended with ${how}`);
     for (const request of this.#open.values()) request.reject(error);
     this.#open.clear();
   }

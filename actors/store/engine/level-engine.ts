@@ -3,9 +3,10 @@
  * in the next one and repeats its open requests. Only its snapshots are lost.
  */
 import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Batch, Database, DatabaseReader, Engine, OpenMode, Scan, Scanned } from '../../disk/engine.js';
 import { codeOf } from '../../disk/failures.js';
-import { endedCode, EngineProcess } from './engine-process.js';
+import { endedCode, EngineProcess, isShortage } from './engine-process.js';
 import type { LevelDatabase } from './level-database.js';
 import type { Method } from './requests.js';
 import { Turns } from './turns.js';
@@ -14,6 +15,20 @@ type Result<M extends Method> = Awaited<ReturnType<LevelDatabase[M]>>;
 
 /** A request fails when so many processes have ended under it. */
 const attemptsMax = 4;
+const pauseMillis = { ended: 50, shortage: 500 };
+
+/** Repeats a request whose process has ended. While none can start, it waits as for a stalled disk. */
+async function persistently<T>(request: () => Promise<T>): Promise<T> {
+  for (let ends = 0; ;) {
+    try {
+      return await request();
+    } catch (error) {
+      if (isShortage(error)) await sleep(pauseMillis.shortage);
+      else if (codeOf(error) === endedCode && ++ends < attemptsMax) await sleep(pauseMillis.ended);
+      else throw error;
+    }
+  }
+}
 
 class RemoteDatabase implements Database {
   #process: EngineProcess | undefined;
@@ -31,18 +46,14 @@ class RemoteDatabase implements Database {
   ) {}
 
   /** Runs `use` with a process that has this database open. */
-  async connected(use: (process: EngineProcess) => unknown): Promise<unknown> {
-    for (let attempt = 1; ; attempt++) {
+  connected(use: (process: EngineProcess) => unknown): Promise<unknown> {
+    return persistently(async () => {
       if (this.#isClosed) throw new Error('the database is closed');
       const process = this.running();
       if (process !== this.#process) this.#openIn(process);
-      try {
-        await this.#opened;
-        return await use(process);
-      } catch (error) {
-        if (codeOf(error) !== endedCode || attempt === attemptsMax) throw error;
-      }
-    }
+      await this.#opened;
+      return use(process);
+    });
   }
 
   #openIn(process: EngineProcess): void {
@@ -93,8 +104,8 @@ class RemoteDatabase implements Database {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#opened?.catch(() => undefined);
-    await this.#process?.ask(this.number, 'close', []).catch(() => undefined);
+    const closed = Promise.allSettled([this.#opened]).then(() => this.#process?.ask(this.number, 'close', []));
+    await this.#process?.unlessStuck(closed).catch(() => undefined);
   }
 }
 
@@ -113,12 +124,14 @@ class LevelEngine implements Engine {
     return this.#loaded;
   }
 
-  async #load(attempt = 1): Promise<string | undefined> {
+  async #load(): Promise<string | undefined> {
     try {
-      await this.#running().ask(0, 'load', []);
+      await persistently(() => {
+        const process = this.#running();
+        return process.unlessStuck(process.ask(0, 'load', []));
+      });
       return undefined;
     } catch (error) {
-      if (codeOf(error) === endedCode && attempt < attemptsMax) return this.#load(attempt + 1);
       this.#process?.kill();
       return `the package classic-level cannot be loaded (${(error as Error).message.split('\n')[0]!})`;
     }

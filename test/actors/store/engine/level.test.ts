@@ -126,6 +126,19 @@ test.serial('a database that is closed during a compaction stays closed', async 
   }
 });
 
+test.serial('the engine loads after a time in which no process can start', async (t) => {
+  const source = `
+    import fs from 'node:fs';
+    import { levelEngine } from '${new URL('../../../../actors/store/engine/level-engine.js', import.meta.url).href}';
+    const taken = [];
+    try { for (;;) taken.push(fs.openSync('/dev/null')); } catch {}
+    setTimeout(() => taken.forEach((fd) => fs.closeSync(fd)), 700);
+    fs.writeSync(1, (await levelEngine.whyMissing()) ?? 'loaded');`;
+  const limited = ['-c', 'ulimit -n 200 && exec "$@"', 'sh', process.execPath, '--input-type=module', '-e', source];
+  const { stdout, stderr } = await run('sh', limited);
+  t.is(stdout, 'loaded', stderr);
+});
+
 test.serial('a store works in a program that Node.js watches', async (t) => {
   const { stdout } = await run('env', ['WATCH_REPORT_DEPENDENCIES=1', process.execPath, writer, siteOf(t).path, '1']);
   t.is(stdout, 'opened 0\nconfirmed 1\n');
