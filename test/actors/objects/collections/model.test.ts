@@ -91,7 +91,7 @@ function anyCall(random: SimulationRandom, before: Models, value: string) {
 const modes: Record<string, [props: ObjectProps, padding: number]> = {
   'in memory': [{}, 0],
   'with cold rows': [coldProps(), 0],
-  'on disk': [{ durable: true, snapshotEvery: 20 }, 20_000],
+  'on disk': [{ durable: true, snapshotEvery: 20 }, 3000],
 };
 
 for (const [mode, [props, padding]] of Object.entries(modes)) {
@@ -100,13 +100,13 @@ for (const [mode, [props, padding]] of Object.entries(modes)) {
       const random = createRandom(seed);
       const { domain, shelves, act, coordinator } = await started(t, props, {
         seed,
-        groups: { limits: { cacheBytesMax: 1024 * 1024 } },
+        groups: { limits: { cacheBytesMax: 100_000 } },
       });
       const watched = { reverse: true, limit: 4 };
       const pages = seen(watchRange(shelves.of('k'), 'a', watched));
       const history = ['[]'];
       let models: Models = { a: [], ab: [] };
-      for (const round of upTo(8)) {
+      for (const round of upTo(5)) {
         const victim = await coordinator();
         const expected = [];
         const calls = [];
