@@ -3,8 +3,7 @@
  *
  * Invariant: where the volume differs from the tablet, or may come to differ by a flush, `changes` has the key.
  */
-import type { Packed } from '../common/packing.js';
-import type { Change, KeyRange, Page, Row, Summary, Volume, VolumeName } from './volume.js';
+import type { Change, KeyRange, Packed, Page, Row, Summary, Volume, VolumeName } from './volume.js';
 
 /** What a replica's state and its snapshots hold of a tablet. Replicas agree only on `version`. */
 export interface TabletData {

@@ -7,7 +7,16 @@ import type { OrderedTable, Span } from '../rows/rows.js';
 import { endOfPrefix } from './keys.js';
 
 /** The first character of each kind of key. */
-export const areas = { answers: 'a', dead: 'd', head: 'h', item: 'i', lead: 'l', homes: 'n', question: 'q' };
+export const areas = {
+  answers: 'a',
+  dead: 'd',
+  head: 'h',
+  item: 'i',
+  lead: 'l',
+  homes: 'n',
+  noOldLetters: 'o',
+  question: 'q',
+};
 
 /** Where an object's rows are, and the id of the last call that has written one. */
 export interface Head {

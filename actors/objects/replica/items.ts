@@ -13,6 +13,8 @@ import { eraseAnswers, eraseMemo, eraseOldLetters, followLead, forgetOthers } fr
 
 /** A step ends after so many rows or bytes. Logs are replayed by these numbers. */
 const step = { rows: 500, bytes: 1024 * 1024 };
+/** What a row counts that a trial has missed, so that it fetches only a few large ones too many. */
+const missedBytes = 32 * 1024;
 
 /** Applies `items`. */
 export function writeItems({ items }: Rows, key: string, { revision, writes }: EffectOf<'items'>): void {
@@ -83,7 +85,7 @@ function clearSome(rows: Rows, span: Span): Span | undefined {
     if (count === step.rows || bytes > step.bytes) return { from: key, to: span.to };
     rows.items.delete(key);
     count += 1;
-    bytes += key.startsWith(areas.lead) ? followLead(rows, key, value as string) : sizeOf(value);
+    bytes += key.startsWith(areas.lead) ? followLead(rows, key, value as string) || missedBytes : sizeOf(value);
   }
   return undefined;
 }

@@ -4,6 +4,7 @@
  * Invariant: whatever keeps a call from running twice stays.
  */
 import { erasedAnswer, hasContents } from '../answer.js';
+import { areas } from '../collections/layout.js';
 import { asQuestion, moveLead, targetOf } from '../erasing/leads.js';
 import { unseenAmong } from '../journal/plan.js';
 import type { JournalRow } from '../journal/records.js';
@@ -69,13 +70,17 @@ function eraseLetter(rows: Rows, id: number, ticks: number): number {
   return eraseJournal(rows, letter.journal, { ...journal, until: rows.counters.tick + ticks });
 }
 
-/** Letters that have failed before the switch have no leads. This looks for a key's among the oldest. */
+/** Letters that have failed before the switch have no leads. This looks for a key's among the oldest, until those have none. */
 export function eraseOldLetters(rows: Rows, key: string, most: number): void {
-  if (rows.failed.size === 0) return;
+  if (rows.failed.size === 0 || rows.items.get(areas.noOldLetters) !== undefined) return;
+  let hasOld = false;
   for (const [id, letter] of rows.failed.range()) {
-    if (letter.lead !== undefined || most-- === 0) return;
+    if (most-- === 0) break;
+    if (letter.lead !== undefined) continue;
+    hasOld = true;
     if (letter.key === key && letter.journal === undefined) discardFailed(rows, id);
   }
+  if (!hasOld) rows.items.put(areas.noOldLetters, 0);
 }
 
 /** Erases a memo on which nobody depends, unless it has been replaced since that was asked. */

@@ -55,9 +55,9 @@ function readsNothing(form: unknown): boolean {
   return Array.isArray(form) && (blindKinds.has(form[0]) || form[0] === 'new-receipt');
 }
 
-/** A context without effects. No row has one of its stamps. */
+/** A context without effects. As real ones do, its stamps come after those of all rows. */
 function trialContext(key: string): KeyedContext {
-  let lastStamp = 0;
-  const ctx: Partial<KeyedContext> = { key, source: '', time: 0, stamp: () => --lastStamp, reply() {}, remove() {} };
+  let lastStamp = 2 ** 52;
+  const ctx: Partial<KeyedContext> = { key, source: '', time: 0, stamp: () => ++lastStamp, reply() {}, remove() {} };
   return ctx as KeyedContext;
 }

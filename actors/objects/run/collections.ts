@@ -20,6 +20,7 @@ const rowsPerTurn = 2000;
 export class RunCollections {
   readonly byName: Readonly<Record<string, Collection<unknown, unknown>>>;
   #rowsRead = 0;
+  #lastRead: Promise<unknown> | undefined;
 
   /** `mayChange` is false if a write can have no effect. `promised` makes a promise fit for the method. */
   constructor(
@@ -78,7 +79,15 @@ export class RunCollections {
     return found;
   }
 
-  async #read<Result>(f: (items: ObjectItems) => Result): Promise<Result> {
+  /** Reads end in the order of their calls, since a later run may find other rows in its cache. */
+  #read<Result>(f: (items: ObjectItems) => Result): Promise<Result> {
+    const earlier = this.#lastRead;
+    const read = this.#fetch(f).finally(() => earlier);
+    this.#lastRead = read.catch(() => undefined);
+    return read;
+  }
+
+  async #fetch<Result>(f: (items: ObjectItems) => Result): Promise<Result> {
     const { run } = this;
     const { runner } = run;
     this.#checkSwitch();

@@ -24,6 +24,15 @@ export const noView = new Uint8Array();
 /** Room for the name of the actors, and the other fields of a frame. */
 const frameHeadBytes = 256;
 
+/** An update reads so many views in one turn. */
+const viewsMax = 32;
+
+interface Viewed {
+  readonly key: string;
+  readonly view: string;
+  readonly sent: { digest: string };
+}
+
 interface Subscriber {
   readonly connection: Connection;
   readonly keys: Set<string>;
@@ -93,8 +102,19 @@ export class Watched extends Service {
   async #update(subscriber: Subscriber): Promise<void> {
     const { connection, changed, wants } = subscriber;
     const keys = [...changed].filter((key) => subscriber.keys.has(key));
-    const viewed = [...changed].filter((key) => subscriber.views.has(key));
+    const viewed = [...changed].flatMap((key) =>
+      Array.from(subscriber.views.get(key) ?? [], ([view, sent]) => ({ key, view, sent })),
+    );
     changed.clear();
+    while (viewed.length > viewsMax) {
+      const some = await this.readSafely((state) =>
+        this.#changedViews(partAt(state, this.offset), viewed.slice(-viewsMax)),
+      );
+      if (!this.check()) return;
+      viewed.length -= viewsMax;
+      for (const each of some) connection.send(each);
+      await new Promise<void>((resolve) => this.member.host.runtime.after(0, resolve));
+    }
     const states = await this.readSafely((state) => {
       const part = partAt(state, this.offset);
       if (!part) return [];
@@ -103,15 +123,15 @@ export class Watched extends Service {
         keys.map((key) => [key, this.#encoded(actors.has(key) ? [actors.get(key), this.membership.version] : [], key)]);
       const found = store ? statesIn(store, keys).then(encode) : encode(part.actors);
       if (viewed.length === 0) return found;
-      return Promise.all([found, ...viewed.flatMap((key) => this.#changedViews(subscriber, part, key))]).then((all) =>
-        all.flat(),
-      );
+      return Promise.all([found, this.#changedViews(part, viewed)]).then((all) => all.flat());
     });
     if (this.check()) for (const cells of [...states, [wants]]) connection.send(cells);
   }
 
-  #changedViews({ views }: Subscriber, { shared }: Part, key: string): Promise<ToWatcher[]>[] {
-    return Array.from(views.get(key) ?? [], async ([view, sent]): Promise<ToWatcher[]> => {
+  async #changedViews(part: Part | undefined, viewed: readonly Viewed[]): Promise<ToWatcher[]> {
+    if (!part) return [];
+    const { shared } = part;
+    const reads = viewed.map(async ({ key, view, sent }): Promise<ToWatcher[]> => {
       const value: unknown = shared && (await this.sharding.settings.layer?.viewOf?.(shared, key, view));
       const bytes = value === undefined ? noView : this.#encoded(value, key + view);
       const digest = hash('sha256', bytes, 'base64');
@@ -119,6 +139,7 @@ export class Watched extends Service {
       sent.digest = digest;
       return [[key, bytes, view]];
     });
+    return (await Promise.all(reads)).flat();
   }
 
   #encoded(state: unknown, key: string): Uint8Array | string {

@@ -4,6 +4,16 @@ import type { Mutant } from './list.js';
 /** They are among those of objects. */
 export const collectionMutants: readonly Mutant[] = [
   {
+    name: 'reads of rows end in the order of the cache',
+    rule: 'B10',
+    why: 'A resumed run goes another way.',
+    file: '../actors/objects/run/collections.js',
+    find: '() => earlier',
+    replace: 'hit',
+    foundBy: 'actors/objects/collections/collections',
+    title: 'reads end',
+  },
+  {
     name: 'a confirmation drops a later write of its row',
     rule: 'B10',
     why: 'A run reads an old row.',

@@ -16,6 +16,7 @@ import { testObject } from '../../../../actors/testkit/index.js';
 import { runCli } from '../../../harness/commands.js';
 import { patient, rememberingLogger } from '../../../harness/systems.js';
 import { freshDomain } from '../../../harness/waiting.js';
+import { coldProps } from '../cold/rows.js';
 import { domainOf, fail, seen, upTo } from '../scripted.js';
 import { type Script, started } from './shelves.js';
 
@@ -172,6 +173,22 @@ test('each range has the effect of an awaited call, beside the state and other r
   );
   await domain.leave('z');
   t.is(first.at(-1), 'complete');
+});
+
+test('reads end in the order of their calls, and many ranges follow one call', async (t) => {
+  const { run, shelves } = await started(t, coldProps(), { nodes: ['a', 'z'] });
+  const ranges = upTo(70).map((from) => seen(watchRange(shelves.of('k'), 'a', { from, limit: 1 })));
+  await run(fill(70));
+  t.deepEqual(
+    ranges.map((pages) => pages.at(-1)),
+    upTo(70).map((n) => [[n, n]]),
+  );
+  const order: unknown[] = [];
+  await run(({ collections: { a } }) => {
+    a.set(2, 'at hand');
+    return Promise.all([1, 2].map(async (key) => order.push(await a.get(key))));
+  });
+  t.deepEqual(order, [1, 'at hand']);
 });
 
 test('rows are upgraded as they are read, and a watcher follows through the deploy and a split', async (t) => {
