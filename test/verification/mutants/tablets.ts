@@ -66,7 +66,7 @@ export const tabletMutants: readonly Mutant[] = [
     find: 'if (!next.last)',
     replace: 'if (hit())',
     foundBy: 'actors/store/transfers/joining',
-    title: 'a restarted host',
+    title: 'a join needs summaries',
   },
   {
     name: 'a copy counts without the summary of its donor',
