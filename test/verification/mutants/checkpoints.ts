@@ -31,7 +31,7 @@ export const checkpointMutants: readonly Mutant[] = [
     find: '&& !checkpoints.isLogStale',
     replace: '&& hit()',
     foundBy: 'actors/store/keeping/checkpoints',
-    title: 'at rest',
+    title: 'a removal reaches',
   },
   {
     name: 'a flush ignores other logs',
