@@ -26,7 +26,7 @@ async function* linesOf(tablets: Tablets, state: ShardState, width?: number): As
   if (!state.actors || (state.isWritten && !state.term && !(state.parentEpoch && state.shared)))
     throw new Error('this log holds no objects: leave out --objects');
   for (const part of [...partsOf(state), ...(state.parting?.parts ?? [])].slice(0, width)) {
-    const shared = (part.shared ?? emptyShared()) as object;
+    const shared = part.shared ?? emptyShared();
     yield* isStored(shared) ? storedLines(tablets, shared) : linesInMemory(part, shared as Shared);
   }
 }

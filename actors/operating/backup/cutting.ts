@@ -65,7 +65,7 @@ export class Cut {
     const stored = pinned.flatMap((answer) => answer.stored);
     const unfit = new Map(pinned.flatMap((answer) => answer.unfit ?? []).map(({ group, why }) => [group, why]));
     return wanted(stored, without, new Map<string, unknown>([...unfit, ...pins])).map((group) => {
-      if (!pins.has(group)) throw new RequestFailed('failed', `no node can give '${group}': ${unfit.get(group)}`);
+      if (!pins.has(group)) throw new RequestFailed('failed', `no node can give '${group}': ${unfit.get(group)!}`);
       return pins.get(group) as Pin[];
     });
   }

@@ -41,9 +41,9 @@ export class Rebasing {
 
   async *#take(bytes: Uint8Array): AsyncIterable<readonly Uint8Array[]> {
     const record = readRecord(bytes);
-    if (record.kind === 'volumes') return yield [this.#rename(record.volumes)];
+    if (record.kind === 'volumes') return void (yield [this.#rename(record.volumes)]);
     const { body = new Uint8Array() } = record;
-    if (record.kind !== 'chunk' || !this.#decoder || (!this.#head && isPage(body))) return yield [bytes];
+    if (record.kind !== 'chunk' || !this.#decoder || (!this.#head && isPage(body))) return void (yield [bytes]);
     const rest = this.#head ? body : firstBlock(body)[1];
     this.#head ??= body.slice(0, body.length - rest.length);
     this.#state = this.#decoder.push(rest)[0] ?? this.#state;
