@@ -140,8 +140,9 @@ test.serial('no node starts on a restore that has not ended, and a signal remove
 
 test.serial('without the engine a backup can be read, and a restore refuses before it writes', async (t) => {
   const folder = await lastBackup(t, await chat(t));
-  // an engine starts no other one
-  const withoutEngine = (...args: string[]) => run('env', ['NACT_ENGINE_PROCESS=1', process.execPath, cli, ...args]);
+  const preload = 'data:text/javascript,import c from "node:child_process";import m from "node:module";';
+  const noChildren = `${preload}c.fork=c.spawn=()=>{throw new Error("no children")};m.syncBuiltinESMExports()`;
+  const withoutEngine = (...args: string[]) => run(process.execPath, ['--import', noChildren, cli, ...args]);
   t.like(await withoutEngine('disk', folder, '--group', 'rooms', '--objects'), { code: 0, stderr: '' });
   const parent = newFolder(t);
   t.regex((await withoutEngine('restore', folder, join(parent, 'new'))).stderr, /its objects need the storage engine/);
