@@ -55,8 +55,9 @@ export class Copy {
   }
 
   /** Takes the changes up to a head. False if that does not give the donor's rows; the copy is useless then. */
-  async follow({ version }: Head, pull: Pull): Promise<boolean> {
+  async follow({ version }: Head, pull: Pull, overdraft = 0): Promise<boolean> {
     const { data } = this;
+    const bytesMax = this.#bytes + overdraft;
     this.source = undefined;
     try {
       for await (const { changes, summary } of pull(data.version)) {
@@ -67,7 +68,8 @@ export class Copy {
         this.#writesThrough ||= this.room.bytes < 0;
         if (this.#writesThrough) await this.settle();
         if (summary) return await this.#has(summary);
-        if (this.room.bytes < 0 && !this.#own && !this.host.disk?.stores.lacksEngine) return false;
+        const isFull = this.room.bytes < 0 && this.#bytes > bytesMax;
+        if (isFull && !this.#own && !this.host.disk?.stores.lacksEngine) return false;
       }
     } catch (error) {
       // the store reports its own failure

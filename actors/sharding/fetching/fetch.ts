@@ -11,6 +11,8 @@ import type { Asker, Batch, Head, Offer } from './questions.js';
 
 /** So many tablets of a group are pulled at a time. */
 const tabletsMax = 8;
+/** While its group waits, a copy may grow by so many bytes although others have taken all room. */
+const overdraftBytes = 4 * 1024 * 1024;
 /** The log tells of a fetch after each so many bytes. */
 const progressBytes = 32e6;
 
@@ -25,6 +27,8 @@ export interface Bounds {
 export class Fetch {
   /** The size of the rows that have arrived. */
   bytes = 0;
+  /** True while the group's writes wait for it. It then waits for no other fetch. */
+  isUrgent = false;
   /** By shard, the best first. */
   readonly #copies = new Map<number, Copy[]>();
   /** Its steps run one after the other. */
@@ -43,6 +47,8 @@ export class Fetch {
       const fail = (error: Error): void => asker.fail(error);
       await this.#prepare(offer).catch(fail);
       await Promise.all(offer.heads.map((head) => gate.pass(() => this.#reach(asker, offer, head).catch(fail))));
+      if (!offer.heads.every((head) => this.#copies.get(head.shard)?.[0]?.canReach(head)))
+        fail(new Error('a store has failed under rows that had arrived'));
       if (asker.failure) throw asker.failure;
       return offer.heads.map(({ shard }) => must(this.#copies.get(shard)?.[0], 'the copy of a shard').data);
     });
@@ -89,7 +95,9 @@ export class Fetch {
     while (copies[0] && !(await this.#follow(asker, offer, head, copies[0]))) copies.shift()?.close();
     for (const other of copies.splice(1)) other.close();
     const fill = (): Promise<Copy> => this.#fill(asker, offer, head, (since) => this.#pull(asker, offer, head, since));
-    const copy = (copies[0] ??= await (head.bytes < smallBytes ? fill() : this.bounds.bulk.pass(fill)));
+    const copy = (copies[0] ??= await (this.isUrgent || head.bytes < smallBytes
+      ? fill()
+      : this.bounds.bulk.pass(fill)));
     copy.source = offer.source;
   }
 
@@ -97,7 +105,11 @@ export class Fetch {
     if (!copy.canReach(head)) return false;
     const isPast = copy.source !== undefined && offer.pasts.includes(copy.source);
     if (isPast && copy.data.version === head.version) return true;
-    return copy.follow(head, (since) => this.#pull(asker, offer, head, since, isPast));
+    return copy.follow(
+      head,
+      (since) => this.#pull(asker, offer, head, since, isPast),
+      this.isUrgent ? overdraftBytes : 0,
+    );
   }
 
   async #fill(asker: Asker, { ticket }: Offer, head: Head, pull: Pull): Promise<Copy> {

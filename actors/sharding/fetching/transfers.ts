@@ -17,9 +17,11 @@ import { lendRows } from './lender.js';
 import { Loan } from './loan.js';
 import { Asker, isPresent, type Offer } from './questions.js';
 
-/** A prefetch ends after a round with fewer bytes, or after so many rounds: writes may outrun it. */
+/** A prefetch ends after a round with fewer bytes, one that has not halved them, or so many rounds. */
 const restBytes = 256 * 1024;
 const roundsMax = 6;
+/** The pause after this node's own disk has failed a prefetch, in milliseconds. */
+const diskPauseMillis = 5000;
 /** So many large tablets are pulled whole at a time. */
 const bulkMax = 2;
 /** The copies take up to half of the cache's bound beside it, and may always take this much. */
@@ -64,6 +66,7 @@ class Transfers implements RowTransfers {
     const { placement } = this.sharding;
     const { asker, fetch } = this.#begin(donor, isOver);
     const before = fetch.bytes;
+    fetch.isUrgent = true;
     let tablets: TabletData[] | undefined;
     void fetch
       .catchUp(asker, offer)
@@ -132,16 +135,26 @@ class Transfers implements RowTransfers {
   /** Never rejects: the member fetches what is left as it joins. */
   async #prefetch(): Promise<void> {
     const { number, group } = this.shard;
+    const { host, placement } = this.sharding;
     let turn = number;
+    let before = Infinity;
     for (let round = 0; round < roundsMax; round++) {
       const donors = this.#donors();
       const donor = donors[turn % donors.length];
       if (donor === undefined) return;
       try {
-        if ((await this.#round(donor)) < restBytes) return;
+        const bytes = await this.#round(donor);
+        if (bytes < restBytes || bytes > before / 2) return;
+        before = bytes;
       } catch (error) {
-        this.sharding.placement.log.info(`the rows of '${group}' have not come from ${donor}: ${String(error)}`);
+        placement.log.info(`the rows of '${group}' have not come from ${donor}: ${String(error)}`);
         turn += 1;
+        if (!(error instanceof DiskFailed)) continue;
+        // a join would fail too, and stop the group meanwhile
+        host.notes.note('error', 'prefetch', `this node cannot take '${group}' yet: ${error.message}`, { group });
+        await new Promise<void>((resolve) => host.runtime.after(diskPauseMillis, resolve, 'background'));
+        round = 0;
+        before = Infinity;
       }
     }
   }
@@ -153,6 +166,7 @@ class Transfers implements RowTransfers {
     const isOver = (): boolean => host.incarnation !== incarnation || !this.#donors().includes(donor);
     const { asker, fetch } = this.#begin(donor, isOver);
     const before = fetch.bytes;
+    fetch.isUrgent = false;
     try {
       const offer = await asker.ask<Offer | null>(settings.name, this.shard.group);
       if (offer) await fetch.catchUp(asker, offer).finally(() => asker.close(offer));

@@ -10,6 +10,8 @@ import { rowSize } from './weights.js';
 const pageBytes = 256 * 1024;
 /** The most values that are read at once while their sizes are unknown. */
 const valuesMax = 32;
+/** Each flush lists its keys. So many are remembered, and given only once. */
+const givenKeysMax = 50_000;
 
 /** Nobody may change `data` afterwards. */
 export class Frozen implements FrozenTablet {
@@ -57,13 +59,16 @@ export class Frozen implements FrozenTablet {
     since: number,
     flushed: AsyncIterable<ReadonlyMap<string, number>> | never[],
   ): AsyncIterable<(readonly [string, Change])[]> {
-    const { changes } = this.data;
+    const { changes, base } = this.data;
+    const given = new Set<string>();
     for await (const versions of flushed) {
-      const keys = [...versions.keys()].filter((key) => !changes.has(key));
+      const keys = [...versions.keys()].filter((key) => !changes.has(key) && !given.has(key));
+      for (const key of keys) if (given.size < givenKeysMax) given.add(key);
       for (let at = 0; at < keys.length; at += valuesMax) {
         const some = keys.slice(at, at + valuesMax);
         const values = await (this.volume as FrozenVolume).get(some);
-        yield some.map((key, i) => [key, [values[i] ?? null, versions.get(key) as number]]);
+        // the last write of each is no later than the base
+        yield some.map((key, i) => [key, [values[i] ?? null, base?.version ?? this.version]]);
       }
     }
     yield [...changes].filter(([, [, version]]) => version > since);

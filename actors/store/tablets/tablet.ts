@@ -175,6 +175,8 @@ export class CachedTablet implements Tablet {
     const { data } = this;
     assert(captured.version >= (data.base?.version ?? 0), 'captures are flushed in their order');
     await volume.write(captured.changes, captured.version);
+    // after a clone, later reads must not go to the old volume
+    data.base &&= { ...volume.name, version: data.base.version };
     // an earlier read may bring rows that only `changes` corrects
     await Promise.allSettled(this.#reads);
     for (const [key, [, version]] of captured.changes) {

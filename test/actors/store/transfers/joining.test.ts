@@ -74,6 +74,7 @@ for (const staysUp of [true, false]) {
     if (!staysUp) domain.crash(donor);
     await domain.until(() => host('c').members.get(group)?.phase.kind === 'active');
     t.deepEqual(new Set(ends.map((end) => end === 'needless')), new Set([staysUp]));
+    t.regex(domain.log.join(), /before it joined, and \d{4} since/);
     if (!staysUp) domain.start(donor);
     await expectWhole();
   });
