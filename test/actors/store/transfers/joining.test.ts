@@ -65,7 +65,7 @@ for (const staysUp of [true, false]) {
     tap.delay = ({ from, batch, isJoining }) => {
       if (batch && isJoining) ends.push(batch.summary);
       else if (batch) donor = from;
-      return batch && !isJoining ? 100 : 0;
+      return batch ? 100 : 0;
     };
     domain.start('c');
     await domain.until(() => donor !== '');
