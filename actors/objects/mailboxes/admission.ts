@@ -11,6 +11,8 @@ import { type Later, type Mark, markAfter } from '../rows/rows.js';
 
 /** A method admits about so many keys in all shards, or else enough in each to use all slots. */
 const keysInAll = 4096;
+/** Fewer if their states would take more than `inAll`. Until a term has seen one, it guesses their size. */
+const stateBytes = { inAll: 32 * 1024 * 1024, guess: 128 * 1024 };
 
 /** The marks from one to another, inclusive. */
 interface Stretch {
@@ -34,6 +36,8 @@ function isBefore(one: Mark, other: Mark): boolean {
 /** The admissions of one term. */
 export class Admission {
   readonly #lines = new Map<string, Line>();
+  /** A moving mean. */
+  #stateBytes: number | undefined;
 
   /** `recall` looks at a key again, and admits it if its next letter is for this method. */
   constructor(
@@ -44,7 +48,16 @@ export class Admission {
   /** A pass may admit as many again. */
   get keysMax(): number {
     const { kind, rows } = this.coordinator;
-    return rows.states ? Math.max(kind.limits.concurrency, Math.ceil(keysInAll / kind.shards)) : Infinity;
+    const { concurrency } = kind.limits;
+    const byCount = Math.max(concurrency, keysInAll / kind.shards);
+    const byBytes = Math.max(concurrency, stateBytes.inAll / (this.#stateBytes ?? stateBytes.guess)) / kind.shards;
+    return rows.states ? Math.ceil(Math.min(byCount, byBytes)) : Infinity;
+  }
+
+  /** Call it with the size of each state that a drain has loaded. */
+  noteState(bytes: number): void {
+    this.#stateBytes = (7 * (this.#stateBytes ?? bytes) + bytes) / 8;
+    for (const line of this.#lines.values()) this.#wake(line);
   }
 
   hasRoom(method: string): boolean {
@@ -57,7 +70,7 @@ export class Admission {
     line.admitted += 1;
     return () => {
       line.admitted -= 1;
-      if (line.admitted < this.keysMax) for (const resume of line.waiting.splice(0)) resume();
+      this.#wake(line);
       this.#dropIfIdle(method, line);
     };
   }
@@ -90,12 +103,17 @@ export class Admission {
       await new Promise<void>((resume) =>
         this.hasRoom(method) ? coordinator.env.soon(resume) : line.waiting.push(resume),
       );
-      const read = (): readonly Mark[] => index.upTo(last.at, from, this.keysMax);
+      const { keysMax } = this;
+      const read = (): readonly Mark[] => index.upTo(last.at, from, keysMax);
       const marks: readonly Mark[] = (await coordinator.load(read, read)) ?? [];
       const keys = new Set(marks.map(({ name }) => name));
       await Promise.all(Array.from(keys, (key) => this.recall(box, key, method)));
       from = markAfter(marks);
     }
+  }
+
+  #wake({ admitted, waiting }: Line): void {
+    if (waiting.length > 0 && admitted < this.keysMax) for (const resume of waiting.splice(0)) resume();
   }
 
   #lineOf(method: string): Line {

@@ -182,6 +182,7 @@ export class Scheduler {
   async #drain(activation: Activation, drain: Drain, waited: number): Promise<void> {
     const { coordinator } = this;
     const { lastLetter } = coordinator.rows.counters;
+    this.#admission.noteState(sizeOf(activation.stored ?? ''));
     if (!(await coordinator.confirmed()) || coordinator.isOver) return;
     const most = slice.shareOfTimeout * coordinator.kind.limits.timeout;
     const millis = Math.min(Math.max(slice.factor * waited, slice.least), most);

@@ -63,7 +63,7 @@ export function dropReceipt(rows: Rows, user: string, id: string): void {
 
 /** Removes the receipts whose time is up. In memory, as in release 0.4.0, none goes before an older one of its account. */
 export function expireReceipts(rows: Rows, tick: number): void {
-  for (const [holder, id] of rows.expiry?.take(tick, rows.sweepMax ?? Infinity) ?? [])
+  for (const [holder, id] of rows.expiry?.take(tick, rows.sweepMax ?? Infinity, rows.counters.receiptBytes) ?? [])
     if ((heldBy(rows, holder, id)?.until ?? Infinity) <= tick) remove(rows, holder, id);
   for (const { name: holder } of rows.derived.indexes.receipts.upTo(tick)) {
     for (const [id, { until }] of rows.receipts.range(holder)) {

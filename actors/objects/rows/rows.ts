@@ -138,8 +138,8 @@ export interface Index {
 export interface Expiry {
   /** It is resident. */
   readonly isEmpty: boolean;
-  /** Names about so many receipts whose time may be up, and forgets them. */
-  take(tick: number, most: number): readonly (readonly [holder: string, id: string])[];
+  /** Names about so many receipts whose time may be up, and forgets them. Fewer if the size of all shows them to be large. */
+  take(tick: number, most: number, bytesOfAll: number): readonly (readonly [holder: string, id: string])[];
   /** True if the last `take` has left some. */
   isBehind(tick: number): boolean;
 }

@@ -11,6 +11,8 @@ import type { Section } from './section.js';
 import { type Ground, Shielded } from './trials.js';
 
 const pageKeysMax = 32;
+/** One message ends about so many bytes of receipts, or else one page. */
+const sweepBytes = 1024 * 1024;
 
 /** The receipts of one replica. */
 export class StoredReceipts implements OwnedTable<string, Receipt>, Expiry {
@@ -63,9 +65,10 @@ export class StoredReceipts implements OwnedTable<string, Receipt>, Expiry {
     return first !== undefined;
   }
 
-  take(tick: number, most: number): (readonly [string, string])[] {
+  take(tick: number, most: number, bytesOfAll: number): (readonly [string, string])[] {
     const { tablet, codec } = this.ground;
     const expiry = this.#expiry.value;
+    const fitting = (sweepBytes * pageKeysMax * expiry.pages) / (bytesOfAll + 1);
     const keys = [...this.section.front()].flatMap(([key, { until }]) => (until <= tick ? key : []));
     if (expiry.until <= tick) {
       keys.push(...expiry.keys);
@@ -74,7 +77,7 @@ export class StoredReceipts implements OwnedTable<string, Receipt>, Expiry {
     for (const [page, value] of this.#pagesUpTo(tick)) {
       tablet.delete(page);
       expiry.pages -= 1;
-      if (keys.push(...(unpack(codec, value) as string[])) >= most) break;
+      if (keys.push(...(unpack(codec, value) as string[])) >= Math.min(most, fitting)) break;
     }
     return keys.map((key) => [nameAt(key, 0), key.slice(key.indexOf('\0') + 1)]);
   }

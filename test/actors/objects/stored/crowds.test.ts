@@ -7,14 +7,15 @@ import { coldProps } from '../cold/rows.js';
 import { domainOf, fail, script, started, upTo } from '../scripted.js';
 
 /** With 64 shards a method admits 64 keys in each. All keys here are in one, and `slow` waits for `open`. */
-async function crowded(t: Parameters<typeof domainOf>[0]) {
+async function crowded(t: Parameters<typeof domainOf>[0], stateBytes = 0) {
   const ran: string[] = [];
   let open!: () => void;
   const gate = new Promise<void>((resolve) => (open = resolve));
   const bell = defineObject({
-    state: () => 0,
+    state: () => '',
     methods: {
       set(ctx, millis: number, method: 'slow' | 'quick', name: string): void {
+        ctx.state = 'x'.repeat(stateBytes);
         ctx.after(millis, this, { name })[method]();
       },
       cancel: (ctx, name: string) => ctx.cancel(name),
@@ -47,6 +48,13 @@ test('due timers wait in the store, hold back no other method, and each fire onc
   open();
   await domain.advance(5000);
   t.deepEqual(ran.sort(), keys.sort());
+});
+
+test('fewer keys are admitted if their states are large', async (t) => {
+  const { domain, loaded } = await crowded(t, 30_000);
+  loaded.clear();
+  await domain.advance(7000);
+  t.true(loaded.size >= 17 && loaded.size <= 40, `${loaded.size} states were loaded`);
 });
 
 test('a key that is put off keeps its second timer when its first is cancelled', async (t) => {

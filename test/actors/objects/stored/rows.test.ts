@@ -172,6 +172,14 @@ test('a call with a key reads nothing at a replica, and writes about two rows', 
   t.deepEqual([rows.states?.size, data.$tablet.version], [320, 2 * 320 + 9]);
 });
 
+test('a tick ends only a few large receipts', (t) => {
+  const rows = store.rowsOf(emptyStored(0));
+  const receipt = { digest: '', answer: ['result', 'x'.repeat(40_000)], until: 0 } as const;
+  for (let n = 0; n < 129; n++) void applied(rows, 'k', n, [{ kind: 'new-receipt', user: '', id: `${n}`, receipt }]);
+  void applied(rows, 'k', 200, [{ kind: 'tick', absent: [] }]);
+  t.deepEqual([rows.receipts.sizeOf(''), rows.expiry?.isBehind(0)], [96, true]);
+});
+
 test('what stays in memory does not grow with objects, timers, sends and receipts', (t) => {
   const data = emptyStored();
   const rows = store.rowsOf(data);
