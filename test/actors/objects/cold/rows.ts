@@ -32,6 +32,11 @@ function rowsOver(cold: Cold, tablet: ColdTablet, { codec }: Environment): Rows 
   return rows;
 }
 
+/** To freeze a row of a front in place would change the replica's state. */
+function frozenCopy(row: unknown): unknown {
+  return row ? Object.freeze({ ...row }) : row;
+}
+
 /** A row is never changed, only replaced. */
 function freezeRowsOf(table: {
   get(...ids: never[]): unknown;
@@ -39,9 +44,9 @@ function freezeRowsOf(table: {
 }): void {
   const get = table.get.bind(table);
   const range = table.range.bind(table);
-  table.get = (...ids) => Object.freeze(get(...ids));
+  table.get = (...ids) => frozenCopy(get(...ids));
   table.range = function* (...ids) {
-    for (const [id, row] of range(...ids)) yield [id, Object.freeze(row)];
+    for (const [id, row] of range(...ids)) yield [id, frozenCopy(row)];
   };
 }
 
