@@ -8,7 +8,7 @@ const filesIn = (folder: string, ending: string) =>
     .filter((file) => file.endsWith(ending))
     .map((file) => `${folder}${file}`);
 const manual = ['README.md', ...filesIn('docs/', '.md')];
-const internals = filesIn('docs/internals/', '.md');
+const internals = ['docs/internals/', 'docs/internals/store/'].flatMap((folder) => filesIn(folder, '.md'));
 const guides = [...manual, ...internals, 'CONTRIBUTING.md', 'SECURITY.md', 'CHANGELOG.md'];
 
 const textOf = (file: URL) => readFileSync(file, 'utf8').replace(/^```[^]*?^```$/gm, '');
