@@ -13,7 +13,6 @@ const stepsMax = 256;
 
 /** True if the next claim of this member should convert. The member must have a state. */
 export function isToConvert({ host, isDurable, membership }: LocalMember, settings: Settings): boolean {
-  if (process.env['NG_STORED'] !== '1') return false;
   if (!isDurable || !host.switching.isDone || !settings.layer?.convert) return false;
   return partsOf(membership.state as ShardState).some((part) => !storeOf(settings, part));
 }

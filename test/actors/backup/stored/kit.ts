@@ -12,8 +12,6 @@ import { type TestDomain, testDomain } from '../../../../actors/testkit/index.js
 import { runCli } from '../../../harness/commands.js';
 import { patient, system as systemAt } from '../../../harness/systems.js';
 
-process.env['NG_STORED'] = '1';
-
 const room = defineObject({
   state: () => 0,
   collections: { lines: collection<number, string>() },

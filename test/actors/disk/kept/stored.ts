@@ -14,8 +14,6 @@ import { processOn } from '../folders.js';
 import { packings, spawnForms, writeHistory } from './forms.js';
 import { copyDisks } from './voters.js';
 
-process.env['NG_STORED'] = '1';
-
 /** The options of its nodes. */
 export const groups = { directory: 'stored', limits: { cacheBytesMax: 8192 } };
 /** A key of each kind, in their order. */

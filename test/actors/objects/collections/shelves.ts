@@ -17,8 +17,6 @@ import type { TestDomainOptions } from '../../../../actors/testkit/index.js';
 import { thawed } from '../cold/thaw.js';
 import { domainOf } from '../scripted.js';
 
-process.env['NG_STORED'] = '1';
-
 const collections = { a: collection(), ab: collection() };
 
 /** What a script has of the process that runs it. */

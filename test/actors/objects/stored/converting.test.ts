@@ -8,8 +8,6 @@ import { partsOf, type ShardState } from '../../../../actors/sharding/shard/stat
 import type { TestDomain } from '../../../../actors/testkit/index.js';
 import { type Lists, nodes, started, upTo } from '../scripted.js';
 
-process.env['NG_STORED'] = '1';
-
 const held = { nodes, groups: { directory: 'data', switchWhen: 'told' } } as const;
 
 /** The forms that any replica of any shard has. */

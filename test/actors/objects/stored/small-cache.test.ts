@@ -5,8 +5,6 @@ import { callAs } from '../../../../actors/objects/index.js';
 import { tabletsIn } from '../../../../actors/store/keeping/stored-state.js';
 import { script, started, upTo } from '../scripted.js';
 
-process.env['NG_STORED'] = '1';
-
 test('timers, sends, inner calls and receipts take effect once, through a loss of all power', async (t) => {
   const groups = { directory: 'data', limits: { cacheBytesMax: 1024 * 1024 } };
   const { domain, lists, list } = await started(t, { durable: true }, { nodes: ['a', 'b', 'z'], groups });

@@ -2,8 +2,6 @@
 import type { Ref } from 'nact';
 import { defineObject, type ObjectProps, spawnObjects } from '../../../../actors/objects/index.js';
 
-process.env['NG_STORED'] = '1';
-
 const note = defineObject({
   state: () => ({ text: '', edits: 0 }),
   methods: {

@@ -14,8 +14,6 @@ import { testDomain, type TestDomainOptions } from '../../../../actors/testkit/i
 import { must } from '../../../../lib/assert.js';
 import { placementOf } from '../../sharding/kit.js';
 
-process.env['NG_STORED'] = '1';
-
 const doc = defineObject({
   state: () => '',
   methods: {
