@@ -20,8 +20,8 @@ export const collectionMutants: readonly Mutant[] = [
     file: '../actors/objects/collections/object-items.js',
     find: 'this.#staged.get(write[0]) === write',
     replace: 'hit()',
-    foundBy: 'actors/objects/collections/model',
-    title: 'collections are sorted maps',
+    foundBy: 'actors/objects/collections/object-items',
+    title: 'a write stays',
   },
   {
     name: 'an unconfirmed removal hides no row',
