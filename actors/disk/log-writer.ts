@@ -198,6 +198,11 @@ export class LogWriter {
     return this.#closing === undefined;
   }
 
+  /** True once `publish` has succeeded. */
+  get isPublished(): boolean {
+    return this.#isPublished;
+  }
+
   /** Bytes that were appended and are not synced yet. */
   get pendingBytes(): number {
     return this.#tail.end - this.#synced;

@@ -23,8 +23,7 @@ export function captureState({ host, membership }: LocalMember, journal: Journal
   const volumes = [...captured.values()].flatMap(({ base, version }) =>
     base ? { ...base, base: base.version, version } : [],
   );
-  // a joiner's store may have failed while it fetched
-  for (const name of volumes) host.disk?.stores.demand(name);
+  host.disk?.stores.noteDraft(draft.writer, volumes);
   append(draft, { kind: 'volumes', volumes });
   for (const data of checkpoints.counted) if (!captured.has(data)) host.tablets.release(data);
   checkpoints.counted = [...captured.keys()];

@@ -36,9 +36,10 @@ export async function flushCapture(flush: Flush, { tablets }: Capture): Promise<
   const own = must(journal.current, 'the log of a flush').writer.path;
   const logs = (await stores.references(familyOf(member.group))).filter(({ path }) => path !== own);
   const others = [...member.host.members.values()].filter((each) => each !== member);
+  const drafted = stores.drafted(journal.draft?.writer);
   const keysOf = (names: readonly VolumeName[]) => new Set(names.map(volumeKey));
   // whoever comes later starts from this log or these tablets, and so has these changes
-  const shared = keysOf([...logs.flatMap(({ volumes = [] }) => volumes), ...others.flatMap(volumesOf)]);
+  const shared = keysOf([...logs.flatMap(({ volumes = [] }) => volumes), ...drafted, ...others.flatMap(volumesOf)]);
   const setAside = keysOf(logs.flatMap(({ path, volumes = [] }) => (asideEnd.test(path) ? volumes : [])));
   const waiting = tablets.entries();
   const run = async (): Promise<void> => {

@@ -10,6 +10,7 @@ import type { LoggedVolume } from '../../../lib/durable/records.js';
 import { entryOf } from '../../../lib/lists.js';
 import { failure, lossRemedy } from '../../disk/failures.js';
 import type { Folder } from '../../disk/folder.js';
+import type { LogWriter } from '../../disk/log-writer.js';
 import { asideEnd, familyOf, parseStoreName, storeName } from '../../disk/names.js';
 import { storesOf } from '../../disk/parcels.js';
 import { DiskFailed } from '../../types/disk-failed.js';
@@ -70,6 +71,7 @@ export class Stores {
   readonly #known = new Map<string, KnownStore>();
   readonly #references = new Map<string, LogReferences>();
   readonly #holds = new Set<{ readonly name: VolumeName; readonly isReading: boolean }>();
+  readonly #drafts = new WeakMap<LogWriter, readonly VolumeName[]>();
   /** The volumes that were made here, or named by a whole log. */
   readonly #accounted = new Set<string>();
   /** The families that wait for a sweep. */
@@ -183,6 +185,19 @@ export class Stores {
     return [...this.#holds].filter(({ isReading }) => !isReading).map(({ name }) => name);
   }
 
+  /** Keeps a draft's volumes until it is published or closed, which may be after its member's end. Throws `DiskFailed`. */
+  noteDraft(writer: LogWriter, names: readonly VolumeName[]): void {
+    // a joiner's store may have failed while it fetched
+    for (const name of names) this.demand(name);
+    this.#drafts.set(writer, names);
+  }
+
+  /** The volumes that drafts name. */
+  drafted(except?: LogWriter): VolumeName[] {
+    const drafts = [...this.folder.writers].filter((writer) => !writer.isPublished && writer !== except);
+    return drafts.flatMap((writer) => this.#drafts.get(writer) ?? []);
+  }
+
   /** Freezes volumes, and holds each until it is closed. Throws `DiskFailed`. */
   freeze(names: readonly VolumeName[]): FrozenVolume[] {
     const volumes = names.map((name) => this.demand(name));
@@ -237,27 +252,25 @@ export class Stores {
     if (this.#isClosed) return;
     this.folder.checkHeld();
     const held = [...this.#holds].map(({ name }) => name);
-    const named = [...logs.flatMap(({ volumes = [] }) => volumes), ...this.user.inUse(), ...held];
+    const named = [...logs.flatMap(({ volumes = [] }) => volumes), ...this.drafted(), ...this.user.inUse(), ...held];
     const isInDoubt = logs.some((log) => !log.volumes && !asideEnd.test(log.path));
     const keys = new Set(named.map(volumeKey));
     const isSpare = (key: string): boolean => !keys.has(key) && (!isInDoubt || this.#accounted.has(key));
-    // all is decided in this turn
-    const removals = names.map((name) => {
+    // all is decided and out of reach in this turn, so no later draft can name it
+    const removals = names.flatMap((name) => {
       const { id } = must(parseStoreName(name), 'the name of a store');
       if (!isInDoubt && !named.some(({ store }) => store === id)) return this.#removeStore(id, join(path, name));
       const known = this.#known.get(id);
       const volumes = known?.store && !known.isSuspect ? [...known.store.volumes.values()] : [];
-      return this.#removeVolumes(volumes.filter((volume) => isSpare(volumeKey(volume.name))));
+      return volumes.filter((volume) => isSpare(volumeKey(volume.name))).map((volume) => this.#removeVolume(volume));
     });
     await Promise.allSettled(removals);
     await Promise.all(removals);
   }
 
-  async #removeVolumes(volumes: readonly Volume[]): Promise<void> {
-    for (const volume of volumes) {
-      this.#accounted.delete(volumeKey(volume.name));
-      await volume.remove();
-    }
+  #removeVolume(volume: Volume): Promise<void> {
+    this.#accounted.delete(volumeKey(volume.name));
+    return volume.remove();
   }
 
   async #removeStore(id: string, path: string): Promise<void> {
