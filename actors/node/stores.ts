@@ -37,7 +37,7 @@ export async function refuseWithoutEngine({ runtime: { files } }: Host, director
 export function storesFor(host: Host, folder: Folder, watch: DiskWatch): Stores {
   const { runtime, tablets, log } = host;
   const { files } = folder;
-  const engine = watch.engine(engineOf(files), host.options.timeout);
+  const engine = watch.engine(engineOf(files));
   const stores = new Stores(folder, {
     async loadEngine() {
       const why = await whyNoEngine(files);

@@ -5,9 +5,10 @@
  * the oldest: a disk that works through a long queue does not hang.
  */
 import { isPromise } from 'node:util/types';
-import type { Engine } from '../../disk/engine.js';
+import type { Database, Engine } from '../../disk/engine.js';
 import type { FileSystem, OpenFile } from '../../disk/file-system.js';
 import type { Runtime } from '../runtime/runtime.js';
+import { StoreWatch } from './store-watch.js';
 
 /** The callbacks of a watch. */
 export interface DiskListener {
@@ -22,6 +23,8 @@ export interface OpenCall {
   readonly since: number;
   /** The bytes that it has to put on disk. */
   readonly bytes: number;
+  /** How many polls have found it the oldest. */
+  readonly polls: number;
 }
 
 /** The time that these calls take says nothing about the disk. */
@@ -34,7 +37,7 @@ export class DiskWatch {
   /** The runtime's file system, with all calls watched. */
   readonly files: FileSystem;
   /** The open calls, oldest first. */
-  readonly #open = new Set<{ since: number; readonly bytes: number }>();
+  readonly #open = new Set<{ since: number; readonly bytes: number; polls: number }>();
   #isPolling = false;
 
   constructor(
@@ -54,19 +57,23 @@ export class DiskWatch {
     return this.#open.values().next().value;
   }
 
-  /** An engine whose reads and writes are watched once they have taken so many milliseconds. It has queues of its own. */
-  engine(engine: Engine, patience: number): Engine {
-    const { runtime } = this;
-    const watchLate = (name: PropertyKey, call: () => unknown): unknown => {
-      const result = call();
-      if (name !== 'get' && name !== 'scan' && name !== 'write') return result;
-      const timer = runtime.after(patience, () => this.#watch(() => result, 0), 'background');
-      return (result as Promise<unknown>).finally(() => runtime.cancel(timer));
-    };
+  /** An engine whose stores count as an open call while they make no progress. */
+  engine(engine: Engine): Engine {
     return {
       whyMissing: () => engine.whyMissing(),
-      open: async (path, mode) => around(await engine.open(path, mode), watchLate),
+      open: async (path, mode) => this.#watchDatabase(await engine.open(path, mode)),
     };
+  }
+
+  #watchDatabase(database: Database): Database {
+    const onHang = (ended: Promise<void>): void => void this.#watch(() => ended, 0);
+    const reads = new StoreWatch(this.runtime, onHang);
+    // a write may wait for a compaction, which changes the files
+    const writes = new StoreWatch(this.runtime, onHang, () => database.bytes());
+    return around(database, (name, call) => {
+      if (name !== 'get' && name !== 'scan' && name !== 'write') return call();
+      return (name === 'write' ? writes : reads).add(call() as Promise<unknown>);
+    });
   }
 
   #watchFile(file: OpenFile): OpenFile {
@@ -85,7 +92,7 @@ export class DiskWatch {
     const millis = this.runtime.now() - since;
     if (millis >= blockedMillisMin) this.listener.blocked(millis);
     if (!isPromise(result)) return result;
-    const open = { since, bytes };
+    const open = { since, bytes, polls: 0 };
     const end = (): void => {
       const wasOldest = this.oldest === open;
       this.#open.delete(open);
@@ -103,7 +110,9 @@ export class DiskWatch {
     this.#isPolling = true;
     const poll = (): void => {
       this.#isPolling = false;
-      if (this.#open.size === 0) return;
+      const [oldest] = this.#open;
+      if (!oldest) return;
+      oldest.polls += 1;
       this.#keepPolling();
       this.listener.poll();
     };

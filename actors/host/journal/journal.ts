@@ -69,6 +69,8 @@ class Stall {
   toldAt = -Infinity;
   /** When another member first said during this stall that its own disk is quick. */
   answeredAt = -Infinity;
+  /** The view of the current log at that time. */
+  answeredIn: number | undefined;
   /** True while it probes its own disk, to answer another member. */
   isTrying = false;
   /** How many memberships in a row have ended with a stall before the state was on disk. */

@@ -8,7 +8,7 @@
  * state. To step out is to leave the group, so P2 holds as before.
  */
 import type { NodeId } from '../../../lib/ids.js';
-import { isCurrent, isDiscarding, isGone, isJoined, isLeaving } from '../../../lib/member/phase.js';
+import { hasState, isCurrent, isDiscarding, isGone, isJoined, isLeaving } from '../../../lib/member/phase.js';
 import { DiskWatch, type OpenCall } from '../../host/journal/disk-watch.js';
 import { tell, type Host, type LocalMember } from '../../host/host.js';
 import type { Journal } from '../../host/journal/journal.js';
@@ -18,6 +18,8 @@ import { giveUpLog, othersOf } from './failing.js';
 const stallMillis = 200;
 /** A call that has much to write gets more time before it counts as hung. */
 const bytesPerMilli = 8 * 1024;
+/** A process that has stood still needs some turns to learn that a call has ended. */
+const pollsMin = 4;
 /** The log names a disk after this many stalls, at most once in this time. A single stall is no news. */
 const stallsToName = 3;
 const nameEveryMillis = 60_000;
@@ -62,6 +64,8 @@ function poll(host: Host, journal: Journal): void {
   if (now - since < stallOf(host)) return;
   // an answer from before this member has asked may be older than the stall
   if (stall.answeredAt < since + stallOf(host)) stall.answeredAt = -Infinity;
+  // whoever has answered may be gone, and only joiners left
+  if (stall.answeredIn !== journal.current?.cursor.view?.id) stall.answeredAt = -Infinity;
   // if the disk is shared and has just come back, the answer may have been quicker than this member's own call
   const isAlone = stall.answeredAt > -Infinity && now - stall.answeredAt >= limitOf(host) / 4;
   const why = isAlone ? faultOf(member, journal, call, now) : undefined;
@@ -77,7 +81,7 @@ function faultOf({ host }: LocalMember, journal: Journal, call: OpenCall, now: n
   const { timeout, behindMax = Infinity } = host.options;
   // a large state must get onto a slow disk in the end
   const patience = journal.current ? 1 : 2 ** journal.stall.joinsInVain;
-  if (now - call.since >= timeout + (patience * call.bytes) / bytesPerMilli)
+  if (call.polls >= pollsMin && now - call.since >= timeout + (patience * call.bytes) / bytesPerMilli)
     return `the disk of ${host.incarnation.id} has not answered for ${Math.round(now - call.since)} ms`;
   if (now - journal.awaitedSince < behindMax) return undefined;
   return `the disk of ${host.incarnation.id} has been behind for ${behindMax} ms (limits.behindMax)`;
@@ -124,16 +128,18 @@ export function tryOwnDisk(member: LocalMember, stalled: NodeId): void {
   journal.afterNextSync(() => {
     journal.stall.isTrying = false;
     const isQuick = host.runtime.now() - from < limitOf(host) / 2;
-    if (isQuick && journalOf(member) === journal && isJoined(member) && !isDiscarding(member))
+    if (isQuick && journalOf(member) === journal && isJoined(member) && hasState(member) && !isDiscarding(member))
       tell(host, { kind: 'notice', group, notice: 'disk-works' });
   });
 }
 
 /** Another member says that its disk is quick. */
 export function noteQuickDisk(member: LocalMember): void {
-  const stall = journalOf(member)?.stall;
+  const journal = journalOf(member);
   // answers to another member's question count too, but only the first of a stall
-  if (stall?.answeredAt === -Infinity) stall.answeredAt = member.host.runtime.now();
+  if (journal?.stall.answeredAt !== -Infinity) return;
+  journal.stall.answeredAt = member.host.runtime.now();
+  journal.stall.answeredIn = journal.current?.cursor.view?.id;
 }
 
 function nameDisk({ host, group, log }: LocalMember, node: NodeId): void {
