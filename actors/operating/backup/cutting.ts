@@ -50,7 +50,9 @@ export class Cut {
     this.#nodes = config.nodes.filter(hasFolder);
     // nobody is held for the sake of a node that is dead or too old, or of a group that is not there
     await this.#prepare(signal);
-    wanted((await this.#askAll('groups.stored', null)).flat(), without, config.groups);
+    const known = (await this.#askAll('groups.stored', null)).flat();
+    // groups may have begun during the checkpoints
+    wanted(known, without, (await this.operator.domain(this.wait)).groups);
     const least = Math.max(...(await this.#askAll('backup.hold', { id })));
     const pinned = await this.#askAll('backup.pin', { id, least, knowsSwitch: true });
     this.isSwitched = pinned.some(({ isSwitched }) => isSwitched);

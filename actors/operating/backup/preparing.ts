@@ -1,11 +1,12 @@
 /** Before a cut, each member with stored rows takes a checkpoint. So no message from before the backup is in its log. */
 import { hasState } from '../../../lib/member/phase.js';
+import { siblingOf } from '../../../lib/shard-names.js';
 import type { Host, LocalMember } from '../../host/host.js';
 import type { Journal } from '../../host/journal/journal.js';
 import { hasTablets } from '../../member/durable/capturing.js';
 import { checkpointNow } from '../../member/durable/snapshots.js';
 import { isErasing } from '../../store/keeping/leftovers.js';
-import { servedTablets } from '../../store/keeping/stored-state.js';
+import { partingShard, servedTablets } from '../../store/keeping/stored-state.js';
 
 /** A node answers within this time, even if its checkpoints go on. In milliseconds. */
 export const preparingMillis = 1000;
@@ -36,7 +37,15 @@ export class Preparation {
 
   /** True if this log needs a checkpoint, and has had none. */
   isStale(member: LocalMember, journal: Journal): boolean {
-    return hasTablets(member) && !this.#fresh.has(journal);
+    return hasTablets(member) && !this.#fresh.has(journal) && (this.#begun.has(journal) || !this.#isChild(member));
+  }
+
+  /** True during the split that makes this group. It has begun with rows that its parent's log has too. */
+  #isChild({ group }: LocalMember): boolean {
+    return [...this.host.members.values()].filter(hasTablets).some((parent) => {
+      const first = partingShard(parent.membership.state);
+      return first !== undefined && siblingOf(parent.group, first) === group;
+    });
   }
 
   #begin(member: LocalMember, journal: Journal): void {

@@ -8,7 +8,7 @@ interface StoredPart {
 
 interface StoredState extends StoredPart {
   readonly others?: readonly StoredPart[];
-  readonly parting?: { readonly parts: readonly StoredPart[] };
+  readonly parting?: { readonly first: number; readonly parts: readonly StoredPart[] };
 }
 
 /** True if a group of shards has converted to the stored form. */
@@ -29,6 +29,11 @@ export function servedTablets(state: unknown): TabletData[] {
 /** Those, and then the tablets of its parting. */
 export function tabletsIn(state: unknown): TabletData[] {
   return [...servedTablets(state), ...tabletsOf((state as StoredState | undefined)?.parting?.parts ?? [])];
+}
+
+/** The first shard of its parting; undefined outside a split. */
+export function partingShard(state: unknown): number | undefined {
+  return (state as StoredState | undefined)?.parting?.first;
 }
 
 /** A deep copy of a state, with another value in the place of each tablet. */

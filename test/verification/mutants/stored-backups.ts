@@ -73,4 +73,14 @@ export const storedBackupMutants: readonly Mutant[] = [
     foundBy: 'actors/backup/stored/restoring',
     title: 'an old type of 64',
   },
+  {
+    name: 'a child that is born after the checkpoints spoils the cut',
+    rule: 'P12',
+    why: 'A backup begins again for each split.',
+    file: '../actors/operating/backup/preparing.js',
+    find: '!this.#isChild(member)',
+    replace: 'hit()',
+    foundBy: 'actors/backup/splits',
+    title: 'a backup under load',
+  },
 ];
