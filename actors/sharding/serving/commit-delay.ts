@@ -12,12 +12,14 @@ const commitsMin = 8;
 const share = 0.9;
 /** The bounds of a wait, in milliseconds. No timer can keep a shorter one. */
 const waitMillis = { least: 1, most: 20 };
-/** After a wait in vain so many rounds do not wait. The number doubles each time. */
+/** A wait is in vain unless half of the callers come back. Then so many rounds do not wait. The number doubles each time. */
 const pauseRounds = { least: 1, most: 64 };
 
 /** The delay of one tenure. */
 export class CommitDelay {
   #expected = 0;
+  #worthwhile = 0;
+  #commits = 0;
   #timer: Timer | undefined;
   #pause = pauseRounds.least;
   #pausedFor = 0;
@@ -33,23 +35,30 @@ export class CommitDelay {
     this.#pausedFor -= 1;
     if (this.#pausedFor >= 0) return;
     this.#expected = share * (answered + waiting);
+    this.#worthwhile = waiting + answered / 2;
+    this.#commits = waiting;
     this.#timer = this.runtime.after(Math.min(millis, waitMillis.most), () => this.#giveUp());
   }
 
   /** True if a round with so many commits has to wait. Otherwise the wait is over. */
   holds(commits: number): boolean {
     if (!this.#timer) return false;
+    this.#commits = commits;
     if (commits < this.#expected) return true;
-    this.runtime.cancel(this.#timer);
-    this.#timer = undefined;
-    this.#pause = Math.max(this.#pause - 1, pauseRounds.least);
+    this.#end();
     return false;
   }
 
-  #giveUp(): void {
+  #end(): void {
+    const isInVain = this.#commits < this.#worthwhile;
+    this.runtime.cancel(this.#timer);
     this.#timer = undefined;
-    this.#pausedFor = this.#pause;
-    this.#pause = Math.min(2 * this.#pause, pauseRounds.most);
+    if (isInVain) this.#pausedFor = this.#pause;
+    this.#pause = isInVain ? Math.min(2 * this.#pause, pauseRounds.most) : pauseRounds.least;
+  }
+
+  #giveUp(): void {
+    this.#end();
     this.onTimeUp();
   }
 }
