@@ -15,7 +15,7 @@ import type { Volume, VolumeName } from '../../store/volume.js';
 import { volumesOf } from './volume-users.js';
 
 /** So many tablets are written at once, which lets them share the store's syncs. */
-const lanes = 4;
+const lanes = 16;
 /** A clone reads at most so many rows at a time. */
 const pageRows = 4096;
 
