@@ -334,6 +334,8 @@ export class LocalMember {
   copyNoticed = false;
   /** True if one of the member's functions has returned a promise. */
   asynchronous = false;
+  /** True for the shards of a layer with a store. Its promises cannot deadlock, so they leave the member trusted. */
+  awaitsOnlyRows = false;
   /** The number of calls of the member's functions that have returned without a promise. */
   returned = 0;
   /** The number of messages for which the function returned nothing, although there was a state. */

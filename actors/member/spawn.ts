@@ -92,6 +92,7 @@ interface Loose {
   readonly [asShard]?: Omit<Versioning, 'behaviors'> & {
     readonly versions: readonly Version<AnyProps>[];
     readonly hasCoordinator: boolean;
+    readonly hasStore: boolean;
   };
   readonly onDirect?: (state: unknown, msg: unknown, ctx: unknown) => unknown;
   readonly restore?: (snapshot: unknown, earlier: Earlier<unknown, unknown>) => unknown;
@@ -205,6 +206,7 @@ function spawnGroup(
     props,
   );
   member.asynchronous = isAsync(behavior);
+  member.awaitsOnlyRows = props[asShard]?.hasStore === true;
   registerMember(member);
   patchActor(actor);
   wrapAncestors(member);

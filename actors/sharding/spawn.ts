@@ -137,7 +137,13 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
     const versions = plain.map((each) => ({ ...each, accept, initialStateFunc }));
     const { f, ...newest } = versions.at(-1) as ShardVersion;
     const upgrade = upgradeShard.bind(undefined, host.runtime, settings);
-    const ofShard = { versions, upgrade, first: () => rollout.first(), hasCoordinator: settings.layer !== undefined };
+    const ofShard = {
+      versions,
+      upgrade,
+      first: () => rollout.first(),
+      hasCoordinator: settings.layer !== undefined,
+      hasStore: settings.layer?.convert !== undefined,
+    };
     const props = { ...newest, version, compare, [asShard]: ofShard };
     const refClass = settings.layer && class extends KeyedRef {};
     if (refClass) Object.assign(refClass.prototype, settings.layer?.methods);

@@ -68,7 +68,7 @@ function callWatched<A, B, C>(member: LocalMember, f: (a: A, b: B, ctx: C) => un
     throw error;
   }
   if (isPromise(result)) {
-    member.asynchronous = true;
+    member.asynchronous ||= !member.awaitsOnlyRows;
     result.then(close, close);
   } else {
     close();
@@ -92,7 +92,7 @@ export function callTrusted<A, B, C>(
   try {
     const result = f.call(ctx, a, b, ctx);
     if (isPromise(result)) {
-      member.asynchronous = true;
+      member.asynchronous ||= !member.awaitsOnlyRows;
       for (const refuse of suspects) refuse();
     }
     return result;

@@ -9,7 +9,7 @@ export const collectionMutants: readonly Mutant[] = [
     why: 'A resumed run goes another way.',
     file: '../actors/objects/run/collections.js',
     find: '() => earlier',
-    replace: 'hit',
+    replace: '() => hit()',
     foundBy: 'actors/objects/collections/collections',
     title: 'reads end',
   },

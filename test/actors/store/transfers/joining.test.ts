@@ -9,6 +9,7 @@ import { emptyTablet } from '../../../../actors/store/tablets/tablets.js';
 import { Asker, type Batch, type Offer } from '../../../../actors/sharding/fetching/questions.js';
 import type { Volume } from '../../../../actors/store/volume.js';
 import { docBytes, docCount, filled, group } from './kit.js';
+import { isTrusted } from '../../../../actors/host/callbacks/calls.js';
 
 const allBytes = docBytes * docCount;
 
@@ -176,4 +177,9 @@ test('a node gets no rows that authorize keeps from it, or that are lent to anot
   const { ticket } = await domain.until(asker('b').ask<Offer>('docs', group));
   const pulled = asker('z').ask(ticket, { kind: 'begin', shard: 0, since: null });
   await t.throwsAsync(domain.until(pulled), { message: /lent to another node/ });
+});
+
+test('replicas that have waited for rows still apply commits without an async context', async (t) => {
+  const { host } = await filled(t);
+  for (const name of 'abc') t.true(isTrusted(must(host(name).members.get(group), 'a member')));
 });
