@@ -90,7 +90,7 @@ export interface AdminActions {
   'release.switch': { args: null; answer: null };
 
   /** The steps of a backup: see `backup/cutting.ts`. Use `sendTo`. A hold answers with its configuration's number. */
-  'backup.hold': { args: { id: string }; answer: number };
+  'backup.hold': { args: { id: string; prepares?: true }; answer: number };
   'backup.pin': {
     /** Release 0.4.0 gives none of the optional fields. */
     args: { id: string; least: number; knowsSwitch?: true };

@@ -40,7 +40,7 @@ export async function serve(
   try {
     // the node's turn has to end first
     await Promise.resolve();
-    const value = await carryOut(host, own, operator, requestIn(decodeValue(bytes, host.refs)));
+    const value = await carryOut(host, own, operator, asMeant(requestIn(decodeValue(bytes, host.refs))));
     return encodeValue({ ok: true, value } satisfies AdminAnswer, host.refs);
   } catch (error) {
     const code =
@@ -54,6 +54,12 @@ function requestIn(value: unknown): AdminRequest {
   const { group, action, args } = (value ?? {}) as Partial<AdminRequest>;
   if (typeof action === 'string' && (group === null || typeof group === 'string')) return { group, action, args };
   throw new RequestFailed('failed', 'the request is malformed');
+}
+
+/** Preparing a backup needs the right to take one. It travels as `backup.end`, which does nothing at a node of 0.4.0. */
+function asMeant(request: AdminRequest): AdminRequest {
+  const { prepares } = (request.args ?? {}) as { prepares?: unknown };
+  return request.action === 'backup.end' && prepares ? { ...request, action: 'backup.hold' } : request;
 }
 
 function actionFor(host: Host, own: NodeActions, { group, action }: AdminRequest): OperatorAction {

@@ -25,8 +25,8 @@ interface Pinned extends PinnedLog {
 interface Part {
   readonly pins: Map<string, Pinned>;
   readonly preparation: Preparation | undefined;
-  /** Ends the hold, and returns how long it has lasted. */
-  readonly release: () => number;
+  /** Ends the hold, and returns how long it has lasted. A part that only prepares has none. */
+  readonly release?: () => number;
   hasLapsed: boolean;
   timer?: object;
 }
@@ -37,8 +37,7 @@ export function backupActions(host: Host): NodeActions {
   const parts = new Map<string, Part>();
 
   async function prepare(id: string): Promise<number> {
-    if (!parts.has(id))
-      parts.set(id, { pins: new Map(), preparation: new Preparation(host), release: () => 0, hasLapsed: true });
+    if (!parts.has(id)) parts.set(id, { pins: new Map(), preparation: new Preparation(host), hasLapsed: true });
     return use(id).preparation?.advance() ?? 0;
   }
 
@@ -75,7 +74,7 @@ export function backupActions(host: Host): NodeActions {
   function release(id: string): AdminActions['backup.release']['answer'] {
     const part = use(id);
     const nodes = host.incarnation.domain?.nodes.map((node) => node.id) ?? [];
-    part.release();
+    part.release?.();
     return { hasLapsed: part.hasLapsed, nodes };
   }
 
@@ -84,15 +83,18 @@ export function backupActions(host: Host): NodeActions {
     parts.delete(id);
     runtime.cancel(part?.timer);
     for (const log of part?.pins.values() ?? []) for (const each of [log, ...log.volumes]) each.close();
-    return part?.release() ?? 0;
+    return part?.release?.() ?? 0;
   }
 
   return (group) => ({
-    'backup.hold': { changes: () => 'takes a backup, and holds sends for a moment', run: ({ id }) => hold(id) },
+    'backup.hold': {
+      changes: ({ prepares }) => (prepares ? 'prepares a backup' : 'takes a backup, and holds sends for a moment'),
+      run: ({ id, prepares }) => (prepares ? prepare(id) : hold(id)),
+    },
     'backup.pin': { run: (args) => pin(host, use(args.id), args) },
     'backup.release': { run: ({ id }) => release(id) },
     'backup.read': { run: (args) => read(use(args.id), group, args) },
-    'backup.end': { run: ({ id, prepares }) => (prepares ? prepare(id) : end(id)) },
+    'backup.end': { run: ({ id }) => end(id) },
   });
 }
 
@@ -124,10 +126,11 @@ function pinWithVolumes({ disk }: Host, { writer, cursor }: OpenLog): Pinned | s
 /** Pins the logs of present members. Each has all that its group has confirmed up to the configuration `least`. */
 function pin(
   host: Host,
-  { pins, preparation }: Part,
+  { pins, preparation, release }: Part,
   { least, knowsSwitch }: AdminActions['backup.pin']['args'],
 ): AdminActions['backup.pin']['answer'] {
   const { domain: config, id } = host.incarnation;
+  if (!release) throw new RequestFailed('refused', `${id} pins nothing before backup.hold`);
   if (!config || config.number < least) throw new RequestFailed('failed', `${id} is behind the other nodes`);
   const isSwitched = host.switching.isDone;
   if (isSwitched && !knowsSwitch)
