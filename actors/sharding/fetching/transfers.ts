@@ -20,8 +20,11 @@ import { Asker, isPresent, type Offer } from './questions.js';
 /** A prefetch ends after a round with fewer bytes, one that has not halved them, or so many rounds. */
 const restBytes = 256 * 1024;
 const roundsMax = 6;
-/** The pause after this node's own disk has failed a prefetch, in milliseconds. */
-const diskPauseMillis = 5000;
+/** The pause after this node's own disk has failed a prefetch. It doubles, since each try may fail the whole store. */
+const diskPauseMillis = { first: 5000, most: 300_000 };
+/** The pause after a donor has failed, and how often a pause looks whether it is still needed. */
+const donorPauseMillis = 1000;
+const pollMillis = 100;
 /** So many large tablets are pulled whole at a time. */
 const bulkMax = 2;
 /** The copies take up to half of the cache's bound beside it, and may always take this much. */
@@ -45,6 +48,7 @@ class Transfers implements RowTransfers {
   /** The fetches whose copies are in the member's mailbox. Its end empties that. */
   readonly #taken = new Set<Fetch>();
   #prefetching: Promise<void> | undefined;
+  #diskPauseMillis = diskPauseMillis.first;
 
   constructor(
     private readonly sharding: Sharding,
@@ -83,6 +87,7 @@ class Transfers implements RowTransfers {
       const what = `${before} bytes of rows before it joined, and ${fetch.bytes - before} since`;
       placement.log.info(`this replica of '${this.shard.group}' has fetched ${what}`);
       this.#taken.add(fetch);
+      this.#diskPauseMillis = diskPauseMillis.first;
       return { tablets, release: () => this.#release(fetch) };
     };
     return { take };
@@ -135,7 +140,7 @@ class Transfers implements RowTransfers {
   /** Never rejects: the member fetches what is left as it joins. */
   async #prefetch(): Promise<void> {
     const { number, group } = this.shard;
-    const { host, placement } = this.sharding;
+    const { placement } = this.sharding;
     let turn = number;
     let before = Infinity;
     for (let round = 0; round < roundsMax; round++) {
@@ -149,14 +154,35 @@ class Transfers implements RowTransfers {
       } catch (error) {
         placement.log.info(`the rows of '${group}' have not come from ${donor}: ${String(error)}`);
         turn += 1;
-        if (!(error instanceof DiskFailed)) continue;
+        if (!(error instanceof DiskFailed)) {
+          await this.#pause(donorPauseMillis, () => this.#donors().includes(donor));
+          continue;
+        }
         // a join would fail too, and stop the group meanwhile
-        host.notes.note('error', 'prefetch', `this node cannot take '${group}' yet: ${error.message}`, { group });
-        await new Promise<void>((resolve) => host.runtime.after(diskPauseMillis, resolve, 'background'));
+        await this.#avoid(error);
         round = 0;
         before = Infinity;
       }
     }
+  }
+
+  /** Asks the placement to prefer other hosts for a while. Resolves after that, or once there is nothing to fetch. */
+  #avoid({ message }: DiskFailed): Promise<void> {
+    const { host } = this.sharding;
+    const { group } = this.shard;
+    const millis = this.#diskPauseMillis;
+    host.notes.note('error', 'prefetch', `this node cannot take '${group}' yet: ${message}`, { group });
+    this.#diskPauseMillis = Math.min(2 * millis, diskPauseMillis.most);
+    this.shard.avoidedUntil = host.runtime.now() + millis;
+    this.sharding.wake();
+    return this.#pause(millis, () => this.#donors().length > 0);
+  }
+
+  async #pause(millis: number, isNeeded: () => boolean): Promise<void> {
+    const { runtime } = this.sharding.host;
+    const end = runtime.now() + millis;
+    while (runtime.now() < end && isNeeded())
+      await new Promise<void>((resolve) => runtime.after(pollMillis, resolve, 'background'));
   }
 
   /** Resolves with the bytes that it has moved. */
