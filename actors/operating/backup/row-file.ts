@@ -30,7 +30,7 @@ export function volumesInFiles(directory: string, log: Entry & { readonly domain
 }
 
 /** The first read checks the whole file, and notes where its pages are. */
-class RowFile implements Pick<Volume, 'get' | 'rows'> {
+class RowFile implements Pick<Volume, 'get' | 'rows' | 'keys'> {
   #places: Promise<Place[]> | undefined;
 
   constructor(private readonly file: ListedFile) {}
@@ -51,6 +51,11 @@ class RowFile implements Pick<Volume, 'get' | 'rows'> {
     );
     if (reverse) rows.reverse();
     return { items: rows.slice(0, most), isLast: end - start === 1 && rows.length <= most };
+  }
+
+  async keys(range: KeyRange, most: number): Promise<Page<string>> {
+    const { items, isLast } = await this.rows(range, most);
+    return { items: items.map(([key]) => key), isLast };
   }
 
   freeze(): this {
