@@ -1,5 +1,5 @@
 /** The rows that a backup keeps of a tablet: those of its volume under the snapshot's changes, without the dead ones. */
-import { livingKeys } from '../../store/keeping/leftovers.js';
+import { keptValue, livingKeys } from '../../store/keeping/leftovers.js';
 import type { TabletData } from '../../store/tablet-types.js';
 import { rowSize } from '../../store/tablets/weights.js';
 import type { Row } from '../../store/volume.js';
@@ -31,9 +31,10 @@ export async function* livePages(volume: Rows, data: TabletData): AsyncIterable<
   const page: Row[] = [];
   let bytes = 0;
   for await (const rows of merged(volume, data)) {
-    for (const row of rows.filter(([key]) => isLiving(key))) {
-      page.push(row);
-      bytes += rowSize(...row);
+    for (const [key, value] of rows) {
+      if (!isLiving(key)) continue;
+      page.push([key, keptValue(key, value)]);
+      bytes += rowSize(key, value);
       if (bytes < pageBytes) continue;
       yield [encodeRows(page.splice(0))];
       bytes = 0;

@@ -10,7 +10,7 @@ import { isPage } from '../../codec/page-mark.js';
 import { SnapshotDecoder, stateEncoder } from '../../codec/snapshot.js';
 import { familyOf } from '../../disk/names.js';
 import { behind, firstBlock } from '../../member/state-head.js';
-import { livingKeys } from '../../store/keeping/leftovers.js';
+import { keptValue, livingKeys } from '../../store/keeping/leftovers.js';
 import { copyWith, tabletsIn } from '../../store/keeping/stored-state.js';
 import type { TabletData } from '../../store/tablet-types.js';
 import { shownRefs } from '../offline.js';
@@ -85,8 +85,10 @@ export class Rebasing {
       return { version, base: { store, volume, version }, changes: new Map() };
     }
     const isLiving = livingKeys();
-    for (const key of [...changes.keys()].sort())
-      if (changes.get(key)?.[0] === null || !isLiving(key)) changes.delete(key);
+    for (const [key, [value, written]] of [...changes].sort(([a], [b]) => (a < b ? -1 : 1))) {
+      if (value === null || !isLiving(key)) changes.delete(key);
+      else changes.set(key, [keptValue(key, value), written]);
+    }
     return data;
   }
 }

@@ -3,6 +3,7 @@
  * without the code of objects; a test compares both.
  */
 import type { Tablet } from '../tablet-types.js';
+import type { Packed } from '../volume.js';
 
 const prefixes = { answers: 'ca', deadHomes: 'cdi', deadLeads: 'cdl', items: 'ci', questions: 'cq' };
 
@@ -11,6 +12,13 @@ export async function isErasing(tablet: Tablet): Promise<boolean> {
   for (const from of [prefixes.answers, prefixes.deadLeads, prefixes.questions])
     if ((await tablet.keys({ from, to: `${from}\uffff` }, 1)).items.length > 0) return true;
   return false;
+}
+
+/** The value that a backup keeps. A dead mark names two keys of a removed object, so it gets the span of its whole home. */
+export function keptValue(key: string, value: Packed): Packed {
+  if (!key.startsWith(prefixes.deadHomes)) return value;
+  const home = key.slice(prefixes.deadHomes.length - 1);
+  return JSON.stringify({ from: home, to: home.replace('.', '/') });
 }
 
 /** Returns a test that is false for the rows in a removed object's collections. Give it all keys of a tablet, upwards. */
