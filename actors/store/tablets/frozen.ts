@@ -8,7 +8,7 @@ import { rowSize } from './weights.js';
 
 /** A page ends with the row that takes it beyond this size. */
 const pageBytes = 256 * 1024;
-/** The most values that are read at once while their sizes are unknown. */
+/** The most values that are read at once. A read takes about a page by the sizes of the last, and at most twice as many. */
 const valuesMax = 32;
 /** Each flush lists its keys. So many are remembered, and given only once. */
 const givenKeysMax = 50_000;
@@ -61,12 +61,16 @@ export class Frozen implements FrozenTablet {
   ): AsyncIterable<(readonly [string, Change])[]> {
     const { changes, base } = this.data;
     const given = new Set<string>();
+    let count = 1;
     for await (const versions of flushed) {
       const keys = [...versions.keys()].filter((key) => !changes.has(key) && !given.has(key));
       for (const key of keys) if (given.size < givenKeysMax) given.add(key);
-      for (let at = 0; at < keys.length; at += valuesMax) {
-        const some = keys.slice(at, at + valuesMax);
+      for (let at = 0; at < keys.length;) {
+        const some = keys.slice(at, at + count);
         const values = await (this.volume as FrozenVolume).get(some);
+        const bytes = some.reduce((sum, key, i) => sum + rowSize(key, values[i] ?? null), 0);
+        count = Math.min(valuesMax, 2 * count, Math.ceil((some.length * pageBytes) / bytes));
+        at += some.length;
         // the last write of each is no later than the base
         yield some.map((key, i) => [key, [values[i] ?? null, base?.version ?? this.version]]);
       }
