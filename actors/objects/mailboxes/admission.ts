@@ -9,7 +9,7 @@ import type { Coordinator } from '../coordinator.js';
 import type { BoxName } from '../replica/records.js';
 import { type Later, type Mark, markAfter } from '../rows/rows.js';
 
-/** A method admits about so many keys in all shards, or else enough in each to use all slots. */
+/** A method admits about so many keys in all shards, or else enough in each to use all slots, up to as many. */
 const keysInAll = 4096;
 /** Fewer if their states would take more than `inAll`. Until a term has seen one, it guesses their size. */
 const stateBytes = { inAll: 32 * 1024 * 1024, guess: 128 * 1024 };
@@ -48,7 +48,7 @@ export class Admission {
   /** A pass may admit as many again. */
   get keysMax(): number {
     const { kind, rows } = this.coordinator;
-    const { concurrency } = kind.limits;
+    const concurrency = Math.min(kind.limits.concurrency, keysInAll);
     const byCount = Math.max(concurrency, keysInAll / kind.shards);
     const byBytes = Math.max(concurrency, stateBytes.inAll / (this.#stateBytes ?? stateBytes.guess)) / kind.shards;
     return rows.states ? Math.ceil(Math.min(byCount, byBytes)) : Infinity;
