@@ -26,6 +26,8 @@ export class Compaction {
   #progress: Progress = {};
   /** Since the last round began. */
   #garbageBytes = 0;
+  /** The garbage that the last round has taken on, and the snapshots that may have kept it in the files. */
+  #round = { bytes: 0, keepers: new Set<DatabaseReader>() };
 
   constructor(
     private readonly database: Database,
@@ -52,7 +54,10 @@ export class Compaction {
     const millis = Math.min(Math.max(liveBytes / wait.bytesPerMilli, wait.millisMin), wait.millisMax);
     // the clock may have been set back
     if (Math.abs(this.wall() - since) >= millis) return true;
-    return this.#garbageBytes > liveBytes / 2 && (await this.database.bytes()) > 2 * liveBytes + slackBytes;
+    // until they close, another round would free no more
+    const isKept = [...this.#round.keepers].some((snapshot) => this.snapshots.has(snapshot));
+    const bytes = this.#garbageBytes + (isKept ? 0 : this.#leftBytes());
+    return bytes > liveBytes / 2 && (await this.database.bytes()) > 2 * liveBytes + slackBytes;
   }
 
   /** Takes a step if one is due. Gives true if another follows. */
@@ -62,16 +67,27 @@ export class Compaction {
       if (!(await this.#isDue(liveBytes))) return false;
       progress.cursor = '';
       progress.since = undefined;
+      this.#round = { bytes: this.#garbageBytes + this.#leftBytes(), keepers: new Set() };
       this.#garbageBytes = 0;
     }
-    if (this.snapshots.size > 0) progress.since ??= this.wall();
+    this.#noteKeepers();
     // this also waits for the writes whose garbage the round has taken on
     await this.#save();
     progress.cursor = await this.database.compact(progress.cursor);
     if (progress.cursor !== undefined) return true;
-    if (this.snapshots.size > 0) progress.since ??= this.wall();
+    this.#noteKeepers();
     await this.#save();
     return false;
+  }
+
+  #noteKeepers(): void {
+    if (this.snapshots.size > 0) this.#progress.since ??= this.wall();
+    for (const snapshot of this.snapshots) this.#round.keepers.add(snapshot);
+  }
+
+  /** The garbage that the last round may have left. */
+  #leftBytes(): number {
+    return this.#round.keepers.size > 0 ? this.#round.bytes : 0;
   }
 
   #save(): Promise<void> {
