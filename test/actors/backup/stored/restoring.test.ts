@@ -163,6 +163,7 @@ test.serial('a file of rows gives keys and ranges in both directions', async (t)
     const found: Row[] = [];
     for (let range: KeyRange | undefined = { from: all[30]![0], to: all[200]![0], reverse }; range;) {
       const { items, isLast } = await volume.rows(range, 7);
+      t.deepEqual(await volume.keys(range, 7), { items: items.map(([key]) => key), isLast });
       found.push(...items);
       range = isLast ? undefined : restOf(range, found.at(-1)![0]);
     }
