@@ -32,6 +32,8 @@ const apart = [
   'actors/store/engine/level-process.js',
   'actors/store/engine/program.js',
 ];
+/** Those that stand apart import these, which have no state. They are joined, and copied as well. */
+const twice = ['actors/disk/engine.js', 'actors/store/engine/turns.js'];
 /** These get no companions: they need a browser to load, and tests load the page's other modules in Node.js. */
 const forBrowsers = ['actors/inspector/page/overview.js'];
 
@@ -55,12 +57,14 @@ const compiledNames = readdirSync(compiled, { recursive: true })
   .filter((name) => /\.c?js$/.test(name) && existsSync(name.replace(/js$/, 'ts')))
   .sort();
 
+const alone = reach(apart.map(pathOf));
+
 /** For each module that is joined, the name of the file that gets its code, without `.js`. */
 function plan() {
   const places = new Map();
-  const alone = reach(apart.map(pathOf));
   for (const file of reach(roots.map(pathOf)))
-    if (!alone.has(file)) places.set(file, `${layers.findLast((layer) => isIn(layer, file))}/joined`);
+    if (!alone.has(file) || twice.map(pathOf).includes(file))
+      places.set(file, `${layers.findLast((layer) => isIn(layer, file))}/joined`);
 
   const all = compiledNames.filter((name) => name.endsWith('.js')).map(pathOf);
   const entries = Object.values(JSON.parse(textOf('package.json')).exports)
@@ -101,7 +105,7 @@ const { output } = await build({
     sourcemap: hasMaps,
   },
 });
-for (const { fileName, code, source } of output) write(fileName, code ?? source);
+for (const { fileName, code, source } of output) if (!twice.includes(fileName)) write(fileName, code ?? source);
 
 // the package must not get what an earlier build has joined under another name
 for (const top of tops) {
@@ -125,6 +129,7 @@ for (const { facadeModuleId, code } of output.filter(({ isEntry }) => isEntry)) 
 
 /** A module's text, with imports straight from `joined.js`. That spares Node.js and the package the files between. */
 function shortened(file) {
+  if (alone.has(file)) return textOf(file);
   return textOf(file).replace(/^(import|export) \{(.+)\} from '(\..*)';$/gm, (line, verb, list, from) => {
     const names = pairsIn(list).map(([name, as]) => [as, ...(homes.get(path.join(file, '..', from))?.get(name) ?? [])]);
     const home = names[0]?.[1];
@@ -139,7 +144,7 @@ function shortened(file) {
 
 for (const name of compiledNames) {
   const file = pathOf(name);
-  if (joined.has(file)) continue;
+  if (joined.has(file) && !alone.has(file)) continue;
   if (name === path.normalize('actors/client/index.js') && !hasMaps) write(name, await clientFrom(file));
   else if (name === path.normalize('actors/client/node.js') && !hasMaps) write(name, nodeEntryFrom(file));
   else write(name, shortened(file).replace(mapMark, `${mapMark}${pathToFileURL(path.dirname(file))}/`));

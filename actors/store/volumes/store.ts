@@ -4,7 +4,6 @@ import { assert } from '../../../lib/assert.js';
 import { damagedCode, engineError, type Database, type Engine, type OpenMode } from '../../disk/engine.js';
 import type { FileSystem } from '../../disk/file-system.js';
 import { DiskFailed } from '../../types/disk-failed.js';
-import { levelEngine } from '../engine/level-engine.js';
 import { Turns } from '../engine/turns.js';
 import type { Store, Volume } from '../volume.js';
 import { isDamage, isMarkedDamaged, markDamaged, randomId, storeFailure } from './directory.js';
@@ -123,9 +122,15 @@ function markIfDamaged({ files, path, mode }: StoreOptions, error: DiskFailed): 
   if (isDamage(error) && mode !== 'read') markDamaged(files, path);
 }
 
+/** A process without a store loads nothing of the real engine. */
+const lateEngine: Engine = {
+  whyMissing: () => import('../engine/level-engine.js').then(({ levelEngine }) => levelEngine.whyMissing(), String),
+  open: (path, mode) => import('../engine/level-engine.js').then(({ levelEngine }) => levelEngine.open(path, mode)),
+};
+
 /** The engine for stores on these files. */
 export function engineOf(files: FileSystem): Engine {
-  return files.engine ?? levelEngine;
+  return files.engine ?? lateEngine;
 }
 
 /** Loads the engine for these files. Gives the cause and the remedy if it cannot. */
