@@ -62,7 +62,7 @@ export type CollectionRules<Key, Value> = {
 export type ShownRows<Collections, Listed> = {
   readonly [Name in keyof Listed & keyof Collections]: [
     key: RowOf<Collections[Name]>[0],
-    value: Listed[Name] extends { readonly watch: (...args: never) => infer Shown }
+    value: Listed[Name] extends Readonly<Record<'watch', (...args: never) => infer Shown>>
       ? Shown extends true
         ? RowOf<Collections[Name]>[1]
         : Exclude<Shown, false | null | void>

@@ -37,11 +37,11 @@ test.serial('R10: the calls of one turn share their messages, although their sha
   t.true(messages() - before < 40, `${messages() - before} messages`);
 });
 
-test.serial('R10: the calls of one turn to many shards take one message to each holder', async (t) => {
+test.serial('R10: the calls of one turn to many shards take one message to their sequencer', async (t) => {
   const { domain, sent, call } = await keyed(t, count, 24);
   const before = sent();
   await domain.until(Promise.all(upTo(200).map((i) => call(`k${i}`))));
-  t.is(sent() - before, 3);
+  t.is(sent() - before, 1);
 });
 
 test.serial('R11: one holder answers a series of calls', async (t) => {
