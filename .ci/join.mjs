@@ -30,7 +30,6 @@ const apart = [
   'actors/toolkit/jobs/pool/options.js',
   // nor does the process of the storage engine
   'actors/store/engine/level-process.js',
-  'actors/store/engine/program.js',
 ];
 /** Those that stand apart import these, which have no state. They are joined, and copied as well. */
 const twice = ['actors/disk/engine.js', 'actors/store/engine/turns.js'];

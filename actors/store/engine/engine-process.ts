@@ -3,9 +3,12 @@
  * SIGBUS; either ends only this process. It also has its own threads, so no compaction delays the sync of a log.
  */
 import { fork, type ChildProcess } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import { engineError } from '../../disk/engine.js';
-import { findProgram } from './program.js';
 import type { EngineReply, EngineRequest } from './requests.js';
 
 /** The code of an error for a request whose process has ended. */
@@ -17,6 +20,16 @@ const stuckMillis = 30_000;
 export function isShortage(error: unknown): boolean {
   const { syscall = '', code = '' } = error as NodeJS.ErrnoException;
   return syscall.startsWith('spawn') && ['EAGAIN', 'EMFILE', 'ENFILE', 'ENOMEM'].includes(code);
+}
+
+/** Throws if there is none. */
+function findProgram(): string {
+  // tools that trace a server's files follow this form
+  const beside = String(new URL('./level-process.js', import.meta.url));
+  if (/^file:.*\/level-process\.js$/.test(beside) && existsSync(fileURLToPath(beside))) return fileURLToPath(beside);
+  // this module is part of a bundle
+  const manifest = createRequire(import.meta.url).resolve(['nact-groups', 'package.json'].join('/'));
+  return join(dirname(manifest), 'dist/actors/store/engine/level-process.js');
 }
 
 function start(): ChildProcess {
