@@ -56,7 +56,8 @@ export async function leftoversAt(system: Ref<never>): Promise<string[]> {
  */
 export async function removeOrphansAt(system: Ref<never>): Promise<void> {
   const { routes } = hostOf(system);
-  for (const [group, shared] of await shardsAt(system)) {
+  for (const [address, shared] of await shardsAt(system)) {
+    const group = routes.get(address)?.group ?? address;
     for (const { orphan, head, entries } of [...(shared?.journals?.values() ?? [])]) {
       if (orphan === undefined || !('client' in head.source) || ![...entries.values()].some(isEffective)) continue;
       for await (const failure of routes.get(group)?.backlog()?.failed(0) ?? [])
