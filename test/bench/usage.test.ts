@@ -10,7 +10,7 @@ import { diskOf, memoryOf } from '../../bench/large/usage.js';
 
 const onLinux = process.platform === 'linux' ? test : test.skip;
 
-onLinux("a process's memory includes its child's", async (t) => {
+onLinux("only on Linux: a process's memory includes its child's", async (t) => {
   const program = 'globalThis.kept = Buffer.alloc(50e6, 1); console.log(); process.stdin.resume()';
   const shell = spawn('sh', ['-c', '"$0" -e "$1"; true', process.execPath, program]);
   await once(shell.stdout, 'data');
@@ -21,7 +21,7 @@ onLinux("a process's memory includes its child's", async (t) => {
   t.is(memoryOf(shell.pid as number), 0);
 });
 
-onLinux("a directory's size includes its folders", (t) => {
+onLinux("only on Linux: a directory's size includes its folders", (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'usage-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   mkdirSync(path.join(folder, 'rows'));
