@@ -33,10 +33,26 @@ const modules = new Map();
 const isOwn = (specifier) => specifier.text.startsWith('.');
 const fileOf = (module, specifier) => path.posix.join(path.posix.dirname(module.file), specifier.text);
 
+const isExported = (statement) => ts.isExportDeclaration(statement) || statement.getFirstToken().getText() === 'export';
+
+/** Lists the names behind each `export *`. Otherwise their module would need a file of its own. */
+function withoutStars(file, declarations) {
+  return declarations.replace(/^(export(?: type)?) \* from '(\..*)';$/gm, (_, verb, text) => {
+    const statements = open(fileOf({ file }, { text })).source.statements.filter(isExported);
+    const names = new Set(statements.flatMap(namersOf).flatMap(({ name }) => name?.text ?? []));
+    return `${verb} { ${[...names].join(', ')} } from '${text}';`;
+  });
+}
+
 function open(file) {
   if (modules.has(file)) return modules.get(file);
   const name = file.replace(/\.js$/, '.d.ts');
-  const source = ts.createSourceFile(name, readFileSync(name, 'utf8'), ts.ScriptTarget.Latest, true);
+  const source = ts.createSourceFile(
+    name,
+    withoutStars(file, readFileSync(name, 'utf8')),
+    ts.ScriptTarget.Latest,
+    true,
+  );
   const module = { file, source, kept: new Set(), used: new Set(), home: flatName(file), isWhole: false };
   modules.set(file, module);
   for (const statement of source.statements) {
@@ -61,9 +77,9 @@ function namersOf(statement) {
 function reach(module, name) {
   if (name === undefined) module.isWhole = true;
   for (const statement of module.source.statements) {
-    const isExported = ts.isExportDeclaration(statement) || statement.getFirstToken().getText() === 'export';
     for (const namer of namersOf(statement)) {
-      if (namer.name && (name === undefined ? isExported : namer.name.text === name)) keep(module, statement, namer);
+      if (namer.name && (name === undefined ? isExported(statement) : namer.name.text === name))
+        keep(module, statement, namer);
     }
   }
 }

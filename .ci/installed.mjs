@@ -125,9 +125,22 @@ function deadLinks(files) {
     });
 }
 
+/** Imports of modules that are not in the package. No test would notice, since a clone has them. */
+function deadImports(files) {
+  const packed = new Set(files.map((file) => file.path));
+  const specifier = /(?:^import |^(?:import|export) .* from |\bimport\()['"](\.[^'"]*)['"]/gm;
+  return [...packed]
+    .filter((file) => file.endsWith('.js'))
+    .flatMap((file) =>
+      [...readFileSync(path.join(root, file), 'utf8').matchAll(specifier)]
+        .filter(([, name]) => !packed.has(path.posix.join(file, '..', name)))
+        .map(([, name]) => `${file} imports ${name}`),
+    );
+}
+
 function check() {
   const [packed] = JSON.parse(must('npm pack', 'npm', ['pack', root, '--json', ...npm]));
-  const dead = deadLinks(packed.files);
+  const dead = [...deadLinks(packed.files), ...deadImports(packed.files)];
   if (dead.length > 0) throw new Error(`not in the package (see 'files' of package.json):\n${dead.join('\n')}`);
   const unwanted = packed.files.map((each) => each.path).filter((each) => /(?<!\.d)\.ts$|\.(map|java|c)$/.test(each));
   if (unwanted.length > 0) throw new Error(`sources or source maps are in the package:\n${unwanted.join('\n')}`);

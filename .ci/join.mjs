@@ -4,6 +4,7 @@
  * Node.js takes about a millisecond for each module, and the library has some five hundred. So this joins those that
  * the larger entries always load, to one `joined.js` for each layer. Of the others it joins those that are only
  * loaded together (see companions.mjs), since each file takes at least 4 KiB on disk. It copies the rest.
+ * All lose needless white space (see compact.mjs), unless they have source maps.
  *
  * In the place of a joined module it writes one that exports the same names from `joined.js`. So whoever imports
  * that path, a test or a module that is loaded later, gets the very classes and state that the public API uses.
@@ -13,7 +14,8 @@ import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'rolldown';
 import { clientFrom, nodeEntryFrom } from './client.mjs';
-import { companionsOf, reach } from './companions.mjs';
+import { compact } from './compact.mjs';
+import { companionsOf, lazyImport, reach } from './companions.mjs';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const compiled = path.resolve('dist/modules');
@@ -35,6 +37,8 @@ const apart = [
 const twice = ['actors/disk/engine.js', 'actors/store/engine/turns.js'];
 /** These get no companions: they need a browser to load, and tests load the page's other modules in Node.js. */
 const forBrowsers = ['actors/inspector/page/overview.js'];
+/** Starts the processes that are measured. So it may load the commands of all benchmarks at once. */
+const conductor = 'bench/main.js';
 
 const textOf = (file) => readFileSync(file, 'utf8');
 
@@ -49,6 +53,14 @@ function write(name, text) {
 const pathOf = (name) => path.join(compiled, name);
 const stemOf = (file) => path.relative(compiled, file).replaceAll(path.sep, '/').slice(0, -'.js'.length);
 const isIn = (folder, file) => file.startsWith(pathOf(`${folder}/`));
+
+/** The specifier by which one file imports another. */
+function wayFrom(file, other) {
+  return path
+    .relative(path.dirname(file), other)
+    .replaceAll(path.sep, '/')
+    .replace(/^(?!\.)/, './');
+}
 
 const tops = ['lib', 'transport', 'actors', 'bench'];
 const compiledNames = readdirSync(compiled, { recursive: true })
@@ -69,10 +81,14 @@ function plan() {
   const entries = Object.values(JSON.parse(textOf('package.json')).exports)
     .filter((conditions) => typeof conditions === 'object')
     .map((conditions) => pathOf(path.relative('dist', conditions.default)))
-    .concat(forBrowsers.map(pathOf));
+    .concat(
+      forBrowsers.map(pathOf),
+      layers.map((layer) => pathOf(`${layer}/joined.js`)),
+    );
   const others = all.filter((file) => !places.has(file) && !alone.has(file) && !isIn('actors/client', file));
   const byTop = tops.map((top) => others.filter((file) => isIn(top, file)));
-  for (const [file, head] of companionsOf(all, entries, byTop)) places.set(file, `${stemOf(head)}-joined`);
+  for (const [file, head] of companionsOf(all, entries, byTop, pathOf(conductor)))
+    places.set(file, `${stemOf(head)}-joined`);
   return places;
 }
 
@@ -82,16 +98,26 @@ const joined = plan();
 const mapMark = '\n//# sourceMappingURL=';
 const hasMaps = textOf(path.join(compiled, roots[0])).includes(mapMark);
 
+/** A module for the bundler. A benchmark keeps the URL of its own folder, by which it finds its programs. */
+function load(file) {
+  const folder = path.posix.dirname(wayFrom(pathOf(joined.get(file)), file));
+  const url = `new URL('${folder}/', import.meta.url).href`;
+  const code = isIn('bench', file) ? textOf(file).replaceAll('import.meta.url', url) : textOf(file);
+  return { code, map: hasMaps ? textOf(`${file}.map`) : null };
+}
+
 const { output } = await build({
   input: Object.fromEntries([...joined.keys()].map((file) => [stemOf(file), file])),
   external: (name, importer = '') => !joined.has(path.resolve(importer, '..', name)),
-  plugins: hasMaps ? [{ name: 'maps', load: (file) => ({ code: textOf(file), map: textOf(`${file}.map`) }) }] : [],
+  plugins: [{ name: 'modules', load }],
   // the bundler adds no helper, and leaves no code out
   platform: 'neutral',
   tsconfig: false,
   treeshake: false,
   optimization: { inlineConst: false },
   preserveEntrySignatures: 'allow-extension',
+  // or else a module without companions would stay in its folder
+  experimental: { chunkOptimization: false },
   write: false,
   output: {
     dir: 'dist',
@@ -104,14 +130,6 @@ const { output } = await build({
     sourcemap: hasMaps,
   },
 });
-for (const { fileName, code, source } of output) if (!twice.includes(fileName)) write(fileName, code ?? source);
-
-// the package must not get what an earlier build has joined under another name
-for (const top of tops) {
-  const names = readdirSync(`dist/${top}`, { recursive: true }).map((name) => path.join(top, name));
-  for (const name of names.filter((each) => each.endsWith('joined.js')))
-    if (!output.some(({ fileName }) => path.normalize(fileName) === name)) rmSync(path.join('dist', name));
-}
 
 /** Each name in a list such as `a, b as c`, with what it is called there. */
 const pairsIn = (list) => [...list.matchAll(/([\w$]+)(?: as ([\w$]+))?/g)].map(([, name, as = name]) => [name, as]);
@@ -126,6 +144,22 @@ for (const { facadeModuleId, code } of output.filter(({ isEntry }) => isEntry)) 
   homes.set(facadeModuleId, new Map(exported.map(([name, as]) => [as, imported.get(name)])));
 }
 
+/** Writes a module. Its `import()` goes straight to a file of companions. */
+function writeModule(name, text) {
+  const file = pathOf(name);
+  const code = text.replace(lazyImport, (call, from) => {
+    const target = path.join(file, '..', from);
+    if (!joined.get(target)?.endsWith('-joined')) return call;
+    const home = pathOf(`${joined.get(target)}.js`);
+    const names = [...homes.get(target)].map(([as, [where, there] = []]) => ({ as, where, there }));
+    if (names.some(({ where }) => where !== home)) return call;
+    const direct = `import('${wayFrom(file, home)}')`;
+    if (names.every(({ as, there }) => as === there)) return direct;
+    return `${direct}.then((all) => ({ ${names.map(({ as, there }) => `${as}: all.${there}`).join(', ')} }))`;
+  });
+  write(name, hasMaps ? code : compact(code));
+}
+
 /** A module's text, with imports straight from `joined.js`. That spares Node.js and the package the files between. */
 function shortened(file) {
   if (alone.has(file)) return textOf(file);
@@ -133,12 +167,14 @@ function shortened(file) {
     const names = pairsIn(list).map(([name, as]) => [as, ...(homes.get(path.join(file, '..', from))?.get(name) ?? [])]);
     const home = names[0]?.[1];
     if (home === undefined || names.some(([, other]) => other !== home)) return line;
-    const way = path
-      .relative(path.dirname(file), home)
-      .replaceAll(path.sep, '/')
-      .replace(/^(?!\.)/, './');
+    const way = wayFrom(file, home);
     return `${verb} { ${names.map(([as, , name]) => (as === name ? as : `${name} as ${as}`)).join(', ')} } from '${way}';`;
   });
+}
+
+for (const { fileName, code, source } of output) {
+  if (code === undefined) write(fileName, source);
+  else if (!twice.includes(fileName)) writeModule(fileName, code.replace(/^\/\/ dist\/modules\//gm, '// '));
 }
 
 for (const name of compiledNames) {
@@ -146,5 +182,12 @@ for (const name of compiledNames) {
   if (joined.has(file) && !alone.has(file)) continue;
   if (name === path.normalize('actors/client/index.js') && !hasMaps) write(name, await clientFrom(file));
   else if (name === path.normalize('actors/client/node.js') && !hasMaps) write(name, nodeEntryFrom(file));
-  else write(name, shortened(file).replace(mapMark, `${mapMark}${pathToFileURL(path.dirname(file))}/`));
+  else writeModule(name, shortened(file).replace(mapMark, `${mapMark}${pathToFileURL(path.dirname(file))}/`));
+}
+
+// the package must not get what an earlier build has joined under another name
+for (const top of tops) {
+  const names = readdirSync(`dist/${top}`, { recursive: true }).map((name) => path.join(top, name));
+  for (const name of names.filter((each) => each.endsWith('joined.js')))
+    if (!output.some(({ fileName }) => path.normalize(fileName) === name)) rmSync(path.join('dist', name));
 }

@@ -1,6 +1,7 @@
 /** The build joins small files. That must change neither what a program loads nor what a declaration means. */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { pathToFileURL } from 'node:url';
 import test from 'ava';
 import ts from 'typescript';
 import { root } from '../harness/stage.js';
@@ -29,11 +30,19 @@ for (const start of [
     const needed = loadedBy(`dist/modules/${start}`);
     const companions = loadedBy(`dist/${start}`)
       .filter((file) => file.endsWith('-joined.js'))
-      .flatMap((file) => textOf(file).match(/(?<=^\/\/ )dist\/.*/gm) ?? []);
+      .flatMap((file) => textOf(file).match(/(?<=^\/\/ ).*\.js$/gm) ?? []);
     t.not(companions.length, 0);
-    for (const companion of companions) t.true(needed.includes(companion), companion);
+    for (const companion of companions) t.true(needed.includes(`dist/modules/${companion}`), companion);
   });
 }
+
+test('compacting leaves templates, comments and statements on their lines', async (t) => {
+  const url = pathToFileURL(path.join(root, '.ci/compact.mjs')).href;
+  const { compact } = (await import(url)) as { compact: (code: string) => string };
+  t.is(compact('f("µ😀", {\n    a: `\n    ${b}\n`,\n    c\n});'), 'f("µ😀", {a: `\n    ${b}\n`, c});');
+  t.is(compact('f([\n    // one\n    1\n]);'), 'f([\n\t// one\n\t1\n]);');
+  t.is(compact('f({ g() {\n    h();\n} });'), 'f({ g() {\n\th();\n} });');
+});
 
 test('the declarations compile without skipLibCheck, which would hide a lost or doubled name', (t) => {
   const folder = path.join(root, 'dist/types');

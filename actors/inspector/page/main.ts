@@ -4,6 +4,7 @@
  */
 import type { Rates, RecordsMessage, DomainSnapshot } from '../format.js';
 import { check, type Report } from '../../../lib/trace/check.js';
+import { nodeName } from '../../../lib/trace/history.js';
 import { formatUntraced } from '../../../lib/trace/report.js';
 import { type TraceText, readShown } from '../../../lib/trace/shown.js';
 import { formatTextFault, readUserText } from '../../../lib/user-text.js';
@@ -11,7 +12,7 @@ import { followTools, startDataPanel } from './data-panel.js';
 import { detailOf } from './detail.js';
 import { showDiagram } from './diagram.js';
 import { button, byId, el, fill, setText, onButton } from './dom.js';
-import { PageHistory, type DrawnMulticast, nameOf, groupOf } from './history.js';
+import { PageHistory, type DrawnMulticast, groupOf } from './history.js';
 import { spellTime } from './layout.js';
 import { showOverview } from './overview.js';
 import { showGroups, showSnapshot, showViewsOf, steadyGroups } from './panels.js';
@@ -112,7 +113,7 @@ function takeSnapshot(snapshot: DomainSnapshot): void {
   options('group', groups, page.group);
   const selected = snapshot.groups.find(({ name }) => name === page.group);
   if (selected) showShardField(selected, snapshot.groups, setGroup);
-  options('looker', snapshot.lookers, snapshot.self, nameOf);
+  options('looker', snapshot.lookers, snapshot.self, nodeName);
   byId('looker-field').hidden = snapshot.lookers.length < 2;
   document.body.classList.toggle('outside', snapshot.isOutside);
   plotFrom(snapshot.isOutside);
