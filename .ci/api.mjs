@@ -23,7 +23,8 @@ const configs = entries.map(([entry, { types }]) => {
       projectFolder: root,
       mainEntryPointFilePath: path.join(root, types),
       // the compiler that comes with the extractor may be older than ours, but it can read declarations
-      compiler: { tsconfigFilePath: path.join(root, 'tsconfig.base.json') },
+      // without `files` it would load all declarations in dist, with the packages that the tests import
+      compiler: { overrideTsconfig: { extends: './tsconfig.base.json', files: [types] } },
       apiReport: {
         enabled: true,
         reportFileName: `${name}.api.md`,
