@@ -1,4 +1,5 @@
 /** A volume in a backup: a file with the frames of a log, whose records are pages of rows in their order. It needs no engine. */
+import { ProtocolBug } from '../../../lib/assert.js';
 import { Malformed } from '../../../lib/wire/bytes.js';
 import { damage, guarded } from '../../disk/failures.js';
 import { bytesAt, withFile } from '../../disk/file-system.js';
@@ -6,8 +7,8 @@ import { frameBytes, recordsOffset } from '../../disk/format.js';
 import { readStart, wholeRecords } from '../../disk/log-reader.js';
 import { systemFiles as files } from '../../disk/system-files.js';
 import { bisect } from '../../store/tablets/sorted-list.js';
-import type { KeyRange, Packed, Page, Row, Volume } from '../../store/volume.js';
-import { type Entry, type ListedFile, recordsIn, rowFileOf } from './manifest.js';
+import type { KeyRange, Packed, Page, Row, Summary, Volume, VolumeName } from '../../store/volume.js';
+import { type Entry, type ListedFile, recordsIn, rowFileOf, type VolumeEntry } from './manifest.js';
 import { decodeRows } from './row-pages.js';
 import { Meter } from './writing.js';
 
@@ -26,14 +27,37 @@ export function rowsIn({ path }: ListedFile, record: Uint8Array): Row[] {
 /** The volumes of a log, by their ids. They have only what a tablet needs to read. */
 export function volumesInFiles(directory: string, log: Entry & { readonly domain: string }): Map<string, Volume> {
   const { volumes = [] } = log;
-  return new Map(volumes.map((each) => [each.volume, new RowFile(rowFileOf(directory, log, each)) as never]));
+  return new Map(volumes.map((each) => [each.volume, new RowFile(rowFileOf(directory, log, each), each)]));
+}
+
+function refuse(): never {
+  throw new ProtocolBug('a volume in a backup has no summary and takes no writes: restore it to a store first');
 }
 
 /** The first read checks the whole file, and notes where its pages are. */
-class RowFile implements Pick<Volume, 'get' | 'rows' | 'keys'> {
+class RowFile implements Volume {
+  readonly name: VolumeName;
+  readonly version: number;
+  readonly versionMax: number;
+  readonly summaryAfter = refuse;
+  readonly write = refuse;
+  readonly fill = refuse;
+  readonly remove = refuse;
   #places: Promise<Place[]> | undefined;
 
-  constructor(private readonly file: ListedFile) {}
+  constructor(
+    private readonly file: ListedFile,
+    { store, volume, version }: VolumeEntry,
+  ) {
+    this.name = { store, volume };
+    this.version = version;
+    this.versionMax = version;
+  }
+
+  /** The manifest has none, and to sum the rows takes a reading of the whole file. */
+  get summary(): Summary {
+    return refuse();
+  }
 
   async get(keys: readonly string[]): Promise<(Packed | undefined)[]> {
     const pages = await Promise.all(keys.map((key) => this.rows({ from: key, to: `${key}\0` }, 1)));
@@ -57,6 +81,8 @@ class RowFile implements Pick<Volume, 'get' | 'rows' | 'keys'> {
     const { items, isLast } = await this.rows(range, most);
     return { items: items.map(([key]) => key), isLast };
   }
+
+  changedSince(): undefined {}
 
   freeze(): this {
     return this;
