@@ -34,7 +34,7 @@ const apart = [
   'actors/store/engine/level-process.js',
 ];
 /** Those that stand apart import these, which have no state. They are joined, and copied as well. */
-const twice = ['actors/disk/engine.js', 'actors/store/engine/turns.js'];
+const twice = ['actors/disk/engine.js', 'actors/disk/task-queue.js'];
 /** These get no companions: they need a browser to load, and tests load the page's other modules in Node.js. */
 const forBrowsers = ['actors/inspector/page/overview.js'];
 /** Starts the processes that are measured. So it may load the commands of all benchmarks at once. */

@@ -10,6 +10,7 @@ import { LogWriter, type Home, type SyncSharing } from './log-writer.js';
 import { freeName, sharedName } from './names.js';
 import { sharedIdentity, SharedReader } from './redo.js';
 import { Retired } from './retired.js';
+import { TaskQueue } from './task-queue.js';
 
 /** Fewer logs sync faster side by side than in turns. */
 const logsMin = 3;
@@ -40,7 +41,7 @@ export class SharedLog implements SyncSharing {
   readonly #path: string;
   readonly #reader: SharedReader;
   readonly #retired: Retired;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new TaskQueue();
 
   constructor(
     private readonly home: Home,
@@ -58,7 +59,7 @@ export class SharedLog implements SyncSharing {
     this.#crowdedSyncs.set(log, syncs);
     // with a key in two files, the older could pass for the newer if that is lost
     if (syncs < crowdedSyncsMin || this.#retired.keys.has(this.#path)) return false;
-    if (!this.#isInUse) void this.#inTurn(() => this.#create()).catch(() => this.#watch(undefined));
+    if (!this.#isInUse) void this.#queue.take(() => this.#create()).catch(() => this.#watch(undefined));
     this.#isInUse = true;
     return this.#writer !== undefined;
   }
@@ -117,20 +118,13 @@ export class SharedLog implements SyncSharing {
   #sweepLater(path: string, millis = sweepMillis.min): void {
     if (!this.#retired.keys.has(path)) return;
     const again = (): void => this.#sweepLater(path, Math.min(2 * millis, sweepMillis.max));
-    this.node?.after(millis, () => this.node && void this.#inTurn(() => this.#retired.sweep([path])).then(again));
-  }
-
-  /** Runs work on shared logs after all earlier work. */
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#queue.then(work);
-    this.#queue = done.catch(() => undefined);
-    return done;
+    this.node?.after(millis, () => this.node && void this.#queue.take(() => this.#retired.sweep([path])).then(again));
   }
 
   /** Detaches all logs and retires the file. Never rejects. */
   #checkpoint(): Promise<void> {
     this.#writer = undefined;
-    return this.#inTurn(async () => {
+    return this.#queue.take(async () => {
       if (!this.#isInUse) return;
       await Promise.all([...this.#attached].map((log) => log.detach()));
       for (const writer of this.home.writers) await writer.close();

@@ -7,7 +7,7 @@ import { crc32 } from '../../transport/encryption/crc32.js';
 import { damagedCode, engineError, scanBytesMax } from '../disk/engine.js';
 import type { Batch, Database, DatabaseReader, Engine, OpenMode, Scan, Scanned } from '../disk/engine.js';
 import { bytesAt, type FileSystem, type OpenFile } from '../disk/file-system.js';
-import { Turns } from '../store/engine/turns.js';
+import { TaskQueue } from '../disk/task-queue.js';
 
 const headBytes = 512;
 /** An entry begins with the lengths of its key and its value. A deletion has the length -1. */
@@ -122,7 +122,7 @@ function checksumOf(bytes: Buffer, start: number): number {
 
 async function openDatabase(files: FileSystem, path: string, mode: OpenMode): Promise<Database> {
   if (mode !== 'create' && !files.exists(path)) throw engineError(damagedCode, 'its file is missing');
-  const writes = new Turns();
+  const writes = new TaskQueue();
   let current = new BatchFile(files.open(path, mode));
   if (mode === 'create') await current.append({ keys: [], values: [] });
   else current.index(current.confirmed());

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { engineError, scanBytesMax, staleCode } from '../../disk/engine.js';
 import type { Batch, OpenMode, Scan, Scanned } from '../../disk/engine.js';
+import { TaskQueue } from '../../disk/task-queue.js';
 import { chainRoot, checkChain, writeChained, type Level } from './level-chain.js';
 import { tablesOf, unlessRemoved, verifyTables } from './level-files.js';
 import { Getter, type Snapshot } from './level-gets.js';
 import { MixedTables } from './mixed-tables.js';
-import { Turns } from './turns.js';
 
 const settings = {
   valueEncoding: 'buffer',
@@ -34,7 +34,7 @@ export class LevelDatabase {
   #copy: string | undefined;
   #reopening: Promise<void> | undefined;
   readonly #getter = new Getter();
-  readonly #writes = new Turns();
+  readonly #writes = new TaskQueue();
   readonly #reads = new Set<Promise<unknown>>();
   readonly #snapshots = new Map<number, Snapshot>();
 

@@ -6,10 +6,10 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Batch, Database, DatabaseReader, Engine, OpenMode, Scan, Scanned } from '../../disk/engine.js';
 import { codeOf } from '../../disk/failures.js';
+import { TaskQueue } from '../../disk/task-queue.js';
 import { endedCode, EngineProcess, isShortage } from './engine-process.js';
 import type { LevelDatabase } from './level-database.js';
 import type { Method } from './requests.js';
-import { Turns } from './turns.js';
 
 type Result<M extends Method> = Awaited<ReturnType<LevelDatabase[M]>>;
 
@@ -36,7 +36,7 @@ class RemoteDatabase implements Database {
   #isClosed = false;
   #lastSnapshot = 0;
   /** One at a time, so that a repeated write never follows a later one. */
-  readonly #writes = new Turns();
+  readonly #writes = new TaskQueue();
 
   constructor(
     private readonly running: () => EngineProcess,

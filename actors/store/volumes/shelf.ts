@@ -1,8 +1,8 @@
 /** The database that a store's volumes share. After its first failure, every call rejects. */
 import { staleCode, type Database } from '../../disk/engine.js';
 import { codeOf } from '../../disk/failures.js';
+import { TaskQueue } from '../../disk/task-queue.js';
 import { DiskFailed } from '../../types/disk-failed.js';
-import { Turns } from '../engine/turns.js';
 import { Compaction } from './compaction.js';
 import { storeFailure } from './directory.js';
 import { RowReader, type Guard, type RowBatch } from './witnesses.js';
@@ -22,7 +22,7 @@ export class Shelf {
   readonly reader: RowReader;
   readonly compaction: Compaction;
   /** Volumes build their batches in turn, so that many together do not block the event loop. */
-  readonly building = new Turns();
+  readonly building = new TaskQueue();
   /** Why calls reject. */
   #end: DiskFailed | undefined;
   #closed: Promise<void> | undefined;

@@ -3,8 +3,8 @@ import { dirname } from 'node:path';
 import { assert } from '../../../lib/assert.js';
 import { damagedCode, engineError, type Database, type Engine, type OpenMode } from '../../disk/engine.js';
 import type { FileSystem } from '../../disk/file-system.js';
+import { TaskQueue } from '../../disk/task-queue.js';
 import { DiskFailed } from '../../types/disk-failed.js';
-import { Turns } from '../engine/turns.js';
 import type { Store, Volume } from '../volume.js';
 import { isDamage, isMarkedDamaged, markDamaged, randomId, storeFailure } from './directory.js';
 import { headSpace, type Head } from './head.js';
@@ -35,7 +35,7 @@ class OpenStore implements Store {
   readonly path: string;
   readonly volumes = new Map<string, StoredVolume>();
   readonly #shelf: Shelf;
-  readonly #clearings = new Turns();
+  readonly #clearings = new TaskQueue();
   #upkeep: Upkeep | undefined;
   #isLoaded = false;
   #lastSlot = 0;

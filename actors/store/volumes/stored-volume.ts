@@ -1,7 +1,7 @@
 /** A volume in a store. Invariant: after each batch, the stored head has the summary of the stored rows. */
 import { assert } from '../../../lib/assert.js';
 import { damagedCode, engineError } from '../../disk/engine.js';
-import { Turns } from '../engine/turns.js';
+import { TaskQueue } from '../../disk/task-queue.js';
 import type { Change, FrozenVolume, KeyRange, Packed, Page, Row, Summary, Volume, VolumeName } from '../volume.js';
 import { addList, dropLists, hasTooManyLists, listedSince } from './change-lists.js';
 import { encodeValue, sizeIn } from './encoding.js';
@@ -54,7 +54,7 @@ export class StoredVolume implements Volume {
   /** The sweep has counted the rows below `cursor`. Writes keep that count true, so it needs no snapshot. */
   #swept = { cursor: '', tally: new Tally() };
   readonly #space: string;
-  readonly #turns = new Turns();
+  readonly #turns = new TaskQueue();
 
   constructor(
     private readonly shelf: Shelf,

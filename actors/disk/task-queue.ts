@@ -1,5 +1,5 @@
 /** Runs asynchronous tasks one after the other. A failed task does not stop the next. */
-export class Turns {
+export class TaskQueue {
   #last: Promise<unknown> = Promise.resolve();
 
   take<T>(task: () => T | Promise<T>): Promise<T> {
