@@ -34,8 +34,8 @@ export async function checkChain(level: Level): Promise<number> {
 }
 
 /** Writes the batch with this number, from 0 on. All are synced, since LevelDB leaves a full log without a sync. */
-export async function writeChained(level: Level, number: number, { keys, values }: Batch): Promise<void> {
-  const operations = keys.map((key, i) => operationOf(key, values[i] ?? null));
+export async function writeChained(level: Level, number: number, parts: readonly Batch[]): Promise<void> {
+  const operations = parts.flatMap(({ keys, values }) => keys.map((key, i) => operationOf(key, values[i] ?? null)));
   operations.push(operationOf(chainRoot + textOf(number), ''));
   operations.push(number === 0 ? operationOf(chainRoot, '') : operationOf(chainRoot + textOf(number - 1), null));
   await level.batch(operations, batchOptions);

@@ -51,7 +51,7 @@ export class LevelDatabase {
     if (mode === 'create') await writeFile(join(location, 'LOCK'), '');
     this.#level = new ClassicLevel(location, { ...settings, createIfMissing: mode === 'create' });
     await openPatiently(this.#level);
-    if (mode === 'create') await this.write({ keys: [], values: [] });
+    if (mode === 'create') await this.write([]);
     else this.#lastBatch = await checkChain(this.#level);
   }
 
@@ -99,8 +99,8 @@ export class LevelDatabase {
     }
   }
 
-  write(batch: Batch): Promise<void> {
-    return this.#writes.take(() => writeChained(this.#level, ++this.#lastBatch, batch));
+  write(batches: readonly Batch[]): Promise<void> {
+    return this.#writes.take(() => writeChained(this.#level, ++this.#lastBatch, batches));
   }
 
   snapshot(number: number): Promise<void> {
@@ -131,7 +131,7 @@ export class LevelDatabase {
   #touch(keys: string[]): Promise<void> {
     return this.#writes.take(async () => {
       const values = (await this.get(0, keys)).map((value) => value ?? null);
-      await writeChained(this.#level, ++this.#lastBatch, { keys, values });
+      await writeChained(this.#level, ++this.#lastBatch, [{ keys, values }]);
     });
   }
 

@@ -13,6 +13,14 @@ import type { Method } from './requests.js';
 
 type Result<M extends Method> = Awaited<ReturnType<LevelDatabase[M]>>;
 
+/** The batches that wait for the write before them. They are written as one, and so share its syncs. */
+interface Gathering {
+  readonly batches: Batch[];
+  bytes: number;
+  readonly written: Promise<void>;
+}
+
+const gatheredBytesMax = 1024 * 1024;
 /** A request fails when so many processes have ended under it. */
 const attemptsMax = 4;
 const pauseMillis = { ended: 50, shortage: 500 };
@@ -35,6 +43,7 @@ class RemoteDatabase implements Database {
   #opened: Promise<unknown> | undefined;
   #isClosed = false;
   #lastSnapshot = 0;
+  #gathering: Gathering | undefined;
   /** One at a time, so that a repeated write never follows a later one. */
   readonly #writes = new TaskQueue();
 
@@ -77,10 +86,24 @@ class RemoteDatabase implements Database {
   }
 
   write(batch: Batch): Promise<void> {
-    return this.#writes.take(() => this.#ask('write', batch));
+    const bytes = batch.keys.reduce((sum, key, i) => sum + key.length + (batch.values[i]?.length ?? 0), 0);
+    if (!this.#gathering || this.#gathering.bytes + bytes > gatheredBytesMax) this.#gathering = this.#gather();
+    this.#gathering.batches.push(batch);
+    this.#gathering.bytes += bytes;
+    return this.#gathering.written;
+  }
+
+  #gather(): Gathering {
+    const batches: Batch[] = [];
+    const written = this.#writes.take(() => {
+      if (this.#gathering?.batches === batches) this.#gathering = undefined;
+      return this.#ask('write', batches);
+    });
+    return { batches, bytes: 0, written };
   }
 
   snapshot(): DatabaseReader {
+    this.#gathering = undefined;
     const number = ++this.#lastSnapshot;
     const made = this.#writes.take(() => this.#ask('snapshot', number));
     return {

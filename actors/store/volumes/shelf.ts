@@ -21,7 +21,7 @@ export interface ShelfOwner {
 export class Shelf {
   readonly reader: RowReader;
   readonly compaction: Compaction;
-  /** Volumes build their batches in turn, so that many together do not block the event loop. */
+  /** Volumes build their long batches in turn, so that many together do not block the event loop. */
   readonly building = new TaskQueue();
   /** Why calls reject. */
   #end: DiskFailed | undefined;

@@ -11,6 +11,8 @@ import { isSameSummary, summaryOf, Tally } from './summary.js';
 import { RowBatch, rowsMax, type RowReader } from './witnesses.js';
 
 const batchBytesMax = 1024 * 1024;
+/** A batch of so many rows is built at once, beside others. */
+const fewRows = 256;
 /** What the engine and the witness add to a row, about. */
 const rowOverheadBytes = 40;
 
@@ -153,7 +155,8 @@ export class StoredVolume implements Volume {
     for (const { keys, changes, isLast } of slicesOf(all)) {
       const old = this.#unlessRemoved(this.#head);
       const batch = new RowBatch();
-      const summary = await this.shelf.building.take(() => this.#addRows(batch, keys, changes));
+      const build = (): Promise<Summary> => this.#addRows(batch, keys, changes);
+      const summary = await (keys.length > fewRows ? this.shelf.building.take(build) : build());
       const lists = hasTooManyLists(old) ? await dropLists(batch, reader, old, owner.wall()) : old.lists;
       const written = keys.map((key, i) => [key, changes[i]![1]] as const).filter(([, each]) => each > lists.since);
       await this.commit(batch, {
