@@ -62,7 +62,7 @@ export interface LimitOptions {
    * wait for as long as it takes, unless a disk hangs.
    */
   readonly behindMax?: number | undefined;
-  /** Memory for the durable objects of all types, at least 1,024 bytes. The others are read from disk. Default 96 MiB. */
+  /** Memory for the durable objects of all types, at least 1,024 bytes. The others are read from disk. Default 40 MiB. */
   readonly cacheBytesMax?: number | undefined;
 }
 

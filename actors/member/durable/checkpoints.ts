@@ -18,7 +18,7 @@ import { trySnapshot } from './snapshots.js';
 import { volumesOf } from './volume-users.js';
 
 /** The shares of `limits.cacheBytesMax` at which changes are flushed, and at which writers wait for that. */
-const dirtyShare = { flush: 1 / 4, slow: 1 / 2 };
+const dirtyShare = { flush: 3 / 8, slow: 5 / 8 };
 /** A group with fewer bytes of rows needs no store, and a smaller log is quick to replay. */
 const smallBytes = 512 * 1024;
 /** A larger log is replaced after this time without messages, in milliseconds. */

@@ -10,8 +10,8 @@ import type { Tablet, TabletData } from '../tablet-types.js';
 import type { Volume, VolumeName } from '../volume.js';
 import { CachedTablet, type Home } from './tablet.js';
 
-/** The default of `limits.cacheBytesMax`. */
-export const cacheBytesDefault = 96 * 1024 * 1024;
+/** The default of `limits.cacheBytesMax`. V8 lets the heap grow to four times its live data. */
+export const cacheBytesDefault = 40 * 1024 * 1024;
 
 /** The data of a tablet without rows. */
 export function emptyTablet(): TabletData {
