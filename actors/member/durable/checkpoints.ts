@@ -27,6 +27,7 @@ const quietMillis = 1000;
 const ageMillis = { usual: 30_000, withoutEngine: 600_000 };
 /** A flush that waits for others tries again this often. It clones after a time, which is short if writers wait. */
 const sharedMillis = { retry: 250, slowed: 3000, most: 60_000 };
+const cloneBytesPerMilli = 100_000;
 /** Meanwhile a slowed actor runs in one of so many milliseconds: the others may be waiting for it. */
 const trickleMillis = 10;
 
@@ -142,10 +143,17 @@ function setTimer(keeper: Keeper, name: keyof CheckpointState['timers'], millis:
   checkpoints.timers[name] = member.host.runtime.after(millis, fire, 'background');
 }
 
+/** How long a flush waits for others before it clones. Slowed writers wait about as long as the clone would take. */
+function patienceOf({ member, checkpoints }: Keeper, { tablets }: Capture): number {
+  if (!checkpoints.isSlowed) return sharedMillis.most;
+  const bytes = [...tablets.keys()].reduce((sum, data) => sum + member.host.tablets.open(data).bytes, 0);
+  return Math.min(Math.max(sharedMillis.slowed, bytes / cloneBytesPerMilli), sharedMillis.most);
+}
+
 function beginFlush(keeper: Keeper, capture: Capture): void {
   const { member, journal, checkpoints } = keeper;
   const { host } = member;
-  const clones = host.runtime.now() - checkpoints.sharedSince >= sharedMillis[checkpoints.isSlowed ? 'slowed' : 'most'];
+  const clones = host.runtime.now() - checkpoints.sharedSince >= patienceOf(keeper, capture);
   const progress = (): void => {
     checkpoints.isLogStale = !keeper.stores.lacksEngine;
     if (checkpoints.isSlowed) weighChanges(host);
