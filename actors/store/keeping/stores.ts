@@ -278,7 +278,7 @@ export class Stores {
     this.#known.delete(id);
     for (const key of this.#accounted) if (key.startsWith(`${id}/`)) this.#accounted.delete(key);
     if (known) await closeStore(known);
-    removeStore(this.folder.files, path);
+    await removeStore(this.folder.files, path);
   }
 
   /** Call it before the folder gives up its lock. Never rejects. */

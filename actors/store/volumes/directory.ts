@@ -7,6 +7,8 @@ import { withFile, type FileSystem } from '../../disk/file-system.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 
 const markName = 'DAMAGED';
+/** A large store has thousands of files. The event loop gets a turn after so many are removed. */
+const filesPerTurn = 16;
 
 /** A new id for a store or a volume: 16 hexadecimal digits. */
 export function randomId(files: FileSystem): string {
@@ -48,10 +50,13 @@ export function storeBytes(files: FileSystem, path: string): number {
 }
 
 /** Removes a closed store, if it is there. A crash may leave a damaged one. */
-export function removeStore(files: FileSystem, path: string): void {
+export async function removeStore(files: FileSystem, path: string): Promise<void> {
   markDamaged(files, path);
   const mark = join(path, markName);
   const others = filesOf(files, path).filter((file) => file !== mark);
-  for (const file of [...others, mark]) unlessGone(file, () => files.remove(file));
+  for (const [i, file] of [...others, mark].entries()) {
+    if (i > 0 && i % filesPerTurn === 0) await files.sleep(1);
+    unlessGone(file, () => files.remove(file));
+  }
   unlessGone(path, () => files.removeDirectory(path));
 }

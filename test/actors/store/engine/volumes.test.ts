@@ -203,7 +203,7 @@ for (const fault of ['hidden', 'stale', 'resurrected'] as const) {
       );
       await store.close();
       t.true(isDamage(await t.throwsAsync(site.open('write'))));
-      removeStore(site.files, site.path);
+      await removeStore(site.files, site.path);
     }
   });
 }
@@ -321,6 +321,29 @@ both('a store is read without a change, moved and removed', async (t, site) => {
   const { store, volume } = await reopened(other);
   t.deepEqual(await volume.get(['a', 'b']), [1, 2]);
   await store.close();
-  removeStore(site.files, other.path);
+  await removeStore(site.files, other.path);
   t.false(site.files.exists(other.path) || site.files.exists(site.path));
+});
+
+both('a snapshot between two waiting writes sees only the first', async (t, site) => {
+  await (await site.open('create')).close();
+  await beneath(site, async (database) => {
+    const write = (value: string): Promise<void> => database.write({ keys: ['a'], values: [value] });
+    const before = [write('1'), write('2')];
+    const snapshot = database.snapshot();
+    await Promise.all([...before, write('3'), write('4')]);
+    t.deepEqual(await snapshot.get(['a']), ['2']);
+    t.deepEqual(await database.get(['a']), ['4']);
+    await snapshot.close();
+  });
+});
+
+both('the removal of a store with many files lets other work run', async (t, site) => {
+  const { files, path } = site;
+  await (await site.open('create')).close();
+  for (let i = 0; i < 100; i++) files.open(join(path, `${i}.ldb`), 'create').close();
+  const removed = removeStore(files, path);
+  t.true(files.list(path).length > 50);
+  await removed;
+  t.false(files.exists(path));
 });
