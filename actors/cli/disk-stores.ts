@@ -1,5 +1,6 @@
 /** The rows that logs name, for `nact-groups disk`: in stores, or in the files of a backup. It changes no file. */
-import { statSync } from 'node:fs';
+import { mkdtempSync, rmdirSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import type { LoggedVolume } from '../../lib/durable/records.js';
 import { listsBy } from '../../lib/lists.js';
@@ -58,6 +59,15 @@ function storePathOf({ log, logged }: Need): string {
   const name = storeName(log.group, logged.store);
   const inParcel = join(dirname(log.path), parcelName, name);
   return files.exists(inParcel) ? inParcel : join(dirname(log.path), name);
+}
+
+/** Otherwise a whole store would count as unusable, or as busy. */
+function checkTemporaryDirectory(): void {
+  try {
+    rmdirSync(mkdtempSync(join(tmpdir(), 'nact-groups-')));
+  } catch {
+    throw new DiskFailed(tmpdir(), 'reading a store needs a writable temporary directory; set TMPDIR to one');
+  }
 }
 
 async function readStore(need: Need): Promise<Store> {
@@ -121,6 +131,7 @@ async function carryOut(found: Survey, check: Check, tell: (share: number) => vo
 export async function checkRows(found: Survey, logs: readonly WholeLog[]): Promise<CheckedRows[]> {
   const stored = logs.filter(({ cursor }) => cursor.volumes.length > 0);
   if (stored.length === 0) return [];
+  if (!stored.some(isOfBackup)) checkTemporaryDirectory();
   const needs = stored.flatMap((log) => log.cursor.volumes.map((logged) => ({ log, logged })));
   const checks = stored.some(isOfBackup)
     ? stored.flatMap(fileChecks)

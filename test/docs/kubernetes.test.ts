@@ -15,6 +15,7 @@ interface Container {
   readonly env: readonly { readonly name: string; readonly value?: string }[];
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[];
   readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[];
+  readonly resources: Record<'requests' | 'limits', { readonly memory: string }>;
   readonly readinessProbe: { readonly httpGet: { readonly path: string; readonly port: string } };
 }
 
@@ -95,6 +96,12 @@ test('the program gets from the manifest what it takes from its environment', (t
   t.is(path.dirname(value('NACT_GROUPS_KEY_FILE')), cache?.volumeMounts[0]?.mountPath ?? 'none');
   // what preStop waits, and what leaving may take
   t.true((pod?.terminationGracePeriodSeconds ?? 0) > 5 + 10);
+});
+
+test('a pod has a temporary directory, and requests all the memory that its cache will fill', (t) => {
+  const [cache] = find('StatefulSet', 'cache')?.spec.template.spec.containers ?? [];
+  t.true(cache?.volumeMounts.some(({ mountPath }) => mountPath === '/tmp'));
+  t.is(cache?.resources.requests.memory, cache?.resources.limits.memory ?? 'none');
 });
 
 test('a key as a Secret has it is refused, and taken once the init container has copied it', (t) => {

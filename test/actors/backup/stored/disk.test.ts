@@ -85,6 +85,16 @@ test.serial('a running node is not taken for damage', async (t) => {
   t.like(await checking, { code: 0, stderr: '' });
 });
 
+test.serial('without a temporary directory it says so, and blames no store', async (t) => {
+  const { folder, directory } = await restored(t);
+  const disk = (path: string) => run('env', [`TMPDIR=${join(directory, 'none')}`, process.execPath, cli, 'disk', path]);
+  const { code, stdout, stderr } = await disk(directory);
+  t.not(code, 0);
+  t.regex(stderr, /none.*set TMPDIR/);
+  t.false((stdout + stderr).includes(storeIn(directory)));
+  t.like(await disk(folder), { code: 0 });
+});
+
 /** Root gives up its right to ignore the modes of files. */
 function runAsUser(...args: string[]) {
   if (process.getuid?.() !== 0) return runCli(...args);
