@@ -30,6 +30,8 @@ export interface Site {
   readonly port: LayerPort;
   readonly store: RowStore;
   readonly slots: Slots;
+  /** By method: the keys that are in memory for their due letters. */
+  readonly admitted: Map<string, number>;
   readonly quota: Quota;
   readonly room: Room;
   readonly notices: Notices;

@@ -12,7 +12,7 @@ import { type CallCounter, ShardClient } from './calls/shard-client.js';
 import { callMethod, scopeOfCalls } from './calls/stub.js';
 import { decodeToCoordinator } from './calls/wire.js';
 import type { Query } from './collections/queries.js';
-import { pageIn } from './collections/views.js';
+import { pageIn, viewsChangedBy } from './collections/views.js';
 import { Coordinator, type Site } from './coordinator.js';
 import type { Kind } from './definition.js';
 import { Eraser } from './erasing/eraser.js';
@@ -57,6 +57,7 @@ export const clientOf = Symbol('clientOf');
 export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
   readonly monitor: Monitor;
   readonly slots: Slots;
+  readonly admitted = new Map<string, number>();
   readonly quota: Quota;
   readonly room: Room;
   readonly notices: Notices;
@@ -154,6 +155,10 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
 
   viewOf(shared: object, key: string, view: string): unknown {
     return pageIn(this.kind, this.store.rowsOf(shared), key, JSON.parse(view) as Query);
+  }
+
+  changedViews(encoded: Commit = []): Iterable<string> {
+    return viewsChangedBy(encoded.map(decodeEffect));
   }
 
   present(state: Stored, key: string): unknown {

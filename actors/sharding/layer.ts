@@ -233,6 +233,8 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   convert?(shared: Shared, states: ReadonlyMap<string, State>): Iterator<void, Shared> | undefined;
   /** Plain data, or its promise, that only the key's own messages and commits change: see `LayerPort.watch`. */
   viewOf?(shared: Shared, key: string, view: string): unknown;
+  /** How the views begin that a commit may change, or without one a message. Default: all of its key. */
+  changedViews?(commit?: Commit): Iterable<string>;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
   /** May take over a `read`. It resolves with what the given function gives, now or earlier: plain data that it need not know. */

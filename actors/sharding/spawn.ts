@@ -117,8 +117,8 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
   let services: Services | undefined;
   const ensureServices = (): Services => (services ??= new Services(sharding));
   const touched = new TouchedKeys();
-  const watch: Watch = (ctx, shard, key) => {
-    services?.touch(memberOfCall(ctx).group, shard, key);
+  const watch: Watch = (ctx, shard, key, commit) => {
+    services?.touch(memberOfCall(ctx).group, shard, key, commit);
     if (key === undefined) return sharding.wake();
     meter.count(key, ctx);
     noteKey(memberOfCall(ctx).membership.comparing, ctx.position, key);

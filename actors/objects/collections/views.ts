@@ -1,6 +1,7 @@
 /** What a replica gives to those who read rows without a method: watchers and operators. */
 import { unpack } from '../../common/packing.js';
 import type { Kind } from '../definition.js';
+import type { Effect } from '../replica/records.js';
 import type { Later, Rows } from '../rows/rows.js';
 import { decodeKeys } from './keys.js';
 import { ObjectItems } from './object-items.js';
@@ -14,6 +15,16 @@ export function pageIn(kind: Kind, rows: Rows, key: string, query: Query): Later
     return page.items.length > 0 ? page : undefined;
   };
   return rows.load(read, read);
+}
+
+/** How the views begin whose collections these effects write. A view is the JSON of a query, whose first field is `from`. */
+export function viewsChangedBy(effects: readonly Effect[]): string[] {
+  const names = new Set<string>();
+  for (const effect of effects) {
+    if (effect.kind === 'remove') return [''];
+    if (effect.kind === 'items') for (const [key] of effect.writes) names.add(key.slice(0, key.indexOf('\0') + 1));
+  }
+  return Array.from(names, (from) => JSON.stringify({ from }).slice(0, -'"}'.length));
 }
 
 /** The first rows of a range as they are stored. It runs no user's code. */

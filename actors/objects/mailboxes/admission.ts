@@ -3,16 +3,20 @@
  * Of the others it remembers only which stretch of the index has them, and goes over that when it has room. So millions
  * of due timers take no memory, and those of a slow method hold back no other.
  *
+ * Each shard has a share of its own, so it never waits for another. Beyond that it borrows while its process has idle slots.
+ *
  * Invariant: a key that was put off has a mark in a stretch, or ahead in the pass that runs.
  */
 import type { Coordinator } from '../coordinator.js';
 import type { BoxName } from '../replica/records.js';
 import { type Later, type Mark, markAfter } from '../rows/rows.js';
 
-/** A method admits about so many keys in all shards, or else enough in each to use all slots, up to as many. */
+/** The shares of all shards have so many keys together. */
 const keysInAll = 4096;
 /** Fewer if their states would take more than `inAll`. Until a term has seen one, it guesses their size. */
-const stateBytes = { inAll: 32 * 1024 * 1024, guess: 128 * 1024 };
+const stateBytes = { inAll: 32 * 1024 * 1024, guess: 512 * 1024 };
+/** A `concurrency` up to this holds with states of any size. */
+const sureSlots = 64;
 
 /** The marks from one to another, inclusive. */
 interface Stretch {
@@ -36,6 +40,8 @@ function isBefore(one: Mark, other: Mark): boolean {
 /** The admissions of one term. */
 export class Admission {
   readonly #lines = new Map<string, Line>();
+  /** See `Site.admitted`. After the term, a map that no other reads. */
+  #inProcess: Map<string, number>;
   /** A moving mean. */
   #stateBytes: number | undefined;
 
@@ -43,34 +49,46 @@ export class Admission {
   constructor(
     private readonly coordinator: Coordinator,
     private readonly recall: (box: BoxName, key: string, method: string) => Later<unknown>,
-  ) {}
+  ) {
+    this.#inProcess = coordinator.site.admitted;
+    coordinator.term.signal.addEventListener('abort', () => {
+      for (const [method, { admitted }] of this.#lines) this.#count(method, -admitted);
+      this.#inProcess = new Map();
+    });
+  }
+
+  /** The keys of one method in all shares. A process may borrow as many. */
+  get #budget(): number {
+    const { kind, rows } = this.coordinator;
+    const fitting = Math.min(keysInAll, stateBytes.inAll / (this.#stateBytes ?? stateBytes.guess));
+    return rows.states ? Math.max(fitting, Math.min(kind.limits.concurrency, sureSlots)) : Infinity;
+  }
 
   /** A pass may admit as many again. */
-  get keysMax(): number {
-    const { kind, rows } = this.coordinator;
-    const concurrency = Math.min(kind.limits.concurrency, keysInAll);
-    const byCount = Math.max(concurrency, keysInAll / kind.shards);
-    const byBytes = Math.max(concurrency, stateBytes.inAll / (this.#stateBytes ?? stateBytes.guess)) / kind.shards;
-    return rows.states ? Math.ceil(Math.min(byCount, byBytes)) : Infinity;
+  get #share(): number {
+    return Math.ceil(this.#budget / this.coordinator.kind.shards);
   }
 
   /** Call it with the size of each state that a drain has loaded. */
   noteState(bytes: number): void {
     this.#stateBytes = (7 * (this.#stateBytes ?? bytes) + bytes) / 8;
-    for (const line of this.#lines.values()) this.#wake(line);
+    for (const [method, line] of this.#lines) this.#wake(method, line);
   }
 
   hasRoom(method: string): boolean {
-    return (this.#lines.get(method)?.admitted ?? 0) < this.keysMax;
+    if ((this.#lines.get(method)?.admitted ?? 0) < this.#share) return true;
+    return (this.#inProcess.get(method) ?? 0) < Math.min(this.coordinator.kind.limits.concurrency, this.#budget);
   }
 
   /** Counts a key until the result is called. */
   admit(method: string): () => void {
     const line = this.#lineOf(method);
     line.admitted += 1;
+    this.#count(method, 1);
     return () => {
       line.admitted -= 1;
-      this.#wake(line);
+      this.#count(method, -1);
+      this.#wake(method, line);
       this.#dropIfIdle(method, line);
     };
   }
@@ -103,8 +121,8 @@ export class Admission {
       await new Promise<void>((resume) =>
         this.hasRoom(method) ? coordinator.env.soon(resume) : line.waiting.push(resume),
       );
-      const { keysMax } = this;
-      const read = (): readonly Mark[] => index.upTo(last.at, from, keysMax);
+      const share = this.#share;
+      const read = (): readonly Mark[] => index.upTo(last.at, from, share);
       const marks: readonly Mark[] = (await coordinator.load(read, read)) ?? [];
       const keys = new Set(marks.map(({ name }) => name));
       await Promise.all(Array.from(keys, (key) => this.recall(box, key, method)));
@@ -112,8 +130,14 @@ export class Admission {
     }
   }
 
-  #wake({ admitted, waiting }: Line): void {
-    if (waiting.length > 0 && admitted < this.keysMax) for (const resume of waiting.splice(0)) resume();
+  #count(method: string, more: number): void {
+    const count = (this.#inProcess.get(method) ?? 0) + more;
+    if (count === 0) this.#inProcess.delete(method);
+    else this.#inProcess.set(method, count);
+  }
+
+  #wake(method: string, { waiting }: Line): void {
+    if (waiting.length > 0 && this.hasRoom(method)) for (const resume of waiting.splice(0)) resume();
   }
 
   #lineOf(method: string): Line {

@@ -1,7 +1,7 @@
 /**
  * Follows the index of a shard's timers, or of its sends, with one timer. So a letter costs nothing until it is due.
  *
- * Invariant: the key of each mark before `#from` has been reported.
+ * Invariant: the key of each mark before `#from` has been reported, once the index's floor is known.
  */
 import type { Coordinator } from '../coordinator.js';
 import { type Index, type Mark, markAfter } from '../rows/rows.js';
@@ -22,6 +22,13 @@ export class Alarm {
     private readonly onDue: (key: string) => unknown,
   ) {
     coordinator.term.signal.addEventListener('abort', () => this.#cancel?.());
+  }
+
+  /** As the first `ring`, but it begins behind the letters that have gone. */
+  seek(): void {
+    if (!this.index.findFloor) return this.ring();
+    this.#from = { at: Infinity, name: '' };
+    void this.index.findFloor().then((at) => this.coordinator.isOver || this.expect(at));
   }
 
   /** Makes sure that it rings for the letters of this time. It may have passed them, if the clock has gone back. */

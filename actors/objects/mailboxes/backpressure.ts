@@ -22,15 +22,22 @@ export const inboxReserve = 50_000;
 /** While an inbox is full, a method of its object may add to a full one only once in so many milliseconds. */
 const feedMillis = 1000;
 
+/** Clients learn of a full inbox whose size is not resident only while they know of fewer than so many. */
+const toldMax = 1024;
+
 /** Why a run's effects cannot commit now, and whether it should wait for that to change. */
 export interface Obstacle {
   readonly why: string;
   readonly waits: boolean;
 }
 
-/** True if so many sends more than `inboxMax` wait for a key. */
-export function isFull({ limits }: Kind, { inboxSizes }: Rows, key: string, reserve = 0): boolean {
-  return inboxSizes.sizeOf(key) >= limits.inboxMax + reserve;
+/** True if so many sends more than `inboxMax` wait for a key. False while the size of a short inbox has to be fetched. */
+export function isFull({ limits }: Kind, rows: Rows, key: string, reserve = 0): boolean {
+  const most = limits.inboxMax + reserve;
+  const size = rows.inboxSizes.sizeOf(key);
+  if (size > 0 || most > (rows.hiddenSendsMax ?? 0)) return size >= most;
+  const read = (): boolean => rows.inboxes.sizeOf(key) >= most;
+  return rows.load(read, read) === true;
 }
 
 /** The full inboxes of one term. */
@@ -59,14 +66,21 @@ export class Backpressure {
     return () => this.#clients.delete(client);
   }
 
-  /** Call it when a key's inbox may have changed. */
-  check(key: string): void {
-    if (this.#full.size + this.rows.derived.totals.inboxes.count === 0) return;
+  /** True if runs that send to this key wait. */
+  holdsBackFor(key: string): boolean {
+    return this.#full.has(key);
+  }
+
+  /** Call it when a key's inbox may have changed. True if senders wait for it from now on. */
+  check(key: string): boolean {
+    if (this.#full.size + this.rows.derived.totals.inboxes.count === 0) return false;
     const is = isFull(this.kind, this.rows, key);
-    if (is === this.#full.has(key)) return;
+    if (is === this.#full.has(key)) return false;
+    if (is && this.#full.size >= toldMax && this.rows.inboxSizes.sizeOf(key) === 0) return false;
     if (is) this.#full.set(key, new Map());
     else this.#full.delete(key);
     for (const client of this.#clients) client.send(encode({ kind: is ? 'full' : 'free', key }));
+    return is;
   }
 
   /** Why a call from outside may not begin. Undefined if it may. */

@@ -11,7 +11,7 @@ import type { BoxName, Effect, Slot } from '../replica/records.js';
 import { methodOf } from '../run/run.js';
 import { Admission } from './admission.js';
 import { Alarm } from './alarm.js';
-import { type Backpressure, isFull } from './backpressure.js';
+import type { Backpressure } from './backpressure.js';
 import type { Delivery, Found } from './delivery.js';
 
 /** A key's letters run for a multiple of the milliseconds that they have waited behind its calls, within these bounds. */
@@ -76,7 +76,8 @@ export class Scheduler {
       derived.onLetter = undefined;
       for (const drain of this.#drains.values()) this.#giveBack(drain);
     });
-    for (const box of boxes) this.#alarms[box].ring();
+    this.#alarms.timers.seek();
+    this.#alarms.inboxes.ring();
   }
 
   #ripen(box: BoxName, key: string, recalledFor?: string): Promise<void> | void {
@@ -99,7 +100,8 @@ export class Scheduler {
     }
     const { inboxes, timers } = this.#ripe;
     for (const key of this.#touched) {
-      this.backpressure.check(key);
+      // it may have been put off
+      if (this.backpressure.check(key)) inboxes.add(key);
       if ((inboxes.has(key) || timers.has(key)) && !this.#drains.has(key)) void this.#schedule(key);
     }
     this.#touched.clear();
@@ -107,15 +109,17 @@ export class Scheduler {
   }
 
   #schedule(key: string, recalledFor?: string): Promise<void> | void {
-    const { env, kind, rows, activations } = this.coordinator;
+    const { env, activations } = this.coordinator;
     const admission = this.#admission;
     return this.#withLetters(key, 0, (due) => {
+      // the size of its inbox is at hand now
+      if (this.#ripe.inboxes.has(key)) this.backpressure.check(key);
       for (const box of boxes) {
         const letter = this.#drains.has(key) ? undefined : due(box)[0]?.letter;
         if (!letter) continue;
         const method = methodOf(env.codec, letter.call);
         // those who are admitted may wait for room in a full inbox
-        if (method === recalledFor || admission.hasRoom(method) || isFull(kind, rows, key)) {
+        if (method === recalledFor || admission.hasRoom(method) || this.backpressure.holdsBackFor(key)) {
           // a key in a long call must not hold back others
           const leave = activations.get(key)?.isBusy ? undefined : admission.admit(method);
           return this.#beginDrain(key, { slots: new Set(), method, leave });

@@ -128,9 +128,11 @@ export function markAfter(marks: readonly Mark[]): Mark | undefined {
 export interface Index {
   /** The time of the first mark, or else infinity. It needs no load, but is undefined while it is being fetched. */
   readonly firstAt: number | undefined;
+  /** A time before which no mark is. A store skips the removed marks to find it, and no load waits for that. */
+  findFloor?(): Promise<number>;
   add(at: number, name: string, id?: Slot): void;
   remove(at: number, name: string, id?: Slot): void;
-  /** The marks up to a time, inclusive. Without `from` and `most`, all of them. */
+  /** The marks up to a time, inclusive. Without `from` and `most`, all of them. Of large memos and journals, fewer than `most`. */
   upTo(at: number, from?: Mark, most?: number): readonly Mark[];
 }
 
@@ -176,6 +178,8 @@ export interface Rows extends Tables {
   readonly sweepMax?: number;
   /** They are resident. Among very many inboxes, a short one may seem empty. */
   readonly inboxSizes: Pick<OwnedTable<Slot, Letter>, 'sizeOf' | 'owners'>;
+  /** An inbox that seems empty there has at most so many sends. Default 0. */
+  readonly hiddenSendsMax?: number;
   /**
    * Calls `then` as soon as all that `trial` reads and writes is at hand: at once, if it is now. That stays at hand, and
    * follows later writes, until the result has settled. Loads may overtake each other.

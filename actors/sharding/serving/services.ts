@@ -94,12 +94,12 @@ export class Services implements LayerPort {
   }
 
   /** Called as a member begins to apply a message for a key, or a command that may concern all. */
-  touch(group: string, shard: number, key: string | undefined): void {
+  touch(group: string, shard: number, key: string | undefined, commit?: unknown): void {
     const running = this.#running.get(group);
     if (!running) return;
     if (key === undefined) return running.watched.forEach((each) => each.touch(undefined));
     const term = running.terms[shard - running.first];
-    running.watched[shard - running.first]?.touch(key);
+    running.watched[shard - running.first]?.touch(key, commit);
     if (term?.signal.aborted === false) term.onApply?.(key);
   }
 

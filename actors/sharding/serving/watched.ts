@@ -27,26 +27,50 @@ const frameHeadBytes = 256;
 /** An update reads so many views in one turn. */
 const viewsMax = 32;
 
+/** What a subscriber has of a view. */
+interface Sent {
+  digest: string;
+  isStale: boolean;
+}
+
 interface Viewed {
   readonly key: string;
   readonly view: string;
-  readonly sent: { digest: string };
+  readonly sent: Sent;
 }
 
 interface Subscriber {
   readonly connection: Connection;
   readonly keys: Set<string>;
-  /** By key and view: a digest of what it has. Most changes of a key leave most views as they are. */
-  readonly views: Map<string, Map<string, { digest: string }>>;
+  /** By key and view. Most changes of a key leave most views as they are. */
+  readonly views: Map<string, Map<string, Sent>>;
   readonly changed: Set<string>;
+  /** By key: how the views begin that are stale and not yet marked so. */
+  readonly written: Map<string, Set<string>>;
   wants: number;
   isBusy: boolean;
 }
 
-function drop({ keys, views }: Subscriber, key: string, view: string | undefined): void {
+function drop({ keys, views, written }: Subscriber, key: string, view: string | undefined): void {
   if (view === undefined) keys.delete(key);
   else views.get(key)?.delete(view);
-  if (views.get(key)?.size === 0) views.delete(key);
+  if (views.get(key)?.size !== 0) return;
+  views.delete(key);
+  written.delete(key);
+}
+
+function noteWritten({ written }: Subscriber, key: string, starts: Iterable<string> = ['']): void {
+  for (const start of starts) entryOf(written, key, () => new Set()).add(start);
+}
+
+/** Call it inside the read, which may have waited for the very commit that a `want` asks for. */
+function takeStale({ views, written }: Subscriber, viewed: readonly Viewed[]): Viewed[] {
+  for (const [key, [...starts]] of written)
+    for (const [view, sent] of views.get(key) ?? []) sent.isStale ||= starts.some((start) => view.startsWith(start));
+  written.clear();
+  const stale = viewed.filter(({ sent }) => sent.isStale);
+  for (const { sent } of stale) sent.isStale = false;
+  return stale;
 }
 
 /** The processes that watch keys of one shard here. */
@@ -59,6 +83,7 @@ export class Watched extends Service {
       keys: new Set(),
       views: new Map(),
       changed: new Set(),
+      written: new Map(),
       wants: 0,
       isBusy: false,
     };
@@ -75,7 +100,7 @@ export class Watched extends Service {
           entryOf(
             entryOf(subscriber.views, key, () => new Map()),
             view,
-            () => ({ digest: '' }),
+            () => ({ digest: '', isStale: true }),
           );
         subscriber.changed.add(key);
       }
@@ -84,11 +109,14 @@ export class Watched extends Service {
   }
 
   /** Notes that a key may change, or without one that all may. */
-  touch(key: string | undefined): void {
+  touch(key: string | undefined, commit?: unknown): void {
+    const { layer } = this.sharding.settings;
     for (const subscriber of this.#subscribers) {
       const { keys, views, changed } = subscriber;
       if (key === undefined) for (const each of [...keys, ...views.keys()]) changed.add(each);
       else if (keys.has(key) || views.has(key)) changed.add(key);
+      if (key === undefined) for (const each of views.keys()) noteWritten(subscriber, each);
+      else if (views.has(key)) noteWritten(subscriber, key, layer?.changedViews?.(commit));
       this.#wake(subscriber);
     }
   }
@@ -108,7 +136,7 @@ export class Watched extends Service {
     changed.clear();
     while (viewed.length > viewsMax) {
       const some = await this.readSafely((state) =>
-        this.#changedViews(partAt(state, this.offset), viewed.slice(-viewsMax)),
+        this.#changedViews(partAt(state, this.offset), takeStale(subscriber, viewed.slice(-viewsMax))),
       );
       if (!this.check()) return;
       viewed.length -= viewsMax;
@@ -123,7 +151,7 @@ export class Watched extends Service {
         keys.map((key) => [key, this.#encoded(actors.has(key) ? [actors.get(key), this.membership.version] : [], key)]);
       const found = store ? statesIn(store, keys).then(encode) : encode(part.actors);
       if (viewed.length === 0) return found;
-      return Promise.all([found, this.#changedViews(part, viewed)]).then((all) => all.flat());
+      return Promise.all([found, this.#changedViews(part, takeStale(subscriber, viewed))]).then((all) => all.flat());
     });
     if (this.check()) for (const cells of [...states, [wants]]) connection.send(cells);
   }

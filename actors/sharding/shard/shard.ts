@@ -50,7 +50,7 @@ export function initialOf({ initialState, initialStateFunc, isImmutable }: Setti
 }
 
 /** Is told as a member begins to apply a message for a key of a shard, or a command that may concern all keys. */
-export type Watch = (ctx: ReplicatedContext<ShardMessage>, shard: number, key?: string) => void;
+export type Watch = (ctx: ReplicatedContext<ShardMessage>, shard: number, key?: string, commit?: unknown) => void;
 
 const watchedCommands: readonly unknown[] = ['clear', 'purge', 'claim', 'split', 'parted'];
 
@@ -99,7 +99,7 @@ export function shardFunction(
     if (timer !== undefined && !memberOfCall(ctx).membership.systemState?.timers.named(nameInShard(key, timer))?.every)
       dropTimer(part.timers, key, timer);
     state.isWritten = true;
-    watch?.(ctx, name.shard + offset, key);
+    watch?.(ctx, name.shard + offset, key, isCommit ? given : undefined);
     if (settings.digests > 0) touched?.add(state, key);
     let actor = part.actors.get(key);
     if (actor === undefined && !part.actors.has(key)) actor = initialOf(settings, key);

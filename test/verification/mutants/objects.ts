@@ -114,7 +114,7 @@ export const objectMutants: readonly Mutant[] = [
     rule: 'B3',
     why: 'Sends and timers end with the process that ran them.',
     file: '../actors/objects/mailboxes/scheduler.js',
-    find: 'this.#alarms[box].ring();',
+    find: 'this.#alarms.timers.seek();',
     replace: 'hit();',
     foundBy: 'actors/objects/composing',
     title: 'sends and timers commit once',

@@ -4,27 +4,52 @@ import type { Slot } from '../../replica/records.js';
 import type { Index, Mark } from '../rows.js';
 import { nameAt, nameKey, numberAt, numberChars, numberKey, slotKey, spanOf } from './layout.js';
 
+/** The rows of one page of marks have about so many bytes, if they are weighed. Logs are replayed by this number. */
+const pageBytes = 1024 * 1024;
+/** What a row counts that a trial has missed, so that it fetches only a few large ones too many. */
+const missedBytes = 32 * 1024;
+
+/** What an index asks of its shard. */
+interface Source {
+  readonly isEmpty: () => boolean;
+  readonly hasVolume: () => boolean;
+  /** The size of a mark's row, or 0 if it is not at hand. */
+  readonly weigh?: ((name: string) => number) | undefined;
+}
+
 /** One index of one replica. */
 export class StoredIndex implements Index {
   /** No mark is earlier, and it is exact if one is known to have this time. */
   readonly #floor = { at: -Infinity, isExact: false, isFetching: false };
+  /** The search for the floor, and the earliest mark that has come since it began. */
+  #search: Promise<void> | undefined;
+  #earliestAdded = Infinity;
 
   constructor(
     private readonly tablet: TabletRows,
     private readonly prefix: string,
-    private readonly isEmpty: () => boolean,
+    private readonly source: Source,
   ) {}
 
   get firstAt(): number | undefined {
     const floor = this.#floor;
-    if (this.isEmpty()) return Infinity;
-    if (!floor.isExact && !floor.isFetching) this.#fetchFirst();
+    if (this.source.isEmpty()) return Infinity;
+    if (!floor.isExact && !floor.isFetching) void this.#fetchFirst();
     return floor.isExact ? floor.at : undefined;
+  }
+
+  async findFloor(): Promise<number> {
+    this.#search ??= this.#raiseFloor();
+    await this.#search;
+    this.#search = undefined;
+    return this.#floor.at;
   }
 
   add(at: number, name: string, id?: Slot): void {
     this.tablet.put(this.#keyOf(at, name, id), '');
-    if (at > this.#floor.at || this.tablet.isTrial) return;
+    if (this.tablet.isTrial) return;
+    this.#earliestAdded = Math.min(this.#earliestAdded, at);
+    if (at > this.#floor.at) return;
     this.#floor.at = at;
     this.#floor.isExact = true;
   }
@@ -36,18 +61,35 @@ export class StoredIndex implements Index {
 
   upTo(at: number, from: Mark = { at: -Infinity, name: '' }, most = Infinity): Mark[] {
     const marks: Mark[] = [];
-    if (from.at > at || this.isEmpty()) return marks;
+    if (from.at > at || this.source.isEmpty()) return marks;
     const { to } = spanOf(this.prefix + numberKey(at));
-    for (const [key] of this.tablet.range({ from: this.#keyOf(from.at, from.name), to }))
-      if (marks.push({ at: numberAt(key, 1), name: nameAt(key, 1 + numberChars) }) >= most) break;
+    let bytes = 0;
+    for (const [key] of this.tablet.range({ from: this.#keyOf(from.at, from.name), to })) {
+      const name = nameAt(key, 1 + numberChars);
+      if (marks.push({ at: numberAt(key, 1), name }) >= most) break;
+      if (this.source.weigh && most < Infinity) bytes += this.source.weigh(name) || missedBytes;
+      if (bytes > pageBytes) break;
+    }
     return marks;
   }
 
-  #fetchFirst(): void {
+  async #raiseFloor(): Promise<void> {
+    const floor = this.#floor;
+    const span = { ...spanOf(this.prefix), from: this.#keyOf(floor.at, '') };
+    this.#earliestAdded = Infinity;
+    // the tablet reports its own failure
+    const page = this.source.isEmpty() ? { items: [] } : await this.tablet.keys(span, 1).catch(() => undefined);
+    if (!page || floor.isExact) return;
+    const [first] = page.items;
+    floor.at = Math.min(first === undefined ? Infinity : numberAt(first, 1), this.#earliestAdded);
+  }
+
+  async #fetchFirst(): Promise<void> {
     const floor = this.#floor;
     const read = (): number => this.upTo(Infinity, { at: floor.at, name: '' }, 1)[0]?.at ?? Infinity;
     floor.isFetching = true;
-    void this.tablet.load(read, () => Object.assign(floor, { at: read(), isExact: true, isFetching: false }));
+    if (floor.at === -Infinity && this.source.hasVolume()) await this.findFloor();
+    await this.tablet.load(read, () => Object.assign(floor, { at: read(), isExact: true, isFetching: false }));
   }
 
   #keyOf(at: number, name: string, id?: Slot): string {

@@ -2,7 +2,7 @@
 import type { Codec } from '../../../api/index.js';
 import type { TabletRows } from '../../../store/tablet-types.js';
 import type { Receipt } from '../../receipts/records.js';
-import type { FailedLetter, KeptMemo, Letter, Slot } from '../../replica/records.js';
+import { type FailedLetter, type KeptMemo, type Letter, type Slot, weightOf } from '../../replica/records.js';
 import { indexesOf, type Rule, rules } from '../derived.js';
 import { EventTable, MapTable, sessionTables } from '../memory-tables.js';
 import type { Counters, Derived, IndexName, Later, Rows, States } from '../rows.js';
@@ -57,7 +57,14 @@ export class StoredRows implements Rows {
     codec: Codec,
   ) {
     const ground = { tablet, codec, trials: 0 };
-    const indexes = indexesOf((name) => new StoredIndex(tablet, indexPrefixes[name], () => this.#rowsFor(name) === 0));
+    const indexes = indexesOf(
+      (name) =>
+        new StoredIndex(tablet, indexPrefixes[name], {
+          isEmpty: () => this.#rowsFor(name) === 0,
+          hasVolume: () => data.$tablet.base !== undefined,
+          weigh: this.#scalesFor(name),
+        }),
+    );
     this.#ground = ground;
     // a trial finds no bystanders, and so no bytes of events
     this.#counters = new Shielded(ground, data.counters, (real) => ({ ...real, eventBytes: 0 }));
@@ -116,6 +123,11 @@ export class StoredRows implements Rows {
     return this.#bystanders.value.stragglers;
   }
 
+  get hiddenSendsMax(): number {
+    const { front, stored } = this.data.sections.inboxes;
+    return front.size + stored > this.data.inboxSizes.size ? residentInboxes.size - 1 : 0;
+  }
+
   load<T>(trial: () => unknown, then: () => Later<T>): Later<T> {
     const ground = this.#ground;
     const counted = (): void => {
@@ -131,6 +143,14 @@ export class StoredRows implements Rows {
     if (index === 'memos' || index === 'neededMemos') return this.memos.size;
     if (index === 'journals' || index === 'openJournals') return this.journals.size;
     return index === 'clients' ? this.clients.size : 0;
+  }
+
+  /** A tick fetches the whole rows that it ends, and these may be large. */
+  #scalesFor(index: IndexName): ((id: string) => number) | undefined {
+    if (index === 'memos') return (id) => weightOf(this.memos.get(id));
+    if (index !== 'journals') return undefined;
+    return (id) =>
+      [...this.entries.range(id)].reduce((sum, entry) => sum + weightOf(entry), weightOf(this.journals.get(id)));
   }
 
   #noteInbox(key: string, size: number): void {

@@ -18,6 +18,7 @@ export interface Manners {
   readonly wait: () => Promise<void>;
   readonly complain: (error: Error) => void;
   readonly onGet?: (key: string) => unknown;
+  readonly onRange?: (range: KeyRange) => unknown;
   /** True if what was fetched once stays at hand. */
   readonly keepsAll?: boolean;
 }
@@ -57,6 +58,7 @@ export class ColdTablet implements TabletRows {
   }
 
   *range(range: KeyRange): Iterable<Row> {
+    this.manners.onRange?.(range);
     for (const key of this.#reach(JSON.stringify([range.from, range.to])) ? this.#keysIn(range) : []) {
       const value = this.#valueOf(key);
       this.#met.add(key);

@@ -7,7 +7,7 @@ import { coldProps } from '../cold/rows.js';
 import { domainOf, fail, script, started, upTo } from '../scripted.js';
 
 /** With 64 shards a method admits 64 keys in each. All keys here are in one, and `slow` waits for `open`. */
-async function crowded(t: Parameters<typeof domainOf>[0], stateBytes = 0) {
+async function crowded(t: Parameters<typeof domainOf>[0], stateBytes = 0, concurrency = 64) {
   const ran: string[] = [];
   let open!: () => void;
   const gate = new Promise<void>((resolve) => (open = resolve));
@@ -27,6 +27,7 @@ async function crowded(t: Parameters<typeof domainOf>[0], stateBytes = 0) {
   const props = {
     ...coldProps([0], { onGet: (row) => row[0] === 's' && loaded.add(row) }),
     shards: 64,
+    concurrency,
     timeLimit: 60_000,
   };
   const domain = await domainOf(t, { nodes: ['a'], spawn: (system) => spawnObjects(system, bell, 'bells', props) });
@@ -51,7 +52,7 @@ test('due timers wait in the store, hold back no other method, and each fire onc
 });
 
 test('fewer keys are admitted if their states are large', async (t) => {
-  const { domain, loaded } = await crowded(t, 30_000);
+  const { domain, loaded } = await crowded(t, 30_000, 8);
   loaded.clear();
   await domain.advance(7000);
   t.true(loaded.size >= 17 && loaded.size <= 40, `${loaded.size} states were loaded`);

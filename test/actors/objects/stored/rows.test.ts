@@ -180,6 +180,27 @@ test('a tick ends only a few large receipts', (t) => {
   t.deepEqual([rows.receipts.sizeOf(''), rows.expiry?.isBehind(0)], [96, true]);
 });
 
+for (const table of ['memos', 'journals'] as const) {
+  test(`a tick ends only a few large ${table}, and the same with cold rows`, async (t) => {
+    const large = ['result', 'x'.repeat(100_000)] as const;
+    const effectsFor = (id: string) => ({
+      memos: [{ kind: 'memo', id, memo: { digest: '', answer: large, ticks: 0 } }],
+      journals: [
+        { kind: 'journal-open', id, head: { call: 'call', source: { kind: 'method' } }, dropped: [] },
+        { kind: 'journal-entry', id, entry: { name: 'step', answer: large } },
+        { kind: 'journal-fail', id, failure: { answer, next: 'afresh' }, ticks: 0 },
+      ],
+    });
+    for (const rows of [store.rowsOf(emptyStored()), coldRows(emptyStored())]) {
+      for (let n = 0; n < 50; n++) await applied(rows, 'k', n, effectsFor(`${n}`)[table]);
+      await applied(rows, 'k', 50, [{ kind: 'tick', absent: [] }]);
+      t.is(rows[table].size, 39);
+      for (let n = 51; n < 55; n++) await applied(rows, 'k', n, [{ kind: 'expire' }]);
+      t.is(rows[table].size, 0);
+    }
+  });
+}
+
 test('what stays in memory does not grow with objects, timers, sends and receipts', (t) => {
   const data = emptyStored();
   const rows = store.rowsOf(data);
