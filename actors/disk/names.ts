@@ -1,6 +1,7 @@
 /** The names of the folders and files in a directory. */
 import { createHash, randomBytes } from 'node:crypto';
 import { basename, join } from 'node:path';
+import { ownerOfGroup } from '../../lib/shard-names.js';
 import type { FileSystem } from './file-system.js';
 
 /** The lock in each node's folder. */
@@ -62,7 +63,8 @@ export function logNameOf(path: string): ReturnType<typeof parseLogName> {
 const familyLengthMax = 64;
 
 function familyIn(escapedGroup: string): string {
-  return escapedGroup.replace(/%2b\d+of\d+$/, '').slice(0, familyLengthMax);
+  // a long name is cut, perhaps within an escape, so it cannot be decoded whole
+  return ownerOfGroup(escapedGroup.replaceAll('%2b', '+')).replaceAll('+', '%2b').slice(0, familyLengthMax);
 }
 
 /** A *family* is the logs of all groups of one type, and the stores that they name. */
