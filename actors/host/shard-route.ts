@@ -81,7 +81,7 @@ export interface ShardLane {
 }
 
 /** What {@link groupHolding} needs of a host. */
-interface Whereabouts {
+export interface Whereabouts {
   readonly routes: ReadonlyMap<string, ShardRoute>;
   readonly incarnation: { readonly domain: Config | undefined };
 }

@@ -4,8 +4,9 @@ import { inspect } from 'node:util';
 import { messageOf } from '../../transport/errors.js';
 import { encodeValue } from '../codec/values.js';
 import { claimsFrom } from '../host/options/claims.js';
-import type { Host } from '../host/host.js';
-import { checkedFlag, checkKeys } from '../host/options/options.js';
+import type { RefCodec } from '../codec/wire-format.js';
+import type { Runtime } from '../host/runtime/runtime.js';
+import { checkedFlag, checkKeys, type ResolvedOptions } from '../host/options/options.js';
 import { InvalidOption } from '../types/errors.js';
 import type { Terms } from './placement/state.js';
 import type { KeyedFunc, ShardedProps } from './types.js';
@@ -58,7 +59,7 @@ const propNames = Object.keys({
 
 /** Throws {@link InvalidOption}. */
 export function settingsOf(
-  host: Host,
+  { options, refs, runtime }: { options: ResolvedOptions; refs: RefCodec; runtime: Pick<Runtime, 'machine'> },
   name: string,
   f: KeyedFunc<unknown, unknown>,
   props: ShardedProps<unknown>,
@@ -88,12 +89,12 @@ export function settingsOf(
     digests: wholeNumber('digests', props.digests ?? 0, 0, Number.MAX_SAFE_INTEGER),
     moves: wholeNumber('moves', props.moves ?? 4, 1, shardsMax),
     rebalanceAfter: wholeNumber('rebalanceAfter', props.rebalanceAfter ?? 30_000, 0, 2 ** 40),
-    zone: isHost ? zoneOf(host, props.spreadBy) : '',
-    machine: host.runtime.machine ?? hostname(),
+    zone: isHost ? zoneOf(options, props.spreadBy) : '',
+    machine: runtime.machine ?? hostname(),
   };
-  checkDisk(host, settings);
+  checkDisk(options, settings);
   if (settings.isPacked) checkPacked(settings, props);
-  checkInitial(host, settings);
+  checkInitial(refs, settings);
   return settings;
 }
 
@@ -110,7 +111,7 @@ function wholeNumber(prop: string, value: number, least: number, most: number): 
   throw new InvalidOption(`${prop} must be a whole number from ${least} to ${most}, not ${inspect(value)}`);
 }
 
-function zoneOf({ options }: Host, field: string | undefined): string {
+function zoneOf(options: ResolvedOptions, field: string | undefined): string {
   if (field === undefined) return '';
   if (typeof field !== 'string')
     throw new InvalidOption(`spreadBy must be the name of a field of metadata, not ${inspect(field)}`);
@@ -121,7 +122,7 @@ function zoneOf({ options }: Host, field: string | undefined): string {
   );
 }
 
-function checkInitial({ refs }: Host, { name, initialState }: Settings): void {
+function checkInitial(refs: RefCodec, { name, initialState }: Settings): void {
   try {
     encodeValue(initialState, refs);
   } catch (error) {
@@ -129,7 +130,10 @@ function checkInitial({ refs }: Host, { name, initialState }: Settings): void {
   }
 }
 
-function checkDisk({ options }: Host, { name, isDurable, isHost, waitsForHolders, snapshotEvery }: Settings): void {
+function checkDisk(
+  options: ResolvedOptions,
+  { name, isDurable, isHost, waitsForHolders, snapshotEvery }: Settings,
+): void {
   if (snapshotEvery !== undefined) wholeNumber('snapshotEvery', snapshotEvery, 1, Number.MAX_SAFE_INTEGER);
   if (!isDurable) return;
   if (!waitsForHolders)
