@@ -11,7 +11,6 @@ import { inside, type NactParent, outside } from '../host/nact/nact-internals.js
 import { hostOf } from '../host/registry.js';
 import { stopListenersOf } from '../host/nact/stop-listeners.js';
 import { onLeave } from '../node/finishing.js';
-import { probes } from './writable.js';
 import { isLegacy } from '../member/views.js';
 import type { Codec } from '../types/props.js';
 import type { View } from '../types/views.js';
@@ -121,6 +120,7 @@ export interface Environment {
   readonly isApplying: () => boolean;
 }
 
+/** Only a memo. No host can keep it, since the ref of an actor finds no host once its system has stopped. */
 const known = new WeakMap<object, Environment>();
 
 /**
@@ -171,8 +171,8 @@ function create(host: Host, ref: Ref<never>): Environment {
     onStop: (run) => onStop(host, line, run),
     onLeave: (finish) => onLeave(host, finish),
     onReadiness(why) {
-      const all = entryOf(probes, host, () => new Set<typeof why>()).add(why);
-      return () => void all.delete(why);
+      host.readiness.probes.add(why);
+      return () => void host.readiness.probes.delete(why);
     },
     isApplying: () => applyingMember()?.settings.kind === 'replicated',
     isLeaving: () => host.isFinishing === true,

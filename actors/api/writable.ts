@@ -61,12 +61,6 @@ export interface Readiness {
   readonly reasons: readonly string[];
 }
 
-/** What tools have added with `Environment.onReadiness`. */
-export const probes = new WeakMap<Host, Set<() => string | undefined>>();
-
-/** The members at which a call has found all copies, and the nodes that have been ready. */
-const supplied = new WeakSet<LocalMember | Host>();
-
 /**
  * Tells at once whether a rolling restart may go on to the next process, and if not, why. Call it after your spawns.
  * It never waits for a process that has yet to start, except for a quorum.
@@ -91,13 +85,13 @@ export function readiness(system: Ref<never>): Readiness {
   const faults = [...host.faults, ...[...host.members].map(([group, member]) => [group, faultOf(member)] as const)];
   for (const [group, fault] of faults) {
     if (fault === undefined || host.routes.has(group) || host.refusals.has(group)) continue;
-    (supplied.has(host) ? risks : obstacles).push(`the member of '${group}' has stopped: ${fault}`);
+    (host.readiness.wasReady ? risks : obstacles).push(`the member of '${group}' has stopped: ${fault}`);
   }
-  const said = [...(probes.get(host) ?? [])].flatMap((probe) => probe() ?? []);
-  (supplied.has(host) ? risks : obstacles).push(...said);
+  const said = [...host.readiness.probes].flatMap((probe) => probe() ?? []);
+  (host.readiness.wasReady ? risks : obstacles).push(...said);
   for (const member of members) {
     const { awaited = [], others = [] } = member.sharded?.shortages() ?? {};
-    (supplied.has(member) ? risks : obstacles).push(...awaited);
+    (member.wasReady ? risks : obstacles).push(...awaited);
     risks.push(...others);
     const unsendable = unsendableStates.get(member.membership);
     if (unsendable !== undefined) risks.push(unsendable);
@@ -105,7 +99,7 @@ export function readiness(system: Ref<never>): Readiness {
   for (const { membership } of host.members.values())
     for (const { why, isNewer } of membership.comparing.differences?.values() ?? [])
       (isNewer ? obstacles : risks).push(why);
-  if (obstacles.length === 0) for (const each of [host, ...members]) supplied.add(each);
+  if (obstacles.length === 0) for (const each of [host.readiness, ...members]) each.wasReady = true;
   const reasons = [...obstacles, ...risks];
   return { isReady: obstacles.length === 0, isSafe: reasons.length === 0, reasons };
 }

@@ -184,6 +184,8 @@ export interface Host {
   readonly refs: RefCodec;
   /** The domain's switch: whether the program needs it, how many calls order it just now, and whether it is done. */
   readonly switching: { isNeeded: boolean; orders: number; isDone: boolean };
+  /** For `readiness`: what tools have added with `Environment.onReadiness`, and whether it has found the node ready. */
+  readonly readiness: { readonly probes: Set<() => string | undefined>; wasReady: boolean };
   /** Set while an inspector watches this node. */
   watcher: Watcher | undefined;
   /** Set if the user has asked for metrics. */
@@ -312,6 +314,8 @@ export class LocalMember {
   handOver: (() => Promise<void>) | undefined;
   /** Set if the group is the placement of sharded actors. */
   sharded: ShardedStatus | undefined;
+  /** True once `readiness` has found the node ready with this member, and so with all its copies. */
+  wasReady = false;
   readonly ref: NactRef;
   /** All actors above this one in nact's tree when it was spawned. */
   readonly ancestors: readonly NactParent[];

@@ -47,7 +47,10 @@ export function takeState(member: LocalMember, item: StateItem): Promise<void> |
 export function restoreChunk(member: LocalMember, item: StateItem): Promise<void> | undefined {
   const { membership } = member;
   const { first, last, token } = item;
-  if (first) membership.pages = new PageReader();
+  if (first) {
+    membership.pages = new PageReader();
+    membership.pagesHash = undefined;
+  }
   if (first && member.settings.kind === 'replicated') {
     noteReplica(member, { kind: 'state-dropped' });
     abandonState(member, 'the member that sent the state is gone, and another one sends it anew');
@@ -57,13 +60,13 @@ export function restoreChunk(member: LocalMember, item: StateItem): Promise<void
   const { pages } = membership;
   if (!pages) return takeChunk(member, item.chunk, last);
   if (isPage(item.chunk) && !last) {
-    tracePage(member, pages, item.chunk);
+    tracePage(member, item.chunk);
     return void pages.push(item.chunk);
   }
   membership.pages = undefined;
   membership.systemState = pages.systemState;
   membership.failed = pages.failed;
-  traceLoaded(member, pages);
+  traceLoaded(member);
   const chunk = takeHead(member, item.chunk);
   if (member.settings.kind === 'plain') return undefined;
   member.membership.incoming = new IncomingTransfer(token, new SnapshotDecoder(member.host.refs));

@@ -102,6 +102,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       sendHolds: new SendHolds(),
       deletions: new Deletions(),
       switching: { isNeeded: false, orders: 0, isDone: false },
+      readiness: { probes: new Set(), wasReady: false },
       watcher: undefined,
       meter: undefined,
       tracing: undefined,

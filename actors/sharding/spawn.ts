@@ -36,7 +36,7 @@ import { giveUp, handOver, untilReady } from './node/waiting.js';
 import { applyToPlacement, misdirected, placementProps } from './placement/actor.js';
 import { placementOf, tablesOf } from './placement/describing.js';
 import { type Settings, settingsOf } from './settings.js';
-import type { KeysReply } from './shard/listing.js';
+import type { KeysReply } from '../host/replica/key-listings.js';
 import { shardFunction, type Watch } from './shard/shard.js';
 import type { ShardCommand } from './shard/state.js';
 import { traced } from './tracing.js';

@@ -16,6 +16,8 @@ import type { Runtime } from '../runtime/runtime.js';
 export class TraceWriter {
   /** The name of the file; undefined if the records go to a function. */
   readonly file: string | undefined;
+  /** The number of system states that have got their names in this trace. */
+  copiesNamed = 0;
   readonly #descriptor: number | undefined;
   #lines = '';
   #isOver = false;

@@ -5,6 +5,7 @@
  * Each membership has a new object (see member/lifecycle.ts), so that nothing of the previous one remains by mistake.
  * {@link LocalMember} holds what lasts longer: the actor, its settings and what the user has sent.
  */
+import type { Hash } from 'node:crypto';
 import type { Step } from '../../../lib/durable/replay.js';
 import type { PendingTimer } from '../../queues/timers.js';
 import type { Deliveries, TransferToken, ViewInfo } from '../../../lib/events.js';
@@ -17,6 +18,7 @@ import type { Alarm, OpenCall, Relay, Staged } from './effect-state.js';
 import type { FailedMessages, SystemState } from './system-state.js';
 import type { Ancestry } from './merging.js';
 import type { Results } from '../../queues/results.js';
+import { KeyListings } from './key-listings.js';
 import type { LeaveProbes } from './leave-probes.js';
 
 /** One unbroken membership of a node in a group. */
@@ -49,6 +51,10 @@ export class Membership {
   atMarker: readonly [position: number, counts: string] | undefined;
   /** Set from the first chunk of a transfer or snapshot until the chunk with which the user's state begins. */
   pages: (Pick<Membership, 'systemState' | 'failed'> & { push(chunk: Uint8Array): void }) | undefined;
+  /** With a trace: the hash of those chunks so far. */
+  pagesHash: Hash | undefined;
+  /** Only a group of shards has any. */
+  readonly listings = new KeyListings();
   /** True if the group's state began as the initial state of this member. */
   bootstrapper = false;
   /** True while the actor applies its log again. */

@@ -37,12 +37,20 @@ export class SystemState {
   readonly counters = new Map<string, Counter[]>();
   /** The last batch that each member has begun to multicast, by the member's id. */
   readonly cursors = new Map<string, BatchCursor>();
+  /** Set with its first record in a trace. It is this copy's own, and not replicated. */
+  traced: TracedCopy | undefined;
 
   /** A system state that begins in this view. */
   constructor({ domain, groupId, id }: ViewPlace) {
     this.view = { domain, groupId, id };
     this.epoch = epochAt(this.view);
   }
+}
+
+/** The name of a system state in the trace, and the number of its records. It keeps both in a new incarnation. */
+export interface TracedCopy {
+  readonly name: string;
+  records: number;
 }
 
 /** Identifies a view among those of all lineages of the domain. */

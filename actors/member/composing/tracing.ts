@@ -7,28 +7,14 @@ import type { CallPlace } from '../../../lib/trace/format.js';
 import { prefixBytes } from '../../codec/send-batch.js';
 import { isTraced, tracedBytes } from '../../codec/trace-context.js';
 import type { OpenCall } from '../../host/replica/effect-state.js';
-import type { Counter, SystemState } from '../../host/replica/system-state.js';
+import type { Counter, SystemState, TracedCopy } from '../../host/replica/system-state.js';
 import type { LocalMember } from '../../host/host.js';
 import type { SendLog } from '../../queues/send-log.js';
 import type { PendingTimer } from '../../queues/timers.js';
 
-/** The name of a system state in the trace, and the number of its records. It keeps both in a new incarnation. */
-interface TracedCopy {
-  readonly name: string;
-  records: number;
-}
-
-const copies = new WeakMap<SystemState, TracedCopy>();
-/** The number of copies that each incarnation has named. */
-const named = new WeakMap<object, number>();
-
 function copyOf({ host: { incarnation } }: LocalMember, systemState: SystemState): TracedCopy {
-  let copy = copies.get(systemState);
-  if (copy) return copy;
-  const number = (named.get(incarnation) ?? 0) + 1;
-  named.set(incarnation, number);
-  copies.set(systemState, (copy = { name: `${incarnation.id}/${number}`, records: 0 }));
-  return copy;
+  const trace = must(incarnation.trace, 'the trace of a record');
+  return (systemState.traced ??= { name: `${incarnation.id}/${++trace.copiesNamed}`, records: 0 });
 }
 
 /** The fields that say where something happens. Each call counts as a record. */
@@ -125,17 +111,14 @@ function* hashing(chunks: Iterable<Uint8Array>, done: (hash: string) => void): I
   done(textOf(hash));
 }
 
-const loading = new WeakMap<object, Hash>();
-
-/** Takes a chunk that a reader of pages gets. */
-export function tracePage({ host }: LocalMember, reader: object, chunk: Uint8Array): void {
-  if (host.incarnation.trace) loading.set(reader, (loading.get(reader) ?? createHash('sha256')).update(chunk));
+/** Takes a chunk of the pages that the member reads. */
+export function tracePage({ host, membership }: LocalMember, chunk: Uint8Array): void {
+  if (host.incarnation.trace) (membership.pagesHash ??= createHash('sha256')).update(chunk);
 }
 
-/** Notes that the member's system state, if it has one, is the result of this reader. */
-export function traceLoaded(member: LocalMember, reader: object): void {
-  const { systemState } = member.membership;
-  const hash = loading.get(reader);
+/** Notes that the member's system state, if it has one, is the result of those pages. */
+export function traceLoaded(member: LocalMember): void {
+  const { systemState, pagesHash: hash } = member.membership;
   if (!systemState || !hash) return;
   member.host.incarnation.trace?.record({
     e: 'loaded',

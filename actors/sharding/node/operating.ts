@@ -13,7 +13,6 @@ import { AskFailed, AskTimedOut, NotAMember, ShardLost } from '../../types/error
 import type { LayerMonitor } from '../layer.js';
 import { countsOf, namesOf, placementOf } from '../placement/describing.js';
 import { emptyPlacement } from '../placement/state.js';
-import { pageOf } from '../shard/listing.js';
 import { type Part, partAt, type ShardState } from '../shard/state.js';
 import { failedIn, pageIn, statesIn, storeOf } from '../shard/store.js';
 import { nameInShard, timersOf } from '../shard/timers.js';
@@ -84,7 +83,8 @@ export function offerActors(sharding: Sharding): () => void {
   const ends = shards.map((head) =>
     offer(host, head.group, {
       'actor.keys': {
-        run: (page: Page) => readShard(head, page.shard ?? head.number, (part) => keysIn(sharding, part, page)),
+        run: (page: Page) =>
+          readShard(head, page.shard ?? head.number, (part, member) => keysIn(sharding, member, part, page)),
       },
       'actor.rows': {
         run: (asked: Asked) =>
@@ -120,9 +120,14 @@ async function readShard(
   return read.catch((error: Error) => Promise.reject(error instanceof NotAMember ? missing : error));
 }
 
-async function keysIn({ settings }: Sharding, part: Part, { after, prefix }: Page): Promise<object> {
+async function keysIn(
+  { settings }: Sharding,
+  { membership: { listings } }: LocalMember,
+  part: Part,
+  { after, prefix }: Page,
+): Promise<object> {
   const store = storeOf(settings, part);
-  const [keys, hasMore] = store ? await pageIn(store, after, prefix) : pageOf(part.actors, after, prefix);
+  const [keys, hasMore] = store ? await pageIn(store, after, prefix) : listings.pageOf(part.actors, after, prefix);
   return { keys, hasMore };
 }
 

@@ -7,7 +7,6 @@ import { KeyedRef } from '../../messages/references.js';
 import type { ReplicatedContext } from '../../types/composing.js';
 import { EffectRefused } from '../../types/errors.js';
 import type { KeyedContext } from '../types.js';
-import { noteAdded } from './listing.js';
 import type { KeyedMessage, Part, ShardState } from './state.js';
 import { addTimer, dropTimer, nameInShard, type TimerName, timersOf } from './timers.js';
 import { memberOfCall } from '../../member/context.js';
@@ -68,7 +67,9 @@ export class KeyedCall implements KeyedContext<unknown> {
       for (const name of timersOf(timers, key)) call.#ctx.cancel(nameInShard(key, name));
       timers.delete(key);
       actors.delete(key);
-    } else if (actors.size < actors.set(key, result === undefined ? before : result).size) noteAdded(actors, key);
+    } else if (actors.size < actors.set(key, result === undefined ? before : result).size) {
+      memberOfCall(call.#ctx).membership.listings.noteAdded(actors, key);
+    }
     call.#phase = 'ended';
     return call.#state;
   }

@@ -15,7 +15,6 @@ import type { Settings } from '../settings.js';
 import type { KeyedFunc } from '../types.js';
 import { KeyedCall } from './context.js';
 import { convert } from './converting.js';
-import { pageOf } from './listing.js';
 import { snapshotFor } from './snapshot.js';
 import { LookAhead } from './look-ahead.js';
 import {
@@ -206,7 +205,7 @@ function obey(
       ctx.reply(actors.has(command[2]) ? [ctx.position, actors.get(command[2]), ctx.version] : [ctx.position]);
       break;
     case 'keys':
-      ctx.reply(pageOf(actors, command[2], command[3]));
+      ctx.reply(memberOfCall(ctx).membership.listings.pageOf(actors, command[2], command[3]));
       break;
     case 'count':
       ctx.reply(actors.size);

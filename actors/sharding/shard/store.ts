@@ -1,7 +1,7 @@
 /** Reads the states of a shard whose layer keeps them in a store of its own. */
+import { KeyListings, type KeysReply } from '../../host/replica/key-listings.js';
 import type { KeptMessage, LayerStore } from '../layer.js';
 import type { Settings } from '../settings.js';
-import { type KeysReply, pageOf } from './listing.js';
 import type { Part, ShardCommand } from './state.js';
 
 /** A listing asks a store for so many keys at a time. */
@@ -47,9 +47,9 @@ export function replyFrom(
   return found.then((state) => (state === undefined ? [position] : [position, state, version]));
 }
 
-/** As `pageOf`. */
+/** As `KeyListings.pageOf`. */
 export async function pageIn(store: LayerStore, after: string | null, prefix = ''): Promise<KeysReply> {
   const found = await store.keys(after === null || after < prefix ? prefix : `${after}\0`, keysMax);
-  const [keys, isCut] = pageOf(new Map(found.map((key) => [key, undefined])), after, prefix);
+  const [keys, isCut] = new KeyListings().pageOf(new Map(found.map((key) => [key, undefined])), after, prefix);
   return [keys, isCut || keys.length === keysMax];
 }

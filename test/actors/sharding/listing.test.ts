@@ -1,6 +1,6 @@
 /** `keys()`: its pages, its prefix and its cost. */
 import test from 'ava';
-import { noteAdded, pageOf } from '../../../actors/sharding/shard/listing.js';
+import { KeyListings } from '../../../actors/host/replica/key-listings.js';
 import { createRandom, integer, pick } from '../../../transport/simulation/random.js';
 import { first, keysUpTo, listed, lists, started, writeAll } from './kit.js';
 
@@ -35,9 +35,10 @@ test('a listing goes through the keys once, while new ones come', (t) => {
       return super.keys();
     }
   })(keysUpTo(500).map((key) => [long(key), 0]));
+  const listings = new KeyListings();
   let pages = 0;
-  for (let page = pageOf(actors, null); page[1]; page = pageOf(actors, page[0].at(-1) ?? null))
-    noteAdded(actors.set(`new${++pages}`, 0), `new${pages}`);
+  for (let page = listings.pageOf(actors, null); page[1]; page = listings.pageOf(actors, page[0].at(-1) ?? null))
+    listings.noteAdded(actors.set(`new${++pages}`, 0), `new${pages}`);
   t.deepEqual([pages, passes], [31, 1]);
 });
 
@@ -45,11 +46,12 @@ test('a page depends on the keys alone, whatever was listed before', (t) => {
   const random = createRandom(1);
   const keys = keysUpTo(300).map(long);
   const actors = new Map(keys.map((key) => [key, 0]));
+  const listings = new KeyListings();
   for (let step = 0; step < 1000; step++) {
     const key = pick(random, keys);
-    if (!actors.delete(key)) noteAdded(actors.set(key, 0), key);
+    if (!actors.delete(key)) listings.noteAdded(actors.set(key, 0), key);
     const [after, prefix] = [integer(random, 0, 2) ? null : pick(random, keys), pick(random, ['', 'k1', 'k2'])];
     const rest = [...actors.keys()].filter((each) => each.startsWith(prefix) && each > (after ?? '')).sort();
-    t.deepEqual(pageOf(actors, after, prefix), [rest.slice(0, 16), rest.length > 16]);
+    t.deepEqual(listings.pageOf(actors, after, prefix), [rest.slice(0, 16), rest.length > 16]);
   }
 });
