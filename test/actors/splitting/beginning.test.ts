@@ -1,0 +1,61 @@
+/** With how many groups a new type begins while one of three voters is absent (rules V10 and Z14). */
+import test, { type ExecutionContext } from 'ava';
+import { switchRelease } from '../../../actors/index.js';
+import { spawnObjects } from '../../../actors/objects/index.js';
+import { testDomain } from '../../../actors/testkit/index.js';
+import { placementOf } from '../sharding/kit.js';
+import { counter } from './stage.js';
+
+/** Starts a node for each letter. A node z has no vote. */
+async function started(t: ExecutionContext, names: string) {
+  const domain = await testDomain({
+    nodes: [],
+    groups: { voters: 3, directory: 'data', weights: { a: 1, b: 1, c: 1, z: 0 } },
+    spawn: () => undefined,
+  });
+  t.teardown(() => domain.stop());
+  for (const name of names) domain.start(name);
+  const spawnAt = (node: string, name = 'counters') =>
+    spawnObjects(domain.node(node).system, counter, name, { shards: 4 });
+  const groupsOf = async (counters: ReturnType<typeof spawnAt>): Promise<number | undefined> => {
+    await domain.until(counters.of('k').add());
+    return placementOf(counters)?.groups.length;
+  };
+  const loseVoter = async (): Promise<void> => {
+    await domain.advance(5000);
+    domain.crash('c');
+    await domain.advance(5000);
+  };
+  return { domain, spawnAt, groupsOf, loseVoter };
+}
+
+for (const millis of [0, 20_000]) {
+  test(`two voters of a new domain give one group, if they start ${millis} ms apart`, async (t) => {
+    const { domain, spawnAt, groupsOf } = await started(t, 'a');
+    const counters = spawnAt('a');
+    await domain.advance(millis);
+    domain.start('b');
+    spawnAt('b');
+    t.is(await groupsOf(counters), 1);
+  });
+}
+
+test('a voter of this release that has gone holds nothing up, also after restarts', async (t) => {
+  for (const restarted of ['', 'a', 'ab']) {
+    const { domain, spawnAt, groupsOf, loseVoter } = await started(t, 'abc');
+    await loseVoter();
+    for (const name of restarted) domain.crash(name);
+    for (const name of restarted) domain.start(name);
+    t.is(await groupsOf(spawnAt('a')), 1, restarted);
+  }
+});
+
+test('a node that has never seen the absent voter serves calls and warns, and an order helps the next type', async (t) => {
+  const { domain, spawnAt, groupsOf, loseVoter } = await started(t, 'abc');
+  await loseVoter();
+  domain.start('z');
+  t.is(await groupsOf(spawnAt('z')), 4);
+  await domain.until(switchRelease(domain.node('z').system));
+  t.is(await groupsOf(spawnAt('z', 'later')), 1);
+  t.is(domain.log.filter((line) => line.includes('gets a group for each shard')).length, 1);
+});
