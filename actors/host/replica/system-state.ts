@@ -33,6 +33,8 @@ export class SystemState {
   readonly precedents = new Map<string, Precedent[]>();
   /** The number of addresses for which the group takes sends: its name, and the shards behind that (rule M13). */
   width = 1;
+  /** The shares of the outbox from before a split, while its sends are too many for the present width; else 0 (rule M14). */
+  keptShares = 0;
   /** By {@link counterKey}, the latest epoch last. */
   readonly counters = new Map<string, Counter[]>();
   /** The last batch that each member has begun to multicast, by the member's id. */
@@ -148,14 +150,21 @@ const outboxSharesMax = 16;
 
 /** The factor for all limits of the outbox: each shard of a group brings its share. */
 export function outboxSharesOf(systemState: SystemState | undefined): number {
-  return Math.min(systemState?.width ?? 1, outboxSharesMax);
+  return Math.min(systemState?.keptShares || (systemState?.width ?? 1), outboxSharesMax);
 }
 
 /** True if so many sends are unconfirmed that callers should wait. */
 export function isBacklogged(systemState: SystemState | undefined): boolean {
-  if (!systemState) return false;
-  const shares = outboxSharesOf(systemState);
-  return systemState.unconfirmed >= backlogHigh * shares || systemState.unconfirmedWeight >= backlogBytesHigh * shares;
+  return systemState !== undefined && isAboveMark(systemState, outboxSharesOf(systemState));
+}
+
+/** Lowers the limits of the outbox to those of the group's width, unless that would make its sends a backlog. */
+export function releaseShares(systemState: SystemState): void {
+  if (!isAboveMark(systemState, systemState.width)) systemState.keptShares = 0;
+}
+
+function isAboveMark({ unconfirmed, unconfirmedWeight }: SystemState, shares: number): boolean {
+  return unconfirmed >= backlogHigh * shares || unconfirmedWeight >= backlogBytesHigh * shares;
 }
 
 /** The name of an epoch that begins in this view. */

@@ -15,6 +15,8 @@ import {
   dropStaleCursors,
   type FailedMessage,
   FailedMessages,
+  outboxSharesOf,
+  releaseShares,
   type SystemState,
 } from '../../host/replica/system-state.js';
 import { PendingTimer } from '../../queues/timers.js';
@@ -57,7 +59,9 @@ export function bequeath(
 /** Stops counting for the other shards, also in the middle of a batch. Returns their counters. */
 function narrow(systemState: SystemState, width: number): Counter[] {
   const leaving = [...systemState.counters.values()].flat().filter(({ part }) => part >= width);
+  systemState.keptShares = outboxSharesOf(systemState);
   systemState.width = width;
+  releaseShares(systemState);
   for (const counter of leaving) systemState.counters.delete(counterKey(counter));
   dropStaleCursors(systemState);
   return leaving.map((counter) => ({ ...counter, part: counter.part - width }));

@@ -20,6 +20,7 @@ import {
   type Counter,
   counterKey,
   dropStaleCursors,
+  releaseShares,
   type SystemState,
 } from '../../host/replica/system-state.js';
 import { isCongested } from '../../messages/backpressure.js';
@@ -238,6 +239,7 @@ function confirm(systemState: SystemState, target: string, log: SendLog, number:
   log.confirm(number);
   systemState.unconfirmed -= count - log.count;
   systemState.unconfirmedWeight -= weight - log.weight;
+  releaseShares(systemState);
   if (log.count > 0) return;
   const later = systemState.outboxes.get(target)?.slice(1) ?? [];
   if (later.length > 0) systemState.outboxes.set(target, later);

@@ -55,14 +55,15 @@ export function pagesOf(systemState: SystemState | undefined, failed?: FailedMes
 }
 
 function tablesOf(systemState: SystemState): Table[] {
-  const { view, epoch, timers, width } = systemState;
+  const { view, epoch, timers, width, keptShares } = systemState;
+  const range = keptShares > 0 ? [width - 1, keptShares] : unlessZero(width - 1);
   const counters = [...systemState.counters.values()].flat();
   const logs = [...systemState.outboxes].flatMap(([target, all]) =>
     all.map((log) => [target, log.epoch, log.confirmed, log.entries, log.end, log.tagsAfter(log.confirmed)] as const),
   );
   const spansOf = ({ spans }: { spans: Span[] }) => spans.map(([origin, first, sums]) => [origin, first, [...sums]]);
   return [
-    [Page.start, [[view.domain, view.groupId, view.id, epoch, timers.made, ...unlessZero(width - 1)]]],
+    [Page.start, [[view.domain, view.groupId, view.id, epoch, timers.made, ...range]]],
     [Page.numbers, [...systemState.numbers]],
     [
       Page.counters,
@@ -184,7 +185,7 @@ const { isInteger, isFinite } = Number;
 
 /** What the cells of a row must be, by the kind of page. */
 const cellTests: readonly (readonly CellTest[])[] = [
-  [isText, isFinite, isFinite, isText, isCount, optional(isCount)],
+  [isText, isFinite, isFinite, isText, isCount, optional(isCount), optional(isCount)],
   [isText, isCount],
   [isText, isText, isFlag, isInteger, isFinite, optional(areSpans), optional(isCount)],
   [isText, isText, isText, isInteger, isInteger, optional((cell) => isCount(cell) || isText(cell)), optional(isCount)],
@@ -199,13 +200,14 @@ function fits(row: unknown, tests: readonly CellTest[]): boolean {
   return Array.isArray(row) && tests.every((test, i) => test(row[i]));
 }
 
-type StartRow = [string, number, number, string, number, number?];
+type StartRow = [string, number, number, string, number, number?, number?];
 
-function startOf([domain, groupId, id, epoch, made, others = 0]: StartRow): SystemState {
+function startOf([domain, groupId, id, epoch, made, others = 0, keptShares = 0]: StartRow): SystemState {
   const systemState = new SystemState({ domain, groupId, id });
   systemState.epoch = epoch;
   systemState.timers.made = made;
   systemState.width = 1 + others;
+  systemState.keptShares = keptShares;
   return systemState;
 }
 

@@ -89,7 +89,7 @@ export class Growth {
       if (why === undefined) continue;
       // each half may still be too large
       this.#changed.add(first);
-      // the parent would keep its whole outbox, with lower limits
+      // the child's empty outbox would let more sends in, which only wait behind the parent's
       if (isBacklogged(head.member?.membership.systemState)) continue;
       if (hosts === state.hosts.size && isStill(state.slots[first] as Slot)) this.#split(head, why);
     }
