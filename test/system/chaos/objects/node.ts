@@ -5,14 +5,15 @@
 import { writeSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { start } from 'nact';
 import { domain, groups, leaveDomain, versions } from 'nact-groups';
 import { combineLatest, filter, firstValueFrom } from 'rxjs';
+import { allSteps, sightOf, steps } from '../../../actors/splitting/steps.js';
 import { monotonic } from '../../../harness/waiting.js';
 import { leftoversAt, removeOrphansAt } from '../../../verification/objects/leftovers.js';
-import { Workload } from '../../../verification/objects/workload.js';
+import { name, Workload } from '../../../verification/objects/workload.js';
 import type { Setup } from '../sharding/told.js';
 import { transportOf } from '../sharding/transport.js';
 
@@ -47,11 +48,26 @@ async function io(millis: number): Promise<void> {
   await Promise.all([stat(process.execPath), sleep(millis)]);
   if (!mustStall) return;
   mustStall = false;
+  stall();
+}
+
+function stall(): void {
   tell({ event: 'stalled' });
   process.kill(process.pid, 'SIGSTOP');
 }
 
+/** Splits the first group that can, and stalls as soon as this node sees the step of this index, or a later one. */
+async function stallInSplit(index: number): Promise<void> {
+  const { objects } = workload;
+  const { first, last } = (await firstValueFrom(objects.placement)).groups.find((each) => each.first < each.last)!;
+  const sight = () => sightOf(system, name, first, (first + last + 1) >> 1);
+  void objects.split(first);
+  while (!allSteps.slice(index).some((step) => steps[step](sight()))) await nextTurn();
+  stall();
+}
+
 const commands: Record<string, () => unknown> = {
+  ...Object.fromEntries(allSteps.map((step, i) => [`split until ${step}`, () => stallInSplit(i)])),
   stall: () => void (mustStall = true),
   rest: () => clearInterval(calling),
   histories: () => workload.histories(),

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
+import type { Step } from '../../../actors/splitting/steps.js';
 import type { EventProcess } from '../../../harness/event-process.js';
 import { eventually, monotonic } from '../../../harness/waiting.js';
 import { faultsIn, figuresOf } from '../../../verification/objects/checker/check.js';
@@ -47,11 +48,11 @@ export class Trial {
     return cluster.holders.find(runs)!;
   }
 
-  /** Stops a coordinator in the middle of a method, and returns its machine. */
-  async #freeze(): Promise<string> {
+  /** Stops a coordinator in the middle of a method, or where the command says, and returns its machine. */
+  async #freeze(command = 'stall'): Promise<string> {
     const machine = await this.coordinator();
     const process = this.#processOf(machine);
-    process.child.stdin?.write('stall\n');
+    process.child.stdin?.write(`${command}\n`);
     await process.event(({ event }) => event === 'stalled', 'stall', process.events.length);
     return machine;
   }
@@ -62,6 +63,16 @@ export class Trial {
     await this.cluster.end('SIGKILL', machine);
     this.cluster.start(machine);
     await this.cluster.settle();
+  }
+
+  /** Kills a coordinator or all processes at a step of a split, and starts them again. */
+  async killInSplit(step: Step, victims: 'a coordinator' | 'all'): Promise<void> {
+    const { cluster } = this;
+    const machine = await this.#freeze(`split until ${step}`);
+    const machines = victims === 'all' ? [...cluster.running.keys()] : [machine];
+    await cluster.end('SIGKILL', ...machines);
+    cluster.start(...machines);
+    await cluster.settle();
   }
 
   /** A coordinator stalls in the middle of a method, and goes on with it when the others have taken over. */
