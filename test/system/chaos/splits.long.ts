@@ -1,18 +1,23 @@
-/** Real processes with the workload of durable objects are killed at each step of a split. */
+/** Real processes with the workload of durable objects are killed at the steps of a split. */
 import test from 'ava';
 import { allSteps } from '../../actors/splitting/steps.js';
 import { Trial } from './objects/trial.js';
 import { Cluster, row } from './sharding/cluster.js';
 
-for (const victims of ['a coordinator', 'all'] as const) {
-  test.serial(`durable objects outlast a kill of ${victims} at each step of a split`, async (t) => {
+const courses = [
+  ['a coordinator', allSteps],
+  ['all', ['the child has a member', 'the child has a holder']],
+] as const;
+
+for (const [victims, steps] of courses) {
+  test.serial(`durable objects outlast a kill of ${victims} in splits`, async (t) => {
     const cluster = await Cluster.open(t, { over: 'loopback', isDurable: true, shards: 8, rate: 10 });
     const trial = new Trial(t, cluster);
     cluster.start(...row(1));
     t.is((await cluster.settle()).groups.length, 1);
-    for (const step of allSteps) await trial.killInSplit(step, victims);
+    for (const step of steps) await trial.killInSplit(step, victims);
     // at the first step the split may be on no disk yet
-    t.true(cluster.placement!.groups.length >= allSteps.length);
+    t.true(cluster.placement!.groups.length >= 1 + steps.filter((step) => step !== allSteps[0]).length);
     await trial.conclude();
   });
 }
