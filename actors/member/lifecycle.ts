@@ -8,7 +8,7 @@
 import { assertNever } from '../../lib/assert.js';
 import { groupsLeftMax } from '../../lib/limits.js';
 import { setRecent } from '../../lib/lists.js';
-import { faultOf, isSending, type MemberEffect, type MemberEvent } from '../../lib/member/phase.js';
+import { faultOf, isCurrent, isSending, type MemberEffect, type MemberEvent } from '../../lib/member/phase.js';
 import { coreOf } from '../../lib/state/node.js';
 import { type LocalMember, tell } from '../host/host.js';
 import { Membership } from '../host/replica/membership.js';
@@ -66,11 +66,14 @@ export function finish(member: LocalMember, cause: Error, status: 'left' | 'excl
   advance(member, { kind: 'end', error, status, fault: undefined });
 }
 
-/** The actor has taken the last item of an ended incarnation. The new core already has the member's request to join. */
+/** The actor has taken the last item of an ended incarnation. Unless the member waits, it has asked to join already. */
 export function catchUp(member: LocalMember, why: string): void {
   endMembership(member, why);
   renewMembership(member);
   noteReplica(member, { kind: 'caught-up', ownsState: member.settings.kind === 'plain' });
+  if (member.phase.kind !== 'waiting' || !isCurrent(member)) return;
+  emitStatus(member.stream, 'joining', why);
+  joinPrepared(member);
 }
 
 function perform(member: LocalMember, effect: MemberEffect): void {
@@ -160,7 +163,7 @@ function backOff(member: LocalMember): void {
 /** A member of a stored shard first fetches most rows, since its group would wait for them. */
 function joinPrepared(member: LocalMember): void {
   const prefetched = member.host.routes.get(member.group)?.rows?.prefetch();
-  if (prefetched) void prefetched.then(() => join(member));
+  if (prefetched) void prefetched.then((mayJoin) => mayJoin && join(member));
   else join(member);
 }
 

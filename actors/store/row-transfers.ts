@@ -31,8 +31,11 @@ export interface RowTransfers {
   lend(state: unknown, joiner: NodeId, descent: Descent): RowLoan;
   /** Ends an earlier pull. `onFailure` is told if this node's own disk fails. */
   borrow(donor: NodeId, offer: unknown, isOver: () => boolean, onFailure: (error: DiskFailed) => void): Borrowing;
-  /** Resolves when a member that joins would lack little, or when nothing more can be done. Undefined if that is so now. */
-  prefetch(): Promise<void> | undefined;
+  /**
+   * Resolves with true when a member may join: it would lack little, or there is no donor. With false if the node needs the
+   * rows no more. Undefined if a member may join now.
+   */
+  prefetch(): Promise<boolean> | undefined;
   /** Ends a pull that cannot go on, and drops rows that nobody will need. */
   review(): void;
 }

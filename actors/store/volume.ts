@@ -56,6 +56,9 @@ export interface VolumeReader {
 
 /** A volume as it was at one moment. If the engine restarts, its reads reject while the store goes on. */
 export interface FrozenVolume extends VolumeReader {
+  /** About the size of each row, without a read of its value. */
+  sizes(keys: readonly string[]): Promise<number[]>;
+  /** Until then the volume forgets no later change. */
   close(): void;
 }
 

@@ -43,8 +43,8 @@ interface Fault {
 
 /** Where a member stands. It holds its multicasts back while it is `waiting`, `merging` or `rejoining`. */
 export type MemberPhase =
-  /** Out of the group, until its predecessor on this node has gone or its back-off is over. */
-  | (At<'waiting', Replica, 0> & OwesMerge)
+  /** Out of the group, until its predecessor on this node has gone, its back-off is over, or its node has most rows. */
+  | (At<'waiting'> & OwesMerge)
   /** In the group, without a state that it can use. */
   | At<'transferring', 'awaited' | 'discarded'>
   | At<'active', 'usable'>
@@ -79,8 +79,8 @@ export type MemberEvent =
   | { readonly kind: 'heal' }
   /** The actor has come to the end of that group, and has saved its state. */
   | { readonly kind: 'healed'; readonly why: string }
-  /** The node was excluded and has a new incarnation, which is in no group yet. */
-  | { readonly kind: 'reincarnate'; readonly hasToMerge: boolean }
+  /** The node was excluded and has a new incarnation, which is in no group yet. `waits`: the member needs a `join`. */
+  | { readonly kind: 'reincarnate'; readonly hasToMerge: boolean; readonly waits: boolean }
   /**
    * `dropsTransfer`: a state is on its way that the member no longer needs. `isWithNode`: the whole node leaves, and
    * its core leaves all groups by itself.
@@ -137,7 +137,7 @@ export function stepMember(phase: MemberPhase, event: MemberEvent): Stepped {
     case 'caught-up':
       return to(withReplica(phase, renewed(phase, event.ownsState), phase.behind - 1));
     case 'join':
-      if (phase.kind !== 'waiting') return to(phase);
+      if (phase.kind !== 'waiting' || phase.behind > 0) return to(phase);
       return to(
         joined(renewed(phase, event.ownsState), 0, phase.owesMerge || event.hasToMerge),
         { kind: 'begin-membership' },
@@ -146,7 +146,7 @@ export function stepMember(phase: MemberPhase, event: MemberEvent): Stepped {
     case 'offered':
       return phase.kind === 'merging' ? to(joined(phase.replica, phase.behind), { kind: 'send-held' }) : to(phase);
     case 'refetch':
-      if (!isJoined({ phase })) return to(phase);
+      if (phase.kind === 'waiting' ? phase.behind === 0 : !isJoined({ phase })) return to(phase);
       // the new incarnation gets a new state anyway
       if (phase.behind > 0) return to(withReplica(phase, 'discarded'));
       return to(rejoining(phase, 'discarded'), { kind: 'leave-group', abort: true });
@@ -156,6 +156,8 @@ export function stepMember(phase: MemberPhase, event: MemberEvent): Stepped {
       return stepHealed(withoutState(phase), event.why);
     case 'reincarnate':
       if (phase.kind === 'leaving') return to(phase);
+      if (event.waits)
+        return to({ kind: 'waiting', replica: phase.replica, behind: phase.behind + 1, owesMerge: event.hasToMerge });
       return to(joined(phase.replica, phase.behind + 1, event.hasToMerge), { kind: 'join-group' });
     case 'leave':
       return stepLeave(phase, event);
@@ -239,7 +241,7 @@ function waiting({ replica, owesMerge }: MemberPhase & OwesMerge): MemberPhase {
 
 function withReplica(phase: Living, replica: Replica, behind = phase.behind): Living {
   if (phase.kind === 'transferring' || phase.kind === 'active') return joined(replica, behind);
-  return phase.kind === 'waiting' ? { ...phase, replica } : { ...phase, replica, behind };
+  return { ...phase, replica, behind };
 }
 
 function withoutState(phase: Living): Living {

@@ -83,10 +83,10 @@ function leave(world: World, fault: string | undefined, isWithNode = false): voi
   if (isWithNode) world.inbox.push('leave-group');
 }
 
-function exclude(world: World): void {
+function exclude(world: World, waits = false): void {
   world.inbox = [];
   out(world, 'boundary');
-  raise(world, { kind: 'reincarnate', hasToMerge: world.kind === 'divisible' });
+  raise(world, { kind: 'reincarnate', hasToMerge: world.kind === 'divisible', waits });
   if (world.phase.kind === 'leaving') raise(world, end);
 }
 
@@ -122,6 +122,7 @@ const faults: Moves = {
     },
   ],
   'the node is excluded': [always, exclude],
+  'the node is excluded, and has rows to fetch': [({ kind }) => kind === 'replicated', (world) => exclude(world, true)],
   'the user leaves': [always, (world) => leave(world, undefined)],
   'the supervisor stops it': [always, (world) => leave(world, 'it threw')],
   'the node leaves': [always, (world) => leave(world, undefined, true)],
@@ -174,7 +175,13 @@ function explore(kind: Kind): { readonly states: number; readonly changes: Reado
 
 const common = ['transferring > active', 'active > rejoining', 'rejoining > waiting', 'leaving > gone'];
 const expected: Record<Kind, readonly string[]> = {
-  replicated: [...common, 'waiting > transferring', 'active > transferring', 'transferring > leaving'],
+  replicated: [
+    ...common,
+    'waiting > transferring',
+    'active > transferring',
+    'active > waiting',
+    'transferring > leaving',
+  ],
   plain: [...common, 'waiting > active', 'waiting > transferring'],
   divisible: [...common, 'waiting > merging', 'merging > active', 'rejoining > merging', 'merging > leaving'],
 };

@@ -40,6 +40,7 @@ class RowFile implements Volume {
   readonly version: number;
   readonly versionMax: number;
   readonly summaryAfter = refuse;
+  readonly sizes = refuse;
   readonly write = refuse;
   readonly fill = refuse;
   readonly remove = refuse;

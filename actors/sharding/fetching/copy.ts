@@ -7,18 +7,23 @@
 import type { Host } from '../../host/host.js';
 import type { TabletData } from '../../store/tablet-types.js';
 import { Frozen } from '../../store/tablets/frozen.js';
-import { changeBytes, detached, rowWeight } from '../../store/tablets/weights.js';
+import { changeBytes, detached, rowSize, rowWeight } from '../../store/tablets/weights.js';
 import type { Change, Packed, Summary, Volume } from '../../store/volume.js';
 import { isSameSummary } from '../../store/volumes/summary.js';
 import { DiskFailed } from '../../types/disk-failed.js';
+import { pagesOf } from './loan.js';
 import type { Batch, Head } from './questions.js';
 
 /** A smaller tablet is not worth a volume's syncs while a group may wait. */
-export const smallBytes = 32 * 1024;
+const smallBytes = 32 * 1024;
 
-/** The memory that the copies of some sharded actors may still take. */
-export interface Room {
-  bytes: number;
+/** What a copy needs of its fetch. */
+export interface CopyOwner {
+  readonly group: string;
+  /** True while the group's writes wait for the fetch. */
+  readonly isUrgent: boolean;
+  /** Hears of the bytes that were copied. Throws if the fetch is not to go on. */
+  advance(bytes: number): void;
 }
 
 /** The batches of a shard since a version, or all its rows. There are none if the donor has forgotten that version. */
@@ -40,7 +45,7 @@ export class Copy {
 
   constructor(
     private readonly host: Host,
-    private readonly room: Room,
+    private readonly owner: CopyOwner,
     { version, base, changes }: TabletData,
   ) {
     this.data = { version, base, changes: new Map(changes) };
@@ -55,21 +60,20 @@ export class Copy {
   }
 
   /** Takes the changes up to a head. False if that does not give the donor's rows; the copy is useless then. */
-  async follow({ version }: Head, pull: Pull, overdraft = 0): Promise<boolean> {
+  async follow({ version }: Head, pull: Pull): Promise<boolean> {
     const { data } = this;
-    const bytesMax = this.#bytes + overdraft;
     this.source = undefined;
     try {
       for await (const { changes, summary } of pull(data.version)) {
         for (const [key, change] of changes) this.#set(key, change);
         if (changes.length > 0) this.#newest = version;
+        const isFull = this.#bytes >= smallBytes && this.host.tablets.fetchRoom.isFull(this.owner.isUrgent);
+        if (isFull && !this.#own && !this.host.disk?.stores.lacksEngine) await this.#inTurn(() => this.#clone());
         if (summary) data.version = version;
         // a volume that has some of these changes must get the rest, and their version
-        this.#writesThrough ||= this.room.bytes < 0;
+        this.#writesThrough ||= isFull;
         if (this.#writesThrough) await this.settle();
         if (summary) return await this.#has(summary);
-        const isFull = this.room.bytes < 0 && this.#bytes > bytesMax;
-        if (isFull && !this.#own && !this.host.disk?.stores.lacksEngine) return false;
       }
     } catch (error) {
       // the store reports its own failure
@@ -79,8 +83,12 @@ export class Copy {
   }
 
   /** Gives an empty copy all rows. False if they do not have the donor's summary. */
-  async fill(group: string, { version, bytes }: Head, pull: Pull): Promise<boolean> {
-    const made = bytes < smallBytes ? undefined : await this.host.disk?.stores.create(group, version);
+  fill(head: Head, pull: Pull): Promise<boolean> {
+    return head.bytes < smallBytes ? this.#fill(head, pull) : this.#inTurn(() => this.#fill(head, pull));
+  }
+
+  async #fill({ version, bytes }: Head, pull: Pull): Promise<boolean> {
+    const made = bytes < smallBytes ? undefined : await this.host.disk?.stores.create(this.owner.group, version);
     this.#own = made?.volume;
     this.#release = made?.release;
     this.data.version = version;
@@ -109,6 +117,44 @@ export class Copy {
     this.#release = undefined;
   }
 
+  #inTurn<Result>(job: () => Promise<Result>): Promise<Result> {
+    return this.host.tablets.fetchRoom.gates[this.owner.isUrgent ? 'urgent' : 'prefetch'].pass(() => {
+      this.owner.advance(0);
+      return job();
+    });
+  }
+
+  /** Gives it a volume of its own, with the rows of the one that it has only read so far. */
+  async #clone(): Promise<void> {
+    const { data, host, owner } = this;
+    const made = await host.disk?.stores.create(owner.group, data.version);
+    if (!made) return;
+    try {
+      if (data.base) await this.#copyRows(host.tablets.volume(data.base), made.volume);
+    } catch (error) {
+      made.release();
+      throw error;
+    }
+    this.#release?.();
+    this.#release = made.release;
+    this.#own = made.volume;
+    data.base = { ...made.volume.name, version: data.version };
+  }
+
+  async #copyRows(source: Volume, target: Volume): Promise<void> {
+    const frozen = source.freeze();
+    try {
+      for await (const rows of pagesOf(frozen)) {
+        await target.fill(rows);
+        this.owner.advance(rows.reduce((sum, [key, value]) => sum + rowSize(key, value), 0));
+      }
+    } finally {
+      frozen.close();
+    }
+    if (!isSameSummary(frozen.summary, target.summary))
+      throw new DiskFailed(`${source.name.store}.rows`, `the rows of ${source.name.volume} do not have their sum`);
+  }
+
   #set(key: string, [value, version]: Change): void {
     const { changes } = this.data;
     const before = changes.get(key);
@@ -118,7 +164,8 @@ export class Copy {
 
   #take(bytes: number): void {
     this.#bytes += bytes;
-    this.room.bytes -= bytes;
+    this.host.tablets.fetchRoom.bytes += bytes;
+    if (bytes > 0) this.host.tablets.grew(bytes);
   }
 
   async #has(summary: Summary | 'needless'): Promise<boolean> {

@@ -1,34 +1,29 @@
 /** The borrower's side, for one group: a *fetch* has its copies, from the first loan until a member has them. */
 import { must } from '../../../lib/assert.js';
 import type { TabletData } from '../../store/tablet-types.js';
+import { Gate } from '../../store/tablets/gate.js';
 import { emptyTablet } from '../../store/tablets/tablets.js';
 import { rowSize } from '../../store/tablets/weights.js';
 import type { LocalShard, Sharding } from '../node/sharding.js';
 import { findCandidates } from './candidates.js';
-import { Copy, type Pull, type Room, smallBytes } from './copy.js';
-import { Gate } from './gate.js';
+import { Copy, type CopyOwner, type Pull } from './copy.js';
 import type { Asker, Batch, Head, Offer } from './questions.js';
 
 /** So many tablets of a group are pulled at a time. */
 const tabletsMax = 8;
-/** While its group waits, a copy may grow by so many bytes although others have taken all room. */
-const overdraftBytes = 4 * 1024 * 1024;
-/** The log tells of a fetch after each so many bytes. */
-const progressBytes = 32e6;
-
-/** What all fetches of some sharded actors share. */
-export interface Bounds {
-  readonly room: Room;
-  /** For the pulls of whole large tablets. */
-  readonly bulk: Gate;
-}
+/** The log tells of a fetch after so many bytes, or so many milliseconds. */
+const progress = { bytes: 32e6, millis: 5000 };
 
 /** One fetch. */
-export class Fetch {
+export class Fetch implements CopyOwner {
+  readonly group: string;
   /** The size of the rows that have arrived. */
   bytes = 0;
-  /** True while the group's writes wait for it. It then waits for no other fetch. */
   isUrgent = false;
+  /** The catch-up that runs. */
+  #running: { readonly asker: Asker; readonly onStep: (bytes: number) => void } | undefined;
+  /** What the log has last told. */
+  #told: { readonly bytes: number; readonly at: number };
   /** By shard, the best first. */
   readonly #copies = new Map<number, Copy[]>();
   /** Its steps run one after the other. */
@@ -37,12 +32,15 @@ export class Fetch {
   constructor(
     private readonly sharding: Sharding,
     private readonly shard: LocalShard,
-    private readonly bounds: Bounds,
-  ) {}
+  ) {
+    this.group = shard.group;
+    this.#told = { bytes: 0, at: sharding.host.runtime.now() };
+  }
 
   /** Brings its copies to the heads of a loan, and resolves with them. After a rejection another loan can go on. */
-  catchUp(asker: Asker, offer: Offer): Promise<TabletData[]> {
+  catchUp(asker: Asker, offer: Offer, onStep: (bytes: number) => void): Promise<TabletData[]> {
     return this.#steps.pass(async () => {
+      this.#running = { asker, onStep };
       const gate = new Gate(tabletsMax);
       const fail = (error: Error): void => asker.fail(error);
       await this.#prepare(offer).catch(fail);
@@ -52,6 +50,13 @@ export class Fetch {
       if (asker.failure) throw asker.failure;
       return offer.heads.map(({ shard }) => must(this.#copies.get(shard)?.[0], 'the copy of a shard').data);
     });
+  }
+
+  advance(bytes: number): void {
+    const { asker, onStep } = must(this.#running, 'a catch-up');
+    this.sharding.host.transferSteps += 1;
+    if (!asker.failure) onStep(bytes);
+    if (asker.failure) throw asker.failure;
   }
 
   /** See `Copy.settle`. */
@@ -86,7 +91,7 @@ export class Fetch {
   }
 
   #copyOf(data: TabletData): Copy {
-    return new Copy(this.sharding.host, this.bounds.room, data);
+    return new Copy(this.sharding.host, this, data);
   }
 
   async #reach(asker: Asker, offer: Offer, head: Head): Promise<void> {
@@ -94,10 +99,7 @@ export class Fetch {
     const copies = this.#copies.get(head.shard) as Copy[];
     while (copies[0] && !(await this.#follow(asker, offer, head, copies[0]))) copies.shift()?.close();
     for (const other of copies.splice(1)) other.close();
-    const fill = (): Promise<Copy> => this.#fill(asker, offer, head, (since) => this.#pull(asker, offer, head, since));
-    const copy = (copies[0] ??= await (this.isUrgent || head.bytes < smallBytes
-      ? fill()
-      : this.bounds.bulk.pass(fill)));
+    const copy = (copies[0] ??= await this.#fill(asker, offer, head, (since) => this.#pull(asker, offer, head, since)));
     copy.source = offer.source;
   }
 
@@ -105,18 +107,14 @@ export class Fetch {
     if (!copy.canReach(head)) return false;
     const isPast = copy.source !== undefined && offer.pasts.includes(copy.source);
     if (isPast && copy.data.version === head.version) return true;
-    return copy.follow(
-      head,
-      (since) => this.#pull(asker, offer, head, since, isPast),
-      this.isUrgent ? overdraftBytes : 0,
-    );
+    return copy.follow(head, (since) => this.#pull(asker, offer, head, since, isPast));
   }
 
   async #fill(asker: Asker, { ticket }: Offer, head: Head, pull: Pull): Promise<Copy> {
     if (asker.failure) throw asker.failure;
     const copy = this.#copyOf(emptyTablet());
     try {
-      if (head.version === 0 || (await copy.fill(this.shard.group, head, pull))) return copy;
+      if (head.version === 0 || (await copy.fill(head, pull))) return copy;
       await asker.ask(ticket, { kind: 'doubt', shard: head.shard });
       throw new Error(`the rows of shard ${head.shard} differ from those of ${asker.donor}`);
     } catch (error) {
@@ -127,12 +125,15 @@ export class Fetch {
 
   #count({ changes }: Batch, heads: readonly Head[]): void {
     const { host, placement } = this.sharding;
-    const step = Math.floor(this.bytes / progressBytes);
-    for (const [key, [value]] of changes) this.bytes += rowSize(key, value);
-    host.transferSteps += 1;
-    if (Math.floor(this.bytes / progressBytes) === step) return;
-    const all = Math.ceil(heads.reduce((sum, { bytes }) => sum + bytes, 0) / 1e6);
-    placement.log.info(`${Math.floor(this.bytes / 1e6)} of about ${all} MB of '${this.shard.group}' have arrived`);
+    const at = host.runtime.now();
+    const arrived = changes.reduce((sum, [key, [value]]) => sum + rowSize(key, value), 0);
+    this.bytes += arrived;
+    this.advance(arrived);
+    if (this.bytes < this.#told.bytes + progress.bytes && at < this.#told.at + progress.millis) return;
+    this.#told = { bytes: this.bytes, at };
+    const all = heads.reduce((sum, { bytes }) => sum + bytes, 0);
+    const share = `${(this.bytes / 1e6).toFixed(1)} of about ${(all / 1e6).toFixed(1)} MB`;
+    placement.log.info(`${share} of '${this.group}' have arrived`);
   }
 
   async *#pull(

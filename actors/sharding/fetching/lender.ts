@@ -6,18 +6,24 @@ import { descentOf, hasRowsToLend } from '../../member/durable/lending.js';
 import { historyOf, type LocalShard, type Sharding } from '../node/sharding.js';
 import type { ShardState } from '../shard/state.js';
 import { Loan } from './loan.js';
-import { answerAt, isPresent, type Offer } from './questions.js';
+import { brakeOf } from './pace.js';
+import { answerAt, type Brake, isPresent, type Offer } from './questions.js';
 
 /** Answers a group's name with an offer; or with null if the asker should just join. A node has one loan of a group. */
 export function lendRows(sharding: Sharding): void {
   const { host, shards, settings, rounds } = sharding;
   const loans = new Map<Loan, LocalShard>();
-  const stop = answerAt<string>(host, settings.name, (group, from: NodeId): Offer | null => {
+  const stop = answerAt<string | Brake>(host, settings.name, (question, from: NodeId): Offer | null => {
+    const group = typeof question === 'string' ? question : question.group;
     const shard = shards.find((each) => each.group === group);
     const node = host.incarnation.domain?.nodes.find(({ id }) => id === from);
     if (!shard?.member || !historyOf(shard) || !node) throw new Error('it has no replica just now');
     const { id, name, address, metadata } = node;
     if (!hasRowsToLend(shard.member) || !mayEnter(host, { id, name, address, metadata }, group)) return null;
+    if (typeof question !== 'string') {
+      shard.brake = brakeOf(shard.brake, question.millis, host.runtime.now());
+      return null;
+    }
     for (const [earlier, of] of loans) if (of === shard && earlier.borrower === from) earlier.close();
     const { state, viewInfo } = shard.member.membership;
     const descent = descentOf(shard.member, must(viewInfo, 'the view of a holder'));

@@ -117,7 +117,8 @@ export class Loan implements RowLoan {
 
 type Entry = readonly [key: string, change: Change];
 
-async function* pagesOf(frozen: FrozenTablet): AsyncIterable<readonly Row[]> {
+/** All rows of a tablet or a volume. */
+export async function* pagesOf(frozen: Pick<FrozenTablet, 'rows'>): AsyncIterable<readonly Row[]> {
   for (let range: KeyRange = { from: '' }; ;) {
     const { items, isLast } = await frozen.rows(range, batchRowsMax);
     yield items;

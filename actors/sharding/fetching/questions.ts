@@ -37,6 +37,12 @@ export type LoanQuestion =
   | { readonly kind: 'more' | 'doubt'; readonly shard: number }
   | { readonly kind: 'close'; readonly failure: string | undefined };
 
+/** Asks a holder to let each round of a group's commits take so long, for a moment. */
+export interface Brake {
+  readonly group: string;
+  readonly millis: number;
+}
+
 /** Some changes of a tablet. The answer is null instead if the changes are forgotten. */
 export interface Batch {
   readonly changes: readonly (readonly [key: string, change: Change])[];
@@ -64,6 +70,11 @@ function post(host: Host, to: NodeId, address: Address, frame: readonly unknown[
     if (!postUnordered(host, to, spelled(address), frame)) host.runtime.after(retryMillis, attempt, 'background');
   };
   attempt();
+}
+
+/** Sends a brake to the sharded actors of this name, and waits for no answer. */
+export function postBrake(host: Host, holder: NodeId, name: string, brake: Brake): void {
+  post(host, holder, name, [0, brake]);
 }
 
 /** Answers the questions to an address, until the result is called. */

@@ -1,41 +1,35 @@
 /**
  * The rows that one group of shards takes in at this node: see docs/internals/store/transfers.md. A *prefetch* pulls them
  * before the member joins, so the group waits only for what was written since.
+ *
+ * Invariant: while a donor exists, a member is in its group without the rows only if it lacks little: see pace.ts.
  */
 import type { NodeId } from '../../../lib/ids.js';
-import { isJoined, isSettled } from '../../../lib/member/phase.js';
+import { isCurrent, isJoined } from '../../../lib/member/phase.js';
+import { beginRejoin } from '../../member/lifecycle.js';
 import type { Borrowing, Descent, RowLoan, RowTransfers } from '../../store/row-transfers.js';
 import type { TabletData } from '../../store/tablet-types.js';
 import { DiskFailed } from '../../types/disk-failed.js';
-import { slotFor } from '../node/hurrying.js';
-import { knownPlacement, type LocalShard, type Sharding } from '../node/sharding.js';
-import { isAssigned } from '../placement/state.js';
+import { type LocalShard, type Sharding, until } from '../node/sharding.js';
 import type { ShardState } from '../shard/state.js';
-import { type Bounds, Fetch } from './fetch.js';
-import { Gate } from './gate.js';
+import { donorsOf, needsRows } from './donors.js';
+import { Fetch } from './fetch.js';
 import { lendRows } from './lender.js';
 import { Loan } from './loan.js';
-import { Asker, isPresent, type Offer } from './questions.js';
+import { Pace } from './pace.js';
+import { Asker, type Offer, postBrake } from './questions.js';
 
-/** A prefetch ends after a round with fewer bytes, one that has not halved them, or so many rounds. */
-const restBytes = 256 * 1024;
-const roundsMax = 6;
 /** The pause after this node's own disk has failed a prefetch. It doubles, since each try may fail the whole store. */
 const diskPauseMillis = { first: 5000, most: 300_000 };
-/** The pause after a donor has failed, and how often a pause looks whether it is still needed. */
+/** The pause after a donor has failed, and the failures after which the log warns. */
 const donorPauseMillis = 1000;
-const pollMillis = 100;
-/** So many large tablets are pulled whole at a time. */
-const bulkMax = 2;
-/** The copies take up to half of the cache's bound beside it, and may always take this much. */
-const roomBytesMin = 8 * 1024 * 1024;
+const quietFailures = 10;
 
 /** Lets the groups of these actors lend and fetch rows, if they can have any. */
 export function transferRows(sharding: Sharding): void {
-  const { host, settings, shards, rounds } = sharding;
+  const { settings, shards, rounds } = sharding;
   if (!settings.layer || !settings.isDurable || !settings.isHost) return;
-  const bounds = { room: { bytes: Math.max(roomBytesMin, host.tablets.bytesMax / 2) }, bulk: new Gate(bulkMax) };
-  const all = shards.map((shard) => (shard.rows = new Transfers(sharding, shard, bounds)));
+  const all = shards.map((shard) => (shard.rows = new Transfers(sharding, shard)));
   const review = (): void => all.forEach((transfers) => transfers.review());
   rounds.subscribe({ next: review, complete: review });
   lendRows(sharding);
@@ -47,22 +41,25 @@ class Transfers implements RowTransfers {
   #pull: { readonly asker: Asker; readonly isOver: () => boolean } | undefined;
   /** The fetches whose copies are in the member's mailbox. Its end empties that. */
   readonly #taken = new Set<Fetch>();
-  #prefetching: Promise<void> | undefined;
+  #prefetching: Promise<boolean> | undefined;
+  /** Returns the loan of the last round. Until then its donor forgets no later change. */
+  #returnLoan: (() => void) | undefined;
+  /** The donor of a join that was given up, until it fails. The placement may not know it as a holder yet. */
+  #chosen: NodeId | undefined;
+  #pace = new Pace();
   #diskPauseMillis = diskPauseMillis.first;
 
   constructor(
     private readonly sharding: Sharding,
     private readonly shard: LocalShard,
-    private readonly bounds: Bounds,
   ) {}
 
   lend(state: ShardState, joiner: NodeId, descent: Descent): RowLoan {
     return new Loan(this.sharding.host, this.shard.number, state, joiner, descent);
   }
 
-  prefetch(): Promise<void> | undefined {
-    if (this.#prefetching || this.#donors().length === 0) return this.#prefetching;
-    this.#prefetching = this.#prefetch().finally(() => (this.#prefetching = undefined));
+  prefetch(): Promise<boolean> | undefined {
+    if (this.#donors()?.length !== 0) this.#prefetching ??= Promise.resolve().then(() => this.#prefetch());
     return this.#prefetching;
   }
 
@@ -73,7 +70,7 @@ class Transfers implements RowTransfers {
     fetch.isUrgent = true;
     let tablets: TabletData[] | undefined;
     void fetch
-      .catchUp(asker, offer)
+      .catchUp(asker, offer, this.#watchJoin(donor))
       .then(
         (copies) => void (tablets = copies),
         (error: unknown) => void (error instanceof DiskFailed && !isOver() && onFailure(error)),
@@ -82,7 +79,7 @@ class Transfers implements RowTransfers {
       .then(() => asker.close(offer));
     const take: Borrowing['take'] = () => {
       if (!tablets || this.#pull?.asker !== asker) return undefined;
-      this.#fetch = undefined;
+      this.#forgetFetch();
       this.#pull = undefined;
       const what = `${before} bytes of rows before it joined, and ${fetch.bytes - before} since`;
       placement.log.info(`this replica of '${this.shard.group}' has fetched ${what}`);
@@ -97,9 +94,15 @@ class Transfers implements RowTransfers {
     const { member } = this.shard;
     if (!member) for (const fetch of this.#taken) this.#release(fetch);
     if (this.#pull?.isOver()) this.#cancel();
-    if (!this.#fetch || this.#pull || (this.#isWanted() && !(member && isSettled(member)))) return;
-    this.#fetch.close();
+    if (this.#fetch && !this.#pull && !needsRows(this.sharding, this.shard)) this.#forgetFetch()?.close();
+  }
+
+  #forgetFetch(): Fetch | undefined {
+    const fetch = this.#fetch;
     this.#fetch = undefined;
+    this.#chosen = undefined;
+    this.#pace = new Pace();
+    return fetch;
   }
 
   #release(fetch: Fetch): void {
@@ -116,90 +119,134 @@ class Transfers implements RowTransfers {
     this.#cancel();
     const asker = new Asker(this.sharding.host, donor);
     this.#pull = { asker, isOver };
-    this.#fetch ??= new Fetch(this.sharding, this.shard, this.bounds);
+    this.#fetch ??= new Fetch(this.sharding, this.shard);
     return { asker, fetch: this.#fetch };
   }
 
-  #isWanted(): boolean {
+  /** Takes the steps of a join. If much turns out to be left, the member leaves, and a prefetch goes on with the copies. */
+  #watchJoin(donor: NodeId): (bytes: number) => void {
     const { sharding, shard } = this;
-    const state = knownPlacement(sharding);
-    if (sharding.end || sharding.isLeaving || !state?.slots[shard.number]) return false;
-    return isAssigned(slotFor(sharding, state, shard), sharding.host.incarnation.id);
+    const { runtime } = sharding.host;
+    const since = runtime.now();
+    let moved = 0;
+    return (bytes) => {
+      const { member, group } = shard;
+      moved += bytes;
+      if (!this.#pace.isOverdue(moved, runtime.now() - since) || !donorsOf(sharding, shard, donor)?.length) return;
+      if (!member || !isJoined(member) || !isCurrent(member)) return;
+      sharding.placement.log.info(`this replica of '${group}' lacks many rows, and joins again when it has them`);
+      this.#chosen = donor;
+      this.#pace.setBack();
+      beginRejoin(member);
+      this.#cancel();
+    };
   }
 
-  /** The nodes that a prefetch can ask now. The members of a child that gathers have its rows already. */
-  #donors(): NodeId[] {
-    const { host } = this.sharding;
-    const { member, number } = this.shard;
-    const slot = knownPlacement(this.sharding)?.slots[number];
-    if (!slot || slot.isGathering || !host.switching.isDone || !this.#isWanted() || (member && isJoined(member)))
-      return [];
-    return (slot.holders as NodeId[]).filter((node) => node !== host.incarnation.id && isPresent(host, node));
+  #isPrefetchWanted(): boolean {
+    const { member } = this.shard;
+    return needsRows(this.sharding, this.shard) && !(member && isJoined(member));
   }
 
-  /** Never rejects: the member fetches what is left as it joins. */
-  async #prefetch(): Promise<void> {
-    const { number, group } = this.shard;
-    const { placement } = this.sharding;
-    let turn = number;
-    let before = Infinity;
-    for (let round = 0; round < roundsMax; round++) {
-      const donors = this.#donors();
-      const donor = donors[turn % donors.length];
-      if (donor === undefined) return;
-      try {
-        const bytes = await this.#round(donor);
-        if (bytes < restBytes || bytes > before / 2) return;
-        before = bytes;
-      } catch (error) {
-        placement.log.info(`the rows of '${group}' have not come from ${donor}: ${String(error)}`);
-        turn += 1;
-        if (!(error instanceof DiskFailed)) {
-          await this.#pause(donorPauseMillis, () => this.#donors().includes(donor));
-          continue;
+  #donors(): NodeId[] | undefined {
+    return donorsOf(this.sharding, this.shard, this.#chosen);
+  }
+
+  /** See `RowTransfers.prefetch`. No number of rounds or failures ends it. */
+  async #prefetch(): Promise<boolean> {
+    try {
+      for (let failures = 0; this.#isPrefetchWanted();) {
+        const donors = this.#donors();
+        const donor = donors?.[(this.shard.number + failures) % donors.length];
+        try {
+          if (!donors) await this.#pause(Infinity, () => !this.#donors());
+          else if (donor === undefined || (await this.#round(donor))) return true;
+        } catch (error) {
+          failures += 1;
+          await this.#recover(donor as NodeId, error, failures);
         }
-        // a join would fail too, and stop the group meanwhile
-        await this.#avoid(error);
-        round = 0;
-        before = Infinity;
       }
+      return false;
+    } finally {
+      this.#keepLoan(undefined);
+      this.#prefetching = undefined;
     }
   }
 
-  /** Asks the placement to prefer other hosts for a while. Resolves after that, or once there is nothing to fetch. */
-  #avoid({ message }: DiskFailed): Promise<void> {
-    const { host } = this.sharding;
-    const { group } = this.shard;
+  /** Waits after a failed round. If this node's disk is the cause, the placement prefers other hosts meanwhile. */
+  #recover(donor: NodeId, error: unknown, failures: number): Promise<void> {
+    const { sharding, shard } = this;
+    sharding.placement.log.info(`the rows of '${shard.group}' have not come from ${donor}: ${String(error)}`);
+    this.#chosen = undefined;
+    this.#keepLoan(undefined);
+    if (!(error instanceof DiskFailed)) {
+      if (failures >= quietFailures) this.#note('warn', String(error));
+      return this.#pause(donorPauseMillis, () => this.#donors()?.includes(donor) === true);
+    }
     const millis = this.#diskPauseMillis;
-    host.notes.note('error', 'prefetch', `this node cannot take '${group}' yet: ${message}`, { group });
+    this.#note('error', error.message);
     this.#diskPauseMillis = Math.min(2 * millis, diskPauseMillis.most);
-    this.shard.avoidedUntil = host.runtime.now() + millis;
-    this.sharding.wake();
-    return this.#pause(millis, () => this.#donors().length > 0);
+    shard.avoidedUntil = sharding.host.runtime.now() + millis;
+    // the next try opens the stores of old logs again
+    if (!this.#pull) this.#forgetFetch()?.close();
+    return this.#pause(millis, () => this.#donors()?.length !== 0);
   }
 
-  async #pause(millis: number, isNeeded: () => boolean): Promise<void> {
-    const { runtime } = this.sharding.host;
-    const end = runtime.now() + millis;
-    while (runtime.now() < end && isNeeded())
-      await new Promise<void>((resolve) => runtime.after(pollMillis, resolve, 'background'));
+  #note(level: 'warn' | 'error', why: string): void {
+    const { group } = this.shard;
+    this.sharding.host.notes.note(level, `prefetch ${level}`, `this node cannot take '${group}' yet: ${why}`, {
+      group,
+    });
   }
 
-  /** Resolves with the bytes that it has moved. */
-  async #round(donor: NodeId): Promise<number> {
+  #pause(millis: number, isNeeded: () => boolean): Promise<void> {
+    const { sharding } = this;
+    const end = sharding.host.runtime.now() + millis;
+    const isOver = (): boolean => {
+      const left = end - sharding.host.runtime.now();
+      if (left <= 0 || !isNeeded() || !this.#isPrefetchWanted()) return true;
+      sharding.wake(left);
+      return false;
+    };
+    return until(sharding, isOver).catch(() => undefined);
+  }
+
+  #keepLoan(giveBack: (() => void) | undefined): void {
+    this.#returnLoan?.();
+    this.#returnLoan = giveBack;
+  }
+
+  /** Resolves with true if little is left. */
+  async #round(donor: NodeId): Promise<boolean> {
     const { host, settings } = this.sharding;
-    const { incarnation } = host;
-    const isOver = (): boolean => host.incarnation !== incarnation || !this.#donors().includes(donor);
+    const { incarnation, runtime } = host;
+    const isOver = (): boolean =>
+      host.incarnation !== incarnation || !this.#isPrefetchWanted() || !this.#donors()?.includes(donor);
     const { asker, fetch } = this.#begin(donor, isOver);
     const before = fetch.bytes;
+    const since = runtime.now();
     fetch.isUrgent = false;
     try {
       const offer = await asker.ask<Offer | null>(settings.name, this.shard.group);
-      if (offer) await fetch.catchUp(asker, offer).finally(() => asker.close(offer));
-      if (fetch.bytes - before >= restBytes) await fetch.settle();
-      return fetch.bytes - before;
+      if (!offer) return true;
+      this.#keepLoan(() => asker.close(offer));
+      await fetch.catchUp(asker, offer, () => this.#brake());
+      if (this.#pace.endsWith(fetch.bytes - before, runtime.now() - since)) return !isOver();
+      if (this.#pace.isOutrun)
+        this.#note('warn', 'its writes outrun this node; write less, or use a faster link or disk');
+      await fetch.settle();
+      return false;
     } finally {
       if (this.#pull?.asker === asker) this.#pull = undefined;
     }
+  }
+
+  /** Any holder may be the coordinator. */
+  #brake(): void {
+    const { host, settings } = this.sharding;
+    const { group } = this.shard;
+    const millis = this.#pace.takeBrake(host.runtime.now());
+    if (millis === 0) return;
+    for (const holder of donorsOf(this.sharding, this.shard) ?? [])
+      postBrake(host, holder, settings.name, { group, millis });
   }
 }

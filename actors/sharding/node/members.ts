@@ -12,7 +12,7 @@ import { spawnReplicated } from '../../member/spawn.js';
 import { isDeleted } from '../../operating/deleting.js';
 import { GroupRefused } from '../../types/errors.js';
 import { isAssigned, type Slot } from '../placement/state.js';
-import { historyOf, type LocalShard, type Sharding } from './sharding.js';
+import { historyOf, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
 
 /** The pause after a member has ended by a fault, in milliseconds. */
 const retryMillis = 1000;
@@ -32,7 +32,15 @@ export function follow(sharding: Sharding, shard: LocalShard, slot: Slot): void 
     if (historyOf(shard)) member.waitsForHolders = settings.waitsForHolders && !isRepeatable(sharding, slot);
     resumeEffects(shard, member);
     if (isInTheWay(member, slot) || (!isWanted && isSpare(member, slot))) beginLeave(member);
+  } else if (!isWanted && isReturning(shard, slot)) {
+    const isReplaced = slot.staying.length >= (knownPlacement(sharding)?.terms ?? settings).replicas;
+    if (isReplaced || sharding.isLeaving) beginLeave(member);
   }
+}
+
+/** True if the member is out of a group that others hold, and has to fetch rows before it joins again. */
+export function isReturning({ rows, member }: LocalShard, { holders }: Slot): boolean {
+  return rows !== undefined && member?.phase.kind === 'waiting' && holders.length > 0;
 }
 
 /**
@@ -76,8 +84,8 @@ function isRepeatable({ settings }: Sharding, { isGathering }: Slot): boolean {
 function isPrefetching(sharding: Sharding, shard: LocalShard): boolean {
   const begun = shard.prefetch === 'due' ? shard.rows?.prefetch() : undefined;
   if (begun) shard.prefetch = 'running';
-  void begun?.then(() => {
-    shard.prefetch = 'done';
+  void begun?.then((mayJoin) => {
+    shard.prefetch = mayJoin ? 'done' : 'due';
     sharding.wake();
   });
   return shard.prefetch === 'running';

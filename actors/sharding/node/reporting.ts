@@ -7,7 +7,7 @@ import { storedGroups } from '../../operating/deleting.js';
 import { continues, type History, isAhead } from '../history.js';
 import type { PlacementState, Report, Slot, ReplicaStatus } from '../placement/state.js';
 import { traceGivenUp } from '../tracing.js';
-import { awaitsGiveUp } from './members.js';
+import { awaitsGiveUp, isReturning } from './members.js';
 import { smallAmong } from './hurrying.js';
 import { historyOf, type LocalShard, type Sharding } from './sharding.js';
 import type { ShardState } from '../shard/state.js';
@@ -18,8 +18,13 @@ const pollMillis = 250;
 /** While a host leaves, the others report this often that their transfers move. */
 const pulseMillis = 3000;
 
-/** The next report; undefined if there is nothing to tell. `logs` are the shards in this node's directory. */
-export function reportOf(sharding: Sharding, state: PlacementState, logs: readonly number[]): Report | undefined {
+/** The next report; undefined if there is nothing to tell. `found` are the shards in this node's directory. */
+export function reportOf(sharding: Sharding, state: PlacementState, found: readonly number[]): Report | undefined {
+  // no scan has seen the log of a member that was excluded, and only a host with a log fills a vacancy
+  const returning = sharding.shards.filter(
+    (shard) => state.terms && isReturning(shard, state.slots[shard.number] as Slot),
+  );
+  const logs = [...new Set([...found, ...returning.map(({ number }) => number)])];
   const { host, isLeaving } = sharding;
   const node = host.incarnation.id;
   const known = state.hosts.get(node);

@@ -71,6 +71,8 @@ export class LocalShard {
   rows: RowTransfers | undefined;
   /** How far the node has fetched rows for its next member. */
   prefetch: 'due' | 'running' | 'done' = 'due';
+  /** Until that time each round of commits takes so long, since they outrun a joiner: see fetching/pace.ts. */
+  brake = { millis: 0, until: -Infinity };
   /** The history of the member's state as of its last flush, which all members have and cannot lose. */
   flushed: History | undefined;
   isFlushing = false;

@@ -33,6 +33,7 @@ export class Tenure extends Service {
   #isDue = false;
   #underway = 0;
   #confirmed = Promise.resolve(true);
+  readonly #shard = this.sharding.shards.find(({ group }) => group === this.member.group);
   readonly #delay = new CommitDelay(this.member.host.runtime, () => this.#pace());
 
   /** Resolves with true if the tenure has begun. */
@@ -92,11 +93,18 @@ export class Tenure extends Service {
       return this.check(isProven) && this.check((this.state.term?.commits ?? 0) >= commits);
     };
     this.#underway += 1;
-    this.#confirmed = Promise.all([this.#confirmed, this.#prove(commits)]).then(
+    this.#confirmed = Promise.all([this.#confirmed, this.#prove(commits), length > 0 && this.#braked(since)]).then(
       () => end(true),
       () => end(false),
     );
     return this.#confirmed;
+  }
+
+  /** See `LocalShard.brake`. */
+  #braked(now: number): Promise<void> | undefined {
+    const brake = this.#shard?.brake;
+    if (!brake || now >= brake.until) return undefined;
+    return new Promise((resolve) => this.member.host.runtime.after(brake.millis, resolve));
   }
 
   /** Sends the commits up to this one. One that leaves now proves the tenure. Without one, a lease or a round trip has to. */

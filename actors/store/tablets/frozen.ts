@@ -8,8 +8,8 @@ import { rowSize } from './weights.js';
 
 /** A page ends with the row that takes it beyond this size. */
 const pageBytes = 256 * 1024;
-/** The most values that are read at once. A read takes about a page by the sizes of the last, and at most twice as many. */
-const valuesMax = 32;
+/** The most values that are read at once. */
+const valuesMax = 256;
 /** Each flush lists its keys. So many are remembered, and given only once. */
 const givenKeysMax = 50_000;
 
@@ -61,16 +61,12 @@ export class Frozen implements FrozenTablet {
   ): AsyncIterable<(readonly [string, Change])[]> {
     const { changes, base } = this.data;
     const given = new Set<string>();
-    let count = 1;
+    const volume = this.volume as FrozenVolume;
     for await (const versions of flushed) {
       const keys = [...versions.keys()].filter((key) => !changes.has(key) && !given.has(key));
       for (const key of keys) if (given.size < givenKeysMax) given.add(key);
-      for (let at = 0; at < keys.length;) {
-        const some = keys.slice(at, at + count);
-        const values = await (this.volume as FrozenVolume).get(some);
-        const bytes = some.reduce((sum, key, i) => sum + rowSize(key, values[i] ?? null), 0);
-        count = Math.min(valuesMax, 2 * count, Math.ceil((some.length * pageBytes) / bytes));
-        at += some.length;
+      for (const some of readsOf(keys, await volume.sizes(keys))) {
+        const values = await volume.get(some);
         // the last write of each is no later than the base
         yield some.map((key, i) => [key, [values[i] ?? null, base?.version ?? this.version]]);
       }
@@ -88,6 +84,16 @@ export class Frozen implements FrozenTablet {
       ? keys.slice(Math.max(start, end - most), end)
       : keys.slice(start, Math.min(end, start + most));
     return some.map((key) => [key, changes.get(key)?.[0] as Packed]);
+  }
+}
+
+/** Cuts keys into reads of a page each. */
+function* readsOf(keys: readonly string[], sizes: readonly number[]): Iterable<string[]> {
+  for (let end = 0; end < keys.length;) {
+    const start = end;
+    const last = Math.min(keys.length, start + valuesMax);
+    for (let bytes = 0; end < last && bytes < pageBytes; end++) bytes += sizes[end] ?? 0;
+    yield keys.slice(start, end);
   }
 }
 

@@ -8,6 +8,7 @@ import { entryOf } from '../../../lib/lists.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import type { Tablet, TabletData } from '../tablet-types.js';
 import type { Volume, VolumeName } from '../volume.js';
+import { FetchRoom } from './fetch-room.js';
 import { CachedTablet, type Home } from './tablet.js';
 
 /** The default of `limits.cacheBytesMax`. V8 lets the heap grow to four times its live data. */
@@ -21,6 +22,7 @@ export function emptyTablet(): TabletData {
 /** The tablets of a node, or of a program that reads a folder. */
 export class Tablets implements Home {
   readonly bytesMax: number;
+  readonly fetchRoom: FetchRoom;
   /** Is asked at each read. */
   volumeOf: (name: VolumeName) => Volume | undefined;
   /** Must end the replica whose read has failed: its loads never settle. Without this they reject. */
@@ -38,6 +40,7 @@ export class Tablets implements Home {
 
   constructor(options: Partial<Pick<Tablets, 'bytesMax' | 'volumeOf' | 'onFailure'>> = {}) {
     this.bytesMax = options.bytesMax ?? cacheBytesDefault;
+    this.fetchRoom = new FetchRoom(this.bytesMax);
     this.volumeOf = options.volumeOf ?? (() => undefined);
     this.onFailure = options.onFailure;
   }
@@ -102,7 +105,7 @@ export class Tablets implements Home {
     this.#isTrimDue = false;
     this.hasRoom = heldBytes < (bytesMax * 7) / 8;
     // reads keep a share, however many changes wait
-    let excess = heldBytes - Math.max((bytesMax * 63) / 64, this.dirtyBytes + bytesMax / 8);
+    let excess = heldBytes - Math.max((bytesMax * 63) / 64 - this.fetchRoom.bytes, this.dirtyBytes + bytesMax / 8);
     const tablets = this.#all();
     // the rest of this lap, one that finds all rows used, and one that drops them
     for (const tablet of [...tablets, ...tablets, ...tablets]) {

@@ -35,10 +35,16 @@ export function hasTooManyLists({ lists, summary }: Head): boolean {
   return lists.bytes > Math.min(Math.max(summary.bytes / 4, room.bytesMin), room.bytesMax);
 }
 
-/** Lets a batch delete the lists that are too old or too many. */
-export async function dropLists(batch: RowBatch, reader: RowReader, head: Head, now: number): Promise<ListSpan> {
+/** Lets a batch delete the lists that are too old or too many, below the number `kept`. */
+export async function dropLists(
+  batch: RowBatch,
+  reader: RowReader,
+  head: Head,
+  now: number,
+  kept: number,
+): Promise<ListSpan> {
   let { lists } = head;
-  while (lists.first < lists.next) {
+  while (lists.first < Math.min(lists.next, kept)) {
     const { time, written, bytes } = await readList(reader, head, lists.first);
     if (Math.abs(now - time) < keepMillis && !hasTooManyLists({ ...head, lists })) break;
     batch.set(listSpace(head), String(lists.first), null);

@@ -51,6 +51,8 @@ export class StoredVolume implements Volume {
   readonly name: VolumeName;
   /** As it is on disk. */
   #head: Head;
+  /** For each open frozen volume, the number of the first list after it. */
+  readonly #pins = new Set<{ readonly list: number }>();
   /** As it is after the batch that is under way, which a snapshot sees. */
   #nextHead: Head;
   /** The sweep has counted the rows below `cursor`. Writes keep that count true, so it needs no snapshot. */
@@ -128,6 +130,8 @@ export class StoredVolume implements Volume {
     const head = this.#nextHead;
     const { reader, close } = this.shelf.snapshot();
     if (this.#head.isRemoved) close();
+    const pin = { list: head.lists.next };
+    this.#pins.add(pin);
     return {
       version: head.version,
       summary: head.summary,
@@ -136,7 +140,11 @@ export class StoredVolume implements Volume {
       keys: (range, most) => reader.keys(this.#space, range, most),
       summaryAfter: (changes) => summaryAfter(reader, head, changes),
       changedSince: (version) => (version < head.lists.since ? undefined : listedSince(reader, head, version)),
-      close,
+      sizes: (keys) => reader.sizes(this.#space, keys),
+      close: () => {
+        this.#pins.delete(pin);
+        close();
+      },
     };
   }
 
@@ -151,13 +159,13 @@ export class StoredVolume implements Volume {
 
   async #write(all: Changes, version: number): Promise<void> {
     assert(version >= this.version, 'a volume never goes back');
-    const { reader, owner } = this.shelf;
+    const { owner } = this.shelf;
     for (const { keys, changes, isLast } of slicesOf(all)) {
       const old = this.#unlessRemoved(this.#head);
       const batch = new RowBatch();
       const build = (): Promise<Summary> => this.#addRows(batch, keys, changes);
       const summary = await (keys.length > fewRows ? this.shelf.building.take(build) : build());
-      const lists = hasTooManyLists(old) ? await dropLists(batch, reader, old, owner.wall()) : old.lists;
+      const lists = hasTooManyLists(old) ? await this.#dropLists(batch) : old.lists;
       const written = keys.map((key, i) => [key, changes[i]![1]] as const).filter(([, each]) => each > lists.since);
       await this.commit(batch, {
         summary,
@@ -225,12 +233,18 @@ export class StoredVolume implements Volume {
     }
   }
 
+  /** Whoever copies a frozen volume will ask for the changes since, however long that takes. */
+  #dropLists(batch: RowBatch): Promise<Head['lists']> {
+    const kept = Math.min(...Array.from(this.#pins, ({ list }) => list));
+    return dropLists(batch, this.shelf.reader, this.#head, this.shelf.owner.wall(), kept);
+  }
+
   /** Forgets old changes. */
   expire(): Promise<void> {
     return this.#turns.take(async () => {
       if (this.#head.isRemoved) return;
       const batch = new RowBatch();
-      const lists = await dropLists(batch, this.shelf.reader, this.#head, this.shelf.owner.wall());
+      const lists = await this.#dropLists(batch);
       if (lists !== this.#head.lists) await this.commit(batch, { lists });
     });
   }

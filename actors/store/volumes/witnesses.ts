@@ -6,7 +6,7 @@
  */
 import { damagedCode, engineError, type Batch, type DatabaseReader } from '../../disk/engine.js';
 import type { KeyRange, Packed, Page, Row } from '../volume.js';
-import { decodeKey, decodeValue, encodeKey, encodeValue, markLength } from './encoding.js';
+import { decodeKey, decodeValue, encodeKey, encodeValue, markLength, sizeIn } from './encoding.js';
 
 /** The engine gets and gives at most so many rows at once, which take a few milliseconds of the event loop. */
 export const rowsMax = 2000;
@@ -89,6 +89,14 @@ export class RowReader {
       for (const key of keys) addKeys(stored, space, key);
       const marks = await this.source.get(stored, markLength);
       return keys.map((_, i) => witnessed(marks[2 * i], marks[2 * i + 1]));
+    });
+  }
+
+  /** By the witnesses alone, so nothing checks them. */
+  sizes(space: string, keys: readonly string[]): Promise<number[]> {
+    return this.guard(async () => {
+      const marks = await this.source.get(keys.map((key) => `w${space}${encodeKey(key)}`));
+      return marks.map((mark) => (mark === undefined ? 0 : sizeIn(mark)));
     });
   }
 

@@ -92,6 +92,10 @@ export class SlowVolume implements Volume {
     for (const [key, value] of rows) this.all.set(key, value);
   }
 
+  sizes(keys: readonly string[]): Promise<number[]> {
+    return Promise.resolve(keys.map((key) => key.length + String(this.all.get(key)).length));
+  }
+
   freeze(): FrozenVolume {
     const copies = { all: new Map(this.all), written: new Map(this.written), close() {} };
     return Object.assign(new SlowVolume(), this, copies);

@@ -143,20 +143,23 @@ test('a donor that hides a row gives its store up, and the joiner gets the row f
 
 test("changes beyond the bound go into a copy's own volume, and never into that of a log", async (t) => {
   const { domain, host, tablets } = await filled(t);
-  const room = { bytes: 1000 };
+  const room = Object.assign(host('a').tablets.fetchRoom, { bytesMax: 1000 });
+  const owner = { group, isUrgent: true, advance: () => undefined };
   const logged = must(tablets('a')[0], 'a tablet');
   const head = { shard: 0, version: logged.version + 2, bytes: 1e6 };
   async function* pull(since: number | null): AsyncIterable<Batch> {
-    if (since !== null) yield { changes: [['large', ['x'.repeat(2000), head.version - 1]]] };
+    if (since !== null) yield { changes: [['large', ['x'.repeat(40_000), head.version - 1]]] };
     yield { changes: [['small', [1, head.version]]], summary: 'needless' };
   }
-  const borrowed = new Copy(host('a'), room, logged);
-  t.false(await domain.until(borrowed.follow(head, pull)));
+  const borrowed = new Copy(host('a'), owner, logged);
+  t.true(await domain.until(borrowed.follow(head, pull)));
+  const [old, clone] = [logged, borrowed.data].map(({ base }) => host('a').tablets.volume(must(base, 'a base')));
+  t.deepEqual([old?.versionMax, clone?.summary.rows], [logged.base?.version, Number(old?.summary.rows) + 2]);
   borrowed.close();
-  const own = new Copy(host('a'), room, emptyTablet());
-  await domain.until(own.fill(group, { ...head, version: 1 }, pull));
+  const own = new Copy(host('a'), owner, emptyTablet());
+  await domain.until(own.fill({ ...head, version: 1 }, pull));
   t.true(await domain.until(own.follow(head, pull)));
-  t.deepEqual([own.data.base?.version, own.data.changes.size, room.bytes], [head.version, 0, 1000]);
+  t.deepEqual([own.data.base?.version, own.data.changes.size, room.bytes], [head.version, 0, 0]);
 });
 
 test('rows reach a joiner whose own multicasts wait for them', async (t) => {

@@ -14,7 +14,8 @@ import { testDomain, type TestDomainOptions } from '../../../../actors/testkit/i
 import { must } from '../../../../lib/assert.js';
 import { placementOf } from '../../sharding/kit.js';
 
-const doc = defineObject({
+/** An object that is one text. */
+export const doc = defineObject({
   state: () => '',
   methods: {
     put: (ctx, text: string) => void (ctx.state = text),

@@ -1,8 +1,9 @@
 /** How much a donor reads at once, and how soon a failed prefetch tries again. */
 import test, { type ExecutionContext } from 'ava';
+import { from, lastValueFrom } from 'rxjs';
 import { Frozen } from '../../../../actors/store/tablets/frozen.js';
 import type { FrozenVolume } from '../../../../actors/store/volume.js';
-import { filled } from './kit.js';
+import { filled, group } from './kit.js';
 
 /** The host d replaces c, and its disk fills up as the first rows arrive. */
 async function withFullJoiner(t: ExecutionContext): ReturnType<typeof filled> {
@@ -50,16 +51,35 @@ test('a prefetch outlasts a short failure of all donors', async (t) => {
   t.is(tap.joining, 0);
 });
 
+test('a delta reads few large values at a time, also after many small ones', async (t) => {
+  const { domain, host } = await filled(t);
+  const { volume } = (await domain.until(host('a').disk!.stores.create(group, 0)))!;
+  const values = Array.from({ length: 80 }, (_, i) => 'x'.repeat(i < 63 ? 1 : 300_000));
+  await domain.until(volume.write(new Map(values.map((value, i) => [`k${i}`, [value, 1]])), 1));
+  const frozen = volume.freeze();
+  const lengths: number[] = [];
+  const get: FrozenVolume['get'] = async (keys) => {
+    const read = await frozen.get(keys);
+    lengths.push(read.join('').length);
+    return read;
+  };
+  const data = { version: 1, base: { ...volume.name, version: 1 }, changes: new Map() };
+  const pages = new Frozen(data, { ...frozen, get }, 0).changesSince(0)!;
+  await domain.until(lastValueFrom(from(pages)));
+  t.deepEqual([lengths.length, Math.max(...lengths)], [17, 300_063]);
+});
+
 for (const [bytes, most] of [
-  [10, 32],
+  [10, 256],
   [100_000, 3],
   [1_000_000, 1],
 ] as const) {
   test(`a delta reads values of ${bytes} bytes ${most} at a time`, async (t) => {
-    const keys = Array.from({ length: 100 }, (_, i) => `k${i}`);
+    const keys = Array.from({ length: 300 }, (_, i) => `k${i}`);
     const value = new Uint8Array(bytes);
     const counts: number[] = [];
-    const volume: Pick<FrozenVolume, 'get' | 'changedSince'> = {
+    const volume: Pick<FrozenVolume, 'get' | 'sizes' | 'changedSince'> = {
+      sizes: (some) => Promise.resolve(some.map(() => bytes)),
       get(some) {
         counts.push(some.length);
         return Promise.resolve(some.map(() => value));
