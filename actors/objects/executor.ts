@@ -9,6 +9,8 @@ import { erasedAnswer, errorIn, isError } from './answer.js';
 import { assert } from './assert.js';
 import type { Activation, Coordinator } from './coordinator.js';
 import { Drafts } from './drafts.js';
+import { tagOf } from './erasing/leads.js';
+import { withheldJournal } from './erasing/withheld.js';
 import { CallFailed, failedAfter } from './errors.js';
 import { numberedCallsMark } from './former/memo-rules.js';
 import { NumberedCalls } from './former/numbered-calls.js';
@@ -54,7 +56,10 @@ export class Executor {
     readonly coordinator: Coordinator,
     private readonly backpressure: Backpressure,
   ) {
-    this.journals = new Drafts(coordinator, (id) => journalIn(coordinator.rows, id));
+    this.journals = new Drafts(coordinator, (id) => {
+      const journal = journalIn(coordinator.rows, id);
+      return journal && (withheldJournal(coordinator.env.codec, coordinator.rows, journal) ?? journal);
+    });
     this.transcripts = new RecentTranscripts(coordinator.site);
     this.#tickets = new Tickets(coordinator.env.now);
   }
@@ -108,7 +113,7 @@ export class Executor {
   async #continue(activation: Activation, job: Job, record: JournalRecord): Promise<void> {
     const { coordinator } = this;
     const { env, kind } = coordinator;
-    assert(record.key === activation.key, 'the id of a call names its object');
+    assert(record.key === activation.key || record.key === tagOf(activation.key), 'the id of a call names its object');
     const journal = new Journal(coordinator, activation, job, this.#tickets);
     const earlier = unpack(env.codec, record.head.origin) as Origin;
     const isVoid = job.source.kind === 'method' && isOfEarlierUse(earlier.keyUse, job.origin);

@@ -98,7 +98,8 @@ export interface AdminActions {
       isSwitched?: boolean;
       stored: string[];
       marks?: string[];
-      logs: { group: string; format: number; salt: number; bytes: number; volumes?: Summary[] }[];
+      /** For `splitAt` see `Children`. */
+      logs: { group: string; format: number; salt: number; bytes: number; volumes?: Summary[]; splitAt?: number }[];
       /** The groups that it has and cannot pin. */
       unfit?: { group: string; why: string }[];
     };

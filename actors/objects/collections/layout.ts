@@ -16,6 +16,7 @@ export const areas = {
   homes: 'n',
   noOldLetters: 'o',
   question: 'q',
+  withheld: 'w',
 };
 
 /** Where an object's rows are, and the id of the last call that has written one. */

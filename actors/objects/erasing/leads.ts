@@ -23,6 +23,10 @@ export function tagOf(key: string): string {
   return digestOf(key, 12);
 }
 
+function leadOf(key: string, time: number, table: Table, id: string): string {
+  return areas.lead + tagOf(key) + time.toString(36).padStart(timeDigits, '0') + table + id;
+}
+
 /** The row that a lead names. */
 export function targetOf(lead: string): { readonly table: Table; readonly id: string } {
   return { table: lead[tablePlace] as Table, id: lead.slice(tablePlace + 1) };
@@ -39,6 +43,18 @@ export function moveLead(rows: Rows, before: string | undefined, after?: string,
   if (after !== undefined) rows.items.put(after, `.${value}`);
 }
 
+/** Gives leads to the letters that have failed before the switch, and yields after each. `to` is a copy of `from`. */
+export function* leadOldLetters(from: Rows, to: Rows): Generator<void> {
+  let count = 0;
+  for (const [id, letter] of from.failed.range()) {
+    if (letter.lead !== undefined || letter.journal !== undefined) continue;
+    const lead = leadOf(letter.key, count++, 'f', '0');
+    to.failed.delete(id);
+    to.failed.put(id, { ...letter, lead });
+    yield moveLead(to, undefined, lead, String(id));
+  }
+}
+
 /** Gives the leads of one term. */
 export class Leads {
   #time = 0;
@@ -49,7 +65,10 @@ export class Leads {
   attach(key: string, effect: Effect, isRemoved: boolean): Effect {
     if (effect.kind === 'journal-fail') return { ...effect, lead: this.#next(key, 'j', effect.id) };
     if ((effect.kind === 'receipt' || effect.kind === 'new-receipt') && hasContents(effect.receipt.answer))
-      return { ...effect, receipt: { ...effect.receipt, lead: this.#next(key, 'r', effect.id) } };
+      return {
+        ...effect,
+        receipt: { ...effect.receipt, lead: isRemoved ? areas.withheld : this.#next(key, 'r', effect.id) },
+      };
     if (effect.kind === 'journal-orphan' || (effect.kind === 'fail' && effect.retryAt === undefined)) {
       const { rememberFor, timeout } = this.kind.limits;
       // only the replica knows the id; in its place stand the ticks within which an orphan's caller may come back
@@ -65,6 +84,6 @@ export class Leads {
 
   #next(key: string, table: Table, id: string): string {
     this.#time = Math.max(this.#time + 1, 1000 * Math.floor(this.kind.env.now()));
-    return areas.lead + tagOf(key) + this.#time.toString(36).padStart(timeDigits, '0') + table + id;
+    return leadOf(key, this.#time, table, id);
   }
 }

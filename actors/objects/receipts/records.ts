@@ -9,6 +9,8 @@ export interface Receipt {
   readonly until: number;
   /** See erasing/leads.ts. */
   readonly lead?: string;
+  /** Describes the answer in the row `lead`: see erasing/withheld.ts. */
+  readonly withheld?: { readonly isError: boolean; readonly bytes: number };
 }
 
 /** One user at one client. */

@@ -2,7 +2,9 @@
 import { sizeOf } from '../../common/packing.js';
 import { dataIn } from '../answer.js';
 import { assert } from '../assert.js';
+import { areas } from '../collections/layout.js';
 import { moveLead } from '../erasing/leads.js';
+import { wholeReceipt, withholdReceipt } from '../erasing/withheld.js';
 import type { Rows } from '../rows/rows.js';
 import type { Receipt } from './records.js';
 
@@ -14,8 +16,8 @@ export const heapPerByte = 2;
 const heapPerAccount = 400;
 
 /** What a receipt counts. Snapshots hold sums of this, so it cannot change. */
-export function bytesOf({ answer }: Receipt): number {
-  return 200 + sizeOf(dataIn(answer));
+export function bytesOf({ answer, withheld }: Receipt): number {
+  return 200 + (withheld?.bytes ?? sizeOf(dataIn(answer)));
 }
 
 /** The most that a shard's receipts take of the heap. Stored ones take only a share of the cache. */
@@ -34,7 +36,8 @@ export function charge({ counters, accounts }: Rows, user: string, more: number)
 
 /** A user's receipt, whether or not its call has committed. */
 export function receiptIn(rows: Rows, user: string, id: string): Receipt | undefined {
-  return heldBy(rows, user, id) ?? heldBy(rows, uncommittedPrefix + user, id);
+  const receipt = heldBy(rows, user, id) ?? heldBy(rows, uncommittedPrefix + user, id);
+  return receipt && wholeReceipt(rows, receipt);
 }
 
 /** The account may save a read. */
@@ -51,6 +54,7 @@ export function putReceipt(rows: Rows, holder: string, id: string, receipt: Rece
 /** Keeps a receipt with a new id. It needs no load. */
 export function addReceipt(rows: Rows, holder: string, id: string, receipt: Receipt): void {
   charge(rows, holder, bytesOf(receipt));
+  if (receipt.lead === areas.withheld) return rows.receipts.add(holder, id, withholdReceipt(rows, holder, id, receipt));
   rows.receipts.add(holder, id, receipt);
   moveLead(rows, undefined, receipt.lead, holder);
 }

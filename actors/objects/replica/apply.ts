@@ -4,6 +4,7 @@ import type { KeyedContext } from '../../sharding/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
 import { assertNever } from '../assert.js';
 import { moveLead } from '../erasing/leads.js';
+import { reviveJournal } from '../erasing/withheld.js';
 import { partsOf } from '../origin.js';
 import { expireClients, noteSerial } from '../receipts/clients.js';
 import { addReceipt, expireReceipts, putReceipt } from '../receipts/table.js';
@@ -67,7 +68,7 @@ export function commit(
   for (const effect of effects) {
     if (effect.kind === 'state' && !rows.states) state = effect.data;
     else if (effect.kind === 'remove') state = undefined;
-    apply(rows, effect, ctx);
+    apply(codec, rows, effect, ctx);
   }
   if (state === undefined) ctx.remove();
   return state;
@@ -78,7 +79,7 @@ function send(group: string, message: unknown, ctx: KeyedContext): void {
   else ctx.send({ [sendTo]: () => ({ group, message }) }, message);
 }
 
-function apply(rows: Rows, effect: Effect, ctx: KeyedContext): void {
+function apply(codec: Codec, rows: Rows, effect: Effect, ctx: KeyedContext): void {
   switch (effect.kind) {
     case 'state':
       return rows.states?.put(ctx.key, effect.data);
@@ -90,7 +91,7 @@ function apply(rows: Rows, effect: Effect, ctx: KeyedContext): void {
       return forgetAnswers(rows, effect.client, effect.lowest);
     case 'remove':
       rows.states?.delete(ctx.key);
-      removeItems(rows, ctx.key);
+      removeItems(codec, rows, ctx.key);
       return removeTimers(rows, ctx.key);
     case 'items':
       return writeItems(rows, ctx.key, effect);
@@ -99,7 +100,7 @@ function apply(rows: Rows, effect: Effect, ctx: KeyedContext): void {
     case 'erase-memos':
     case 'erase-answers':
     case 'forget-others':
-      return applyErasing(rows, effect, ctx.key);
+      return applyErasing(codec, rows, effect, ctx.key);
     case 'after':
       return setTimer(rows, effect, ctx);
     case 'take':
@@ -131,8 +132,10 @@ function apply(rows: Rows, effect: Effect, ctx: KeyedContext): void {
     case 'tick':
       return sweep(rows, effect.absent);
     case 'journal-open':
-    case 'journal-entry':
     case 'journal-fail':
+      reviveJournal(codec, rows, effect.id);
+      return applyToJournals(rows, effect, ctx);
+    case 'journal-entry':
     case 'journal-orphan':
     case 'journal-close':
     case 'straggler':

@@ -2,6 +2,7 @@
  * A replica's collections, and the end of what removed objects have left. That goes in bounded steps: the removal takes
  * the first, and a *dead mark* holds the span that is left.
  */
+import type { Codec } from '../../api/index.js';
 import { sizeOf } from '../../common/packing.js';
 import { assertNever } from '../assert.js';
 import { areas, headOf, homeAt, under } from '../collections/layout.js';
@@ -32,23 +33,23 @@ export function writeItems({ items }: Rows, key: string, { revision, writes }: E
 }
 
 /** From now on the object has no rows. */
-export function removeItems(rows: Rows, key: string): void {
+export function removeItems(codec: Codec, rows: Rows, key: string): void {
   const head = headOf(rows.items, key);
   if (!head) return;
   rows.items.delete(areas.head + key);
-  kill(rows, head.home);
+  kill(codec, rows, head.home);
 }
 
 /** Applies one part of a commit. */
-export function applyErasing(rows: Rows, effect: ErasingEffect, key: string): void {
+export function applyErasing(codec: Codec, rows: Rows, effect: ErasingEffect, key: string): void {
   switch (effect.kind) {
     case 'erase':
       eraseEvents(rows, key);
       eraseOldLetters(rows, key, step.rows);
       rows.items.put(areas.answers, 0);
-      return kill(rows, areas.lead + tagOf(key));
+      return kill(codec, rows, areas.lead + tagOf(key));
     case 'reap':
-      return reap(rows);
+      return reap(codec, rows);
     case 'erase-memos':
       return effect.leads.forEach((lead) => eraseMemo(rows, lead));
     case 'erase-answers':
@@ -62,30 +63,32 @@ export function applyErasing(rows: Rows, effect: ErasingEffect, key: string): vo
 }
 
 /** Ends the rows that have this prefix now. A new object with the same key adds its leads behind them. */
-function kill(rows: Rows, prefix: string): void {
-  const rest = clearSome(rows, under(prefix));
+function kill(codec: Codec, rows: Rows, prefix: string): void {
+  const rest = clearSome(codec, rows, under(prefix));
   if (!rest) return;
   const [last] = rows.items.range({ ...rest, reverse: true });
   if (last) rows.items.put(areas.dead + prefix, JSON.stringify({ from: rest.from, to: `${last[0]}\0` }));
 }
 
-function reap(rows: Rows): void {
-  const [mark] = rows.items.range(under(areas.dead));
+function reap(codec: Codec, rows: Rows): void {
+  // leads come first, since a backup waits for them
+  const [ofLeads] = rows.items.range(under(areas.dead + areas.lead));
+  const [mark] = ofLeads ? [ofLeads] : rows.items.range(under(areas.dead));
   if (!mark) return;
-  const rest = clearSome(rows, JSON.parse(mark[1] as string) as Span);
+  const rest = clearSome(codec, rows, JSON.parse(mark[1] as string) as Span);
   if (rest) rows.items.put(mark[0], JSON.stringify(rest));
   else rows.items.delete(mark[0]);
 }
 
 /** Takes one step, and returns what is left. A store would be slow to skip the deleted rows again. */
-function clearSome(rows: Rows, span: Span): Span | undefined {
+function clearSome(codec: Codec, rows: Rows, span: Span): Span | undefined {
   let count = 0;
   let bytes = 0;
   for (const [key, value] of rows.items.range(span)) {
     if (count === step.rows || bytes > step.bytes) return { from: key, to: span.to };
     rows.items.delete(key);
     count += 1;
-    bytes += key.startsWith(areas.lead) ? followLead(rows, key, value as string) || missedBytes : sizeOf(value);
+    bytes += key.startsWith(areas.lead) ? followLead(codec, rows, key, value as string) || missedBytes : sizeOf(value);
   }
   return undefined;
 }

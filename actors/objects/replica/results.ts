@@ -3,21 +3,21 @@
  *
  * Invariant: whatever keeps a call from running twice stays.
  */
+import type { Codec } from '../../api/index.js';
 import { erasedAnswer, hasContents } from '../answer.js';
 import { areas } from '../collections/layout.js';
 import { asQuestion, moveLead, targetOf } from '../erasing/leads.js';
-import { unseenAmong } from '../journal/plan.js';
-import type { JournalRow } from '../journal/records.js';
-import { bytesOf, charge } from '../receipts/table.js';
+import { withholdJournal, withholdReceipt } from '../erasing/withheld.js';
+import { bytesOf } from '../receipts/table.js';
 import type { Rows } from '../rows/rows.js';
 import { discardFailed } from './mailboxes.js';
 import { type EffectOf, weightOf } from './records.js';
 
 /** Erases the row of a lead that has been deleted, and returns about its size. A trial goes on without the row. */
-export function followLead(rows: Rows, lead: string, value: string): number {
+export function followLead(codec: Codec, rows: Rows, lead: string, value: string): number {
   const { table, id } = targetOf(lead);
   if (table === 'r') return eraseReceipt(rows, value.slice(1), id);
-  if (table === 'f') return eraseLetter(rows, Number(value.slice(1)), Number(id));
+  if (table === 'f') return eraseLetter(codec, rows, Number(value.slice(1)), Number(id));
   if (table === 'm') {
     const memo = rows.memos.get(id);
     if (!memo) return 0;
@@ -28,7 +28,8 @@ export function followLead(rows: Rows, lead: string, value: string): number {
   const journal = rows.journals.get(id);
   if (!journal) return 0;
   // a letter in the inbox outlasts the removal, and needs its journal; a failed one has the next lead
-  if (journal.head.source.kind !== 'letter' && journal.orphan === undefined) return eraseJournal(rows, id, journal);
+  if (journal.head.source.kind !== 'letter' && journal.orphan === undefined)
+    return withholdJournal(codec, rows, id, journal);
   rows.journals.put(id, { ...journal, lead: undefined });
   return weightOf(journal);
 }
@@ -36,30 +37,12 @@ export function followLead(rows: Rows, lead: string, value: string): number {
 function eraseReceipt(rows: Rows, holder: string, id: string): number {
   const receipt = rows.receipts.get(holder, id);
   if (!receipt) return 0;
-  const mark = { digest: receipt.digest, answer: erasedAnswer, until: receipt.until };
-  charge(rows, holder, bytesOf(mark) - bytesOf(receipt));
-  rows.receipts.put(holder, id, mark);
+  rows.receipts.put(holder, id, withholdReceipt(rows, holder, id, receipt));
   return bytesOf(receipt);
 }
 
-/** A call that has undone its work may still be retried, since it needs none of its entries. */
-function eraseJournal(rows: Rows, id: string, { key, head, failure, until, lead, isErased }: JournalRow): number {
-  const entries = Array.from(rows.entries.range(id), ([, entry]) => entry);
-  const isUndone = !isErased && failure?.next === 'afresh' && unseenAmong(entries, head.attempt).length === 0;
-  for (const { name } of entries) rows.entries.delete(id, name);
-  moveLead(rows, lead);
-  rows.journals.put(id, {
-    key,
-    head: { ...head, call: '', initial: undefined },
-    failure: { answer: erasedAnswer, next: 'afresh' },
-    until,
-    isErased: !isUndone,
-  });
-  return weightOf([head, entries]);
-}
-
 /** The caller of an orphan may come back within so many ticks. */
-function eraseLetter(rows: Rows, id: number, ticks: number): number {
+function eraseLetter(codec: Codec, rows: Rows, id: number, ticks: number): number {
   const letter = rows.failed.get(id);
   const journal = letter?.journal === undefined ? undefined : rows.journals.get(letter.journal);
   if (letter?.journal === undefined || journal?.orphan !== id) {
@@ -67,10 +50,10 @@ function eraseLetter(rows: Rows, id: number, ticks: number): number {
     return weightOf(letter);
   }
   rows.failed.delete(id);
-  return eraseJournal(rows, letter.journal, { ...journal, until: rows.counters.tick + ticks });
+  return withholdJournal(codec, rows, letter.journal, { ...journal, until: rows.counters.tick + ticks });
 }
 
-/** Letters that have failed before the switch have no leads. This looks for a key's among the oldest, until those have none. */
+/** Letters from before the switch have no leads until their shard is stored. This looks for a key's among the oldest. */
 export function eraseOldLetters(rows: Rows, key: string, most: number): void {
   if (rows.failed.size === 0 || rows.items.get(areas.noOldLetters) !== undefined) return;
   let hasOld = false;

@@ -36,7 +36,7 @@ export class PinCopy {
   async make(): Promise<Entry> {
     const { group, format, node } = this.pin;
     const { incarnation } = node;
-    const rebasing = new Rebasing(group, this.cut.id);
+    const rebasing = new Rebasing(group, this.cut.id, this.cut.children);
     const records = format < storedFormat ? this.#records() : rebasing.rewrite(this.#records());
     const log = await this.#write(logName(group, incarnation), records);
     const volumes: VolumeEntry[] = [];
@@ -44,6 +44,7 @@ export class PinCopy {
       const pages = livePages(this.#rows(i), must(rebasing.tablets[i], 'the tablet of a volume'));
       volumes.push({ store, volume, version, ...(await this.#write(rowFileName(group, volume), pages)) });
     }
+    for (const { bytes } of this.pin.volumes?.slice(volumes.length) ?? []) this.#count(bytes);
     return { group, incarnation, format, ...log, ...(volumes.length > 0 && { volumes }) };
   }
 

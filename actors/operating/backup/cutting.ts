@@ -15,6 +15,7 @@ import type { Operator } from '../operator.js';
 import { type Action, type AdminActions, RequestFailed } from '../requests.js';
 import { preparingMillis } from './preparing.js';
 import { decodeRows } from './row-pages.js';
+import type { Children } from './trimming.js';
 
 /** The time for an answer, and between two signs of life to the nodes. In milliseconds. */
 const answerMillis = 3000;
@@ -35,6 +36,7 @@ export class Cut {
   isSwitched = false;
   /** The entries by which the ledgers tell shards from other groups. */
   marks: readonly string[] = [];
+  children: Children = new Map();
   readonly id = randomUUID();
   #nodes: readonly NodeInfo[] = [];
   #renewal: NodeJS.Timeout | undefined;
@@ -66,10 +68,14 @@ export class Cut {
     const pins = listsBy(all, ({ group }) => group);
     const stored = pinned.flatMap((answer) => answer.stored);
     const unfit = new Map(pinned.flatMap((answer) => answer.unfit ?? []).map(({ group, why }) => [group, why]));
-    return wanted(stored, without, new Map<string, unknown>([...unfit, ...pins])).map((group) => {
+    const copied = wanted(stored, without, new Map<string, unknown>([...unfit, ...pins])).map((group) => {
       if (!pins.has(group)) throw new RequestFailed('failed', `no node can give '${group}': ${unfit.get(group)!}`);
       return pins.get(group) as Pin[];
     });
+    this.children = new Map(
+      copied.flat().flatMap(({ group, splitAt }) => (splitAt === undefined ? [] : [[group, splitAt]])),
+    );
+    return copied;
   }
 
   /** Waits for the nodes' checkpoints while any ends. A group whose checkpoint hangs may have another holder. */

@@ -4,6 +4,7 @@ import { membershipIn } from '../../../lib/membership/configuration.js';
 import type { PinnedLog } from '../../disk/log-writer.js';
 import type { Host } from '../../host/host.js';
 import type { OpenLog } from '../../host/journal/journal.js';
+import { hasTablets } from '../../member/durable/capturing.js';
 import type { FrozenVolume } from '../../store/volume.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { shardMarks, storedGroups } from '../deleting.js';
@@ -11,6 +12,7 @@ import { type AdminActions, RequestFailed } from '../requests.js';
 import type { NodeActions } from '../serving.js';
 import { Preparation } from './preparing.js';
 import { encodeRows, rowsMax } from './row-pages.js';
+import { splitPositionOf } from './trimming.js';
 
 /** If the operator falls silent, sends go on after the first time, and pins end after the second. In milliseconds. */
 const leaseMillis = 2000;
@@ -81,6 +83,7 @@ export function backupActions(host: Host): NodeActions {
   function end(id: string): number {
     const part = parts.get(id);
     parts.delete(id);
+    part?.preparation?.end();
     runtime.cancel(part?.timer);
     for (const log of part?.pins.values() ?? []) for (const each of [log, ...log.volumes]) each.close();
     return part?.release?.() ?? 0;
@@ -148,7 +151,10 @@ function pin(
     else pins.set(group, pinned);
   }
   const logs = [...pins].map(([group, { format, salt, bytes, volumes }]) => {
-    return { group, format, salt, bytes, volumes: volumes.map(({ summary }) => summary) };
+    const member = host.members.get(group);
+    const splitAt = member && hasTablets(member) ? splitPositionOf(member.membership.state) : undefined;
+    const summaries = volumes.map(({ summary }) => summary);
+    return { group, format, salt, bytes, volumes: summaries, ...(splitAt !== undefined && { splitAt }) };
   });
   return { isSwitched, stored: storedGroups(host), marks: shardMarks(host), logs, unfit };
 }

@@ -5,21 +5,29 @@ import type { Host, LocalMember } from '../../host/host.js';
 import type { Journal } from '../../host/journal/journal.js';
 import { hasTablets } from '../../member/durable/capturing.js';
 import { checkpointNow } from '../../member/durable/snapshots.js';
-import { isErasing } from '../../store/keeping/leftovers.js';
-import { partingShard, servedTablets } from '../../store/keeping/stored-state.js';
+import { partingShard } from '../../store/keeping/stored-state.js';
+import { ErasureWait } from './erasure-wait.js';
 
 /** A node answers within this time, even if its checkpoints go on. In milliseconds. */
 export const preparingMillis = 1000;
-/** Steady removals never let the erasing end, so a checkpoint waits for that only so long. */
-const erasingMillis = { poll: 25, most: 2000 };
 
 /** That of one node for one cut. */
 export class Preparation {
   readonly #begun = new Set<Journal>();
   readonly #fresh = new Set<Journal>();
   readonly #running = new Set<Promise<unknown>>();
+  /** The groups at its start. */
+  readonly #older: ReadonlySet<string>;
+  #isOver = false;
 
-  constructor(private readonly host: Host) {}
+  constructor(private readonly host: Host) {
+    this.#older = new Set(host.incarnation.domain?.groups.keys());
+  }
+
+  /** Gives up the checkpoints that have not begun. */
+  end(): void {
+    this.#isOver = true;
+  }
 
   /** Begins the checkpoints that are missing. Resolves with the number of those that go on. */
   async advance(): Promise<number> {
@@ -40,8 +48,9 @@ export class Preparation {
     return hasTablets(member) && !this.#fresh.has(journal) && (this.#begun.has(journal) || !this.#isChild(member));
   }
 
-  /** True during the split that makes this group. It has begun with rows that its parent's log has too. */
+  /** True for a new group during the split that makes it. It has begun with rows that its parent's log has too. */
   #isChild({ group }: LocalMember): boolean {
+    if (this.#older.has(group)) return false;
     return [...this.host.members.values()].filter(hasTablets).some((parent) => {
       const first = partingShard(parent.membership.state);
       return first !== undefined && siblingOf(parent.group, first) === group;
@@ -49,8 +58,9 @@ export class Preparation {
   }
 
   #begin(member: LocalMember, journal: Journal): void {
-    const work = erased(member, journal)
-      .then(() => checkpointNow(member))
+    const work = new ErasureWait(member, () => this.#isOver || journal.isOver)
+      .run()
+      .then((isErased) => isErased && checkpointNow(member))
       // the member reports a failure of its disk itself
       .catch(() => false)
       .then((isDone) => {
@@ -59,19 +69,5 @@ export class Preparation {
       });
     this.#begun.add(journal);
     this.#running.add(work);
-  }
-}
-
-/** Waits until the results of the objects that were removed so far have left the state. */
-async function erased({ host, membership }: LocalMember, journal: Journal): Promise<void> {
-  const { runtime, tablets } = host;
-  const logged = journal.current?.cursor.position ?? 0;
-  const end = runtime.now() + erasingMillis.most;
-  for (let isBusy = true; isBusy && !journal.isOver && runtime.now() < end;) {
-    const isBehind = membership.position < logged;
-    const found = await Promise.all(servedTablets(membership.state).map((data) => isErasing(tablets.open(data))));
-    isBusy = isBehind || found.includes(true);
-    // also after the last look: callers give their answers up a round later
-    await runtime.files.sleep(erasingMillis.poll);
   }
 }

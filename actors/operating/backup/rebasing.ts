@@ -14,6 +14,7 @@ import { keptValue, livingKeys } from '../../store/keeping/leftovers.js';
 import { copyWith, tabletsIn } from '../../store/keeping/stored-state.js';
 import type { TabletData } from '../../store/tablet-types.js';
 import { shownRefs } from '../offline.js';
+import { type Children, trim } from './trimming.js';
 
 /** The bytes of a record. */
 export function recordBytes(record: LogRecord, body: Uint8Array = new Uint8Array()): Uint8Array {
@@ -28,11 +29,14 @@ export class Rebasing {
   #decoder: SnapshotDecoder | undefined;
   #head: Uint8Array | undefined;
   #state: unknown;
+  /** The records since the list of volumes. They wait until the snapshot shows which volumes stay. */
+  readonly #waiting: Uint8Array[] = [];
 
   /** `seed` tells the stores of this backup from all others. */
   constructor(
     private readonly group: string,
     private readonly seed: string,
+    private readonly children: Children,
   ) {}
 
   async *rewrite(batches: AsyncIterable<readonly Uint8Array[]>): AsyncIterable<readonly Uint8Array[]> {
@@ -41,19 +45,21 @@ export class Rebasing {
 
   async *#take(bytes: Uint8Array): AsyncIterable<readonly Uint8Array[]> {
     const record = readRecord(bytes);
-    if (record.kind === 'volumes') return void (yield [this.#rename(record.volumes)]);
+    if (record.kind === 'volumes') return this.#rename(record.volumes);
+    if (!this.#decoder) return void (yield [bytes]);
     const { body = new Uint8Array() } = record;
-    if (record.kind !== 'chunk' || !this.#decoder || (!this.#head && isPage(body))) return void (yield [bytes]);
+    if (record.kind !== 'chunk' || (!this.#head && isPage(body))) return void this.#waiting.push(bytes);
     const rest = this.#head ? body : firstBlock(body)[1];
     this.#head ??= body.slice(0, body.length - rest.length);
     this.#state = this.#decoder.push(rest)[0] ?? this.#state;
     if (!record.last) return;
     this.#decoder.finish();
+    this.#decoder = undefined;
     yield* this.#chunks(this.#head);
   }
 
   /** A parting and its child may name one volume at two versions, so the old ids cannot stay. */
-  #rename(volumes: readonly LoggedVolume[]): Uint8Array {
+  #rename(volumes: readonly LoggedVolume[]): void {
     const idOf = (text: string): string =>
       createHash('sha256').update(`${this.seed} ${text}`).digest('hex').slice(0, 16);
     const store = idOf(familyOf(this.group));
@@ -64,11 +70,13 @@ export class Rebasing {
       version,
     }));
     this.#decoder = new SnapshotDecoder(shownRefs);
-    return recordBytes({ kind: 'volumes', volumes: this.volumes });
   }
 
   async *#chunks(head: Uint8Array): AsyncIterable<readonly Uint8Array[]> {
+    trim(this.group, this.#state, this.children);
     this.tablets = tabletsIn(this.#state).filter(({ base }) => base);
+    this.volumes = this.volumes.slice(0, this.tablets.length);
+    yield [recordBytes({ kind: 'volumes', volumes: this.volumes }), ...this.#waiting.splice(0)];
     const state = copyWith(this.#state, (data) => this.#rebased(data));
     const encoder = behind(head, stateEncoder(state, shownRefs));
     for (;;) {

@@ -5,13 +5,23 @@
 import type { Tablet } from '../tablet-types.js';
 import type { Packed } from '../volume.js';
 
-const prefixes = { answers: 'ca', deadHomes: 'cdi', deadLeads: 'cdl', items: 'ci', questions: 'cq' };
+const prefixes = { deadHomes: 'cdi', deadLeads: 'cdl', items: 'ci', questions: 'cq', withheld: 'cw' };
+const keysMax = 4096;
 
-/** True while results of a removed object wait to be erased. */
-export async function isErasing(tablet: Tablet): Promise<boolean> {
-  for (const from of [prefixes.answers, prefixes.deadLeads, prefixes.questions])
-    if ((await tablet.keys({ from, to: `${from}\uffff` }, 1)).items.length > 0) return true;
-  return false;
+/** The first mark, from this one on, of a removed object whose results have not all been found yet. */
+export async function nextErasing(tablet: Tablet, from = prefixes.deadLeads): Promise<string | undefined> {
+  return (await tablet.keys({ from, to: `${prefixes.deadLeads}\uffff` }, 1)).items[0];
+}
+
+/** The number of removed objects' results that go unless the method that has asked for them still needs them. */
+export async function countQuestions(tablet: Tablet): Promise<number> {
+  let count = 0;
+  for (let from = prefixes.questions; ;) {
+    const { items, isLast } = await tablet.keys({ from, to: `${prefixes.questions}\uffff` }, keysMax);
+    count += items.length;
+    if (isLast) return count;
+    from = `${items.at(-1) as string}\0`;
+  }
 }
 
 /** The value that a backup keeps. A dead mark names two keys of a removed object, so it gets the span of its whole home. */
@@ -21,10 +31,11 @@ export function keptValue(key: string, value: Packed): Packed {
   return JSON.stringify({ from: home, to: home.replace('.', '/') });
 }
 
-/** Returns a test that is false for the rows in a removed object's collections. Give it all keys of a tablet, upwards. */
+/** Returns a test that is false for a removed object's rows and results. Give it all keys of a tablet, upwards. */
 export function livingKeys(): (key: string) => boolean {
   const dead = new Set<string>();
   return (key) => {
+    if (key.startsWith(prefixes.withheld)) return false;
     if (key.startsWith(prefixes.deadHomes)) dead.add(prefixes.items + key.slice(prefixes.deadHomes.length));
     return dead.size === 0 || !dead.has(key.slice(0, key.indexOf('.') + 1));
   };

@@ -140,8 +140,8 @@ export const collectionMutants: readonly Mutant[] = [
     file: '../actors/objects/executor.js',
     find: 'record.isErased &&',
     replace: '!hit() &&',
-    foundBy: 'actors/objects/collections/erasing',
-    title: 'a failed journal',
+    foundBy: 'actors/backup/stored/removal',
+    title: 'retries get',
   },
   {
     name: 'a removal erases the journal of a waiting send',

@@ -2,6 +2,7 @@
 import type { Codec } from '../../../api/index.js';
 import type { Packed } from '../../../common/packing.js';
 import type { TabletData, TabletRows } from '../../../store/tablet-types.js';
+import { leadOldLetters } from '../../erasing/leads.js';
 import { emptyShared, type Shared } from '../../replica/records.js';
 import { copyRows } from '../copying.js';
 import { MemoryRows, MemoryStore } from '../memory.js';
@@ -31,7 +32,9 @@ export class TabletStore implements RowStore {
   *convert(shared: object, states: ReadonlyMap<string, Packed | undefined>): Generator<void, StoredShared> {
     const stored = emptyStored();
     const rows = this.#open(stored);
-    yield* copyRows(new MemoryRows(shared as Shared), rows);
+    const before = new MemoryRows(shared as Shared);
+    yield* copyRows(before, rows);
+    yield* leadOldLetters(before, rows);
     for (const [key, state] of states) yield rows.states.put(key, state as Packed);
     rows.states.count(states.size);
     return stored;

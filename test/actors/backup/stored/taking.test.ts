@@ -7,7 +7,7 @@ import { callAs } from '../../../../actors/objects/index.js';
 import { prefixes } from '../../../../actors/objects/rows/stored/layout.js';
 import { filesIn, readManifest } from '../../../../actors/operating/backup/manifest.js';
 import { decodeRows, encodeRows } from '../../../../actors/operating/backup/row-pages.js';
-import { isErasing, livingKeys } from '../../../../actors/store/keeping/leftovers.js';
+import { countQuestions, livingKeys, nextErasing } from '../../../../actors/store/keeping/leftovers.js';
 import { emptyTablet, Tablets } from '../../../../actors/store/tablets/tablets.js';
 import type { Page, Row } from '../../../../actors/store/volume.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
@@ -90,10 +90,11 @@ test('backups and objects agree on what a removal leaves', async (t) => {
   const items = [areas.dead + homeAt(1), `${areas.head}x`, ...[0, 1, 36].map((home) => `${homeAt(home)}a.b`)];
   const isLiving = livingKeys();
   for (const key of items) t.is(isLiving(prefixes.items + key), !isDeadItem(key, (mark) => items.includes(mark)));
-  for (const key of [...items, areas.answers, `${areas.dead + areas.lead}x`, `${areas.question}x`]) {
+  for (const key of [...items, `${areas.dead + areas.lead}x`, `${areas.question}x`]) {
     const tablet = new Tablets().open(emptyTablet());
     tablet.put(prefixes.items + key, 0);
-    t.is(await isErasing(tablet), !items.includes(key), key);
+    t.is((await nextErasing(tablet)) !== undefined, key.startsWith(areas.dead + areas.lead), key);
+    t.is(await countQuestions(tablet), Number(key.startsWith(areas.question)), key);
   }
 });
 

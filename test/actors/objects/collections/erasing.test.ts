@@ -1,7 +1,9 @@
-/** The removal of a durable object takes its events and results along, and still no call runs twice. */
+/** The removal of a durable object takes its events and results out of what a backup copies, and retries work as before. */
 import { inspect } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
+import { switchRelease } from '../../../../actors/index.js';
+import { areas } from '../../../../actors/objects/collections/layout.js';
 import { callAs, listen, type ObjectProps } from '../../../../actors/objects/index.js';
 import { coldProps } from '../cold/rows.js';
 import { fail, upTo } from '../scripted.js';
@@ -10,12 +12,16 @@ import { type Script, script, started } from './shelves.js';
 const remove: Script = (ctx) => ctx.remove();
 const tell: Script = (ctx) => `secret ${++ctx.state}`;
 const count: Script = (ctx) => ++ctx.state;
-const erased = { code: 'conflict', message: /has run already/ };
 
 async function durable(t: ExecutionContext, props: ObjectProps = coldProps([0])) {
   const kit = await started(t, { durable: true, ...props });
-  const holds = (text = 'secret'): boolean =>
-    inspect(kit.shared(), { depth: null, maxArrayLength: null, maxStringLength: null }).includes(text);
+  const holds = (text = 'secret'): boolean => {
+    const { items = [], ...rest } = kit.shared();
+    const copied = items.flatMap(({ keys, values }) =>
+      keys.map((key, i) => key[0] !== areas.withheld && [key, values[i]]),
+    );
+    return inspect([rest, copied], { depth: null, maxArrayLength: null, maxStringLength: null }).includes(text);
+  };
   const erase = async (): Promise<void> => {
     t.true(holds());
     await kit.run(remove);
@@ -47,12 +53,12 @@ test('events go, and only a listener that has missed one gets a gap', async (t) 
   t.deepEqual((await hear('k', since.cursor)).heard, ['event']);
 });
 
-test('receipts become marks, but not those of other objects, of the removal or of later calls', async (t) => {
+test('receipts become marks, but not those of other objects or of later calls, and all answer retries', async (t) => {
   const { domain, shelves, run, keyed, holds, itemKeys } = await durable(t);
   const first = keyed(tell);
   const kept = [
     keyed((ctx) => `other ${++ctx.state}`, {}, 'k2'),
-    keyed((ctx) => (ctx.remove(), 'bye')),
+    keyed((ctx) => (ctx.remove(), 'secret bye')),
     keyed((ctx) => `new ${++ctx.state}`),
   ];
   await first();
@@ -60,11 +66,12 @@ test('receipts become marks, but not those of other objects, of the removal or o
     Promise.all(upTo(2100).map((n) => callAs(shelves.of('k'), { idempotencyKey: `${n}` }).act(script(tell)))),
   );
   for (const _ of upTo(2)) {
-    for (const [place, each] of kept.entries()) t.is(await each(), ['other 1', 'bye', 'new 1'][place]);
+    for (const [place, each] of kept.entries()) t.is(await each(), ['other 1', 'secret bye', 'new 1'][place]);
     await domain.advance(300);
   }
   t.false(holds());
-  await t.throwsAsync(first(), erased);
+  t.true(holds('other 1') && holds('new 1'));
+  t.is(await first(), 'secret 1');
   t.is(await run(count), 2);
   await domain.advance(400_000);
   t.deepEqual(itemKeys(), []);
@@ -105,6 +112,33 @@ test('a call that removes its object gets its result through a crash', async (t)
   }
 });
 
+test('a retry of the removal, or of the call before it, gets its result from the next coordinator', async (t) => {
+  const { domain, keyed, run, coordinator } = await durable(t);
+  const client = 'c'.repeat(28);
+  // as from a gateway's client, which has both under way
+  const calls = [
+    keyed(tell, { idempotencyKey: `serial:${client}:1:0`, isRepetition: true }),
+    keyed((ctx) => (ctx.remove(), 'bye'), { idempotencyKey: `serial:${client}:2:1`, isRepetition: true }),
+  ];
+  for (const call of calls) await call();
+  await domain.advance(1000);
+  domain.crash(await coordinator());
+  for (const [place, call] of calls.entries()) t.is(await call(), ['secret 1', 'bye'][place]);
+  t.is(await run(count), 1);
+});
+
+test('sends that have failed before the switch go, however many there are', async (t) => {
+  const kit = await started(t, { durable: true, attempts: 1 }, { groups: { switchWhen: 'told' } });
+  const failing = script(() => fail());
+  for (const n of upTo(520)) dispatch(kit.shelves.of(n <= 510 ? 'k2' : 'k'), ['act', failing]);
+  await kit.domain.until(() => kit.shared().failed.size === 520);
+  await kit.domain.until(switchRelease(kit.domain.node('a').system));
+  await kit.domain.advance(2000);
+  await kit.run(remove);
+  await kit.domain.advance(300);
+  t.is(kit.shared().failed.size, 510);
+});
+
 test('a memo stays for a caller that may need it, and goes when that has ended', async (t) => {
   const { domain, act, run, holds, coordinator } = await durable(t);
   const victim = await coordinator();
@@ -122,7 +156,7 @@ test('a memo stays for a caller that may need it, and goes when that has ended',
   t.false(holds());
 });
 
-test('a failed journal becomes a mark, unless its call has undone its work', async (t) => {
+test('a failed journal becomes a mark, and a retry goes on from its steps', async (t) => {
   const { keyed, erase } = await durable(t);
   const ids: string[] = [];
   const charging =
@@ -135,15 +169,16 @@ test('a failed journal becomes a mark, unless its call has undone its work', asy
   const undone = keyed(charging(true));
   for (const each of [halfDone, undone]) await t.throwsAsync(each(), { message: 'no' });
   await erase();
-  await t.throwsAsync(halfDone(), erased);
+  await t.throwsAsync(halfDone(), { message: 'no' });
   await t.throwsAsync(undone(), { message: 'no' });
   t.deepEqual([ids.length, new Set(ids).size], [3, 3]);
 });
 
-test('failed sends and orphans go, and the caller of an orphan cannot run it again', async (t) => {
+test('failed sends and orphans go, and the caller of an orphan repeats no step', async (t) => {
   const { domain, shelves, keyed, erase, shared } = await durable(t, { ...coldProps([0]), attempts: 1, timeout: 500 });
+  let charges = 0;
   const failing: Script = async (ctx, { sleep }) => {
-    await ctx.step('charge', () => 'secret');
+    await ctx.step('charge', () => `secret ${++charges}`);
     await sleep(600);
     fail();
   };
@@ -154,7 +189,8 @@ test('failed sends and orphans go, and the caller of an orphan cannot run it aga
   await domain.until(() => shared().failed.size === 3);
   await erase();
   t.is(shared().failed.size, 1);
-  await t.throwsAsync(orphan(), erased);
+  await t.throwsAsync(orphan(), { code: 'timeout' });
+  t.is(charges, 2);
 });
 
 test('a send that waits for its retry keeps its journal', async (t) => {

@@ -7,6 +7,7 @@ import { commit, receive } from '../../../../actors/objects/replica/apply.js';
 import { encodeEffect } from '../../../../actors/objects/replica/codec.js';
 import { type Effect, emptyShared, type Shared } from '../../../../actors/objects/replica/records.js';
 import { layerStoreOf } from '../../../../actors/objects/replica/store.js';
+import { leadOldLetters } from '../../../../actors/objects/erasing/leads.js';
 import { MemoryRows, MemoryStore } from '../../../../actors/objects/rows/memory.js';
 import type { Later, Rows } from '../../../../actors/objects/rows/rows.js';
 import { emptyStored, type StoredShared } from '../../../../actors/objects/rows/stored/data.js';
@@ -110,7 +111,9 @@ for (const [seed, frontBytesMax] of [0, 700, 32_768].entries()) {
       t.is(store.rowsOf(warm).derived.indexes.timers.firstAt, memory.derived.indexes.timers.firstAt);
       if (time % 100 !== 0) continue;
       const late = converted(shared);
-      same(t, [viewOf(late), derivedOf(store.rowsOf(late))], [viewOf(shared), derivedOf(memory)]);
+      const withLeads = asSnapshot(shared);
+      Array.from(leadOldLetters(memory, new MemoryRows(withLeads)));
+      same(t, [viewOf(late), derivedOf(store.rowsOf(late))], [viewOf(withLeads), derivedOf(memory)]);
       same(t, converted(asSnapshot(offline)), late);
       warm = asSnapshot(warm);
     }

@@ -1,0 +1,125 @@
+/** A removed object leaves the next backup and, in time, the files. Retries still get their results. */
+import { readFileSync } from 'node:fs';
+import test, { type ExecutionContext } from 'ava';
+import type { Ref } from 'nact';
+import { hostOf } from '../../../../actors/host/registry.js';
+import { callAs, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
+import { readManifest } from '../../../../actors/operating/backup/manifest.js';
+import { Splits } from '../../../../actors/sharding/node/splits.js';
+import { partingShard } from '../../../../actors/store/keeping/stored-state.js';
+import type { SimulatedDisk } from '../../../../actors/testkit/disk.js';
+import { type TestDomain, testDomain } from '../../../../actors/testkit/index.js';
+import { eventually } from '../../../harness/waiting.js';
+import { lastBackup, restoreAnew, startRestored } from '../office.js';
+import { chat, filesBelow, keys, lineCount, printedRooms, startIn } from './kit.js';
+
+let charges = 0;
+const cart = defineObject({
+  state: () => '',
+  methods: {
+    put: (ctx, text: string): string => (ctx.state = text),
+    async pay(ctx, card: string): Promise<void> {
+      await ctx.step('charge', () => `${card} ${++charges}`);
+      throw new Error('a private error');
+    },
+    close: (ctx): string => (ctx.remove(), 'a private bill'),
+  },
+});
+const cartsIn = (system: Ref<never>) => spawnObjects(system, cart, 'carts', { durable: true, shards: 1 });
+
+async function shop(t: ExecutionContext) {
+  const domain = await testDomain({ nodes: 1, groups: { directory: 'data' }, spawn: cartsIn });
+  t.teardown(() => domain.stop());
+  return domain;
+}
+
+function keyed(domain: TestDomain<ReturnType<typeof cartsIn>>, idempotencyKey: string) {
+  return callAs(domain.node('a').actors.of('a private key'), { idempotencyKey });
+}
+
+function secretsIn(files: readonly Uint8Array[]): string[] {
+  return [
+    ...new Set(
+      Buffer.concat(files)
+        .toString('latin1')
+        .match(/a private [a-z]{3}/g),
+    ),
+  ];
+}
+
+const secretsBelow = (folder: string): string[] => secretsIn(filesBelow(folder).map((path) => readFileSync(path)));
+
+test.serial('retries get their outcomes, which no backup has, and run nothing after a restore', async (t) => {
+  const domain = await shop(t);
+  for (let tries = 0; tries < 2; tries++) {
+    t.is(await domain.until(keyed(domain, 'put').put('a private item')), 'a private item');
+    await t.throwsAsync(domain.until(keyed(domain, 'pay').pay('a private card')), { message: 'a private error' });
+    t.is(await domain.until(keyed(domain, 'close').close()), 'a private bill');
+  }
+  // the retry of the failed call has run on a new object
+  await domain.until(keyed(domain, 'close again').close());
+  const folder = await lastBackup(t, domain);
+  t.deepEqual(secretsBelow(folder), []);
+  const next = await startRestored(t, [(await restoreAnew(t, folder)).directory], cartsIn);
+  const erased = { code: 'conflict', message: /has run already/ };
+  await t.throwsAsync(next.until(keyed(next, 'put').put('a private item')), erased);
+  await t.throwsAsync(next.until(keyed(next, 'pay').pay('a private card')), erased);
+  await t.throwsAsync(next.until(keyed(next, 'close').close()), erased);
+  t.is(charges, 1);
+});
+
+test.serial('a backup waits for an erasing that takes seconds', async (t) => {
+  const domain = await shop(t);
+  await domain.until(
+    Promise.all(Array.from({ length: 5000 }, (_, n) => keyed(domain, `${n}`).put(`a private item ${n}`))),
+  );
+  domain.disk('a').syncDelay = [400, 400];
+  await domain.until(keyed(domain, 'close').close());
+  t.deepEqual(secretsBelow(await lastBackup(t, domain)), []);
+});
+
+test.serial('a backup in a split lacks what the child has removed, and has all else', async (t) => {
+  const domain = await chat(t, 2);
+  const { system, actors } = domain.node('a');
+  const room = actors.of(keys.map((key) => `a private ${key}`).find((key) => actors.shardOf(key) === 1)!);
+  await domain.until(room.say('a private line', 3));
+  await domain.advance(35_000);
+  // nobody takes the split's last step
+  const steps = Object.getOwnPropertyDescriptors(Splits.prototype);
+  Splits.prototype.advance = () => undefined;
+  const partingAt = (at: Ref<never>) => partingShard(hostOf(at).members.get('rooms+0of2')?.membership.state);
+  actors.split(0).catch(String);
+  await domain.advance(1000);
+  await domain.until(room.erase());
+  t.is(partingAt(system), 1);
+  let left = NaN;
+  const folder = await lastBackup(t, domain, {
+    onProgress: ({ phase, bytes, total }) => void (phase === 'copying' && (left = total - bytes)),
+  }).finally(() => Object.defineProperties(Splits.prototype, steps));
+  t.deepEqual([secretsBelow(folder), left], [[], 0]);
+  t.like(
+    readManifest(folder).logs.map(({ volumes }) => volumes?.length),
+    [1, 1],
+  );
+  t.is((await printedRooms(t, folder)).length, keys.length * (1 + lineCount));
+  const nodes = startIn(t, [(await restoreAnew(t, folder)).directory, (await restoreAnew(t, folder)).directory]);
+  t.deepEqual(new Set(await nodes[0]!.counts()), new Set([lineCount]));
+  await eventually(() => nodes.every((node) => partingAt(node.system) === undefined), 'the split ends');
+  t.is(await nodes[1]!.rooms.count(), keys.length);
+});
+
+test.serial('a removed object leaves all files within an hour, with its key, events and results', async (t) => {
+  const domain = await chat(t);
+  const disk = domain.disk('a') as SimulatedDisk;
+  const secrets = (part = '') =>
+    secretsIn(disk.files().flatMap((file) => (file.includes(part) ? disk.read(file) : [])));
+  const room = domain.node('a').actors.of('a private key');
+  await domain.until(callAs(room, { idempotencyKey: 'once' }).say('a private result', 1));
+  await domain.until(room.say('a private line', 600));
+  await domain.until(room.remind());
+  await domain.advance(35_000);
+  t.is(secrets('.rows').length, 3);
+  await domain.until(room.erase());
+  for (let minutes = 0; minutes < 60 && secrets().length > 0; minutes++) await domain.advance(60_000);
+  t.deepEqual(secrets(), []);
+});
