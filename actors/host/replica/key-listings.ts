@@ -10,7 +10,7 @@ type Actors = ReadonlyMap<string, unknown>;
 export type KeysReply = readonly [keys: readonly string[], hasMore: boolean];
 
 /** The keys in one reply have about this many characters at most. */
-const pageCharsMax = 64 * 1024;
+export const pageCharsMax = 64 * 1024;
 
 /** The listings that are under way at one replica. */
 export class KeyListings {

@@ -1,10 +1,10 @@
 /** Reads the states of a shard whose layer keeps them in a store of its own. */
-import { KeyListings, type KeysReply } from '../../host/replica/key-listings.js';
+import { KeyListings, type KeysReply, pageCharsMax } from '../../host/replica/key-listings.js';
 import type { KeptMessage, LayerStore } from '../layer.js';
 import type { Settings } from '../settings.js';
 import type { Part, ShardCommand } from './state.js';
 
-/** A listing asks a store for so many keys at a time. */
+/** A listing asks a store for at most so many keys at a time. */
 const keysMax = 1024;
 
 /** The same for failed messages, which may be large. */
@@ -49,7 +49,9 @@ export function replyFrom(
 
 /** As `KeyListings.pageOf`. */
 export async function pageIn(store: LayerStore, after: string | null, prefix = ''): Promise<KeysReply> {
-  const found = await store.keys(after === null || after < prefix ? prefix : `${after}\0`, keysMax);
+  // a reply has room for only a few long keys, and the others would be read again
+  const most = Math.min(keysMax, Math.ceil(pageCharsMax / (after?.length || 1)));
+  const found = await store.keys(after === null || after < prefix ? prefix : `${after}\0`, most);
   const [keys, isCut] = new KeyListings().pageOf(new Map(found.map((key) => [key, undefined])), after, prefix);
-  return [keys, isCut || keys.length === keysMax];
+  return [keys, isCut || keys.length === most];
 }

@@ -60,7 +60,7 @@ export const rowMutants: readonly Mutant[] = [
     rule: 'B9',
     why: 'Objects are missing from keys().',
     file: '../actors/sharding/shard/store.js',
-    find: 'keys.length === keysMax',
+    find: 'keys.length === most',
     replace: '!hit()',
     foundBy: 'actors/objects/cold/waiting',
     title: 'keys and count',
