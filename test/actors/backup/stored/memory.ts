@@ -24,10 +24,10 @@ async function expectBounded(t: ExecutionContext, ...args: readonly string[]): P
   const since = Date.now();
   let objects = 0;
   createInterface(child.stdout).on('line', (line) => (objects += Number(line.startsWith('{"event":"object"'))));
-  const [said, [code]] = await Promise.all([text(child.stderr), once(child, 'close')]);
+  const [said] = await Promise.all([text(child.stderr), once(child, 'close')]);
   const peak = Number(/^peak (.*)/m.exec(said)?.[1]);
   t.log(`${args[0]!}: ${peak.toFixed(1)} MB, ${Date.now() - since} ms`);
-  t.is(code, 0, said);
+  t.is(child.exitCode, 0, said);
   t.regex(said, /[=-]{24}/);
   t.true(peak < most.command);
   return objects;

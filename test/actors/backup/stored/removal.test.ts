@@ -3,15 +3,17 @@ import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { hostOf } from '../../../../actors/host/registry.js';
+import { memoryHub } from '../../../../actors/index.js';
 import { callAs, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { readManifest } from '../../../../actors/operating/backup/manifest.js';
 import { Splits } from '../../../../actors/sharding/node/splits.js';
 import { partingShard } from '../../../../actors/store/keeping/stored-state.js';
 import type { SimulatedDisk } from '../../../../actors/testkit/disk.js';
 import { type TestDomain, testDomain } from '../../../../actors/testkit/index.js';
+import { system as systemAt } from '../../../harness/systems.js';
 import { eventually } from '../../../harness/waiting.js';
 import { lastBackup, restoreAnew, startRestored } from '../office.js';
-import { chat, filesBelow, keys, lineCount, printedRooms, startIn } from './kit.js';
+import { chat, filesBelow, keys, lineCount, printedRooms, roomsIn } from './kit.js';
 
 let charges = 0;
 const cart = defineObject({
@@ -79,7 +81,7 @@ test.serial('a backup waits for an erasing that takes seconds', async (t) => {
 });
 
 test.serial('a backup in a split lacks what the child has removed, and has all else', async (t) => {
-  const domain = await chat(t, 2);
+  const domain = await chat(t);
   const { system, actors } = domain.node('a');
   const room = actors.of(keys.map((key) => `a private ${key}`).find((key) => actors.shardOf(key) === 1)!);
   await domain.until(room.say('a private line', 3));
@@ -102,10 +104,12 @@ test.serial('a backup in a split lacks what the child has removed, and has all e
     [1, 1],
   );
   t.is((await printedRooms(t, folder)).length, keys.length * (1 + lineCount));
-  const nodes = startIn(t, [(await restoreAnew(t, folder)).directory, (await restoreAnew(t, folder)).directory]);
-  t.deepEqual(new Set(await nodes[0]!.counts()), new Set([lineCount]));
-  await eventually(() => nodes.every((node) => partingAt(node.system) === undefined), 'the split ends');
-  t.is(await nodes[1]!.rooms.count(), keys.length);
+  const { directory } = await restoreAnew(t, folder);
+  const restored = systemAt(t, memoryHub(), 'n', { domain: 'test', directory, voters: 1 });
+  const rooms = roomsIn(restored);
+  for (const key of keys) t.is(await rooms.of(key).count(), lineCount);
+  await eventually(() => partingAt(restored) === undefined, 'the split ends');
+  t.is(await rooms.count(), keys.length);
 });
 
 test.serial('a removed object leaves all files within an hour, with its key, events and results', async (t) => {
