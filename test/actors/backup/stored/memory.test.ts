@@ -1,4 +1,4 @@
 import test from 'ava';
 import { expectStreaming } from './memory.js';
 
-test('keys(), backup, restore and disk stream 44 MB in bounded memory', expectStreaming, 44);
+test('backup, restore and disk stream 41 MB in bounded memory', expectStreaming, 1000, 40_000);

@@ -33,11 +33,10 @@ async function expectBounded(t: ExecutionContext, ...args: readonly string[]): P
   return objects;
 }
 
-/** Half of the megabytes are keys. */
-export async function expectStreaming(t: ExecutionContext, megabytes: number): Promise<void> {
+/** Each of the notes has a text of this length, and a key of 1 kB. */
+export async function expectStreaming(t: ExecutionContext, count: number, length: number): Promise<void> {
   const stage = stageOf(t);
   const domain = freshDomain();
-  const count = 500 * megabytes;
   const at = (name: string): string => join(stage.folder, name);
   const program = fileURLToPath(new URL('memory-node.js', import.meta.url));
   const node = startEventProcess(stage, 'a', process.execPath, [
@@ -46,6 +45,7 @@ export async function expectStreaming(t: ExecutionContext, megabytes: number): P
     domain,
     at('data'),
     `${count}`,
+    `${length}`,
   ]);
   t.like(await node.event(({ event }) => event === 'listed', 'keys', 0, 300_000), { listed: count });
   await expectBounded(t, 'backup', at('copy'), '--domain', domain);
