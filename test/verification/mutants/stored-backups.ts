@@ -81,7 +81,7 @@ export const storedBackupMutants: readonly Mutant[] = [
     find: '!isSameSummary(',
     replace: '!hit() && !isSameSummary(',
     foundBy: 'actors/backup/stored/taking',
-    title: 'another holder serves if one hides',
+    title: 'it fails if all holders',
   },
   {
     name: 'a manifest may lack a volume of its log',

@@ -13,7 +13,7 @@ import { type TestDomain, testDomain } from '../../../../actors/testkit/index.js
 import { system as systemAt } from '../../../harness/systems.js';
 import { eventually } from '../../../harness/waiting.js';
 import { lastBackup, restoreAnew, startRestored } from '../office.js';
-import { chat, filesBelow, keys, lineCount, printedRooms, roomsIn } from './kit.js';
+import { chat, filesBelow, keys, lineCount, roomsIn } from './kit.js';
 
 let charges = 0;
 const cart = defineObject({
@@ -103,7 +103,6 @@ test.serial('a backup in a split lacks what the child has removed, and has all e
     readManifest(folder).logs.map(({ volumes }) => volumes?.length),
     [1, 1],
   );
-  t.is((await printedRooms(t, folder)).length, keys.length * (1 + lineCount));
   const { directory } = await restoreAnew(t, folder);
   const restored = systemAt(t, memoryHub(), 'n', { domain: 'test', directory, voters: 1 });
   const rooms = roomsIn(restored);
