@@ -8,6 +8,8 @@ import type { LargePlan } from './work.js';
 export interface Step extends Pick<Row<LargePlan>, 'claims'> {
   /** The hosts with which the domain begins if this step is the first. By default three. */
   readonly hosts?: number;
+  /** True if its measurement ends with the check of all objects. */
+  readonly checks?: boolean;
   readonly measure: (domain: Domain, plan: LargePlan) => Promise<number[][]>;
 }
 
@@ -26,7 +28,7 @@ export function course<Name extends string>(
       for (const name of chosen) {
         await domain.settled();
         const sides = await steps[name].measure(domain, plan);
-        await domain.check();
+        if (!steps[name].checks) await domain.check();
         figures.set(name, sides);
       }
     });

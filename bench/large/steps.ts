@@ -55,6 +55,7 @@ async function expectTimers(domain: Domain): Promise<void> {
 
 /** All processes are killed. The memory is that of the fill, the starts, and a read of each object. */
 export const stored: Step = {
+  checks: true,
   claims: [
     { what: "MB of a host's memory, at most", sides: [0], goal: ['<', 400] },
     { what: 's until answers after kill -9, against empty', sides: [1, 2], goal: ['<=', 2] },
