@@ -29,7 +29,7 @@ const ageMillis = { usual: 30_000, withoutEngine: 600_000 };
 const sharedMillis = { retry: 250, slowed: 3000, most: 60_000 };
 const cloneBytesPerMilli = 100_000;
 /** Meanwhile a slowed actor runs in one of so many milliseconds: the others may be waiting for it. */
-const trickleMillis = 10;
+const trickleMillis = { slowed: 10, full: 200 };
 
 /** A member that serves a stored state. */
 interface Keeper {
@@ -77,7 +77,7 @@ export function awaitsFlush({ host, group }: LocalMember): boolean {
   if (!journal?.checkpoints?.isSlowed || journal.isOver) return false;
   const { isEncoding, isFlushing, isCloning, isFull, sharedSince } = journal.checkpoints;
   if (isCloning && isFull) return true;
-  if (isCloning || sharedSince < Infinity) return host.runtime.random(trickleMillis) > 0;
+  if (isCloning || sharedSince < Infinity) return host.runtime.random(trickleMillis[isFull ? 'full' : 'slowed']) > 0;
   return isEncoding || isFlushing || journal.isPublishing;
 }
 
