@@ -90,8 +90,9 @@ function beginAgain(member: LocalMember, node: NodeId, unsent = nothingUnsent): 
   if (host.members.get(group) !== member) return;
   merging?.outboxes.push(former);
   enqueueRestarted(member, unsent);
+  const hasRows = host.switching.isDone && host.routes.get(group)?.rows !== undefined;
   // in another lineage the join has to decide first what becomes of the log
-  const waits = host.routes.get(group)?.rows !== undefined && !unsent.forced && !unsent.isDisplaced;
+  const waits = hasRows && !unsent.forced && !unsent.isDisplaced;
   advance(member, { kind: 'reincarnate', hasToMerge: merging !== undefined, waits });
 }
 

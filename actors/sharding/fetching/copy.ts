@@ -24,6 +24,8 @@ export interface CopyOwner {
   readonly isUrgent: boolean;
   /** Hears of the bytes that were copied. Throws if the fetch is not to go on. */
   advance(bytes: number): void;
+  /** Runs a job that fills a volume, when few others do. Rejects as soon as the fetch is not to go on. */
+  inTurn<Result>(job: () => Promise<Result>): Promise<Result>;
 }
 
 /** The batches of a shard since a version, or all its rows. There are none if the donor has forgotten that version. */
@@ -68,7 +70,7 @@ export class Copy {
         for (const [key, change] of changes) this.#set(key, change);
         if (changes.length > 0) this.#newest = version;
         const isFull = this.#bytes >= smallBytes && this.host.tablets.fetchRoom.isFull(this.owner.isUrgent);
-        if (isFull && !this.#own && !this.host.disk?.stores.lacksEngine) await this.#inTurn(() => this.#clone());
+        if (isFull && !this.#own && !this.host.disk?.stores.lacksEngine) await this.owner.inTurn(() => this.#clone());
         if (summary) data.version = version;
         // a volume that has some of these changes must get the rest, and their version
         this.#writesThrough ||= isFull;
@@ -84,7 +86,7 @@ export class Copy {
 
   /** Gives an empty copy all rows. False if they do not have the donor's summary. */
   fill(head: Head, pull: Pull): Promise<boolean> {
-    return head.bytes < smallBytes ? this.#fill(head, pull) : this.#inTurn(() => this.#fill(head, pull));
+    return head.bytes < smallBytes ? this.#fill(head, pull) : this.owner.inTurn(() => this.#fill(head, pull));
   }
 
   async #fill({ version, bytes }: Head, pull: Pull): Promise<boolean> {
@@ -115,13 +117,6 @@ export class Copy {
     this.#take(-this.#bytes);
     this.#release?.();
     this.#release = undefined;
-  }
-
-  #inTurn<Result>(job: () => Promise<Result>): Promise<Result> {
-    return this.host.tablets.fetchRoom.gates[this.owner.isUrgent ? 'urgent' : 'prefetch'].pass(() => {
-      this.owner.advance(0);
-      return job();
-    });
   }
 
   /** Gives it a volume of its own, with the rows of the one that it has only read so far. */

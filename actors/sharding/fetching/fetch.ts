@@ -59,6 +59,15 @@ export class Fetch implements CopyOwner {
     if (asker.failure) throw asker.failure;
   }
 
+  inTurn<Result>(job: () => Promise<Result>): Promise<Result> {
+    const gate = this.sharding.host.tablets.fetchRoom.gates[this.isUrgent ? 'urgent' : 'prefetch'];
+    const run = (): Promise<Result> => {
+      this.advance(0);
+      return job();
+    };
+    return gate.pass(run, must(this.#running, 'a catch-up').asker.signal);
+  }
+
   /** See `Copy.settle`. */
   settle(): Promise<void> {
     return this.#steps.pass(async () => {

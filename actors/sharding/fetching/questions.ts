@@ -95,14 +95,20 @@ export function answerAt<Question>(
 
 /** The questions of one fetch to one donor. */
 export class Asker {
-  /** Why it takes no more questions. */
-  failure: Error | undefined;
+  readonly #end = new AbortController();
+  /** Aborts with its failure. */
+  readonly signal: AbortSignal = this.#end.signal;
   readonly #rejecters = new Set<(error: Error) => void>();
 
   constructor(
     private readonly host: Host,
     readonly donor: NodeId,
   ) {}
+
+  /** Why it takes no more questions. */
+  get failure(): Error | undefined {
+    return this.signal.reason as Error | undefined;
+  }
 
   /** Rejects if the donor has failed or is silent. */
   async ask<Answer>(address: Address, question: LoanQuestion | string): Promise<Answer> {
@@ -132,7 +138,7 @@ export class Asker {
 
   /** Rejects all questions, later ones too. */
   fail(error: Error): void {
-    this.failure ??= error;
+    this.#end.abort(error);
     for (const reject of this.#rejecters) reject(error);
   }
 }

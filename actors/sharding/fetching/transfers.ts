@@ -19,11 +19,14 @@ import { Loan } from './loan.js';
 import { Pace } from './pace.js';
 import { Asker, type Offer, postBrake } from './questions.js';
 
-/** The pause after this node's own disk has failed a prefetch. It doubles, since each try may fail the whole store. */
-const diskPauseMillis = { first: 5000, most: 300_000 };
+/** The pause after this node has stood back. It doubles, since each try may fail the whole store, or slow the group. */
+const backOffMillis = { first: 5000, most: 300_000 };
 /** The pause after a donor has failed, and the failures after which the log warns. */
 const donorPauseMillis = 1000;
 const quietFailures = 10;
+/** Joiners give up so many milliseconds after each other, the youngest first. */
+const staggerMillis = 200;
+const outrun = 'its writes outrun this node; write less, or use a faster link or disk';
 
 /** Lets the groups of these actors lend and fetch rows, if they can have any. */
 export function transferRows(sharding: Sharding): void {
@@ -47,7 +50,7 @@ class Transfers implements RowTransfers {
   /** The donor of a join that was given up, until it fails. The placement may not know it as a holder yet. */
   #chosen: NodeId | undefined;
   #pace = new Pace();
-  #diskPauseMillis = diskPauseMillis.first;
+  #backOffMillis = backOffMillis.first;
 
   constructor(
     private readonly sharding: Sharding,
@@ -84,7 +87,7 @@ class Transfers implements RowTransfers {
       const what = `${before} bytes of rows before it joined, and ${fetch.bytes - before} since`;
       placement.log.info(`this replica of '${this.shard.group}' has fetched ${what}`);
       this.#taken.add(fetch);
-      this.#diskPauseMillis = diskPauseMillis.first;
+      this.#backOffMillis = backOffMillis.first;
       return { tablets, release: () => this.#release(fetch) };
     };
     return { take };
@@ -132,8 +135,13 @@ class Transfers implements RowTransfers {
     return (bytes) => {
       const { member, group } = shard;
       moved += bytes;
-      if (!this.#pace.isOverdue(moved, runtime.now() - since) || !donorsOf(sharding, shard, donor)?.length) return;
       if (!member || !isJoined(member) || !isCurrent(member)) return;
+      const members = sharding.host.incarnation.domain?.groups.get(group)?.members ?? [];
+      const younger = members.length - 1 - members.findIndex(({ node }) => node === sharding.host.incarnation.id);
+      const millis = runtime.now() - since - younger * staggerMillis;
+      if (!this.#pace.isOverdue(moved, millis) || !donorsOf(sharding, shard, donor)?.length) return;
+      // a group that resumes is not to begin with one disk
+      if (members.length <= 2 && !donorsOf(sharding, shard)?.length) return;
       sharding.placement.log.info(`this replica of '${group}' lacks many rows, and joins again when it has them`);
       this.#chosen = donor;
       this.#pace.setBack();
@@ -153,16 +161,21 @@ class Transfers implements RowTransfers {
 
   /** See `RowTransfers.prefetch`. No number of rounds or failures ends it. */
   async #prefetch(): Promise<boolean> {
+    let donor: NodeId | undefined;
     try {
       for (let failures = 0; this.#isPrefetchWanted();) {
         const donors = this.#donors();
-        const donor = donors?.[(this.shard.number + failures) % donors.length];
+        // only the last donor is sure to know what has changed since
+        if (!donors?.some((each) => each === donor)) donor = donors?.[(this.shard.number + failures) % donors.length];
         try {
           if (!donors) await this.#pause(Infinity, () => !this.#donors());
-          else if (donor === undefined || (await this.#round(donor))) return true;
+          else if (donor === undefined) return true;
+          else if (this.#pace.isOutrun) await this.#standBack('warn', outrun);
+          else if (await this.#round(donor)) return true;
         } catch (error) {
           failures += 1;
           await this.#recover(donor as NodeId, error, failures);
+          donor = undefined;
         }
       }
       return false;
@@ -172,20 +185,31 @@ class Transfers implements RowTransfers {
     }
   }
 
-  /** Waits after a failed round. If this node's disk is the cause, the placement prefers other hosts meanwhile. */
+  /** Waits after a failed round. */
   #recover(donor: NodeId, error: unknown, failures: number): Promise<void> {
     const { sharding, shard } = this;
     sharding.placement.log.info(`the rows of '${shard.group}' have not come from ${donor}: ${String(error)}`);
+    if (error instanceof DiskFailed) return this.#standBack('error', error.message);
+    this.#forgetDonor();
+    if (failures >= quietFailures) this.#note('warn', String(error));
+    return this.#pause(donorPauseMillis, () => this.#donors()?.includes(donor) === true);
+  }
+
+  #forgetDonor(): void {
     this.#chosen = undefined;
+    this.#pace = new Pace();
     this.#keepLoan(undefined);
-    if (!(error instanceof DiskFailed)) {
-      if (failures >= quietFailures) this.#note('warn', String(error));
-      return this.#pause(donorPauseMillis, () => this.#donors()?.includes(donor) === true);
-    }
-    const millis = this.#diskPauseMillis;
-    this.#note('error', error.message);
-    this.#diskPauseMillis = Math.min(2 * millis, diskPauseMillis.most);
+  }
+
+  /** This node cannot take the rows now. It waits, and the placement prefers other hosts meanwhile. */
+  #standBack(level: 'warn' | 'error', why: string): Promise<void> {
+    const { sharding, shard } = this;
+    const millis = this.#backOffMillis;
+    this.#forgetDonor();
+    this.#note(level, why);
+    this.#backOffMillis = Math.min(2 * millis, backOffMillis.most);
     shard.avoidedUntil = sharding.host.runtime.now() + millis;
+    sharding.wake();
     // the next try opens the stores of old logs again
     if (!this.#pull) this.#forgetFetch()?.close();
     return this.#pause(millis, () => this.#donors()?.length !== 0);
@@ -231,8 +255,6 @@ class Transfers implements RowTransfers {
       this.#keepLoan(() => asker.close(offer));
       await fetch.catchUp(asker, offer, () => this.#brake());
       if (this.#pace.endsWith(fetch.bytes - before, runtime.now() - since)) return !isOver();
-      if (this.#pace.isOutrun)
-        this.#note('warn', 'its writes outrun this node; write less, or use a faster link or disk');
       await fetch.settle();
       return false;
     } finally {

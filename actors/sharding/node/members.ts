@@ -40,7 +40,7 @@ export function follow(sharding: Sharding, shard: LocalShard, slot: Slot): void 
 
 /** True if the member is out of a group that others hold, and has to fetch rows before it joins again. */
 export function isReturning({ rows, member }: LocalShard, { holders }: Slot): boolean {
-  return rows !== undefined && member?.phase.kind === 'waiting' && holders.length > 0;
+  return rows !== undefined && member?.phase.kind === 'waiting' && member.host.switching.isDone && holders.length > 0;
 }
 
 /**

@@ -161,6 +161,50 @@ test.serial('after all were killed, a host that is far behind holds up nobody fo
   await expectWhole();
 });
 
+test.serial('a group that resumes keeps its second disk, however far that is behind', async (t) => {
+  const kit = await filled(t);
+  const { domain, tap, write } = kit;
+  domain.crash('c');
+  await domain.until(write(4 * docCount));
+  await domain.advance(3000);
+  await domain.leave('b');
+  domain.losePower(...'az');
+  tap.delay = slowLink(20);
+  for (const name of 'caz') domain.start(name);
+  await domain.until(() => tap.joining > 0);
+  await domain.until(write(1));
+  t.is(phaseAt(kit, 'c'), 'active');
+});
+
+test.serial('a host that the writes outrun makes way for a faster one', async (t) => {
+  const kit = await filled(t);
+  const { domain, tap, write } = kit;
+  await domain.leave('c');
+  tap.delay = (arrival) => (arrival.to === 'd' ? slowLink(250)(arrival) : 0);
+  domain.start('d');
+  await domain.until(() => tap.before > 0);
+  domain.start('e');
+  for (let turn = 0; turn < 40 && phaseAt(kit, 'e') !== 'active'; turn++) {
+    await domain.until(write(100));
+    await domain.advance(3000);
+  }
+  t.regex(domain.log.join(), /its writes outrun this node/);
+  t.is(phaseAt(kit, 'e'), 'active');
+});
+
+test.serial('a prefetch that waits for its turn ends when it is not wanted', async (t) => {
+  const kit = await filled(t);
+  const { domain, host } = kit;
+  await domain.leave('c');
+  domain.start('d');
+  const { prefetch } = host('d').tablets.fetchRoom.gates;
+  for (let i = 0; i < 2; i++) void prefetch.pass(() => new Promise(() => {}));
+  await domain.advance(5000);
+  const ended = must(host('d').routes.get(group)?.rows?.prefetch(), 'a prefetch');
+  await domain.leave('d');
+  t.false(await domain.until(ended, 5000));
+});
+
 test.serial('a prefetch that outlasts the change lists moves the rows once', async (t) => {
   const { domain, host, tap, write, tablets, expectWhole } = await filled(t);
   await domain.leave('c');

@@ -144,7 +144,7 @@ test('a donor that hides a row gives its store up, and the joiner gets the row f
 test("changes beyond the bound go into a copy's own volume, and never into that of a log", async (t) => {
   const { domain, host, tablets } = await filled(t);
   const room = Object.assign(host('a').tablets.fetchRoom, { bytesMax: 1000 });
-  const owner = { group, isUrgent: true, advance: () => undefined };
+  const owner = { group, isUrgent: true, advance: () => undefined, inTurn: <T>(job: () => Promise<T>) => job() };
   const logged = must(tablets('a')[0], 'a tablet');
   const head = { shard: 0, version: logged.version + 2, bytes: 1e6 };
   async function* pull(since: number | null): AsyncIterable<Batch> {
