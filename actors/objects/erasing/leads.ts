@@ -9,7 +9,7 @@ import { areas } from '../collections/layout.js';
 import type { Kind } from '../definition.js';
 import { digestOf } from '../origin.js';
 import { type Effect, ticksFor } from '../replica/records.js';
-import type { Rows } from '../rows/rows.js';
+import type { Rows, Span } from '../rows/rows.js';
 
 const timeDigits = 11;
 /** Behind the area, the tag and the time. */
@@ -30,6 +30,12 @@ function leadOf(key: string, time: number, table: Table, id: string): string {
 /** The row that a lead names. */
 export function targetOf(lead: string): { readonly table: Table; readonly id: string } {
   return { table: lead[tablePlace] as Table, id: lead.slice(tablePlace + 1) };
+}
+
+/** True if a removal has yet to come to this lead. */
+export function isDead({ items }: Rows, lead: string): boolean {
+  const span = items.get(areas.dead + lead.slice(0, tablePlace - timeDigits)) as string | undefined;
+  return span !== undefined && lead < ((JSON.parse(span) as Span).to as string);
 }
 
 /** The lead of a memo that goes as soon as no caller depends on it. */

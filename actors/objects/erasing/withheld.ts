@@ -12,7 +12,7 @@ import { unseenAmong } from '../journal/plan.js';
 import type { JournalRecord, JournalRow } from '../journal/records.js';
 import type { Receipt } from '../receipts/records.js';
 import type { Rows } from '../rows/rows.js';
-import { moveLead, tagOf } from './leads.js';
+import { isDead, moveLead, tagOf } from './leads.js';
 
 /** Returns the mark to put in the receipt's place. It needs no load. */
 export function withholdReceipt(
@@ -41,11 +41,11 @@ export function wholeReceipt({ items }: Rows, receipt: Receipt): Receipt {
 
 /** Replaces a failed journal by its mark, and returns its size. A call that has undone its work can run from that alone. */
 export function withholdJournal(codec: Codec, rows: Rows, id: string, journal: JournalRow): number {
-  const { key, head, failure, until, isErased = false } = journal;
+  const { key, head, failure, orphan, until, isErased = false } = journal;
   const entries = new Map(rows.entries.range(id));
   const isUndone =
     !isErased && failure?.next === 'afresh' && unseenAmong([...entries.values()], head.attempt).length === 0;
-  const contents = pack(codec, { key, head, failure, isErased, entries } satisfies JournalRecord);
+  const contents = pack(codec, { key, head, failure, orphan, isErased, entries } satisfies JournalRecord);
   const lead = `${areas.withheld}j${id}`;
   for (const name of entries.keys()) rows.entries.delete(id, name);
   moveLead(rows, journal.lead);
@@ -67,13 +67,27 @@ export function withheldJournal(codec: Codec, { items }: Rows, { lead, until }: 
   return contents === undefined ? undefined : { ...(unpack(codec, contents) as JournalRecord), until };
 }
 
-/** Puts a withheld journal back, since its call goes on. */
+/** True if this call's journal is from before a removal of its object. A letter outlasts that. */
+export function isOfRemoved(rows: Rows, id: string): boolean {
+  const journal = rows.journals.get(id);
+  if (!journal) return false;
+  const { isRevived, orphan, head } = journal;
+  if (isRevived || journal.lead?.startsWith(areas.withheld)) return true;
+  if (orphan === undefined && head.source.kind === 'letter') return false;
+  const lead = (orphan === undefined ? journal : rows.failed.get(orphan))?.lead;
+  return lead !== undefined && isDead(rows, lead);
+}
+
+/** Puts such a journal back, since its call goes on. */
 export function reviveJournal(codec: Codec, rows: Rows, id: string): void {
-  const mark = rows.journals.get(id);
-  const whole = mark && withheldJournal(codec, rows, mark);
+  const row = rows.journals.get(id);
+  if (!row || !isOfRemoved(rows, id)) return;
+  if (!row.lead?.startsWith(areas.withheld)) return rows.journals.put(id, { ...row, isRevived: true });
+  const whole = withheldJournal(codec, rows, row);
   if (!whole) return;
   const { entries, ...journal } = whole;
-  moveLead(rows, mark.lead);
-  rows.journals.put(id, journal);
+  moveLead(rows, row.lead);
+  // an orphan's letter has gone with the removal
+  rows.journals.put(id, { ...journal, orphan: undefined, isRevived: true });
   for (const [name, entry] of entries) rows.entries.put(id, name, entry);
 }

@@ -59,7 +59,7 @@ export function whyFailed(error: Error | undefined, tookEffect: readonly string[
 
 /** A failed call whose caller comes back leaves the operators' list. */
 export function adoptionOf(journal: JournalRecord | undefined, { id, keep }: Pick<Origin, 'id' | 'keep'>): Effect[] {
-  if (!journal?.failure || journal.until !== undefined) return [];
+  if (!journal?.failure || (journal.until !== undefined && journal.orphan === undefined)) return [];
   return [{ kind: 'journal-fail', id, failure: journal.failure, ticks: ticksFor(keep) }];
 }
 

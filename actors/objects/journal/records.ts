@@ -122,6 +122,8 @@ export interface JournalRow {
   readonly lead?: string | undefined;
   /** True if the removal of its object has taken entries that a retry would need. */
   readonly isErased?: boolean;
+  /** True while a retry uses entries from before that removal. */
+  readonly isRevived?: boolean;
 }
 
 /** A journal with its entries. */

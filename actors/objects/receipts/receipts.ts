@@ -4,6 +4,7 @@
  * whole time. So where there is no room, calls are refused.
  */
 import type { Packed } from '../../common/packing.js';
+import { isError } from '../answer.js';
 import type { Coordinator } from '../coordinator.js';
 import { Drafts } from '../drafts.js';
 import { CallFailed } from '../errors.js';
@@ -108,7 +109,8 @@ export class Receipts {
     const { id, owner = '', serial, isKeyChosen } = origin;
     const until = Math.ceil(coordinator.kind.limits.rememberFor / tickMillis);
     const receipt = { digest: fingerprintOf(call, origin), answer, until };
-    const kind = isNew && coordinator.rows.expiry ? 'new-receipt' : 'receipt';
+    // for an error the replicas look at the call's journal, which needs a load
+    const kind = isNew && !isError(answer) && coordinator.rows.expiry ? 'new-receipt' : 'receipt';
     const all: Effect[] = [...effects, { kind, user: hasCommitted ? owner : uncommittedPrefix + owner, id, receipt }];
     if (serial && coordinator.env.hasSwitched())
       all.push({ kind: 'serial', user: owner, serial, kept: { id: isKeyChosen ? null : id, ticks: until } });

@@ -4,7 +4,7 @@ import type { KeyedContext } from '../../sharding/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
 import { assertNever } from '../assert.js';
 import { moveLead } from '../erasing/leads.js';
-import { reviveJournal } from '../erasing/withheld.js';
+import { isOfRemoved, reviveJournal } from '../erasing/withheld.js';
 import { partsOf } from '../origin.js';
 import { expireClients, noteSerial } from '../receipts/clients.js';
 import { addReceipt, expireReceipts, putReceipt } from '../receipts/table.js';
@@ -15,6 +15,7 @@ import { applyErasing, removeItems, writeItems } from './items.js';
 import { applyToJournals, dropFailedJournal, expireJournals, hasJournal } from './journals.js';
 import { discardFailed, endLetter, failLetter, hasLetter, removeTimers, retryFailed, setTimer } from './mailboxes.js';
 import type { Control, Effect, EffectOf, Shared } from './records.js';
+import { eraseRevived, withErasure } from './results.js';
 
 /** The rows for a caller without a running system. */
 function rowsIn({ shared }: KeyedContext): Rows {
@@ -65,11 +66,14 @@ export function commit(
   rows = rowsIn(ctx),
 ): Packed | undefined {
   for (const effect of effects) if (effect.kind === 'send') send(effect.group, unpack(codec, effect.message), ctx);
+  let closed: string | undefined;
   for (const effect of effects) {
     if (effect.kind === 'state' && !rows.states) state = effect.data;
     else if (effect.kind === 'remove') state = undefined;
-    apply(codec, rows, effect, ctx);
+    else if (effect.kind === 'journal-close') closed = isOfRemoved(rows, effect.id) ? effect.id : undefined;
+    apply(codec, rows, withErasure(rows, effect, closed), ctx);
   }
+  for (const effect of effects) if (effect.kind === 'journal-fail') eraseRevived(codec, rows, effect.id);
   if (state === undefined) ctx.remove();
   return state;
 }

@@ -36,9 +36,11 @@ export function applyToJournals(rows: Rows, effect: JournalEffect, ctx: KeyedCon
 
 function open(rows: Rows, { id, head, dropped }: EffectOf<'journal-open'>, key: string): void {
   const before = rows.journals.get(id);
-  const journal = { key, head, orphan: before?.orphan };
   moveLead(rows, before?.lead);
   for (const name of dropped) rows.entries.delete(id, name);
+  // a run that begins afresh has nothing of the removed object
+  const [oldEntry] = before?.isRevived && head.source.kind !== 'letter' ? rows.entries.range(id) : [];
+  const journal = { key, head, orphan: before?.orphan, ...(oldEntry && { isRevived: true }) };
   if (head.source.kind !== 'letter') return rows.journals.put(id, adopt(rows, journal));
   rows.journals.put(id, journal);
   const { box, slot } = head.source;

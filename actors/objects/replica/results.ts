@@ -4,14 +4,14 @@
  * Invariant: whatever keeps a call from running twice stays.
  */
 import type { Codec } from '../../api/index.js';
-import { erasedAnswer, hasContents } from '../answer.js';
+import { erasedAnswer, hasContents, isError } from '../answer.js';
 import { areas } from '../collections/layout.js';
 import { asQuestion, moveLead, targetOf } from '../erasing/leads.js';
-import { withholdJournal, withholdReceipt } from '../erasing/withheld.js';
+import { isOfRemoved, withholdJournal, withholdReceipt } from '../erasing/withheld.js';
 import { bytesOf } from '../receipts/table.js';
 import type { Rows } from '../rows/rows.js';
 import { discardFailed } from './mailboxes.js';
-import { type EffectOf, weightOf } from './records.js';
+import { type Effect, type EffectOf, weightOf } from './records.js';
 
 /** Erases the row of a lead that has been deleted, and returns about its size. A trial goes on without the row. */
 export function followLead(codec: Codec, rows: Rows, lead: string, value: string): number {
@@ -32,6 +32,28 @@ export function followLead(codec: Codec, rows: Rows, lead: string, value: string
     return withholdJournal(codec, rows, id, journal);
   rows.journals.put(id, { ...journal, lead: undefined });
   return weightOf(journal);
+}
+
+/** Erases a revived journal whose call has failed again. */
+export function eraseRevived(codec: Codec, rows: Rows, id: string): void {
+  const journal = rows.journals.get(id);
+  if (!journal?.isRevived || !journal.failure) return;
+  const lead = (journal.orphan === undefined ? journal : rows.failed.get(journal.orphan))?.lead;
+  if (lead === undefined) return;
+  moveLead(rows, lead);
+  followLead(codec, rows, lead, `.${journal.orphan ?? ''}`);
+}
+
+/** An answer that comes from a removed object's journal is erased as that was. `closed`: such a journal that has just ended. */
+export function withErasure(rows: Rows, effect: Effect, closed: string | undefined): Effect {
+  if (effect.kind !== 'memo' && effect.kind !== 'receipt' && effect.kind !== 'new-receipt') return effect;
+  const { lead, answer } = effect.kind === 'memo' ? effect.memo : effect.receipt;
+  // a new receipt is applied without a load
+  const mayHaveJournal = effect.kind !== 'new-receipt' && isError(answer);
+  if (lead === undefined || !(effect.id === closed || (mayHaveJournal && isOfRemoved(rows, effect.id)))) return effect;
+  return effect.kind === 'memo'
+    ? { ...effect, memo: { ...effect.memo, lead: asQuestion(lead) } }
+    : { ...effect, receipt: { ...effect.receipt, lead: areas.withheld } };
 }
 
 function eraseReceipt(rows: Rows, holder: string, id: string): number {

@@ -175,12 +175,16 @@ test('a failed journal becomes a mark, and a retry goes on from its steps', asyn
 });
 
 test('failed sends and orphans go, and the caller of an orphan repeats no step', async (t) => {
-  const { domain, shelves, keyed, erase, shared } = await durable(t, { ...coldProps([0]), attempts: 1, timeout: 500 });
+  const { domain, shelves, keyed, erase, holds, shared } = await durable(t, {
+    ...coldProps([0]),
+    attempts: 1,
+    timeout: 500,
+  });
   let charges = 0;
   const failing: Script = async (ctx, { sleep }) => {
     await ctx.step('charge', () => `secret ${++charges}`);
     await sleep(600);
-    fail();
+    throw new Error('secret error');
   };
   const orphan = keyed(failing);
   await t.throwsAsync(orphan(), { code: 'timeout' });
@@ -189,9 +193,42 @@ test('failed sends and orphans go, and the caller of an orphan repeats no step',
   await domain.until(() => shared().failed.size === 3);
   await erase();
   t.is(shared().failed.size, 1);
+  await t.throwsAsync(orphan(), { message: 'secret error' });
+  t.false(holds());
+  // a caller who has had the error asks for a retry, which becomes an orphan too
   await t.throwsAsync(orphan(), { code: 'timeout' });
+  await domain.advance(1000);
+  t.false(holds());
+  await t.throwsAsync(orphan(), { message: 'secret error' });
   t.is(charges, 2);
 });
+
+for (const ahead of [0, 1600])
+  test(`retries and repetitions right behind a removal bring nothing back, with ${ahead} results to erase first`, async (t) => {
+    const { domain, shelves, act, holds, itemKeys } = await durable(t);
+    const call = (idempotencyKey: string, number: number, isRepetition = false) =>
+      callAs(shelves.of('k'), { idempotencyKey, isRepetition }).act(number).catch(String);
+    let charges = 0;
+    const paying = (failures: number): number =>
+      script(async (ctx) => {
+        const charge = await ctx.step('charge', () => `secret ${++charges}`);
+        if (failures-- > 0) throw new Error(charge);
+        return charge;
+      });
+    const [repeated, failing, passing] = [paying(1), paying(Infinity), paying(1)];
+    const pay = (isAgain: boolean) =>
+      domain.until(Promise.all([call('r', repeated, isAgain), call('f', failing), call('p', passing)]));
+    await domain.until(Promise.all(upTo(ahead).map((n) => call(`${n}`, script(tell)))));
+    await pay(false);
+    void act(remove);
+    for (const _ of upTo(2)) {
+      t.deepEqual(await pay(true), ['Error: secret 1', 'Error: secret 2', 'secret 3']);
+      await domain.advance(300);
+      t.false(holds());
+    }
+    await domain.advance(400_000);
+    t.deepEqual(itemKeys(), []);
+  });
 
 test('a send that waits for its retry keeps its journal', async (t) => {
   const { domain, shelves, run } = await durable(t);
