@@ -2,8 +2,8 @@ import test from 'ava';
 import { expectStreaming } from './memory.js';
 
 test(
-  'keys(), backup, restore and disk stream 22 MB of keys and as many of states in bounded memory',
+  'keys(), backup, restore and disk stream 200 MB, half of it keys, in bounded memory',
   expectStreaming,
-  22_000,
+  100_000,
   1000,
 );
