@@ -98,8 +98,16 @@ export interface AdminActions {
       isSwitched?: boolean;
       stored: string[];
       marks?: string[];
-      /** For `splitAt` see `Children`. */
-      logs: { group: string; format: number; salt: number; bytes: number; volumes?: Summary[]; splitAt?: number }[];
+      /** For `splitAt` see `Children`. `needs` is a group that has to be among them. */
+      logs: {
+        group: string;
+        format: number;
+        salt: number;
+        bytes: number;
+        volumes?: Summary[];
+        splitAt?: number;
+        needs?: string;
+      }[];
       /** The groups that it has and cannot pin. */
       unfit?: { group: string; why: string }[];
     };
@@ -111,8 +119,8 @@ export interface AdminActions {
     answer: Uint8Array;
   };
   /**
-   * Answers with the milliseconds of the hold. With `prepares` it comes before a cut, and answers with the number of
-   * checkpoints that go on. An `authorize` that lists the actions of a backup would refuse a new one for that.
+   * Answers with the milliseconds of the hold. With `prepares` it comes before a cut, and answers as does
+   * `Preparation.advance`. An `authorize` that lists the actions of a backup would refuse a new one for that.
    */
   'backup.end': { args: { id: string; prepares?: true }; answer: number };
 

@@ -75,18 +75,21 @@ export class Cut {
     this.children = new Map(
       copied.flat().flatMap(({ group, splitAt }) => (splitAt === undefined ? [] : [[group, splitAt]])),
     );
-    return copied;
+    const early = copied.flat().find(({ needs }) => needs !== undefined && !this.children.has(needs));
+    if (!early) return copied;
+    const why = `'${early.group}' is splitting, and has results of removed objects that only '${early.needs!}' can erase`;
+    throw new RequestFailed('failed', `${why}; try again when that group serves, and do not leave it out`);
   }
 
-  /** Waits for the nodes' checkpoints while any ends. A group whose checkpoint hangs may have another holder. */
+  /** Waits for the nodes' checkpoints while any makes progress. A group whose checkpoint hangs may have another holder. */
   async #prepare(signal: AbortSignal | undefined): Promise<void> {
-    let fewest = Infinity;
-    for (let waited = 0; fewest > 0 && waited < this.wait + answerMillis; waited += preparingMillis) {
+    let before = '';
+    for (let waited = 0; waited < this.wait + answerMillis; waited += preparingMillis) {
       signal?.throwIfAborted();
-      const counts = await this.#askAll('backup.end', { id: this.id, prepares: true });
-      const left = counts.reduce((sum, count) => sum + count, 0);
-      if (left < fewest) waited = 0;
-      fewest = Math.min(fewest, left);
+      const progress = await this.#askAll('backup.end', { id: this.id, prepares: true });
+      if (progress.every((each) => each === 0)) return;
+      if (progress.join() !== before) waited = 0;
+      before = progress.join();
     }
   }
 

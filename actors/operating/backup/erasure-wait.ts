@@ -1,7 +1,8 @@
 /** A backup's wait until the results of the objects that were removed before it are out of a member's state. */
+import { siblingOf } from '../../../lib/shard-names.js';
 import { type LocalMember, schedule } from '../../host/host.js';
-import { countQuestions, nextErasing } from '../../store/keeping/leftovers.js';
-import { tabletsIn } from '../../store/keeping/stored-state.js';
+import { countQuestions, nextErasing, nextLead } from '../../store/keeping/leftovers.js';
+import { partingShard, servedTablets, tabletsIn } from '../../store/keeping/stored-state.js';
 import type { TabletData } from '../../store/tablet-types.js';
 
 const pollMillis = 25;
@@ -10,9 +11,15 @@ const neededMillis = 2000;
 
 /** That of one member. Later removals cannot prolong it without end. */
 export class ErasureWait {
+  /** True once the shards that the member serves have nothing left to erase. */
+  isDone = false;
+  /** Nothing is erased in a parting. If one has such results, the backup must take its shards from this group. */
+  neededChild: string | undefined;
+
   constructor(
     private readonly member: LocalMember,
     private readonly isOver: () => boolean,
+    private readonly onProgress: () => void,
   ) {}
 
   /** Resolves with false if it is over first. */
@@ -23,17 +30,35 @@ export class ErasureWait {
     schedule(member);
     do await this.#pause();
     while (isBehind && !this.isOver());
-    const waits = tabletsIn(member.membership.state).map((data) => this.#leads(data).then(() => this.#questions(data)));
+    const waits = servedTablets(member.membership.state).map((data) =>
+      this.#leads(data).then(() => this.#questions(data)),
+    );
     await Promise.all(waits);
-    return !this.isOver();
+    if (!this.isOver()) this.neededChild = await this.#neededChild();
+    this.isDone = !this.isOver();
+    return this.isDone;
   }
 
-  /** It passes each mark once. One in a parting stays until the split has ended. */
+  /** It passes each mark once. */
   async #leads(data: TabletData): Promise<void> {
+    let last: string | undefined;
     for (let mark: string | undefined; this.#has(data); await this.#pause()) {
-      mark = await nextErasing(this.member.host.tablets.open(data), mark);
-      if (mark === undefined) return;
+      const tablet = this.member.host.tablets.open(data);
+      mark = await nextErasing(tablet, mark);
+      if (mark === undefined || !this.#has(data)) return;
+      const lead = await nextLead(tablet, mark, last);
+      if (lead !== last) this.onProgress();
+      last = lead;
     }
+  }
+
+  async #neededChild(): Promise<string | undefined> {
+    const { group, host, membership } = this.member;
+    const first = partingShard(membership.state);
+    if (first === undefined) return undefined;
+    const parting = tabletsIn(membership.state).slice(servedTablets(membership.state).length);
+    const marks = await Promise.all(parting.map((data) => nextErasing(host.tablets.open(data))));
+    return marks.some(Boolean) ? siblingOf(group, first) : undefined;
   }
 
   async #questions(data: TabletData): Promise<void> {
@@ -42,13 +67,15 @@ export class ErasureWait {
     for (let end = Infinity; this.#has(data) && runtime.now() < end; await this.#pause()) {
       const count = await countQuestions(tablets.open(data));
       if (count === 0) return;
-      if (count < fewest) end = runtime.now() + neededMillis;
-      fewest = Math.min(fewest, count);
+      if (count >= fewest) continue;
+      end = runtime.now() + neededMillis;
+      fewest = count;
+      this.onProgress();
     }
   }
 
   #has(data: TabletData): boolean {
-    return !this.isOver() && tabletsIn(this.member.membership.state).includes(data);
+    return !this.isOver() && servedTablets(this.member.membership.state).includes(data);
   }
 
   #pause(): Promise<void> {

@@ -139,22 +139,32 @@ function pin(
   if (isSwitched && !knowsSwitch)
     throw new RequestFailed('refused', 'the domain has switched to release 0.5.0; take the backup with that release');
   const unfit: { group: string; why: string }[] = [];
-  const stale = `${id} has not written a checkpoint in time; see its log, and try again`;
   for (const [group, journal] of host.disk?.journals ?? []) {
     const { current, isOver, incarnation } = journal;
     const member = host.members.get(group);
     if (!current || isOver || incarnation !== host.incarnation || !member || !hasState(member)) continue;
     const isPresent = membershipIn(config.groups.get(group), id)?.joined === current.cursor.owner?.joined;
     if (!isPresent || pins.has(group)) continue;
-    const pinned = preparation?.isStale(member, journal) ? stale : pinWithVolumes(host, current);
+    const pinned = preparation?.isStale(member, journal)
+      ? `${id} ${preparation.whyStale(member)}`
+      : pinWithVolumes(host, current);
     if (typeof pinned === 'string') unfit.push({ group, why: pinned });
     else pins.set(group, pinned);
   }
   const logs = [...pins].map(([group, { format, salt, bytes, volumes }]) => {
     const member = host.members.get(group);
     const splitAt = member && hasTablets(member) ? splitPositionOf(member.membership.state) : undefined;
+    const needs = member && preparation?.childNeededBy(member);
     const summaries = volumes.map(({ summary }) => summary);
-    return { group, format, salt, bytes, volumes: summaries, ...(splitAt !== undefined && { splitAt }) };
+    return {
+      group,
+      format,
+      salt,
+      bytes,
+      volumes: summaries,
+      ...(splitAt !== undefined && { splitAt }),
+      ...(needs && { needs }),
+    };
   });
   return { isSwitched, stored: storedGroups(host), marks: shardMarks(host), logs, unfit };
 }

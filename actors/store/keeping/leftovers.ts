@@ -5,12 +5,18 @@
 import type { Tablet } from '../tablet-types.js';
 import type { Packed } from '../volume.js';
 
-const prefixes = { deadHomes: 'cdi', deadLeads: 'cdl', items: 'ci', questions: 'cq', withheld: 'cw' };
+const prefixes = { deadHomes: 'cdi', deadLeads: 'cdl', items: 'ci', leads: 'cl', questions: 'cq', withheld: 'cw' };
 const keysMax = 4096;
 
 /** The first mark, from this one on, of a removed object whose results have not all been found yet. */
 export async function nextErasing(tablet: Tablet, from = prefixes.deadLeads): Promise<string | undefined> {
   return (await tablet.keys({ from, to: `${prefixes.deadLeads}\uffff` }, 1)).items[0];
+}
+
+/** The key that the erasing of this mark has come to. Give it the last such key, since skipping deleted rows is slow. */
+export async function nextLead(tablet: Tablet, mark: string, last = ''): Promise<string | undefined> {
+  const prefix = prefixes.leads + mark.slice(prefixes.deadLeads.length);
+  return (await tablet.keys({ from: last.startsWith(prefix) ? last : prefix, to: `${prefix}\uffff` }, 1)).items[0];
 }
 
 /** The number of removed objects' results that go unless the method that has asked for them still needs them. */

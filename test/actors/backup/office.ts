@@ -122,7 +122,7 @@ export async function lastBackup(
   let hasBegun = false;
   let isOver = false;
   const signal = { throwIfAborted: () => void (hasBegun = true) } as AbortSignal;
-  const taking = library.backup(domain.node('a').system, folder, { ...options, signal, wait: 120_000 });
+  const taking = library.backup(domain.node('a').system, folder, { wait: 120_000, ...options, signal });
   void Promise.allSettled([taking]).then(() => (isOver = true));
   for (; !isOver; await sleep(1)) if (hasBegun) await domain.advance(2);
   domain.stop();

@@ -3,17 +3,16 @@ import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { hostOf } from '../../../../actors/host/registry.js';
-import { memoryHub } from '../../../../actors/index.js';
+import { Coordinator } from '../../../../actors/objects/coordinator.js';
 import { callAs, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
 import { readManifest } from '../../../../actors/operating/backup/manifest.js';
 import { Splits } from '../../../../actors/sharding/node/splits.js';
 import { partingShard } from '../../../../actors/store/keeping/stored-state.js';
 import type { SimulatedDisk } from '../../../../actors/testkit/disk.js';
 import { type TestDomain, testDomain } from '../../../../actors/testkit/index.js';
-import { system as systemAt } from '../../../harness/systems.js';
 import { eventually } from '../../../harness/waiting.js';
 import { lastBackup, restoreAnew, startRestored } from '../office.js';
-import { chat, filesBelow, keys, lineCount, roomsIn } from './kit.js';
+import { chat, filesBelow, keys, lineCount, startIn } from './kit.js';
 
 let charges = 0;
 const cart = defineObject({
@@ -58,8 +57,6 @@ test.serial('retries get their outcomes, which no backup has, and run nothing af
     await t.throwsAsync(domain.until(keyed(domain, 'pay').pay('a private card')), { message: 'a private error' });
     t.is(await domain.until(keyed(domain, 'close').close()), 'a private bill');
   }
-  // the retry of the failed call has run on a new object
-  await domain.until(keyed(domain, 'close again').close());
   const folder = await lastBackup(t, domain);
   t.deepEqual(secretsBelow(folder), []);
   const next = await startRestored(t, [(await restoreAnew(t, folder)).directory], cartsIn);
@@ -80,8 +77,57 @@ test.serial('a backup waits for an erasing that takes seconds', async (t) => {
   t.deepEqual(secretsBelow(await lastBackup(t, domain)), []);
 });
 
-test.serial('a backup in a split lacks what the child has removed, and has all else', async (t) => {
+/** A domain that has just removed a room of shard 1 with so many results, and pauses before each step of erasing them. */
+async function erasingSlowly(t: ExecutionContext, results: number, millis: number) {
   const domain = await chat(t);
+  const { actors } = domain.node('a');
+  const room = actors.of(keys.find((key) => actors.shardOf(key) === 1)!);
+  const say = (n: number) => callAs(room, { idempotencyKey: `${n}` }).say('a private result', 0);
+  await domain.until(Promise.all(Array.from({ length: results }, (_, n) => say(n))));
+  const methods = Object.getOwnPropertyDescriptors(Coordinator.prototype);
+  t.teardown(() => void Object.defineProperties(Coordinator.prototype, methods));
+  Coordinator.prototype.stageForShard = function (...args) {
+    const stage = () => methods.stageForShard.value!.apply(this, args);
+    if (args[0].kind === 'reap') this.env.after(millis, () => this.isOver || stage());
+    else stage();
+  };
+  await domain.until(room.erase());
+  return domain;
+}
+
+test.serial('a backup waits beyond its time while the erasing goes on', async (t) => {
+  t.deepEqual(secretsBelow(await lastBackup(t, await erasingSlowly(t, 2100, 1500), { wait: 500 })), []);
+});
+
+test.serial('a backup names an erasing that stands still', async (t) => {
+  await t.throwsAsync(lastBackup(t, await erasingSlowly(t, 600, 600_000), { wait: 500 }), {
+    message: /no progress in erasing the results of removed objects/,
+  });
+});
+
+/** The same in a split whose last step nobody takes. */
+async function erasingInSplit(t: ExecutionContext) {
+  const domain = await erasingSlowly(t, 600, 1500);
+  const steps = Object.getOwnPropertyDescriptors(Splits.prototype);
+  t.teardown(() => void Object.defineProperties(Splits.prototype, steps));
+  Splits.prototype.advance = () => undefined;
+  domain.node('a').actors.split(0).catch(String);
+  await domain.advance(1000);
+  return domain;
+}
+
+test.serial('a backup does not wait for the end of a split whose child erases', async (t) => {
+  t.deepEqual(secretsBelow(await lastBackup(t, await erasingInSplit(t), { wait: 500 })), []);
+});
+
+test.serial('a backup without that child fails, and names the split', async (t) => {
+  await t.throwsAsync(lastBackup(t, await erasingInSplit(t), { wait: 500, without: ['rooms+1of2'] }), {
+    message: /is splitting, and has results of removed objects/,
+  });
+});
+
+test.serial('a backup in a split lacks what the child has removed, and has all else', async (t) => {
+  const domain = await chat(t, 2);
   const { system, actors } = domain.node('a');
   const room = actors.of(keys.map((key) => `a private ${key}`).find((key) => actors.shardOf(key) === 1)!);
   await domain.until(room.say('a private line', 3));
@@ -103,12 +149,10 @@ test.serial('a backup in a split lacks what the child has removed, and has all e
     readManifest(folder).logs.map(({ volumes }) => volumes?.length),
     [1, 1],
   );
-  const { directory } = await restoreAnew(t, folder);
-  const restored = systemAt(t, memoryHub(), 'n', { domain: 'test', directory, voters: 1 });
-  const rooms = roomsIn(restored);
-  for (const key of keys) t.is(await rooms.of(key).count(), lineCount);
-  await eventually(() => partingAt(restored) === undefined, 'the split ends');
-  t.is(await rooms.count(), keys.length);
+  const nodes = startIn(t, [(await restoreAnew(t, folder)).directory, (await restoreAnew(t, folder)).directory]);
+  t.deepEqual(new Set(await nodes[0]!.counts()), new Set([lineCount]));
+  await eventually(() => nodes.every((node) => partingAt(node.system) === undefined), 'the split ends');
+  t.is(await nodes[1]!.rooms.count(), keys.length);
 });
 
 test.serial('a removed object leaves all files within an hour, with its key, events and results', async (t) => {
