@@ -5,6 +5,7 @@
 import { type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { type Answer, dataIn, errorIn, isError, isTransient } from '../answer.js';
 import type { Activation, Coordinator } from '../coordinator.js';
+import { isOfRemoved } from '../erasing/withheld.js';
 import { CallFailed } from '../errors.js';
 import type { Executor } from '../executor.js';
 import { adoptionOf, type Ending } from '../journal/ending.js';
@@ -45,6 +46,8 @@ interface Flight {
   readonly tries: Try[];
   /** True once it is known to have no receipt. */
   isNew?: boolean;
+  /** True if it goes on from the journal of a removed object. Its answer is then erased once its caller has it. */
+  isOfRemoved?: boolean;
   readonly fingerprint: string;
   readonly since: number;
   /** Set once its run streams. */
@@ -80,7 +83,7 @@ export class KeyedCalls {
     const flight = { first, tries: [first], fingerprint, since: this.#coordinator.env.elapsed() };
     if (!this.#flights.has(first.origin.id)) this.#flights.set(first.origin.id, flight);
     const read = (): void => {
-      this.executor.journals.get(first.origin.id);
+      if (this.executor.journals.get(first.origin.id)) isOfRemoved(this.#coordinator.rows, first.origin.id);
       this.receipts.readFor(first.origin);
     };
     this.#coordinator.enqueue(key, (activation) => this.#coordinator.load(read, () => this.#begin(activation, flight)));
@@ -90,6 +93,7 @@ export class KeyedCalls {
     const coordinator = this.#coordinator;
     const { origin } = flight.first;
     const journal = this.executor.journals.get(origin.id);
+    flight.isOfRemoved = journal !== undefined && isOfRemoved(coordinator.rows, origin.id);
     if (journal && !journal.failure) return this.#run(activation, flight);
     if (!flight.tries.some(({ isWaiting }) => isWaiting())) return this.#forget(flight);
     const receipt = this.receipts.find(origin);
@@ -174,6 +178,7 @@ export class KeyedCalls {
     this.#forget(flight);
     for (const each of flight.tries)
       each.end(activation, each === flight.first ? outcome : { answer: outcome.answer, effects: [] });
+    if (flight.isOfRemoved) this.#coordinator.whenConfirmed(this.#coordinator.onRemoved);
   }
 
   #forget(flight: Flight): void {

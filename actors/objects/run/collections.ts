@@ -2,6 +2,7 @@
  * `ctx.collections`. A read sees the run's writes up to its call, over the rows with which the run began. No other run
  * changes those meanwhile, so reads need no journal.
  */
+import { InvalidOption } from '../../api/index.js';
 import type { ObjectItems } from '../collections/object-items.js';
 import { overlaid, pageOf, type Query, queryOf } from '../collections/queries.js';
 import { RowCodec } from '../collections/row-codec.js';
@@ -48,6 +49,10 @@ export class RunCollections {
 
   #write(write: Write): void {
     this.#checkSwitch();
+    if (this.run.isRemoved && write[1] !== null) {
+      const remedy = 'delete the old rows instead, or set the new ones in a later call';
+      throw new InvalidOption(`${this.run.title} sets a row after ctx.remove(), which would lose it: ${remedy}`);
+    }
     this.run.writes ??= new SortedPages();
     this.run.writes.put(write[0], write);
   }

@@ -194,6 +194,7 @@ test('failed sends and orphans go, and the caller of an orphan repeats no step',
   await erase();
   t.is(shared().failed.size, 1);
   await t.throwsAsync(orphan(), { message: 'secret error' });
+  await domain.advance(300);
   t.false(holds());
   // a caller who has had the error asks for a retry, which becomes an orphan too
   await t.throwsAsync(orphan(), { code: 'timeout' });
@@ -226,7 +227,7 @@ for (const ahead of [0, 1600])
       await domain.advance(300);
       t.false(holds());
     }
-    await domain.advance(400_000);
+    await domain.advance(450_000);
     t.deepEqual(itemKeys(), []);
   });
 
@@ -239,4 +240,15 @@ test('a send that waits for its retry keeps its journal', async (t) => {
   await run(remove);
   await domain.until(() => results.length === 2);
   t.deepEqual(results, [0, 0]);
+});
+
+test('a row that is set after the removal fails the call', async (t) => {
+  const { run } = await started(t, {});
+  const refill: Script = (ctx) => {
+    ctx.remove();
+    ctx.collections.a.set(1, 'new');
+  };
+  await run(count);
+  await t.throwsAsync(run(refill), { message: /sets a row after ctx\.remove\(\)/ });
+  t.is(await run(count), 2);
 });
