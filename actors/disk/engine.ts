@@ -66,7 +66,8 @@ export interface Database extends DatabaseReader {
 export interface Engine {
   /** Loads the engine. Gives the reason if it cannot. */
   whyMissing(): Promise<string | undefined>;
-  open(path: string, mode: OpenMode): Promise<Database>;
+  /** `warn` hears of trouble that the database gets over by itself. */
+  open(path: string, mode: OpenMode, warn?: (text: string) => void): Promise<Database>;
 }
 
 /** An error with a code. */

@@ -38,13 +38,14 @@ export function storesFor(host: Host, folder: Folder, watch: DiskWatch): Stores 
   const { runtime, tablets, log } = host;
   const { files } = folder;
   const engine = watch.engine(engineOf(files));
+  const warn = (text: string): void => host.notes.note('warn', 'stores', text);
   const stores = new Stores(folder, {
     async loadEngine() {
       const why = await whyNoEngine(files);
       if (why) log.warn(`durable objects stay in memory and in their logs, since ${why}`);
       return !why;
     },
-    open: (options) => openStore({ ...options, files, engine, clock: runtime }),
+    open: (options) => openStore({ ...options, files, engine, clock: runtime, warn }),
     inUse: () => [...host.members.values()].flatMap(volumesOf),
     failed(id, error, closed) {
       for (const member of [...host.members.values()].filter((each) => needsStore(each, id))) {
@@ -52,7 +53,7 @@ export function storesFor(host: Host, folder: Folder, watch: DiskWatch): Stores 
         void closed.then(() => freeActor(member));
       }
     },
-    warn: (text) => host.notes.note('warn', 'stores', text),
+    warn,
   });
   folder.onRemoval = (group) => stores.sweepSoon(familyOf(group));
   tablets.volumeOf = (name) => stores.volumeOf(name);

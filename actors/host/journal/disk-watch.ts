@@ -61,7 +61,7 @@ export class DiskWatch {
   engine(engine: Engine): Engine {
     return {
       whyMissing: () => engine.whyMissing(),
-      open: async (path, mode) => this.#watchDatabase(await engine.open(path, mode)),
+      open: async (...args) => this.#watchDatabase(await engine.open(...args)),
     };
   }
 

@@ -5,6 +5,8 @@ import { SnapshotDecoder } from '../../codec/snapshot.js';
 import type { LogFile } from '../../disk/log-file.js';
 import type { Host } from '../../host/host.js';
 import type { Stores } from '../../store/keeping/stores.js';
+import { isDamage } from '../../store/volumes/directory.js';
+import type { DiskFailed } from '../../types/disk-failed.js';
 import { firstBlock } from '../state-head.js';
 
 /** States, the newest first. Their volumes are open, and held until `release`. */
@@ -22,9 +24,14 @@ export async function oldSnapshots(host: Host, group: string): Promise<OldSnapsh
   const earlier = disk.journals.get(group);
   if (earlier?.isOver) await earlier.close();
   const [files = []] = disk.folder.inheritLogs([group], [], () => false);
+  // the survey reports it in full, but only after the fetch
+  const warn = (error: unknown): undefined => {
+    if (!isDamage(error)) return;
+    const text = `${(error as DiskFailed).file} is damaged, so this node fetches the rows of '${group}' from the others`;
+    host.notes.note('warn', 'damaged rows', text, { group });
+  };
   for (const file of files.toSorted((a, b) => b.incarnation - a.incarnation)) {
-    // the survey reports damage
-    const state = await stateIn(host, disk.stores, group, file, holds).catch(() => undefined);
+    const state = await stateIn(host, disk.stores, group, file, holds).catch(warn);
     if (state !== undefined) found.states.push(state);
   }
   return found;

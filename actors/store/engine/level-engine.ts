@@ -52,6 +52,7 @@ class RemoteDatabase implements Database {
     private readonly number: number,
     private readonly path: string,
     private mode: OpenMode,
+    private readonly warn?: (text: string) => void,
   ) {}
 
   /** Runs `use` with a process that has this database open. */
@@ -67,6 +68,8 @@ class RemoteDatabase implements Database {
 
   #openIn(process: EngineProcess): void {
     const isSuspect = this.#process !== undefined && this.#process.end !== 'SIGKILL';
+    if (this.#process)
+      this.warn?.(`the storage engine's process has ended with ${this.#process.end}, and starts again`);
     this.#process = process;
     this.#opened = process.ask(this.number, 'open', [this.path, this.mode, isSuspect]).then(() => {
       if (this.mode === 'create') this.mode = 'write';
@@ -160,8 +163,8 @@ class LevelEngine implements Engine {
     }
   }
 
-  async open(path: string, mode: OpenMode): Promise<Database> {
-    const database = new RemoteDatabase(() => this.#running(), ++this.#lastDatabase, resolve(path), mode);
+  async open(path: string, mode: OpenMode, warn?: (text: string) => void): Promise<Database> {
+    const database = new RemoteDatabase(() => this.#running(), ++this.#lastDatabase, resolve(path), mode, warn);
     try {
       await database.connected(() => undefined);
       return database;

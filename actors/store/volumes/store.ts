@@ -26,6 +26,8 @@ export interface StoreOptions {
   readonly mode: OpenMode;
   /** Without it, the store does nothing in the background. */
   readonly clock?: StoreClock | undefined;
+  /** See `Engine.open`. */
+  readonly warn?: (text: string) => void;
   /** Called once if the open store fails. From then on all calls reject. */
   readonly onFailure?: ((error: DiskFailed, isDamage: boolean) => void) | undefined;
 }
@@ -125,7 +127,7 @@ function markIfDamaged({ files, path, mode }: StoreOptions, error: DiskFailed): 
 /** A process without a store loads nothing of the real engine. */
 const lateEngine: Engine = {
   whyMissing: () => import('../engine/level-engine.js').then(({ levelEngine }) => levelEngine.whyMissing(), String),
-  open: (path, mode) => import('../engine/level-engine.js').then(({ levelEngine }) => levelEngine.open(path, mode)),
+  open: (...args) => import('../engine/level-engine.js').then(({ levelEngine }) => levelEngine.open(...args)),
 };
 
 /** The engine for stores on these files. */
@@ -148,7 +150,7 @@ export async function openStore(options: StoreOptions): Promise<Store> {
   try {
     if (mode === 'create') files.makeDirectory(path);
     if (isMarkedDamaged(files, path)) throw engineError(damagedCode, 'an earlier run has marked it so');
-    store = new OpenStore(await (options.engine ?? engineOf(files)).open(path, mode), options);
+    store = new OpenStore(await (options.engine ?? engineOf(files)).open(path, mode, options.warn), options);
     if (mode === 'create') await Promise.all([path, dirname(path)].map((each) => files.syncDirectory(each)));
     await store.load();
     return store;

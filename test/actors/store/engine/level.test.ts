@@ -95,6 +95,17 @@ test.serial("a kill of the engine's process costs only snapshots, and SIGTERM no
   await store.close();
 });
 
+test.serial("the end of the engine's process is reported", async (t) => {
+  const site = siteOf(t);
+  const warnings: string[] = [];
+  await (await site.open('create')).close();
+  const database = await levelEngine.open(site.path, 'write', (text) => warnings.push(text));
+  process.kill(enginePid()!, 'SIGKILL');
+  await database.get(['a']);
+  await database.close();
+  t.deepEqual(warnings, ["the storage engine's process has ended with SIGKILL, and starts again"]);
+});
+
 test.serial('a round of several steps goes on after a restart, and reaches each table', async (t) => {
   const site = siteOf(t);
   const store = await site.open('create');

@@ -2,6 +2,7 @@
 import test from 'ava';
 import { hostOf } from '../../../../actors/host/registry.js';
 import { spawnObjects } from '../../../../actors/objects/index.js';
+import { markDamaged } from '../../../../actors/store/volumes/directory.js';
 import type { StoredVolume } from '../../../../actors/store/volumes/stored-volume.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
 import { DiskFailed } from '../../../../actors/types/disk-failed.js';
@@ -239,6 +240,18 @@ test.serial('changes beyond the room of the process cost no further rows from th
   t.is(room.bytes, 0);
   domain.losePower(...'abc');
   for (const name of 'cab') domain.start(name);
+  await expectWhole();
+});
+
+test.serial('a host that starts with a damaged store says so before it fetches', async (t) => {
+  const { domain, host, tap, expectWhole } = await filled(t);
+  const { files, path } = must(host('c').disk, 'a disk').folder;
+  for (const name of files.list(path).filter((each) => each.endsWith('.rows'))) markDamaged(files, `${path}/${name}`);
+  domain.crash('c');
+  tap.delay = slowLink(20);
+  domain.start('c');
+  await domain.until(() => tap.before > 0);
+  t.regex(domain.log.join(), /\.rows is damaged, so this node fetches/);
   await expectWhole();
 });
 
