@@ -10,7 +10,8 @@ import { beginRejoin } from '../../member/lifecycle.js';
 import type { Borrowing, Descent, RowLoan, RowTransfers } from '../../store/row-transfers.js';
 import type { TabletData } from '../../store/tablet-types.js';
 import { DiskFailed } from '../../types/disk-failed.js';
-import { type LocalShard, type Sharding, until } from '../node/sharding.js';
+import { knownPlacement, type LocalShard, type Sharding, until } from '../node/sharding.js';
+import { activeHosts } from '../placement/state.js';
 import type { ShardState } from '../shard/state.js';
 import { donorsOf, needsRows } from './donors.js';
 import { Fetch } from './fetch.js';
@@ -170,7 +171,7 @@ class Transfers implements RowTransfers {
         try {
           if (!donors) await this.#pause(Infinity, () => !this.#donors());
           else if (donor === undefined) return true;
-          else if (this.#pace.isOutrun) await this.#standBack('warn', outrun);
+          else if (this.#makesWay()) await this.#standBack();
           else if (await this.#round(donor)) return true;
         } catch (error) {
           failures += 1;
@@ -185,11 +186,22 @@ class Transfers implements RowTransfers {
     }
   }
 
+  /** Warns if the writes outrun this node. Without a spare host it keeps its copies, and joins at the next lull. */
+  #makesWay(): boolean {
+    if (!this.#pace.isOutrun) return false;
+    this.#note('warn', outrun);
+    const state = knownPlacement(this.sharding);
+    return state?.terms !== undefined && activeHosts(state).length > state.terms.replicas;
+  }
+
   /** Waits after a failed round. */
   #recover(donor: NodeId, error: unknown, failures: number): Promise<void> {
     const { sharding, shard } = this;
     sharding.placement.log.info(`the rows of '${shard.group}' have not come from ${donor}: ${String(error)}`);
-    if (error instanceof DiskFailed) return this.#standBack('error', error.message);
+    if (error instanceof DiskFailed) {
+      this.#note('error', error.message);
+      return this.#standBack();
+    }
     this.#forgetDonor();
     if (failures >= quietFailures) this.#note('warn', String(error));
     return this.#pause(donorPauseMillis, () => this.#donors()?.includes(donor) === true);
@@ -202,11 +214,10 @@ class Transfers implements RowTransfers {
   }
 
   /** This node cannot take the rows now. It waits, and the placement prefers other hosts meanwhile. */
-  #standBack(level: 'warn' | 'error', why: string): Promise<void> {
+  #standBack(): Promise<void> {
     const { sharding, shard } = this;
     const millis = this.#backOffMillis;
     this.#forgetDonor();
-    this.#note(level, why);
     this.#backOffMillis = Math.min(2 * millis, backOffMillis.most);
     shard.avoidedUntil = sharding.host.runtime.now() + millis;
     sharding.wake();
