@@ -31,6 +31,8 @@ export function bytesOf({ bytes, volumes = [] }: Pin): number {
 
 /** One attempt at a cut. */
 export class Cut {
+  /** When its checkpoints have last made progress. */
+  progressedAt = -Infinity;
   readonly time = Date.now();
   /** True if a pinned log may have forms from after the switch. */
   isSwitched = false;
@@ -88,7 +90,9 @@ export class Cut {
       signal?.throwIfAborted();
       const progress = await this.#askAll('backup.end', { id: this.id, prepares: true });
       if (progress.every((each) => each === 0)) return;
-      if (progress.join() !== before) waited = 0;
+      if (progress.join() === before) continue;
+      waited = 0;
+      this.progressedAt = performance.now();
       before = progress.join();
     }
   }

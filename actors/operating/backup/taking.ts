@@ -37,7 +37,7 @@ export function takeBackup(
       copies += 1;
       return copyAll(cut, groups, { folder, domain }, options).finally(() => (end = performance.now() + wait));
     };
-    for (; ; await sleep(retryMillis)) {
+    for (let tries = 1; ; tries++, await sleep(retryMillis)) {
       signal?.throwIfAborted();
       const cut = new Cut(operator(), wait);
       try {
@@ -50,6 +50,8 @@ export function takeBackup(
         writeManifest(to, manifest);
         return summaryOf(manifest);
       } catch (error) {
+        // a long erasing must leave time for another cut
+        if (tries === 1) end = Math.max(end, cut.progressedAt + wait);
         if (!mayPass(error) || copies === copiesMax || performance.now() >= end) throw error;
         for (const name of files.list(folder)) await rm(join(folder, name));
       }
