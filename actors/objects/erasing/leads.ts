@@ -35,7 +35,7 @@ export function targetOf(lead: string): { readonly table: Table; readonly id: st
 /** True if a removal has yet to come to this lead. */
 export function isDead({ items }: Rows, lead: string): boolean {
   const span = items.get(areas.dead + lead.slice(0, tablePlace - timeDigits)) as string | undefined;
-  return span !== undefined && lead < ((JSON.parse(span) as Span).to as string);
+  return span !== undefined && lead < (JSON.parse(span) as Span).to;
 }
 
 /** The lead of a memo that goes as soon as no caller depends on it. */

@@ -68,7 +68,7 @@ class RemoteDatabase implements Database {
 
   #openIn(process: EngineProcess): void {
     const isSuspect = this.#process !== undefined && this.#process.end !== 'SIGKILL';
-    if (this.#process)
+    if (this.#process?.end)
       this.warn?.(`the storage engine's process has ended with ${this.#process.end}, and starts again`);
     this.#process = process;
     this.#opened = process.ask(this.number, 'open', [this.path, this.mode, isSuspect]).then(() => {

@@ -22,7 +22,7 @@ export class Gate {
     return new Promise((resolve, reject) => {
       const giveUp = (): void => {
         this.#waiting.delete(begin);
-        reject(signal?.reason);
+        reject(signal?.reason as Error);
       };
       const begin = (): void => {
         this.#waiting.delete(begin);
