@@ -13,6 +13,8 @@ import { testDomain, type TestDomainOptions } from '../../../actors/testkit/inde
 import { keysUpTo, listed, type Lists, placementOf, readAll } from './kit.js';
 
 const shards = 4;
+/** So many sends of 3 MB make a group of all shards hold its callers back. */
+const backlog = 3 * shards;
 /** One key of each shard. */
 const keys = [0, 1, 2, 3].map((shard) => keysUpTo(50).find((key) => shardOf(key, shards) === shard) as string);
 const last = keys[3] as string;
@@ -22,7 +24,7 @@ function packed(system: Ref<never>, props: ShardedProps<unknown[]>): Lists {
   const keep = (got: unknown[], message: unknown, ctx: KeyedContext<unknown, number>) => {
     if (message === 'throw') throw new Error('as ordered');
     if (message === 'sleep') return new Promise<unknown[]>((wake) => environment(system).after(300, () => wake(got)));
-    if (message === 'fill') for (const _ of upTo(3)) ctx.send(groupRef(system, 'end'), new Uint8Array(3_000_000));
+    if (message === 'fill') for (const _ of upTo(backlog)) ctx.send(groupRef(system, 'end'), new Uint8Array(3_000_000));
     if (message !== 'mute') ctx.reply(got.length + 1);
     return [...got, message];
   };
@@ -253,6 +255,6 @@ test('Z17: a slow target can ask the shard whose sends wait for it', async (t) =
   };
   spawnReplicated(domain.node('c').system, askBack, 'end', { initialState: 0 });
   dispatch(at('a').of(last), 'fill');
-  await domain.until(() => answers.length === 3, 4000);
-  t.deepEqual(answers, [2, 3, 4]);
+  await domain.until(() => answers.length === backlog, 4000);
+  t.deepEqual(answers, upTo(backlog + 1).slice(1));
 });
