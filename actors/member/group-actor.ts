@@ -133,8 +133,10 @@ async function continueAfter(member: LocalMember, pending: Promise<void>, budget
     await pending;
     if (member.awaited !== pending) return;
     member.awaited = undefined;
+    // until the batch ends, what it has applied counts as backlog, and a full one holds up the node's requests
+    const isLarge = 4 * member.membership.consumed > member.host.options.backlogBytesMax;
     // promises alone never give the event loop its round
-    if (budget.isSpent) endBatch(member);
+    if (budget.isSpent || isLarge) endBatch(member);
     else applyItems(member, budget);
   } catch (error) {
     member.awaited = undefined;

@@ -56,11 +56,13 @@ export function sendOpen(open: OpenBatches): void {
   for (const batch of open.values()) sendBatch(batch);
 }
 
-/** The batches that may be under way. Half of the room for the node's requests stays for those of its program. */
+/**
+ * The batches that may be under way. Half of the room for the node's requests stays for those of its program. And they
+ * do not fill a target's backlog: its node could then send no request, not even one that its function awaits.
+ */
 function windowOf({ host }: LocalMember, { failures, isCompared }: RelayLink): number {
-  return failures > 0 || !isCompared || 2 * host.incarnation.requests.bytes > host.options.queueBytesMax
-    ? 1
-    : windowBatches;
+  const room = Math.min(host.options.queueBytesMax / 2, host.options.backlogBytesMax / 4);
+  return failures > 0 || !isCompared || host.incarnation.requests.bytes > room ? 1 : windowBatches;
 }
 
 /** The unconfirmed sends of one epoch to one address. */
