@@ -29,10 +29,18 @@ test('other keys go on while one waits for its state', async (t) => {
 });
 
 test('calls that reach a new coordinator before its rows are served', async (t) => {
-  const { domain, lists, coordinator } = await started(t, coldProps([300]), { nodes });
+  const { domain, lists, act, coordinator } = await started(t, coldProps([300]), { nodes });
   await domain.until(lists.of('k').add(0));
+  // a takeover reads rows only for open journals, and only for those that are too large for a front
+  let isOpen = false;
+  const open = act('o'.repeat(400), async (ctx, { sleep }) => {
+    await ctx.step('first', () => (isOpen = true));
+    await sleep(1000);
+  });
+  await domain.until(() => isOpen);
   domain.crash(coordinator);
   t.deepEqual(await domain.until(Promise.all(upTo(3).map((n) => lists.of('k').add(n)))), [2, 3, 4]);
+  await domain.until(open);
 });
 
 test('read and watch wait for a state, at a holder and elsewhere', async (t) => {
