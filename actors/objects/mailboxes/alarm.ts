@@ -11,6 +11,8 @@ const marksMax = 128;
 
 /** Reports the keys whose letters become due during one term. */
 export class Alarm {
+  /** True until it has reported the letters that were overdue when the term began. */
+  isCatchingUp = true;
   #from: Mark = { at: -Infinity, name: '' };
   /** When it rings next. Minus infinity while it reads the index. */
   #at = Infinity;
@@ -28,7 +30,10 @@ export class Alarm {
   seek(): void {
     if (!this.index.findFloor) return this.ring();
     this.#from = { at: Infinity, name: '' };
-    void this.index.findFloor().then((at) => this.coordinator.isOver || this.expect(at));
+    void this.index.findFloor().then((at) => {
+      this.isCatchingUp = at <= this.coordinator.env.now();
+      if (!this.coordinator.isOver) this.expect(at);
+    });
   }
 
   /** Makes sure that it rings for the letters of this time. It may have passed them, if the clock has gone back. */
@@ -70,6 +75,7 @@ export class Alarm {
     const goOn = (): void => this.coordinator.env.soon(() => this.ring());
     if (due.length === marksMax) return open.length > 0 ? void Promise.all(open).then(goOn) : goOn();
     this.#at = Infinity;
+    this.isCatchingUp = false;
     this.expect(nextAt);
   }
 }

@@ -191,6 +191,8 @@ export class Scheduler {
     const most = slice.shareOfTimeout * coordinator.kind.limits.timeout;
     const millis = Math.min(Math.max(slice.factor * waited, slice.least), most);
     const { key } = activation;
+    // its overdue timers come before its sends, although the alarm has not come to them
+    if (this.#alarms.timers.isCatchingUp) this.#ripe.timers.add(key);
     let timers: Found[] = [];
     let sends: Found[] = [];
     await this.#withLetters(key, coordinator.rows.states ? readBytes.most : Infinity, (due) => {
