@@ -61,9 +61,9 @@ export class Pace {
     this.#setbacks += 1;
   }
 
-  /** The brake to ask for now, or 0. */
+  /** The brake to ask for now, or 0. One that has not helped ends. */
   takeBrake(now: number): number {
-    if (now < this.#brakedAt + leaseMillis.renewal) return 0;
+    if (this.isOutrun || now < this.#brakedAt + leaseMillis.renewal) return 0;
     this.#brakedAt = now;
     return this.#stage.brake;
   }

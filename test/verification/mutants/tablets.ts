@@ -201,9 +201,9 @@ export const tabletMutants: readonly Mutant[] = [
   {
     name: 'an outrun joiner keeps trying',
     rule: 'Z3',
-    why: 'It slows the group for ever.',
+    why: 'The group lacks a copy, although a faster host is there.',
     file: '../actors/sharding/fetching/transfers.js',
-    find: 'this.#pace.isOutrun',
+    find: 'this.#makesWay()',
     replace: '!hit()',
     foundBy: 'actors/store/transfers/entering',
     title: 'a host that the writes outrun',

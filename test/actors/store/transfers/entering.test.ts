@@ -2,6 +2,7 @@
 import test from 'ava';
 import { hostOf } from '../../../../actors/host/registry.js';
 import { spawnObjects } from '../../../../actors/objects/index.js';
+import { Pace } from '../../../../actors/sharding/fetching/pace.js';
 import { markDamaged } from '../../../../actors/store/volumes/directory.js';
 import type { StoredVolume } from '../../../../actors/store/volumes/stored-volume.js';
 import { testDomain } from '../../../../actors/testkit/index.js';
@@ -288,4 +289,13 @@ test.serial('objects in memory answer while a joiner gets their state over a slo
   }
   t.true(times.length >= 4 && Math.max(...times) < 200, times.join());
   await domain.expectConverged();
+});
+
+test('a brake that has not helped ends', (t) => {
+  const pace = new Pace();
+  const brakes = [1, 2, 3, 4, 5, 6].map((second) => {
+    pace.setBack();
+    return pace.takeBrake(1000 * second);
+  });
+  t.deepEqual(brakes, [10, 40, 160, 160, 160, 0]);
 });
