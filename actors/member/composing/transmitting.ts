@@ -57,12 +57,13 @@ export function sendOpen(open: OpenBatches): void {
 }
 
 /**
- * The batches that may be under way. Half of the room for the node's requests stays for those of its program. And they
- * do not fill a target's backlog: its node could then send no request, not even one that its function awaits.
+ * The batches that may be under way. Half of the room for the node's requests stays for those of its program. Large ones
+ * take a quarter of a backlog: with a full one, the target's node sends no request, not even one that its function awaits.
  */
-function windowOf({ host }: LocalMember, { failures, isCompared }: RelayLink): number {
-  const room = Math.min(host.options.queueBytesMax / 2, host.options.backlogBytesMax / 4);
-  return failures > 0 || !isCompared || host.incarnation.requests.bytes > room ? 1 : windowBatches;
+function windowOf({ host }: LocalMember, { failures, isCompared, lastBytes }: RelayLink): number {
+  const { queueBytesMax, backlogBytesMax } = host.options;
+  if (failures > 0 || !isCompared || 2 * host.incarnation.requests.bytes > queueBytesMax) return 1;
+  return lastBytes > batchBytes ? Math.min(windowBatches, backlogBytesMax / (4 * lastBytes)) : windowBatches;
 }
 
 /** The unconfirmed sends of one epoch to one address. */
@@ -123,6 +124,7 @@ function load(channel: Channel, open: OpenBatches): void {
   const batch: Batch = { holder, epoch, origin, loads: [own], bytes: sectionBytes + bytes.length };
   link.sent += count;
   link.underway += 1;
+  link.lastBytes = bytes.length;
   if (link.failures > 0 || !link.isCompared) return sendBatch(batch);
   const before = open.get(holder);
   if (before && canShare(before, batch, bytesMax)) {
