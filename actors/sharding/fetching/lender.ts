@@ -27,7 +27,7 @@ export function lendRows(sharding: Sharding): void {
     for (const [earlier, of] of loans) if (of === shard && earlier.borrower === from) earlier.close();
     const { state, viewInfo } = shard.member.membership;
     const descent = descentOf(shard.member, must(viewInfo, 'the view of a holder'));
-    const loan = new Loan(host, shard.number, state as ShardState, from, descent);
+    const loan = new Loan(host, shard, state as ShardState, from, descent);
     const forget = (): void => void loans.delete(loan);
     loans.set(loan, shard);
     loan.returned.then(forget, forget);

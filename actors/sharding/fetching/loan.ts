@@ -12,6 +12,7 @@ import { rowSize } from '../../store/tablets/weights.js';
 import type { Change, KeyRange, Row, Summary } from '../../store/volume.js';
 import { emptySummary, isSameSummary, summaryOf } from '../../store/volumes/summary.js';
 import { DiskFailed } from '../../types/disk-failed.js';
+import type { LocalShard } from '../node/sharding.js';
 import type { ShardState } from '../shard/state.js';
 import { answerAt, type Batch, type LoanQuestion, type Offer } from './questions.js';
 
@@ -50,11 +51,12 @@ export class Loan implements RowLoan {
   /** Throws `DiskFailed`. */
   constructor(
     private readonly host: Host,
-    first: number,
+    private readonly shard: Pick<LocalShard, 'number' | 'group'>,
     state: ShardState,
     readonly borrower: NodeId,
     { source, pasts }: Descent,
   ) {
+    const first = shard.number;
     const ticket = host.layers.nextNumber();
     const tablets = tabletsIn(state).map((data) => host.tablets.open(data));
     const heads = tablets.map(({ data, bytes }, i) => ({ shard: first + i, version: data.version, bytes }));
@@ -90,7 +92,7 @@ export class Loan implements RowLoan {
     this.#expiry = runtime.after(idleMillisMax, () => this.close(), 'background');
   }
 
-  async #answer(question: LoanQuestion, from: NodeId): Promise<Batch | null> {
+  async #answer(question: LoanQuestion, from: NodeId): Promise<Batch | boolean | null> {
     const { host } = this;
     if (from !== this.borrower) throw new Error('the rows are lent to another node');
     this.#renew();
@@ -101,6 +103,7 @@ export class Loan implements RowLoan {
       this.close();
       return null;
     }
+    if (question.kind === 'spare') return hasSecondCopy(host, this.shard.group, from);
     const lent = must(this.#lent.get(question.shard), 'a lent shard');
     if (question.kind === 'doubt') return verify(host, lent);
     if (question.kind === 'begin') {
@@ -113,6 +116,16 @@ export class Loan implements RowLoan {
     }
     return (await must(lent.batches, 'batches that have begun').next()).value;
   }
+}
+
+/**
+ * True if a member beside this donor and the asker has the state. One that waits for another donor proves that too. Only
+ * joiners give up, so no answer depends on an earlier one, of this donor or of any other.
+ */
+function hasSecondCopy({ incarnation: { core, id } }: Host, name: string, asker: NodeId): boolean {
+  const group = core?.groups.get(name);
+  if (!group?.current) return false;
+  return group.current.view.members.some(({ node }) => node !== id && node !== asker && !group.giving.has(node));
 }
 
 type Entry = readonly [key: string, change: Change];

@@ -30,11 +30,13 @@ export interface Offer extends Descent {
 
 /**
  * What a loan answers. `begin` starts the changes after a version, or all rows. `doubt` says that all rows have not had
- * the summary. `isPast` says that the asker's copy is from one of the loan's pasts.
+ * the summary. `isPast` says that the asker's copy is from one of the loan's pasts. `spare` asks whether the group has
+ * its state twice without the asker.
  */
 export type LoanQuestion =
   | { readonly kind: 'begin'; readonly shard: number; readonly since: number | null; readonly isPast?: boolean }
   | { readonly kind: 'more' | 'doubt'; readonly shard: number }
+  | { readonly kind: 'spare' }
   | { readonly kind: 'close'; readonly failure: string | undefined };
 
 /** Asks a holder to let each round of a group's commits take so long, for a moment. */

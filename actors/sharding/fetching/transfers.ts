@@ -25,8 +25,6 @@ const backOffMillis = { first: 5000, most: 300_000 };
 /** The pause after a donor has failed, and the failures after which the log warns. */
 const donorPauseMillis = 1000;
 const quietFailures = 10;
-/** Joiners give up so many milliseconds after each other, the youngest first. */
-const staggerMillis = 200;
 const outrun = 'its writes outrun this node; write less, or use a faster link or disk';
 
 /** Lets the groups of these actors lend and fetch rows, if they can have any. */
@@ -59,7 +57,7 @@ class Transfers implements RowTransfers {
   ) {}
 
   lend(state: ShardState, joiner: NodeId, descent: Descent): RowLoan {
-    return new Loan(this.sharding.host, this.shard.number, state, joiner, descent);
+    return new Loan(this.sharding.host, this.shard, state, joiner, descent);
   }
 
   prefetch(): Promise<boolean> | undefined {
@@ -74,7 +72,11 @@ class Transfers implements RowTransfers {
     fetch.isUrgent = true;
     let tablets: TabletData[] | undefined;
     void fetch
-      .catchUp(asker, offer, this.#watchJoin(donor))
+      .catchUp(
+        asker,
+        offer,
+        this.#watchJoin(asker, offer, () => tablets !== undefined),
+      )
       .then(
         (copies) => void (tablets = copies),
         (error: unknown) => void (error instanceof DiskFailed && !isOver() && onFailure(error)),
@@ -128,27 +130,38 @@ class Transfers implements RowTransfers {
   }
 
   /** Takes the steps of a join. If much turns out to be left, the member leaves, and a prefetch goes on with the copies. */
-  #watchJoin(donor: NodeId): (bytes: number) => void {
+  #watchJoin(asker: Asker, { ticket }: Offer, isComplete: () => boolean): (bytes: number) => void {
     const { sharding, shard } = this;
     const { runtime } = sharding.host;
     const since = runtime.now();
     let moved = 0;
-    return (bytes) => {
-      const { member, group } = shard;
-      moved += bytes;
-      if (!member || !isJoined(member) || !isCurrent(member)) return;
-      const members = sharding.host.incarnation.domain?.groups.get(group)?.members ?? [];
-      const younger = members.length - 1 - members.findIndex(({ node }) => node === sharding.host.incarnation.id);
-      const millis = runtime.now() - since - younger * staggerMillis;
-      if (!this.#pace.isOverdue(moved, millis) || !donorsOf(sharding, shard, donor)?.length) return;
-      // a group that resumes is not to begin with one disk
-      if (members.length <= 2 && !donorsOf(sharding, shard)?.length) return;
-      sharding.placement.log.info(`this replica of '${group}' lacks many rows, and joins again when it has them`);
-      this.#chosen = donor;
-      this.#pace.setBack();
-      beginRejoin(member);
-      this.#cancel();
+    let isAsking = false;
+    // a group that resumes is not to begin with one disk
+    const askDonor = async (): Promise<void> => {
+      isAsking = true;
+      const isSpare = await asker.ask<boolean>(ticket, { kind: 'spare' }).catch(() => false);
+      isAsking = false;
+      // the donor may count on a joiner that has all rows
+      if (isSpare && !isComplete()) this.#giveUpJoin(asker);
     };
+    return (bytes) => {
+      moved += bytes;
+      if (!this.#pace.isOverdue(moved, runtime.now() - since)) return;
+      if (donorsOf(sharding, shard)?.length) this.#giveUpJoin(asker);
+      else if (!isAsking) void askDonor();
+    };
+  }
+
+  #giveUpJoin({ donor, failure }: Asker): void {
+    const { sharding, shard } = this;
+    const { member, group } = shard;
+    if (failure || !member || !isJoined(member) || !isCurrent(member)) return;
+    if (!donorsOf(sharding, shard, donor)?.length) return;
+    sharding.placement.log.info(`this replica of '${group}' lacks many rows, and joins again when it has them`);
+    this.#chosen = donor;
+    this.#pace.setBack();
+    beginRejoin(member);
+    this.#cancel();
   }
 
   #isPrefetchWanted(): boolean {
