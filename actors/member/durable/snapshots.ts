@@ -205,6 +205,8 @@ async function encode(member: LocalMember, journal: Journal, draft: OpenLog): Pr
       append(draft, { kind: 'chunk', last, body: chunk });
       if (last) return true;
       if (draft.writer.pendingBytes >= sliceBytes) await draft.writer.sync();
+      // small rows take a quarter of a second for one slice
+      else if (copy) await nextRound(member.host.runtime.scheduler);
     }
   } finally {
     encoder.cancel();
