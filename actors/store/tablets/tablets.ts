@@ -9,9 +9,10 @@ import { DiskFailed } from '../../types/disk-failed.js';
 import type { Tablet, TabletData } from '../tablet-types.js';
 import type { Volume, VolumeName } from '../volume.js';
 import { FetchRoom } from './fetch-room.js';
+import { GarbageWatch } from './garbage.js';
 import { CachedTablet, type Home } from './tablet.js';
 
-/** The default of `limits.cacheBytesMax`. V8 lets the heap grow to four times its live data. */
+/** The default of `limits.cacheBytesMax`. */
 export const cacheBytesDefault = 40 * 1024 * 1024;
 
 /** The data of a tablet without rows. */
@@ -30,6 +31,7 @@ export class Tablets implements Home {
   /** Is called in the middle of a write, whenever changes have taken another sixteenth of the bound. */
   onPressure: (() => void) | undefined;
   hasRoom = true;
+  readonly #garbage = new GarbageWatch();
   readonly #opened = new WeakMap<TabletData, CachedTablet>();
   /** In the order of the hand. They are weak, since a state that is only looked at has nobody to release it. */
   readonly #counted = new Set<WeakRef<CachedTablet>>();
@@ -103,6 +105,7 @@ export class Tablets implements Home {
     const { bytesMax, heldBytes } = this;
     this.#grown = 0;
     this.#isTrimDue = false;
+    this.#garbage.review();
     this.hasRoom = heldBytes < (bytesMax * 7) / 8;
     // reads keep a share, however many changes wait
     let excess = heldBytes - Math.max((bytesMax * 63) / 64 - this.fetchRoom.bytes, this.dirtyBytes + bytesMax / 8);

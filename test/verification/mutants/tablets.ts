@@ -4,6 +4,16 @@ import type { Mutant } from './list.js';
 /** They are among those of objects. */
 export const tabletMutants: readonly Mutant[] = [
   {
+    name: 'the cache leaves its garbage to V8',
+    rule: 'P19',
+    why: 'The heap grows to four times the cache.',
+    file: '../actors/store/tablets/garbage.js',
+    find: 'Buffer.allocUnsafeSlow(hintBytes)',
+    replace: 'hit()',
+    foundBy: 'actors/store/tablets/garbage',
+    title: 'dropped rows are collected',
+  },
+  {
     name: 'a flush does not wait for earlier reads',
     rule: 'B9',
     why: 'The cache gets a stale row.',
