@@ -20,3 +20,11 @@ export function createPrivately<T>(path: string, kind: 'file' | 'folder', create
   if ((modeOf(path) & groupWrites) === 0) ifPossible(() => fs.chmodSync(path, own));
   return created;
 }
+
+/** Takes the rights from a file that a new one would not get. Releases before 0.5.0 left them to the umask. */
+export function restrictRights(path: string): void {
+  const mode = modeOf(path) & 0o777;
+  const isShared = (mode & groupWrites) !== 0 && (modeOf(dirname(path)) & shared) === shared;
+  const kept = mode & (isShared ? 0o770 : 0o700);
+  if (kept !== mode) ifPossible(() => fs.chmodSync(path, kept));
+}

@@ -9,7 +9,7 @@ import { unlessGone } from './directory.js';
 import { codeOf, ifPossible } from './failures.js';
 import type { FileSystem, OpenFile } from './file-system.js';
 import { isRemoved, removedName } from './names.js';
-import { createPrivately } from './rights.js';
+import { createPrivately, restrictRights } from './rights.js';
 import { lock, seemsLocked } from './system-lock.js';
 
 const read = promisify(fs.read);
@@ -112,6 +112,7 @@ async function syncDirectory(path: string): Promise<void> {
 
 function open(path: string, use: keyof typeof flags): OpenFile {
   const opened = (mode?: number): number => patiently(() => fs.openSync(path, flags[use], mode));
+  if (use === 'write') restrictRights(path);
   return new SystemFile(use === 'create' ? createPrivately(path, 'file', opened) : opened());
 }
 
