@@ -5,13 +5,13 @@
  * Invariant: a copy writes only to a volume that it has created. Any other belongs to a log that may still be needed.
  */
 import type { Host } from '../../host/host.js';
+import { copyRows } from '../../member/durable/cloning.js';
 import type { TabletData } from '../../store/tablet-types.js';
 import { Frozen } from '../../store/tablets/frozen.js';
 import { changeBytes, detached, rowSize, rowWeight } from '../../store/tablets/weights.js';
 import type { Change, Packed, Summary, Volume } from '../../store/volume.js';
 import { isSameSummary } from '../../store/volumes/summary.js';
 import { DiskFailed } from '../../types/disk-failed.js';
-import { pagesOf } from './loan.js';
 import type { Batch, Head } from './questions.js';
 
 /** A smaller tablet is not worth a volume's syncs while a group may wait. */
@@ -125,7 +125,8 @@ export class Copy {
     const made = await host.disk?.stores.create(owner.group, data.version);
     if (!made) return;
     try {
-      if (data.base) await this.#copyRows(host.tablets.volume(data.base), made.volume);
+      const pages = data.base ? copyRows(host.tablets.volume(data.base), made.volume) : [];
+      for await (const rows of pages) owner.advance(rows.reduce((sum, [key, value]) => sum + rowSize(key, value), 0));
     } catch (error) {
       made.release();
       throw error;
@@ -134,20 +135,6 @@ export class Copy {
     this.#release = made.release;
     this.#own = made.volume;
     data.base = { ...made.volume.name, version: data.version };
-  }
-
-  async #copyRows(source: Volume, target: Volume): Promise<void> {
-    const frozen = source.freeze();
-    try {
-      for await (const rows of pagesOf(frozen)) {
-        await target.fill(rows);
-        this.owner.advance(rows.reduce((sum, [key, value]) => sum + rowSize(key, value), 0));
-      }
-    } finally {
-      frozen.close();
-    }
-    if (!isSameSummary(frozen.summary, target.summary))
-      throw new DiskFailed(`${source.name.store}.rows`, `the rows of ${source.name.volume} do not have their sum`);
   }
 
   #set(key: string, [value, version]: Change): void {

@@ -3,13 +3,13 @@ import { must } from '../../../lib/assert.js';
 import type { NodeId } from '../../../lib/ids.js';
 import type { Host } from '../../host/host.js';
 import type { Timer } from '../../host/runtime/runtime.js';
+import { pagesOf } from '../../member/durable/cloning.js';
 import type { Descent, RowLoan } from '../../store/row-transfers.js';
 import { unwatched } from '../../queues/deferred.js';
 import { tabletsIn } from '../../store/keeping/stored-state.js';
 import type { FrozenTablet, TabletData } from '../../store/tablet-types.js';
-import { restOf } from '../../store/tablets/pages.js';
 import { rowSize } from '../../store/tablets/weights.js';
-import type { Change, KeyRange, Row, Summary } from '../../store/volume.js';
+import type { Change, Summary } from '../../store/volume.js';
 import { emptySummary, isSameSummary, summaryOf } from '../../store/volumes/summary.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import type { LocalShard } from '../node/sharding.js';
@@ -129,16 +129,6 @@ function hasSecondCopy({ incarnation: { core, id } }: Host, name: string, asker:
 }
 
 type Entry = readonly [key: string, change: Change];
-
-/** All rows of a tablet or a volume. */
-export async function* pagesOf(frozen: Pick<FrozenTablet, 'rows'>): AsyncIterable<readonly Row[]> {
-  for (let range: KeyRange = { from: '' }; ;) {
-    const { items, isLast } = await frozen.rows(range, batchRowsMax);
-    yield items;
-    if (isLast) return;
-    range = restOf(range, (items.at(-1) as Row)[0]);
-  }
-}
 
 async function* allOf(frozen: FrozenTablet): AsyncIterable<Entry[]> {
   for await (const rows of pagesOf(frozen)) yield rows.map(([key, value]) => [key, [value, frozen.version]]);
