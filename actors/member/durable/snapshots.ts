@@ -154,7 +154,8 @@ export function addState(member: LocalMember, journal: Journal, draft: OpenLog):
   const written = (journal.snapshotting = encoded
     .then(async (isWhole) => {
       if (!isWhole) return;
-      await draft.writer.sync();
+      // the current log's syncs would wait while a large draft is published
+      if (journal.current) await draft.writer.sync();
       journal.publish(draft);
     })
     .catch((error: unknown) => drop(member, journal, error))

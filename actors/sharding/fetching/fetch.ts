@@ -4,7 +4,7 @@ import type { TabletData } from '../../store/tablet-types.js';
 import { Gate } from '../../store/tablets/gate.js';
 import { emptyTablet } from '../../store/tablets/tablets.js';
 import { rowSize } from '../../store/tablets/weights.js';
-import type { LocalShard, Sharding } from '../node/sharding.js';
+import { knownPlacement, type LocalShard, type Sharding, until } from '../node/sharding.js';
 import { findCandidates } from './candidates.js';
 import { Copy, type CopyOwner, type Pull } from './copy.js';
 import type { Asker, Batch, Head, Offer } from './questions.js';
@@ -13,6 +13,8 @@ import type { Asker, Batch, Head, Offer } from './questions.js';
 const tabletsMax = 8;
 /** The log tells of a fetch after so many bytes, or so many milliseconds. */
 const progress = { bytes: 32e6, millis: 5000 };
+/** A prefetch rests at most so many milliseconds for a split. */
+const restMillisMax = 1000;
 
 /** One fetch. */
 export class Fetch implements CopyOwner {
@@ -28,6 +30,8 @@ export class Fetch implements CopyOwner {
   readonly #copies = new Map<number, Copy[]>();
   /** Its steps run one after the other. */
   readonly #steps = new Gate(1);
+  /** The children for which it has last rested, and until when it may. */
+  #rest = { children: '', end: 0 };
 
   constructor(
     private readonly sharding: Sharding,
@@ -145,6 +149,19 @@ export class Fetch implements CopyOwner {
     placement.log.info(`${share} of '${this.group}' have arrived`);
   }
 
+  /** Calls wait while a child gathers. Its many syncs are not to queue behind rows for which nobody waits. */
+  #restsFor(asker: Asker): boolean {
+    const { sharding } = this;
+    const slots = knownPlacement(sharding)?.slots ?? [];
+    const children = slots.flatMap(({ isGathering }, first) => (isGathering ? first : [])).join();
+    if (children === '' || this.isUrgent || asker.failure) return false;
+    const now = sharding.host.runtime.now();
+    if (children !== this.#rest.children) this.#rest = { children, end: now + restMillisMax };
+    if (now >= this.#rest.end) return false;
+    sharding.wake(this.#rest.end - now);
+    return true;
+  }
+
   async *#pull(
     asker: Asker,
     { ticket, heads }: Offer,
@@ -155,6 +172,7 @@ export class Fetch implements CopyOwner {
     let batch = await asker.ask<Batch | null>(ticket, { kind: 'begin', shard, since, isPast });
     while (batch) {
       this.#count(batch, heads);
+      if (this.#restsFor(asker)) await until(this.sharding, () => !this.#restsFor(asker));
       yield batch;
       batch = batch.summary ? null : await asker.ask<Batch>(ticket, { kind: 'more', shard });
     }

@@ -7,7 +7,7 @@
 import { balance } from './balancing.js';
 import { cheapest, Layout } from './layout.js';
 import { incomingOf, isAssigned, isLost, type PlacementState, type Slot, type Terms } from './state.js';
-import { hasGathered, startChild } from './splits.js';
+import { awaitsMembers, hasGathered, startChild } from './splits.js';
 import { groupsIn } from './table.js';
 import { isVacant, vacate } from './vacancies.js';
 
@@ -23,16 +23,16 @@ export function plan(state: PlacementState): void {
     if (slot.holders.length > 0) trim(layout, slot, terms);
     else if (!startChild(state, layout, shard)) start(layout, slot, shard, wanted);
   }
+  for (const [first, slot] of slots.entries())
+    if (slot.isGathering && hasGathered(slots, first)) delete slot.isGathering;
   const isShort = ({ holders, staying }: Slot): boolean => holders.length > 0 && staying.length < wanted;
   const short = [...slots.entries()].filter(([, slot]) => isShort(slot));
   short.sort(([, a], [, b]) => a.holders.length - b.holders.length);
   // each shard gets one more replica before any gets two
   for (let round = 0; round < wanted; round++)
-    for (const [shard, slot] of short) if (isShort(slot)) repair(layout, slot, shard, terms);
+    for (const [shard, slot] of short) if (isShort(slot) && !awaitsMembers(slot)) repair(layout, slot, shard, terms);
   const canGrow = ({ staying, stuck }: Slot): boolean =>
     layout.active.some((node) => !staying.includes(node) && !stuck.includes(node));
-  for (const [first, slot] of slots.entries())
-    if (slot.isGathering && hasGathered(slots, first)) delete slot.isGathering;
   if (short.some(([, slot]) => !isShort(slot) || canGrow(slot))) state.isBalanced = false;
   else if (!state.isBalanced && state.calmAt === null && layout.active.length === state.hosts.size)
     state.isBalanced = balance(layout, slots, terms);

@@ -79,3 +79,8 @@ export function hasGathered(slots: readonly Slot[], first: number): boolean {
   const least = holders.length > 1 && staying.length > 1 ? 2 : 1;
   return slot.holders.length >= least && incomingOf(slot).length === 0;
 }
+
+/** True while a child may open with the members that it has. Its calls would wait until a further one had all its state. */
+export function awaitsMembers(slot: Slot): boolean {
+  return slot.isGathering === true && incomingOf(slot).length > 0;
+}

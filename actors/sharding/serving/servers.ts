@@ -23,7 +23,10 @@ export function serverOf(sharding: Sharding, { head }: LocalShard, service: Serv
   const holders = knownPlacement(sharding)?.slots[number]?.holders ?? [];
   const able = state.members.filter(({ node }) => holders.includes(node));
   const own = service === 'watch' ? able.find(({ node }) => node === incarnation.id) : undefined;
-  const chosen = state.members[coordinatorOf(incarnation.domain, state)];
+  // each change of the coordinator repeats the open calls, so a move is to cause only one
+  const eligible =
+    incarnation.domain.isSwitched && able.length < state.members.length ? { ...state, members: able } : state;
+  const chosen = eligible.members[coordinatorOf(incarnation.domain, eligible)];
   return own ?? able.find((each) => each === chosen) ?? able[0];
 }
 

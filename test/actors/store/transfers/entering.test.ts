@@ -172,6 +172,8 @@ test.serial('a group that resumes keeps its second disk, however far that is beh
   await domain.leave('b');
   domain.losePower(...'az');
   tap.delay = slowLink(20);
+  // the group would also resume without c, if that came later
+  domain.disk('a').syncDelay = [20, 20];
   for (const name of 'caz') domain.start(name);
   await domain.until(() => tap.joining > 0);
   await domain.until(write(1));
