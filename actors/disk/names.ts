@@ -32,10 +32,15 @@ const unsafe = /[^a-z0-9_.-]|^[.-]|\.$|^(?=(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|
 
 /** A file name for any text. Different texts get different names, also where the file system ignores case. */
 export function escapeName(text: string): string {
-  const name = text.replace(unsafe, (char) => Buffer.from(char).toString('hex').replace(/../g, '%$&'));
+  const name = text.replace(unsafe, escapeChar);
   if (name.length > 0 && name.length <= lengthMax && !/\p{Surrogate}/u.test(text)) return name;
   const hash = createHash('sha256').update(text, 'utf16le').digest('hex').slice(0, hashLength);
   return `${name.slice(0, lengthMax - hashLength - 1)}~${hash}`;
+}
+
+function escapeChar(char: string): string {
+  // each shard's name has this one
+  return char === '+' ? '%2b' : Buffer.from(char).toString('hex').replace(/../g, '%$&');
 }
 
 /** True if the name looks like a result of `escapeName`. */

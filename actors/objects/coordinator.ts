@@ -4,6 +4,7 @@
  *
  * Invariant: nothing but progress leaves for a caller before its round is confirmed.
  */
+import type { Observable } from 'rxjs';
 import type { Environment } from '../api/index.js';
 import type { LayerPort } from '../sharding/index.js';
 import type { Packed } from '../common/packing.js';
@@ -36,6 +37,8 @@ export interface Site {
   readonly room: Room;
   readonly notices: Notices;
   readonly turns: Turns;
+  /** The ids of the domain's nodes, now and after each change. */
+  readonly nodes: Observable<readonly string[]>;
   /** The size of the transcripts that are kept after their runs. */
   transcriptBytes: number;
   refOf(key: string): unknown;

@@ -1,5 +1,6 @@
 /** The objects of one name in one process: its clients, its replicas and its coordinators, as a layer over keyed actors. */
-import type { Environment } from '../api/index.js';
+import { map, shareReplay } from 'rxjs';
+import { domain, type Environment } from '../api/index.js';
 import type { Connection, KeyedContext, LayerPort, LayerStore, Sharded, ShardLayer } from '../sharding/index.js';
 import { invalid } from '../common/checks.js';
 import type { Packed } from '../common/packing.js';
@@ -32,6 +33,7 @@ import { commit, receive } from './replica/apply.js';
 import { type Commit, decodeEffect, type ObjectTerm } from './replica/codec.js';
 import type { Control } from './replica/records.js';
 import { layerStoreOf } from './replica/store.js';
+import { isBlank } from './rows/blank.js';
 import type { RowStore } from './rows/rows.js';
 import { promiseFor } from './run/context.js';
 import { whyFull } from './run/run.js';
@@ -62,6 +64,8 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
   readonly room: Room;
   readonly notices: Notices;
   readonly turns: Turns;
+  readonly nodes: Site['nodes'];
+  readonly isBlank = isBlank;
   transcriptBytes = 0;
   actors!: Sharded<unknown, Stored>;
   port!: LayerPort;
@@ -74,6 +78,10 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
     readonly store: RowStore,
   ) {
     this.turns = new Turns(env);
+    this.nodes = domain(env.system).views.pipe(
+      map(({ nodes }) => nodes.map(({ id }) => id)),
+      shareReplay({ bufferSize: 1, refCount: true }),
+    );
     this.slots = new Slots(kind);
     this.quota = new Quota(kind);
     this.room = new Room(this, registry.layers);
@@ -146,7 +154,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
   }
 
   storeOf(shared: object): LayerStore<Stored> | undefined {
-    return layerStoreOf(this.env.codec, this.store.rowsOf(shared));
+    return layerStoreOf(this.env.codec, this.store, shared);
   }
 
   convert(shared: object, states: ReadonlyMap<string, Stored>): Iterator<void, object> | undefined {

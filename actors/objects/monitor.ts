@@ -8,6 +8,7 @@ import { storedRowsIn } from './collections/views.js';
 import type { Coordinator, Site } from './coordinator.js';
 import type { Backpressure } from './mailboxes/backpressure.js';
 import type { Control, Letter, Shared, Slot } from './replica/records.js';
+import { isBlank } from './rows/blank.js';
 import { MemoryRows } from './rows/memory.js';
 import type { Rows } from './rows/rows.js';
 import type { Run } from './run/run.js';
@@ -34,6 +35,8 @@ export class Monitor implements LayerMonitor<Packed | undefined, object> {
   }
 
   totals(shared: object): ReturnType<LayerMonitor['totals']> {
+    const none = { count: 0, bytes: 0 };
+    if (isBlank(shared)) return { timers: none, nextAt: Infinity, inbox: none, failed: none };
     const { totals, indexes } = this.#rowsOf(shared).derived;
     const { timers, inboxes, failed } = totals;
     const nextAt = indexes.timers.firstAt ?? this.site?.env.now() ?? 0;

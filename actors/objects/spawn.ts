@@ -76,9 +76,8 @@ export function spawnObjects<State, Methods extends object, Event, Collections =
   }
   if (known.get(name) !== layer) {
     known.set(name, layer);
-    const following = layer.actors.placement.subscribe();
-    following.add(env.onLeave(() => layer.finished()));
-    following.add(() => known.get(name) === layer && known.delete(name));
+    layer.port.whenEnded(env.onLeave(() => layer.finished()));
+    layer.port.whenEnded(() => known.get(name) === layer && known.delete(name));
   }
   return layer.actors as unknown as Objects<State, Methods, Event, Collections>;
 }

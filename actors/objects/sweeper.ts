@@ -1,5 +1,5 @@
 /** Removes the answers that nobody can ask for any more (rule B5). A shard without such answers runs no timer. */
-import { ask, domain, type GroupRef } from '../api/index.js';
+import { ask, type GroupRef } from '../api/index.js';
 import type { Packed } from '../common/packing.js';
 import type { Coordinator } from './coordinator.js';
 import { dependentsIn } from './replica/codec.js';
@@ -15,8 +15,8 @@ export class Sweeper {
   #nodes: readonly string[] = [];
 
   constructor(private readonly coordinator: Coordinator) {
-    const following = domain(coordinator.env.system).views.subscribe((view) => {
-      this.#nodes = view.nodes.map(({ id }) => id);
+    const following = coordinator.site.nodes.subscribe((nodes) => {
+      this.#nodes = nodes;
       this.wake();
     });
     coordinator.term.signal.addEventListener('abort', () => {

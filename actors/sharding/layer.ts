@@ -46,6 +46,8 @@ export interface Term<State, Shared, Commit> {
   readonly signal: AbortSignal;
   /** Names an unbroken run of the shard. The terms of one epoch have all that the earlier ones have confirmed. */
   readonly epoch: string;
+  /** True if the term has begun late, by `ShardLayer.isBlank`. No earlier term has then seen what the shard holds. */
+  readonly wasBlank?: boolean;
   /** The version that the shard runs. */
   readonly version: number;
   /** What the shard's keys share, as far as this replica has applied it. Do not change it. */
@@ -91,6 +93,8 @@ export interface LayerPort {
   watch(key: string, view: string): Observable<unknown>;
   /** Calls `then` once this process's watchers of a key have all that is confirmed now. */
   whenWatched(key: string, then: () => void): void;
+  /** Calls `then` once this process has no part in the shards any more. */
+  whenEnded(then: () => void): void;
   /** Begins the span of a call, or with that span's `context` the span of its run. Undefined if nothing is recorded. */
   span(
     method: string,
@@ -220,6 +224,8 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   commit(state: State, commit: Commit, ctx: never): State | void;
   /** Called when a term of this process has begun. */
   coordinate(term: Term<State, Shared, Commit>): void;
+  /** True if a shard holds no work. Its term then begins only with a connection, or just after a message. */
+  isBlank?(shared: Shared): boolean;
   /** Called once, before `spawnSharded` returns. */
   attach?(port: LayerPort): void;
   /** While it returns true, sends to the key wait at their sources, and other messages are refused. */

@@ -151,9 +151,11 @@ function createSharding(placement: LocalMember, settings: Settings, given: Shard
   };
   const sharding: Sharding = {
     ...{ host, settings, placement, shards, ...code() },
+    heads: [],
     rounds: new Subject(),
     wake: (millis) => reconciler.wake(millis),
     spend: (shard, millis) => growth?.spend(shard, millis),
+    isDormant: (shard) => services?.isDormant(shard) === true,
     isLeaving: false,
     reports: 0,
     unreported: new Map(),

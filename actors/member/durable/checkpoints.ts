@@ -10,7 +10,7 @@ import { familyOf } from '../../disk/names.js';
 import { type Host, type LocalMember, schedule } from '../../host/host.js';
 import { type Capture, CheckpointState } from '../../host/journal/checkpoint-state.js';
 import type { Journal } from '../../host/journal/journal.js';
-import { servedTablets, tabletsIn } from '../../store/keeping/stored-state.js';
+import { servedTablets, tabletsIn, totalOf } from '../../store/keeping/stored-state.js';
 import { type Stores, volumeKey } from '../../store/keeping/stores.js';
 import { hasTablets } from './capturing.js';
 import { flushCapture } from './flushing.js';
@@ -52,7 +52,7 @@ function keepersOf({ members }: Host): Keeper[] {
 }
 
 function dirtyBytesOf({ member: { host, membership } }: Keeper): number {
-  return servedTablets(membership.state).reduce((sum, data) => sum + host.tablets.open(data).dirtyBytes, 0);
+  return totalOf(host.tablets, servedTablets(membership.state), 'dirtyBytes');
 }
 
 /** Compares the node's changes with its budget. Above that, each group that has its share of them flushes. */
@@ -146,7 +146,7 @@ function setTimer(keeper: Keeper, name: keyof CheckpointState['timers'], millis:
 /** How long a flush waits for others before it clones. Slowed writers wait about as long as the clone would take. */
 function patienceOf({ member, checkpoints }: Keeper, { tablets }: Capture): number {
   if (!checkpoints.isSlowed) return sharedMillis.most;
-  const bytes = [...tablets.keys()].reduce((sum, data) => sum + member.host.tablets.open(data).bytes, 0);
+  const bytes = totalOf(member.host.tablets, tablets.keys(), 'bytes');
   return Math.min(Math.max(sharedMillis.slowed, bytes / cloneBytesPerMilli), sharedMillis.most);
 }
 

@@ -16,7 +16,7 @@ import { noRefs } from '../../codec/wire-format.js';
 import { type LocalMember, tell } from '../../host/host.js';
 import type { Journal } from '../../host/journal/journal.js';
 import type { Descent, RowLoan, RowTransfers } from '../../store/row-transfers.js';
-import { copyWith, tabletsIn } from '../../store/keeping/stored-state.js';
+import { copyWith, tabletsIn, totalOf } from '../../store/keeping/stored-state.js';
 import { behind, withHeads } from '../state-head.js';
 import { refusing, startInstead } from '../transfer.js';
 import { addState } from './snapshots.js';
@@ -30,7 +30,7 @@ const lentBytesMin = 64 * 1024;
 export function hasRowsToLend({ host, group, membership }: LocalMember): boolean {
   const tablets = host.routes.get(group)?.rows ? tabletsIn(membership.state) : [];
   if (tablets.some(({ base }) => base)) return true;
-  return tablets.reduce((sum, data) => sum + host.tablets.open(data).bytes, 0) >= lentBytesMin;
+  return totalOf(host.tablets, tablets, 'bytes') >= lentBytesMin;
 }
 
 /** That of the member's state in its present view, or at the start of the next. Those who go on have delivered the same. */

@@ -34,7 +34,8 @@ export class Delivery {
     private readonly executor: Executor,
     private readonly receipts: Receipts,
   ) {
-    this.#inherited = executor.coordinator.rows.derived.totals.highestLetter;
+    const { term, rows } = executor.coordinator;
+    this.#inherited = term.wasBlank ? 0 : rows.derived.totals.highestLetter;
   }
 
   /** Runs a letter as a task of its key. */

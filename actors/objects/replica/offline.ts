@@ -20,7 +20,7 @@ export function offlineLayer(codec: Codec, store: RowStore): OfflineLayer {
     coordinate: () => undefined,
     receive: (state, message, ctx) => receive(codec, state, message, ctx, rowsIn(ctx)),
     commit: (state, encoded, ctx) => commit(codec, state, encoded.map(decodeEffect), ctx, rowsIn(ctx)),
-    storeOf: (shared) => layerStoreOf(codec, store.rowsOf(shared)),
+    storeOf: (shared) => layerStoreOf(codec, store, shared),
     convert: (shared, states) => store.convert?.(shared, states),
   };
 }

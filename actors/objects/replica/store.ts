@@ -2,7 +2,8 @@
 import type { Codec } from '../../api/index.js';
 import type { KeyedContext, LayerStore } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
-import type { Later, Rows } from '../rows/rows.js';
+import type { Later, Rows, RowStore, States } from '../rows/rows.js';
+import { isStored } from '../rows/stored/data.js';
 import { commit, receive } from './apply.js';
 import { type Commit, decodeEffect } from './codec.js';
 import type { Effect } from './records.js';
@@ -10,17 +11,29 @@ import type { Effect } from './records.js';
 /** These effects read no stored row, and change none that another reads. Most commits have no others. */
 const blindKinds = new Set<unknown>(['state', 'count', 'answer', 'forget', 'emit', 'send'] satisfies Effect['kind'][]);
 
-/** Undefined for rows that never wait. */
-export function layerStoreOf(codec: Codec, rows: Rows): LayerStore<Packed> | undefined {
-  return rows.states && new RowsAsStore(codec, rows, rows.states);
+/** Undefined for rows that never wait. Asking opens no rows. */
+export function layerStoreOf(
+  codec: Codec,
+  store: Pick<RowStore, 'rowsOf'>,
+  shared: object,
+): LayerStore<Packed> | undefined {
+  return isStored(shared) ? new RowsAsStore(codec, store, shared) : undefined;
 }
 
 class RowsAsStore implements LayerStore<Packed> {
   constructor(
     private readonly codec: Codec,
-    private readonly rows: Rows,
-    private readonly states: NonNullable<Rows['states']>,
+    private readonly store: Pick<RowStore, 'rowsOf'>,
+    private readonly shared: object,
   ) {}
+
+  get rows(): Rows {
+    return this.store.rowsOf(this.shared);
+  }
+
+  get states(): States {
+    return this.rows.states as States;
+  }
 
   /** The trial is the replica's own function, so no list of what a message needs can fall behind that. */
   load<T>({ key, message, isCommit }: Parameters<LayerStore['load']>[0], apply: () => Later<T>): Later<T> {

@@ -5,7 +5,7 @@
 import { timersMax } from '../../../lib/limits.js';
 import { sizeOf } from '../../codec/snapshot.js';
 import { isBacklogged } from '../../host/replica/system-state.js';
-import { isStored, servedTablets } from '../../store/keeping/stored-state.js';
+import { isStored, servedTablets, totalOf } from '../../store/keeping/stored-state.js';
 import { activeHosts, incomingOf, type Slot } from '../placement/state.js';
 import { nextOf } from '../placement/table.js';
 import { currentPlacement, historyOf, type LocalShard, partOf, type Sharding } from './sharding.js';
@@ -77,7 +77,7 @@ export class Growth {
     const hosts = activeHosts(state).length;
     this.#weigh(state.slots);
     if (!state.isBulky && hasBulk(sharding)) sharding.wake();
-    for (const head of sharding.shards.filter(({ member }) => member)) {
+    for (const head of sharding.heads.filter(({ member }) => member)) {
       const { number: first } = head;
       const next = nextOf(state.slots, first);
       if (next === first + 1) continue;
@@ -133,12 +133,12 @@ export class Growth {
 }
 
 /** True if this node stores so many rows of the actors that a host which goes leaves vacancies (rule Z4). */
-export function hasBulk({ shards }: Sharding): boolean {
-  return sumOf(shards.filter(historyOf).map(({ member }) => storedBytesOf(member))) >= bulkBytesMin;
+export function hasBulk({ heads }: Sharding): boolean {
+  return sumOf(heads.filter(historyOf).map(({ member }) => storedBytesOf(member))) >= bulkBytesMin;
 }
 
 function storedBytesOf(member: LocalShard['member']): number {
-  return member ? sumOf(servedTablets(member.membership.state).map((data) => member.host.tablets.open(data).bytes)) : 0;
+  return member ? totalOf(member.host.tablets, servedTablets(member.membership.state), 'bytes') : 0;
 }
 
 function residentOf(shared: unknown): unknown {

@@ -9,6 +9,7 @@ import type { Config } from '../../../lib/membership/configuration.js';
 import type { Fate } from '../../disk/discarding.js';
 import type { LogFile } from '../../disk/log-file.js';
 import { isAssigned, type PlacementState } from '../placement/state.js';
+import { groupsIn } from '../placement/table.js';
 import type { LocalShard, Sharding } from './sharding.js';
 
 /** While a shard has no holder, the node polls this often for logs that a dead node has left. In milliseconds. */
@@ -31,12 +32,12 @@ export class ShardLogs {
 
   /** Begins a scan if one is due. */
   review(state: PlacementState): void {
-    const { host, settings, shards } = this.sharding;
+    const { host, settings, heads } = this.sharding;
     if (!settings.isDurable) return;
-    for (const shard of shards) if (shard.member) this.#unjudged.add(shard);
+    for (const shard of heads) if (shard.member) this.#unjudged.add(shard);
     if (this.#isScanning) return;
     const obsolete = [...this.#unjudged].filter((shard) => this.#isObsolete(state, shard));
-    const isMissing = state.slots.some(({ holders, phase }) => holders.length === 0 && phase === 'begun');
+    const isMissing = groupsIn(state.slots).some(([, { holders, phase }]) => holders.length === 0 && phase === 'begun');
     const wait = this.found ? this.#scannedAt + pollMillis - host.runtime.now() : 0;
     const arrivals = host.disk?.folder.successor.arrivals ?? 0;
     const hasArrivals = arrivals > this.#arrivals;

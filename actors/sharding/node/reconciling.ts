@@ -86,10 +86,10 @@ export class Reconciler {
       sharding.isAccepted = true;
       followTable(sharding, state);
       // while hosts keep coming, the next may bring the disk
-      if (state.hosts.size > this.#hosts) for (const shard of sharding.shards) shard.lostSince = undefined;
+      if (state.hosts.size > this.#hosts) for (const shard of sharding.heads) shard.lostSince = undefined;
       this.#hosts = state.hosts.size;
-      for (const [number, slot] of state.slots.entries())
-        watchLoss(sharding, sharding.shards[number] as LocalShard, slot);
+      if (state.terms)
+        for (const shard of sharding.heads) watchLoss(sharding, shard, state.slots[shard.number] as Slot);
       if (sharding.settings.isHost && !this.#isReporting) this.#act(state);
     }
     sharding.rounds.next();
@@ -97,8 +97,8 @@ export class Reconciler {
 
   #act(state: PlacementState): void {
     const { sharding } = this;
-    if (state.terms) for (const shard of sharding.shards) follow(sharding, shard, slotFor(sharding, state, shard));
-    if (state.terms) for (const shard of sharding.shards) this.#splits.advance(state, shard);
+    if (state.terms) for (const shard of sharding.heads) follow(sharding, shard, slotFor(sharding, state, shard));
+    if (state.terms) for (const shard of sharding.heads) this.#splits.advance(state, shard);
     this.#logs.review(state);
     if (this.#splits.awaitsSwitch(state)) return;
     const report = this.#logs.found && reportOf(sharding, state, this.#logs.found);
@@ -155,10 +155,15 @@ export class Reconciler {
 function followTable(sharding: Sharding, { slots }: PlacementState): void {
   const { shards } = sharding;
   sharding.knowsTable = slots.length > 0;
+  let hasNewHead = false;
   for (const shard of shards) {
     const { number } = shard;
     shard.head = slots[number]?.phase === 'inside' ? (shards[number - 1] as LocalShard).head : shard;
+    if (shard.head !== shard || shard.hasHeaded || !sharding.knowsTable) continue;
+    shard.hasHeaded = true;
+    hasNewHead = true;
   }
+  if (hasNewHead) sharding.heads = shards.filter(({ hasHeaded }) => hasHeaded);
 }
 
 /** Why this node cannot take part (rule Z1). Groups and logs may show another number of shards before any host does. */

@@ -21,7 +21,7 @@ const pulseMillis = 3000;
 /** The next report; undefined if there is nothing to tell. `found` are the shards in this node's directory. */
 export function reportOf(sharding: Sharding, state: PlacementState, found: readonly number[]): Report | undefined {
   // no scan has seen the log of a member that was excluded, and only a host with a log fills a vacancy
-  const returning = sharding.shards.filter(
+  const returning = sharding.heads.filter(
     (shard) => state.terms && isReturning(shard, state.slots[shard.number] as Slot),
   );
   const logs = [...new Set([...found, ...returning.map(({ number }) => number)])];
@@ -29,9 +29,9 @@ export function reportOf(sharding: Sharding, state: PlacementState, found: reado
   const node = host.incarnation.id;
   const known = state.hosts.get(node);
   // a leaver that was excluded meanwhile comes back for the sake of its copies
-  if (!known && isLeaving && sharding.shards.every(({ member }) => !member)) return undefined;
+  if (!known && isLeaving && sharding.heads.every(({ member }) => !member)) return undefined;
   if (!known) return { kind: 'report', node, hello: helloOf(sharding, state), isLeaving, logs, shards: [] };
-  const shards = sharding.shards.flatMap((shard) => {
+  const shards = sharding.heads.flatMap((shard) => {
     const slot = state.slots[shard.number] as Slot;
     if (slot.phase === 'inside' || slot.clearer !== undefined) return [];
     const news = newsOf(sharding, shard, slot);

@@ -27,6 +27,8 @@ export interface Sharding {
   readonly placement: LocalMember;
   /** By number. */
   readonly shards: readonly LocalShard[];
+  /** Those at which a round has ever found a group to begin, in order. No other has a member, so rounds walk only these. */
+  heads: readonly LocalShard[];
   /** The function and the props of each shard's group. */
   readonly f: ReplicatedFunc<ShardState, ShardMessage>;
   readonly props: ReplicatedProps<ShardState, ShardMessage>;
@@ -38,6 +40,8 @@ export interface Sharding {
   wake(millis?: number): void;
   /** See `LayerPort.spend`. */
   spend(shard: number, millis: number): void;
+  /** True if this node coordinates the shard, which needs no term yet: see serving/terms.ts. */
+  isDormant(shard: LocalShard): boolean;
   /** True once the node has found that its settings fit the placement's. */
   isAccepted?: true;
   /** True if the last round has found which group holds each shard. */
@@ -62,6 +66,8 @@ export interface Sharding {
 export class LocalShard {
   /** The first shard of the group that holds this one, as of the last round. A split may have taken it away since. */
   head: LocalShard = this;
+  /** True if it is among `Sharding.heads`. */
+  hasHeaded = false;
   /** True if this process has given it up with another shard of its group, and has not been asked to since. */
   isGivenUp = false;
   givingUp: Promise<void> | undefined;

@@ -65,14 +65,14 @@ function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']>
   const active = new Set(activeHosts(state));
   const wanted = Math.min(state.terms?.replicas ?? 0, active.size);
   const linesOf = (fits: (slot: Slot) => boolean, what: string): string[] => {
-    const shards = slotsByShard(state.slots).flatMap((slot, shard) => (fits(slot) ? [shard] : []));
+    const shards = groupsIn(state.slots).flatMap(([first, slot]) => (fits(slot) ? shardsFrom(state.slots, first) : []));
     return shards.length > 0 ? [`'${name}': ${shardsThat(state.slots, shards, 'is', 'are')} ${what}`] : [];
   };
   // the parent of a group that gathers still has its copies
   const isShort = (slot: Slot): boolean =>
     !isLost(slot) && !slot.isGathering && slot.holders.filter((node) => active.has(node)).length < wanted;
   const [short, lost] = [linesOf(isShort, 'short of a copy'), linesOf(isLost, 'lost')];
-  short.push(...sharding.shards.flatMap(({ clash }) => clash?.message ?? []));
+  short.push(...sharding.heads.flatMap(({ clash }) => clash?.message ?? []));
   return isHost ? { awaited: short, others: lost } : { awaited: [], others: [...short, ...lost] };
 }
 
@@ -162,7 +162,10 @@ function unrestOf(sharding: Sharding): string | undefined {
     const [node, shard] = [host.incarnation.id, shards[number] as LocalShard];
     const what =
       unrestOfShard(node, shard, slot, state.hosts.size > 0) ??
-      settings.layer?.monitor?.unrest(number, serverOf(sharding, shard, 'term')?.node === node);
+      settings.layer?.monitor?.unrest(
+        number,
+        serverOf(sharding, shard, 'term')?.node === node && !sharding.isDormant(shard),
+      );
     if (what !== undefined) return `shard ${number} ${what}`;
   }
   if (state.slots.some(({ recorded }) => recorded?.isParting) && !state.slots.some(isLost)) return 'a group splits';

@@ -28,7 +28,7 @@ export class Layout {
     this.active = this.#hasPreference ? active.sort((one, other) => scoreOf(one) - scoreOf(other)) : active;
     this.#zones = new Set(this.active.map((node) => this.host(node).zone)).size;
     this.#machines = new Set(this.active.map((node) => this.host(node).machine)).size;
-    for (const slot of state.slots) this.#count(slot, 1);
+    for (const [, slot] of groupsIn(state.slots)) this.#count(slot, 1);
   }
 
   /** The shards that stay at a node. */

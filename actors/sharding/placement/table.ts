@@ -21,7 +21,9 @@ export function nextOf(slots: readonly Slot[], shard: number): number {
 
 /** The first shard and the slot of each group. */
 export function groupsIn(slots: readonly Slot[]): [first: number, slot: Slot][] {
-  return [...slots.entries()].filter(([, { phase }]) => phase !== 'inside');
+  const groups: [number, Slot][] = [];
+  for (let first = 0; first < slots.length; first = nextOf(slots, first)) groups.push([first, slots[first] as Slot]);
+  return groups;
 }
 
 /** For each shard, the slot of its group. */

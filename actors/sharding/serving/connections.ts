@@ -34,9 +34,20 @@ interface Dialer {
   attempt?: { readonly end: End; readonly server: Server; readonly head: LocalShard } | undefined;
 }
 
-/** Names a service. A connection is made with one group, whose view tells its client when it has ended. */
-function nameOfService(service: unknown, shard: unknown, first = shard): string {
-  return `${String(service)} ${String(shard)} ${String(first)}`;
+/** The servers that one poll has found, by the first shards of their groups. */
+type Servers = Record<ServiceName, Map<LocalShard, Server | undefined>>;
+
+/** What a `hello` asks for. A connection is made with one group, whose view tells its client when it has ended. */
+export interface Wish {
+  readonly service: unknown;
+  readonly shard: number;
+  readonly first: number;
+}
+
+/** A service that runs here. Its connections close when the signal aborts. */
+export interface Acceptor {
+  readonly signal: AbortSignal;
+  accept(connection: Connection): void;
 }
 
 /** Another node, or this one. */
@@ -72,12 +83,13 @@ class End implements Connection {
   isOpen = false;
   onMessage?: (cells: Cells) => void;
   onClose?: () => void;
+  #among: Set<End> | undefined;
 
   constructor(
     private readonly peer: Peer,
     private readonly number: number,
     readonly client: string,
-    readonly to: Dialer | { readonly name: string },
+    readonly to: Dialer | Wish,
   ) {
     peer.ends.set(number, this);
   }
@@ -90,6 +102,12 @@ class End implements Connection {
     if (this.isOpen) this.peer.put(-this.number, Step.message, cells);
   }
 
+  /** Keeps it in this set, and no other, until it closes. */
+  moveTo(ends: Set<End>): void {
+    this.#among?.delete(this);
+    this.#among = ends.add(this);
+  }
+
   open(accept: (connection: Connection) => void): void {
     this.isOpen = true;
     if (this.number < 0) this.peer.put(-this.number, Step.open, []);
@@ -99,6 +117,7 @@ class End implements Connection {
   close(refusal = ''): void {
     if (!this.peer.ends.delete(this.number)) return;
     this.isOpen = false;
+    this.#among?.delete(this);
     this.peer.put(-this.number, Step.close, [refusal]);
     if ('onOpen' in this.to) this.to.attempt = undefined;
     this.onClose?.();
@@ -109,11 +128,16 @@ class End implements Connection {
 export class Connections {
   readonly #peers = new Map<NodeId, Peer>();
   readonly #dialers = new Set<Dialer>();
-  /** The services that run here, by their names. */
-  readonly #services = new Map<string, (connection: Connection) => void>();
+  /** The server's ends: those of each service, and those whose service does not run. */
+  readonly #served = new Map<Acceptor, Set<End>>();
+  readonly #waiting = new Set<End>();
   #self: NodeId | undefined;
 
-  constructor(private readonly sharding: Sharding) {}
+  /** `serviceFor` may begin the service. */
+  constructor(
+    private readonly sharding: Sharding,
+    private readonly serviceFor: (wish: Wish) => Acceptor | undefined,
+  ) {}
 
   /** See `LayerPort.dialer`. */
   dialer(dialer: Dialer): () => void {
@@ -125,29 +149,17 @@ export class Connections {
     };
   }
 
-  /** Runs a service until the signal aborts. */
-  serve(
-    shard: number,
-    first: number,
-    service: ServiceName,
-    signal: AbortSignal,
-    accept: (connection: Connection) => void,
-  ): void {
-    const name = nameOfService(service, shard, first);
-    const isServed = ({ to }: End): boolean => 'name' in to && to.name === name;
-    const ends = (): End[] => [...this.#peers.values()].flatMap((peer) => [...peer.ends.values()].filter(isServed));
-    this.#services.set(name, accept);
-    signal.addEventListener('abort', () => {
-      this.#services.delete(name);
-      for (const end of ends()) end.close();
-    });
-    for (const end of ends()) end.open(accept);
+  /** Opens the waiting connections whose services can run now. */
+  admitWaiting(): void {
+    for (const end of this.#waiting) this.#admit(end);
   }
 
   /** Follows the domain and the placement. */
   poll(): void {
     this.#dropDeparted();
-    for (const dialer of [...this.#dialers]) this.#dial(dialer);
+    this.admitWaiting();
+    const servers: Servers = { term: new Map(), watch: new Map() };
+    for (const dialer of [...this.#dialers]) this.#dial(dialer, undefined, servers);
   }
 
   /** Takes a frame. */
@@ -160,7 +172,11 @@ export class Connections {
       const cells = frame.slice(at, (at += count >>> 0));
       const shard = step === Step.hello && shards[Number(cells[0])];
       const end = shard
-        ? new End(peer, number, from, { name: nameOfService(cells[1], cells[0], cells[2]) })
+        ? new End(peer, number, from, {
+            service: cells[1],
+            shard: shard.number,
+            first: Number(cells[2] ?? shard.number),
+          })
         : peer.ends.get(number);
       if (!end) continue;
       const { to } = end;
@@ -170,20 +186,40 @@ export class Connections {
       else if (step === Step.close) {
         end.close();
         if ('onOpen' in to) this.#dial(to, cells[0] ? new RequestRefused(settings.name, String(cells[0])) : undefined);
-      } else {
-        const accept = 'onOpen' in to ? to.onOpen : this.#services.get(to.name);
-        if (accept) end.open(accept);
+      } else if ('onOpen' in to) end.open(to.onOpen);
+      else {
+        end.moveTo(this.#waiting);
+        this.#admit(end);
       }
     }
   }
 
+  #admit(end: End): void {
+    const service = this.serviceFor(end.to as Wish);
+    if (!service) return;
+    end.moveTo(this.#served.get(service) ?? this.#follow(service));
+    end.open((each) => service.accept(each));
+  }
+
+  #follow(service: Acceptor): Set<End> {
+    const ends = new Set<End>();
+    this.#served.set(service, ends);
+    service.signal.addEventListener('abort', () => {
+      this.#served.delete(service);
+      for (const end of ends) end.close();
+    });
+    return ends;
+  }
+
   /** An open connection stays while its server is a member, so that a client never has two in one term. */
-  #dial(dialer: Dialer, refusal?: Error): void {
+  #dial(dialer: Dialer, refusal?: Error, servers?: Servers): void {
     const { sharding } = this;
     const { host } = sharding;
     const { shard, service, attempt } = dialer;
     const error = refusal ?? sharding.end ?? host.routes.get(shard.group)?.refusal();
-    const server = error ? undefined : serverOf(sharding, shard, service);
+    const known = servers?.[service] ?? new Map<LocalShard, Server | undefined>();
+    if (!known.has(shard.head)) known.set(shard.head, serverOf(sharding, shard, service));
+    const server = error ? undefined : known.get(shard.head);
     const isWanted = attempt && !error && (attempt.end.isOpen || attempt.server.node === server?.node);
     if (isWanted && attempt.head === shard.head && isAmong(sharding, shard.head, attempt.server)) return;
     attempt?.end.close();

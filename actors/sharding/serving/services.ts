@@ -4,12 +4,12 @@ import { entryOf } from '../../../lib/lists.js';
 import { decodeValue } from '../../codec/values.js';
 import type { LayerPort } from '../layer.js';
 import { isToConvert } from '../shard/converting.js';
-import { partsOf, type ShardState } from '../shard/state.js';
+import { partAt, type ShardState } from '../shard/state.js';
 import { type LocalShard, partOf, shardFor, type Sharding } from '../node/sharding.js';
 import { timeRun } from '../node/slow-keys.js';
-import { Connections } from './connections.js';
+import { type Acceptor, Connections, type Wish } from './connections.js';
 import { canServe, serverOf } from './servers.js';
-import { OwnTerm } from './term.js';
+import { Terms } from './terms.js';
 import { Watched } from './watched.js';
 import { Watching } from './watching.js';
 import { Tenure } from './tenure.js';
@@ -23,9 +23,10 @@ const lull = { patience: 30_000, poll: 200 };
 /** The services of one group, by the places of their shards in it. */
 interface Running {
   readonly first: number;
-  watched: Watched[];
+  /** Each begins with its first connection. One that has ended stays for the pause. */
+  readonly watched: Map<number, Watched>;
   tenure?: Tenure;
-  terms: OwnTerm[];
+  terms?: Terms;
   begunAt: number;
   /** Since when a tenure has kept its shards from their conversion. */
   outdatedAt?: number;
@@ -39,9 +40,9 @@ export class Services implements LayerPort {
   readonly #watching = new Map<LocalShard, Watching>();
 
   constructor(private readonly sharding: Sharding) {
-    this.connections = new Connections(sharding);
+    this.connections = new Connections(sharding, (wish) => this.#serviceFor(wish));
     const poll = (): void => {
-      for (const shard of sharding.shards) this.#poll(shard);
+      for (const shard of sharding.heads) this.#poll(shard);
       this.connections.poll();
     };
     sharding.rounds
@@ -75,6 +76,10 @@ export class Services implements LayerPort {
     else this.watchingOf(key).whenCurrent(key, then);
   }
 
+  whenEnded(then: () => void): void {
+    this.sharding.rounds.subscribe({ complete: then });
+  }
+
   span(method: string, context?: Uint8Array): ReturnType<LayerPort['span']> {
     return this.sharding.host.tracing?.call(this.sharding.settings.name, method, context);
   }
@@ -98,9 +103,26 @@ export class Services implements LayerPort {
     const running = this.#running.get(group);
     if (!running) return;
     if (key === undefined) return running.watched.forEach((each) => each.touch(undefined));
-    const term = running.terms[shard - running.first];
-    running.watched[shard - running.first]?.touch(key, commit);
-    if (term?.signal.aborted === false) term.onApply?.(key);
+    running.watched.get(shard - running.first)?.touch(key, commit);
+    running.terms?.touch(shard - running.first, key);
+  }
+
+  /** See `Sharding.isDormant`. */
+  isDormant({ head, number }: LocalShard): boolean {
+    return this.#running.get(head.group)?.terms?.isDormant(number - head.number) === true;
+  }
+
+  #serviceFor({ service, shard, first }: Wish): Acceptor | undefined {
+    const { sharding } = this;
+    const { member, group = '' } = sharding.shards[first] ?? {};
+    const running = this.#running.get(group);
+    const offset = shard - first;
+    if (!running || !member || sharding.end) return undefined;
+    if (service === 'term') return running.terms?.wake(offset);
+    if (service !== 'watch' || !canServe(member) || !partAt(member.membership.state as ShardState, offset))
+      return undefined;
+    const watched = entryOf(running.watched, offset, () => new Watched(sharding, member, offset));
+    return watched.check() ? watched : undefined;
   }
 
   #poll(shard: LocalShard): void {
@@ -108,27 +130,17 @@ export class Services implements LayerPort {
     const { host, settings } = sharding;
     const { member, group, number: first } = shard;
     if (!member && !this.#running.has(group)) return;
-    const running = entryOf(this.#running, group, (): Running => ({
-      first,
-      watched: [],
-      terms: [],
-      begunAt: -Infinity,
-    }));
+    const running = entryOf(this.#running, group, (): Running => ({ first, watched: new Map(), begunAt: -Infinity }));
     const isChosen = !!settings.layer && serverOf(sharding, shard, 'term')?.node === host.incarnation.id;
     const lacksTerm = !running.tenure?.check(isChosen && !sharding.end && !this.#endsToConvert(running)) && isChosen;
-    running.terms = running.terms.filter((term) => term.check());
-    const lacking = running.watched.map((each) => !each.check(!sharding.end));
-    if (!member || sharding.end || !canServe(member)) return void (running.watched = []);
-    const { length } = partsOf(member.membership.state as ShardState);
-    const unwatched = Array.from({ length }, (_, offset) => offset).filter((offset) => lacking[offset] ?? true);
-    if (unwatched.length === 0 && !lacksTerm) return;
+    running.terms?.check();
+    const ended = [...running.watched].filter(([, each]) => !each.check(!sharding.end));
+    if (!member || sharding.end || !canServe(member)) return running.watched.clear();
+    if (ended.length === 0 && !lacksTerm) return;
     const pause = running.begunAt + pauseMillis - host.runtime.now();
     if (pause > 0) return sharding.wake(pause);
     running.begunAt = host.runtime.now();
-    for (const offset of unwatched) {
-      const watched = (running.watched[offset] = new Watched(sharding, member, offset));
-      this.connections.serve(first + offset, first, 'watch', watched.signal, (each) => watched.accept(each));
-    }
+    for (const [offset] of ended) running.watched.delete(offset);
     if (lacksTerm) void this.#coordinate(running, (running.tenure = new Tenure(sharding, member)));
   }
 
@@ -136,9 +148,9 @@ export class Services implements LayerPort {
   #endsToConvert(running: Running): boolean {
     const { host, settings } = this.sharding;
     const { tenure, terms } = running;
-    if (!tenure?.check() || tenure.converts || !isToConvert(tenure.member, settings)) return false;
+    if (!tenure?.check() || !tenure.isBeforeSwitch || !isToConvert(tenure.member, settings)) return false;
     running.outdatedAt ??= host.runtime.now();
-    const isBusy = terms.some(({ shard }) => settings.layer?.monitor?.unrest(shard, false) !== undefined);
+    const isBusy = terms?.shards.some((shard) => settings.layer?.monitor?.unrest(shard, false) !== undefined);
     if (!isBusy || host.runtime.now() >= running.outdatedAt + lull.patience) return true;
     this.sharding.wake(lull.poll);
     return false;
@@ -146,14 +158,7 @@ export class Services implements LayerPort {
 
   async #coordinate(running: Running, tenure: Tenure): Promise<void> {
     if (!(await tenure.claim()) || !tenure.check()) return;
-    const { first } = running;
-    const terms = partsOf(tenure.state).map((_, offset) => new OwnTerm(tenure, first + offset, offset));
-    running.terms = terms;
-    tenure.signal.addEventListener('abort', () => terms.forEach((term) => term.check()));
-    for (const term of terms) {
-      if (term.check()) this.sharding.settings.layer?.coordinate(term);
-      if (term.check())
-        this.connections.serve(term.shard, first, 'term', term.signal, (each) => term.onConnection?.(each));
-    }
+    running.terms = new Terms(tenure, running.first);
+    this.connections.admitWaiting();
   }
 }

@@ -20,8 +20,8 @@ const roundCommits = 256;
 
 /** A tenure of this node. */
 export class Tenure extends Service {
-  /** True if its claim converts the shards. */
-  converts = false;
+  /** Otherwise its claim has converted all shards that need it. */
+  readonly isBeforeSwitch = !this.member.host.switching.isDone;
   /** 0 until the claim is confirmed. */
   #id = 0;
   #commits = 0;
@@ -33,13 +33,13 @@ export class Tenure extends Service {
   #isDue = false;
   #underway = 0;
   #confirmed = Promise.resolve(true);
-  readonly #shard = this.sharding.shards.find(({ group }) => group === this.member.group);
+  readonly #shard = this.sharding.heads.find(({ group }) => group === this.member.group);
   readonly #delay = new CommitDelay(this.member.host.runtime, () => this.#pace());
 
   /** Resolves with true if the tenure has begun. */
   async claim(): Promise<boolean> {
-    this.converts = isToConvert(this.member, this.sharding.settings);
-    this.#send(this.converts ? [null, 'claim', true] : [null, 'claim']);
+    const converts = isToConvert(this.member, this.sharding.settings);
+    this.#send(converts ? [null, 'claim', true] : [null, 'claim']);
     if (!(await this.#round())) return false;
     const { term } = this.state;
     this.#id = term?.id ?? 0;

@@ -20,6 +20,7 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
     private readonly tenure: Tenure,
     readonly shard: number,
     offset: number,
+    readonly wasBlank: boolean,
   ) {
     super(tenure.sharding, tenure.member, offset);
     this.#lastPart = must(partAt(this.state, offset), 'the part of a new term');
@@ -53,6 +54,10 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
 
   override check(isWanted = true): boolean {
     return super.check(isWanted && this.tenure.check());
+  }
+
+  accept(connection: Connection): void {
+    this.onConnection?.(connection);
   }
 
   stateOf(key: string): unknown {

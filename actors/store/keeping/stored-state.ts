@@ -1,6 +1,6 @@
 /** Finds the tablets in the state of a group of shards. A shard in the stored form has its tablet at `shared.$tablet`. */
 import { copyOfValue } from '../../codec/copying.js';
-import type { TabletData } from '../tablet-types.js';
+import type { Tablet, TabletData } from '../tablet-types.js';
 
 interface StoredPart {
   readonly shared?: { readonly $tablet?: TabletData };
@@ -17,7 +17,7 @@ export function isStored(state: unknown): boolean {
 }
 
 function tabletsOf(parts: readonly StoredPart[]): TabletData[] {
-  return parts.flatMap(({ shared }) => shared?.$tablet ?? []);
+  return parts.map(({ shared }) => shared?.$tablet).filter((data) => data !== undefined);
 }
 
 /** The tablets of the shards that the group serves, in their order. */
@@ -29,6 +29,17 @@ export function servedTablets(state: unknown): TabletData[] {
 /** Those, and then the tablets of its parting. */
 export function tabletsIn(state: unknown): TabletData[] {
   return [...servedTablets(state), ...tabletsOf((state as StoredState | undefined)?.parting?.parts ?? [])];
+}
+
+/** Adds up a size of these tablets, and opens none that has no rows. */
+export function totalOf(
+  home: { open(data: TabletData): Tablet },
+  all: Iterable<TabletData>,
+  size: 'bytes' | 'dirtyBytes',
+): number {
+  let sum = 0;
+  for (const data of all) if (data.base || data.changes.size > 0) sum += home.open(data)[size];
+  return sum;
 }
 
 /** The first shard of its parting; undefined outside a split. */

@@ -1,10 +1,12 @@
 /** The mutants of rows: see B9 in docs/internals/protocol.md. */
 import type { Mutant } from './list.js';
+import { dormantMutants } from './dormant.js';
 import { storedRowMutants } from './stored-rows.js';
 
 /** They are among those of objects. */
 export const rowMutants: readonly Mutant[] = [
   ...storedRowMutants,
+  ...dormantMutants,
   {
     name: "a task runs before its object's state is loaded",
     rule: 'B9',

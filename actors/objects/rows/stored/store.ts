@@ -4,6 +4,7 @@ import type { Packed } from '../../../common/packing.js';
 import type { TabletData, TabletRows } from '../../../store/tablet-types.js';
 import { leadOldLetters } from '../../erasing/leads.js';
 import { emptyShared, type Shared } from '../../replica/records.js';
+import { isBlank } from '../blank.js';
 import { copyRows } from '../copying.js';
 import { MemoryRows, MemoryStore } from '../memory.js';
 import type { Rows, RowStore } from '../rows.js';
@@ -31,6 +32,7 @@ export class TabletStore implements RowStore {
 
   *convert(shared: object, states: ReadonlyMap<string, Packed | undefined>): Generator<void, StoredShared> {
     const stored = emptyStored();
+    if (states.size === 0 && isBlank(shared)) return stored;
     const rows = this.#open(stored);
     const before = new MemoryRows(shared as Shared);
     yield* copyRows(before, rows);

@@ -5,7 +5,7 @@ import type { Receipt } from '../../receipts/records.js';
 import { type FailedLetter, type KeptMemo, type Letter, type Slot, weightOf } from '../../replica/records.js';
 import { indexesOf, type Rule, rules } from '../derived.js';
 import { EventTable, MapTable, sessionTables } from '../memory-tables.js';
-import type { Counters, Derived, IndexName, Later, Rows, States } from '../rows.js';
+import type { Counters, Derived, IndexName, Later, Rows, States, Tables } from '../rows.js';
 import { Boxes, type BoxPlan } from './boxes.js';
 import { type Bystanders, emptyBystanders, type SectionName, type StoredShared } from './data.js';
 import { indexPrefixes, listForm, plainForm, prefixes } from './layout.js';
@@ -32,20 +32,14 @@ export class StoredRows implements Rows {
   readonly sweepMax = 512;
   readonly states: States;
   readonly items: Rows['items'];
-  readonly inboxes: Rows['inboxes'];
-  readonly timers: Rows['timers'];
-  readonly failed: Rows['failed'];
-  readonly named: Rows['named'];
   readonly memos: Rows['memos'];
   readonly journals: Rows['journals'];
-  readonly entries: Rows['entries'];
   readonly accounts: Rows['accounts'];
   readonly receipts: StoredReceipts;
   readonly expiry: StoredReceipts;
-  readonly clients: Rows['clients'];
-  readonly held: Rows['held'];
-  readonly authors: Rows['authors'];
   readonly inboxSizes: Rows['inboxSizes'];
+  /** The tables that plain calls do not need begin with their first use. */
+  readonly #made: { -readonly [Name in keyof Tables]?: Tables[Name] } = {};
   readonly #ground: Ground;
   readonly #counters: Shielded<StoredShared['counters']>;
   readonly #derived: Shielded<Derived>;
@@ -75,28 +69,60 @@ export class StoredRows implements Rows {
     this.states = new StoredStates(tablet, this.#counters);
     this.items = new StoredItems(tablet);
     this.inboxSizes = { sizeOf: (key) => data.inboxSizes.get(key) ?? 0, owners: () => data.inboxSizes.keys() };
-    this.inboxes = this.#boxes('inboxes', {
+    this.memos = this.#table('memos', { form: memoForm, frontBytesMax: 0, isReadLate: true }, rules.memos);
+    this.journals = this.#table('journals', {}, rules.journals);
+    this.accounts = this.#table('accounts', { frontBytesMax: Infinity });
+    this.receipts = new StoredReceipts(ground, this.#section('receipts', { form: receiptForm }), data.expiry);
+    this.expiry = this.receipts;
+  }
+
+  get inboxes(): Rows['inboxes'] {
+    this.#made.inboxes ??= this.#boxes('inboxes', {
       form: letterForm,
       onChange: this.#following(rules.inboxes),
       onSize: (key, size) => this.#noteInbox(key, size),
     });
-    this.timers = this.#boxes('timers', {
+    return this.#made.inboxes;
+  }
+
+  get timers(): Rows['timers'] {
+    this.#made.timers ??= this.#boxes('timers', {
       form: letterForm,
       frontBytesMax: 0,
       byTime: { prefix: indexPrefixes.timersOutside, timeOf: ({ at }) => at },
       onChange: this.#following(rules.timers),
     });
-    this.named = this.#boxes('named', { form: letterForm, frontBytesMax: 0 });
-    this.entries = this.#boxes('entries', { keepsOrder: true });
-    this.held = this.#boxes('held', { headRowsMax: 64 });
-    this.failed = new FailedTable(this.#table('failed', { form: failedForm, frontBytesMax: 0 }, rules.failed));
-    this.memos = this.#table('memos', { form: memoForm, frontBytesMax: 0, isReadLate: true }, rules.memos);
-    this.journals = this.#table('journals', {}, rules.journals);
-    this.accounts = this.#table('accounts', { frontBytesMax: Infinity });
-    this.clients = this.#table('clients', {}, rules.clients);
-    this.authors = this.#table('authors', {});
-    this.receipts = new StoredReceipts(ground, this.#section('receipts', { form: receiptForm }), data.expiry);
-    this.expiry = this.receipts;
+    return this.#made.timers;
+  }
+
+  get named(): Rows['named'] {
+    this.#made.named ??= this.#boxes('named', { form: letterForm, frontBytesMax: 0 });
+    return this.#made.named;
+  }
+
+  get entries(): Rows['entries'] {
+    this.#made.entries ??= this.#boxes('entries', { keepsOrder: true });
+    return this.#made.entries;
+  }
+
+  get held(): Rows['held'] {
+    this.#made.held ??= this.#boxes('held', { headRowsMax: 64 });
+    return this.#made.held;
+  }
+
+  get failed(): Rows['failed'] {
+    this.#made.failed ??= new FailedTable(this.#table('failed', { form: failedForm, frontBytesMax: 0 }, rules.failed));
+    return this.#made.failed;
+  }
+
+  get clients(): Rows['clients'] {
+    this.#made.clients ??= this.#table('clients', {}, rules.clients);
+    return this.#made.clients;
+  }
+
+  get authors(): Rows['authors'] {
+    this.#made.authors ??= this.#table('authors', {});
+    return this.#made.authors;
   }
 
   get counters(): Counters {

@@ -47,7 +47,8 @@ function applied(rows: Rows, key: string, time: number, message: unknown, isComm
     return replies;
   };
   const encoded = isCommit ? (message as Effect[]).map(encodeEffect) : message;
-  return layerStoreOf(codec, rows)?.load({ key, message: encoded, isCommit }, apply) ?? apply();
+  const store = rows.states && layerStoreOf(codec, { rowsOf: () => rows }, emptyStored());
+  return store?.load({ key, message: encoded, isCommit }, apply) ?? apply();
 }
 
 function derivedOf(rows: Rows, withReceipts = false): Later<unknown> {
