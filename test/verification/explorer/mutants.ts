@@ -4,9 +4,9 @@
  * `test/verification/mutants` take more than these worlds have.
  */
 import { spawn } from 'node:child_process';
-import { rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { prepare } from '../mutants/build.js';
+import { discard, prepare } from '../mutants/build.js';
 import { type Mutant, mutants } from '../mutants/list.js';
 
 /** Worlds in which mutants are looked for, and those that are missed in each. */
@@ -100,7 +100,7 @@ async function tryOne(mutant: Mutant, args: readonly string[]): Promise<Summary 
   try {
     return await exploreIn(folder, args);
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    discard(folder);
   }
 }
 

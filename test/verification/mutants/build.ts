@@ -52,9 +52,12 @@ export function locate(mutant: Mutant): Match {
   }
 }
 
-/** A copy of the core and of what drives it, with the change made, in a folder of its own, which is the caller's to remove. */
+/** A copy of the core and of what drives it, with the change made, in a folder of its own, which is the caller's to {@link discard}. */
 export function prepare(mutant: Mutant | undefined): string {
-  const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-mutant-'));
+  const root = mkdtempSync(path.join(tmpdir(), 'nact-groups-mutant-'));
+  // as in the repository: tests look for the command line in `dist`, and that reads its version above
+  const folder = path.join(root, 'dist');
+  cpSync(path.join(dist, '../package.json'), path.join(root, 'package.json'));
   const isCode = (source: string): boolean => !/\.(d\.ts|map|tsbuildinfo)$/.test(source);
   const tests = [
     'harness',
@@ -84,10 +87,15 @@ export function prepare(mutant: Mutant | undefined): string {
   try {
     if (mutant !== undefined) mutate(folder, mutant);
   } catch (error) {
-    rmSync(folder, { recursive: true });
+    discard(folder);
     throw error;
   }
   return folder;
+}
+
+/** Removes a folder of {@link prepare}. */
+export function discard(folder: string): void {
+  rmSync(path.dirname(folder), { recursive: true, force: true });
 }
 
 /** Makes the change in a folder of {@link prepare}. Returns the function that undoes it. */

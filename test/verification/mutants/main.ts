@@ -13,11 +13,11 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
-import { lists, locate, mutate, prepare } from './build.js';
+import { discard, lists, locate, mutate, prepare } from './build.js';
 import { backupMutants } from './backups.js';
 import { storedBackupMutants } from './stored-backups.js';
 import { packingMutants } from './packing.js';
@@ -260,7 +260,7 @@ async function tryScenarios(list: readonly Mutant[], json: boolean): Promise<voi
     const { rule, name } = mutant;
     if (json) console.log(JSON.stringify({ rule, name, scenarios }));
     else console.log(`${rule.padEnd(5)} ${name}\n        ${scenarios.join(' ') || '(none)'}`);
-    rmSync(folder, { recursive: true, force: true });
+    discard(folder);
   }
 }
 
@@ -338,7 +338,7 @@ async function main(): Promise<boolean> {
   try {
     await Promise.all(copies.map(lane));
   } finally {
-    for (const folder of [clean, ...copies]) rmSync(folder, { recursive: true, force: true });
+    for (const folder of [clean, ...copies]) discard(folder);
   }
   const rest = explained > 0 ? `, ${explained} explained` : '';
   const sum = `${found} of ${wanted.length} mutants found${rest}`;

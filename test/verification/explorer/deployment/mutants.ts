@@ -1,8 +1,7 @@
 /** The search is tried on cores that lack one rule each, in a deployment that is just large enough to miss it. */
 import { spawnSync } from 'node:child_process';
-import { rmSync } from 'node:fs';
 import path from 'node:path';
-import { prepare } from '../../mutants/build.js';
+import { discard, prepare } from '../../mutants/build.js';
 import { historyMutants } from '../../mutants/history.js';
 import { playCourse, readCourse } from './course.js';
 import { readWords } from './plan.js';
@@ -52,6 +51,6 @@ function tryOne([name, options]: readonly [string, string]): boolean {
     console.log(`${isFound ? '✔' : '✘'} ${mutant.rule.padEnd(4)} ${name}: ${what}, ${states} states, ${options}`);
     return isFound;
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    discard(folder);
   }
 }
