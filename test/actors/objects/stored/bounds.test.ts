@@ -103,6 +103,8 @@ test('a low inboxMax holds among more inboxes than have resident sizes', async (
   const send = (key: string) => multicast(lists.of(key), ['act', slow]).delivered;
   // a process learns of full inboxes from its first send on
   await domain.until(act('k', (ctx, here) => ctx.send(here.lists.of('first')).add(1)));
+  // if that inbox emptied later, it would leave its resident place to the last one
+  await domain.advance(1000);
   for (const n of upTo(1100)) dispatch(lists.of(`${n}`), ['act', slow]);
   await domain.advance(1000);
   for (const _ of upTo(2)) await domain.until(send('last'));
