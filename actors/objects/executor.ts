@@ -58,7 +58,7 @@ export class Executor {
   ) {
     this.journals = new Drafts(coordinator, (id) => {
       const journal = journalIn(coordinator.rows, id);
-      return journal && (withheldJournal(coordinator.env.codec, coordinator.rows, journal) ?? journal);
+      return journal && (withheldJournal(coordinator.env.codec, coordinator.rows, id, journal) ?? journal);
     });
     this.transcripts = new RecentTranscripts(coordinator.site);
     this.#tickets = new Tickets(coordinator.env.now);

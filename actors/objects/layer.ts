@@ -186,7 +186,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
     const lobby = new Lobby();
     term.onConnection = (connection) => lobby.add(connection);
     void coordinator.load(
-      () => readForTakeover(coordinator.rows),
+      () => readForTakeover(coordinator),
       () => this.#begin(coordinator, lobby),
     );
   }
@@ -202,7 +202,7 @@ export class ObjectLayer implements ShardLayer<Stored, object, Commit>, Site {
     const services = { coordinator, executor, memos, keyedCalls, backpressure, resumed: new Map() };
     const feed = new Feed(coordinator);
     const sweeper = new Sweeper(coordinator);
-    const eraser = new Eraser(coordinator, sweeper);
+    const eraser = new Eraser(coordinator, sweeper, keyedCalls);
     this.monitor.add(coordinator, backpressure);
     takeOver(services, delivery);
     new Scheduler(coordinator, delivery, backpressure, () => sweeper.wake());

@@ -4,25 +4,31 @@
  * Invariant: such a run is the first task of its key, so it finds the state with which the earlier run began.
  */
 import { type Packed, unpack } from '../common/packing.js';
+import { erasedAnswer } from './answer.js';
 import { assert, assertNever, must } from './assert.js';
 import type { Resumption, Services } from './calls/session.js';
 import { notToOverhear } from './calls/wire.js';
-import type { Activation } from './coordinator.js';
+import type { Activation, Coordinator } from './coordinator.js';
+import { withheldJournal } from './erasing/withheld.js';
 import type { JournalRow, Source } from './journal/records.js';
 import { resendStraggler } from './journal/stragglers.js';
 import type { Delivery } from './mailboxes/delivery.js';
 import type { Origin } from './origin.js';
 import type { Transcript } from './progress/transcript.js';
-import type { Rows } from './rows/rows.js';
+import { ticksFor } from './replica/records.js';
 import type { Outcome } from './run/run.js';
 
-function openJournalsIn({ derived, journals }: Rows): JournalRow[] {
-  return derived.indexes.openJournals.upTo(Infinity).flatMap(({ name }) => journals.get(name) ?? []);
+function openJournalsIn({ env, rows }: Coordinator): JournalRow[] {
+  return rows.derived.indexes.openJournals.upTo(Infinity).flatMap(({ name }) => {
+    const journal = rows.journals.get(name);
+    return journal ? (withheldJournal(env.codec, rows, name, journal) ?? journal) : [];
+  });
 }
 
 /** Reads the rows that {@link takeOver} needs: see `Rows.load`. */
-export function readForTakeover(rows: Rows): void {
-  for (const { key, head } of openJournalsIn(rows))
+export function readForTakeover(coordinator: Coordinator): void {
+  const { rows } = coordinator;
+  for (const { key, head } of openJournalsIn(coordinator))
     if (head.source.kind === 'letter') rows[head.source.box].get(key, head.source.slot);
 }
 
@@ -30,14 +36,15 @@ export function readForTakeover(rows: Rows): void {
 export function takeOver(services: Services, delivery: Delivery): void {
   const { coordinator } = services;
   const { rows } = coordinator;
-  for (const journal of openJournalsIn(rows)) resume(services, delivery, journal);
+  for (const journal of openJournalsIn(coordinator)) resume(services, delivery, journal);
   for (const [, straggler] of rows.stragglers.range()) resendStraggler(coordinator, straggler.key, straggler);
 }
 
-function resume(services: Services, delivery: Delivery, { key, head }: JournalRow): void {
+function resume(services: Services, delivery: Delivery, { key, head, isErased }: JournalRow): void {
   const { coordinator, memos } = services;
   const { call, source } = head;
   const origin = { ...(unpack(coordinator.env.codec, head.origin) as Origin), isFirst: false };
+  if (isErased) return giveUp(coordinator, origin, source);
   assert(!coordinator.activations.has(key), 'a key has one open journal at most');
   switch (source.kind) {
     case 'session':
@@ -56,6 +63,17 @@ function resume(services: Services, delivery: Delivery, { key, head }: JournalRo
     default:
       return assertNever(source);
   }
+}
+
+/** A backup has only the mark of a removed object's call, so that cannot go on after a restore. */
+function giveUp(coordinator: Coordinator, { id, keep }: Origin, source: Source): void {
+  const failure = { answer: erasedAnswer, next: 'afresh' } as const;
+  coordinator.stageForShard({
+    kind: 'journal-fail',
+    id,
+    failure,
+    ...(source.kind === 'key' && { ticks: ticksFor(keep) }),
+  });
 }
 
 function resumeCall(

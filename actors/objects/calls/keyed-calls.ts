@@ -5,7 +5,6 @@
 import { type Packed, sizeOf, unpack } from '../../common/packing.js';
 import { type Answer, dataIn, errorIn, isError, isTransient } from '../answer.js';
 import type { Activation, Coordinator } from '../coordinator.js';
-import { isOfRemoved } from '../erasing/withheld.js';
 import { CallFailed } from '../errors.js';
 import type { Executor } from '../executor.js';
 import { adoptionOf, type Ending } from '../journal/ending.js';
@@ -46,19 +45,25 @@ interface Flight {
   readonly tries: Try[];
   /** True once it is known to have no receipt. */
   isNew?: boolean;
-  /** True if it goes on from the journal of a removed object. Its answer is then erased once its caller has it. */
-  isOfRemoved?: boolean;
   readonly fingerprint: string;
   readonly since: number;
   /** Set once its run streams. */
   transcript?: Transcript;
 }
 
+/** The answer of a slow flight. */
+interface SlowAnswer {
+  readonly key: string;
+  readonly fingerprint: string;
+  readonly answer: Answer;
+  hasOutlived?: boolean;
+}
+
 /** The calls with idempotency keys in one term. */
 export class KeyedCalls {
   readonly #coordinator: Coordinator;
   readonly #flights = new Map<string, Flight>();
-  readonly #slow = new Map<string, { readonly fingerprint: string; readonly answer: Answer }>();
+  readonly #slow = new Map<string, SlowAnswer>();
   #slowBytes = 0;
 
   constructor(
@@ -83,17 +88,21 @@ export class KeyedCalls {
     const flight = { first, tries: [first], fingerprint, since: this.#coordinator.env.elapsed() };
     if (!this.#flights.has(first.origin.id)) this.#flights.set(first.origin.id, flight);
     const read = (): void => {
-      if (this.executor.journals.get(first.origin.id)) isOfRemoved(this.#coordinator.rows, first.origin.id);
+      this.executor.journals.get(first.origin.id);
       this.receipts.readFor(first.origin);
     };
     this.#coordinator.enqueue(key, (activation) => this.#coordinator.load(read, () => this.#begin(activation, flight)));
+  }
+
+  /** Call it when the removal of an object is staged. The replicas know nothing of the slow answers. */
+  noteRemoval(key: string): void {
+    for (const kept of this.#slow.values()) if (kept.key === key) kept.hasOutlived = true;
   }
 
   #begin(activation: Activation, flight: Flight): Promise<void> | void {
     const coordinator = this.#coordinator;
     const { origin } = flight.first;
     const journal = this.executor.journals.get(origin.id);
-    flight.isOfRemoved = journal !== undefined && isOfRemoved(coordinator.rows, origin.id);
     if (journal && !journal.failure) return this.#run(activation, flight);
     if (!flight.tries.some(({ isWaiting }) => isWaiting())) return this.#forget(flight);
     const receipt = this.receipts.find(origin);
@@ -108,9 +117,10 @@ export class KeyedCalls {
     if (known) {
       for (const each of flight.tries) each.follow(this.executor.transcripts.get(origin.id));
       const outcome = { answer: known, effects: adoptionOf(journal, origin) };
-      return receipt
-        ? this.#answer(activation, flight, outcome)
-        : this.#end(activation, flight, { ...outcome, verdict: 'none' });
+      if (receipt) return this.#answer(activation, flight, outcome);
+      if ((journal ?? this.#slow.get(origin.id))?.hasOutlived)
+        outcome.effects.push({ kind: 'outlived', id: origin.id });
+      return this.#end(activation, flight, { ...outcome, verdict: 'none' });
     }
     const barred = this.receipts.barred(activation.key, origin);
     if (barred) return this.#answer(activation, flight, barred);
@@ -164,7 +174,7 @@ export class KeyedCalls {
     const isRepeated = flight.tries.some((each) => each.origin.isRepetition);
     if (!hasCommitted && (!isRepeated || errorIn(coordinator.env.codec, answer) instanceof CallFailed)) {
       stage(effects);
-      this.#keepIfSlow(flight, answer);
+      this.#keepIfSlow(activation.key, flight, answer);
     } else if (hasCommitted || this.receipts.hasRoomForUncommitted(origin)) {
       this.receipts.stageWithReceipt(call, origin, ending, stage, { hasCommitted, isNew: flight.isNew === true });
     } else {
@@ -178,7 +188,6 @@ export class KeyedCalls {
     this.#forget(flight);
     for (const each of flight.tries)
       each.end(activation, each === flight.first ? outcome : { answer: outcome.answer, effects: [] });
-    if (flight.isOfRemoved) this.#coordinator.whenConfirmed(this.#coordinator.onRemoved);
   }
 
   #forget(flight: Flight): void {
@@ -186,12 +195,12 @@ export class KeyedCalls {
     if (this.#flights.get(id) === flight) this.#flights.delete(id);
   }
 
-  #keepIfSlow({ first, fingerprint, since }: Flight, answer: Answer): void {
+  #keepIfSlow(key: string, { first, fingerprint, since }: Flight, answer: Answer): void {
     const { env, kind } = this.#coordinator;
     const { id } = first.origin;
     this.#slow.delete(id);
     if (env.elapsed() - since < slow.millis || this.#slowBytes > slow.bytesMax) return;
-    const kept = { fingerprint, answer };
+    const kept = { key, fingerprint, answer };
     const bytes = 200 + sizeOf(dataIn(answer));
     this.#slow.set(id, kept);
     this.#slowBytes += bytes;

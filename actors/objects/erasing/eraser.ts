@@ -7,6 +7,7 @@
 import type { Connection } from '../../sharding/index.js';
 import type { Packed } from '../../common/packing.js';
 import { hasContents } from '../answer.js';
+import type { KeyedCalls } from '../calls/keyed-calls.js';
 import { type Awaiting, encode } from '../calls/wire.js';
 import { areas, under } from '../collections/layout.js';
 import type { Coordinator } from '../coordinator.js';
@@ -36,8 +37,9 @@ export class Eraser {
   constructor(
     private readonly coordinator: Coordinator,
     private readonly sweeper: Sweeper,
+    private readonly keyedCalls: KeyedCalls,
   ) {
-    const { env, kind, term } = coordinator;
+    const { env, kind, term, rows } = coordinator;
     this.#leads = new Leads(kind);
     // no file has objects that live in memory
     if (kind.isDurable) coordinator.amend = (key, effects) => (env.hasSwitched() ? this.#amend(key, effects) : effects);
@@ -45,7 +47,13 @@ export class Eraser {
       this.#isRemovalNew = true;
       this.#wake();
     };
-    term.signal.addEventListener('abort', () => this.#cancelRetry?.());
+    // nothing may begin inside the replica's function
+    rows.derived.onErased = () =>
+      env.soon(() => coordinator.isOver || coordinator.whenConfirmed(coordinator.onRemoved));
+    term.signal.addEventListener('abort', () => {
+      rows.derived.onErased = undefined;
+      this.#cancelRetry?.();
+    });
     this.#wake();
   }
 
@@ -68,9 +76,13 @@ export class Eraser {
     const amended: Effect[] = [];
     let isRemoved = false;
     for (const effect of effects) {
-      amended.push(this.#leads.attach(key, effect, isRemoved));
+      const led = this.#leads.attach(key, effect);
+      // the outcome of the call that removes its object
+      if (isRemoved && led !== effect && 'id' in effect) amended.push({ kind: 'outlived', id: effect.id });
+      amended.push(led);
       if (effect.kind !== 'remove') continue;
       amended.push({ kind: 'erase' });
+      this.keyedCalls.noteRemoval(key);
       isRemoved = true;
     }
     return amended;

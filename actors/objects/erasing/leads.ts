@@ -33,7 +33,8 @@ export function targetOf(lead: string): { readonly table: Table; readonly id: st
 }
 
 /** True if a removal has yet to come to this lead. */
-export function isDead({ items }: Rows, lead: string): boolean {
+export function isDead({ items }: Rows, lead: string | undefined): boolean {
+  if (lead === undefined) return false;
   const span = items.get(areas.dead + lead.slice(0, tablePlace - timeDigits)) as string | undefined;
   return span !== undefined && lead < (JSON.parse(span) as Span).to;
 }
@@ -67,14 +68,11 @@ export class Leads {
 
   constructor(private readonly kind: Kind) {}
 
-  /** The effect, with a lead if it keeps anything worth erasing. `isRemoved`: its own call has removed the object. */
-  attach(key: string, effect: Effect, isRemoved: boolean): Effect {
+  /** The effect, with a lead if it keeps anything worth erasing. */
+  attach(key: string, effect: Effect): Effect {
     if (effect.kind === 'journal-fail') return { ...effect, lead: this.#next(key, 'j', effect.id) };
     if ((effect.kind === 'receipt' || effect.kind === 'new-receipt') && hasContents(effect.receipt.answer))
-      return {
-        ...effect,
-        receipt: { ...effect.receipt, lead: isRemoved ? areas.withheld : this.#next(key, 'r', effect.id) },
-      };
+      return { ...effect, receipt: { ...effect.receipt, lead: this.#next(key, 'r', effect.id) } };
     if (effect.kind === 'journal-orphan' || (effect.kind === 'fail' && effect.retryAt === undefined)) {
       const { rememberFor, timeout } = this.kind.limits;
       // only the replica knows the id; in its place stand the ticks within which an orphan's caller may come back
@@ -84,8 +82,7 @@ export class Leads {
     const { memo, id } = effect;
     // without a journal in this domain, nobody can tell whether its caller still needs it
     if (memo.ticket === undefined || memo.root === undefined || !hasContents(memo.answer)) return effect;
-    const lead = this.#next(key, 'm', id);
-    return { ...effect, memo: { ...memo, lead: isRemoved ? asQuestion(lead) : lead } };
+    return { ...effect, memo: { ...memo, lead: this.#next(key, 'm', id) } };
   }
 
   #next(key: string, table: Table, id: string): string {

@@ -1,5 +1,5 @@
 /**
- * A retry needs the receipt or the failed journal of its call, also after the object's removal. So the removal only
+ * A retry needs the receipt or the journal of its call, also after the object's removal. So the removal only
  * *withholds* their contents: it leaves a mark, and moves the rest to a row of `Rows.items` that no backup copies.
  *
  * Invariants: that row ends with its mark. The mark alone, as after a restore, keeps the call from running twice.
@@ -9,10 +9,10 @@ import { pack, sizeOf, unpack } from '../../common/packing.js';
 import { dataIn, erasedAnswer, isError } from '../answer.js';
 import { areas } from '../collections/layout.js';
 import { unseenAmong } from '../journal/plan.js';
-import type { JournalRecord, JournalRow } from '../journal/records.js';
+import type { Entry, JournalRecord, JournalRow } from '../journal/records.js';
 import type { Receipt } from '../receipts/records.js';
 import type { Rows } from '../rows/rows.js';
-import { isDead, moveLead, tagOf } from './leads.js';
+import { moveLead, tagOf } from './leads.js';
 
 /** Returns the mark to put in the receipt's place. It needs no load. */
 export function withholdReceipt(
@@ -39,7 +39,7 @@ export function wholeReceipt({ items }: Rows, receipt: Receipt): Receipt {
   return data === undefined ? receipt : { ...receipt, answer: [withheld?.isError ? 'error' : 'result', data] };
 }
 
-/** Replaces a failed journal by its mark, and returns its size. A call that has undone its work can run from that alone. */
+/** Replaces a journal by its mark, and returns its size. A call that has undone its work can run from that alone. */
 export function withholdJournal(codec: Codec, rows: Rows, id: string, journal: JournalRow): number {
   const { key, head, failure, orphan, until, isErased = false } = journal;
   const entries = new Map(rows.entries.range(id));
@@ -51,9 +51,10 @@ export function withholdJournal(codec: Codec, rows: Rows, id: string, journal: J
   moveLead(rows, journal.lead);
   rows.items.put(lead, contents);
   rows.journals.put(id, {
-    key: tagOf(key),
+    // after a restore it is a mark already
+    key: head.call === '' ? key : tagOf(key),
     head: { ...head, call: '', initial: undefined },
-    failure: { answer: erasedAnswer, next: 'afresh' },
+    failure: failure && { answer: erasedAnswer, next: 'afresh' },
     until,
     lead,
     isErased: !isUndone,
@@ -61,33 +62,49 @@ export function withholdJournal(codec: Codec, rows: Rows, id: string, journal: J
   return sizeOf(contents);
 }
 
+/** True for the mark of a journal. */
+export function isWithheld({ lead }: JournalRow): boolean {
+  return lead !== undefined && lead.startsWith(areas.withheld);
+}
+
+function laterKey(id: string, place: number): string {
+  return `${areas.withheld}e${id} ${place}`;
+}
+
+/** Adds an entry to a withheld journal whose call runs. It gets a row of its own, since the journal may be large. */
+export function withholdEntry(codec: Codec, rows: Rows, id: string, mark: JournalRow, entry: Entry): void {
+  const { laterEntries = 0 } = mark;
+  rows.items.put(laterKey(id, laterEntries), pack(codec, entry));
+  rows.journals.put(id, { ...mark, laterEntries: laterEntries + 1 });
+}
+
 /** The journal that a mark stands for. Undefined for any other row, and after a restore. */
-export function withheldJournal(codec: Codec, { items }: Rows, { lead, until }: JournalRow): JournalRecord | undefined {
-  const contents = lead?.startsWith(areas.withheld) ? items.get(lead) : undefined;
-  return contents === undefined ? undefined : { ...(unpack(codec, contents) as JournalRecord), until };
+export function withheldJournal(
+  codec: Codec,
+  { items }: Rows,
+  id: string,
+  mark: JournalRow,
+): JournalRecord | undefined {
+  const contents = isWithheld(mark) ? items.get(mark.lead as string) : undefined;
+  if (contents === undefined) return undefined;
+  const { until, laterEntries = 0 } = mark;
+  const journal = unpack(codec, contents) as JournalRecord;
+  for (let place = 0; place < laterEntries; place++) {
+    const packed = items.get(laterKey(id, place));
+    // a trial goes on, so that all rows are fetched together
+    if (packed === undefined) continue;
+    const entry = unpack(codec, packed) as Entry;
+    journal.entries.set(entry.name, entry);
+  }
+  return { ...journal, until, hasOutlived: true };
 }
 
-/** True if this call's journal is from before a removal of its object. A letter outlasts that. */
-export function isOfRemoved(rows: Rows, id: string): boolean {
-  const journal = rows.journals.get(id);
-  if (!journal) return false;
-  const { isRevived, orphan, head } = journal;
-  if (isRevived || journal.lead?.startsWith(areas.withheld)) return true;
-  if (orphan === undefined && head.source.kind === 'letter') return false;
-  const lead = (orphan === undefined ? journal : rows.failed.get(orphan))?.lead;
-  return lead !== undefined && isDead(rows, lead);
-}
-
-/** Puts such a journal back, since its call goes on. */
-export function reviveJournal(codec: Codec, rows: Rows, id: string): void {
-  const row = rows.journals.get(id);
-  if (!row || !isOfRemoved(rows, id)) return;
-  if (!row.lead?.startsWith(areas.withheld)) return rows.journals.put(id, { ...row, isRevived: true });
-  const whole = withheldJournal(codec, rows, row);
-  if (!whole) return;
-  const { entries, ...journal } = whole;
-  moveLead(rows, row.lead);
+/** The reverse of {@link withholdJournal}, for the time of one commit. */
+export function putJournalBack(codec: Codec, rows: Rows, id: string, mark: JournalRow): void {
+  const { entries, ...journal } = withheldJournal(codec, rows, id, mark) ?? { ...mark, entries: [] };
+  moveLead(rows, mark.lead);
+  for (let place = 0; place < (mark.laterEntries ?? 0); place++) rows.items.delete(laterKey(id, place));
   // an orphan's letter has gone with the removal
-  rows.journals.put(id, { ...journal, orphan: undefined, isRevived: true });
+  rows.journals.put(id, { ...journal, orphan: undefined, lead: undefined });
   for (const [name, entry] of entries) rows.entries.put(id, name, entry);
 }

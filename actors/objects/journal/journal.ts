@@ -68,6 +68,7 @@ export class Journal {
   /** How often this run has asked for each subject, and the last number that it has given in each series. */
   readonly #counts = new Map<string, number>();
   #clock = 0;
+  #hasOutlived = false;
 
   constructor(
     readonly coordinator: Coordinator,
@@ -94,13 +95,14 @@ export class Journal {
   }
 
   /** Takes on what earlier runs have left. All of it is written again, since a failed journal may expire meanwhile. */
-  load({ head, entries, failure }: JournalRecord, { keyUse, attempt }: Origin): void {
+  load({ head, entries, failure, hasOutlived = false }: JournalRecord, { keyUse, attempt }: Origin): void {
     if (failure && failure.next !== 'resume') this.endedAttempt = attempt;
     this.origin = { ...this.origin, keyUse };
     this.attempt = head.attempt;
     this.generation = head.generation;
     this.isStrict = head.isStrict;
     this.initial = head.initial;
+    this.#hasOutlived = hasOutlived;
     this.isStored = true;
     for (const entry of entries.values()) {
       this.#add({ ...entry });
@@ -168,7 +170,8 @@ export class Journal {
       this.#head = { call, origin, source, initial, attempt, generation, resumptions, isStrict };
       this.isStored = true;
       beforeJournal?.(activation);
-      coordinator.stage(activation, [{ kind: 'journal-open', id, head: this.#head, dropped: this.#dropped }]);
+      const open = { kind: 'journal-open', id, head: this.#head, dropped: this.#dropped } as const;
+      coordinator.stage(activation, this.#hasOutlived && entries.size > 0 ? [open, { kind: 'outlived', id }] : [open]);
     }
     for (const entry of this.#changed)
       coordinator.stage(activation, [{ kind: 'journal-entry', id, entry: { ...entry } }]);

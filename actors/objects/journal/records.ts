@@ -122,8 +122,10 @@ export interface JournalRow {
   readonly lead?: string | undefined;
   /** True if the removal of its object has taken entries that a retry would need. */
   readonly isErased?: boolean;
-  /** True while a retry uses entries from before that removal. */
-  readonly isRevived?: boolean;
+  /** True if its object was removed after its call had begun. */
+  readonly hasOutlived?: boolean;
+  /** Of a mark: the number of entries that were written since the journal was withheld. */
+  readonly laterEntries?: number | undefined;
 }
 
 /** A journal with its entries. */

@@ -4,7 +4,6 @@ import type { KeyedContext } from '../../sharding/index.js';
 import { pack, type Packed, unpack } from '../../common/packing.js';
 import { assertNever } from '../assert.js';
 import { moveLead } from '../erasing/leads.js';
-import { isOfRemoved, reviveJournal } from '../erasing/withheld.js';
 import { partsOf } from '../origin.js';
 import { expireClients, noteSerial } from '../receipts/clients.js';
 import { addReceipt, expireReceipts, putReceipt } from '../receipts/table.js';
@@ -14,8 +13,8 @@ import { keepEvent } from './events.js';
 import { applyErasing, removeItems, writeItems } from './items.js';
 import { applyToJournals, dropFailedJournal, expireJournals, hasJournal } from './journals.js';
 import { discardFailed, endLetter, failLetter, hasLetter, removeTimers, retryFailed, setTimer } from './mailboxes.js';
+import { applyAll } from './outliving.js';
 import type { Control, Effect, EffectOf, Shared } from './records.js';
-import { eraseRevived, withErasure } from './results.js';
 
 /** The rows for a caller without a running system. */
 function rowsIn({ shared }: KeyedContext): Rows {
@@ -66,14 +65,11 @@ export function commit(
   rows = rowsIn(ctx),
 ): Packed | undefined {
   for (const effect of effects) if (effect.kind === 'send') send(effect.group, unpack(codec, effect.message), ctx);
-  let closed: string | undefined;
   for (const effect of effects) {
     if (effect.kind === 'state' && !rows.states) state = effect.data;
     else if (effect.kind === 'remove') state = undefined;
-    else if (effect.kind === 'journal-close') closed = isOfRemoved(rows, effect.id) ? effect.id : undefined;
-    apply(codec, rows, withErasure(rows, effect, closed), ctx);
   }
-  for (const effect of effects) if (effect.kind === 'journal-fail') eraseRevived(codec, rows, effect.id);
+  applyAll(codec, rows, effects, ctx, apply);
   if (state === undefined) ctx.remove();
   return state;
 }
@@ -88,6 +84,7 @@ function apply(codec: Codec, rows: Rows, effect: Effect, ctx: KeyedContext): voi
     case 'state':
       return rows.states?.put(ctx.key, effect.data);
     case 'send':
+    case 'outlived':
       return;
     case 'answer':
       return keepAnswer(rows, effect);
@@ -137,14 +134,12 @@ function apply(codec: Codec, rows: Rows, effect: Effect, ctx: KeyedContext): voi
       return sweep(rows, effect.absent);
     case 'journal-open':
     case 'journal-fail':
-      reviveJournal(codec, rows, effect.id);
-      return applyToJournals(rows, effect, ctx);
     case 'journal-entry':
     case 'journal-orphan':
     case 'journal-close':
     case 'straggler':
     case 'straggler-end':
-      return applyToJournals(rows, effect, ctx);
+      return applyToJournals(codec, rows, effect, ctx);
     default:
       return assertNever(effect);
   }

@@ -3,21 +3,22 @@
  *
  * Invariants: only its own run ends an open journal. A failed one ends with its letter, with its memo, or at its tick.
  */
+import type { Codec } from '../../api/index.js';
 import type { KeyedContext } from '../../sharding/index.js';
-import { assert, assertNever, must } from '../assert.js';
+import { assertNever, must } from '../assert.js';
 import { moveLead } from '../erasing/leads.js';
+import { isWithheld, withholdEntry } from '../erasing/withheld.js';
 import type { JournalEffect, JournalRecord, JournalRow } from '../journal/records.js';
 import type { Rows } from '../rows/rows.js';
 import type { EffectOf } from './records.js';
 
 /** Applies one part of a commit. */
-export function applyToJournals(rows: Rows, effect: JournalEffect, ctx: KeyedContext): void {
+export function applyToJournals(codec: Codec, rows: Rows, effect: JournalEffect, ctx: KeyedContext): void {
   switch (effect.kind) {
     case 'journal-open':
       return open(rows, effect, ctx.key);
     case 'journal-entry':
-      assert(rows.journals.get(effect.id) !== undefined, 'an entry follows the opening of its journal');
-      return rows.entries.put(effect.id, effect.entry.name, effect.entry);
+      return putEntry(codec, rows, effect);
     case 'journal-fail':
       return fail(rows, effect);
     case 'journal-orphan':
@@ -38,14 +39,18 @@ function open(rows: Rows, { id, head, dropped }: EffectOf<'journal-open'>, key: 
   const before = rows.journals.get(id);
   moveLead(rows, before?.lead);
   for (const name of dropped) rows.entries.delete(id, name);
-  // a run that begins afresh has nothing of the removed object
-  const [oldEntry] = before?.isRevived && head.source.kind !== 'letter' ? rows.entries.range(id) : [];
-  const journal = { key, head, orphan: before?.orphan, ...(oldEntry && { isRevived: true }) };
+  const journal = { key, head, orphan: before?.orphan };
   if (head.source.kind !== 'letter') return rows.journals.put(id, adopt(rows, journal));
   rows.journals.put(id, journal);
   const { box, slot } = head.source;
   const letter = must(rows[box].get(key, slot), 'a letter stays in its box while it runs');
   rows[box].put(key, slot, { ...letter, journal: id });
+}
+
+function putEntry(codec: Codec, rows: Rows, { id, entry }: EffectOf<'journal-entry'>): void {
+  const journal = must(rows.journals.get(id), 'an entry follows the opening of its journal');
+  if (isWithheld(journal)) withholdEntry(codec, rows, id, journal, entry);
+  else rows.entries.put(id, entry.name, entry);
 }
 
 function fail(rows: Rows, { id, failure, ticks, lead }: EffectOf<'journal-fail'>): void {

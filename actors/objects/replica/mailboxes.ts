@@ -4,7 +4,7 @@
  * Invariant: a letter that ends takes its journal along.
  */
 import type { KeyedContext } from '../../sharding/index.js';
-import { moveLead } from '../erasing/leads.js';
+import { isDead, moveLead } from '../erasing/leads.js';
 import type { Rows } from '../rows/rows.js';
 import { deleteJournal } from './journals.js';
 import type { BoxName, EffectOf, FailedLetter, Letter, LetterEffect, Slot } from './records.js';
@@ -85,8 +85,9 @@ export function discardFailed(rows: Rows, id: number): boolean {
   return letter !== undefined;
 }
 
-/** Lets a failed letter run again, afresh if it gets a new generation. False if there is none. */
+/** Lets a failed letter run again, afresh if it gets a new generation. False if there is none, or its object was removed. */
 export function retryFailed(rows: Rows, id: number, newGeneration: number | undefined): boolean {
+  if (isDead(rows, rows.failed.get(id)?.lead)) return false;
   const failed = takeFailed(rows, id);
   if (!failed) return false;
   const { key, call, failures, name, journal } = failed;

@@ -171,6 +171,8 @@ export type Effect =
   | { readonly kind: 'tick'; readonly absent: readonly string[] }
   | { readonly kind: 'items'; readonly revision: string; readonly writes: readonly Write[] }
   | ErasingEffect
+  /** Says that a call has outlived its object, where no journal may show that: see outliving.ts. */
+  | { readonly kind: 'outlived'; readonly id: string }
   | SerialEffect
   | LetterEffect
   | JournalEffect;

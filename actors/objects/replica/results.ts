@@ -4,14 +4,15 @@
  * Invariant: whatever keeps a call from running twice stays.
  */
 import type { Codec } from '../../api/index.js';
-import { erasedAnswer, hasContents, isError } from '../answer.js';
+import { erasedAnswer, hasContents } from '../answer.js';
 import { areas } from '../collections/layout.js';
 import { asQuestion, moveLead, targetOf } from '../erasing/leads.js';
-import { isOfRemoved, withholdJournal, withholdReceipt } from '../erasing/withheld.js';
+import { isWithheld, withholdJournal, withholdReceipt } from '../erasing/withheld.js';
+import type { JournalRow } from '../journal/records.js';
 import { bytesOf } from '../receipts/table.js';
 import type { Rows } from '../rows/rows.js';
 import { discardFailed } from './mailboxes.js';
-import { type Effect, type EffectOf, weightOf } from './records.js';
+import { type EffectOf, type Slot, weightOf } from './records.js';
 
 /** Erases the row of a lead that has been deleted, and returns about its size. A trial goes on without the row. */
 export function followLead(codec: Codec, rows: Rows, lead: string, value: string): number {
@@ -26,34 +27,32 @@ export function followLead(codec: Codec, rows: Rows, lead: string, value: string
     return weightOf(memo.answer);
   }
   const journal = rows.journals.get(id);
-  if (!journal) return 0;
-  // a letter in the inbox outlasts the removal, and needs its journal; a failed one has the next lead
-  if (journal.head.source.kind !== 'letter' && journal.orphan === undefined)
-    return withholdJournal(codec, rows, id, journal);
-  rows.journals.put(id, { ...journal, lead: undefined });
-  return weightOf(journal);
+  return journal ? eraseJournal(codec, rows, id, journal) : 0;
 }
 
-/** Erases a revived journal whose call has failed again. */
-export function eraseRevived(codec: Codec, rows: Rows, id: string): void {
+/** Erases the journal of a call and its failed letter, as a removal does. */
+export function eraseCall(codec: Codec, rows: Rows, id: string): void {
   const journal = rows.journals.get(id);
-  if (!journal?.isRevived || !journal.failure) return;
-  const lead = (journal.orphan === undefined ? journal : rows.failed.get(journal.orphan))?.lead;
-  if (lead === undefined) return;
-  moveLead(rows, lead);
-  followLead(codec, rows, lead, `.${journal.orphan ?? ''}`);
+  if (!journal || isWithheld(journal)) return;
+  moveLead(rows, journal.lead);
+  eraseJournal(codec, rows, id, journal);
+  const letterId = letterOf(journal);
+  const letter = typeof letterId === 'number' ? rows.failed.get(letterId) : undefined;
+  if (letter?.lead === undefined) return;
+  moveLead(rows, letter.lead);
+  followLead(codec, rows, letter.lead, `.${letter.id}`);
 }
 
-/** An answer that comes from a removed object's journal is erased as that was. `closed`: such a journal that has just ended. */
-export function withErasure(rows: Rows, effect: Effect, closed: string | undefined): Effect {
-  if (effect.kind !== 'memo' && effect.kind !== 'receipt' && effect.kind !== 'new-receipt') return effect;
-  const { lead, answer } = effect.kind === 'memo' ? effect.memo : effect.receipt;
-  // a new receipt is applied without a load
-  const mayHaveJournal = effect.kind !== 'new-receipt' && isError(answer);
-  if (lead === undefined || !(effect.id === closed || (mayHaveJournal && isOfRemoved(rows, effect.id)))) return effect;
-  return effect.kind === 'memo'
-    ? { ...effect, memo: { ...effect.memo, lead: asQuestion(lead) } }
-    : { ...effect, receipt: { ...effect.receipt, lead: areas.withheld } };
+/** The slot of the letter with which a journal ends. One that its caller has adopted ends at a tick instead. */
+function letterOf({ orphan, until, head: { source } }: JournalRow): Slot | undefined {
+  return orphan ?? (source.kind === 'letter' && until === undefined ? source.slot : undefined);
+}
+
+/** A letter in the inbox outlasts the removal, and needs its journal. A failed one has the next lead. */
+function eraseJournal(codec: Codec, rows: Rows, id: string, journal: JournalRow): number {
+  if (letterOf(journal) === undefined) return withholdJournal(codec, rows, id, journal);
+  rows.journals.put(id, { ...journal, lead: undefined, hasOutlived: true });
+  return weightOf(journal);
 }
 
 function eraseReceipt(rows: Rows, holder: string, id: string): number {

@@ -163,6 +163,8 @@ export interface Derived {
   readonly totals: Totals;
   /** Tells the shard's coordinator of each send or timer that comes or goes. */
   onLetter?: ((box: BoxName, key: string, at: number) => void) | undefined;
+  /** Tells it that a commit has left more to erase. */
+  onErased?: (() => void) | undefined;
 }
 
 /** The rows of one replica of a shard. */

@@ -11,10 +11,12 @@ import { partingShard } from '../../../../actors/store/keeping/stored-state.js';
 import type { SimulatedDisk } from '../../../../actors/testkit/disk.js';
 import { type TestDomain, testDomain } from '../../../../actors/testkit/index.js';
 import { eventually } from '../../../harness/waiting.js';
+import { never } from '../../objects/scripted.js';
 import { lastBackup, restoreAnew, startRestored } from '../office.js';
 import { chat, filesBelow, keys, lineCount, startIn } from './kit.js';
 
 let charges = 0;
+let shipments = 0;
 const cart = defineObject({
   state: () => '',
   methods: {
@@ -22,6 +24,12 @@ const cart = defineObject({
     async pay(ctx, card: string): Promise<void> {
       await ctx.step('charge', () => `${card} ${++charges}`);
       throw new Error('a private error');
+    },
+    async ship(ctx, street: string): Promise<void> {
+      await ctx.step('pack', () => street);
+      if (++shipments === 1) throw new Error('no van');
+      await ctx.step('load', () => street);
+      await ctx.step('drive', () => never);
     },
     close: (ctx): string => (ctx.remove(), 'a private bill'),
   },
@@ -65,6 +73,26 @@ test.serial('retries get their outcomes, which no backup has, and run nothing af
   await t.throwsAsync(next.until(keyed(next, 'pay').pay('a private card')), erased);
   await t.throwsAsync(next.until(keyed(next, 'close').close()), erased);
   t.is(charges, 1);
+});
+
+test.serial('a retry that runs is in no backup, and its mark lasts its time through two restores', async (t) => {
+  let domain = await shop(t);
+  const ship = () => keyed(domain, 'ship').ship('a private street');
+  await t.throwsAsync(domain.until(ship()), { message: 'no van' });
+  await domain.until(keyed(domain, 'close').close());
+  ship().catch(String);
+  await domain.advance(100);
+  for (let restores = 1; restores <= 2; restores++) {
+    const folder = await lastBackup(t, domain);
+    t.deepEqual(secretsBelow(folder), []);
+    domain = await startRestored(t, [(await restoreAnew(t, folder)).directory], cartsIn, restores * 60_000);
+    await t.throwsAsync(domain.until(ship()), { code: 'conflict', message: /has run already/ });
+  }
+  t.is(shipments, 2);
+  await domain.advance(450_000);
+  ship().catch(String);
+  await domain.advance(100);
+  t.is(shipments, 3);
 });
 
 test.serial('a backup waits for an erasing that takes seconds', async (t) => {

@@ -2,9 +2,10 @@
 import { inspect } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
-import { switchRelease } from '../../../../actors/index.js';
+import { ask, type GroupRef, switchRelease } from '../../../../actors/index.js';
 import { areas } from '../../../../actors/objects/collections/layout.js';
 import { callAs, listen, type ObjectProps } from '../../../../actors/objects/index.js';
+import type { Control } from '../../../../actors/objects/replica/records.js';
 import { coldProps } from '../cold/rows.js';
 import { fail, upTo } from '../scripted.js';
 import { type Script, script, started } from './shelves.js';
@@ -231,15 +232,69 @@ for (const ahead of [0, 1600])
     t.deepEqual(itemKeys(), []);
   });
 
-test('a send that waits for its retry keeps its journal', async (t) => {
-  const { domain, shelves, run } = await durable(t);
-  const results: number[] = [];
-  const once: Script = async (ctx) => results.push(await ctx.step('charge', () => results.length)) > 1 || fail();
+test('a retry stays withheld while it runs, and the next coordinator repeats none of its steps', async (t) => {
+  const { domain, shelves, erase, holds, coordinator, itemKeys } = await durable(t);
+  const victim = await coordinator();
+  let runs = 0;
+  let steps = 0;
+  const job = script(async (ctx, { sleep }) => {
+    const old = await ctx.step('old', () => `secret ${++steps}`);
+    if (++runs === 1) fail();
+    const later = await ctx.step('later', () => `${old} ${++steps}`);
+    await ctx.step('last', () => sleep(1000));
+    return later;
+  });
+  const call = () => callAs(shelves.of('k'), { idempotencyKey: 'once' }).act(job);
+  await t.throwsAsync(domain.until(call()));
+  await erase();
+  const retry = call();
+  await domain.advance(500);
+  t.false(holds());
+  domain.crash(victim);
+  t.deepEqual([await domain.until(retry), runs], ['secret 1 2', 3]);
+  await domain.advance(300);
+  t.false(holds());
+  await domain.advance(450_000);
+  t.deepEqual(itemKeys(), []);
+});
+
+test('an operator cannot retry a failed send that the erasing has yet to come to', async (t) => {
+  const { domain, shelves, run, shared } = await durable(t, { attempts: 1 });
+  const shelf = shelves.of('k');
+  await domain.until(Promise.all(upTo(2600).map((n) => callAs(shelf, { idempotencyKey: `${n}` }).act(script(tell)))));
+  dispatch(shelf, ['act', script(() => fail())]);
+  await domain.advance(100);
+  await run(remove);
+  const [id] = shared().failed.keys();
+  t.not(id, undefined);
+  const retry = ask(shelf as unknown as GroupRef<Control>, { $object: 'retry', id: id! }, { replies: 'one' });
+  t.like(await domain.until(retry), [{ value: false }]);
+});
+
+test('a send that waits for its retry keeps its journal, until it fails for good', async (t) => {
+  const { domain, shelves, run, holds } = await durable(t, { ...coldProps([0]), attempts: 2 });
+  const results: string[] = [];
+  const once: Script = async (ctx) =>
+    results.push(await ctx.step('charge', () => `secret ${results.length}`)) && fail();
   dispatch(shelves.of('k'), ['act', script(once)]);
   await domain.until(() => results.length === 1);
   await run(remove);
-  await domain.until(() => results.length === 2);
-  t.deepEqual(results, [0, 0]);
+  await domain.advance(20);
+  t.true(holds());
+  await domain.advance(500);
+  t.deepEqual([results, holds()], [['secret 0', 'secret 0'], false]);
+});
+
+test('the repetition of a slow call gets its error, and brings nothing back', async (t) => {
+  const { domain, shelves, run, holds } = await durable(t);
+  let runs = 0;
+  const job = script((_, { sleep }) => sleep(1100).then(() => fail(`secret ${++runs}`)));
+  const call = (isRepetition: boolean) => callAs(shelves.of('k'), { idempotencyKey: 'once', isRepetition }).act(job);
+  await t.throwsAsync(domain.until(call(false)));
+  await run(remove);
+  await t.throwsAsync(domain.until(call(true)), { message: 'secret 1' });
+  await domain.advance(300);
+  t.false(holds());
 });
 
 test('a row that is set after the removal fails the call', async (t) => {
