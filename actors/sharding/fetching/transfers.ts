@@ -31,8 +31,8 @@ const outrun = 'its writes outrun this node; write less, or use a faster link or
 export function transferRows(sharding: Sharding): void {
   const { settings, shards, rounds } = sharding;
   if (!settings.layer || !settings.isDurable || !settings.isHost) return;
-  const all = shards.map((shard) => (shard.rows = new Transfers(sharding, shard)));
-  const review = (): void => all.forEach((transfers) => transfers.review());
+  for (const shard of shards) shard.rows = new Transfers(sharding, shard);
+  const review = (): void => sharding.heads.forEach(({ rows }) => rows?.review());
   rounds.subscribe({ next: review, complete: review });
   lendRows(sharding);
 }

@@ -23,10 +23,10 @@ export function plan(state: PlacementState): void {
     if (slot.holders.length > 0) trim(layout, slot, terms);
     else if (!startChild(state, layout, shard)) start(layout, slot, shard, wanted);
   }
-  for (const [first, slot] of slots.entries())
+  for (const [first, slot] of groupsIn(slots))
     if (slot.isGathering && hasGathered(slots, first)) delete slot.isGathering;
   const isShort = ({ holders, staying }: Slot): boolean => holders.length > 0 && staying.length < wanted;
-  const short = [...slots.entries()].filter(([, slot]) => isShort(slot));
+  const short = groupsIn(slots).filter(([, slot]) => isShort(slot));
   short.sort(([, a], [, b]) => a.holders.length - b.holders.length);
   // each shard gets one more replica before any gets two
   for (let round = 0; round < wanted; round++)
