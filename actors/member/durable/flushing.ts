@@ -12,12 +12,11 @@ import { servedTablets } from '../../store/keeping/stored-state.js';
 import { type Stores, volumeKey } from '../../store/keeping/stores.js';
 import type { TabletData } from '../../store/tablet-types.js';
 import type { Volume, VolumeName } from '../../store/volume.js';
+import { copyRows } from './cloning.js';
 import { volumesOf } from './volume-users.js';
 
 /** So many tablets are written at once, which lets them share the store's syncs. */
 const lanes = 16;
-/** A clone reads at most so many rows at a time. */
-const pageRows = 4096;
 
 /** One run over a capture. */
 export interface Flush {
@@ -67,19 +66,14 @@ async function flushTablet(flush: Flush, data: TabletData, captured: TabletData,
   const made = await stores.create(member.group, (base ?? captured).version);
   if (!made) return;
   try {
-    if (base) await copyRows(journal, stores.demand(base), made.volume);
+    if (base) await clone(journal, stores.demand(base), made.volume);
     if (!journal.isOver) await tablet.flush(captured, made.volume);
   } finally {
     made.release();
   }
 }
 
-async function copyRows(journal: Journal, source: Volume, target: Volume): Promise<void> {
+async function clone(journal: Journal, source: Volume, target: Volume): Promise<void> {
   if (journal.checkpoints) journal.checkpoints.isCloning = true;
-  for (let from = ''; !journal.isOver;) {
-    const { items, isLast } = await source.rows({ from }, pageRows);
-    await target.fill(items);
-    if (isLast) return;
-    from = `${must(items.at(-1), 'a row of a page')[0]}\0`;
-  }
+  for await (const _ of copyRows(source, target)) if (journal.isOver) return;
 }
