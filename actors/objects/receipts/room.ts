@@ -10,6 +10,7 @@ import type { LayerPort } from '../../sharding/index.js';
 import { assert } from '../assert.js';
 import type { Kind } from '../definition.js';
 import { tooManyRemembered } from '../quota.js';
+import { isBlank } from '../rows/blank.js';
 import type { Rows, RowStore } from '../rows/rows.js';
 import { heapBytesOf, heapPerByte } from './table.js';
 
@@ -87,7 +88,7 @@ export class Room {
     const usage = { bytes: this.#draftedBytes, heap: heapPerByte * this.#draftedBytes };
     for (let shard = 0; shard < kind.shards; shard++) {
       const shared = port.sharedOf(shard);
-      if (!shared) continue;
+      if (!shared || isBlank(shared)) continue;
       const rows = store.rowsOf(shared);
       const own = rows.accounts.get(user)?.bytes ?? 0;
       usage.bytes += rows.counters.receiptBytes + own;
