@@ -119,13 +119,14 @@ export class Loan implements RowLoan {
 }
 
 /**
- * True if a member beside this donor and the asker has the state. One that waits for another donor proves that too. Only
- * joiners give up, so no answer depends on an earlier one, of this donor or of any other.
+ * True if a member beside this donor and the asker has said in this view that its disk has the state (rule P2). The end of
+ * its transfer proves nothing: it may have failed. Only joiners give up, so no answer depends on an earlier one.
  */
 function hasSecondCopy({ incarnation: { core, id } }: Host, name: string, asker: NodeId): boolean {
   const group = core?.groups.get(name);
-  if (!group?.current) return false;
-  return group.current.view.members.some(({ node }) => node !== id && node !== asker && !group.giving.has(node));
+  if (!group?.current || !group.durability) return false;
+  const { synced } = group.durability;
+  return group.current.view.members.some(({ node }, rank) => node !== id && node !== asker && synced[rank] !== 0);
 }
 
 type Entry = readonly [key: string, change: Change];
