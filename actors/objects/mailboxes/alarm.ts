@@ -13,6 +13,8 @@ const marksMax = 128;
 export class Alarm {
   /** True until it has reported the letters that were overdue when the term began. */
   isCatchingUp = true;
+  /** True while it looks for the index's floor. A ring for a new letter then skips the older ones. */
+  #isSeeking = false;
   #from: Mark = { at: -Infinity, name: '' };
   /** When it rings next. Minus infinity while it reads the index. */
   #at = Infinity;
@@ -30,7 +32,9 @@ export class Alarm {
   seek(): void {
     if (!this.index.findFloor) return this.ring();
     this.#from = { at: Infinity, name: '' };
+    this.#isSeeking = true;
     void this.index.findFloor().then((at) => {
+      this.#isSeeking = false;
       this.isCatchingUp = at <= this.coordinator.env.now();
       if (!this.coordinator.isOver) this.expect(at);
     });
@@ -75,7 +79,7 @@ export class Alarm {
     const goOn = (): void => this.coordinator.env.soon(() => this.ring());
     if (due.length === marksMax) return open.length > 0 ? void Promise.all(open).then(goOn) : goOn();
     this.#at = Infinity;
-    this.isCatchingUp = false;
+    this.isCatchingUp = this.#isSeeking;
     this.expect(nextAt);
   }
 }

@@ -51,7 +51,7 @@ function alarmOn(index: MemoryIndex) {
   const coordinator = { env, term: new AbortController(), load: (_: unknown, then: () => void) => then() };
   const due: string[] = [];
   const alarm = new Alarm(coordinator as unknown as Coordinator, index, (key) => due.push(key));
-  alarm.ring();
+  alarm.seek();
   const dueAt = (time: number): string[] => {
     now = time;
     if (timer && timer.at <= now) timer.run();
@@ -76,4 +76,18 @@ test('a timer that is set after the clock has gone back is reported', (t) => {
   index.add(50, 'after');
   alarm.expect(50);
   t.deepEqual([49, 50].map(dueAt), [[], ['after']]);
+});
+
+test('a short timer during the search for the first does not end the catching up', async (t) => {
+  const floor = Promise.resolve(-5);
+  const index = Object.assign(new MemoryIndex(), { findFloor: () => floor });
+  index.add(-5, 'overdue');
+  const { alarm, dueAt } = alarmOn(index);
+  index.add(1, 'short');
+  alarm.expect(1);
+  t.deepEqual([dueAt(1), alarm.isCatchingUp], [['short'], true]);
+  index.remove(1, 'short');
+  await floor;
+  t.true(alarm.isCatchingUp);
+  t.deepEqual([dueAt(2), alarm.isCatchingUp], [['overdue'], false]);
 });

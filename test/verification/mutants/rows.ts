@@ -58,6 +58,16 @@ export const rowMutants: readonly Mutant[] = [
     title: 'a timer that is set',
   },
   {
+    name: 'an alarm has caught up while it seeks',
+    rule: 'B3',
+    why: 'Sends run before overdue timers.',
+    file: '../actors/objects/mailboxes/alarm.js',
+    find: 'this.#isSeeking = true',
+    replace: 'this.#isSeeking = !hit()',
+    foundBy: 'actors/objects/alarm',
+    title: 'a short timer',
+  },
+  {
     name: "a listing ends with a store's first keys",
     rule: 'B9',
     why: 'Objects are missing from keys().',
