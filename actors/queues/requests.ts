@@ -67,6 +67,8 @@ export interface Requests {
   readonly open: Map<number, PendingRequest>;
   /** Bytes of the open requests. */
   bytes: number;
+  /** Those of the node's relays, by the group that gets them. */
+  readonly relayedBytes: Map<string, number>;
   /** Number of requests under way, and the requests that wait. */
   underway: number;
   readonly waiting: Queue<PendingRequest>;
@@ -76,7 +78,16 @@ export interface Requests {
 
 /** An empty collection. */
 export function createRequests(): Requests {
-  return { end: 0, ranges: new Map(), open: new Map(), bytes: 0, underway: 0, waiting: new Queue(), lost: 0 };
+  return {
+    end: 0,
+    ranges: new Map(),
+    open: new Map(),
+    bytes: 0,
+    relayedBytes: new Map(),
+    underway: 0,
+    waiting: new Queue(),
+    lost: 0,
+  };
 }
 
 /** The range whose `next` is the number of the next request to a group. */

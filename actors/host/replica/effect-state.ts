@@ -50,8 +50,6 @@ export class RelayLink {
   reported: string | undefined;
   /** The number of batches under way. */
   underway = 0;
-  /** The size of the sends in the last batch. */
-  lastBytes = 0;
   /** Counts how often the relay has gone back to `confirmed`. Answers to earlier batches then change nothing. */
   round = 0;
   /** The number of attempts in a row that have brought no progress. */

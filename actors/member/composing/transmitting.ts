@@ -19,7 +19,7 @@ import { isBacklogged } from '../../host/replica/system-state.js';
 import { type LocalMember, tell } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { sendRequest } from '../../messages/requesting.js';
-import { type PendingRequest, rangeOf, type RequestEnd } from '../../queues/requests.js';
+import { type PendingRequest, rangeOf, type RequestEnd, type Requests } from '../../queues/requests.js';
 import { causeIn, type SendLog } from '../../queues/send-log.js';
 import { areSpans, compare } from './forks.js';
 import { holderOf, obstacleBefore } from './obstacles.js';
@@ -42,7 +42,7 @@ const patienceMillis = 10_000;
 export function transmit(member: LocalMember, stream: Stream, link: RelayLink, open: OpenBatches, wake: Wake): void {
   const { target, log } = stream;
   const channel = { member, membership: member.membership, target, log, link, wake };
-  while (!link.isPaused && link.sent < link.released && link.underway < windowOf(member, link)) {
+  while (!link.isPaused && link.sent < link.released && link.underway < windowOf(channel, open)) {
     const hold = member.host.sendHolds.on(member);
     if (hold) return void hold.set(link, () => member.membership === channel.membership && wake(member, [stream]));
     const obstacle = obstacleBefore(member, target);
@@ -57,13 +57,17 @@ export function sendOpen(open: OpenBatches): void {
 }
 
 /**
- * The batches that may be under way. Half of the room for the node's requests stays for those of its program. Large ones
- * take a quarter of a backlog: with a full one, the target's node sends no request, not even one that its function awaits.
+ * The batches that may be under way. Half of the room for the node's requests stays for those of its program. All its
+ * relays share a quarter of the target group's backlog: with a full one, the target's node sends no request, not even one
+ * that its function awaits. One batch may always go, and its answer wakes the link.
  */
-function windowOf({ host }: LocalMember, { failures, isCompared, lastBytes }: RelayLink): number {
+function windowOf({ member: { host }, target, link }: Channel, open: OpenBatches): number {
   const { queueBytesMax, backlogBytesMax } = host.options;
-  if (failures > 0 || !isCompared || 2 * host.incarnation.requests.bytes > queueBytesMax) return 1;
-  return lastBytes > batchBytes ? Math.min(windowBatches, backlogBytesMax / (4 * lastBytes)) : windowBatches;
+  const { requests } = host.incarnation;
+  if (link.failures > 0 || !link.isCompared || 2 * requests.bytes > queueBytesMax) return 1;
+  const holder = holderOf(host, target);
+  const bytes = (requests.relayedBytes.get(holder) ?? 0) + (open.get(holder)?.bytes ?? 0);
+  return 4 * bytes > backlogBytesMax ? 1 : windowBatches;
 }
 
 /** The unconfirmed sends of one epoch to one address. */
@@ -124,7 +128,6 @@ function load(channel: Channel, open: OpenBatches): void {
   const batch: Batch = { holder, epoch, origin, loads: [own], bytes: sectionBytes + bytes.length };
   link.sent += count;
   link.underway += 1;
-  link.lastBytes = bytes.length;
   if (link.failures > 0 || !link.isCompared) return sendBatch(batch);
   const before = open.get(holder);
   if (before && canShare(before, batch, bytesMax)) {
@@ -194,14 +197,25 @@ export function relayRequest(
   payload: Uint8Array,
   end: (ended: RequestEnd, reply: readonly unknown[]) => void,
 ): void {
+  const { requests } = host.incarnation;
   let cells: readonly unknown[] | undefined;
   const pending: PendingRequest = {
     bytes: payload.length,
     answer: (_from, reply) => (cells ??= cellsIn(reply)),
-    end: (ended) => end(ended, cells ?? []),
+    end: (ended) => {
+      countRelayed(requests, group, -pending.bytes);
+      end(ended, cells ?? []);
+    },
   };
   const outside = { host, group, codec: codecOf(undefined, host.refs), timeout, renewal: undefined };
   sendRequest(outside, pending, payload, 1);
+  countRelayed(requests, group, pending.bytes);
+}
+
+function countRelayed({ relayedBytes }: Requests, group: string, change: number): void {
+  const bytes = (relayedBytes.get(group) ?? 0) + change;
+  if (bytes === 0) relayedBytes.delete(group);
+  else relayedBytes.set(group, bytes);
 }
 
 /** The cells of a reply; undefined if it is malformed. */

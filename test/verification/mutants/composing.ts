@@ -215,6 +215,16 @@ export const composingMutants: readonly Mutant[] = [
     title: 'M7: a source keeps',
   },
   {
+    name: 'relays fill the backlog of their target',
+    rule: 'M11',
+    why: 'A function that asks its source times out.',
+    file: '../actors/member/composing/transmitting.js',
+    find: '4 * bytes > backlogBytesMax',
+    replace: '4 * bytes > backlogBytesMax && !hit()',
+    foundBy: 'actors/composing/window',
+    title: 'five sources',
+  },
+  {
     name: 'a new relay skips what is not confirmed',
     rule: 'M7',
     why: 'A failover loses sends.',
