@@ -116,7 +116,9 @@ export class Executor {
     assert(record.key === activation.key || record.key === tagOf(activation.key), 'the id of a call names its object');
     const journal = new Journal(coordinator, activation, job, this.#tickets);
     const earlier = unpack(env.codec, record.head.origin) as Origin;
-    const isVoid = job.source.kind === 'method' && isOfEarlierUse(earlier.keyUse, job.origin);
+    // an operator's --afresh needs none of the entries that a backup lacks
+    const isWaived = (job.generation ?? 0) > record.head.generation && record.isErased === true;
+    const isVoid = isWaived || (job.source.kind === 'method' && isOfEarlierUse(earlier.keyUse, job.origin));
     if (record.isErased && !isVoid) {
       const unbegun = new Run(coordinator, activation.key, job.origin, (own) => new JournaledCalls(own, journal));
       return job.end({ answer: erasedAnswer, effects: [], verdict: 'partial', isFinal: true }, unbegun);
@@ -129,6 +131,8 @@ export class Executor {
     // a method that ends its process must find this run counted
     journal.stage();
     if (!(await coordinator.confirmed()) || coordinator.isOver) return;
+    if (kind.isDurable) await journal.readBack();
+    if (coordinator.isOver) return;
     const run = new Run(
       coordinator,
       activation.key,

@@ -56,7 +56,7 @@ interface SlowAnswer {
   readonly key: string;
   readonly fingerprint: string;
   readonly answer: Answer;
-  hasOutlived?: boolean;
+  hasOutlived: boolean;
 }
 
 /** The calls with idempotency keys in one term. */
@@ -118,9 +118,9 @@ export class KeyedCalls {
       for (const each of flight.tries) each.follow(this.executor.transcripts.get(origin.id));
       const outcome = { answer: known, effects: adoptionOf(journal, origin) };
       if (receipt) return this.#answer(activation, flight, outcome);
-      if ((journal ?? this.#slow.get(origin.id))?.hasOutlived)
-        outcome.effects.push({ kind: 'outlived', id: origin.id });
-      return this.#end(activation, flight, { ...outcome, verdict: 'none' });
+      const { hasOutlived = false } = journal ?? this.#slow.get(origin.id) ?? {};
+      if (hasOutlived) outcome.effects.push({ kind: 'outlived', id: origin.id });
+      return this.#end(activation, flight, { ...outcome, verdict: 'none', hasOutlived });
     }
     const barred = this.receipts.barred(activation.key, origin);
     if (barred) return this.#answer(activation, flight, barred);
@@ -174,7 +174,7 @@ export class KeyedCalls {
     const isRepeated = flight.tries.some((each) => each.origin.isRepetition);
     if (!hasCommitted && (!isRepeated || errorIn(coordinator.env.codec, answer) instanceof CallFailed)) {
       stage(effects);
-      this.#keepIfSlow(activation.key, flight, answer);
+      this.#keepIfSlow(activation.key, flight, ending);
     } else if (hasCommitted || this.receipts.hasRoomForUncommitted(origin)) {
       this.receipts.stageWithReceipt(call, origin, ending, stage, { hasCommitted, isNew: flight.isNew === true });
     } else {
@@ -195,12 +195,12 @@ export class KeyedCalls {
     if (this.#flights.get(id) === flight) this.#flights.delete(id);
   }
 
-  #keepIfSlow(key: string, { first, fingerprint, since }: Flight, answer: Answer): void {
+  #keepIfSlow(key: string, { first, fingerprint, since }: Flight, { answer, hasOutlived = false }: Ending): void {
     const { env, kind } = this.#coordinator;
     const { id } = first.origin;
     this.#slow.delete(id);
     if (env.elapsed() - since < slow.millis || this.#slowBytes > slow.bytesMax) return;
-    const kept = { key, fingerprint, answer };
+    const kept = { key, fingerprint, answer, hasOutlived };
     const bytes = 200 + sizeOf(dataIn(answer));
     this.#slow.set(id, kept);
     this.#slowBytes += bytes;

@@ -23,11 +23,19 @@ export interface Ending extends Outcome {
   readonly kept?: JournalRecord;
   /** True if it has failed with traces and its journal is gone, so that it must never run again. */
   readonly isSpent?: boolean;
+  /** True if its object was removed after the call had begun. */
+  readonly hasOutlived?: boolean;
+  /** True if its letter is erased when it fails for good. */
+  readonly isUnlisted?: boolean;
 }
+
+/** What the log says of a failure that the failed list will not show. */
+export const unlisted = 'it is not kept, since its object was removed';
 
 /** Ends a run that has a journal. */
 export function endJournal(calls: JournaledCalls, outcome: Outcome, hasCaller: boolean): Ending {
   const { journal, releases } = calls;
+  const { hasOutlived } = journal;
   const close: Effect = { kind: 'journal-close', id: journal.origin.id };
   const entries = [...journal.entries.values()];
   reportMixedRuns(calls, entries);
@@ -36,12 +44,26 @@ export function endJournal(calls: JournaledCalls, outcome: Outcome, hasCaller: b
     // the journal goes, so only the memo keeps a later run from ids that have been used
     const isDone = outcome.effects.length > 0 || leavesTraces(calls, entries);
     const effects = [...outcome.effects, close];
-    return { answer: outcome.answer, effects, verdict: isDone ? 'done' : 'none', release: releases.release };
+    return {
+      answer: outcome.answer,
+      effects,
+      verdict: isDone ? 'done' : 'none',
+      release: releases.release,
+      hasOutlived,
+    };
   }
   const failure = failureOf(calls, outcome.answer);
   const verdict = verdictOf(calls, entries, failure);
   const tookEffect = verdict === 'partial' ? journal.tookEffect : [];
-  const ending = { answer: failure.answer, verdict, tookEffect, isFinal: isFinal(calls, failure) };
+  const isUnlisted = hasOutlived && journal.isOrphan;
+  const ending = {
+    answer: failure.answer,
+    verdict,
+    tookEffect,
+    isFinal: isFinal(calls, failure),
+    hasOutlived,
+    isUnlisted,
+  };
   const isOrphan = verdict === 'partial' && !hasCaller;
   if (!isOrphan && !isNeededForRetry(calls, entries, failure))
     return { ...ending, effects: [close], isSpent: verdict !== 'none', release: releases.release };
@@ -130,7 +152,8 @@ function keepAsFailed({ journal, run }: JournaledCalls, failure: Failure): Effec
   const { env, kind } = journal.coordinator;
   const { id } = journal.origin;
   const why = whyFailed(errorIn(env.codec, failure.answer), journal.tookEffect);
-  const what = `${run.title} has failed, and its caller has gone; see nact-groups failed list ${kind.name}, and retry with --afresh if it has undone its work`;
+  const remedy = `see nact-groups failed list ${kind.name}, and retry with --afresh if it has undone its work`;
+  const what = `${run.title} has failed, and its caller has gone; ${journal.hasOutlived ? unlisted : remedy}`;
   env.error(`failed ${kind.name}`, `${what}: ${why}`);
   return [
     { kind: 'journal-fail', id, failure },

@@ -7,6 +7,7 @@
 import { type Packed, pack, sizeOf } from '../../common/packing.js';
 import { assert } from '../assert.js';
 import type { Activation, Coordinator } from '../coordinator.js';
+import { isWithheld } from '../erasing/withheld.js';
 import { digestOf, type Origin, seriesId } from '../origin.js';
 import {
   bytesOf,
@@ -14,6 +15,7 @@ import {
   type Head,
   isEffective,
   type JournalRecord,
+  type JournalRow,
   type Source,
   type Subject,
 } from './records.js';
@@ -59,6 +61,10 @@ export class Journal {
   bytes: number;
   /** Its size at its last failure, which its user's quota has. */
   chargedBytes = 0;
+  /** True if its object was removed after its call had begun. It is certain after {@link readBack}. */
+  hasOutlived = false;
+  /** True for an operator's retry of a call whose caller has gone. */
+  isOrphan = false;
   /** Undefined while the replicas lack the present head. */
   #head: Head | undefined;
   readonly #changed = new Set<Entry>();
@@ -68,7 +74,6 @@ export class Journal {
   /** How often this run has asked for each subject, and the last number that it has given in each series. */
   readonly #counts = new Map<string, number>();
   #clock = 0;
-  #hasOutlived = false;
 
   constructor(
     readonly coordinator: Coordinator,
@@ -102,7 +107,7 @@ export class Journal {
     this.generation = head.generation;
     this.isStrict = head.isStrict;
     this.initial = head.initial;
-    this.#hasOutlived = hasOutlived;
+    this.hasOutlived = hasOutlived;
     this.isStored = true;
     for (const entry of entries.values()) {
       this.#add({ ...entry });
@@ -110,6 +115,16 @@ export class Journal {
       this.#clock = Math.max(this.#clock, entry.madeAt, entry.answeredAt ?? 0);
     }
     if (failure) this.chargedBytes = this.bytes;
+  }
+
+  /** Call it when the opening is confirmed. Only then does the replica show a removal that came just before. */
+  readBack(): Promise<void> | void {
+    const read = (): JournalRow | undefined => this.coordinator.rows.journals.get(this.origin.id);
+    return this.coordinator.load(read, () => {
+      const row = read();
+      this.hasOutlived = row !== undefined && (row.hasOutlived === true || isWithheld(row));
+      this.isOrphan = row?.orphan !== undefined;
+    });
   }
 
   /** The time of the next event. */
@@ -171,7 +186,7 @@ export class Journal {
       this.isStored = true;
       beforeJournal?.(activation);
       const open = { kind: 'journal-open', id, head: this.#head, dropped: this.#dropped } as const;
-      coordinator.stage(activation, this.#hasOutlived && entries.size > 0 ? [open, { kind: 'outlived', id }] : [open]);
+      coordinator.stage(activation, this.hasOutlived && entries.size > 0 ? [open, { kind: 'outlived', id }] : [open]);
     }
     for (const entry of this.#changed)
       coordinator.stage(activation, [{ kind: 'journal-entry', id, entry: { ...entry } }]);

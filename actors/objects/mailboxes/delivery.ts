@@ -3,7 +3,7 @@ import { unpack } from '../../common/packing.js';
 import { errorIn, isError } from '../answer.js';
 import type { Activation } from '../coordinator.js';
 import type { Executor } from '../executor.js';
-import { type Ending, whyFailed } from '../journal/ending.js';
+import { type Ending, unlisted, whyFailed } from '../journal/ending.js';
 import type { Origin } from '../origin.js';
 import type { Receipts } from '../receipts/receipts.js';
 import { endOf } from '../replica/mailboxes.js';
@@ -81,7 +81,7 @@ export class Delivery {
     return { id, keep: 0, root, attempt, isFirst, isTimer: box === 'timers', trace };
   }
 
-  #failure(key: string, { box, slot, letter }: Found, { answer, isFinal, tookEffect }: Ending): Effect {
+  #failure(key: string, { box, slot, letter }: Found, { answer, isFinal, isUnlisted, tookEffect }: Ending): Effect {
     const { kind, env } = this.executor.coordinator;
     const why = whyFailed(errorIn(env.codec, answer), tookEffect);
     // an operator's retry grants as many attempts again
@@ -96,7 +96,8 @@ export class Delivery {
       env.error(`tick ${kind.name}`, `${what}, and goes on with its next tick: ${why}`);
       return next;
     }
-    if (isLast) env.error(`failed ${kind.name}`, `${what} for good; see nact-groups failed list ${kind.name}: ${why}`);
+    const remedy = isUnlisted ? unlisted : `see nact-groups failed list ${kind.name}`;
+    if (isLast) env.error(`failed ${kind.name}`, `${what} for good; ${remedy}: ${why}`);
     else env.warn(`retry ${kind.name}`, `${what}, and runs again in ${pause} ms: ${why}`);
     return { kind: 'fail', box, slot, why, retryAt: isLast ? undefined : env.now() + pause, name };
   }

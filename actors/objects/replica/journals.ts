@@ -39,7 +39,8 @@ function open(rows: Rows, { id, head, dropped }: EffectOf<'journal-open'>, key: 
   const before = rows.journals.get(id);
   moveLead(rows, before?.lead);
   for (const name of dropped) rows.entries.delete(id, name);
-  const journal = { key, head, orphan: before?.orphan };
+  // a restored log may end before the retry has written its entries again
+  const journal = { key, head, orphan: before?.orphan, ...(before?.isErased && { isErased: true }) };
   if (head.source.kind !== 'letter') return rows.journals.put(id, adopt(rows, journal));
   rows.journals.put(id, journal);
   const { box, slot } = head.source;

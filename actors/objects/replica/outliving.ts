@@ -2,7 +2,8 @@
  * Rule B11. A call belongs to the life of its object in which it has begun, and *outlives* the object if that is removed.
  * Effects know nothing of that: such a call's journal is put back before them, and all that they leave of it is erased.
  *
- * Invariant: between two commits, the rows of such a call are as its object's removal would leave them.
+ * Invariant: between two commits, the rows of such a call are as its object's removal would leave them. Only a send
+ * that fails for good keeps its letter.
  */
 import type { Codec } from '../../api/index.js';
 import type { KeyedContext } from '../../sharding/index.js';
@@ -33,7 +34,7 @@ export function applyAll(
     if (effect.kind === 'erase') outliving = recall(codec, rows, effects.slice(place + 1), outliving);
     // with no old entry, and with arguments that a caller has just given, it is a call of the new object
     if (outliving && effect.kind === 'journal-open' && effect.head.source.kind !== 'letter')
-      if (rows.entries.sizeOf(effect.id) === 0) outliving.delete(effect.id);
+      if (rows.entries.sizeOf(effect.id) === 0 && !rows.journals.get(effect.id)?.isErased) outliving.delete(effect.id);
   }
   if (!outliving) return;
   for (const id of outliving) eraseCall(codec, rows, id);

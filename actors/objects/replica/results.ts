@@ -30,14 +30,16 @@ export function followLead(codec: Codec, rows: Rows, lead: string, value: string
   return journal ? eraseJournal(codec, rows, id, journal) : 0;
 }
 
-/** Erases the journal of a call and its failed letter, as a removal does. */
+/** Erases the journal of a call, and its letter if it is an orphan. A send stays in the failed list, since it is a message. */
 export function eraseCall(codec: Codec, rows: Rows, id: string): void {
   const journal = rows.journals.get(id);
   if (!journal || isWithheld(journal)) return;
-  moveLead(rows, journal.lead);
-  eraseJournal(codec, rows, id, journal);
   const letterId = letterOf(journal);
   const letter = typeof letterId === 'number' ? rows.failed.get(letterId) : undefined;
+  if (journal.orphan === undefined && (letter || journal.isErased))
+    return void withholdJournal(codec, rows, id, journal);
+  moveLead(rows, journal.lead);
+  eraseJournal(codec, rows, id, journal);
   if (letter?.lead === undefined) return;
   moveLead(rows, letter.lead);
   followLead(codec, rows, letter.lead, `.${letter.id}`);

@@ -43,6 +43,8 @@ interface Call {
   slowRuns: number;
   hangs?: boolean;
   life?: number;
+  /** The life in which its last run has thrown. */
+  failedIn?: number | undefined;
   /** How often it has begun from nothing. */
   begins: number;
   /** That count when a caller has got an outcome after which it must not begin again. */
@@ -72,6 +74,7 @@ function spawnSubjects(system: Ref<never>, node: string, calls: Map<string, Call
         if (call.hasSteps) await ctx.step('go on', () => made);
         if (call.hangs) await ctx.step('late', () => made).then(() => ctx.step('hang', () => never));
         if (call.slowRuns-- > 0) await sleep(system, slowMillis);
+        call.failedIn = call.failures > 0 ? call.subject.life : undefined;
         if (call.failures-- > 0) throw call.isAfresh ? ctx.afresh(new Error(made)) : new Error(made);
         // what a retry writes belongs to the new object
         ctx.state = call.life === call.subject.life ? made : '';
@@ -196,8 +199,9 @@ function faultsIn(backup: string, calls: Map<string, Call>): string[] {
     const hasReturned = call.results.size > 0;
     // the journal of a failed caller keeps what it was told
     const mayStay = call.way === 'relay' && (call.failures >= 0 || !hasReturned);
+    const isListed = call.way === 'send' && call.failedIn === subject.life;
     const faults = [
-      hasEnded && !mayStay && backup.includes(token) && 'is in the backup',
+      hasEnded && !mayStay && !isListed && backup.includes(token) && 'is in the backup',
       !hasEnded && call.way === 'key' && [...call.results].some((result) => !backup.includes(result)) && 'is lost',
       (call.results.size > 1 || call.begins > (call.beginsMax ?? Infinity)) && 'has run again',
     ];

@@ -1,10 +1,11 @@
 /** A removed object leaves the next backup and, in time, the files. Retries still get their results. */
 import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
-import type { Ref } from 'nact';
+import { dispatch, type Ref } from 'nact';
 import { hostOf } from '../../../../actors/host/registry.js';
 import { Coordinator } from '../../../../actors/objects/coordinator.js';
 import { callAs, defineObject, spawnObjects } from '../../../../actors/objects/index.js';
+import { operatorWithin } from '../../../../actors/operating/admin-endpoint.js';
 import { readManifest } from '../../../../actors/operating/backup/manifest.js';
 import { Splits } from '../../../../actors/sharding/node/splits.js';
 import { partingShard } from '../../../../actors/store/keeping/stored-state.js';
@@ -34,7 +35,7 @@ const cart = defineObject({
     close: (ctx): string => (ctx.remove(), 'a private bill'),
   },
 });
-const cartsIn = (system: Ref<never>) => spawnObjects(system, cart, 'carts', { durable: true, shards: 1 });
+const cartsIn = (system: Ref<never>) => spawnObjects(system, cart, 'carts', { durable: true, shards: 1, attempts: 2 });
 
 async function shop(t: ExecutionContext) {
   const domain = await testDomain({ nodes: 1, groups: { directory: 'data' }, spawn: cartsIn });
@@ -87,12 +88,61 @@ test.serial('a retry that runs is in no backup, and its mark lasts its time thro
     t.deepEqual(secretsBelow(folder), []);
     domain = await startRestored(t, [(await restoreAnew(t, folder)).directory], cartsIn, restores * 60_000);
     await t.throwsAsync(domain.until(ship()), { code: 'conflict', message: /has run already/ });
+    t.is(domain.log.filter((line) => /call \S+ of 'carts' cannot go on/.test(line)).length, restores === 1 ? 1 : 0);
   }
   t.is(shipments, 2);
   await domain.advance(450_000);
   ship().catch(String);
   await domain.advance(100);
   t.is(shipments, 3);
+});
+
+test.serial('a retry whose opening is the end of a backup repeats no step after the restore', async (t) => {
+  let domain = await shop(t);
+  const pay = () => keyed(domain, 'pay').pay('a card');
+  await t.throwsAsync(domain.until(pay()));
+  await domain.until(keyed(domain, 'close').close());
+  const before = charges;
+  const methods = Object.getOwnPropertyDescriptors(Coordinator.prototype);
+  const mend = () => void Object.defineProperties(Coordinator.prototype, methods);
+  t.teardown(mend);
+  let opening: Parameters<Coordinator['stage']>[1] = [];
+  Coordinator.prototype.stage = function (activation, effects) {
+    if (effects[0]?.kind === 'journal-open') opening = [...effects];
+    methods.stage.value!.call(this, activation, effects);
+  };
+  await t.throwsAsync(domain.until(pay()));
+  domain = await startRestored(t, [(await restoreAnew(t, await lastBackup(t, domain))).directory], cartsIn);
+  // the opening meets the bare mark, as in the replay of such a backup
+  Coordinator.prototype.stage = function (activation, effects) {
+    mend();
+    this.stage(activation, [...effects, ...opening]);
+  };
+  await domain.until(keyed(domain, 'put').put('an item'));
+  domain.crash('a');
+  await domain.join('a');
+  await t.throwsAsync(domain.until(pay()), { code: 'conflict', message: /has run already/ });
+  t.regex(domain.log.join(), /cannot go on/);
+  t.is(charges, before);
+});
+
+test.serial('a send that has failed after the removal is restored, and runs only afresh', async (t) => {
+  const domain = await shop(t);
+  const before = charges;
+  dispatch(domain.node('a').actors.of('a private key'), ['pay', 'a card']);
+  await domain.until(() => charges > before);
+  await domain.until(keyed(domain, 'close').close());
+  await domain.advance(1000);
+  const next = await startRestored(t, [(await restoreAnew(t, await lastBackup(t, domain))).directory], cartsIn);
+  await next.until(keyed(next, 'put').put('an item'));
+  const operator = operatorWithin(hostOf(next.node('a').system));
+  for (const afresh of [false, true]) {
+    const { rows } = await next.until(operator.ask('carts+0of1', 'failed.list', { offset: 0 }));
+    t.is(rows.length, 1);
+    await next.until(operator.ask('carts+0of1', afresh ? 'failed.afresh' : 'failed.retry', { id: rows[0]!.id }));
+    await next.advance(1000);
+    t.is(charges - before, afresh ? 2 : 1);
+  }
 });
 
 test.serial('a backup waits for an erasing that takes seconds', async (t) => {

@@ -29,7 +29,12 @@ async function durable(t: ExecutionContext, props: ObjectProps = coldProps([0]))
     await kit.domain.advance(300);
     t.false(holds());
   };
-  return { ...kit, holds, erase };
+  const retryFailed = async (): Promise<void> => {
+    const [id = -1] = kit.shared().failed.keys();
+    const shelf = kit.shelves.of('k') as unknown as GroupRef<Control>;
+    t.like(await kit.domain.until(ask(shelf, { $object: 'retry', id }, { replies: 'one' })), [{ value: true }]);
+  };
+  return { ...kit, holds, erase, retryFailed };
 }
 
 test('events go, and only a listener that has missed one gets a gap', async (t) => {
@@ -271,8 +276,11 @@ test('an operator cannot retry a failed send that the erasing has yet to come to
   t.like(await domain.until(retry), [{ value: false }]);
 });
 
-test('a send that waits for its retry keeps its journal, until it fails for good', async (t) => {
-  const { domain, shelves, run, holds } = await durable(t, { ...coldProps([0]), attempts: 2 });
+test('a send that waits for its retry keeps its journal, which is withheld while it is failed', async (t) => {
+  const { domain, shelves, run, holds, shared, retryFailed, itemKeys } = await durable(t, {
+    ...coldProps([0]),
+    attempts: 2,
+  });
   const results: string[] = [];
   const once: Script = async (ctx) =>
     results.push(await ctx.step('charge', () => `secret ${results.length}`)) && fail();
@@ -283,6 +291,60 @@ test('a send that waits for its retry keeps its journal, until it fails for good
   t.true(holds());
   await domain.advance(500);
   t.deepEqual([results, holds()], [['secret 0', 'secret 0'], false]);
+  await retryFailed();
+  await domain.advance(1000);
+  t.deepEqual([results, holds(), shared().failed.size], [upTo(4).map(() => 'secret 0'), false, 1]);
+  await run(remove);
+  await domain.advance(300);
+  t.deepEqual([shared().failed.size, itemKeys().filter((key) => key[0] === areas.withheld)], [0, []]);
+});
+
+for (const who of ['its caller', 'an operator'])
+  test(`the log says that an orphan is erased, after a retry by ${who}`, async (t) => {
+    const { domain, keyed, act, shared, retryFailed } = await durable(t, {
+      ...coldProps([0]),
+      attempts: 2,
+      timeout: 500,
+    });
+    const call = keyed(async (ctx, { sleep }) => {
+      await ctx.step('charge', () => 'secret');
+      await sleep(600);
+      fail();
+    });
+    await t.throwsAsync(call(), { code: 'timeout' });
+    await domain.advance(61_000);
+    const logged = domain.log.length;
+    if (who === 'an operator') await retryFailed().then(() => domain.advance(400));
+    else await t.throwsAsync(call(), { message: 'no' });
+    void act(remove);
+    if (who === 'its caller') await t.throwsAsync(call(), { code: 'timeout' });
+    await domain.advance(2000);
+    const log = domain.log.slice(logged).join();
+    t.regex(log, /it is not kept/);
+    t.notRegex(log, /failed list/);
+    t.is(shared().failed.size, 0);
+  });
+
+test('a slow retry that ends its journal without a receipt brings nothing back when it is repeated', async (t) => {
+  const { domain, shelves, run, holds, shared } = await durable(t, { timeout: 1500 });
+  let runs = 0;
+  const job = script(async (_, { call, sleep }) => {
+    // only the retry learns that this call has had no effect
+    if (++runs === 1) await call('k2', () => sleep(5000)).catch(String);
+    else await sleep(1100);
+    fail(`secret ${runs}`);
+  });
+  const call = (isRepetition: boolean) =>
+    domain.until(callAs(shelves.of('k'), { idempotencyKey: 'once', isRepetition }).act(job));
+  await t.throwsAsync(call(false), { code: 'timeout' });
+  await domain.advance(6000);
+  await t.throwsAsync(call(false), { message: 'secret 1' });
+  await run(remove);
+  await t.throwsAsync(call(false), { message: 'secret 2' });
+  t.falsy(shared().journals?.size);
+  await t.throwsAsync(call(true), { message: 'secret 2' });
+  await domain.advance(300);
+  t.false(holds());
 });
 
 test('the repetition of a slow call gets its error, and brings nothing back', async (t) => {
