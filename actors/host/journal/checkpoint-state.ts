@@ -19,6 +19,8 @@ export class CheckpointState {
   capture: Capture | undefined;
   isEncoding = false;
   isFlushing = false;
+  /** The changes with which the state has come, as at the switch, until they are flushed. They slow no writer. */
+  inheritedBytes = Infinity;
   /** True while the node has too many changes, and this group its share of them. */
   isSlowed = false;
   /** True while the changes take the node's whole cache. */

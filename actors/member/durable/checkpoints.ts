@@ -59,11 +59,14 @@ function dirtyBytesOf({ member: { host, membership } }: Keeper): number {
 export function weighChanges(host: Host): void {
   const weighed = keepersOf(host).map((keeper) => ({ ...keeper, bytes: dirtyBytesOf(keeper) }));
   const total = weighed.reduce((sum, { bytes }) => sum + bytes, 0);
+  for (const { checkpoints, bytes } of weighed)
+    checkpoints.inheritedBytes = Math.min(checkpoints.inheritedBytes, bytes);
+  const written = weighed.reduce((rest, { checkpoints }) => rest - checkpoints.inheritedBytes, total);
   const budget = dirtyShare.flush * host.tablets.bytesMax;
   for (const { member, stores, checkpoints, bytes } of weighed) {
     const isHeavy = !stores.lacksEngine && total >= budget && bytes >= budget / weighed.length;
-    checkpoints.isSlowed = isHeavy && total >= dirtyShare.slow * host.tablets.bytesMax;
-    checkpoints.isFull = total >= host.tablets.bytesMax;
+    checkpoints.isSlowed = isHeavy && written >= dirtyShare.slow * host.tablets.bytesMax;
+    checkpoints.isFull = written >= host.tablets.bytesMax;
     if (!isHeavy || checkpoints.capture) continue;
     checkpoints.wantsSnapshot = true;
     checkpoints.wantsFlush = true;
@@ -166,7 +169,10 @@ function beginFlush(keeper: Keeper, capture: Capture): void {
     checkpoints.isCloning = false;
     if (journal.isOver) return;
     if (capture.tablets.size > 0) awaitOthers(keeper);
-    else checkpoints.capture = undefined;
+    else {
+      checkpoints.capture = undefined;
+      checkpoints.inheritedBytes = 0;
+    }
     weighChanges(host);
     reviewCheckpoints(member);
   });

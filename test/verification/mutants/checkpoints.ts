@@ -14,6 +14,16 @@ export const checkpointMutants: readonly Mutant[] = [
     title: 'no volume gets',
   },
   {
+    name: 'writers wait for all that the switch moves',
+    rule: 'P18',
+    why: 'Calls time out during an upgrade.',
+    file: '../actors/member/durable/checkpoints.js',
+    find: 'isHeavy && written >=',
+    replace: 'isHeavy && hit() && total >=',
+    foundBy: 'actors/store/keeping/checkpoints',
+    title: 'calls go on while the switch',
+  },
+  {
     name: 'writers outrun the flushes',
     rule: 'P18',
     why: 'The memory has no bound.',

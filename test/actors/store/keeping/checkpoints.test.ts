@@ -63,6 +63,31 @@ test.serial('writers wait for a store that falls behind', async (t) => {
   t.deepEqual(await kit.edits(many), all(1, many));
 });
 
+test.serial('calls go on while the switch moves more than the cache into the store', async (t) => {
+  const kit = await started(t, { groups: { switchWhen: 'told' } });
+  const many = noteKeys(100);
+  await kit.edit(many);
+  const release = kit.disk().hold(({ kind, path }) => kind === 'sync' && path.includes('.rows'));
+  await kit.domain.until(switchRelease(kit.domain.node('a').system));
+  while (kit.tablets().length < 2) await kit.domain.advance(50);
+  await kit.domain.advance(200);
+  let answers = 0;
+  const writing = (async () => {
+    for (const key of noteKeys(200).slice(many.length))
+      await kit
+        .notes()
+        .of(key)
+        .edit(2000)
+        .then(() => answers++);
+  })();
+  await kit.domain.advance(900);
+  t.true(answers >= 10, 'the old objects slow no call');
+  t.true(answers * 2000 < 0.75 * cacheBytesMax, 'new changes have their bound');
+  release();
+  await kit.domain.until(writing);
+  t.deepEqual(await kit.edits(many), all(1, many));
+});
+
 test.serial('no volume gets a position that is not durable', async (t) => {
   const kit = await rested(t, { nodes: 3 });
   const release = kit.disk('c').holdSyncs();
