@@ -1,4 +1,6 @@
 /** What a program loads: a few joined files, each module once, and rarely used parts only when it needs them. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
@@ -160,4 +162,27 @@ test('joining adds no export to an entry, and renames no class', async (t) => {
     t.deepEqual(Object.keys(joined).sort(), Object.values(metafile.outputs)[0]?.exports.sort());
     for (const [name, value] of Object.entries(joined)) if (/^[A-Z]/.test(name)) t.is((value as Error).name, name);
   }
+});
+
+test('only durable objects load the storage engine', async (t) => {
+  const directory = mkdtempSync(path.join(tmpdir(), 'nact-groups-loading-'));
+  t.teardown(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
+  const { stdout } = await runProgram(
+    t,
+    `${imports}
+    const { defineObject, spawnObjects } = await import('nact-groups/objects');
+    const system = start(groups({ domain: 'd', transport: memory(memoryHub()), voters: 1, directory: ${JSON.stringify(directory)} }));
+    const text = 'x'.repeat(600_000);
+    const note = defineObject({ state: () => '', methods: { write: (ctx) => void (ctx.state = text) } });
+    const hasEngine = () => loaded().some((url) => url.includes('/store/engine/'));
+    const pause = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
+    await sharedMap(system, 'map', { durable: true, shards: 2 }).set('a', text);
+    await spawnObjects(system, note, 'drafts').of('a').write();
+    // a checkpoint comes after a second without messages
+    await pause(2500);
+    console.log(hasEngine());
+    await spawnObjects(system, note, 'notes', { durable: true }).of('a').write();
+    while (!hasEngine()) await pause(50);`,
+  );
+  t.is(stdout.trim(), 'false');
 });
