@@ -10,7 +10,7 @@ import { familyOf } from '../../disk/names.js';
 import { type Host, type LocalMember, schedule } from '../../host/host.js';
 import { type Capture, CheckpointState } from '../../host/journal/checkpoint-state.js';
 import type { Journal } from '../../host/journal/journal.js';
-import { servedTablets, tabletsIn, totalOf } from '../../store/keeping/stored-state.js';
+import { isConverting, servedTablets, tabletsIn, totalOf } from '../../store/keeping/stored-state.js';
 import { type Stores, volumeKey } from '../../store/keeping/stores.js';
 import { hasTablets } from './capturing.js';
 import { flushCapture } from './flushing.js';
@@ -44,6 +44,8 @@ function keeperOf(member: LocalMember): Keeper | undefined {
   const journal = disk?.journals.get(member.group);
   if (!disk || !journal?.current || journal.isOver || journal.incarnation !== incarnation) return undefined;
   if (!isSettled(member) || !hasTablets(member)) return undefined;
+  // the first weighing must find all that is inherited
+  if (!journal.checkpoints && isConverting(member.membership.state)) return undefined;
   return { member, journal, stores: disk.stores, checkpoints: (journal.checkpoints ??= new CheckpointState()) };
 }
 

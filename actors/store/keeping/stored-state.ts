@@ -16,6 +16,11 @@ export function isStored(state: unknown): boolean {
   return (state as StoredState | undefined)?.shared?.$tablet !== undefined;
 }
 
+/** True if some of its shards have yet to follow. */
+export function isConverting(state: unknown): boolean {
+  return (state as StoredState).others?.some((part) => !isStored(part)) ?? false;
+}
+
 function tabletsOf(parts: readonly StoredPart[]): TabletData[] {
   return parts.map(({ shared }) => shared?.$tablet).filter((data) => data !== undefined);
 }
