@@ -1,6 +1,6 @@
 /** One attempt of a send or timer. Its commit takes the letter out, postpones it, or keeps it as failed. */
 import { unpack } from '../../common/packing.js';
-import { errorIn, isError } from '../answer.js';
+import { erasedAnswer, errorIn, isError } from '../answer.js';
 import type { Activation } from '../coordinator.js';
 import type { Executor } from '../executor.js';
 import { type Ending, unlisted, whyFailed } from '../journal/ending.js';
@@ -83,7 +83,8 @@ export class Delivery {
 
   #failure(key: string, { box, slot, letter }: Found, { answer, isFinal, isUnlisted, tookEffect }: Ending): Effect {
     const { kind, env } = this.executor.coordinator;
-    const why = whyFailed(errorIn(env.codec, answer), tookEffect);
+    const hint = answer === erasedAnswer ? '; to run it from its start, retry it with --afresh' : '';
+    const why = whyFailed(errorIn(env.codec, answer), tookEffect) + hint;
     // an operator's retry grants as many attempts again
     const earlier = (letter.failures - (letter.retriedAt ?? 0)) % kind.limits.attempts;
     const pause = Math.min(pauseMillis.last, pauseMillis.first * 2 ** earlier);
