@@ -59,7 +59,7 @@ export function sendOpen(open: OpenBatches): void {
 /**
  * The batches that may be under way. Half of the room for the node's requests stays for those of its program. All its
  * relays share a quarter of the target group's backlog: with a full one, the target's node sends no request, not even one
- * that its function awaits. One batch may always go, and its answer wakes the link.
+ * that its function awaits. Beyond that, each address may always have one batch, whose answer wakes the link.
  */
 function windowOf({ member: { host }, target, link }: Channel, open: OpenBatches): number {
   const { queueBytesMax, backlogBytesMax } = host.options;
