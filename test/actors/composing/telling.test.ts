@@ -86,10 +86,15 @@ test('a durable group tells only when it cannot lose the cause', async (t) => {
   });
   dispatch(domain.node('a').actors, 'start');
   await domain.advance(500);
-  const release = domain.disk('a').holdSyncs();
+  const disk = domain.disk('a');
+  const restore = disk.backUp();
+  const release = disk.holdSyncs();
   await domain.advance(1000);
+  t.deepEqual(got, ['view']);
   domain.losePower();
   release();
+  // a power cut may spare the cause, and a replay tells nobody
+  restore();
   domain.start('a');
   await domain.advance(5000);
   t.deepEqual(got, ['view', 'view', 'due']);
