@@ -1,4 +1,5 @@
 /** The real stored rows over cold tablets, also for objects in memory and before the switch. */
+import { hostOf } from '../../../../actors/host/registry.js';
 import type { Environment } from '../../../../actors/index.js';
 import type { ObjectProps } from '../../../../actors/objects/index.js';
 import { type Rows, type RowStore, rowStore, type Table } from '../../../../actors/objects/rows/rows.js';
@@ -61,7 +62,11 @@ export function coldProps(delays: readonly number[] = [0, 0, 0, 1, 3], manners: 
     // no `catch` of the library can hide this
     const complain = (error: Error): void => void Promise.reject(error);
     const opened = new WeakMap<object, Rows>();
-    const open = (cold: Cold) => rowsOver(cold, new ColdTablet(cold.$tablet, { wait, complain, ...manners }), env);
+    const open = (cold: Cold): Rows => {
+      // the node's cache would later count these rows and flush them, but a cold tablet reads no volume
+      hostOf(env.system).tablets.open(cold.$tablet);
+      return rowsOver(cold, new ColdTablet(cold.$tablet, { wait, complain, ...manners }), env);
+    };
     return {
       empty: (): Cold => ({ ...emptyStored(300), unused: new Set(optional) }),
       rowsOf: (shared) => entryOf(opened, shared, () => open(shared as Cold)),
