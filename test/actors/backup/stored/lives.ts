@@ -52,6 +52,8 @@ interface Call {
   readonly results: Set<string>;
 }
 
+const groups = ['subjects+0of2', 'subjects+1of2'];
+
 const tokenOf = (number: number): string => `<call ${number}>`;
 
 function sleep(system: Ref<never>, millis: number): Promise<void> {
@@ -158,6 +160,13 @@ class History {
     await Promise.all(chosen.map(({ id }) => operator.ask(group, 'failed.retry', { id })));
   }
 
+  /** The errors in the failed lists. */
+  async listedErrors(): Promise<string[]> {
+    const operator = operatorWithin(hostOf(this.domain.node('a').system));
+    const lists = await Promise.all(groups.map((group) => operator.ask(group, 'failed.list', { offset: 0 })));
+    return lists.flatMap(({ rows }) => rows.map(({ why }) => why));
+  }
+
   async #remove({ key, life, story }: Subject): Promise<void> {
     const object = callAs(this.domain.node('a').actors.of(key), { idempotencyKey: `close ${life}` });
     story.push('remove');
@@ -184,7 +193,7 @@ async function disturb(history: History, seed: number, random: SimulationRandom)
   const splitAt = integer(random, 1, 20);
   for (const round of upTo(20)) {
     await domain.advance(integer(random, 300, 700));
-    for (const group of ['subjects+0of2', 'subjects+1of2']) history.retryFailed(group, random).catch(String);
+    for (const group of groups) history.retryFailed(group, random).catch(String);
     if (round === splitAt) domain.node('b').actors.split(0).catch(String);
     if (seed % 2 === 1 || round % 6 > 0) continue;
     const victim = ['b', 'c', 'd'][round / 6 - 1]!;
@@ -193,15 +202,20 @@ async function disturb(history: History, seed: number, random: SimulationRandom)
   }
 }
 
-function faultsIn(backup: string, calls: Map<string, Call>): string[] {
+function faultsIn(backup: string, calls: Map<string, Call>, listedErrors: readonly string[]): string[] {
   return [...calls].flatMap(([token, { subject, ...call }]) => {
     const hasEnded = (call.life ?? Infinity) < subject.life;
     const hasReturned = call.results.size > 0;
     // the journal of a failed caller keeps what it was told
     const mayStay = call.way === 'relay' && (call.failures >= 0 || !hasReturned);
-    const isListed = call.way === 'send' && call.failedIn === subject.life;
+    const error = listedErrors.find((why) => why.includes(token));
+    const isListed = call.way === 'send' && call.failedIn === subject.life && error !== undefined;
+    const copies = backup.split(token).length - 1;
+    // a send that has failed after the last removal keeps its argument and its error, and nothing of its journal
+    const copiesMax = isListed ? 2 : 0;
     const faults = [
-      hasEnded && !mayStay && !isListed && backup.includes(token) && 'is in the backup',
+      hasEnded && !mayStay && copies > copiesMax && `is in the backup ${copies} times`,
+      isListed && (copies < 2 || !backup.includes(error)) && 'has lost its argument or its error',
       !hasEnded && call.way === 'key' && [...call.results].some((result) => !backup.includes(result)) && 'is lost',
       (call.results.size > 1 || call.begins > (call.beginsMax ?? Infinity)) && 'has run again',
     ];
@@ -236,9 +250,10 @@ export async function checkLives(t: ExecutionContext, seed: number): Promise<voi
     void history.attempt(number, false);
   }
   await domain.advance(500);
+  const listedErrors = await domain.until(history.listedErrors());
   const files = filesBelow(await lastBackup(t, domain)).map((path) => readFileSync(path));
   const backup = Buffer.concat(files).toString('latin1');
-  t.deepEqual(faultsIn(backup, calls), []);
+  t.deepEqual(faultsIn(backup, calls, listedErrors), []);
   t.true(backup.includes('subjects+1of2'), 'the split has taken place');
   t.false(backup.includes('<last words>'));
   t.true([...calls.values()].filter(({ life = Infinity, subject }) => life < subject.life).length > 50);

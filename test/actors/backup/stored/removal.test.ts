@@ -145,6 +145,24 @@ test.serial('a send that has failed after the removal is restored, and runs only
   }
 });
 
+for (const remedy of ['nothing', 'failed.remove', 'another removal']) {
+  test.serial(`what a backup has of a send that has failed after the removal, after ${remedy}`, async (t) => {
+    const domain = await shop(t);
+    const { system, actors } = domain.node('a');
+    const before = charges;
+    dispatch(actors.of('a private key'), ['pay', 'a private card']);
+    await domain.until(() => charges > before);
+    await domain.until(keyed(domain, 'close').close());
+    await domain.advance(1000);
+    const operator = operatorWithin(hostOf(system));
+    const { rows } = await domain.until(operator.ask('carts+0of1', 'failed.list', { offset: 0 }));
+    if (remedy === 'failed.remove') await domain.until(operator.ask('carts+0of1', remedy, { id: rows[0]!.id }));
+    if (remedy === 'another removal') await domain.until(keyed(domain, 'close again').close());
+    const kept = remedy === 'nothing' ? ['a private car', 'a private err', 'a private key'] : [];
+    t.deepEqual(secretsBelow(await lastBackup(t, domain)).sort(), kept);
+  });
+}
+
 test.serial('a backup waits for an erasing that takes seconds', async (t) => {
   const domain = await shop(t);
   await domain.until(
