@@ -83,7 +83,10 @@ export class Delivery {
 
   #failure(key: string, { box, slot, letter }: Found, { answer, isFinal, isUnlisted, tookEffect }: Ending): Effect {
     const { kind, env } = this.executor.coordinator;
-    const hint = answer === erasedAnswer ? '; to run it from its start, retry it with --afresh' : '';
+    const hint =
+      answer === erasedAnswer
+        ? '; to run it from its start, retry it with --afresh, which repeats its steps and calls'
+        : '';
     const why = whyFailed(errorIn(env.codec, answer), tookEffect) + hint;
     // an operator's retry grants as many attempts again
     const earlier = (letter.failures - (letter.retriedAt ?? 0)) % kind.limits.attempts;
