@@ -10,9 +10,10 @@ import { deferred } from '../../queues/deferred.js';
 import type { Descent } from '../../store/row-transfers.js';
 import type { Change, Summary } from '../../store/volume.js';
 
-/** The pause while a node takes no more messages, and the longest wait for an answer. In milliseconds. */
+/** The pause while a node takes no more messages, in milliseconds. */
 const retryMillis = 10;
-const answerMillisMax = 30_000;
+/** The longest wait for any answer of a donor, and for a certain one: on a slow link it queues behind the others. */
+const answerMillisMax = { any: 30_000, own: 600_000 };
 
 /** A tablet of a loan. Its size is an estimate. */
 export interface Head {
@@ -95,6 +96,27 @@ export function answerAt<Question>(
   return host.layers.listen(spelled(address), (from, frame) => void reply(from, frame));
 }
 
+/** Calls `onSilence` if an answer is overdue, until the result is called. */
+function watchSilence({ runtime, tablets }: Host, donor: NodeId, onSilence: () => void): () => void {
+  const { waits } = tablets.fetchRoom;
+  const askedAt = runtime.now();
+  let heardAt = askedAt;
+  const hear = (from: string): void => {
+    if (from === donor) heardAt = runtime.now();
+  };
+  const check = (): void => {
+    const left = Math.min(heardAt + answerMillisMax.any, askedAt + answerMillisMax.own) - runtime.now();
+    if (left < 1) onSilence();
+    else timer = runtime.after(left, check, 'background');
+  };
+  let timer = runtime.after(answerMillisMax.any, check, 'background');
+  waits.add(hear);
+  return () => {
+    waits.delete(hear);
+    runtime.cancel(timer);
+  };
+}
+
 /** The questions of one fetch to one donor. */
 export class Asker {
   readonly #end = new AbortController();
@@ -120,15 +142,16 @@ export class Asker {
     const number = host.layers.nextNumber();
     const stop = host.layers.listen(spelled(number), (from, [answer, error]: readonly [Answer, string?]) => {
       if (from !== donor) return;
-      if (error === undefined) resolve(answer);
-      else reject(new Error(`${donor} says: ${error}`));
+      if (error !== undefined) return reject(new Error(`${donor} says: ${error}`));
+      for (const hear of host.tablets.fetchRoom.waits) hear(donor);
+      resolve(answer);
     });
-    const timer = host.runtime.after(answerMillisMax, () => reject(new Error(`${donor} is silent`)), 'background');
+    const unwatch = watchSilence(host, donor, () => reject(new Error(`${donor} is silent`)));
     this.#rejecters.add(reject);
     post(host, donor, address, [number, question]);
     return promise.finally(() => {
       this.#rejecters.delete(reject);
-      host.runtime.cancel(timer);
+      unwatch();
       stop();
     });
   }
