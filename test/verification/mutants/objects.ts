@@ -4,6 +4,7 @@ import { joinerMutants } from './object-joiners.js';
 import { journalMutants } from './journals.js';
 import type { Mutant } from './list.js';
 import { progressMutants } from './progress.js';
+import { storedWaitMutants } from './stored-waits.js';
 import { tabletMutants } from './tablets.js';
 import { volumeMutants } from './volumes.js';
 import { collectionMutants } from './collections.js';
@@ -15,6 +16,7 @@ export const objectMutants: readonly Mutant[] = [
   ...journalMutants,
   ...progressMutants,
   ...eventMutants,
+  ...storedWaitMutants,
   ...tabletMutants,
   ...volumeMutants,
   ...rowMutants,
