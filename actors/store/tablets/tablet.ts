@@ -124,7 +124,7 @@ export class CachedTablet implements Tablet {
       if (reverse) seen.low = key ?? from;
       else seen.high = key ?? to;
       if (next === null) return;
-      if (isMissed) return this.#misses.addSpan({ ...next, reverse, most: this.#missed(key ?? from).most });
+      if (isMissed) return this.#missSpan(range, next, this.#missed(key ?? from));
       yield next;
     }
   }
@@ -239,6 +239,16 @@ export class CachedTablet implements Tablet {
     if (!this.#trial) throw new ProtocolBug(`the row ${JSON.stringify(key)} was read without a load`);
     this.#trial.hasMissed = true;
     return this.#trial;
+  }
+
+  #missSpan(range: KeyRange, span: Span, { most }: Trial): void {
+    const { to, reverse = false } = range;
+    this.#misses.addSpan({ ...span, reverse, most });
+    if (to === undefined || span.high !== to) return;
+    // the end of a range may follow its appends. With the gap behind it, the next one misses nothing
+    const [last] = this.#known.keys({ ...range, reverse: true }, 1);
+    const isGrowing = last !== undefined && this.data.changes.has(last);
+    if (isGrowing) this.#misses.addSpan({ low: to, high: undefined, reverse: false, most: 1 });
   }
 
   #try(run: () => unknown, most: number): Trial {

@@ -288,4 +288,14 @@ export const tabletMutants: readonly Mutant[] = [
     foundBy: 'actors/store/engine/volumes',
     title: 'a snapshot between',
   },
+  {
+    name: 'each page after an append reads the volume',
+    rule: 'P19',
+    why: 'The newest page of a long collection waits for the store.',
+    file: '../actors/store/tablets/tablet.js',
+    find: 'if (isGrowing)',
+    replace: 'if (isGrowing && !hit())',
+    foundBy: 'actors/store/tablets/costs',
+    title: 'a range whose end follows',
+  },
 ];

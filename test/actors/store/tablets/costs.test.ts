@@ -62,6 +62,19 @@ test('the last page of a long range takes one short read, and none after an appe
   t.deepEqual([volume.reads, volume.given], [1, 64]);
 });
 
+for (const reverse of [true, false]) {
+  test(`a range whose end follows the appends is read once, with reverse: ${reverse}`, async (t) => {
+    const { tablet, volume } = cold(1000);
+    volume.all.set('the next table', 0);
+    for (let i = 1000; i < 1100; i++) {
+      tablet.put(keyOf(i), i);
+      const rows = await page(tablet, { from: keyOf(i - 9), to: keyOf(i + 1), reverse }, 50);
+      t.deepEqual([rows.length, rows.at(reverse ? 0 : -1)?.[1]], [10, i]);
+    }
+    t.is(volume.reads, 2, 'the range, and the row behind it');
+  });
+}
+
 test('a queue that is consumed from its front reads each row about once, and leaves nothing behind', async (t) => {
   const { tablet, tablets, volume } = cold(3000);
   for (let i = 0; i < 3000; i++) for (const [key] of await page(tablet, { from: 'row' }, 1)) tablet.delete(key);
