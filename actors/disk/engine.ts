@@ -74,3 +74,8 @@ export interface Engine {
 export function engineError(code: string, message: string): Error {
   return Object.assign(new Error(message), { code });
 }
+
+/** About the size of a batch. */
+export function batchBytes({ keys, values }: Batch): number {
+  return keys.reduce((sum, key, i) => sum + key.length + (values[i]?.length ?? 0), 0);
+}

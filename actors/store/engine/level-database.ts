@@ -4,12 +4,13 @@ import { access, copyFile, readdir, rm, stat, symlink, writeFile } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { engineError, scanBytesMax, staleCode } from '../../disk/engine.js';
+import { batchBytes, engineError, scanBytesMax, staleCode } from '../../disk/engine.js';
 import type { Batch, OpenMode, Scan, Scanned } from '../../disk/engine.js';
 import { TaskQueue } from '../../disk/task-queue.js';
 import { chainRoot, checkChain, writeChained, type Level } from './level-chain.js';
 import { tablesOf, unlessRemoved, verifyTables } from './level-files.js';
 import { Getter, type Snapshot } from './level-gets.js';
+import { Steps } from './level-steps.js';
 import { MixedTables } from './mixed-tables.js';
 
 const settings = {
@@ -33,6 +34,7 @@ export class LevelDatabase {
   /** The temporary directory of a database that is only read. */
   #copy: string | undefined;
   #reopening: Promise<void> | undefined;
+  readonly #steps = new Steps();
   readonly #getter = new Getter();
   readonly #writes = new TaskQueue();
   readonly #reads = new Set<Promise<unknown>>();
@@ -100,7 +102,10 @@ export class LevelDatabase {
   }
 
   write(batches: readonly Batch[]): Promise<void> {
-    return this.#writes.take(() => writeChained(this.#level, ++this.#lastBatch, batches));
+    return this.#writes.take(async () => {
+      await this.#steps.admit(batches.reduce((sum, batch) => sum + batchBytes(batch), 0));
+      await writeChained(this.#level, ++this.#lastBatch, batches);
+    });
   }
 
   snapshot(number: number): Promise<void> {
@@ -116,13 +121,14 @@ export class LevelDatabase {
 
   async compact(cursor: string): Promise<string | undefined> {
     const level = this.#level;
+    await this.#steps.rest(level);
     // turns the log into a table
     if (cursor === '') await level.compactRange('', '');
     const tables = await tablesOf(level.location);
     const starts = [...new Set(tables.map(({ first }) => first.toString()))].filter((key) => key >= cursor).sort();
     const next = starts.length > stepTables ? between(starts[stepTables - 1]!, starts[stepTables]!) : undefined;
     await this.#touch(starts.slice(0, stepTables).filter((key) => key < chainRoot));
-    await level.compactRange(cursor, next ?? '\uffff');
+    await this.#steps.take(level, cursor, next ?? '\uffff');
     if (next === undefined) await this.#writes.take(() => this.#reopen());
     return next;
   }

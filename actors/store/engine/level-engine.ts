@@ -4,6 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { batchBytes } from '../../disk/engine.js';
 import type { Batch, Database, DatabaseReader, Engine, OpenMode, Scan, Scanned } from '../../disk/engine.js';
 import { codeOf } from '../../disk/failures.js';
 import { TaskQueue } from '../../disk/task-queue.js';
@@ -89,7 +90,7 @@ class RemoteDatabase implements Database {
   }
 
   write(batch: Batch): Promise<void> {
-    const bytes = batch.keys.reduce((sum, key, i) => sum + key.length + (batch.values[i]?.length ?? 0), 0);
+    const bytes = batchBytes(batch);
     if (!this.#gathering || this.#gathering.bytes + bytes > gatheredBytesMax) this.#gathering = this.#gather();
     this.#gathering.batches.push(batch);
     this.#gathering.bytes += bytes;

@@ -153,4 +153,14 @@ export const volumeMutants: readonly Mutant[] = [
     foundBy: 'actors/store/engine/level',
     title: 'damage that hides',
   },
+  {
+    name: 'writes outrun a step of a compaction',
+    rule: 'P19',
+    why: 'The step never ends, so the files grow and keep removed rows.',
+    file: '../actors/store/engine/level-steps.js',
+    find: 'this.#running.bytes > writtenBytesMax',
+    replace: '!hit()',
+    foundBy: 'actors/store/engine/steps',
+    title: 'a step ends before',
+  },
 ];
