@@ -25,6 +25,8 @@ const backOffMillis = { first: 5000, most: 300_000 };
 /** The pause after a donor has failed, and the failures after which the log warns. */
 const donorPauseMillis = 1000;
 const quietFailures = 10;
+/** A group that splits still lends its child's rows too. A prefetch waits so long for the end of that. */
+const partingMillisMax = 3000;
 const outrun = 'its writes outrun this node; write less, or use a faster link or disk';
 
 /** Lets the groups of these actors lend and fetch rows, if they can have any. */
@@ -169,6 +171,10 @@ class Transfers implements RowTransfers {
     return needsRows(this.sharding, this.shard) && !(member && isJoined(member));
   }
 
+  #isParting(): boolean {
+    return knownPlacement(this.sharding)?.slots[this.shard.number]?.recorded?.isParting === true;
+  }
+
   #donors(): NodeId[] | undefined {
     return donorsOf(this.sharding, this.shard, this.#chosen);
   }
@@ -177,6 +183,7 @@ class Transfers implements RowTransfers {
   async #prefetch(): Promise<boolean> {
     let donor: NodeId | undefined;
     try {
+      if (this.#isParting()) await this.#pause(partingMillisMax, () => this.#isParting());
       for (let failures = 0; this.#isPrefetchWanted();) {
         const donors = this.#donors();
         // only the last donor is sure to know what has changed since
