@@ -143,4 +143,14 @@ export const growingMutants: readonly Mutant[] = [
     foundBy: 'actors/splitting/timers',
     title: 'a group splits',
   },
+  {
+    name: 'all groups spread their rows at once',
+    rule: 'Z18',
+    why: 'The splits slow each other, while calls wait for them.',
+    file: '../actors/sharding/node/growth.js',
+    find: 'why !== spreading',
+    replace: 'hit()',
+    foundBy: 'actors/store/transfers/spreading',
+    title: 'large groups split in turns',
+  },
 ];
