@@ -245,10 +245,12 @@ export class CachedTablet implements Tablet {
     const { to, reverse = false } = range;
     this.#misses.addSpan({ ...span, reverse, most });
     if (to === undefined || span.high !== to) return;
+    const behind = this.#known.first({ from: to });
+    if (behind === null || !('low' in behind)) return;
     // the end of a range may follow its appends. With the gap behind it, the next one misses nothing
     const [last] = this.#known.keys({ ...range, reverse: true }, 1);
     const isGrowing = last !== undefined && this.data.changes.has(last);
-    if (isGrowing) this.#misses.addSpan({ low: to, high: undefined, reverse: false, most: 1 });
+    if (isGrowing) this.#misses.addSpan({ ...behind, reverse: false, most: 1 });
   }
 
   #try(run: () => unknown, most: number): Trial {
