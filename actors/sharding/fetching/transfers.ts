@@ -50,6 +50,8 @@ class Transfers implements RowTransfers {
   #returnLoan: (() => void) | undefined;
   /** The donor of a join that was given up, until it fails. The placement may not know it as a holder yet. */
   #chosen: NodeId | undefined;
+  /** When a prefetch has first met the current split. */
+  #partingSince: number | undefined;
   #pace = new Pace();
   #backOffMillis = backOffMillis.first;
 
@@ -171,8 +173,12 @@ class Transfers implements RowTransfers {
     return needsRows(this.sharding, this.shard) && !(member && isJoined(member));
   }
 
-  #isParting(): boolean {
-    return knownPlacement(this.sharding)?.slots[this.shard.number]?.recorded?.isParting === true;
+  /** How much longer the next round waits for the end of a split. */
+  #partingMillis(): number {
+    const now = this.sharding.host.runtime.now();
+    const { recorded } = knownPlacement(this.sharding)?.slots[this.shard.number] ?? {};
+    this.#partingSince = recorded?.isParting && this.#donors()?.length ? (this.#partingSince ?? now) : undefined;
+    return this.#partingSince === undefined ? 0 : Math.floor(this.#partingSince + partingMillisMax - now);
   }
 
   #donors(): NodeId[] | undefined {
@@ -183,7 +189,6 @@ class Transfers implements RowTransfers {
   async #prefetch(): Promise<boolean> {
     let donor: NodeId | undefined;
     try {
-      if (this.#isParting()) await this.#pause(partingMillisMax, () => this.#isParting());
       for (let failures = 0; this.#isPrefetchWanted();) {
         const donors = this.#donors();
         // only the last donor is sure to know what has changed since
@@ -192,6 +197,7 @@ class Transfers implements RowTransfers {
           if (!donors) await this.#pause(Infinity, () => !this.#donors());
           else if (donor === undefined) return true;
           else if (this.#makesWay()) await this.#standBack();
+          else if (this.#partingMillis() > 0) await this.#pause(this.#partingMillis(), () => this.#partingMillis() > 0);
           else if (await this.#round(donor)) return true;
         } catch (error) {
           failures += 1;

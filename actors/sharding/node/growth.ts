@@ -132,7 +132,7 @@ export class Growth {
   #hasTurn(state: PlacementState, head: LocalShard, calm: number): boolean {
     if (this.#splitting.size > 0 || state.slots.some(({ isGathering }) => isGathering)) return false;
     this.#calms.set(head, calm + 1);
-    return calm > activeHosts(state).indexOf(this.sharding.host.incarnation.id);
+    return calm > 2 * activeHosts(state).indexOf(this.sharding.host.incarnation.id);
   }
 
   #split(head: LocalShard, why: string): void {

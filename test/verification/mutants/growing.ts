@@ -153,4 +153,14 @@ export const growingMutants: readonly Mutant[] = [
     foundBy: 'actors/store/transfers/spreading',
     title: 'large groups split in turns',
   },
+  {
+    name: 'a prefetch takes the parting too',
+    rule: 'Z18',
+    why: 'A new host fetches half of the rows twice.',
+    file: '../actors/sharding/fetching/transfers.js',
+    find: 'else if (this.#partingMillis() > 0)',
+    replace: 'else if (!hit())',
+    foundBy: 'actors/store/transfers/parting',
+    title: 'a new host fetches each row once',
+  },
 ];
